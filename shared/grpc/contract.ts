@@ -11,7 +11,7 @@ import type { ProtoGrpcType as ScheduleProto } from './generated/schedule_servic
 import type { ProtoGrpcType as StatisticsProto } from './generated/statistics_service.js';
 import type { ProtoGrpcType as UserProto } from './generated/user_service.js';
 import type { ProtoGrpcType as WorkerProto } from './generated/worker_service.js';
-import { addHotCodecs } from './hot-codecs.js';
+import { type HotCodec, hotCodecs } from './hot-codecs.js';
 
 /** The same options as in deploy/generate.mjs, so that values have the generated types. */
 const options: protobuf.IConversionOptions = { longs: Number, enums: String, defaults: true, oneofs: true };
@@ -53,16 +53,18 @@ const unreadableFrame = { frame: 'unreadable' };
 /**
  * Clients and service definitions of the types as they are now. @grpc/proto-loader would make the same, and with it a
  * description of each type that nobody reads, for which every command would start later.
+ *
+ * @param hot quick codecs by the names of their messages. A client keeps the codecs with which its class was made
  */
-function toContract(): Contract {
+function toContract(hot: typeof hotCodecs = {}): Contract {
   const types = protobuf.Root.fromJSON(root.toJSON()).resolveAll().lookup('lts.v1') as protobuf.Namespace;
   const services = types.nestedArray.filter((type) => type instanceof protobuf.Service);
   return Object.fromEntries(
-    services.map((service) => [service.name, makeClientConstructor(definitionOf(service), service.name)]),
+    services.map((service) => [service.name, makeClientConstructor(definitionOf(service, hot), service.name)]),
   ) as unknown as Contract;
 }
 
-function definitionOf(service: protobuf.Service): ServiceDefinition {
+function definitionOf(service: protobuf.Service, hot: typeof hotCodecs): ServiceDefinition {
   return Object.fromEntries(
     service.methodsArray.map((method) => {
       const { name, resolvedRequestType: request, resolvedResponseType: response } = method;
@@ -73,22 +75,22 @@ function definitionOf(service: protobuf.Service): ServiceDefinition {
         originalName: `${name.charAt(0).toLowerCase()}${name.slice(1)}`,
         requestStream,
         responseStream: method.responseStream === true,
-        requestSerialize: writerOf(request),
-        requestDeserialize: readGently(readerOf(request), requestStream),
-        responseSerialize: writerOf(response),
-        responseDeserialize: readerOf(response),
+        requestSerialize: writerOf(request, hot[request.name]),
+        requestDeserialize: readGently(readerOf(request, hot[request.name]), requestStream),
+        responseSerialize: writerOf(response, hot[response.name]),
+        responseDeserialize: readerOf(response, hot[response.name]),
       };
       return [name, definition];
     }),
   );
 }
 
-function writerOf(type: protobuf.Type): (value: object) => Buffer {
-  return (value) => type.encode(type.fromObject(value)).finish() as Buffer;
+function writerOf(type: protobuf.Type, hot: HotCodec | undefined): (value: object) => Buffer {
+  return (value) => hot?.write(value) ?? (type.encode(type.fromObject(value)).finish() as Buffer);
 }
 
-function readerOf(type: protobuf.Type): (bytes: Buffer) => object {
-  return (bytes) => type.toObject(type.decode(bytes), options);
+function readerOf(type: protobuf.Type, hot: HotCodec | undefined): (bytes: Buffer) => object {
+  return (bytes) => hot?.read(bytes) ?? type.toObject(type.decode(bytes), options);
 }
 
 /** The library answers bytes that it cannot read with INTERNAL and no reason: they go to the handler instead. */
@@ -134,8 +136,7 @@ for (const [message, field] of jobFields) {
 /**
  * The contract in which jobs are bytes (see Raw): who only passes jobs on does not decode them. Same wire format.
  */
-export const rawContract: Contract = toContract();
-addHotCodecs(rawContract.JobService.service, rawContract.WorkerService.service);
+export const rawContract: Contract = toContract(hotCodecs);
 
 /** The services in which jobs are bytes, with codecs by protobufjs alone. For tests of the quick ones. */
 export const slowRawContract = toContract;

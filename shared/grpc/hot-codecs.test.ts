@@ -1,9 +1,11 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { MethodDefinition } from '@grpc/grpc-js';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { sized } from '../../test/kit/sized.js';
 import { rawContract, slowRawContract } from './contract.js';
 import type { Job } from './generated/lts/v1/Job.js';
+import { type HotCodec, hotCodecs } from './hot-codecs.js';
 import { newId } from '../ids.js';
 import { jobFieldNames } from '../job/check-job.js';
 import { encodeJob, encodeSlowly, readGivenFields, readSlowly } from './job-codec.js';
@@ -192,6 +194,40 @@ describe('the quick codecs', () => {
       }
     });
     fc.assert(parts, runs);
+  });
+
+  it('are used by clients as well as by servers', () => {
+    for (const client of [rawContract.JobService, rawContract.WorkerService])
+      for (const [name, served] of Object.entries(client.service) as [string, Method][]) {
+        const called = (client.prototype as Record<string, Method>)[name];
+        expect(called?.requestSerialize).toBe(served.requestSerialize);
+        expect(called?.responseDeserialize).toBe(served.responseDeserialize);
+      }
+  });
+
+  const accepted = [{ instance_id: newId(), outcome: 'SUBMIT_OUTCOME_ACCEPTED' }];
+  const large = Buffer.alloc(1024 * 1024, 'job');
+  it.each([
+    ['SubmitJobsRequest', 'submission', { jobs: [large, large], from_fail_store: true }],
+    ['SubmitJobsResponse', 'submitted', { results: accepted }],
+    ['SubmitStreamRequest', 'batch', { number: 1, jobs: [large] }],
+    ['SubmitStreamResponse', 'reply', { number: 1, results: accepted }],
+    [
+      'WorkResponse',
+      'tasks',
+      { tasks: { tasks: [1, 2, 3].map((attempt) => ({ attempt, job: large, fencing_token: 2 ** 40 })) } },
+    ],
+    [
+      'WorkRequest',
+      'results',
+      { results: { sequence: 1, predecessors: [], results: [{ attempt: 1, message: 'done' }] } },
+    ],
+  ])('handle a usual %s without protobufjs, however large it is', (name, kind, message) => {
+    const codec = hotCodecs[name] as HotCodec;
+    const [writeSlowly] = slow[kind] as Codec;
+    const content = writeSlowly(message);
+    expect(codec.write(message)?.equals(content)).toBe(true);
+    expect(isDeepStrictEqual(codec.read(content), slow[kind]?.[1](content))).toBe(true);
   });
 
   it.each([

@@ -1,6 +1,13 @@
-import type { SubmitResult__Output } from './generated/lts/v1/SubmitResult.js';
-import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js';
-import { afterNumber, FlatCodec, type Prepared, readNumber, sizeOfNumber, writeNumber } from './flat-codec.js';
+import type { Job, Job__Output } from './generated/lts/v1/Job.js';
+import type { Results } from './generated/lts/v1/Results.js';
+import type { SubmitResult, SubmitResult__Output } from './generated/lts/v1/SubmitResult.js';
+import type { SubmitStreamResponse } from './generated/lts/v1/SubmitStreamResponse.js';
+import type { Task } from './generated/lts/v1/Task.js';
+import type { TaskResult, TaskResult__Output } from './generated/lts/v1/TaskResult.js';
+import type { Tasks } from './generated/lts/v1/Tasks.js';
+import type { WorkRequest } from './generated/lts/v1/WorkRequest.js';
+import type { WorkResponse } from './generated/lts/v1/WorkResponse.js';
+import { WireReader, WireWriter } from './wire.js';
 
 /*
  * Quick codecs for the messages that every job needs: the job, the answer to its submission, its task and its result.
@@ -8,30 +15,75 @@ import { afterNumber, FlatCodec, type Prepared, readNumber, sizeOfNumber, writeN
  * hot-codecs.test.ts holds both against each other.
  */
 
-const parent = new FlatCodec([
-  [1, 'instance_id', 'same'],
-  [2, 'fencing_token', 'int64'],
-  [3, 'repeats', 'same'],
-  [4, 'step', 'bool'],
+const writer = new WireWriter();
+
+const plainJobFields: ReadonlySet<string> = new Set([
+  'task_id',
+  'node_group',
+  'type',
+  'payload',
+  'content_type',
+  'priority',
+  'trigger_time',
+  'max_retry_times',
+  'need_feedback',
+  'submit_node_group',
+  'replace_on_exist',
+  'execution_timeout',
+  'instance_id',
 ]);
 
-/** A job, without the fields of schedules and most of its messages. */
-export const jobCodec = new FlatCodec([
-  [1, 'task_id', 'text'],
-  [2, 'node_group', 'same'],
-  [3, 'type', 'same'],
-  [4, 'payload', 'bytes'],
-  [5, 'content_type', 'same'],
-  [7, 'priority', 'int32'],
-  [8, 'trigger_time', 'int64'],
-  [9, 'max_retry_times', 'int32'],
-  [11, 'need_feedback', 'bool'],
-  [12, 'submit_node_group', 'same'],
-  [13, 'replace_on_exist', 'bool'],
-  [14, 'execution_timeout', 'int64'],
-  [17, 'instance_id', 'text'],
-  [33, 'parent', parent],
-]);
+/** Returns the bytes of a job, or undefined if protobufjs must write it. */
+export function encodePlainJob(job: Job): Buffer | undefined {
+  for (const name in job) if (!plainJobFields.has(name) && job[name as keyof Job] !== undefined) return undefined;
+  return writer.encode(job, writeJob);
+}
+
+function writeJob(w: WireWriter, job: Job): void {
+  w.text(1, job.task_id);
+  w.text(2, job.node_group);
+  w.text(3, job.type);
+  w.bytes(4, job.payload);
+  w.text(5, job.content_type);
+  w.int32(7, job.priority);
+  w.int64(8, job.trigger_time);
+  w.int32(9, job.max_retry_times);
+  w.bool(11, job.need_feedback);
+  w.text(12, job.submit_node_group);
+  w.bool(13, job.replace_on_exist);
+  w.int64(14, job.execution_timeout);
+  w.text(17, job.instance_id);
+}
+
+/** Sets the fields that the bytes have. Returns undefined if protobufjs must read them. */
+export function decodePlainJob(bytes: Buffer, job: Job__Output): Job__Output | undefined {
+  return WireReader.decode(bytes, (r) => {
+    if (r.has(1)) job.task_id = r.text(1);
+    if (r.has(2)) job.node_group = r.name(2);
+    if (r.has(3)) job.type = r.name(3);
+    if (r.has(4)) job.payload = r.bytes(4);
+    if (r.has(5)) job.content_type = r.name(5);
+    if (r.has(7)) job.priority = r.int32(7);
+    if (r.has(8)) job.trigger_time = r.int64(8);
+    if (r.has(9)) job.max_retry_times = r.int32(9);
+    if (r.has(11)) job.need_feedback = r.bool(11);
+    if (r.has(12)) job.submit_node_group = r.name(12);
+    if (r.has(13)) job.replace_on_exist = r.bool(13);
+    if (r.has(14)) job.execution_timeout = r.int64(14);
+    if (r.has(17)) job.instance_id = r.text(17);
+    if (r.has(33)) job.parent = r.message(33, readParent);
+    return job;
+  });
+}
+
+function readParent(r: WireReader): NonNullable<Job__Output['parent']> {
+  return {
+    instance_id: r.name(1),
+    fencing_token: r.int64(2),
+    repeats: r.name(3),
+    step: r.bool(4),
+  };
+}
 
 const submitOutcomes = [
   'SUBMIT_OUTCOME_UNSPECIFIED',
@@ -43,26 +95,51 @@ const submitOutcomes = [
   'SUBMIT_OUTCOME_STORED_LOCALLY',
 ] as const;
 
-const submitResult = new FlatCodec([
-  [1, 'instance_id', 'text'],
-  [2, 'outcome', submitOutcomes],
-  [3, 'reason', 'same'],
-  [4, 'message', 'text'],
-  [5, 'code', 'int32'],
-  [6, 'existing_instance_id', 'text'],
-  [7, 'owner', 'same'],
-]);
+function writeSubmitResult(w: WireWriter, result: SubmitResult): void {
+  w.text(1, result.instance_id);
+  w.enum(2, result.outcome, submitOutcomes);
+  w.text(3, result.reason);
+  w.text(4, result.message);
+  w.int32(5, result.code);
+  w.text(6, result.existing_instance_id);
+  w.text(7, result.owner);
+}
 
-const task = new FlatCodec([
-  [1, 'instance_id', 'text'],
-  [2, 'attempt', 'int32'],
-  [3, 'partition', 'int32'],
-  [4, 'epoch', 'int64'],
-  [5, 'job', 'bytes'],
-  [6, 'scheduled_time', 'int64'],
-  [7, 'fencing_token', 'int64'],
-  [8, 'retry_times', 'int32'],
-]);
+function readSubmitResult(r: WireReader): SubmitResult__Output {
+  return {
+    instance_id: r.text(1),
+    outcome: r.enum(2, submitOutcomes),
+    reason: r.name(3),
+    message: r.text(4),
+    code: r.int32(5),
+    existing_instance_id: r.text(6),
+    owner: r.name(7),
+  };
+}
+
+function writeTask(w: WireWriter, task: Task): void {
+  w.text(1, task.instance_id);
+  w.int32(2, task.attempt);
+  w.int32(3, task.partition);
+  w.int64(4, task.epoch);
+  w.bytes(5, task.job);
+  w.int64(6, task.scheduled_time);
+  w.int64(7, task.fencing_token);
+  w.int32(8, task.retry_times);
+}
+
+function readTask(r: WireReader): Record<keyof Task, unknown> {
+  return {
+    instance_id: r.text(1),
+    attempt: r.int32(2),
+    partition: r.int32(3),
+    epoch: r.int64(4),
+    job: r.bytes(5),
+    scheduled_time: r.int64(6),
+    fencing_token: r.int64(7),
+    retry_times: r.int32(8),
+  };
+}
 
 const attemptOutcomes = [
   'ATTEMPT_OUTCOME_UNSPECIFIED',
@@ -75,17 +152,31 @@ const attemptOutcomes = [
   'ATTEMPT_OUTCOME_INTERRUPTED',
 ] as const;
 
-const taskResult = new FlatCodec([
-  [1, 'instance_id', 'text'],
-  [2, 'attempt', 'int32'],
-  [3, 'incarnation', 'same'],
-  [4, 'outcome', attemptOutcomes],
-  [5, 'message', 'text'],
-  [6, 'truncated', 'bool'],
-  [7, 'retry_at', 'int64'],
-  [8, 'started_at', 'int64'],
-  [9, 'ended_at', 'int64'],
-]);
+function writeTaskResult(w: WireWriter, result: TaskResult): void {
+  w.text(1, result.instance_id);
+  w.int32(2, result.attempt);
+  w.text(3, result.incarnation);
+  w.enum(4, result.outcome, attemptOutcomes);
+  w.text(5, result.message);
+  w.bool(6, result.truncated);
+  w.int64(7, result.retry_at);
+  w.int64(8, result.started_at);
+  w.int64(9, result.ended_at);
+}
+
+function readTaskResult(r: WireReader): TaskResult__Output {
+  return {
+    instance_id: r.text(1),
+    attempt: r.int32(2),
+    incarnation: r.name(3),
+    outcome: r.enum(4, attemptOutcomes),
+    message: r.text(5),
+    truncated: r.bool(6),
+    retry_at: r.int64(7),
+    started_at: r.int64(8),
+    ended_at: r.int64(9),
+  };
+}
 
 /** An answer to a submit without any value. */
 export const newSubmitResult = (): SubmitResult__Output => ({
@@ -97,84 +188,28 @@ export const newSubmitResult = (): SubmitResult__Output => ({
   existing_instance_id: '',
   owner: '',
 });
-const newTask = (): object => ({
-  instance_id: '',
-  attempt: 0,
-  partition: 0,
-  epoch: 0,
-  job: Buffer.alloc(0),
-  scheduled_time: 0,
-  fencing_token: 0,
-  retry_times: 0,
-});
-const newTaskResult = (): object => ({
-  instance_id: '',
-  attempt: 0,
-  incarnation: '',
-  outcome: 'ATTEMPT_OUTCOME_UNSPECIFIED',
-  message: '',
-  truncated: false,
-  retry_at: 0,
-  started_at: 0,
-  ended_at: 0,
-});
 
-type Write = (message: object) => Buffer | undefined;
-type Read = (bytes: Buffer) => object | undefined;
-
-/** Writes items one after the other, each with a tag and its size. Returns undefined if protobufjs must write one. */
-function writeItems(codec: FlatCodec, tag: number, items: readonly object[], head = noHead): Buffer | undefined {
-  const prepared: Prepared[] = [];
-  let total = 0;
-  for (const item of items) {
-    const next = codec.prepare(item);
-    if (next === undefined) return undefined;
-    prepared.push(next);
-    total += 1 + sizeOfNumber(next.size) + next.size;
-  }
-  const [before, space] = head(total);
-  const bytes = Buffer.allocUnsafe(space + total);
-  let at = 0;
-  for (const number of before) at = writeNumber(bytes, at, number);
-  for (const item of prepared) {
-    bytes[at++] = tag;
-    at = writeNumber(bytes, at, item.size);
-    at = FlatCodec.write(bytes, at, item);
-  }
-  return bytes;
+/** A quick codec of a whole message. Undefined means that protobufjs must handle it. */
+export interface HotCodec {
+  write(message: object): Buffer | undefined;
+  read(bytes: Buffer): object | undefined;
 }
 
-/** Numbers before the items, given the size of the items, and the space that they take. */
-type Head = (total: number) => [numbers: readonly number[], space: number];
-const noHead: Head = () => [[], 0];
-
-/** Reads items up to `to`. Returns undefined if protobufjs must read them. */
-function readItems(
-  codec: FlatCodec,
-  tag: number,
-  make: () => object,
-  bytes: Buffer,
-  from: number,
-  to: number,
-): object[] | undefined {
-  const items: object[] = [];
-  for (let at = from; at < to;) {
-    if (bytes[at] !== tag) return undefined;
-    const size = readNumber(bytes, at + 1);
-    at = afterNumber();
-    if (size < 0 || at + size > to) return undefined;
-    const item = make();
-    if (!codec.read(bytes, at, at + size, item)) return undefined;
-    items.push(item);
-    at += size;
-  }
-  return items;
+/** @param names the members that `write` knows */
+function hotCodec<T>(
+  names: readonly (keyof T)[],
+  write: (w: WireWriter, message: T) => void,
+  read: (r: WireReader) => object | undefined,
+): HotCodec {
+  return {
+    write: (message) => (hasOnly(message, names) ? writer.encode(message as T, write) : undefined),
+    read: (bytes) => WireReader.decode(bytes, read),
+  };
 }
 
-/** Whether the message has this member and no other. */
-function hasOnly<Name extends string>(message: object, name: Name): message is Record<Name, object> {
-  for (const each in message) if (each !== name) return false;
-  return typeof (message as Record<string, unknown>)[name] === 'object';
+function hasOnly(message: object, names: readonly unknown[]): boolean {
+  for (const name in message) if (!names.includes(name)) return false;
+  return true;
 }
 
 interface Submission {
@@ -183,154 +218,73 @@ interface Submission {
   from_fail_store?: boolean;
 }
 
-/** Writes jobs as bytes, with this tag, and then whether they come late. `from`: where they begin. */
-function writeJobs({ jobs = [], from_fail_store: late }: Submission, jobTag: number, from = 0): Buffer {
-  let total = from;
-  for (const { length } of jobs) total += 1 + sizeOfNumber(length) + length;
-  const bytes = Buffer.allocUnsafe(total + (late === true ? 2 : 0));
-  let at = from;
-  for (const job of jobs) {
-    bytes[at++] = jobTag;
-    at = writeNumber(bytes, at, job.length);
-    bytes.set(job, at);
-    at += job.length;
-  }
-  // The number of the next field.
-  if (late === true) bytes.set([jobTag + 6, 1], at);
-  return bytes;
+function writeJobs(w: WireWriter, field: number, { jobs = [], from_fail_store: isLate }: Submission): void {
+  for (const job of jobs) w.bytes(field, job);
+  w.bool(field + 1, isLate || undefined);
 }
 
-function readJobs(bytes: Buffer, jobTag: number, from = 0): Submission | undefined {
+function readJobs(r: WireReader, field: number): Buffer[] {
   const jobs: Buffer[] = [];
-  let at = from;
-  while (bytes[at] === jobTag) {
-    const size = readNumber(bytes, at + 1);
-    at = afterNumber() + size;
-    if (size < 0 || at > bytes.length) return undefined;
-    jobs.push(bytes.subarray(at - size, at));
-  }
-  const isLate = bytes[at] === jobTag + 6 && bytes[at + 1] === 1;
-  return at + (isLate ? 2 : 0) === bytes.length ? { jobs, from_fail_store: isLate } : undefined;
+  while (r.has(field)) jobs.push(r.bytes(field));
+  return jobs;
 }
 
-/** SubmitJobsRequest with jobs as bytes. */
-const writeSubmission: Write = (message) => {
-  const { jobs, from_fail_store: _late, ...others } = message as Submission;
-  return jobs === undefined || Object.keys(others).length > 0 ? undefined : writeJobs(message, 0x0a);
-};
-const readSubmission: Read = (bytes) => readJobs(bytes, 0x0a);
-
-/** SubmitStreamRequest: the same behind its number. */
-const writeBatch: Write = (message) => {
-  const { number = 0, jobs, from_fail_store: _late, ...others } = message as Submission;
-  if (jobs === undefined || number <= 0 || Object.keys(others).length > 0) return undefined;
-  const bytes = writeJobs(message, 0x12, 1 + sizeOfNumber(number));
-  writeNumber(bytes, writeNumber(bytes, 0, 0x08), number);
-  return bytes;
-};
-const readBatch: Read = (bytes) => {
-  const number = numberIn(bytes);
-  const submission = number > 0 ? readJobs(bytes, 0x12, afterNumber()) : undefined;
-  return submission && { number, ...submission };
-};
-
-/** The number with which a message begins, as its field 1. 0 if there is none. */
-function numberIn(bytes: Buffer): number {
-  return bytes[0] === 0x08 ? readNumber(bytes, 1) : 0;
+function writeTasks(w: WireWriter, { tasks = [] }: Tasks): void {
+  for (const task of tasks) w.message(1, task, writeTask);
 }
 
-const writeAnswer: Write = (message) =>
-  hasOnly(message, 'results') ? writeItems(submitResult, 0x0a, message.results as object[]) : undefined;
-
-const readAnswer: Read = (bytes) => {
-  const results = readItems(submitResult, 0x0a, newSubmitResult, bytes, 0, bytes.length);
-  return results && { results };
-};
-
-/** SubmitStreamResponse without an error. */
-const writeReply: Write = (message) => {
-  const { number = 0, results, ...others } = message as { number?: number; results?: object[] };
-  if (results === undefined || number <= 0 || Object.keys(others).length > 0) return undefined;
-  return writeItems(submitResult, 0x12, results, () => [[0x08, number], 1 + sizeOfNumber(number)]);
-};
-const readReply: Read = (bytes) => {
-  const number = numberIn(bytes);
-  const results =
-    number > 0 ? readItems(submitResult, 0x12, newSubmitResult, bytes, afterNumber(), bytes.length) : undefined;
-  return results && { number, results, error: null };
-};
-
-/** Where the content of a message begins that is a single field with this tag. -1 for any other. */
-function contentOf(bytes: Buffer, tag: number): number {
-  const size = bytes[0] === tag ? readNumber(bytes, 1) : -1;
-  return size >= 0 && afterNumber() + size === bytes.length ? afterNumber() : -1;
+function readTasks(r: WireReader): Record<keyof Tasks, unknown> {
+  return { tasks: r.messages(1, readTask) };
 }
 
-/** WorkResponse with tasks: field 3, whose field 1 has them. */
-const writeTasks: Write = (frame) =>
-  hasOnly(frame, 'tasks') && hasOnly(frame.tasks, 'tasks')
-    ? writeItems(task, 0x0a, frame.tasks.tasks as object[], (total) => [[0x1a, total], 1 + sizeOfNumber(total)])
-    : undefined;
-
-const readTasks: Read = (bytes) => {
-  const from = contentOf(bytes, 0x1a);
-  if (from < 0) return undefined;
-  const tasks = readItems(task, 0x0a, newTask, bytes, from, bytes.length);
-  return tasks && { tasks: { tasks }, frame: 'tasks' };
-};
-
-/** WorkRequest with results: field 4, with the number of the frame in field 1 and the results in field 2. */
-const writeResults: Write = (frame) => {
-  if (!hasOnly(frame, 'results')) return undefined;
-  const { sequence, results, predecessors, ...others } = frame.results as {
-    sequence: number;
-    results: object[];
-    predecessors?: string[];
-  };
-  if ((predecessors?.length ?? 0) > 0 || Object.keys(others).length > 0) return undefined;
-  return writeItems(taskResult, 0x12, results, (total) => {
-    const size = 1 + sizeOfNumber(sequence) + total;
-    return [[0x22, size, 0x08, sequence], 1 + sizeOfNumber(size) + size - total];
-  });
-};
-
-const readResults: Read = (bytes) => {
-  const at = contentOf(bytes, 0x22);
-  if (at < 0) return undefined;
-  const sequence = bytes[at] === 0x08 ? readNumber(bytes, at + 1) : -1;
-  if (sequence < 0) return undefined;
-  const results = readItems(taskResult, 0x12, newTaskResult, bytes, afterNumber(), bytes.length);
-  return results && { results: { sequence, results, predecessors: [], ended: [] }, frame: 'results' };
-};
-
-type Method = MethodDefinition<object, object>;
-
-function quicker(method: Method, quick: { request?: [Write, Read]; response?: [Write, Read] }): void {
-  const { requestSerialize, requestDeserialize, responseSerialize, responseDeserialize } = method;
-  if (quick.request !== undefined) {
-    const [write, read] = quick.request;
-    method.requestSerialize = (message) => write(message) ?? requestSerialize(message);
-    method.requestDeserialize = (bytes) => read(bytes) ?? requestDeserialize(bytes);
-  }
-  if (quick.response !== undefined) {
-    const [write, read] = quick.response;
-    method.responseSerialize = (message) => write(message) ?? responseSerialize(message);
-    method.responseDeserialize = (bytes) => read(bytes) ?? responseDeserialize(bytes);
-  }
+function writeResults(w: WireWriter, { sequence, results = [], predecessors, ended }: Results): void {
+  if (predecessors?.length || ended?.length) return w.giveUp();
+  w.int64(1, sequence);
+  for (const result of results) w.message(2, result, writeTaskResult);
 }
 
-/** Gives the services in which jobs are bytes the quick codecs. */
-export function addHotCodecs(jobService: ServiceDefinition, workerService: ServiceDefinition): void {
-  quicker(jobService['SubmitJobs'] as Method, {
-    request: [writeSubmission, readSubmission],
-    response: [writeAnswer, readAnswer],
-  });
-  quicker(jobService['SubmitStream'] as Method, {
-    request: [writeBatch, readBatch],
-    response: [writeReply, readReply],
-  });
-  quicker(workerService['Work'] as Method, {
-    request: [writeResults, readResults],
-    response: [writeTasks, readTasks],
-  });
+function readResults(r: WireReader): Record<keyof Results, unknown> {
+  return { sequence: r.int64(1), results: r.messages(2, readTaskResult), predecessors: [], ended: [] };
 }
+
+/** The quick codecs by the names of their messages, in which jobs are bytes. */
+export const hotCodecs: Readonly<Record<string, HotCodec>> = {
+  SubmitJobsRequest: hotCodec<Submission>(
+    ['jobs', 'from_fail_store'],
+    (w, submission) => writeJobs(w, 1, submission),
+    (r) => ({ jobs: readJobs(r, 1), from_fail_store: r.bool(2) }),
+  ),
+  SubmitJobsResponse: hotCodec<SubmitStreamResponse>(
+    ['results'],
+    (w, { results = [] }) => {
+      for (const result of results) w.message(1, result, writeSubmitResult);
+    },
+    (r) => ({ results: r.messages(1, readSubmitResult) }),
+  ),
+  SubmitStreamRequest: hotCodec<Submission>(
+    ['number', 'jobs', 'from_fail_store'],
+    (w, submission) => {
+      w.int64(1, submission.number);
+      writeJobs(w, 2, submission);
+    },
+    (r) => ({ number: r.int64(1), jobs: readJobs(r, 2), from_fail_store: r.bool(3) }),
+  ),
+  SubmitStreamResponse: hotCodec<SubmitStreamResponse>(
+    ['number', 'results'],
+    (w, { number, results = [] }) => {
+      w.int64(1, number);
+      for (const result of results) w.message(2, result, writeSubmitResult);
+    },
+    (r) => ({ number: r.int64(1), results: r.messages(2, readSubmitResult), error: null }),
+  ),
+  WorkRequest: hotCodec<WorkRequest>(
+    ['results'],
+    (w, { results }) => (results ? w.message(4, results, writeResults) : w.giveUp()),
+    (r) => (r.has(4) ? { results: r.message(4, readResults), frame: 'results' } : undefined),
+  ),
+  WorkResponse: hotCodec<WorkResponse>(
+    ['tasks'],
+    (w, { tasks }) => (tasks ? w.message(3, tasks, writeTasks) : w.giveUp()),
+    (r) => (r.has(3) ? { tasks: r.message(3, readTasks), frame: 'tasks' } : undefined),
+  ),
+};

@@ -2,8 +2,8 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type protobuf from 'protobufjs';
 import { packageRoot } from '../package-root.js';
-import { afterNumber, FlatCodec, readNumber, writeNumber } from './flat-codec.js';
-import { jobCodec } from './hot-codecs.js';
+import { afterNumber, readNumber, writeNumber } from './wire.js';
+import { decodePlainJob, encodePlainJob } from './hot-codecs.js';
 import type { Job, Job__Output } from './generated/lts/v1/Job.js';
 
 const given: protobuf.IConversionOptions = { longs: Number, enums: String };
@@ -34,11 +34,7 @@ function jobType(): JobType {
 
 /** The bytes of a job. Values are coerced silently: check them first. */
 export function encodeJob(job: Job): Buffer {
-  const prepared = jobCodec.prepare(job);
-  if (prepared === undefined) return encodeSlowly(job);
-  const bytes = Buffer.allocUnsafe(prepared.size);
-  FlatCodec.write(bytes, 0, prepared);
-  return bytes;
+  return encodePlainJob(job) ?? encodeSlowly(job);
 }
 
 /** The same by protobufjs, which knows every field. */
@@ -58,11 +54,8 @@ export function decodeJob(bytes: Uint8Array): Job__Output {
  * from a shared blank job. Read it, but do not list, compare or change it.
  */
 export function readGivenFields(bytes: Uint8Array): Job__Output {
-  if (Buffer.isBuffer(bytes)) {
-    const job = Object.create(jobType().blank) as Job__Output;
-    if (jobCodec.read(bytes, 0, bytes.length, job)) return job;
-  }
-  return readSlowly(bytes);
+  if (!Buffer.isBuffer(bytes)) return readSlowly(bytes);
+  return decodePlainJob(bytes, Object.create(jobType().blank) as Job__Output) ?? readSlowly(bytes);
 }
 
 /** The same by protobufjs, which knows every field. */

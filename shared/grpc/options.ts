@@ -3,7 +3,9 @@ import type { ChannelOptions } from '@grpc/grpc-js';
 /** Largest message in either direction: a batch of 4 MiB and its envelope. */
 export const maxMessageBytes = 4 * 1024 * 1024 + 64 * 1024;
 
-const keepalive: ChannelOptions = {
+const common: ChannelOptions = {
+  // Nobody reads these statistics, which cost time for each message.
+  'grpc.enable_channelz': 0,
   'grpc.keepalive_time_ms': 10_000,
   'grpc.keepalive_timeout_ms': 5_000,
   'grpc.keepalive_permit_without_calls': 1,
@@ -13,14 +15,14 @@ const keepalive: ChannelOptions = {
 
 /** Options of every server: bounded messages, streams and memory per session. */
 export const serverOptions: ChannelOptions = {
-  ...keepalive,
+  ...common,
   'grpc.max_concurrent_streams': 256,
   'grpc-node.max_session_memory': 64,
 };
 
 /** Options of every client: no hidden retries (ours carry ids), no proxy, dead peers are noticed. */
 export const clientOptions: ChannelOptions = {
-  ...keepalive,
+  ...common,
   'grpc.enable_retries': 0,
   'grpc.enable_http_proxy': 0,
   'grpc.initial_reconnect_backoff_ms': 200,
