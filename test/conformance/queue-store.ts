@@ -3,6 +3,7 @@ import type { MakeBench, StoreBench } from './queue-store-bench.js';
 import { admission } from './queue-store-admission.js';
 import { alters } from './queue-store-alters.js';
 import { audit } from './queue-store-audit.js';
+import { batches } from './queue-store-batches.js';
 import { users } from './queue-store-users.js';
 import { cancelling } from './queue-store-cancelling.js';
 import { demands } from './queue-store-demands.js';
@@ -45,6 +46,9 @@ export function queueStoreConformance(name: string, make: MakeBench): void {
     });
     describe('runs', () => {
       runs(current);
+    });
+    describe('long batches', () => {
+      batches(current);
     });
     describe('demands', () => {
       demands(current);

@@ -62,6 +62,13 @@ export const mutants: readonly Mutant[] = [
     proof: onSqlite('ends only the current attempt'),
   },
   {
+    guard: 'transitions in bulk are undone if one of them changes no row (SQLite)',
+    file: `${sqlite}/rows-statement.js`,
+    from: '.changes === rows',
+    to: '.changes >= 0',
+    proof: onSqlite('stores the same in one commit as in a commit for each transition'),
+  },
+  {
     guard: 'only the current attempt ends an instance (PostgreSQL)',
     file: `${postgresFunctions}/finish.sql`,
     from: '> 0 AND l.state >= 3 AND l.attempts = p_ends[(k - 1) * 12 + 4]',

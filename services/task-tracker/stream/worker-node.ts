@@ -13,6 +13,7 @@ import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequ
 import type { Logger } from '../../../shared/log/logger.js';
 import { MasterLease } from '../../../shared/master/master-lease.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
+import { transferList } from '../../../shared/transfer.js';
 import { BizLogs } from '../report/biz-logs.js';
 import { type EndedBatch, readEnded } from '../report/ended-batch.js';
 import type { LineStore } from '../report/line-store.js';
@@ -263,10 +264,7 @@ export class WorkerNode implements SessionHost {
     const error = this.#accept(session, tasks, writer);
     if (writer.count > 0) {
       const batch = writer.finish();
-      this.#ports.post({ kind: 'tasks', tasks: batch }, [
-        batch.numbers.buffer as ArrayBuffer,
-        batch.jobs.buffer as ArrayBuffer,
-      ]);
+      this.#ports.post({ kind: 'tasks', tasks: batch }, transferList(batch.numbers, batch.jobs));
     }
     if (error !== undefined) session.close(error);
   }

@@ -16,10 +16,9 @@ import { enqueue, factsOf, noCounts, type WriterState } from './writer-state.js'
  * and none beside a live schedule.
  */
 export function admit(w: WriterState, t: Admit): AdmitOutcome {
-  // A run keeps its parts, so an unknown one is new.
-  if (!isPartKey(t.taskId) && isForgotten(w, t.id)) return { kind: 'admit', result: 'forgotten' };
-  const groupId = w.names.group(t.nodeGroup, t.partition);
-  const clientId = t.needFeedback ? w.names.client(t.submitNodeGroup) : 0;
+  if (isForgottenJob(w, t)) return { kind: 'admit', result: 'forgotten' };
+  const facts = factsOfAdmit(w, t);
+  const { groupId, clientId } = facts;
   const seq = w.lastSeq + 1;
   const policy = policyText(t.policy);
   const added = w.sql.addInstance.run(
@@ -39,14 +38,6 @@ export function admit(w: WriterState, t: Admit): AdmitOutcome {
   w.lastSeq = seq;
   const schedule = scheduleOf(w, groupId, t.taskId);
   if (schedule !== undefined) return duplicate(w, t, seq, storedId(w, schedule.seq));
-  const facts: Facts = {
-    partition: t.partition,
-    groupId,
-    taskId: t.taskId,
-    priority: t.priority,
-    dueAt: t.dueAt,
-    clientId,
-  };
   w.facts.set(seq, facts);
   if (w.sql.addTask.run(groupId, t.taskId, seq, t.dueAt).changes > 0) {
     return { kind: 'admit', result: 'accepted', seq, placement: place(w, t, seq, facts) };
@@ -54,6 +45,23 @@ export function admit(w: WriterState, t: Admit): AdmitOutcome {
   const task = w.sql.task.get(groupId, t.taskId);
   if (task === undefined) throw new Error(`task ${t.taskId} conflicts but is not stored`);
   return admitBeside(w, t, seq, facts, task);
+}
+
+/** Whether the job may have been stored and deleted. A run keeps its parts, so an unknown part is new. */
+export function isForgottenJob(w: WriterState, t: Admit): boolean {
+  return !isPartKey(t.taskId) && isForgotten(w, t.id);
+}
+
+/** Returns the facts of a new instance, and stores the names of its groups. */
+export function factsOfAdmit(w: WriterState, t: Admit): Facts {
+  return {
+    partition: t.partition,
+    groupId: w.names.group(t.nodeGroup, t.partition),
+    taskId: t.taskId,
+    priority: t.priority,
+    dueAt: t.dueAt,
+    clientId: t.needFeedback ? w.names.client(t.submitNodeGroup) : 0,
+  };
 }
 
 const replacedBy = (t: Admit) => ({

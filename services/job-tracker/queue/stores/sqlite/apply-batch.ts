@@ -1,6 +1,7 @@
 import type { CommitBatch, HeldEpoch, Outcome, Transition } from '../../queue-store.js';
 import { admit } from './admit.js';
 import { alter } from './alter.js';
+import { applyBulk, bulkLength, fewestInBulk } from './bulk.js';
 import { cancel } from './cancel.js';
 import { endRuns } from './end-runs.js';
 import { enroll } from './enroll.js';
@@ -16,8 +17,18 @@ import type { WriterState } from './writer-state.js';
 /** Applies the batch in the open transaction and returns one outcome each, in order. */
 export function applyBatch(w: WriterState, batch: CommitBatch): Outcome[] {
   prepare(w, batch);
-  const outcomes: Outcome[] = Array.from({ length: batch.transitions.length });
-  for (let i = 0; i < outcomes.length; i++) outcomes[i] = apply(w, batch.transitions[i] as Transition);
+  const { transitions } = batch;
+  const outcomes: Outcome[] = [];
+  // Conflicts rarely come alone, so after the first one the rest of the batch is applied one by one.
+  let hadConflict = false;
+  while (outcomes.length < transitions.length) {
+    const from = outcomes.length;
+    const some = transitions.slice(from, from + Math.max(1, bulkLength(transitions, from)));
+    const isBulk: boolean = !hadConflict && some.length >= fewestInBulk;
+    const applied: Outcome[] | undefined = isBulk ? applyBulk(w, some) : undefined;
+    hadConflict ||= isBulk && applied === undefined;
+    outcomes.push(...(applied ?? some.map((t) => apply(w, t))));
+  }
   keepCounters(w);
   return outcomes;
 }

@@ -1,4 +1,4 @@
-import type { Bounded, CommitBatch, GroupLimits, Transition, WorkerIdentity } from '../../queue-store.js';
+import type { Bounded, CommitBatch, GroupLimits, HeldEpoch, Transition, WorkerIdentity } from '../../queue-store.js';
 import { finalStateOf, outcomeCodes, outcomeOf, stateCodes } from '../codes.js';
 import { JobPacker } from './packed-jobs.js';
 import { policyOf, policyText } from '../policy-text.js';
@@ -159,11 +159,11 @@ export class BatchPacker {
 /** Restores a packed batch. */
 export function unpackBatch(packed: PackedBatch): CommitBatch {
   const reader = new BatchReader(packed);
-  const epochs = Array.from({ length: reader.number() }, () => ({
-    partition: reader.number(),
-    epoch: reader.number(),
-  }));
-  const transitions = Array.from({ length: reader.number() }, () => reader.transition());
+  const epochs: HeldEpoch[] = [];
+  for (let left = reader.number(); left > 0; left--)
+    epochs.push({ partition: reader.number(), epoch: reader.number() });
+  const transitions: Transition[] = [];
+  for (let left = reader.number(); left > 0; left--) transitions.push(reader.transition());
   return { epochs, transitions };
 }
 

@@ -16,7 +16,8 @@ export class Names {
   readonly #groupNames = new Map<number, string>();
   readonly #clients = new Map<string, number>();
   readonly #clientNames = new Map<number, string>();
-  readonly #workers = new Map<string, { id: number; usedAt: number }>();
+  /** By incarnation, which saves making a key for each attempt. */
+  readonly #workers = new Map<string, { nodeId: string; id: number; usedAt: number }>();
   readonly #sql;
 
   constructor(db: Database) {
@@ -79,12 +80,11 @@ export class Names {
 
   /** Returns the number of a worker that gets or ends an attempt at `at`. */
   worker(worker: WorkerIdentity, at: number): number {
-    const key = `${worker.nodeId}\0${worker.incarnation}`;
-    const known = this.#workers.get(key);
-    if (known !== undefined && at - known.usedAt < touchMs) return known.id;
+    const known = this.#workers.get(worker.incarnation);
+    if (known?.nodeId === worker.nodeId && at - known.usedAt < touchMs) return known.id;
     const id = this.#sql.useWorker.get(worker.nodeId, worker.incarnation, at) as number;
     if (this.#workers.size >= mostWorkers) this.#workers.clear();
-    this.#workers.set(key, { id, usedAt: at });
+    this.#workers.set(worker.incarnation, { nodeId: worker.nodeId, id, usedAt: at });
     return id;
   }
 

@@ -59,6 +59,7 @@ import type {
   LivePage,
 } from '../../status-store.js';
 import { type UserStore, usersBehind } from '../../user-store.js';
+import { transferList } from '../../../../../shared/transfer.js';
 import { searchPast } from '../search-past.js';
 import { packBatch } from './batch-codec.js';
 import { unpackOutcomes } from './outcome-codec.js';
@@ -173,7 +174,7 @@ class SqliteStore implements QueueStore {
   async commit(batch: CommitBatch): Promise<Outcome[]> {
     const packed = packBatch(batch);
     try {
-      return unpackOutcomes(await this.#writer.call('commit', [packed], [packed.numbers.buffer, packed.jobs.buffer]));
+      return unpackOutcomes(await this.#writer.call('commit', [packed], transferList(packed.numbers, packed.jobs)));
     } catch (error) {
       throw commitFailed(error);
     }

@@ -83,12 +83,12 @@ export class StoreThread<S extends Served, N> {
     if (this.#dead !== undefined) return Promise.reject(unknownOutcome(this.#dead));
     const call = ++this.#calls;
     return new Promise((resolve, reject) => {
+      this.#worker.postMessage({ call, name, args } satisfies CallMessage, transfer);
       const timer = this.#clock.after(this.#deadlineMs, () => {
         this.#pending.delete(call);
         reject(unknownOutcome(`the store did not answer ${name} within ${this.#deadlineMs} ms`));
       });
       this.#pending.set(call, { resolve: resolve as (value: unknown) => void, reject, timer });
-      this.#worker.postMessage({ call, name, args } satisfies CallMessage, transfer);
     });
   }
 

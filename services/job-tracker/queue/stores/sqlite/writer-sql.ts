@@ -9,6 +9,8 @@ const readyKey = 'group_id = ? AND priority = ? AND due_at = ? AND seq = ?';
 export function prepareWriterSql(db: Database): WriterSql {
   const run = (text: string): Statement<unknown[]> => db.prepare(text);
   return {
+    begin: run('BEGIN IMMEDIATE'),
+    commit: run('COMMIT'),
     epoch: db.prepare<[number], number>('SELECT epoch FROM ownership WHERE part = ?').pluck(),
     counters: db.prepare<[], Counters>(
       `SELECT last_seq AS lastSeq, last_owed AS lastOwed, purged_seq AS purgedSeq, known_since AS knownSince,
@@ -147,6 +149,8 @@ export interface WriterSql extends Record<RunName, Statement<unknown[]>> {
 }
 
 type RunName =
+  | 'begin'
+  | 'commit'
   | 'setCounters'
   | 'addInstance'
   | 'answered'

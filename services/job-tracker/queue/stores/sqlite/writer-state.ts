@@ -1,6 +1,7 @@
 import type { Database } from 'better-sqlite3';
 import type { NewlyReady } from '../../queue-store.js';
 import { idFromBytes } from '../../../../../shared/ids.js';
+import type { BulkSql } from './bulk-sql.js';
 import type { Facts, FactsCache } from './facts-cache.js';
 import type { LateEnds } from './late-ends.js';
 import type { Names } from './names.js';
@@ -12,6 +13,7 @@ import type { Counts, WriterSql } from './writer-sql.js';
 export interface WriterState {
   db: Database;
   sql: WriterSql;
+  bulk: BulkSql;
   names: Names;
   facts: FactsCache;
   schedules: ScheduleSql;

@@ -1,5 +1,6 @@
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import { systemClock } from '../../../../../shared/time/clock.js';
+import { transferList } from '../../../../../shared/transfer.js';
 import type { FeedbackSettlement, HeldEpoch, LogRow, OwnerIdentity } from '../../queue-store.js';
 import { type PackedBatch, unpackBatch } from './batch-codec.js';
 import { packOutcomes } from './outcome-codec.js';
@@ -113,7 +114,7 @@ function watchIdle(): void {
 
 function transferOf(value: unknown): ArrayBuffer[] {
   const packed = value as Partial<PackedRows<unknown>> | undefined;
-  return packed?.jobs === undefined ? [] : [packed.jobs.buffer];
+  return packed?.jobs === undefined ? [] : transferList(packed.jobs);
 }
 
 port.on('message', (message: CallMessage) => {

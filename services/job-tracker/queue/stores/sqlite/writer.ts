@@ -16,6 +16,7 @@ import type {
 } from '../../queue-store.js';
 import { recogniseFullDisk } from '../../../../../shared/disk/why-full.js';
 import { applyBatch, applyOneByOne } from './apply-batch.js';
+import { prepareBulkSql } from './bulk-sql.js';
 import { Checkpoints } from './checkpoints.js';
 import { openForWriting, type Wanted } from './database.js';
 import { FactsCache } from './facts-cache.js';
@@ -150,16 +151,16 @@ export class Writer {
   /** Runs work in one transaction; throws StoreFailure. */
   transact<T>(work: (state: WriterState) => T): T {
     const { state } = this.#opened();
-    const { db } = state;
+    const { db, sql } = state;
     let committing = false;
     try {
-      this.#locks.run(() => db.exec('BEGIN IMMEDIATE'), db);
+      this.#locks.run(() => sql.begin.run(), db);
       this.#faults.begin();
       const result = work(state);
       this.#faults.reach('work');
       this.#faults.reach('before-commit');
       committing = true;
-      db.exec('COMMIT');
+      sql.commit.run();
       this.#faults.reach('after-commit');
       this.#ioErrorsInRow = 0;
       return result;
@@ -201,6 +202,7 @@ export class Writer {
     const state: WriterState = {
       db,
       sql: prepareWriterSql(db),
+      bulk: prepareBulkSql(db),
       names: new Names(db),
       facts: new FactsCache(),
       schedules: prepareScheduleSql(db),
