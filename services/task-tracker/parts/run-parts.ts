@@ -14,10 +14,10 @@ import type { OwnerCalls } from './owner-calls.js';
 import { type Part, sendParts } from './send-parts.js';
 
 /** Limits of one call. */
-const mostInBatch = 1_000;
+const mostInBatch = 250;
 const mostBytes = 2 * 1024 * 1024;
-/** Calls at the same time. */
-const mostInFlight = 4;
+/** Calls at the same time. More parts on their way are no faster, and other jobs of the group wait for their commits. */
+const mostInFlight = 2;
 
 const live: InstanceState[] = [
   'INSTANCE_STATE_WAITING',
