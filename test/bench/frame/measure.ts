@@ -8,8 +8,11 @@ import type { WitnessRecord } from './witness.js';
 
 /** Time without a run after which missing jobs count as lost. */
 const stallMs = 20_000;
-/** Pause between jobs, in which every contender becomes idle again. */
-const idleMs = 10;
+/**
+ * Pause after the start of a job, in which every contender stores its end and becomes idle again. Nobody is asked
+ * whether that has happened, because polling would keep some contenders busy and others not.
+ */
+const idleMs = 15;
 
 /** Lets the producer and the worker of a contender do the work, then closes both. */
 export async function measure(producer: Child, worker: Child, work: Work): Promise<Measurement> {
@@ -22,7 +25,7 @@ export async function measure(producer: Child, worker: Child, work: Work): Promi
     for (let index = 0; index < count; index++) {
       await systemClock.sleep(idleMs);
       at.set((await submit(first + index, 1)).at, index);
-      await ended(first + index + 1);
+      await worker.call('ran', { count: first + index + 1, stallMs });
     }
     return { at };
   };

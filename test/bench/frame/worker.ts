@@ -27,6 +27,7 @@ export function serveWorker<Settings>(
     async open(settings: Settings) {
       worker = await open(settings, (jobNumber) => witness.ran(jobNumber));
     },
+    ran: (order: Await) => ranOrStalled(witness, order),
     /** Returns the time at which all jobs had ended durably or, if some never ran, at which the others had. */
     async ended(order: Await): Promise<number> {
       await ranOrStalled(witness, order);

@@ -3,7 +3,7 @@ import { decimals, ratio, whole } from './numbers.js';
 
 /**
  * Measures how long an idle system takes from the submit call to the start of the runner. Each job is submitted a short
- * pause after the durable end of the one before.
+ * pause after the start of the one before.
  */
 export const latency: Scenario = {
   work: ({ jobs, payload }) => ({ scenario: 'latency', jobs, batch: 1, inFlight: 1, payload, warmUp: 50 }),
