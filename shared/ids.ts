@@ -65,7 +65,13 @@ export function derivedId(text: string, atMs: number): string {
 
 /** When the id was made, in milliseconds since 1970 UTC, by its maker's clock. */
 export function timeOfId(id: string): number {
-  return Number.parseInt(id.slice(0, 8) + id.slice(9, 13), 16);
+  let time = 0;
+  // Twelve hexadecimal digits around a hyphen. Parsing them as a text takes several times as long.
+  for (let at = 0; at < 13; at++) {
+    const char = id.charCodeAt(at);
+    if (at !== 8) time = time * 16 + (char & 15) + (char >> 6) * 9;
+  }
+  return time;
 }
 
 /** The 16 bytes of the id. */

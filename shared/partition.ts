@@ -1,9 +1,17 @@
+/** Jobs in a row mostly have the same group. */
+let last = { nodeGroup: '', hash: hashOf('') };
+
 /**
  * The partition of a node group: FNV-1a (32 bit) over its UTF-8 bytes, modulo the number of partitions. Part of the
  * contract (ClusterMap.partitions): clients in any language compute the same.
  */
 export function partitionOf(nodeGroup: string, partitions: number): number {
+  if (nodeGroup !== last.nodeGroup) last = { nodeGroup, hash: hashOf(nodeGroup) };
+  return last.hash % partitions;
+}
+
+function hashOf(nodeGroup: string): number {
   let hash = 0x811c9dc5;
   for (const byte of Buffer.from(nodeGroup, 'utf8')) hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;
-  return hash % partitions;
+  return hash;
 }

@@ -23,7 +23,7 @@ export function submittedSchedules(
   jobs: readonly Buffer[],
   results: readonly SubmitResult[],
 ): SubmittedSchedule[] {
-  if (isFromGateway(call)) return [];
+  if (!jobs.some(firesAgain) || isFromGateway(call)) return [];
   const made = jobs.flatMap((bytes, i) => {
     const { outcome, instance_id: id } = results[i] ?? {};
     const isMade = outcome === 'SUBMIT_OUTCOME_ACCEPTED' || outcome === 'SUBMIT_OUTCOME_REPLACED';

@@ -15,6 +15,9 @@ export interface Unsent {
   why: LtsError;
 }
 
+/** Made once, because taking the stack of an error costs as much as sending a job. */
+const noTracker = new LtsError('NO_TRACKER', 'no JobTracker is known; start one, or check the addresses');
+
 /** A call that fails so may fail because of one of its jobs. */
 const mayBeOneJob = new Set([status.INVALID_ARGUMENT, status.INTERNAL]);
 
@@ -48,7 +51,7 @@ export function rejected(job: PendingJob, error: LtsError): SubmitResult__Output
 export async function sendBatch(parts: CallParts, jobs: PendingJob[], timeoutMs: number): Promise<Unsent> {
   const search = new OwnerSearch(parts.router, parts.clock, timeoutMs);
   let open = jobs;
-  let why = new LtsError('NO_TRACKER', 'no JobTracker is known; start one, or check the addresses');
+  let why = noTracker;
   for (;;) {
     const rounds = [...byAddress(open, search)].map(([address, group]) => sendTo(parts, search, address, group));
     const lefts = rounds.length === 1 && rounds[0] !== undefined ? [await rounds[0]] : await Promise.all(rounds);

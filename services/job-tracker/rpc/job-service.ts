@@ -43,6 +43,8 @@ export function jobService(handlers: Handlers, parts: JobParts): Record<string, 
   const { admission, cancellation, groups, audit } = parts;
   const submit = async (jobs: readonly Buffer[], late: boolean, call: IncomingCall): Promise<SubmitResult[]> => {
     const results = await admission.submit(jobs, late);
+    // Tasks of the same commit leave first, so that no job begins later because its reply is being written.
+    await new Promise<void>((resolve) => parts.clock.soon(resolve));
     audit.noteSchedules(submittedSchedules(call, jobs, results));
     return results;
   };
