@@ -1,8 +1,20 @@
 import { expect, it } from 'vitest';
 import { demandOf, ruleOf, type StoredRule } from '../../services/job-tracker/queue/placement-rule.js';
 import type { RunPolicy } from '../../services/job-tracker/queue/queue-store.js';
-import { endOfOrder } from '../../services/job-tracker/queue/ready-key.js';
-import { admit, defaultPolicy, OpenStore, start, t0, type StoreBench } from './queue-store-bench.js';
+import { endOfOrder, keyOf, startOfOrder } from '../../services/job-tracker/queue/ready-key.js';
+import {
+  admit,
+  defaultPolicy,
+  finish,
+  fireRun,
+  OpenStore,
+  promote,
+  release,
+  retry,
+  start,
+  t0,
+  type StoreBench,
+} from './queue-store-bench.js';
 
 /** Searches for ready rows that some workers can run behind many rows that only others run. */
 export function demands(bench: () => StoreBench): void {
@@ -49,6 +61,34 @@ export function demands(bench: () => StoreBench): void {
     expect(await chosen(1, 10, 5, ['mail'])).toEqual([4]);
     expect(await chosen(1, 10, 4, ['mail', 'nothing'])).toEqual([4]);
     expect(await chosen(undefined, 10, 6, [])).toEqual([]);
+  });
+
+  it('seeks the next ready row of some types, however it has become ready', async () => {
+    const open = await opened();
+    const of = (type: string) => ({ taskId: type, type });
+    await open.commit(Array.from({ length: 20 }, (_, priority) => ofType('a "b" \\, {ü}', priority)));
+    await open.commit([admit({ ...of('promoted'), dueAt: t0 + 9 }), promote(t0 + 9)]);
+    await open.one(retry(await open.running(of('retried')), t0));
+    await open.commit([admit(of('old')), admit({ taskId: 'old', type: 'replacing', replaceOnExist: true })]);
+    const running = await open.running(of('first'));
+    await open.commit([admit({ taskId: 'first', type: 'freed' }), finish(running)]);
+    const [, held = 0] = await open.made(await open.enrolled({ type: 'fired' }), [
+      fireRun(t0),
+      fireRun(t0 + 1, { held: true }),
+    ]);
+    await open.commit([release(held), admit({ nodeGroup: 'second', type: 'elsewhere' })]);
+    const rows = await open.store.readReady('group', undefined, 100);
+    expect(rows).toHaveLength(26);
+    const single = [...new Set(rows.map(({ type }) => type))].map((type) => [type]);
+    for (const types of [...single, ['fired', 'retried'], ['elsewhere', 'old'], []]) {
+      let after = startOfOrder;
+      for (const row of rows.filter(({ type }) => types.includes(type))) {
+        expect(await open.store.seekReady('group', after, types)).toEqual(keyOf(row));
+        after = keyOf(row);
+      }
+      expect(await open.store.seekReady('group', after, types)).toBeUndefined();
+    }
+    expect(await open.store.seekReady('nobody', startOfOrder, ['fired'])).toBeUndefined();
   });
 
   it('tells placements that bind from types, and finds rows by them', async () => {

@@ -6,9 +6,8 @@ import { type FakeWorker, RepairBench } from './repair-bench.js';
 
 /** Many more jobs than a group has in memory. */
 const backlog = 12_000;
-/** Number of rows that one read covers, and of reads that cover all. */
+/** Number of rows that one read covers. */
 const stretch = 4_096;
-const looks = Math.ceil(backlog / stretch);
 
 describe('a worker of one type behind a backlog of another type', () => {
   let bench: RepairBench;
@@ -79,17 +78,20 @@ describe('a worker of one type behind a backlog of another type', () => {
     }
   });
 
-  it('gets its job after a take-over, once the order has been searched without its rows', async () => {
+  it('gets its jobs after a take-over without a search through the backlog', async () => {
+    const first = await mail();
+    const readDemands = bench.store.readDemands.bind(bench.store);
+    bench.store.readDemands = async (...given) => {
+      const found = await readDemands(...given);
+      // A search through the backlog never gets an answer.
+      return found.demands.includes('slow') ? new Promise(() => undefined) : found;
+    };
     await takeOver();
     joins();
-    const first = await mail();
     await runs(first);
-    const { demands, brought } = reads;
-    expect(demands).toBeLessThanOrEqual(looks);
-    expect(brought).toBeLessThan(5_000);
     worker.finish([first]);
     await runs(await mail());
-    expect(reads.demands).toBe(demands);
+    expect(reads.brought).toBeLessThan(5_000);
   });
 
   it('gets its job at once after a take-over if it was busy, since the order was searched in the meantime', async () => {

@@ -116,7 +116,7 @@ describe('the owner mends', () => {
     const [first, second] = [await bench.submit({ trigger_time: bench.clock.now() + 3_600_000 }), await bench.submit()];
     await bench.until(() => worker.has.has(second), 'the second runs');
     bench.damage.exec(
-      'INSERT INTO ready SELECT group_id, 100, due_at, seq, attempts, retry_times, lost_times FROM waiting; DELETE FROM waiting',
+      "INSERT INTO ready SELECT group_id, 100, due_at, seq, attempts, retry_times, lost_times, '' FROM waiting; DELETE FROM waiting",
     );
     await bench.until(() => worker.has.has(first), 'the first runs');
     expect(await bench.repairs()).toMatchObject({ READY_COUNT: 1, WAITING_COUNT: 1 });

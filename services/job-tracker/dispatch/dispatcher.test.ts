@@ -249,6 +249,8 @@ describe('Dispatcher of workers that run some types only', () => {
             .filter(({ seq, type }) => seq > (after?.seq ?? 0) && (only?.demands.includes(type) ?? true))
             .slice(0, limit),
         ),
+      seekReady: (_: string, after: { seq: number }, types: string[]) =>
+        Promise.resolve(stored.find(({ seq, type }) => seq > after.seq && types.includes(type))),
       readDemands: (_: string, after: { seq: number }, rows: number) => {
         const looked = stored.filter(({ seq }) => seq > after.seq).slice(0, rows);
         const demands = [...new Set(looked.map(({ type }) => type))];

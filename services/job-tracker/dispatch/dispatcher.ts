@@ -27,7 +27,7 @@ export class Dispatcher {
   readonly #workers: WorkerDirectory;
   readonly #pipeline: CommitPipeline;
   readonly #follow: FollowCommits;
-  readonly #store: Pick<QueueStore, 'readReady' | 'readDemands'>;
+  readonly #store: Pick<QueueStore, 'readReady' | 'seekReady' | 'readDemands'>;
   readonly #clock: Clock;
   readonly #resting = new Set<string>();
   #stopped = false;
@@ -37,7 +37,7 @@ export class Dispatcher {
     workers: WorkerDirectory,
     pipeline: CommitPipeline,
     follow: FollowCommits,
-    store: Pick<QueueStore, 'readReady' | 'readDemands'>,
+    store: Pick<QueueStore, 'readReady' | 'seekReady' | 'readDemands'>,
     clock: Clock,
   ) {
     this.#groups = groups;
@@ -294,7 +294,12 @@ export class Dispatcher {
     if (demands.length === 0 && !workers.differ && !hasPlacement(ready.first())) return;
     const read = ready.further.next(demands);
     if (read?.kind === 'demands') this.#noteDemands(group, read);
-    else if (read !== undefined) {
+    else if (read?.kind === 'seek') {
+      this.#read(group, this.#store.seekReady(name, read.after, read.types), (first) => {
+        ready.further.applySeek(read, first);
+        this.dispatch(group);
+      });
+    } else if (read !== undefined) {
       this.#read(group, this.#store.readReady(name, read.after, read.limit, read.only), (rows) => {
         ready.further.applyRows(read, rows, (row) => this.#isHalted(group, row));
         this.dispatch(group);
@@ -317,7 +322,7 @@ export class Dispatcher {
     );
   }
 
-  #read(group: GroupQueue, found: Promise<ReadyRow[]>, take: (rows: ReadyRow[]) => void): void {
+  #read<T>(group: GroupQueue, found: Promise<T>, take: (rows: T) => void): void {
     group.refilling = true;
     found.then(
       (rows) => {

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { DemandsRead, FurtherSizes, RowsRead } from './further-rows.js';
+import { sized } from '../../../test/kit/sized.js';
+import type { DemandsRead, FurtherSizes, RowsRead, SeekRead } from './further-rows.js';
 import type { ReadyChoice, ReadyKey, ReadyRow } from './queue-store.js';
 import { compareReady, endOfOrder } from './ready-key.js';
 import { ReadySet } from './ready-set.js';
@@ -32,6 +33,8 @@ class Bench {
   reads = 0;
   /** Number of rows that reads have looked at. */
   looked = 0;
+  /** Last arrival whose type a seek does not know. */
+  untyped = 0;
   readonly #capacity: number;
   readonly #sizes: FurtherSizes | undefined;
   readonly #started = new Set<number>();
@@ -112,6 +115,7 @@ class Bench {
     if (read === undefined) return this.#demands !== undefined;
     this.reads++;
     if (read.kind === 'rows') this.#answer = { at, take: this.#rows(read) };
+    else if (read.kind === 'seek') this.#answer = { at, take: this.#seek(read) };
     else this.#demands = this.#look(read);
     return true;
   }
@@ -159,6 +163,15 @@ class Bench {
   #rows(read: RowsRead): () => void {
     const rows = this.#behind(read.after, read.limit, read.only);
     return () => this.set.further.applyRows(read, rows);
+  }
+
+  #seek(read: SeekRead): () => void {
+    const [first] = this.stored
+      .filter(
+        (each) => (read.types.includes(each.type) || each.seq <= this.untyped) && compareReady(each, read.after) > 0,
+      )
+      .sort(compareReady);
+    return () => this.set.further.applySeek(read, first);
   }
 
   /** Reads demands. The answer may contain rows that came after the call. */
@@ -217,14 +230,27 @@ describe('FurtherRows', () => {
     expect(bench.take(['mail', 'scan'])?.type).toBe('mail');
   });
 
-  it('reads the rows from before the takeover once, in steps', () => {
+  it('skips the backlog from before the takeover', () => {
     const bench = new Bench(64);
+    bench.arrive('slow', 20_000);
+    bench.arrive('mail', 2);
+    bench.takeOver();
+    expect(bench.take(['mail', 'scan'])?.seq).toBe(20_001);
+    bench.arrive('print');
+    expect(bench.take(['print'])?.seq).toBe(20_003);
+    expect(bench.looked).toBeLessThan(100);
+  });
+
+  it('reads the rows of a former release once, in steps', () => {
+    const bench = new Bench(64);
+    bench.untyped = 20_300;
     bench.arrive('slow', 20_000);
     bench.arrive('mail', 300);
     bench.takeOver();
     expect(bench.take(['mail'])?.seq).toBe(20_001);
     const { reads } = bench;
-    expect(reads).toBeLessThan(10);
+    // A seek and a read of demands for each stretch, then the rows.
+    expect(reads).toBe(2 * 5 + 1);
     bench.arrive('scan');
     expect(bench.take(['scan'])?.type).toBe('scan');
     expect(bench.reads - reads).toBe(1);
@@ -259,6 +285,7 @@ describe('FurtherRows', () => {
     fc.assert(
       fc.property(sizes, fc.array(operation, { maxLength: 150, size: 'max' }), (most, operations) => {
         const bench = new Bench(6, most);
+        bench.untyped = operations.length % 3 === 0 ? 40 : 0;
         for (const each of operations) {
           if (each.kind === 'store') bench.store(each.type, each.priority, each.dueAt);
           else if (each.kind === 'flood')
@@ -275,7 +302,7 @@ describe('FurtherRows', () => {
           } else bench[each.kind]();
         }
       }),
-      { numRuns: 300 },
+      { seed: 1, numRuns: sized(300, 20_000) },
     );
   });
 });

@@ -1,4 +1,4 @@
-import { demandOf } from './placement-rule.js';
+import { demandOf, readDemand } from './placement-rule.js';
 import type { ReadyChoice, ReadyDemands, ReadyKey, ReadyRow } from './queue-store.js';
 import { compareReady, endOfOrder, justBefore, keyOf, startOfOrder } from './ready-key.js';
 import { ReadyStretches, type Stretch } from './ready-stretches.js';
@@ -33,6 +33,16 @@ export interface DemandsRead {
   generation: number;
 }
 
+/** A request for the next row with a type that free workers run. */
+export interface SeekRead {
+  kind: 'seek';
+  after: ReadyKey;
+  types: string[];
+  /** By demand: the key after which its next row may be. */
+  seen: Map<string, ReadyKey>;
+  generation: number;
+}
+
 /** A request for the rows of a stretch that free workers can run. */
 export interface RowsRead {
   kind: 'rows';
@@ -53,9 +63,12 @@ export interface RowsRead {
  * rows when no earlier row in the store has their demand. The first row that a free worker can run always comes next,
  * whether it is held here or read from the store.
  *
+ * In a stretch that is unknown, as after a takeover, or very long, the store first seeks the next row of a wanted type.
+ * Demands are read from there on.
+ *
  * Every row in the store is noted, held or under way. A note of a row that has left costs one read, which corrects it.
- * Reads of rows follow the order of commits, so they contain everything reported while they run. Reads of demands run
- * beside the commits, so whatever is noted meanwhile is noted again.
+ * Seeks and reads of rows follow the order of commits, so they see everything reported while they run. Reads of demands
+ * run beside the commits, so whatever is noted meanwhile is noted again.
  */
 export class FurtherRows {
   /** Sorted. */
@@ -67,6 +80,8 @@ export class FurtherRows {
   #meanwhile: { key: ReadyKey; demand: string }[] | undefined;
   readonly #sizes: FurtherSizes;
   readonly #known = new Set<string>();
+  /** Where the last seek has led. */
+  #sought: ReadyKey | undefined;
   #generation = 0;
 
   /** @param empty whether the store has no ready rows of the group */
@@ -95,6 +110,7 @@ export class FurtherRows {
     this.#seen.clear();
     this.#known.clear();
     this.#meanwhile = undefined;
+    this.#sought = undefined;
     this.#generation++;
   }
 
@@ -134,9 +150,9 @@ export class FurtherRows {
 
   /**
    * Returns the next read that leads to the first row with one of these demands. Without demands, the read explores the
-   * order. Only one read of each kind may run at a time.
+   * order. One read of demands and one other read may run at a time.
    */
-  next(demands: readonly string[]): DemandsRead | RowsRead | undefined {
+  next(demands: readonly string[]): DemandsRead | SeekRead | RowsRead | undefined {
     if (this.#seen.size > demands.length + mostSeen) this.#seen.clear();
     const places = demands.flatMap((demand) => this.#find(demand) ?? []);
     const stretch = places.reduce<Stretch | undefined>(
@@ -144,18 +160,18 @@ export class FurtherRows {
       undefined,
     );
     const generation = this.#generation;
-    const unread = this.#stretches.unread(stretch);
-    if (unread !== undefined) {
-      if (this.#meanwhile !== undefined) return undefined;
-      this.#meanwhile = [];
-      return { kind: 'demands', after: unread, rows: this.#sizes.stretch, generation };
-    }
-    if (stretch === undefined) return undefined;
+    if (stretch === undefined) return this.#readDemands(this.#stretches.unread());
     const here = places.filter((place) => place.stretch === stretch);
     const after = here.reduce(
       (least, place) => (compareReady(place.after, least) < 0 ? place.after : least),
       endOfOrder,
     );
+    const seen = new Map(here.map((place) => [place.demand, place.after]));
+    if (stretch.rows > 2 * this.#sizes.stretch) {
+      if (this.#sought !== undefined && compareReady(this.#sought, after) === 0) return this.#readDemands(after);
+      const types = new Set(here.map(({ demand }) => readDemand(demand).type));
+      return { kind: 'seek', after, types: [...types], seen, generation };
+    }
     // Rows at the end make room for earlier ones.
     while (this.#rows.length > this.#sizes.held / 2) this.#dropLast();
     return {
@@ -164,9 +180,22 @@ export class FurtherRows {
       limit: this.#sizes.held - this.#rows.length,
       only: { demands: here.map(({ demand }) => demand), upTo: stretch.last },
       stretch,
-      seen: new Map(here.map((place) => [place.demand, place.after])),
+      seen,
       generation,
     };
+  }
+
+  #readDemands(after: ReadyKey | undefined): DemandsRead | undefined {
+    if (after === undefined || this.#meanwhile !== undefined) return undefined;
+    this.#meanwhile = [];
+    return { kind: 'demands', after, rows: this.#sizes.stretch, generation: this.#generation };
+  }
+
+  /** Applies the answer to a seek: no row before `first` has one of its demands. */
+  applySeek({ seen, generation }: SeekRead, first: ReadyKey | undefined): void {
+    if (generation !== this.#generation) return;
+    this.#sought = first === undefined ? endOfOrder : justBefore(first);
+    this.#advance(seen, this.#sought);
   }
 
   /** Applies the answer to a read of demands. Undefined means that the read failed. */
@@ -186,16 +215,21 @@ export class FurtherRows {
     const { stretch, only, seen } = read;
     const last = rows.length < read.limit ? undefined : rows[rows.length - 1];
     const upTo = last === undefined ? only.upTo : keyOf(last);
+    this.#advance(seen, upTo);
+    if (stretch.last === upTo) for (const demand of seen.keys()) stretch.demands?.delete(demand);
+    for (const row of rows) {
+      const before = seen.get(demandOf(row));
+      if (before !== undefined && compareReady(row, before) > 0 && !isHalted(row)) this.#hold(row);
+    }
+  }
+
+  /** Notes how far the demands of a read were searched. Removes those from it for which the read does not count. */
+  #advance(seen: Map<string, ReadyKey>, upTo: ReadyKey): void {
     for (const [demand, before] of seen) {
       const known = this.#seen.get(demand) ?? startOfOrder;
       // A row was released meanwhile, so reading continues from there.
       if (compareReady(known, before) < 0) seen.delete(demand);
       else if (compareReady(known, upTo) < 0) this.#seen.set(demand, upTo);
-      if (seen.has(demand) && stretch.last === upTo) stretch.demands?.delete(demand);
-    }
-    for (const row of rows) {
-      const before = seen.get(demandOf(row));
-      if (before !== undefined && compareReady(row, before) > 0 && !isHalted(row)) this.#hold(row);
     }
   }
 

@@ -123,6 +123,11 @@ export interface QueueStore extends StatusStore, ScheduleReads, AuditStore {
    */
   readReady(nodeGroup: string, after: ReadyKey | undefined, limit: number, only?: ReadyChoice): Promise<ReadyRow[]>;
   /**
+   * Returns the key of the first ready row after a key that may have one of these types, without reading the rows in
+   * between. Rows that releases before 0.12.0 have stored may have any type.
+   */
+  seekReady(nodeGroup: string, after: ReadyKey, types: readonly string[]): Promise<ReadyKey | undefined>;
+  /**
    * Reads which demands the next ready rows of a group have, for a number of rows after a key. This read may be long,
    * so it runs beside the commits. It sees everything that was committed before the call, and perhaps more.
    */

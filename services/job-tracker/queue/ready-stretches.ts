@@ -74,13 +74,9 @@ export class ReadyStretches {
     return undefined;
   }
 
-  /**
-   * Returns where `readDemands` should continue: in this stretch if too little is known of it, or without one, where
-   * nothing is known.
-   */
-  unread(stretch?: Stretch): ReadyKey | undefined {
-    if (stretch === undefined ? this.#known : stretch.rows <= 2 * this.#most.stretch) return undefined;
-    return this.#startOf(this.#stretches.findIndex((each) => each === stretch || each.rows === unknownRows));
+  /** Returns the first key after which nothing is known, or undefined if all is explored. */
+  unread(): ReadyKey | undefined {
+    return this.#known ? undefined : this.#startOf(this.#stretches.findIndex(({ rows }) => rows === unknownRows));
   }
 
   /** Replaces the notes after a key by what `readDemands` has found there. */

@@ -10,10 +10,11 @@ import { storeParent } from '../frame/disk.js';
 import { median } from '../frame/statistics.js';
 import type { StoreName } from '../options.js';
 import { LightWorker } from '../ours/light-worker.js';
-import { startTrackers } from '../ours/servers.js';
+import { allOwn, startTrackers, type Trackers } from '../ours/servers.js';
 
 /** Number of workers that connect one after the other, each for one job. */
 const workers = 15;
+const restarts = 3;
 const group = 'work';
 
 /** Costs of other operations beside a backlog, in milliseconds. */
@@ -22,6 +23,8 @@ export interface BacklogCosts {
   thousandLines: number;
   /** Time from the submit of a job of another type until a worker gets it. */
   otherType: number;
+  /** The same for the first job after the tracker was killed and has taken over again. */
+  afterRestart: number;
 }
 
 /** Submits a file of jobs of one type that nobody runs, then jobs of another type, each with a free worker. */
@@ -37,7 +40,10 @@ export async function backlogCosts(store: StoreName, jobs: number): Promise<Back
     const thousandLines = ((systemClock.monotonic() - from) / jobs) * 1_000;
     const took: number[] = [];
     for (let number = 0; number < workers; number++) took.push(await firstJob(client, address, number));
-    return { thousandLines, otherType: median(took) };
+    const restarted: number[] = [];
+    for (let number = 0; number < restarts; number++)
+      restarted.push(await firstJobAfterRestart(trackers, workers + number));
+    return { thousandLines, otherType: median(took), afterRestart: median(restarted) };
   } finally {
     await client.close();
     await trackers.stop();
@@ -59,6 +65,20 @@ async function submit(file: string, target: string): Promise<void> {
   const child = spawn(process.execPath, command, { stdio: ['ignore', 'ignore', 'inherit'] });
   const [code] = (await once(child, 'exit')) as [number | null];
   if (code !== 0) throw new Error(`lts job submit --file ended with ${code}`);
+}
+
+async function firstJobAfterRestart({ servers: [server], addresses }: Trackers, number: number): Promise<number> {
+  await server?.kill();
+  server?.restart();
+  await allOwn(addresses);
+  const client = new JobClient({ trackers: addresses });
+  try {
+    // The first submit connects, and makes the new process load its code.
+    await client.submit({ task_id: `first-${number}`, node_group: 'other' });
+    return await firstJob(client, addresses[0] ?? '', number);
+  } finally {
+    await client.close();
+  }
 }
 
 async function firstJob(client: JobClient, tracker: string, number: number): Promise<number> {

@@ -81,6 +81,7 @@ async function backlogs({ store }: Options, sizes: readonly number[]): Promise<{
   return [
     { name: 'lts job submit --file, for each 1,000 lines', ms: costs.map(({ thousandLines }) => thousandLines) },
     { name: 'first job of a free worker behind jobs of another type', ms: costs.map(({ otherType }) => otherType) },
+    { name: 'the same right after a takeover', ms: costs.map(({ afterRestart }) => afterRestart) },
   ];
 }
 

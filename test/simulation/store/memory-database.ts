@@ -310,6 +310,11 @@ export class MemoryDatabase {
       .map((row) => ({ ...readyRow(row), taskId: row.taskId }));
   }
 
+  seekReady(nodeGroup: string, after: ReadyKey, types: readonly string[]): ReadyKey | undefined {
+    const row = this.#readyBehind(nodeGroup, after).find(({ type }) => types.includes(type));
+    return row && { priority: row.priority, dueAt: row.dueAt, seq: row.seq };
+  }
+
   readDemands(nodeGroup: string, after: ReadyKey | undefined, rows: number): ReadyDemands {
     const looked = this.#readyBehind(nodeGroup, after).slice(0, rows);
     const last = looked.at(-1);

@@ -134,6 +134,10 @@ export class MemoryStore implements QueueStore {
     return this.#run('readReady', (db) => db.readReady(nodeGroup, after, limit, only));
   }
 
+  seekReady(nodeGroup: string, after: ReadyKey, types: readonly string[]): Promise<ReadyKey | undefined> {
+    return this.#run('seekReady', (db) => db.seekReady(nodeGroup, after, types));
+  }
+
   readDemands(nodeGroup: string, after: ReadyKey | undefined, rows: number): Promise<ReadyDemands> {
     return this.#run('readDemands', (db) => db.readDemands(nodeGroup, after, rows));
   }

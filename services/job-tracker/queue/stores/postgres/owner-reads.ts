@@ -58,6 +58,16 @@ const readyText = `${readySelect} FROM (SELECT * ${readyBehind} ${readyOrder} LI
 const chosenText = `${readySelect} FROM (SELECT * ${readyBehind} AND (priority, due_at, seq) <= ($6, $7, $8) ${readyOrder}) l, ${instanceOf}
   WHERE ${demandSql} = ANY ($9::text[]) ORDER BY l.priority, l.due_at, l.seq LIMIT $5`;
 
+/**
+ * Takes the next entry of the index for each type, and checks afterwards whose it is. With a condition on the group, the
+ * planner could search its whole backlog instead.
+ */
+const seekText = `SELECT l.priority, l.due_at AS "dueAt", l.seq FROM lts.node_group g, unnest($5::text[]) t (name), LATERAL (
+    SELECT job_type, group_id, priority, due_at, seq FROM lts.live
+    WHERE state = 2 AND (job_type, group_id, priority, due_at, seq) > (t.name, g.group_id, $2, $3, $4)
+    ORDER BY job_type, group_id, priority, due_at, seq LIMIT 1) l
+  WHERE g.name = $1 AND l.job_type = t.name AND l.group_id = g.group_id ORDER BY 1, 2, 3 LIMIT 1`;
+
 const executingText = `SELECT l.seq, l.id, g.name AS "nodeGroup", l.task_id AS "taskId", i.type, l.priority, l.due_at AS "dueAt", i.due_at AS "scheduledAt", l.attempts AS attempt, l.fence,
     w.node_id AS "nodeId", w.incarnation, l.assigned_at AS "assignedAt", l.state = 4 AS cancelling, l.retry_times AS "retryTimes", l.lost_times AS "lostTimes", i.policy
   FROM unnest($1::int[]) p (part), LATERAL (SELECT * FROM lts.live WHERE part = p.part AND state >= 3 AND seq > $2 ORDER BY part, seq LIMIT $3) l
@@ -84,6 +94,16 @@ export async function readReady(
     policy: policyOf(row.policy),
     job: row.job ?? undefined,
   }));
+}
+
+export async function seekReady(
+  query: RunStatement,
+  nodeGroup: string,
+  { priority, dueAt, seq }: ReadyKey,
+  types: readonly string[],
+): Promise<ReadyKey | undefined> {
+  const { rows } = await query<ReadyKey>(seekText, [nodeGroup, priority, dueAt, seq, ArrayText.of(['', ...types])]);
+  return rows[0];
 }
 
 /** @param limit of each partition */

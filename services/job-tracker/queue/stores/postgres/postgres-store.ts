@@ -69,7 +69,7 @@ import { BlockNotes } from './note-blocks.js';
 import { appendLogs, resendFeedback, settleFeedback } from './lower-lane.js';
 import { onConnection, openStore } from './open.js';
 import { OrderedCalls, type RunStatement } from './ordered-calls.js';
-import { load, nextDue, readExecuting, readReady, recount } from './owner-reads.js';
+import { load, nextDue, readExecuting, readReady, recount, seekReady } from './owner-reads.js';
 import { fenced, owners, release, take } from './ownership.js';
 import { Cutting } from './cutting.js';
 import { Purge } from './purge.js';
@@ -215,6 +215,10 @@ class PostgresStore implements QueueStore {
 
   readReady(nodeGroup: string, after: ReadyKey | undefined, limit: number, only?: ReadyChoice): Promise<ReadyRow[]> {
     return this.#run((query) => readReady(query, nodeGroup, after, limit, only));
+  }
+
+  seekReady(nodeGroup: string, after: ReadyKey, types: readonly string[]): Promise<ReadyKey | undefined> {
+    return this.#run((query) => seekReady(query, nodeGroup, after, types));
   }
 
   readDemands(nodeGroup: string, after: ReadyKey | undefined, rows: number): Promise<ReadyDemands> {

@@ -52,7 +52,7 @@ export function applyBulk(w: WriterState, transitions: readonly Transition[]): O
 function admitAll(w: WriterState, admits: readonly Admit[]): Outcome[] | undefined {
   const instances: unknown[] = [];
   const executing: number[] = [];
-  const ready: number[] = [];
+  const ready: unknown[] = [];
   const waiting: number[] = [];
   const known: Facts[] = [];
   const outcomes: Outcome[] = [];
@@ -65,7 +65,7 @@ function admitAll(w: WriterState, admits: readonly Admit[]): Outcome[] | undefin
     instances.push(seq, t.id, groupId, taskId, t.type, priority, dueAt, t.createdAt, clientId || null, policy, t.job);
     const placement: Placement = dueAt > t.createdAt ? 'waiting' : t.start === undefined ? 'ready' : 'started';
     if (placement === 'waiting') waiting.push(t.partition, dueAt, seq, groupId);
-    else if (t.start === undefined) ready.push(groupId, priority, dueAt, seq);
+    else if (t.start === undefined) ready.push(groupId, priority, dueAt, seq, t.type);
     else executing.push(seq, t.start.fence, w.names.worker(t.start.worker, t.createdAt), t.createdAt);
     outcomes.push({ kind: 'admit', result: 'accepted', seq, placement });
   }

@@ -9,7 +9,7 @@ import type {
   ReadyKey,
   ReadyRow,
 } from '../../queue-store.js';
-import { startOfOrder } from '../../ready-key.js';
+import { compareReady, startOfOrder } from '../../ready-key.js';
 import { taskIdOf } from '../../task-key.js';
 import { policyOf } from '../policy-text.js';
 import { smallJobBytes } from '../small-jobs.js';
@@ -60,6 +60,7 @@ export class OwnerReads {
   readonly #first: Statement<[number, number], ReadyData>;
   readonly #after: Statement<[number, number, number, number, number], ReadyData>;
   readonly #chosen: Statement<[number, number, number, number, number, number, number, string, number], ReadyData>;
+  readonly #ofType: Statement<[string, number, number, number, number], ReadyKey>;
   readonly #executing: Statement<[number, number, number], ExecutingData>;
   readonly #countWaiting: Statement<[number, number, number], { seen: number; rows: number }>;
   readonly #countReady: Statement<[number, number], number>;
@@ -78,6 +79,10 @@ export class OwnerReads {
     this.#chosen = db.prepare(
       `${readySelect} AND (r.priority, r.due_at, r.seq) > (?, ?, ?) AND (r.priority, r.due_at, r.seq) <= (?, ?, ?)
          AND ${demandSql} IN (SELECT value FROM json_each(?)) ${order}`,
+    );
+    this.#ofType = db.prepare(
+      `SELECT priority, due_at AS dueAt, seq FROM ready INDEXED BY ready_type
+       WHERE job_type = ? AND group_id = ? AND (priority, due_at, seq) > (?, ?, ?) ORDER BY priority, due_at, seq LIMIT 1`,
     );
     this.#executing = db.prepare(
       `SELECT x.seq, i.id, g.name AS nodeGroup, i.task_id AS taskId, i.type, i.priority, coalesce(t.due_at, i.due_at) AS dueAt, i.due_at AS scheduledAt, x.attempt, x.fence,
@@ -139,6 +144,15 @@ export class OwnerReads {
     const { upTo, demands } = only;
     const end = [upTo.priority, upTo.dueAt, upTo.seq] as const;
     return this.#chosen.all(groupId, priority, dueAt, seq, ...end, JSON.stringify(demands), limit);
+  }
+
+  seekReady(nodeGroup: string, after: ReadyKey, types: readonly string[]): ReadyKey | undefined {
+    const groupId = this.#w.names.knownGroup(nodeGroup);
+    if (groupId === undefined) return undefined;
+    const firsts = ['', ...types].flatMap((type) =>
+      this.#ofType.all(type, groupId, after.priority, after.dueAt, after.seq),
+    );
+    return firsts.sort(compareReady)[0];
   }
 
   readExecuting(partition: number, afterSeq: number, limit: number): ExecutingRow[] {

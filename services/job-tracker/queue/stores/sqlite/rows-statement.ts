@@ -19,13 +19,17 @@ export class RowsStatement {
     this.#text = text;
   }
 
+  textFor(rows: number): string {
+    return this.#text(Array.from({ length: rows }, () => this.#row).join(', '));
+  }
+
   /** Runs with the values of all rows, one row after the other. Returns whether each has changed a stored row. */
   changesAll(values: readonly unknown[]): boolean {
     const rows = values.length / this.#width;
     if (rows === 0) return true;
     let statement = this.#prepared.get(rows);
     if (statement === undefined) {
-      statement = this.#db.prepare(this.#text(Array.from({ length: rows }, () => this.#row).join(', ')));
+      statement = this.#db.prepare(this.textFor(rows));
       this.#prepared.set(rows, statement);
     }
     return statement.run(...values).changes === rows;

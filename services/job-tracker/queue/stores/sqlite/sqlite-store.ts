@@ -167,6 +167,10 @@ class SqliteStore implements QueueStore {
     return withJobs(await this.#writer.call('readReady', [nodeGroup, after, limit, only]));
   }
 
+  seekReady(nodeGroup: string, after: ReadyKey, types: readonly string[]): Promise<ReadyKey | undefined> {
+    return this.#writer.call('seekReady', [nodeGroup, after, types]);
+  }
+
   readDemands(nodeGroup: string, after: ReadyKey | undefined, rows: number): Promise<ReadyDemands> {
     return this.#read('readDemands', [nodeGroup, after, rows]);
   }

@@ -53,7 +53,8 @@ export function prepareWriterSql(db: Database): WriterSql {
     endTask: run('DELETE FROM task WHERE group_id = ? AND task_id = ? AND next_seq IS NULL'),
 
     addReady: run(
-      'INSERT INTO ready (group_id, priority, due_at, seq, attempts, retry_times, lost_times) VALUES (?, ?, ?, ?, ?, ?, ?)',
+      `INSERT OR FAIL INTO ready (group_id, priority, due_at, seq, attempts, retry_times, lost_times, job_type)
+       SELECT v.*, (SELECT type FROM instance WHERE seq = v.seq) FROM (SELECT ?, ?, ?, ? AS seq, ?, ?, ?) v`,
     ),
     removeReady: run(`DELETE FROM ready WHERE ${readyKey}`),
     readyCounts: db.prepare<[number, number, number, number], Counts>(

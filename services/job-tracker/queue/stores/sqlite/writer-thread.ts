@@ -29,6 +29,7 @@ const served = {
   release: (held: readonly HeldEpoch[]) => writer.release(held),
   load: (partition: number) => writer.load(partition),
   readReady: (...which: Parameters<Writer['readReady']>) => packRows(writer.readReady(...which)),
+  seekReady: (...which: Parameters<Writer['seekReady']>) => writer.seekReady(...which),
   readSchedules: (...which: Parameters<Writer['readSchedules']>) => packRows(writer.readSchedules(...which)),
   readSchedule: (group: string, taskId: string) => writer.readSchedule(group, taskId),
   readUnguardedRuns: (group: string, taskId: string, limit: number) => writer.readUnguardedRuns(group, taskId, limit),

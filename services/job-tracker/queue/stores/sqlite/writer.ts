@@ -124,6 +124,10 @@ export class Writer {
     return this.read((_state, reads) => reads.readReady(nodeGroup, after, limit, only));
   }
 
+  seekReady(nodeGroup: string, after: ReadyKey, types: readonly string[]): ReadyKey | undefined {
+    return this.read((_state, reads) => reads.seekReady(nodeGroup, after, types));
+  }
+
   readExecuting(partition: number, afterSeq: number, limit: number): ExecutingRow[] {
     return this.read((_state, reads) => reads.readExecuting(partition, afterSeq, limit));
   }

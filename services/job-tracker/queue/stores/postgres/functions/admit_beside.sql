@@ -21,7 +21,7 @@ BEGIN
       job => CASE WHEN v_schedule.job <> substring(p_jobs FROM p_admits[o + 10]::int FOR p_admits[o + 11]::int) THEN v_schedule.job END);
     RETURN;
   END IF;
-  SELECT seq, answer, related_id, client_id, priority, CASE WHEN job <> substring(p_jobs FROM p_admits[o + 10]::int FOR p_admits[o + 11]::int) THEN job END AS other
+  SELECT seq, answer, related_id, client_id, priority, CASE WHEN job <> substring(p_jobs FROM p_admits[o + 10]::int FOR p_admits[o + 11]::int) THEN job END AS other, type
   INTO STRICT v_mine FROM lts.instance WHERE id = p_id;
   IF v_mine.seq <> p_seq THEN
     RETURN NEXT lts.outcome(11, v_ord, ARRAY[v_mine.answer], v_mine.related_id, job => v_mine.other);
@@ -55,7 +55,7 @@ BEGIN
     v_state := CASE WHEN v_old.state = 0 THEN 0 ELSE v_state END;
     RETURN NEXT lts.outcome(9, v_ord, ARRAY[p_seq, v_state, v_old.seq, v_old.state], v_old.id);
   END IF;
-  INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id)
+  INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type)
   VALUES (p_seq, v_due, p_id, p_part, p_group, v_mine.priority, v_mine.client_id, v_state, CASE WHEN v_state = 3 THEN 1 ELSE 0 END, 0, 0,
-    CASE WHEN v_state = 3 THEN p_worker END, CASE WHEN v_state = 3 THEN p_admits[o + 12] END, CASE WHEN v_state = 3 THEN v_created END, p_task);
+    CASE WHEN v_state = 3 THEN p_worker END, CASE WHEN v_state = 3 THEN p_admits[o + 12] END, CASE WHEN v_state = 3 THEN v_created END, p_task, v_mine.type);
 END $$;

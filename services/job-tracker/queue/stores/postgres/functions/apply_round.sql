@@ -37,13 +37,13 @@ BEGIN
           p_tasks[p_admit + k], p_texts[p_admits[o + 4]], p_texts[p_admits[o + 5]], substring(p_jobs FROM p_admits[o + 10]::int FOR p_admits[o + 11]::int)
         FROM (SELECT k, (p_admit + k - 1) * 13 AS o FROM generate_series(1, p_admit_count) k) a
         ON CONFLICT (id) DO NOTHING
-        RETURNING seq, due_at, created_at, id, group_id, priority, client_id, task_id
+        RETURNING seq, due_at, created_at, id, group_id, priority, client_id, task_id, type
       ), placed AS (
-        INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id)
+        INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type)
         SELECT seq, due_at, id, p_group_parts[p_admits[o + 2]], group_id, priority, client_id,
           CASE WHEN due_at > created_at THEN 1 WHEN p_admits[o + 12] < 0 THEN 2 ELSE 3 END,
           CASE WHEN starts THEN 1 ELSE 0 END, 0, 0,
-          CASE WHEN starts THEN p_worker_ids[p_admits[o + 13]] END, CASE WHEN starts THEN p_admits[o + 12] END, CASE WHEN starts THEN created_at END, task_id
+          CASE WHEN starts THEN p_worker_ids[p_admits[o + 13]] END, CASE WHEN starts THEN p_admits[o + 12] END, CASE WHEN starts THEN created_at END, task_id, type
         FROM (
           SELECT *, due_at <= created_at AND p_admits[o + 12] >= 0 AS starts FROM (
             SELECT *, (p_admit - 1 + CASE WHEN v_dense THEN seq - v_first + 1 ELSE array_position(v_seqs, seq) END)::int * 13 AS o FROM taken OFFSET 0

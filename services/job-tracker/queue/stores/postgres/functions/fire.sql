@@ -36,9 +36,9 @@ BEGIN
     INSERT INTO lts.instance (seq, created_at, due_at, id, group_id, priority, client_id, answer, task_id, type, policy, job)
     SELECT seq, at, time, id, group_id, priority, CASE WHEN state < 5 THEN client_id END, 0, key, type, policy, job FROM due
   ), placed AS (
-    INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id)
+    INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type)
     SELECT seq, CASE WHEN state = 1 THEN lts.end_of_time() ELSE time END, id, part, group_id, priority, client_id, state, CASE WHEN state = 3 THEN 1 ELSE 0 END, 0, 0,
-      worker_id, fence, CASE WHEN state = 3 THEN at END, key
+      worker_id, fence, CASE WHEN state = 3 THEN at END, key, type
     FROM due WHERE state < 5
   ), passed AS (
     INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, message) SELECT seq, at, id, state, 0, 0, 0, message FROM due WHERE state > 5
