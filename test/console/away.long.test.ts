@@ -3,11 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { packageRoot } from '../../shared/package-root.js';
+import { post, startConsole } from '../bench/console/start-console.js';
+import { startTrackers } from '../bench/ours/servers.js';
+import { eventually } from '../kit/eventually.js';
 import { lts } from '../kit/lts.js';
 import { serveNginx } from '../kit/nginx.js';
 import { lastingPort } from '../kit/ports.js';
 import { ServiceProcess } from '../kit/service-process.js';
-import { openPage, startBrowser, type WatchedPage } from './browser.js';
+import { listPages, openPage, startBrowser, type WatchedPage } from './browser.js';
 
 /** Starts services that end with the test. */
 function start(words: readonly string[]): ServiceProcess {
@@ -63,6 +66,42 @@ it('a page keeps what it shows while the cluster or the console is away, says so
   await server.address();
   await submit('third');
   await page.getByRole('link', { name: 'third' }).waitFor();
+});
+
+it('every page says that its tracker was killed, or that there is none, and goes on when it is back', async () => {
+  const { addresses, servers, stop } = await startTrackers({ parent: tmpdir(), store: 'sqlite', trackers: 1 });
+  onTestFinished(stop);
+  const site = await startConsole(tmpdir(), addresses);
+  onTestFinished(site.stop);
+  const browser = await startBrowser();
+  onTestFinished(() => browser.close());
+  const submit = (job: object): Promise<string> =>
+    post(site.url, 'JobService/SubmitJob', { job: { node_group: 'g', ...job } });
+  await submit({ task_id: 'yearly', cron_expression: '0 0 1 1 *' });
+  const id = /"instance_id":"([^"]+)/.exec(await submit({ task_id: 'waits' }))?.[1];
+  const tabs: WatchedPage[] = [];
+  for (const path of [...listPages, `runs/${id}`, 'schedules/g/yearly', 'types/g/=default']) {
+    const tab = await openPage(browser);
+    await tab.page.goto(site.url + path);
+    tabs.push(tab);
+  }
+  const all = async (selector: string): Promise<void> => {
+    for (const { page } of tabs)
+      await eventually(async () => (await page.locator(selector).count()) > 0, {
+        what: `${page.url()} has ${selector}`,
+      });
+  };
+  const well = 'main:has(h1):not(:has(.loading, .old, .failure))';
+  await all(well);
+  await servers[0]?.kill();
+  await all('main:has(.old) .failure');
+  for (const { page } of tabs) await page.reload();
+  await all('main .failure');
+  servers[0]?.restart();
+  await all(well);
+  expect(
+    tabs.flatMap(({ complaints }) => complaints).filter((text) => !text.includes('Failed to load resource')),
+  ).toEqual([]);
 });
 
 it('the console works below a path of a proxy, as docs/console.md sets it up', async () => {

@@ -11,6 +11,19 @@ export function startBrowser(): Promise<Browser> {
   return chromium.launch({ executablePath: program, args: ['--no-sandbox'] });
 }
 
+/** Addresses of the pages that every cluster has. */
+export const listPages = [
+  '',
+  'runs',
+  'failures',
+  'types',
+  'schedules',
+  'schedules?view=day',
+  'groups',
+  'nodes',
+  'audit',
+];
+
 /** How a page is looked at. */
 export interface View {
   width: number;

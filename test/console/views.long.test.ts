@@ -1,13 +1,18 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { packageRoot } from '../../shared/package-root.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { eventually } from '../kit/eventually.js';
-import { openPage, startBrowser, type WatchedPage } from './browser.js';
+import { listPages, openPage, startBrowser, type WatchedPage } from './browser.js';
 import { type SampleCluster, startEmptyCluster, startSampleCluster } from './sample-cluster.js';
 
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
+
+/** Where a picture of each page in each view is kept. */
+const pictures = join(packageRoot, 'dist/pictures');
 
 /** Texts of users that would break a page which takes them for anything but text. */
 const hostile = '<img src=x onerror=alert(1)>"\'&${1}{{2}}\u202Eevil\u0007 ';
@@ -88,9 +93,14 @@ describe.each(['en', 'zh-CN'] as const)('in %s', (language) => {
     const tab = await openPage(browser, { width, theme, language });
     onTestFinished(() => tab.context.close());
     const faults: Record<string, unknown[]> = {};
-    for (const path of paths) faults[path] = await faultsOf(tab, cluster.url + path);
-    for (const path of theme === 'light' ? ['', 'runs', 'failures', 'types', 'schedules', 'groups', 'nodes'] : [])
-      faults[`empty ${path}`] = await faultsOf(tab, empty.url + path);
+    const look = async (name: string, url: string): Promise<void> => {
+      faults[name] = await faultsOf(tab, url);
+      await tab.page.screenshot({
+        path: join(pictures, `${language}-${width}-${theme}`, `${name.replaceAll(/\W+/g, '-')}.png`),
+      });
+    };
+    for (const [i, path] of paths.entries()) await look(`${i} ${/^\w*/.exec(path)?.[0]}`, cluster.url + path);
+    for (const path of theme === 'light' ? listPages : []) await look(`empty ${path}`, empty.url + path);
     expect(Object.fromEntries(Object.entries(faults).filter(([, list]) => list.length > 0))).toEqual({});
   });
 });

@@ -28,7 +28,7 @@ function packedEvent(index: number, { blocks }: Answer): Buffer {
 
 /** Sends a page the results of its calls, and again whenever they change. Each event has the number of its call. */
 export function sendEvents(context: Context, { caller, callers, looks, first, clock }: EventParts): Response {
-  const { watch = '', at = '' } = context.req.query();
+  const { watch = '', at = '', patches } = context.req.query();
   const watched = readWatched(watch);
   first.note(caller, at, watched);
   context.header('X-Accel-Buffering', 'no');
@@ -38,6 +38,7 @@ export function sendEvents(context: Context, { caller, callers, looks, first, cl
     if (isPacked) await stream.write(gzipHead);
     // Only the latest result of each call is kept for a browser that reads slowly.
     const unsent = new Map<number, Answer>();
+    const sent = new Map<number, Answer>();
     let wake = (): void => undefined;
     const ends = watched.map(({ method, request }, index) =>
       looks.watch(caller, method, request, (seen) => {
@@ -57,8 +58,11 @@ export function sendEvents(context: Context, { caller, callers, looks, first, cl
       wake();
     });
     while (!stream.aborted) {
-      for (const [index, seen] of [...unsent]) {
+      for (const [index, latest] of unsent) {
         unsent.delete(index);
+        const seen = latest.after(sent.get(index));
+        // A page that has been open since an earlier release does not ask for patches.
+        if (patches !== undefined) sent.set(index, latest);
         await stream.write(isPacked ? packedEvent(index, seen) : `event: ${index}\ndata: ${seen.text}\n\n`);
       }
       if (unsent.size > 0 || stream.aborted) continue;

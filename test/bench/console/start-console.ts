@@ -31,3 +31,11 @@ export async function startConsole(parent: string, trackers: readonly string[]):
     throw error;
   }
 }
+
+/** Calls a method as a page does, and returns the text of the answer. */
+export async function post(url: string, method: string, request: object): Promise<string> {
+  const headers = { 'content-type': 'application/json' };
+  const answer = await fetch(`${url}lts.v1.${method}`, { method: 'POST', headers, body: JSON.stringify(request) });
+  if (!answer.ok) throw new Error(`${method}: ${await answer.text()}`);
+  return answer.text();
+}

@@ -20,6 +20,7 @@ export class LightWorker {
   readonly #slots: number;
   #granted = 0;
   #sequence = 0;
+  #logSequence = 0;
   #results: TaskResult[] = [];
   #online: () => void = () => undefined;
   #gathering = false;
@@ -28,7 +29,14 @@ export class LightWorker {
    * @param run is called for every task
    * @param types that it runs; none: all
    */
-  constructor(tracker: string, nodeGroup: string, slots: number, run: () => Promise<void>, types: string[] = []) {
+  constructor(
+    tracker: string,
+    nodeGroup: string,
+    slots: number,
+    run: () => Promise<void>,
+    types: string[] = [],
+    nodeId = nodeGroup,
+  ) {
     this.#run = run;
     this.#slots = slots;
     const client = new contract.WorkerService(tracker, credentials.createInsecure(), {
@@ -38,7 +46,7 @@ export class LightWorker {
     this.#call.on('data', (frame: WorkResponse__Output) => this.#take(frame));
     this.#call.on('error', () => undefined);
     this.#call.write({
-      hello: { node_id: nodeGroup, incarnation: this.#incarnation, node_group: nodeGroup, types, work_threads: slots },
+      hello: { node_id: nodeId, incarnation: this.#incarnation, node_group: nodeGroup, types, work_threads: slots },
     });
   }
 
@@ -47,6 +55,18 @@ export class LightWorker {
     return new Promise((resolve) => {
       this.#online = resolve;
     });
+  }
+
+  /** Logs so many lines of an attempt, each with its number. */
+  log(instanceId: string, attempt: number, from: number, count: number): void {
+    const at = systemClock.now();
+    const lines = Array.from({ length: count }, (_, i) => ({
+      instance_id: instanceId,
+      attempt,
+      at,
+      text: `row ${from + i} is imported`,
+    }));
+    this.#call.write({ logs: { sequence: ++this.#logSequence, lines } });
   }
 
   close(): void {

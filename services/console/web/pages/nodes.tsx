@@ -6,7 +6,7 @@ import { Loaded } from '../parts/loaded.js';
 import { Missing } from '../parts/missing.js';
 import { type Column, Table } from '../parts/table.js';
 import { Command, Time } from '../parts/text.js';
-import { addressOf, place } from '../state/address.js';
+import { addressOf, place, setQuery } from '../state/address.js';
 import { call } from '../state/call.js';
 import { type Node, num } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
@@ -14,6 +14,8 @@ import { t } from '../texts/texts.js';
 
 /** A clock that is further off makes times and leases unreliable. */
 const offsetMs = 1_000;
+/** Rows of one kind that are drawn until somebody asks for all. */
+const mostRows = 200;
 
 function kindOf({ kind }: Node): keyof typeof t.kinds {
   return (kind ?? 'NODE_KIND_JOB_CLIENT').replace('NODE_KIND_', '') as keyof typeof t.kinds;
@@ -109,10 +111,45 @@ function Drain({ node }: { node: Node }): JSX.Element | null {
   );
 }
 
+/** Whether each word is in one of the things that the row of a node shows. */
+function hasWords(node: Node, words: readonly string[]): boolean {
+  const { node_id: id, node_group: group, host, address, version, tags = [] } = node;
+  const text = [id, group, host, address, version, t.nodeStates[stateOfNode(node)], ...tags].join(' ').toLowerCase();
+  return words.every((word) => text.includes(word));
+}
+
+/** The nodes of one kind, those first that need somebody. */
+function NodeList({ title, nodes }: { title: string; nodes: readonly Node[] }): JSX.Element {
+  const sorted = nodes.toSorted((a, b) => Number(isSick(b)) - Number(isSick(a)));
+  const rows = place.value.query.has('all') ? sorted : sorted.slice(0, mostRows);
+  return (
+    <section>
+      <h2>
+        {title} <span class="soft">{nodes.length}</span>
+      </h2>
+      <Table
+        label={title}
+        class="nodes"
+        columns={columns()}
+        rows={rows}
+        keyOf={(node) => `${node.node_id} ${node.node_group} ${node.incarnation}`}
+        classOf={(node) => (isSick(node) ? 'bad' : '')}
+      />
+      {rows.length < nodes.length && (
+        <button type="button" class="quiet" onClick={() => setQuery({ all: '1' })}>
+          {t.andMore(nodes.length - rows.length)}
+        </button>
+      )}
+    </section>
+  );
+}
+
 /** Who is there, full, sick or old? */
 export function Nodes(): JSX.Element {
   const found = useWatch('AdminService/ListNodes', {});
   const group = place.value.query.get('group');
+  const text = place.value.query.get('text') ?? '';
+  const words = text.toLowerCase().match(/\S+/g) ?? [];
   return (
     <>
       <header class="page-head">
@@ -123,34 +160,31 @@ export function Nodes(): JSX.Element {
           </a>
         )}
       </header>
+      <div class="filters">
+        <div class="fields">
+          <label>
+            <span>{t.find}</span>
+            <input data-search value={text} onInput={(event) => setQuery({ text: event.currentTarget.value })} />
+          </label>
+        </div>
+      </div>
       <Loaded watched={found}>
-        {({ nodes = [], missing = [] }) => (
-          <>
-            <Missing addresses={missing} />
-            {(['JOB_TRACKER', 'TASK_TRACKER', 'JOB_CLIENT'] as const).map((kind) => {
-              const fitting = nodes.filter(
-                (node) => kindOf(node) === kind && (group === null || node.node_group === group),
-              );
-              if (fitting.length === 0)
-                return kind === 'TASK_TRACKER' ? <NoWorker key={kind} group={group ?? 'demo'} /> : null;
-              return (
-                <section key={kind}>
-                  <h2>
-                    {t.kinds[kind]} <span class="soft">{fitting.length}</span>
-                  </h2>
-                  <Table
-                    label={t.kinds[kind]}
-                    class="nodes"
-                    columns={columns()}
-                    rows={fitting}
-                    keyOf={(node) => `${node.node_id} ${node.node_group} ${node.incarnation}`}
-                    classOf={(node) => (isSick(node) ? 'bad' : '')}
-                  />
-                </section>
-              );
-            })}
-          </>
-        )}
+        {({ nodes = [], missing = [] }) => {
+          const fitting = nodes.filter(
+            (node) => (group === null || node.node_group === group) && hasWords(node, words),
+          );
+          return (
+            <>
+              <Missing addresses={missing} />
+              {words.length > 0 && fitting.length === 0 && <p class="empty">{t.nothingFits}</p>}
+              {(['JOB_TRACKER', 'TASK_TRACKER', 'JOB_CLIENT'] as const).map((kind) => {
+                const ofKind = fitting.filter((node) => kindOf(node) === kind);
+                if (ofKind.length > 0) return <NodeList key={kind} title={t.kinds[kind]} nodes={ofKind} />;
+                return kind === 'TASK_TRACKER' && words.length === 0 && <NoWorker key={kind} group={group ?? 'demo'} />;
+              })}
+            </>
+          );
+        }}
       </Loaded>
     </>
   );

@@ -1,17 +1,15 @@
 import type { JSX } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { formatCount, formatExactly, formatLogTime, visible } from '../format.js';
 import { place, setQuery } from '../state/address.js';
-import { call } from '../state/call.js';
 import { type LogLine, num } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
 import { textOf } from './dialog.js';
 import { colouredParts } from './log-colours.js';
+import { earlierLines, type LogOf, useLogPages, wholeLog } from './log-pages.js';
 
-const pageSize = 1_000;
-/** Lines that are loaded without being asked for: the last ones. */
-const firstLines = 5_000;
+/** Pages that stay while a log grows: when it is followed, when it is also filtered, and when somebody reads further up. */
+const keptPages = { followed: 2, filtered: 5, read: 100 };
 /** Lines that the browser lays out together. */
 const blockSize = 200;
 
@@ -23,85 +21,43 @@ function levelOf({ level }: LogLine): Level {
   return levels.includes(name) ? name : 'INFO';
 }
 
-/** Lines of a log that are complete, and where the next ones begin. */
-interface Known {
-  lines: readonly LogLine[];
-  /** Token of the page that still grows. Undefined until the end of the log is found. */
-  token: string | undefined;
-  /** Token of the first known line. Empty: it is the first one of the log. */
-  start: string;
-}
-
-/** The end of a log, which is watched while it grows, and what lies before it on request. */
-function useLines(
-  id: string,
-  attempt: number,
-): { lines: readonly LogLine[]; failure: string; earlier: (() => void) | undefined } {
-  const [known, setKnown] = useState<Known>({ lines: [], token: undefined, start: '' });
-  const [failure, setFailure] = useState('');
-  const request = { instance_id: id, attempt, page_size: pageSize };
-  const fail = (error: unknown): void => setFailure(textOf(error));
-  useEffect(() => {
-    let isLeft = false;
-    call('AdminService/ListLogs', { ...request, page_size: 1, last: firstLines }).then(
-      ({ start_token: start = '' }) => isLeft || setKnown({ lines: [], token: start, start }),
-      fail,
-    );
-    return () => {
-      isLeft = true;
-    };
-  }, [id, attempt]);
-  const { token } = known;
-  const tail = useWatch('AdminService/ListLogs', token === undefined ? undefined : { ...request, page_token: token });
-  const next = tail.isOld ? '' : (tail.data?.next_page_token ?? '');
-  useEffect(() => {
-    if (next !== '') setKnown({ ...known, lines: [...known.lines, ...(tail.data?.lines ?? [])], token: next });
-  }, [next]);
-  const loadEarlier = async (): Promise<void> => {
-    // Very long lines may not fit into one page.
-    for (let last = firstLines; last >= 1; last = Math.floor(last / 10)) {
-      const page = await call('AdminService/ListLogs', {
-        ...request,
-        page_size: 10_000,
-        page_token: known.start,
-        last,
-      });
-      if (page.next_page_token !== undefined && last > 1) continue;
-      const [lines, start] = [page.lines ?? [], page.start_token ?? ''];
-      return setKnown((now) => ({ ...now, lines: [...lines, ...now.lines], start }));
-    }
-  };
-  return {
-    lines: tail.isOld ? known.lines : [...known.lines, ...(tail.data?.lines ?? [])],
-    failure,
-    earlier: known.start === '' ? undefined : () => void loadEarlier().catch(fail),
-  };
-}
-
 /** What the runner logged, while it logs. */
 export function Log({ id, attempts, isLive }: { id: string; attempts: number; isLive: boolean }): JSX.Element {
   const { query } = place.value;
   const attempt = Number(query.get('attempt') ?? 0);
   const level = levels.indexOf((query.get('level') ?? 'DEBUG') as Level);
   const find = (query.get('find') ?? '').toLowerCase();
-  const { lines, failure, earlier } = useLines(id, attempt);
   const [isFollowing, follow] = useState(true);
+  const isFiltered = level > 0 || find !== '';
+  const log = { instance_id: id, attempt };
+  const kept = keptPages[!isFollowing ? 'read' : isFiltered ? 'filtered' : 'followed'];
+  const { pages, failure, earlier } = useLogPages(log, attempt === 0 || attempt >= attempts, kept);
+  const fits = (line: LogLine): boolean =>
+    levels.indexOf(levelOf(line)) >= level && (find === '' || (line.text ?? '').toLowerCase().includes(find));
+  const blocks = pages.flatMap(({ token, lines }) => blocksOf(token, lines.filter(fits)));
+  const [loaded, shown] = [countOf(pages), countOf(blocks)];
   const box = useRef<HTMLDivElement>(null);
-  const shown = lines.filter(
-    (line) => levels.indexOf(levelOf(line)) >= level && (find === '' || (line.text ?? '').toLowerCase().includes(find)),
-  );
   useEffect(() => {
-    if (isFollowing && box.current !== null) box.current.scrollTop = box.current.scrollHeight;
-  }, [shown.length, isFollowing]);
+    if (isFiltered && loaded < earlierLines) earlier?.();
+  }, [isFiltered, earlier === undefined]);
+  const followedTo = useRef(0);
+  useLayoutEffect(() => {
+    if (!isFollowing || box.current === null) return;
+    box.current.scrollTop = box.current.scrollHeight;
+    followedTo.current = box.current.scrollTop;
+  }, [shown, blocks.at(-1)?.key, isFollowing]);
   const onScroll = (): void => {
     const element = box.current;
-    if (element !== null) follow(element.scrollHeight - element.scrollTop - element.clientHeight < 30);
+    if (element === null) return;
+    if (element.scrollHeight - element.scrollTop - element.clientHeight < 30) follow(true);
+    // The end also moves away when lines turn out higher than estimated. Only scrolling up means to stop.
+    else if (element.scrollTop < followedTo.current - 30) follow(false);
   };
   return (
     <section class="log">
       <div class="section-head">
         <h2>{t.log}</h2>
-        <Tools attempts={attempts} lines={shown} id={id} />
+        <Tools attempts={attempts} save={() => download(log, fits)} isEmpty={loaded === 0} />
       </div>
       {failure !== '' && <p class="failure">{failure}</p>}
       {earlier && (
@@ -109,7 +65,7 @@ export function Log({ id, attempts, isLive }: { id: string; attempts: number; is
           {t.moreLines}
         </button>
       )}
-      {lines.length === 0 ? (
+      {loaded === 0 ? (
         <p class="hint">{isLive ? t.noLineYet : t.noLines}</p>
       ) : (
         <div
@@ -120,23 +76,38 @@ export function Log({ id, attempts, isLive }: { id: string; attempts: number; is
           aria-label={t.log}
           onScroll={onScroll}
         >
-          {blocksOf(shown).map((block, index) => (
-            <div key={index} class="lines-block">
-              {block.map((line, at) => (
-                <Line key={at} line={line} hasAttempt={attempts > 1 && attempt === 0} />
-              ))}
-            </div>
+          {blocks.map(({ key, lines }) => (
+            <Block key={key} lines={lines} hasAttempt={attempts > 1 && attempt === 0} />
           ))}
         </div>
       )}
-      <p class="hint">{t.lines(formatCount(shown.length), formatCount(lines.length))}</p>
+      <p class="hint">{t.lines(formatCount(shown), formatCount(loaded))}</p>
     </section>
   );
 }
 
-function blocksOf(lines: readonly LogLine[]): LogLine[][] {
-  return Array.from({ length: Math.ceil(lines.length / blockSize) }, (_, index) =>
-    lines.slice(index * blockSize, (index + 1) * blockSize),
+function countOf(parts: readonly { lines: readonly LogLine[] }[]): number {
+  return parts.reduce((sum, { lines }) => sum + lines.length, 0);
+}
+
+function blocksOf(token: string, lines: readonly LogLine[]): { key: string; lines: LogLine[] }[] {
+  return Array.from({ length: Math.ceil(lines.length / blockSize) }, (_, index) => ({
+    key: `${token} ${index}`,
+    lines: lines.slice(index * blockSize, (index + 1) * blockSize),
+  }));
+}
+
+/** Lines that are drawn again only when one of them changes. */
+function Block({ lines, hasAttempt }: { lines: readonly LogLine[]; hasAttempt: boolean }): JSX.Element {
+  return useMemo(
+    () => (
+      <div class="lines-block">
+        {lines.map((line, at) => (
+          <Line key={at} line={line} hasAttempt={hasAttempt} />
+        ))}
+      </div>
+    ),
+    [hasAttempt, lines.length, ...lines],
   );
 }
 
@@ -163,17 +134,35 @@ function Line({ line, hasAttempt }: { line: LogLine; hasAttempt: boolean }): JSX
   );
 }
 
-function download(id: string, lines: readonly LogLine[]): void {
-  const text = lines
-    .map((line) => `${new Date(num(line.at)).toISOString()} ${line.attempt} ${levelOf(line)} ${line.text ?? ''}\n`)
-    .join('');
-  const url = URL.createObjectURL(new Blob([text], { type: 'text/plain' }));
-  Object.assign(document.createElement('a'), { href: url, download: `${id}.log` }).click();
+/** Saves all lines that fit the filter, also those that the page has not loaded. */
+async function download(log: LogOf, fits: (line: LogLine) => boolean): Promise<void> {
+  const texts: string[] = [];
+  for await (const lines of wholeLog(log))
+    for (const line of lines.filter(fits))
+      texts.push(`${new Date(num(line.at)).toISOString()} ${line.attempt} ${levelOf(line)} ${line.text ?? ''}\n`);
+  const url = URL.createObjectURL(new Blob([texts.join('')], { type: 'text/plain' }));
+  Object.assign(document.createElement('a'), { href: url, download: `${log.instance_id}.log` }).click();
   URL.revokeObjectURL(url);
 }
 
-function Tools({ attempts, lines, id }: { attempts: number; lines: readonly LogLine[]; id: string }): JSX.Element {
+function Tools({
+  attempts,
+  isEmpty,
+  save,
+}: {
+  attempts: number;
+  isEmpty: boolean;
+  save: () => Promise<void>;
+}): JSX.Element {
   const { query } = place.value;
+  const [saving, setSaving] = useState<{ isBusy?: boolean; failure?: string }>({});
+  const onSave = (): void => {
+    setSaving({ isBusy: true });
+    save().then(
+      () => setSaving({}),
+      (error: unknown) => setSaving({ failure: textOf(error) }),
+    );
+  };
   return (
     <div class="fields">
       {attempts > 1 && (
@@ -221,9 +210,10 @@ function Tools({ attempts, lines, id }: { attempts: number; lines: readonly LogL
         />
         <span>{t.wrap}</span>
       </label>
-      <button type="button" class="quiet" disabled={lines.length === 0} onClick={() => download(id, lines)}>
+      <button type="button" class="quiet" disabled={isEmpty || saving.isBusy} onClick={onSave}>
         {t.download}
       </button>
+      {saving.failure !== undefined && <p class="failure">{saving.failure}</p>}
     </div>
   );
 }

@@ -1,5 +1,6 @@
 import { type Signal, signal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
+import { type Patch, patched } from '../../live/patch.js';
 import { type Failure, send } from './call.js';
 import type { Method, Request, Response } from './calls.js';
 import { session } from './session.js';
@@ -20,8 +21,15 @@ interface Watch {
   /** Number of parts of the page that need it. */
   users: number;
   seen: Signal<Watched<unknown>>;
-  /** The last answer, as it came. */
+  /** The last answer as JSON. A new stream brings it again. */
   text: string;
+}
+
+/** An answer of the console, or how it differs from the one before on the same stream. */
+interface Answer {
+  data?: unknown;
+  error?: Failure;
+  patch?: Patch;
 }
 
 type Connection = { state: 'connecting' | 'live' | 'paused' } | { state: 'away'; since: number };
@@ -42,10 +50,11 @@ let retry: ReturnType<typeof setTimeout> | undefined;
 let isPlanned = false;
 let isPaused = false;
 
-function take(watch: Watch, text: string): void {
+function take(watch: Watch, answer: Answer): void {
+  const text = JSON.stringify(answer);
   if (watch.text === text) return;
   watch.text = text;
-  const { data, error } = JSON.parse(text) as { data?: unknown; error?: Failure };
+  const { data, error } = answer;
   const before = watch.seen.value;
   // The session was ended elsewhere: this asks who one is, and shows the login.
   if (error?.reason === 'TOKEN_INVALID') void send('GET', 'session').catch(() => undefined);
@@ -69,7 +78,7 @@ function connect(): void {
   sourceKeys = keys;
   if (!isNeeded) return former?.close();
   const opened = new EventSource(
-    `events?${new URLSearchParams({ at: location.pathname + location.search, watch: JSON.stringify(used.map(([, { call }]) => call)) })}`,
+    `events?${new URLSearchParams({ patches: '', at: location.pathname + location.search, watch: JSON.stringify(used.map(([, { call }]) => call)) })}`,
   );
   source = opened;
   // The console forgets answers that nobody watches: what both streams have must not be asked for again.
@@ -78,8 +87,14 @@ function connect(): void {
     connection.value = { state: 'live' };
   };
   opened.onerror = () => onLost(opened, former);
-  for (const [index, [, watch]] of used.entries())
-    opened.addEventListener(String(index), (event) => take(watch, (event as MessageEvent<string>).data));
+  for (const [index, [, watch]] of used.entries()) {
+    let last: Answer = {};
+    opened.addEventListener(String(index), (event) => {
+      const answer = JSON.parse((event as MessageEvent<string>).data) as Answer;
+      last = answer.patch === undefined ? answer : (patched(last, answer.patch) as Answer);
+      take(watch, last);
+    });
+  }
 }
 
 /** The browser connects again by itself, but not after an answer that is no stream. */
@@ -130,9 +145,8 @@ function watchOf(key: string, call: [Method, unknown]): Watch {
 
 /** Takes the answers that came with the document, so that the page has them before it watches. */
 export function takeFirst(): void {
-  const answers = JSON.parse(document.querySelector('#first')?.textContent ?? '{}') as Record<string, unknown>;
-  for (const [key, answer] of Object.entries(answers))
-    take(watchOf(key, JSON.parse(key) as [Method, unknown]), JSON.stringify(answer));
+  const answers = JSON.parse(document.querySelector('#first')?.textContent ?? '{}') as Record<string, Answer>;
+  for (const [key, answer] of Object.entries(answers)) take(watchOf(key, JSON.parse(key) as [Method, unknown]), answer);
 }
 
 /** Repeats a call while the component is shown. An undefined request asks for nothing. */

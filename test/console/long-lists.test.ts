@@ -1,0 +1,79 @@
+import { readFileSync } from 'node:fs';
+import type { Browser, Page } from 'playwright-core';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { post } from '../bench/console/start-console.js';
+import { LightWorker } from '../bench/ours/light-worker.js';
+import { eventually } from '../kit/eventually.js';
+import { openPage, startBrowser } from './browser.js';
+import { type SampleCluster, startEmptyCluster } from './sample-cluster.js';
+
+let cluster: SampleCluster;
+let browser: Browser;
+let page: Page;
+
+beforeAll(async () => {
+  // The workers live in this process, which can be silent for long while the machine is busy.
+  [cluster, browser] = await Promise.all([startEmptyCluster({ pingInterval: '10m' }), startBrowser()]);
+  ({ page } = await openPage(browser));
+});
+
+afterAll(async () => {
+  await browser.close();
+  await cluster.stop();
+});
+
+/** A worker whose job never ends. */
+async function workerOf(group: string): Promise<LightWorker> {
+  const worker = new LightWorker(cluster.suite.trackerAddress, group, 1, () => new Promise(() => undefined));
+  onTestFinished(() => worker.close());
+  await worker.online();
+  return worker;
+}
+
+const rowsIn = (text: string): number[] => [...text.matchAll(/row (\d+) /g)].map(([, number]) => Number(number));
+const shownRows = async (): Promise<number[]> => rowsIn((await page.locator('.lines').textContent()) ?? '');
+const upTo = (last: number, count: number): number[] => Array.from({ length: count }, (_, i) => last - count + i + 1);
+
+it('a long log opens at its end, keeps few lines while it grows, and is saved as a whole', async () => {
+  const worker = await workerOf('import');
+  const { instance_id: id } = await cluster.client.submit({ task_id: 'import', node_group: 'import' });
+  worker.log(id, 1, 1, 8_000);
+  await eventually(async () =>
+    (await post(cluster.url, 'AdminService/ListLogs', { instance_id: id, last: 1 })).includes('row 8000 '),
+  );
+  await page.goto(`${cluster.url}runs/${id}`);
+  expect(await shownRows()).toEqual(upTo(8_000, 1_000));
+
+  worker.log(id, 1, 8_001, 3_500);
+  await eventually(async () => (await shownRows()).includes(11_500));
+  expect(await shownRows()).toEqual(upTo(11_500, 2_500));
+
+  const saved = page.waitForEvent('download');
+  await page.locator('.log button', { hasText: 'Download' }).click();
+  expect(rowsIn(readFileSync(await (await saved).path(), 'utf8'))).toEqual(upTo(11_500, 11_500));
+
+  await page.locator('.log [data-search]').fill('000 is');
+  await eventually(async () => (await shownRows()).includes(5_000));
+  await page.getByText('Load earlier lines').dblclick();
+  await eventually(async () => (await shownRows()).includes(1_000));
+  expect(await shownRows()).toEqual(upTo(11, 11).map((thousands) => thousands * 1_000));
+});
+
+it('of very many workers the first are shown, any is found, and only their changes are sent', async () => {
+  await Promise.all(upTo(210, 210).map((number) => workerOf(`crowd-${number}`)));
+  const session = await page.context().newCDPSession(page);
+  const events: string[] = [];
+  session.on('Network.eventSourceMessageReceived', ({ data }) => events.push(data));
+  await session.send('Network.enable');
+  await page.goto(`${cluster.url}nodes?text=crowd`);
+  await page.getByText('and 10 more').click();
+  await eventually(async () => (await page.locator('[data-row]').count()) === 210);
+  // A worker that comes or goes changes the whole list, so it may take a second job until there is a patch.
+  for (const group of ['crowd-206', 'crowd-207']) {
+    await page.locator('[data-search]').fill(` ${group.toUpperCase()} online`);
+    await cluster.client.submit({ task_id: 'job', node_group: group });
+    await page.locator('[data-row]', { hasText: group }).getByText('1 / 1').waitFor();
+    expect(await page.locator('[data-row]').count()).toBe(1);
+  }
+  expect(Math.min(...events.map(({ length }) => length))).toBeLessThan((events[0]?.length ?? 0) / 4);
+});
