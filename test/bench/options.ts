@@ -22,7 +22,7 @@ export const usage = `npm run bench -- --scenario NAME [options]
   --in-flight N     submit calls in flight (default: for each system those with which it is fastest, as the table shows,
                     64 with --batch 1; throughput only)
   --schedules N     schedules (default 1000000; timers only)
-  --minutes N       how long fires, or the full load, are watched, such as 10 or 0.5 (default 1; timers and retention)
+  --minutes N       how long fires, the full load or open pages are watched, such as 10 or 0.5 (default 1; timers, retention and console)
   --payload N       bytes of payload per job (default 100)
   --rounds N        rounds; medians are shown (default 3; groups, failover and retention 1; growth, timers and waiting have one)
   --peers           the same work on graphile-worker (three ways) and BullMQ as well, alternating round by round
@@ -129,7 +129,7 @@ export function readOptions(args: string[]): Options | undefined {
   const throughput = scenario === 'throughput';
   refuseForeign(scenario, values, 'throughput', ['batch', 'in-flight']);
   refuseForeign(scenario, values, 'timers', ['schedules']);
-  if (scenario !== 'retention') refuseForeign(scenario, values, 'timers', ['minutes']);
+  if (scenario !== 'retention' && scenario !== 'console') refuseForeign(scenario, values, 'timers', ['minutes']);
   const compared = throughput || scenario === 'latency';
   if (values.peers === true && !compared && scenario !== 'timers')
     throw new BadArguments(`--peers belongs to --scenario throughput, latency or timers, not to ${scenario}`);

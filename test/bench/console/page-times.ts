@@ -4,6 +4,7 @@ import { openPage } from '../../console/browser.js';
 import { median } from '../frame/statistics.js';
 import { history } from '../growth/history.js';
 import { whole } from '../scenarios/numbers.js';
+import { post } from './start-console.js';
 
 const times = 5;
 
@@ -59,7 +60,45 @@ export async function pageTimes(browser: Browser, url: string, runs: number): Pr
   return found;
 }
 
-async function timeOf(browser: Browser, url: string, { path, selector }: Shown, isSlow: boolean): Promise<number> {
+/** Time in which a page of 100 runs arrives as JSON, with the slowest of several filters. */
+export async function slowestListMs(url: string): Promise<number> {
+  const filters = [
+    {},
+    { states: ['INSTANCE_STATE_FAILED'] },
+    { type: 'rare' },
+    { task_tracker: 'worker-7' },
+    { node_group: 'group-1' },
+  ];
+  const medians: number[] = [];
+  for (const filter of filters) {
+    const took: number[] = [];
+    while (took.length < times) {
+      const from = systemClock.monotonic();
+      await post(url, 'AdminService/ListInstances', { ...filter, page_size: 100 });
+      took.push(systemClock.monotonic() - from);
+    }
+    medians.push(median(took));
+  }
+  return Math.max(...medians);
+}
+
+/**
+ * A script that logs the time from the start of the navigation until the first frame with the element is drawn. Waiting
+ * from outside would add the pauses between the looks of Playwright, and the time to load its script into the page.
+ */
+const stopwatch = (selector: string): string => `new MutationObserver((_, observer) => {
+  if (document.querySelector(${JSON.stringify(selector)}) === null) return;
+  observer.disconnect();
+  requestAnimationFrame(() => scheduler.postTask(() => console.debug(performance.now()), { priority: 'user-blocking' }));
+}).observe(document, { childList: true, subtree: true });`;
+
+/** Opens a page in a new tab, and returns after how many milliseconds it shows its data. */
+export async function timeOf(
+  browser: Browser,
+  url: string,
+  { path, selector }: Omit<Shown, 'name'>,
+  isSlow: boolean,
+): Promise<number> {
   const { page, context } = await openPage(browser);
   if (isSlow) {
     const session = await context.newCDPSession(page);
@@ -67,10 +106,10 @@ async function timeOf(browser: Browser, url: string, { path, selector }: Shown, 
     await session.send('Network.enable');
     await session.send('Network.emulateNetworkConditions', slow.network);
   }
-  const from = systemClock.monotonic();
+  await page.addInitScript(stopwatch(selector));
+  const reported = page.waitForEvent('console', (message) => message.type() === 'debug');
   await page.goto(url + path, { waitUntil: 'commit' });
-  await page.locator(selector).first().waitFor();
-  const took = systemClock.monotonic() - from;
+  const took = Number((await reported).text());
   await context.close();
   return took;
 }

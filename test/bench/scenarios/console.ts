@@ -1,8 +1,9 @@
 import type { Browser } from 'playwright-core';
 import { startBrowser } from '../../console/browser.js';
+import { type LiveCost, livePages } from '../console/live-pages.js';
 import { writeNumbers } from '../console/numbers-of-days.js';
 import { homeEvents, openPages } from '../console/open-pages.js';
-import { type PageTime, pageTimes } from '../console/page-times.js';
+import { type PageTime, pageTimes, slowestListMs } from '../console/page-times.js';
 import { startConsole } from '../console/start-console.js';
 import type { Contender } from '../contender.js';
 import { lts } from '../contenders/lts.js';
@@ -26,7 +27,8 @@ const mostLoadJobs = 300_000;
 export async function consoleCosts(options: Options): Promise<Report> {
   const browser = await startBrowser();
   try {
-    const pages = await timesWithHistory(browser, options);
+    const { pages, listMs } = await timesWithHistory(browser, options);
+    const live = await livePages(browser, options);
     const cost = await costOfPages(browser, options);
     return {
       text: [
@@ -35,11 +37,22 @@ export async function consoleCosts(options: Options): Promise<Report> {
           ['page', 'ms until its data are visible', 'with a quarter of the processor, 1.6 Mbit/s and 150 ms'],
           pages.map(({ name, ms, slowMs }) => [name, whole(ms), whole(slowMs)]),
         ),
+        `A page of 100 runs arrives after ${whole(listMs)} ms at most.`,
+        `The end of a log of 100,000 lines is visible after ${whole(live.logMs)} ms, a new line after ${whole(live.behindMs)} ms.`,
         table(
-          ['home page open in', 'processor µs a job in the tracker', 'ratio'],
+          [`open for ${options.minutes} min`, 'KB/s', 'changes/s', 'elements', 'growth of the heap, MiB'],
+          [liveRow('1,000 busy workers', live.nodes), liveRow('a log with 1,000 lines/s', live.log)],
+        ),
+        table(
+          ['home page open in', 'processor µs a job in the tracker', 'ratio', 'submit to start p99 ms'],
           [
-            ['no browser', decimals(cost.without), ''],
-            [`${openPagesCount} browsers`, decimals(cost.beside), ratio(cost.beside, cost.without)],
+            ['no browser', decimals(cost.without), '', whole(cost.p99Ms[0] ?? 0)],
+            [
+              `${openPagesCount} browsers`,
+              decimals(cost.beside),
+              ratio(cost.beside, cost.without),
+              whole(cost.p99Ms[1] ?? 0),
+            ],
           ],
         ),
       ].join('\n'),
@@ -49,6 +62,9 @@ export async function consoleCosts(options: Options): Promise<Report> {
         runs: options.jobs,
         page_ms: Object.fromEntries(pages.map(({ name, ms }) => [name, Math.round(ms)])),
         slow_page_ms: Object.fromEntries(pages.map(({ name, slowMs }) => [name, Math.round(slowMs)])),
+        list_ms: Math.round(listMs),
+        log_ms: Math.round(live.logMs),
+        nodes_kb_per_s: live.nodes.kbPerS,
         open_pages: openPagesCount,
         processor_ratio: Math.round((cost.beside / cost.without) * 1_000) / 1_000,
       },
@@ -59,7 +75,14 @@ export async function consoleCosts(options: Options): Promise<Report> {
   }
 }
 
-async function timesWithHistory(browser: Browser, { store, jobs }: Options): Promise<PageTime[]> {
+function liveRow(name: string, { kbPerS, changesPerS, elements, grownMiB }: LiveCost): string[] {
+  return [name, decimals(kbPerS), decimals(changesPerS), whole(elements), decimals(grownMiB)];
+}
+
+async function timesWithHistory(
+  browser: Browser,
+  { store, jobs }: Options,
+): Promise<{ pages: PageTime[]; listMs: number }> {
   const parent = storeParent();
   const trackers = await startTrackers({
     ...{ parent, store, trackers: 1, args: ['--cluster', 'bench', '--partitions', '1'] },
@@ -68,7 +91,7 @@ async function timesWithHistory(browser: Browser, { store, jobs }: Options): Pro
   try {
     const site = await startConsole(parent, trackers.addresses);
     try {
-      return await pageTimes(browser, site.url, jobs);
+      return { pages: await pageTimes(browser, site.url, jobs), listMs: await slowestListMs(site.url) };
     } finally {
       await site.stop();
     }
@@ -94,7 +117,7 @@ interface Cost {
   beside: number;
 }
 
-async function costOfPages(browser: Browser, options: Options): Promise<Cost> {
+async function costOfPages(browser: Browser, options: Options): Promise<Cost & { p99Ms: number[] }> {
   const parent = storeParent();
   const work = { ...options, jobs: Math.min(mostLoadJobs, options.jobs) };
   const took = { without: [] as number[], beside: [] as number[] };
@@ -128,7 +151,7 @@ async function costOfPages(browser: Browser, options: Options): Promise<Cost> {
       await site.stop();
     };
   };
-  await alternate(
+  const standings = await alternate(
     [measured('without', async () => async () => undefined), measured('beside', withPages)],
     (contender) => throughput.work(work, contender),
     options.rounds,
@@ -139,5 +162,9 @@ async function costOfPages(browser: Browser, options: Options): Promise<Cost> {
       );
     },
   );
-  return { without: median(took.without), beside: median(took.beside) };
+  return {
+    without: median(took.without),
+    beside: median(took.beside),
+    p99Ms: standings.map(({ submitToStartMs }) => submitToStartMs.p99),
+  };
 }
