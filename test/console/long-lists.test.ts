@@ -30,6 +30,10 @@ async function workerOf(group: string): Promise<LightWorker> {
   return worker;
 }
 
+const stored = (id: string, row: number): Promise<unknown> =>
+  eventually(async () =>
+    (await post(cluster.url, 'AdminService/ListLogs', { instance_id: id, last: 1 })).includes(`row ${row} `),
+  );
 const rowsIn = (text: string): number[] => [...text.matchAll(/row (\d+) /g)].map(([, number]) => Number(number));
 const shownRows = async (): Promise<number[]> => rowsIn((await page.locator('.lines').textContent()) ?? '');
 const upTo = (last: number, count: number): number[] => Array.from({ length: count }, (_, i) => last - count + i + 1);
@@ -38,9 +42,7 @@ it('a long log opens at its end, keeps few lines while it grows, and is saved as
   const worker = await workerOf('import');
   const { instance_id: id } = await cluster.client.submit({ task_id: 'import', node_group: 'import' });
   worker.log(id, 1, 1, 8_000);
-  await eventually(async () =>
-    (await post(cluster.url, 'AdminService/ListLogs', { instance_id: id, last: 1 })).includes('row 8000 '),
-  );
+  await stored(id, 8_000);
   await page.goto(`${cluster.url}runs/${id}`);
   expect(await shownRows()).toEqual(upTo(8_000, 1_000));
 
@@ -57,6 +59,33 @@ it('a long log opens at its end, keeps few lines while it grows, and is saved as
   await page.getByText('Load earlier lines').dblclick();
   await eventually(async () => (await shownRows()).includes(1_000));
   expect(await shownRows()).toEqual(upTo(11, 11).map((thousands) => thousands * 1_000));
+});
+
+it('a log with wrapped lines shows its end while it grows, and keeps its place when earlier lines are loaded', async () => {
+  const worker = await workerOf('wordy');
+  const { instance_id: id } = await cluster.client.submit({ task_id: 'wordy', node_group: 'wordy' });
+  const inSight = (row: number): Promise<unknown> =>
+    eventually(
+      () =>
+        page.evaluate<boolean>(`{
+      const line = [...document.querySelectorAll('.line')].find((each) => each.textContent.includes('row ${row} '));
+      const [inner, outer] = [line, line?.closest('.lines')].map((each) => each?.getBoundingClientRect());
+      line !== undefined && inner.top < outer.bottom && inner.bottom > outer.top;
+    }`),
+      { what: `row ${row} is in sight` },
+    );
+  const words = 'word '.repeat(80);
+  worker.log(id, 1, 1, 1_200, words);
+  await stored(id, 1_200);
+  await page.goto(`${cluster.url}runs/${id}`);
+  await page.locator('.lines').scrollIntoViewIfNeeded();
+  await inSight(1_200);
+  worker.log(id, 1, 1_201, 300, words);
+  await inSight(1_500);
+  await page.getByText('Load earlier lines').click();
+  await eventually(async () => (await shownRows()).includes(1));
+  await inSight(201);
+  expect(await shownRows()).toEqual(upTo(1_500, 1_500));
 });
 
 it('of very many workers the first are shown, any is found, and only their changes are sent', async () => {

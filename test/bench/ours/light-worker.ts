@@ -58,13 +58,13 @@ export class LightWorker {
   }
 
   /** Logs so many lines of an attempt, each with its number. */
-  log(instanceId: string, attempt: number, from: number, count: number): void {
+  log(instanceId: string, attempt: number, from: number, count: number, text = 'is imported'): void {
     const at = systemClock.now();
     const lines = Array.from({ length: count }, (_, i) => ({
       instance_id: instanceId,
       attempt,
       at,
-      text: `row ${from + i} is imported`,
+      text: `row ${from + i} ${text}`,
     }));
     this.#call.write({ logs: { sequence: ++this.#logSequence, lines } });
   }

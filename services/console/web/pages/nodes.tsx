@@ -114,7 +114,18 @@ function Drain({ node }: { node: Node }): JSX.Element | null {
 /** Whether each word is in one of the things that the row of a node shows. */
 function hasWords(node: Node, words: readonly string[]): boolean {
   const { node_id: id, node_group: group, host, address, version, tags = [] } = node;
-  const text = [id, group, host, address, version, t.nodeStates[stateOfNode(node)], ...tags].join(' ').toLowerCase();
+  const text = [
+    id,
+    group,
+    host,
+    address,
+    version,
+    node.master ? t.master : '',
+    t.nodeStates[stateOfNode(node)],
+    ...tags,
+  ]
+    .join(' ')
+    .toLowerCase();
   return words.every((word) => text.includes(word));
 }
 

@@ -40,7 +40,7 @@ export function useLogPages(
   log: LogOf,
   isAtEnd: boolean,
   keptPages: number,
-): { pages: readonly LogPage[]; failure: string; earlier: (() => void) | undefined } {
+): { pages: readonly LogPage[]; isLoaded: boolean; failure: string; earlier: (() => void) | undefined } {
   const [known, setKnown] = useState<Known>({ pages: [], token: undefined });
   const [failure, setFailure] = useState('');
   const fail = (error: unknown): void => setFailure(textOf(error));
@@ -73,6 +73,7 @@ export function useLogPages(
   };
   return {
     pages: [...known.pages, last],
+    isLoaded: tail.data !== undefined && !tail.isOld,
     failure,
     earlier: start === '' ? undefined : () => void loadEarlier().catch(fail),
   };

@@ -1,10 +1,11 @@
 import type { JSX } from 'preact';
-import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { formatCount, formatExactly, formatLogTime, visible } from '../format.js';
 import { place, setQuery } from '../state/address.js';
 import { type LogLine, num } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 import { textOf } from './dialog.js';
+import { useFollowEnd } from './follow-end.js';
 import { colouredParts } from './log-colours.js';
 import { earlierLines, type LogOf, useLogPages, wholeLog } from './log-pages.js';
 
@@ -27,11 +28,11 @@ export function Log({ id, attempts, isLive }: { id: string; attempts: number; is
   const attempt = Number(query.get('attempt') ?? 0);
   const level = levels.indexOf((query.get('level') ?? 'DEBUG') as Level);
   const find = (query.get('find') ?? '').toLowerCase();
-  const [isFollowing, follow] = useState(true);
+  const { isFollowing, content } = useFollowEnd();
   const isFiltered = level > 0 || find !== '';
   const log = { instance_id: id, attempt };
   const kept = keptPages[!isFollowing ? 'read' : isFiltered ? 'filtered' : 'followed'];
-  const { pages, failure, earlier } = useLogPages(log, attempt === 0 || attempt >= attempts, kept);
+  const { pages, isLoaded, failure, earlier } = useLogPages(log, attempt === 0 || attempt >= attempts, kept);
   const fits = (line: LogLine): boolean =>
     levels.indexOf(levelOf(line)) >= level && (find === '' || (line.text ?? '').toLowerCase().includes(find));
   const blocks = pages.flatMap(({ token, lines }) => blocksOf(token, lines.filter(fits)));
@@ -40,18 +41,10 @@ export function Log({ id, attempts, isLive }: { id: string; attempts: number; is
   useEffect(() => {
     if (isFiltered && loaded < earlierLines) earlier?.();
   }, [isFiltered, earlier === undefined]);
-  const followedTo = useRef(0);
-  useLayoutEffect(() => {
-    if (!isFollowing || box.current === null) return;
-    box.current.scrollTop = box.current.scrollHeight;
-    followedTo.current = box.current.scrollTop;
-  }, [shown, blocks.at(-1)?.key, isFollowing]);
-  const onScroll = (): void => {
-    const element = box.current;
-    if (element === null) return;
-    if (element.scrollHeight - element.scrollTop - element.clientHeight < 30) follow(true);
-    // The end also moves away when lines turn out higher than estimated. Only scrolling up means to stop.
-    else if (element.scrollTop < followedTo.current - 30) follow(false);
+  const showEarlier = (): void => {
+    // The browser keeps the place when lines come above it, unless the box is at its very top.
+    box.current?.scrollTo(0, 1);
+    earlier?.();
   };
   return (
     <section class="log">
@@ -61,12 +54,12 @@ export function Log({ id, attempts, isLive }: { id: string; attempts: number; is
       </div>
       {failure !== '' && <p class="failure">{failure}</p>}
       {earlier && (
-        <button type="button" class="quiet" onClick={earlier}>
+        <button type="button" class="quiet" onClick={showEarlier}>
           {t.moreLines}
         </button>
       )}
       {loaded === 0 ? (
-        <p class="hint">{isLive ? t.noLineYet : t.noLines}</p>
+        <p class="hint">{!isLoaded ? t.loading : isLive ? t.noLineYet : t.noLines}</p>
       ) : (
         <div
           ref={box}
@@ -74,11 +67,12 @@ export function Log({ id, attempts, isLive }: { id: string; attempts: number; is
           tabIndex={0}
           role="log"
           aria-label={t.log}
-          onScroll={onScroll}
         >
-          {blocks.map(({ key, lines }) => (
-            <Block key={key} lines={lines} hasAttempt={attempts > 1 && attempt === 0} />
-          ))}
+          <div ref={content}>
+            {blocks.map(({ key, lines }) => (
+              <Block key={key} lines={lines} hasAttempt={attempts > 1 && attempt === 0} />
+            ))}
+          </div>
         </div>
       )}
       <p class="hint">{t.lines(formatCount(shown), formatCount(loaded))}</p>
