@@ -3,9 +3,7 @@ import type { ChannelOptions } from '@grpc/grpc-js';
 /** Largest message in either direction: a batch of 4 MiB and its envelope. */
 export const maxMessageBytes = 4 * 1024 * 1024 + 64 * 1024;
 
-const common: ChannelOptions = {
-  // Nobody reads these statistics, which cost time for each message.
-  'grpc.enable_channelz': 0,
+const keepalive: ChannelOptions = {
   'grpc.keepalive_time_ms': 10_000,
   'grpc.keepalive_timeout_ms': 5_000,
   'grpc.keepalive_permit_without_calls': 1,
@@ -15,14 +13,16 @@ const common: ChannelOptions = {
 
 /** Options of every server: bounded messages, streams and memory per session. */
 export const serverOptions: ChannelOptions = {
-  ...common,
+  ...keepalive,
   'grpc.max_concurrent_streams': 256,
   'grpc-node.max_session_memory': 64,
 };
 
 /** Options of every client: no hidden retries (ours carry ids), no proxy, dead peers are noticed. */
 export const clientOptions: ChannelOptions = {
-  ...common,
+  ...keepalive,
+  // Nobody reads these statistics of each message. Servers keep them: without them, forceShutdown closes no connection.
+  'grpc.enable_channelz': 0,
   'grpc.enable_retries': 0,
   'grpc.enable_http_proxy': 0,
   'grpc.initial_reconnect_backoff_ms': 200,
