@@ -74,7 +74,7 @@ describe('RunParts', () => {
       for (let i = 0; i < 2_500; i++) yield await Promise.resolve({ payload: 'x' });
     };
     expect(await parts.add(source())).toBe(2_500);
-    expect(sent.map((batch) => batch.length)).toEqual([1_000, 1_000, 500]);
+    expect(sent.map((batch) => batch.length)).toEqual([500, 500, 500, 500, 500]);
   });
 
   it('sends only those again that may be accepted later', async () => {

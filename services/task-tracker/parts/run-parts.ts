@@ -13,11 +13,9 @@ import type { ShardWorker } from './balance-shards.js';
 import type { OwnerCalls } from './owner-calls.js';
 import { type Part, sendParts } from './send-parts.js';
 
-/** Limits of one call. */
-const mostInBatch = 250;
+/** Limits of one call. Other jobs of the group wait for its commit. */
+const mostInBatch = 500;
 const mostBytes = 2 * 1024 * 1024;
-/** Calls at the same time. More parts on their way are no faster, and other jobs of the group wait for their commits. */
-const mostInFlight = 2;
 
 const live: InstanceState[] = [
   'INSTANCE_STATE_WAITING',
@@ -101,16 +99,15 @@ export class RunParts {
     partOf: (part: T) => Part,
     ids?: Map<string, string>,
   ): Promise<number> {
-    const sending = new Set<Promise<void>>();
-    let failure: unknown;
+    let sending = Promise.resolve();
+    // One call at a time keeps the parts in their order. The next batch is made meanwhile.
     const send = async (batch: Part[]): Promise<void> => {
-      const sent = sendParts(this.#calls, this.#owner.signal, batch)
-        .then((stored) => stored.forEach((id, i) => ids?.set(batch[i]?.name ?? '', id)))
-        .catch((error: unknown) => void (failure ??= error))
-        .finally(() => sending.delete(sent));
-      sending.add(sent);
-      if (sending.size >= mostInFlight) await Promise.race(sending);
-      if (failure !== undefined) throw failure;
+      await sending;
+      sending = sendParts(this.#calls, this.#owner.signal, batch).then((stored) =>
+        stored.forEach((id, i) => ids?.set(batch[i]?.name ?? '', id)),
+      );
+      // It may reject before it is awaited.
+      sending.catch(() => undefined);
     };
     let batch: Part[] = [];
     let bytes = 0;
@@ -127,8 +124,7 @@ export class RunParts {
       count++;
     }
     if (batch.length > 0) await send(batch);
-    await Promise.all(sending);
-    if (failure !== undefined) throw failure;
+    await sending;
     return count;
   }
 
