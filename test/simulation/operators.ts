@@ -6,6 +6,8 @@ import type { World } from './world.js';
 const values = { backlog: [5, 50, 200], maxRunning: [1, 2, 4], startsPerSecond: [0.5, 2, 20] };
 const none: LimitChange = { backlog: null, maxRunning: null, startsPerSecond: null, isPaused: false };
 const againMs = 1_000;
+/** Time after the last request in which it may still take effect, and must then be undone, too. */
+const lateMs = 10_000;
 
 /** Operators who change the cluster while it works: they set limits of groups and drain trackers. */
 export class Operators {
@@ -74,7 +76,8 @@ export class Operators {
   }
 
   #undo(): void {
-    if (this.#drained.length + this.#limited.length === 0) return;
+    const isQuiet = this.#world.scheduler.now > this.#endsAt + lateMs;
+    if (isQuiet && this.#drained.length + this.#limited.length === 0) return;
     for (const nodeId of this.#drained) this.#ask(`undrain ${nodeId}`, ({ parts }) => parts.drain.undrain(nodeId));
     for (const nodeGroup of this.#limited) this.#limit(nodeGroup, none);
     this.#world.scheduler.after(againMs, 'operators undo what they did', () => this.#undo());
