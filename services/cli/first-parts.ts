@@ -2,7 +2,7 @@ import type { Instance__Output } from '../../shared/grpc/generated/lts/v1/Instan
 import type { InstanceState } from '../../shared/grpc/generated/lts/v1/InstanceState.js';
 import type { ListInstancesResponse__Output } from '../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
 import { formatRows } from './columns.js';
-import { stateOf } from './instances.js';
+import { readAttempts, stateOf } from './instances.js';
 import type { Target } from './target.js';
 
 /** Parts that are shown of a run. */
@@ -23,9 +23,15 @@ export async function firstParts(target: Target, parent: string): Promise<string
   const shown = [...new Map(all.map((part) => [part.instance_id, part])).values()].slice(0, mostShown);
   const rest =
     newest.next_page_token === '' && shown.length < mostShown ? '' : `\nall: lts job list --parent ${parent}`;
-  return `${formatRows({ head: ['part', 'state', 'attempts', 'worker', 'message'], rows: shown.map(rowOf) })}${rest}`;
+  const rows: (string | number)[][] = [];
+  for (const part of shown)
+    rows.push([part.job?.task_id ?? '', stateOf(part), part.attempt, await workerOf(target, part), part.message]);
+  return `${formatRows({ head: ['part', 'state', 'attempts', 'worker', 'message'], rows })}${rest}`;
 }
 
-function rowOf(part: Instance__Output): (string | number)[] {
-  return [part.job?.task_id ?? '', stateOf(part), part.attempt, part.task_tracker, part.message];
+/** Lists name only the workers of running parts. For the others it is in their last attempt. */
+async function workerOf(target: Target, part: Instance__Output): Promise<string> {
+  if (part.task_tracker !== '' || part.attempt === 0) return part.task_tracker;
+  const attempts = await readAttempts(target, part.instance_id);
+  return attempts.at(-1)?.task_tracker ?? '';
 }

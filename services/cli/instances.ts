@@ -1,5 +1,6 @@
 import type { ValuesOf } from '../../shared/config/settings.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
+import type { Attempt__Output } from '../../shared/grpc/generated/lts/v1/Attempt.js';
 import type { Instance__Output } from '../../shared/grpc/generated/lts/v1/Instance.js';
 import type { whichOptions } from './command-options.js';
 import { shortName } from './output.js';
@@ -69,4 +70,12 @@ export function stateOf(instance: Instance__Output): string {
 export function refuseNoState({ all, state }: { all: boolean; state: readonly string[] | undefined }): void {
   if (!all && state?.length === 0)
     throw new UsageError('--state is empty; does a variable of the shell have no value? For all jobs there is --all');
+}
+
+/** Reads the attempts of an instance, oldest first. */
+export async function readAttempts(target: Target, id: string): Promise<Attempt__Output[]> {
+  const { attempts } = await target.call<{ attempts: Attempt__Output[] }>((clients, call, answer) =>
+    clients.admin.listAttempts({ instance_id: id }, call, answer),
+  );
+  return attempts;
 }

@@ -131,6 +131,7 @@ it.each(storesFor('sqlite'))(
       [id, 'INSTANCE_STATE_SUCCEEDED', '300'],
       [id, 'INSTANCE_STATE_SUCCEEDED', '299'],
     ]);
+    expect((await lts(['job', 'get', id, '--target', address])).out).toMatch(/^300 +SUCCEEDED +\d+ +[ab] /m);
   },
 );
 

@@ -5,7 +5,7 @@ import type { ClientHandler } from '../command.js';
 import type { whichOptions } from '../command-options.js';
 import { describeWork } from '../describe-work.js';
 import { firstParts } from '../first-parts.js';
-import { instanceName, readInstance, stateOf } from '../instances.js';
+import { instanceName, readAttempts, readInstance, stateOf } from '../instances.js';
 import { formatRows } from '../columns.js';
 import { formatSteps, type ShownStep, stepsOf } from '../workflow-steps.js';
 import { formatParams, formatRecord, formatTime, shortName } from '../output.js';
@@ -13,9 +13,7 @@ import { formatParams, formatRecord, formatTime, shortName } from '../output.js'
 /** lts job get: one instance with its job and its attempts. */
 export const getJob: ClientHandler<ValuesOf<typeof whichOptions>> = async ({ args, options, target, output }) => {
   const instance = await readInstance(target, instanceName(args[0], options));
-  const { attempts } = await target.call<{ attempts: Attempt__Output[] }>((clients, call, answer) =>
-    clients.admin.listAttempts({ instance_id: instance.instance_id }, call, answer),
-  );
+  const attempts = await readAttempts(target, instance.instance_id);
   const steps = await stepsOf(target, instance);
   const hasParts = steps.length === 0 && !output.isJson;
   const parts = hasParts ? await firstParts(target, instance.instance_id) : undefined;
