@@ -23,6 +23,7 @@ const frozen: Record<string, string> = {
   '0013_statistics.sql': 'b465e06a399600e043417bbcb0ec72f60c633a97b0f66cb5dee54cf747bc6f70',
   '0014_schedule_versions.sql': '8d4dcae50c8638887519a2f7a386279ddbeba96f0b7ee58915edbaed50239cc2',
   '0015_users.sql': '8aa972f3ea8ebf011cbc5c9e4efcf5679fb0bbe7574d9c8891f04c7a01447059',
+  '0016_ready_types.sql': 'cee0785facfa68b6d7ca29df083d2ce9fdbd03bc1f8d2818bfcbe9e8e7a80e11',
 };
 
 describe('the migrations', () => {
