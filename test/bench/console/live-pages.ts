@@ -146,7 +146,7 @@ async function watch(
   await page.evaluate(countChanges);
   await systemClock.sleep(watchMs);
   const [text, changes, elements] = await page.evaluate<[string, number, number]>(
-    `[document.body.textContent, changes, document.querySelectorAll('*').length]`,
+    `[document.querySelector('main').textContent, changes, document.querySelectorAll('*').length]`,
   );
   atEnd?.(text);
   const cost = {
