@@ -6,8 +6,9 @@ import { type FakeWorker, RepairBench } from './repair-bench.js';
 
 /** Many more jobs than a group has in memory. */
 const backlog = 12_000;
-/** Number of rows that one read covers. */
+/** Number of rows that one read covers, and of reads that cover all. */
 const stretch = 4_096;
+const looks = Math.ceil(backlog / stretch);
 
 describe('a worker of one type behind a backlog of another type', () => {
   let bench: RepairBench;
@@ -89,8 +90,11 @@ describe('a worker of one type behind a backlog of another type', () => {
     await takeOver();
     joins();
     await runs(first);
+    const { demands } = reads;
+    expect(demands).toBeLessThanOrEqual(looks);
     worker.finish([first]);
     await runs(await mail());
+    expect(reads.demands).toBe(demands);
     expect(reads.brought).toBeLessThan(5_000);
   });
 

@@ -241,6 +241,15 @@ describe('FurtherRows', () => {
     expect(bench.looked).toBeLessThan(100);
   });
 
+  it('needs few reads for the rows from before the takeover', () => {
+    const bench = new Bench(64);
+    bench.arrive('slow', 20_000);
+    bench.arrive('mail', 300);
+    bench.takeOver();
+    expect(bench.take(['mail'])?.seq).toBe(20_001);
+    expect(bench.reads).toBeLessThan(10);
+  });
+
   it('reads the rows of a former release once, in steps', () => {
     const bench = new Bench(64);
     bench.untyped = 20_300;
