@@ -1,9 +1,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { checkHealth } from '../../shared/grpc/health-client.js';
 import { systemClock } from '../../shared/time/clock.js';
+import { Admin } from '../cluster/admin.js';
 import { eventually } from '../kit/eventually.js';
 import { lts } from '../kit/lts.js';
 import { ServiceProcess } from '../kit/service-process.js';
@@ -47,6 +48,12 @@ describe('the readiness of JobTrackers', () => {
     const addresses = await Promise.all(trackers.map((tracker) => tracker.address()));
     const asked = (service: string): Promise<string[]> =>
       Promise.all(addresses.map((address) => checkHealth(address, service, systemClock.now() + 60_000)));
+    // A tracker listens before it has joined, and until then the other one is the last.
+    for (const address of addresses) {
+      const admin = new Admin(address);
+      onTestFinished(() => admin.close());
+      await eventually(async () => (await admin.cluster()).map?.trackers.length === 2, { what: 'both have joined' });
+    }
     const owner = await eventually(async () => {
       const at = (await asked('lts.v1.JobService')).indexOf('SERVING');
       return at >= 0 && { name: 'ab'[at] ?? '', address: addresses[at] ?? '' };
