@@ -178,10 +178,16 @@ export function results(bench: () => StoreBench): void {
     const rest = await open.store.listLogs(job.id, 1, page.nextAfter ?? 0, 2);
     expect(rest.rows.map((row) => row.text)).toEqual(['late']);
     expect(await open.store.listLogs(newId(), 0, 0, 10)).toEqual({ rows: [], nextAfter: undefined });
-    const last = await open.store.lastLogLine(job.id);
+    const last = await open.store.lastLogLine(job.id, 0, 0);
     expect(last).toBe(all.rows.length);
     expect((await open.store.listLogs(job.id, 0, last - 2, 10, last - 1)).rows).toEqual([all.rows.at(-2)]);
-    expect(await open.store.lastLogLine(newId())).toBe(0);
+    expect(await open.store.lastLogLine(newId(), 0, 0)).toBe(0);
+    const back = (attempt: number, lastLine?: number): Promise<number[]> =>
+      Promise.all([0, 1, 2].map((skipped) => open.store.lastLogLine(job.id, attempt, skipped, lastLine)));
+    expect(await back(1)).toEqual([4, 2, 1]);
+    expect(await back(1, 3)).toEqual([2, 1, 0]);
+    expect(await back(2, 2 ** 40)).toEqual([3, 0, 0]);
+    expect((await open.store.listLogs(job.id, 0, 2 ** 40, 10, 2 ** 41)).rows).toEqual([]);
   });
 
   it('appends thousands of lines during commits', async () => {

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { post } from '../bench/console/start-console.js';
 import { LightWorker } from '../bench/ours/light-worker.js';
 import { eventually } from '../kit/eventually.js';
+import { lts } from '../kit/lts.js';
 import { openPage, startBrowser } from './browser.js';
 import { type SampleCluster, startEmptyCluster } from './sample-cluster.js';
 
@@ -86,6 +87,21 @@ it('a log with wrapped lines shows its end while it grows, and keeps its place w
   await eventually(async () => (await shownRows()).includes(1));
   await inSight(201);
   expect(await shownRows()).toEqual(upTo(1_500, 1_500));
+});
+
+it('the end of the log of an attempt is found among the lines of others, also after a failed call', async () => {
+  const worker = await workerOf('twice');
+  const { instance_id: id } = await cluster.client.submit({ task_id: 'twice', node_group: 'twice' });
+  worker.log(id, 1, 1, 1_100);
+  worker.log(id, 2, 1_101, 5);
+  await stored(id, 1_105);
+  const { out } = await lts(['job', 'logs', id, '--attempt', '1', '--last', '3', '--target', cluster.suite.address]);
+  expect(rowsIn(out)).toEqual(upTo(1_100, 3));
+
+  await page.route('**/ListLogs', (route) => route.abort(), { times: 1 });
+  await page.goto(`${cluster.url}runs/${id}?attempt=2`);
+  expect(await shownRows()).toEqual(upTo(1_105, 5));
+  expect(await page.getByText('Load earlier lines').or(page.locator('.log .failure')).count()).toBe(0);
 });
 
 it('of very many workers the first are shown, any is found, and only their changes are sent', async () => {

@@ -32,8 +32,8 @@ export interface StatusStore extends ScheduleQueries {
     limit: number,
     lastLine?: number,
   ): Promise<{ rows: LogRow[]; nextAfter: number | undefined }>;
-  /** Returns the number of the last log line, or 0. */
-  lastLogLine(id: string): Promise<number>;
+  /** Returns the number of the last log line of an attempt (0: of any) up to `lastLine`, after skipping so many; or 0. */
+  lastLogLine(id: string, attempt: number, skipped: number, lastLine?: number): Promise<number>;
   /** Lists owed results, dead ones first, then oldest first. */
   listFeedback(submitNodeGroup: GroupChoice, deadOnly: boolean, limit: number): Promise<FeedbackRow[]>;
   /** Counts the owed results of each JobClient group, and the dead ones among them. */

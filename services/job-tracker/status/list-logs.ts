@@ -18,8 +18,8 @@ export async function listLogs(
     throw new LtsError('INVALID_ARGUMENT', `last is ${last}; use 1 to ${mostLast}, or 0 for a page from page_token on`);
   const [place, limit] = [pageToken(request.page_token), pageSize(request.page_size, 1_000, 10_000)];
   const { id } = await findInstance(parts, { instance_id, task_id: '', node_group: '' });
-  const end = last === 0 ? undefined : (place ?? (await parts.store.lastLogLine(id)));
-  const after = end === undefined ? (place ?? 0) : Math.max(0, end - last);
+  const end = last === 0 ? undefined : (place ?? (await parts.store.lastLogLine(id, attempt, 0)));
+  const after = end === undefined ? (place ?? 0) : await parts.store.lastLogLine(id, attempt, last, end);
   const page = await parts.store.listLogs(id, attempt, after, limit, end);
   return {
     lines: page.rows.map(toLogLine),

@@ -309,8 +309,14 @@ export class MemoryStore implements QueueStore {
     });
   }
 
-  lastLogLine(id: string): Promise<number> {
-    return this.#run('lastLogLine', ({ tables }) => tables.logs.get(id)?.length ?? 0);
+  lastLogLine(id: string, attempt: number, skipped: number, lastLine?: number): Promise<number> {
+    return this.#run('lastLogLine', ({ tables }) => {
+      const rows = (tables.logs.get(id) ?? []).slice(0, lastLine);
+      return (
+        rows.flatMap((row, index) => (attempt === 0 || row.attempt === attempt ? [index + 1] : [])).at(-1 - skipped) ??
+        0
+      );
+    });
   }
 
   listFeedback(submitNodeGroup: string, deadOnly: boolean, limit: number): Promise<FeedbackRow[]> {

@@ -9,6 +9,7 @@ const pageSize = 1_000;
 /** Earlier lines that are loaded at once. */
 export const earlierLines = 5_000;
 const longestPage = 10_000;
+const retryMs = 2_000;
 
 /** Which log is meant. Attempt 0 means all. */
 export interface LogOf {
@@ -33,12 +34,10 @@ const startOf = ({ pages, token }: Known): string => pages[0]?.token ?? token ??
 /**
  * The end of a log, which is watched while it grows, and what lies before it on request.
  *
- * @param isAtEnd whether the last lines of the run belong to this log. Otherwise it is read from its start
  * @param keptPages complete pages that stay when the log grows
  */
 export function useLogPages(
   log: LogOf,
-  isAtEnd: boolean,
   keptPages: number,
 ): { pages: readonly LogPage[]; isLoaded: boolean; failure: string; earlier: (() => void) | undefined } {
   const [known, setKnown] = useState<Known>({ pages: [], token: undefined });
@@ -46,10 +45,19 @@ export function useLogPages(
   const fail = (error: unknown): void => setFailure(textOf(error));
   useEffect(() => {
     let isLeft = false;
-    call('AdminService/ListLogs', { ...log, page_size: 1, last: isAtEnd ? pageSize : 0 }).then(
-      ({ start_token: token = '' }) => isLeft || setKnown({ pages: [], token }),
-      fail,
-    );
+    const findEnd = (): unknown =>
+      isLeft ||
+      call('AdminService/ListLogs', { ...log, page_size: 1, last: pageSize }).then(
+        ({ start_token: token = '' }) => {
+          setFailure('');
+          if (!isLeft) setKnown({ pages: [], token });
+        },
+        (error: unknown) => {
+          fail(error);
+          setTimeout(findEnd, retryMs);
+        },
+      );
+    findEnd();
     return () => {
       isLeft = true;
     };
@@ -74,7 +82,7 @@ export function useLogPages(
   return {
     pages: [...known.pages, last],
     isLoaded: tail.data !== undefined && !tail.isOld,
-    failure,
+    failure: failure || (tail.data ? '' : (tail.failure?.message ?? '')),
     earlier: start === '' ? undefined : () => void loadEarlier().catch(fail),
   };
 }

@@ -32,7 +32,7 @@ export function Log({ id, attempts, isLive }: { id: string; attempts: number; is
   const isFiltered = level > 0 || find !== '';
   const log = { instance_id: id, attempt };
   const kept = keptPages[!isFollowing ? 'read' : isFiltered ? 'filtered' : 'followed'];
-  const { pages, isLoaded, failure, earlier } = useLogPages(log, attempt === 0 || attempt >= attempts, kept);
+  const { pages, isLoaded, failure, earlier } = useLogPages(log, kept);
   const fits = (line: LogLine): boolean =>
     levels.indexOf(levelOf(line)) >= level && (find === '' || (line.text ?? '').toLowerCase().includes(find));
   const blocks = pages.flatMap(({ token, lines }) => blocksOf(token, lines.filter(fits)));

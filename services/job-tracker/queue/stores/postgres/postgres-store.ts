@@ -326,8 +326,8 @@ class PostgresStore implements QueueStore {
     return this.#queues.logs(id, attempt, afterLine, limit, lastLine);
   }
 
-  lastLogLine(id: string): Promise<number> {
-    return this.#queues.lastLog(id);
+  lastLogLine(id: string, attempt: number, skipped: number, lastLine?: number): Promise<number> {
+    return this.#queues.lastLog(id, attempt, skipped, lastLine);
   }
 
   listFeedback(submitNodeGroup: string, deadOnly: boolean, limit: number): Promise<FeedbackRow[]> {

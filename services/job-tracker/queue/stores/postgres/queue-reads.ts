@@ -12,7 +12,7 @@ interface LogData extends Omit<LogRow, 'level'> {
 }
 
 const logSelect = byteLimited(
-  'SELECT l.id, l.line, l.attempt, l.at, l.level, l.text, l.truncated FROM lts.log l WHERE l.id = $1 AND l.line > $2 AND ($3 = 0 OR l.attempt = $3) AND l.line <= $5 ORDER BY l.line LIMIT $4',
+  'SELECT l.id, l.line, l.attempt, l.at, l.level, l.text, l.truncated FROM lts.log l WHERE l.id = $1 AND l.line > $2::bigint AND ($3 = 0 OR l.attempt = $3) AND l.line <= $5::bigint ORDER BY l.line LIMIT $4',
   'text',
   'line',
 );
@@ -67,9 +67,10 @@ export class QueueReads {
     return { rows: lines, nextAfter: full ? found.at(-1)?.line : undefined };
   }
 
-  async lastLog(id: string): Promise<number> {
-    const text = 'SELECT coalesce(max(line), 0) AS line FROM lts.log WHERE id = $1';
-    return (await this.#read<{ line: number }>(text, [id])).rows[0]?.line ?? 0;
+  async lastLog(id: string, attempt: number, skipped: number, lastLine = 2 ** 31 - 1): Promise<number> {
+    const text =
+      'SELECT line FROM lts.log WHERE id = $1 AND line <= $4::bigint AND ($2 = 0 OR attempt = $2) ORDER BY line DESC LIMIT 1 OFFSET $3';
+    return (await this.#read<{ line: number }>(text, [id, attempt, skipped, lastLine])).rows[0]?.line ?? 0;
   }
 
   async countBefore(nodeGroup: string, key: ReadyKey, most: number): Promise<number> {

@@ -16,7 +16,7 @@ type Key = [number, number, number];
 /** Short reads: log lines, queue positions, epochs, and the demands of ready rows. */
 export class QueueReads {
   readonly #logs: Statement<[string, number, number, { attempt: number }, number], LogData>;
-  readonly #lastLog: Statement<[string], number>;
+  readonly #lastLog: Statement<[object], number>;
   readonly #before: Statement<[string, number, number, number, number], number>;
   readonly #group: Statement<[string], number>;
   readonly #key: Statement<[number, ...Key, number], ReadyKey>;
@@ -31,8 +31,9 @@ export class QueueReads {
        WHERE i.id = unhex(?, '-') AND l.line > ? AND l.line <= ? AND (@attempt = 0 OR l.attempt = @attempt) ORDER BY l.line LIMIT ?`,
     );
     this.#lastLog = db
-      .prepare<[string], number>(
-        "SELECT l.line FROM instance i CROSS JOIN log l ON l.seq = i.seq WHERE i.id = unhex(?, '-') ORDER BY l.line DESC LIMIT 1",
+      .prepare<[object], number>(
+        `SELECT l.line FROM instance i CROSS JOIN log l ON l.seq = i.seq
+         WHERE i.id = unhex(@id, '-') AND l.line <= @lastLine AND (@attempt = 0 OR l.attempt = @attempt) ORDER BY l.line DESC LIMIT 1 OFFSET @skipped`,
       )
       .pluck();
     this.#before = db
@@ -79,8 +80,8 @@ export class QueueReads {
     return { rows, nextAfter: full ? found.at(-1)?.line : undefined };
   }
 
-  lastLog(id: string): number {
-    return this.#lastLog.get(id) ?? 0;
+  lastLog(id: string, attempt: number, skipped: number, lastLine = Number.MAX_SAFE_INTEGER): number {
+    return this.#lastLog.get({ id, attempt, skipped, lastLine }) ?? 0;
   }
 
   countBefore(nodeGroup: string, key: ReadyKey, most: number): number {

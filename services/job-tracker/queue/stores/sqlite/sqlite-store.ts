@@ -298,8 +298,8 @@ class SqliteStore implements QueueStore {
     return this.#read('listLogs', [id, attempt, afterLine, limit, lastLine]);
   }
 
-  lastLogLine(id: string): Promise<number> {
-    return this.#read('lastLogLine', [id]);
+  lastLogLine(id: string, attempt: number, skipped: number, lastLine?: number): Promise<number> {
+    return this.#read('lastLogLine', [id, attempt, skipped, lastLine]);
   }
 
   listFeedback(submitNodeGroup: string, deadOnly: boolean, limit: number): Promise<FeedbackRow[]> {
