@@ -134,9 +134,7 @@ async function demonstrate(folder: string): Promise<boolean> {
     for (const name of stubborn) say(`WRONG: ${name} did not leave when it was asked to`);
     const isGood = faults.length === 0 && stubborn.length === 0;
     if (isGood)
-      say(
-        `The totals of ${paths.length} parts equal those computed directly; poison failed, later and timed ran as they should.`,
-      );
+      say(`The totals of ${paths.length} parts equal those computed directly, and all other jobs ended as planned.`);
     return isGood;
   } finally {
     await suite.stop();
