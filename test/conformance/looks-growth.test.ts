@@ -4,13 +4,18 @@ import { join } from 'node:path';
 import Database from 'better-sqlite3';
 import pg from 'pg';
 import { expect, it } from 'vitest';
+import { isChosen } from '../../services/job-tracker/queue/group-choice.js';
 import type { QueueStore } from '../../services/job-tracker/queue/queue-store.js';
+import type { InstanceFilter, InstanceRow } from '../../services/job-tracker/queue/status-store.js';
 import { InstanceReads as PostgresReads } from '../../services/job-tracker/queue/stores/postgres/instance-reads.js';
 import { onConnection } from '../../services/job-tracker/queue/stores/postgres/open.js';
 import { InstanceReads as SqliteReads } from '../../services/job-tracker/queue/stores/sqlite/instance-reads.js';
+import { OwnerReads } from '../../services/job-tracker/queue/stores/sqlite/owner-reads.js';
+import { prepareWriterSql } from '../../services/job-tracker/queue/stores/sqlite/writer-sql.js';
+import type { WriterState } from '../../services/job-tracker/queue/stores/sqlite/writer-state.js';
 import { systemClock } from '../../shared/time/clock.js';
-import { grownPostgres, grownSqlite, noteAll } from '../bench/growth/history.js';
-import { type Asked, looks } from '../bench/growth/looks.js';
+import { grownPostgres, grownSqlite, history, noteAll } from '../bench/growth/history.js';
+import { type Asked, combinedFilters, looks } from '../bench/growth/looks.js';
 import { startPostgres } from '../kit/postgres.js';
 
 /**
@@ -29,7 +34,39 @@ async function noted(runs: number, connect: () => QueueStore): Promise<void> {
   const store = connect();
   await store.open();
   await noteAll(store, runs);
+  if (runs === sizes[0]) await expectAllFound(store, runs);
   await store.close();
+}
+
+/** Compares each combination of filters with a check of each run. The pages are short, so searches pass over blocks. */
+async function expectAllFound(store: Asked, runs: number): Promise<void> {
+  const all = await newest(store, {}, runs);
+  expect(all).toHaveLength(runs);
+  for (const filter of combinedFilters()) {
+    const { states, nodeGroup = '', type, worker, from = 0, until = Infinity } = filter;
+    const fitting = all
+      .filter((run) => (states?.includes(run.state) ?? true) && run.endedAt >= from && run.endedAt < until)
+      .filter((run) => (type ?? run.type) === run.type && isChosen(run.nodeGroup, nodeGroup))
+      .filter(({ seq }) => worker === undefined || worker === `worker-${1 + ((seq / apart) % history.workers)}`);
+    const found = await newest(store, filter, 300);
+    expect([filter, found.map(({ seq }) => seq)]).toEqual([filter, fitting.slice(0, 300).map(({ seq }) => seq)]);
+  }
+}
+
+async function newest(store: Asked, filter: Partial<InstanceFilter>, count: number): Promise<InstanceRow[]> {
+  const rows: InstanceRow[] = [];
+  let before: number | undefined;
+  do {
+    const page = await store.listInstances({ nodeGroup: '', taskId: '', states: [], ...filter, before, limit: 150 });
+    rows.push(...page.rows);
+    before = page.nextBefore;
+  } while (before !== undefined && rows.length < count);
+  return rows.slice(0, count);
+}
+
+/** Number of pages that this thread has read from files. */
+function filePages(): number {
+  return Math.round(Number(/rchar: (\d+)/.exec(readFileSync('/proc/thread-self/io', 'utf8'))?.[1]) / 4_096);
 }
 
 async function pagesOfLooks(runs: number, asked: Asked, pages: () => Promise<number>): Promise<Seen> {
@@ -57,13 +94,33 @@ it('an SQLite store with ten times the history reads as many pages for the same 
     // With a small cache, nearly all pages are read from the file and counted by the system.
     db.pragma('cache_size = 100');
     const reads = new SqliteReads(db);
-    const pages = async (): Promise<number> =>
-      Math.round(Number(/rchar: (\d+)/.exec(readFileSync('/proc/self/io', 'utf8'))?.[1]) / 4_096);
+    const pages = async (): Promise<number> => filePages();
     seen.push(await pagesOfLooks(runs, { listInstances: async (filter) => reads.list(filter) }, pages));
     db.close();
   }
   rmSync(folder, { recursive: true });
   expect(grown(seen)).toEqual([]);
+});
+
+it('an SQLite store finds and counts blocked jobs without reading the other tasks of their group', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'lts-looks-'));
+  await grownSqlite(join(folder, 'queue.db'), 100);
+  const db = new Database(join(folder, 'queue.db'));
+  db.pragma('cache_size = 100');
+  db.exec(`WITH RECURSIVE n(s) AS (SELECT 1000 UNION ALL SELECT s + 1 FROM n WHERE s < 200000)
+    INSERT INTO task (group_id, task_id, seq, due_at) SELECT 1, 'task-' || s, s, 0 FROM n`);
+  const before = filePages();
+  new SqliteReads(db).list({ nodeGroup: 'group-1', taskId: '', states: ['WAITING'], before: undefined, limit: 50 });
+  const owner = new OwnerReads({
+    db,
+    sql: prepareWriterSql(db),
+    names: { knownGroup: () => 1 },
+  } as unknown as WriterState);
+  expect(owner.recount('group-1', 1_000)).toEqual({ waiting: 0, ready: 0 });
+  owner.load(0);
+  expect(filePages() - before).toBeLessThan(100);
+  db.close();
+  rmSync(folder, { recursive: true });
 });
 
 it('a PostgreSQL store with ten times the history reads as many pages for the same query', async () => {

@@ -34,7 +34,15 @@ export function looks(runs: number): Look[] {
     list('failed, of a type that never does', { states: ['FAILED'], type: 'rare' }, 0),
     list('lost, of which there are none', { states: ['LOST'] }, 0),
     list('of a worker', { worker: 'worker-7' }),
+    list('succeeded', { states: ['SUCCEEDED'] }),
+    list('of a type on a worker', { type: 'type-6', worker: 'worker-7' }),
+    list('succeeded on a worker', { states: ['SUCCEEDED'], worker: 'worker-7' }),
+    list('lost, of a busy type', { states: ['LOST'], type: 'type-4' }, 0),
+    list('lost, of a busy group', { states: ['LOST'], nodeGroup: 'group-3' }, 0),
+    list('lost or cancelled, on a worker', { states: ['LOST', 'CANCELLED'], worker: 'worker-7' }, 0),
+    list('failed, of several groups', { states: ['FAILED', 'LOST'], nodeGroup: 'group-*' }),
     list('half an hour ago', { from: halfAnHourAgo, until: halfAnHourAgo + 60_000 }),
+    list('of a worker half an hour ago', { worker: 'worker-7', until: halfAnHourAgo }),
     list('what runs', { states: ['EXECUTING'] }, 0),
     list('what waits in a group', { nodeGroup: 'group-1', states: ['WAITING', 'READY'] }, 0),
     list('by task', { taskId: `${history.task}${Math.floor(runs / 3)}` }, 1),
@@ -48,7 +56,29 @@ export function looks(runs: number): Look[] {
   ];
 }
 
-async function firstPage(store: Asked, filter: Partial<InstanceFilter>): Promise<number> {
+/** Every combination of some states, groups, types, workers and times. `type-4` never runs on `worker-7`. */
+export function combinedFilters(): Partial<InstanceFilter>[] {
+  const from = systemClock.now() - 1_800_000;
+  const choices: Partial<InstanceFilter>[][] = [
+    [
+      { states: ['SUCCEEDED'] },
+      { states: ['FAILED', 'LOST'] },
+      { states: ['WAITING', 'READY'] },
+      { states: ['EXECUTING'] },
+    ],
+    ['group-3', 'quiet', 'backlog', 'group-*'].map((nodeGroup) => ({ nodeGroup })),
+    ['type-6', 'type-4', 'rare'].map((type) => ({ type })),
+    [{ worker: 'worker-7' }],
+    [{ from }, { from, until: from + 60_000 }],
+  ];
+  return choices.reduce(
+    (all, more) => all.flatMap((filter) => [filter, ...more.map((one) => ({ ...filter, ...one }))]),
+    [{}],
+  );
+}
+
+/** Returns the number of runs on the first page, however many steps that takes. */
+export async function firstPage(store: Asked, filter: Partial<InstanceFilter>): Promise<number> {
   let found = 0;
   let before: number | undefined;
   do {

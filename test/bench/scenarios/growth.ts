@@ -7,6 +7,7 @@ import { startPostgres } from '../../kit/postgres.js';
 import { storeParent } from '../frame/disk.js';
 import { median } from '../frame/statistics.js';
 import { backlogCosts, type BacklogCosts } from '../growth/backlog.js';
+import { combinedLooks } from '../growth/combined-looks.js';
 import { grownPostgres, grownSqlite, noteAll } from '../growth/history.js';
 import { looks } from '../growth/looks.js';
 import type { Options } from '../options.js';
@@ -55,6 +56,7 @@ export async function growth(options: Options): Promise<Report> {
       const seconds = (systemClock.monotonic() - from) / 1_000;
       process.stderr.write(`${whole(runs)} runs are there after ${whole(seconds)} s\n`);
     }
+    const combined = await Promise.all(stores.slice(-1).map(({ open }) => combinedLooks(open.store)));
     const rows: { name: string; ms: number[] }[] = [];
     for (const { name, run } of operations()) {
       const took = stores.map((): number[] => []);
@@ -66,7 +68,7 @@ export async function growth(options: Options): Promise<Report> {
         }
       rows.push({ name, ms: took.map(median) });
     }
-    return report(options, sizes, [...rows, ...(await backlogs(options, sizes))]);
+    return report(options, sizes, [...rows, ...(await backlogs(options, sizes))], combined.flat());
   } finally {
     for (const { open } of stores) await open.store.close();
     for (const server of servers) await server.stop();
@@ -153,6 +155,7 @@ function report(
   { store }: Options,
   sizes: readonly number[],
   rows: readonly { name: string; ms: readonly number[] }[],
+  remarks: readonly string[],
 ): Report {
   const [small = 0, large = 0] = sizes;
   const ratioOf = ([before = 0, after = 0]: readonly number[]): number =>
@@ -169,6 +172,7 @@ function report(
           ratio(Math.max(after, leastMs), Math.max(before, leastMs)),
         ]),
       ),
+      ...remarks,
     ].join('\n'),
     json: {
       scenario: 'growth',

@@ -15,7 +15,7 @@ import { namesOf } from '../../task-key.js';
 import { ChosenGroups } from './chosen-groups.js';
 import { answers } from './known-ids.js';
 import { isOfTask } from './of-task.js';
-import { RunSearch } from './run-search.js';
+import { mostNotes, RunSearch } from './run-search.js';
 
 /** Approximate maximum number of instances that one page of a list looks at. */
 const mostLooked = 10_000;
@@ -202,11 +202,13 @@ export class InstanceReads {
     const { nodeGroup, taskId, type = '', worker = '', from = -Infinity, until = Infinity, limit } = filter;
     const groups = this.#groups.ids(nodeGroup);
     const values = { groups, taskId, type, worker, from, until, limit, states: statesOf(filter) };
+    const lastNote = this.#search.notesRead + mostNotes;
     let want = limit;
     for (let looked = 0; looked < mostLooked && place.reached > 0; looked += want) {
       const { seqs, reached } = this.#search.next(filter, { before: place.reached, want });
       if (seqs.length > 0) yield* this.#fitting.all({ ...values, seqs: JSON.stringify(seqs) });
       place.reached = reached;
+      if (this.#search.notesRead >= lastNote) return;
       want = Math.min(4 * want, mostWanted);
     }
   }

@@ -99,7 +99,7 @@ export class OwnerReads {
       .pluck();
     this.#countBlocked = db
       .prepare<[number, number], number>(
-        'SELECT count(*) FROM (SELECT 1 FROM task WHERE group_id = ? AND next_seq IS NOT NULL LIMIT ?)',
+        'SELECT count(*) FROM (SELECT 1 FROM task INDEXED BY task_blocked WHERE group_id = ? AND next_seq IS NOT NULL LIMIT ?)',
       )
       .pluck();
     this.#part = db.prepare<[number], number>('SELECT part FROM node_group WHERE group_id = ?').pluck();
@@ -113,7 +113,7 @@ export class OwnerReads {
       ),
       waiting: db.prepare('SELECT group_id AS groupId, count(*) AS rows FROM waiting WHERE part = ? GROUP BY group_id'),
       blocked: db.prepare(
-        'SELECT group_id AS groupId, count(*) AS rows FROM task WHERE next_seq IS NOT NULL AND group_id IN (SELECT group_id FROM node_group WHERE part = ?) GROUP BY group_id',
+        'SELECT group_id AS groupId, count(*) AS rows FROM task INDEXED BY task_blocked WHERE next_seq IS NOT NULL AND group_id IN (SELECT group_id FROM node_group WHERE part = ?) GROUP BY group_id',
       ),
     };
   }

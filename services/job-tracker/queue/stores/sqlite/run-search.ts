@@ -19,8 +19,9 @@ import {
  * their blocks.
  */
 const mostSorted = 20_000;
-/** Approximate number of notes that one step reads. */
-const mostRows = 5_000;
+/** Approximate number of notes of blocks that one step reads. */
+export const mostNotes = 2_000;
+const mostChapters = 5_000;
 
 /** Greatest number of arrivals without notes that are scanned at once. */
 const stepArrivals = 5_000;
@@ -58,6 +59,8 @@ export class RunSearch {
   readonly #db: Database;
   readonly #statements = new Map<string, Statement<[object], Row>>();
   readonly #groups: ChosenGroups;
+  /** Number of notes of blocks that all searches have unpacked. */
+  notesRead = 0;
 
   constructor(db: Database) {
     this.#db = db;
@@ -107,7 +110,7 @@ export class RunSearch {
     const { part, mark } = chapterMark(taskId);
     const seqs: number[] = [];
     let last = Math.floor((before - 1) / chapterArrivals);
-    for (let read = 0; read < mostRows; read++) {
+    for (let read = 0; read < mostChapters; read++) {
       // Earlier chapters may be empty.
       const { chapter, runs } = this.#get(
         `SELECT c.chapter, t.runs FROM (SELECT max(chapter) AS chapter FROM chapter_task WHERE chapter <= @last) c
@@ -135,7 +138,7 @@ export class RunSearch {
        WHERE b.kind_id IN (${kinds}) AND`;
     // Runs that had not ended have no known time.
     const isOpen = states.includes(0);
-    const inTime = isTimed(filter) && !isOpen ? 'last_at >= @from AND first_at < @until' : 'true';
+    const inTime = isOpen ? 'true' : blocksInTime(filter);
     const notNoted = isOpen ? filter : { ...filter, ended: values.states };
     return (place) => this.#inBlocks(notNoted, place, text, values, placesIn, inTime);
   }
@@ -148,7 +151,8 @@ export class RunSearch {
   #ofWorker(filter: InstanceFilter): Source {
     const text =
       'SELECT b.block, b.runs FROM block_worker b WHERE b.worker_id IN (SELECT worker_id FROM worker WHERE node_id = @worker) AND';
-    return (place) => this.#inBlocks(filter, place, text, { worker: filter.worker }, placesIn);
+    const { worker, from = 0, until = Infinity } = filter;
+    return (place) => this.#inBlocks(filter, place, text, { worker, from, until }, placesIn, blocksInTime(filter));
   }
 
   /** Finds runs that have ended since their block was noted. */
@@ -205,7 +209,7 @@ export class RunSearch {
     const seqs: number[] = [];
     let last = blockOf(before - 1);
     // Reads one block at first, because most filters match much, then more and more for rare runs.
-    for (let [blocks, read] = [1, 0]; read < mostRows && seqs.length < want; blocks *= 4) {
+    for (let [blocks, read] = [1, 0]; read < mostNotes && seqs.length < want; blocks *= 4) {
       last =
         this.#get(`SELECT max(block) AS block FROM block WHERE block <= @last AND ${where}`, { ...values, last })
           .block ?? -1;
@@ -213,10 +217,14 @@ export class RunSearch {
       const first = Math.max(0, last - blocks + 1);
       const range = { ...values, first, last };
       let block = first;
-      for (const row of this.#read(`${text} b.block BETWEEN @first AND @last ORDER BY b.block DESC`, range)) {
-        if (seqs.length >= want && row.block < block) return { seqs, reached: block * blockArrivals };
+      for (const row of this.#statement(`${text} b.block BETWEEN @first AND @last ORDER BY b.block DESC`).iterate(
+        range,
+      )) {
+        if ((seqs.length >= want || read >= mostNotes) && row.block < block)
+          return { seqs, reached: block * blockArrivals };
         block = row.block;
         read++;
+        this.notesRead++;
         for (const seq of unpack(row)) if (seq < before) seqs.push(seq);
       }
       last = first - 1;
@@ -288,8 +296,19 @@ const queues = {
     due: 'due_at',
     along: 'time',
   },
-  blocked: { seq: 'next_seq', rows: 'task WHERE next_seq IS NOT NULL', due: '', along: 'group' },
+  // Without the hint, SQLite reads all tasks of a group by the primary key.
+  blocked: {
+    seq: 'next_seq',
+    rows: 'task INDEXED BY task_blocked WHERE next_seq IS NOT NULL',
+    due: '',
+    along: 'group',
+  },
 } as const;
+
+/** Condition for the blocks in which runs have ended within the times of a filter. */
+function blocksInTime(filter: InstanceFilter): string {
+  return isTimed(filter) ? 'last_at >= @from AND first_at < @until' : 'true';
+}
 
 function isTimed({ from, until }: InstanceFilter): boolean {
   return from !== undefined || until !== undefined;

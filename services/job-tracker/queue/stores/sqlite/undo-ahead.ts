@@ -52,7 +52,7 @@ const dueAtOnce = [
      AND seq IN (SELECT seq FROM ready WHERE group_id IN ${groups} AND due_at > @now)`,
   `UPDATE ready SET due_at = @now WHERE group_id IN ${groups} AND due_at > @now`,
   `UPDATE instance SET due_at = @now WHERE due_at > @now AND due_at <= created_at
-     AND seq IN (SELECT next_seq FROM task WHERE group_id IN ${groups} AND next_seq IS NOT NULL)`,
+     AND seq IN (SELECT next_seq FROM task INDEXED BY task_blocked WHERE group_id IN ${groups} AND next_seq IS NOT NULL)`,
   'UPDATE feedback SET next_at = @now WHERE next_at > @now AND @partition >= 0',
   `UPDATE executing SET assigned_at = @now WHERE assigned_at > @now
      AND seq IN (SELECT x.seq FROM executing x CROSS JOIN instance i ON i.seq = x.seq WHERE i.group_id IN ${groups})`,
