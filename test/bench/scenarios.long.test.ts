@@ -77,3 +77,13 @@ test('subtasks: parts of a run against as many plain jobs, and how soon jobs beg
     start_ms: { idle: start, beside: start, shards: start },
   });
 });
+
+test('retention: the cost beside a tracker that deletes nothing, and the size alone', async () => {
+  const { code, stdout, stderr } = await bench(['--scenario', 'retention', '--minutes', '0.1', '--json']);
+  expect({ code, stderr }).toMatchObject({ code: 0 });
+  expect(lastLine(stdout)).toMatchObject({
+    jobs_per_s: positive,
+    processor_ratio: positive,
+    store_mb: [positive, positive],
+  });
+});

@@ -13,20 +13,20 @@ export async function homeEvents(browser: Browser, url: string): Promise<string>
     if (request.url().includes('/events?')) address = request.url().slice(url.length);
   });
   await page.goto(url);
+  await page.waitForSelector('main h2');
   // Parts of the page that appear with the first data have calls of their own.
   await systemClock.sleep(settleMs);
   await context.close();
   return address;
 }
 
-/** Reads the same events as so many open pages. Returns what closes them, and says how many bytes have come. */
-export async function openPages(address: string, count: number): Promise<() => number> {
-  let bytes = 0;
+/** Reads the same events as so many open pages. Returns what closes them. */
+export async function openPages(address: string, count: number): Promise<() => void> {
   const open = (): Promise<ClientRequest> =>
     new Promise((resolve, reject) => {
       const request = get(address, { agent: false }, (answer) => {
         if (answer.statusCode !== 200) reject(new Error(`the console answers ${answer.statusCode}`));
-        answer.on('data', (chunk: Buffer) => (bytes += chunk.length)).on('error', () => undefined);
+        answer.resume().on('error', () => undefined);
         answer.once('data', () => resolve(request));
       });
       request.once('error', reject);
@@ -34,6 +34,5 @@ export async function openPages(address: string, count: number): Promise<() => n
   const requests = await Promise.all(Array.from({ length: count }, open));
   return () => {
     for (const request of requests) request.on('error', () => undefined).destroy();
-    return bytes;
   };
 }

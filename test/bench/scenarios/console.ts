@@ -2,26 +2,19 @@ import type { Browser } from 'playwright-core';
 import { startBrowser } from '../../console/browser.js';
 import { type LiveCost, livePages } from '../console/live-pages.js';
 import { writeNumbers } from '../console/numbers-of-days.js';
-import { homeEvents, openPages } from '../console/open-pages.js';
 import { type PageTime, pageTimes, slowestListMs } from '../console/page-times.js';
 import { startConsole } from '../console/start-console.js';
-import type { Contender } from '../contender.js';
-import { lts } from '../contenders/lts.js';
+import { costOfCounting, costOfPages, openPagesCount, type PagesCost } from '../console/tracker-cost.js';
 import { storeParent } from '../frame/disk.js';
-import { processorMs } from '../frame/processor.js';
 import { median } from '../frame/statistics.js';
 import { grownPostgres, grownSqlite, noteAll } from '../growth/history.js';
 import type { Options } from '../options.js';
-import { startTrackers, type StorePlace, type Trackers } from '../ours/servers.js';
+import { startTrackers, type StorePlace } from '../ours/servers.js';
 import { type Report, table } from '../report.js';
-import { decimals, ratio, whole } from './numbers.js';
-import { alternate } from './rounds.js';
-import { throughput } from './throughput.js';
+import { decimals, whole } from './numbers.js';
 
-const openPagesCount = 50;
 /** One of this many runs has failed. */
 const failedOneOf = 100;
-const mostLoadJobs = 300_000;
 
 /** Measures how soon the pages of the console have their data, and what open pages cost a tracker under full load. */
 export async function consoleCosts(options: Options): Promise<Report> {
@@ -29,7 +22,9 @@ export async function consoleCosts(options: Options): Promise<Report> {
   try {
     const { pages, listMs } = await timesWithHistory(browser, options);
     const live = await livePages(browser, options);
-    const cost = await costOfPages(browser, options);
+    const costs = await costOfPages(browser, options);
+    const all = (name: keyof PagesCost): number[] => costs.map((cost) => cost[name]);
+    const countingUs = costOfCounting();
     return {
       text: [
         `console: ${options.store}; ${whole(options.jobs)} ended runs, one of ${failedOneOf} failed; medians`,
@@ -44,17 +39,10 @@ export async function consoleCosts(options: Options): Promise<Report> {
           [liveRow('1,000 busy workers', live.nodes), liveRow('a log with 1,000 lines/s', live.log)],
         ),
         table(
-          ['home page open in', 'processor µs a job in the tracker', 'ratio', 'submit to start p99 ms'],
-          [
-            ['no browser', decimals(cost.without), '', whole(cost.p99Ms[0] ?? 0)],
-            [
-              `${openPagesCount} browsers`,
-              decimals(cost.beside),
-              ratio(cost.beside, cost.without),
-              whole(cost.p99Ms[1] ?? 0),
-            ],
-          ],
+          [`home page open in ${openPagesCount} browsers, against none`, 'ratio', 'lowest round', 'highest'],
+          [ratioRow('processor time a job', all('processorRatio')), ratioRow('submit p99', all('submitP99Ratio'))],
         ),
+        `Counting takes ${decimals(countingUs)} of the ${decimals(median(all('usPerJob')))} µs of a job.`,
       ].join('\n'),
       json: {
         scenario: 'console',
@@ -66,13 +54,18 @@ export async function consoleCosts(options: Options): Promise<Report> {
         log_ms: Math.round(live.logMs),
         nodes_kb_per_s: live.nodes.kbPerS,
         open_pages: openPagesCount,
-        processor_ratio: Math.round((cost.beside / cost.without) * 1_000) / 1_000,
+        processor_ratio: Math.round(median(all('processorRatio')) * 1_000) / 1_000,
+        counting_us: Math.round(countingUs * 100) / 100,
       },
       fault: undefined,
     };
   } finally {
     await browser.close();
   }
+}
+
+function ratioRow(name: string, ratios: readonly number[]): string[] {
+  return [name, ...[median(ratios), Math.min(...ratios), Math.max(...ratios)].map((each) => each.toFixed(3))];
 }
 
 function liveRow(name: string, { kbPerS, changesPerS, elements, grownMiB }: LiveCost): string[] {
@@ -109,62 +102,4 @@ async function fill(place: StorePlace, runs: number): Promise<void> {
   const numbers = await writeNumbers(store);
   await store.close();
   process.stderr.write(`${whole(runs)} runs and ${whole(numbers)} rows of numbers are there\n`);
-}
-
-/** Processor time a job in the tracker, in microseconds. */
-interface Cost {
-  without: number;
-  beside: number;
-}
-
-async function costOfPages(browser: Browser, options: Options): Promise<Cost & { p99Ms: number[] }> {
-  const parent = storeParent();
-  const work = { ...options, jobs: Math.min(mostLoadJobs, options.jobs) };
-  const took = { without: [] as number[], beside: [] as number[] };
-  const measured = (name: keyof Cost, beside: (trackers: Trackers) => Promise<() => Promise<void>>): Contender => {
-    let pid = 0;
-    const contender = lts({
-      ...{ ...work, parent },
-      beside: (trackers) => {
-        pid = trackers.servers[0]?.pid ?? 0;
-        return beside(trackers);
-      },
-    });
-    return {
-      name: name === 'without' ? 'no open page' : `${openPagesCount} open pages`,
-      fastestInFlight: contender.fastestInFlight,
-      start: () => contender.start(),
-      stop: () => contender.stop(),
-      run: async (given) => {
-        const before = processorMs(pid);
-        const result = await contender.run(given);
-        took[name].push(((processorMs(pid) - before) / (given.jobs + given.warmUp)) * 1_000);
-        return result;
-      },
-    };
-  };
-  const withPages = async ({ addresses }: Trackers): Promise<() => Promise<void>> => {
-    const site = await startConsole(parent, addresses);
-    const close = await openPages(site.url + (await homeEvents(browser, site.url)), openPagesCount);
-    return async () => {
-      process.stderr.write(`the open pages have read ${whole(close() / 1_000)} KB\n`);
-      await site.stop();
-    };
-  };
-  const standings = await alternate(
-    [measured('without', async () => async () => undefined), measured('beside', withPages)],
-    (contender) => throughput.work(work, contender),
-    options.rounds,
-    (round, name, { jobsPerSecond }) => {
-      const latest = name.startsWith('no') ? took.without : took.beside;
-      process.stderr.write(
-        `round ${round}, ${name}: ${whole(jobsPerSecond)} jobs/s, ${decimals(latest.at(-1) ?? 0)} µs a job\n`,
-      );
-    },
-  );
-  return {
-    without: median(took.without),
-    beside: median(took.beside),
-    p99Ms: standings.map(({ submitToStartMs }) => submitToStartMs.p99),
-  };
 }
