@@ -18,7 +18,7 @@ import { LockWait } from '../../services/job-tracker/queue/stores/sqlite/lock-wa
 import { newId } from '../../shared/ids.js';
 import { packageRoot } from '../../shared/package-root.js';
 import { eventually } from '../kit/eventually.js';
-import { admit, enroll, finish, limit, OpenStore, owner, t0 } from './queue-store-bench.js';
+import { admit, enroll, finish, limit, OpenStore, owner, t0, worker } from './queue-store-bench.js';
 import { SqliteBench } from './queue-store-sqlite-bench.js';
 
 describe('the SQLite file', () => {
@@ -27,6 +27,24 @@ describe('the SQLite file', () => {
     bench = new SqliteBench();
   });
   afterEach(() => bench.destroy());
+
+  it('is purged while commits follow each other without a pause', async () => {
+    const open = await OpenStore.of(bench.connect());
+    const start = { worker, fence: 1 };
+    const admits = (name: string, length: number): ReturnType<typeof admit>[] =>
+      Array.from({ length }, (_, i) => admit({ taskId: `${name}-${i}`, start }));
+    const old = await open.commit(admits('old', 2_000));
+    await open.commit(old.map((outcome) => finish((outcome as { seq: number }).seq)));
+    const batches = Array.from({ length: 100 }, (_, i) => admits(`new-${i}`, 20));
+    // The lock holds the writer in the first commit until all calls wait for it.
+    const other = new Database(bench.file).exec('BEGIN IMMEDIATE');
+    const first = open.commit(admits('first', 1));
+    const purged = open.store.purge(t0 + 60_000, 2_000);
+    const committed = Promise.all([first, ...batches.map((batch) => open.commit(batch))]);
+    other.close();
+    expect(await Promise.race([purged, committed.then(() => 'starved')])).toBe(2_000);
+    await committed;
+  });
 
   /** Makes a store with some rows, closed. */
   async function filled(rows = 100): Promise<void> {

@@ -124,37 +124,42 @@ interface Range {
 function removeRange(db: Database, { to, before, oldestOwed }: Range): number {
   const from = statement<[], number>(db, 'SELECT purged_seq FROM counter').pluck().get() ?? 0;
   const place = { from, to, before };
-  const seen = statement<
-    [typeof place],
-    { ended: number; late: number; owed: number | null; arrived: number; parts: number }
-  >(
+  const seen = statement<[typeof place], { ended: number; old: string }>(
     db,
-    `SELECT e.*, a.* FROM (SELECT count(*) AS ended, count(*) FILTER (WHERE ended_at >= @before) AS late, max(owed) AS owed FROM ended WHERE ${inRange}) e,
-       (SELECT count(*) AS arrived, count(*) FILTER (WHERE ${isPart}) AS parts FROM instance i WHERE ${inRange}) a`,
+    `SELECT count(*) AS ended, json_group_array(seq) FILTER (WHERE ended_at < @before) AS old FROM ended WHERE ${inRange}`,
   ).get(place);
-  const { ended = 0, late = 0, owed = null, arrived = 0, parts = 0 } = seen ?? {};
-  const kept = parts > 0 ? keptParts(db, place) : [];
-  const values = { ...place, kept: JSON.stringify(kept) };
-  if (ended > late + kept.length) {
+  const hasParts = statement(db, `SELECT 1 FROM instance i WHERE ${inRange} AND ${isPart}`).get(place) !== undefined;
+  const kept = hasParts ? keptParts(db, place) : [];
+  const keptSeqs = new Set(kept.map(({ seq }) => seq));
+  const old = (JSON.parse(seen?.old ?? '[]') as number[]).filter((seq) => !keptSeqs.has(seq));
+  if (old.length > 0) {
     // The feedback row is found through the others, so it is deleted first.
-    if (owed !== null && owed >= oldestOwed) statement(db, deleteFeedback).run(place);
-    const all = ended === arrived && late + kept.length === 0;
-    const old = `${isOld}${kept.length === 0 ? '' : " AND seq NOT IN (SELECT value ->> 'seq' FROM json_each(@kept))"}`;
-    for (const table of ['log', 'attempt', 'ended_late', 'instance'])
-      statement(
-        db,
-        `DELETE FROM ${table} WHERE ${inRange}${all ? '' : ` AND seq IN (SELECT seq FROM ended WHERE ${old})`}`,
-      ).run(values);
-    statement(db, `DELETE FROM ended WHERE ${old}`).run(values);
+    if (oldestOwed < Infinity) statement(db, deleteFeedback).run({ ...place, oldestOwed });
+    removeArrivals(db, old, place);
   }
-  if (late + kept.length > 0)
+  if ((seen?.ended ?? 0) > old.length)
     statement(
       db,
       `INSERT INTO outlived (ended_at, seq) SELECT ended_at, seq FROM ended WHERE ${inRange} AND ended_at >= @before
          UNION ALL SELECT value ->> 'endedAt', value ->> 'seq' FROM json_each(@kept)`,
-    ).run(values);
+    ).run({ ...place, kept: JSON.stringify(kept) });
   passRange(db, from, to);
-  return ended - late - kept.length;
+  return old.length;
+}
+
+/** Deletes these arrivals of a range. Those that follow each other go in one pass, without a look-up for each. */
+function removeArrivals(db: Database, seqs: readonly number[], range: { from: number; to: number }): void {
+  const spans: { first: number; last: number }[] = [];
+  for (const seq of seqs) {
+    const span = spans.at(-1);
+    if (span?.last === seq - 1) span.last = seq;
+    else spans.push({ first: seq, last: seq });
+  }
+  for (const table of runTables) {
+    if (statement(db, `SELECT 1 FROM ${table} WHERE ${inRange}`).get(range) === undefined) continue;
+    const remove = statement<[number, number]>(db, `DELETE FROM ${table} WHERE seq BETWEEN ? AND ?`);
+    for (const { first, last } of spans) remove.run(first, last);
+  }
 }
 
 /** Returns the old parts of a range whose run has not ended before, with the time of its end, or now. */
@@ -170,7 +175,7 @@ function keptParts(db: Database, place: { from: number; to: number; before: numb
 }
 
 const inRange = 'seq > @from AND seq <= @to';
-const isOld = `${inRange} AND ended_at < @before`;
+const runTables = ['log', 'attempt', 'ended_late', 'instance', 'ended'];
 
 /** Marks a range as removed, except for live runs and those in `outlived`. */
 export function passRange(db: Database, from: number, to: number): void {
@@ -181,7 +186,7 @@ export function passRange(db: Database, from: number, to: number): void {
 
 const owedOf = `SELECT i.client_id, d.dead, e.owed FROM ended e CROSS JOIN instance i ON i.seq = e.seq CROSS JOIN (SELECT 0 AS dead UNION ALL SELECT 1) d`;
 const deleteFeedback = `DELETE FROM feedback WHERE (client_id, dead, owed) IN
-  (${owedOf} WHERE e.seq > @from AND e.seq <= @to AND e.ended_at < @before AND e.owed IS NOT NULL)`;
+  (${owedOf} WHERE e.seq > @from AND e.seq <= @to AND e.ended_at < @before AND e.owed >= @oldestOwed)`;
 
 /** Returns the lowest number of a result that waits to be delivered. */
 export function leastOwed(db: Database): number {
@@ -236,8 +241,7 @@ export function removeRuns(db: Database, runs: readonly OutlivedRun[]): void {
     db,
     "DELETE FROM outlived WHERE (ended_at, seq) IN (SELECT value ->> 'endedAt', value ->> 'seq' FROM json_each(@runs))",
   ).run(values);
-  for (const table of ['log', 'attempt', 'ended_late', 'instance', 'ended'])
-    statement(db, `DELETE FROM ${table} WHERE seq ${these}`).run(values);
+  for (const table of runTables) statement(db, `DELETE FROM ${table} WHERE seq ${these}`).run(values);
   forgetBlocks(
     db,
     runs.map(({ seq }) => blockOf(seq)),

@@ -17,6 +17,8 @@ import { Writer, type WriterOptions } from './writer.js';
 
 /** Time without a call that counts as idle. */
 const idleMs = 50;
+/** Longest time that the lower lane gets between two commits. */
+const longestShareMs = 20;
 
 const port = parentPort as MessagePort;
 const writer = new Writer(workerData as WriterOptions, (notice) => port.postMessage({ notice }));
@@ -44,7 +46,7 @@ const served = {
   },
 };
 
-/** Calls of the lower lane. It runs one step at a time, when nothing else waits. */
+/** Calls of the lower lane. It runs step by step, between the other calls. */
 const lower = {
   appendLogs: (nodeGroup: string, lines: readonly LogRow[]) => appendLogs(writer, nodeGroup, lines),
   settleFeedback: (settled: FeedbackSettlement) => settleFeedback(writer, settled),
@@ -74,6 +76,16 @@ function turn(): void {
   }
   setImmediate(turn);
   runStep();
+}
+
+/**
+ * Gives the lower lane as much time as a commit has taken, and at least one step. The event loop has no turn while
+ * commits follow each other without a pause, so nothing would be deleted, noted or logged under full load.
+ */
+function shareWithLane(commitMs: number): void {
+  const until = systemClock.monotonic() + Math.min(commitMs, longestShareMs);
+  do runStep();
+  while (lane.length > 0 && systemClock.monotonic() < until);
 }
 
 function runStep(): void {
@@ -124,8 +136,12 @@ port.on('message', (message: CallMessage) => {
     lane.push({ call: message.call, work: servedBy(lower, message)() as LowerLaneWork<unknown> });
     wake();
   } else {
+    const from = systemClock.monotonic();
     answer(port, message.call, servedBy(served, message), transferOf);
-    if (message.name === 'commit') writer.checkpoint(false);
+    if (message.name === 'commit') {
+      writer.checkpoint(false);
+      shareWithLane(systemClock.monotonic() - from);
+    }
   }
   if (message.name !== 'close') watchIdle();
 });
