@@ -74,7 +74,7 @@ test('subtasks: parts of a run against as many plain jobs, and how soon jobs beg
     results_per_s: positive,
     tracker_mb: positive,
     worker_mb: positive,
-    start_ms: { idle: start, beside: start, shards: start },
+    start_ms: { idle: start, beside: start, elsewhere: start, shards: start },
   });
 });
 

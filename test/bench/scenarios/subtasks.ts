@@ -30,91 +30,114 @@ interface Round {
   /** Time until plain jobs begin while the parts run, and while as many plain jobs do. */
   starts: number[];
   besidePlain: number[];
+  /** The same while the parts run, but on a tracker without them: what the busy machine alone adds. */
+  elsewhere: number[];
 }
 
 /** Compares parts of a run with as many plain jobs, in turns, and watches the memory of all processes. */
-export async function subtasks(options: Options): Promise<Report> {
+export function subtasks(options: Options): Promise<Report> {
+  return onStage(options, (stage) => onStage(options, (quiet) => compare(options, stage, quiet)));
+}
+
+async function onStage(options: Options, work: (stage: Stage) => Promise<Report>): Promise<Report> {
   const trackers = await startTrackers({ parent: storeParent(), store: options.store, trackers: 1 });
   const stage = new Stage(trackers, options);
   try {
     await stage.online();
-    const idle = await stage.startsOf('start');
-    const sharded = await stage.startsOf('shards');
-    const watched = { tracker: watchRss(trackers.servers[0]?.pid ?? -1), workers: stage.pids.map(watchRss) };
-    const rounds: Round[] = [];
-    for (let round = 1; round <= options.rounds; round++) {
-      const measured = { ...(await stage.plain()), ...(await stage.parts()) };
-      rounds.push(measured);
-      process.stderr.write(
-        `round ${round}: ${whole(measured.plainPerS)} plain jobs/s, ${whole(measured.partsPerS)} parts/s, ${whole(measured.readPerS)} results/s read\n`,
-      );
-    }
-    const of = (name: 'plainPerS' | 'partsPerS' | 'readPerS'): number => median(rounds.map((each) => each[name]));
-    const beside = rounds.flatMap(({ starts }) => starts);
-    const besidePlain = rounds.flatMap((each) => each.besidePlain);
-    const memory = { tracker: watched.tracker(), worker: Math.max(...watched.workers.map((most) => most())) };
-    const percentilesOf = (starts: number[]): number[] =>
-      [0.5, 0.99].map((share) =>
-        percentile(
-          starts.toSorted((a, b) => a - b),
-          share,
-        ),
-      );
-    const [idleMs, besideMs, plainMs, shardMs] = [idle, beside, besidePlain, sharded].map(percentilesOf);
-    return {
-      text: [
-        `subtasks: ${options.store}; ${whole(options.jobs)} jobs, then a run with as many parts; medians of ${options.rounds}`,
-        table(
-          ['plain jobs/s', 'parts/s', 'ratio', 'results/s read', 'tracker MB', 'largest worker MB'],
-          [
-            [
-              whole(of('plainPerS')),
-              whole(of('partsPerS')),
-              ratio(of('partsPerS'), of('plainPerS')),
-              whole(of('readPerS')),
-              whole(memory.tracker),
-              whole(memory.worker),
-            ],
-          ],
-        ),
-        table(
-          ['submit to start', 'p50 ms', 'p99 ms'],
-          [
-            ['a plain job, idle', ...(idleMs ?? []).map(decimals)],
-            ['a plain job beside the parts', ...(besideMs ?? []).map(decimals)],
-            ['a plain job beside as many plain jobs', ...(plainMs ?? []).map(decimals)],
-            [`the first of ${shards} shards, idle`, ...(shardMs ?? []).map(decimals)],
-          ],
-        ),
-      ].join('\n'),
-      json: {
-        scenario: 'subtasks',
-        store: options.store,
-        parts: options.jobs,
-        parts_per_s: Math.round(of('partsPerS')),
-        ratio: Math.round((of('partsPerS') / of('plainPerS')) * 1_000) / 1_000,
-        results_per_s: Math.round(of('readPerS')),
-        tracker_mb: Math.round(memory.tracker),
-        worker_mb: Math.round(memory.worker),
-        start_ms: { idle: idleMs, beside: besideMs, beside_plain: plainMs, shards: shardMs },
-      },
-      fault: undefined,
-    };
+    return await work(stage);
   } finally {
     await stage.close();
     await trackers.stop();
   }
 }
 
+async function oneRound(stage: Stage, quiet: Stage): Promise<Round> {
+  const plain = stage.plain();
+  await quiet.startsDuring(plain);
+  const parts = stage.parts();
+  return { elsewhere: await quiet.startsDuring(parts), ...(await plain), ...(await parts) };
+}
+
+async function compare(options: Options, stage: Stage, quiet: Stage): Promise<Report> {
+  // Compiles its code, so that both are equally warm.
+  await quiet.startsOf('start');
+  const idle = await stage.startsOf('start');
+  const sharded = await stage.startsOf('shards');
+  const watched = { tracker: watchRss(stage.trackerPid), workers: stage.pids.map(watchRss) };
+  const rounds: Round[] = [];
+  for (let round = 1; round <= options.rounds; round++) {
+    const measured = await oneRound(stage, quiet);
+    rounds.push(measured);
+    process.stderr.write(
+      `round ${round}: ${whole(measured.plainPerS)} plain jobs/s, ${whole(measured.partsPerS)} parts/s, ${whole(measured.readPerS)} results/s read\n`,
+    );
+  }
+  const of = (name: 'plainPerS' | 'partsPerS' | 'readPerS'): number => median(rounds.map((each) => each[name]));
+  const beside = rounds.flatMap(({ starts }) => starts);
+  const besidePlain = rounds.flatMap((each) => each.besidePlain);
+  const memory = { tracker: watched.tracker(), worker: Math.max(...watched.workers.map((most) => most())) };
+  const percentilesOf = (starts: number[]): number[] =>
+    [0.5, 0.99].map((share) =>
+      percentile(
+        starts.toSorted((a, b) => a - b),
+        share,
+      ),
+    );
+  const [idleMs, besideMs, plainMs, shardMs] = [idle, beside, besidePlain, sharded].map(percentilesOf);
+  const elsewhereMs = percentilesOf(rounds.flatMap(({ elsewhere }) => elsewhere));
+  return {
+    text: [
+      `subtasks: ${options.store}; ${whole(options.jobs)} jobs, then a run with as many parts; medians of ${options.rounds}`,
+      table(
+        ['plain jobs/s', 'parts/s', 'ratio', 'results/s read', 'tracker MB', 'largest worker MB'],
+        [
+          [
+            whole(of('plainPerS')),
+            whole(of('partsPerS')),
+            ratio(of('partsPerS'), of('plainPerS')),
+            whole(of('readPerS')),
+            whole(memory.tracker),
+            whole(memory.worker),
+          ],
+        ],
+      ),
+      table(
+        ['submit to start', 'p50 ms', 'p99 ms'],
+        [
+          ['a plain job, idle', ...(idleMs ?? []).map(decimals)],
+          ['a plain job beside the parts', ...(besideMs ?? []).map(decimals)],
+          ['at the same time on a tracker without them', ...elsewhereMs.map(decimals)],
+          ['a plain job beside as many plain jobs', ...(plainMs ?? []).map(decimals)],
+          [`the first of ${shards} shards, idle`, ...(shardMs ?? []).map(decimals)],
+        ],
+      ),
+    ].join('\n'),
+    json: {
+      scenario: 'subtasks',
+      store: options.store,
+      parts: options.jobs,
+      parts_per_s: Math.round(of('partsPerS')),
+      ratio: Math.round((of('partsPerS') / of('plainPerS')) * 1_000) / 1_000,
+      results_per_s: Math.round(of('readPerS')),
+      tracker_mb: Math.round(memory.tracker),
+      worker_mb: Math.round(memory.worker),
+      start_ms: { idle: idleMs, beside: besideMs, elsewhere: elsewhereMs, beside_plain: plainMs, shards: shardMs },
+    },
+    fault: undefined,
+  };
+}
+
 /** A mapper, workers and a client before one tracker. */
 class Stage {
+  readonly trackerPid: number;
   readonly #options: Options;
   readonly #client: JobClient;
   readonly #queues: Queues;
   readonly #processes: OwnServer[];
   #sent = 0;
 
-  constructor({ addresses }: Trackers, options: Options) {
+  constructor({ addresses, servers }: Trackers, options: Options) {
+    this.trackerPid = servers[0]?.pid ?? -1;
     this.#options = options;
     this.#client = new JobClient({ trackers: addresses });
     this.#queues = new Queues(addresses);
@@ -155,22 +178,22 @@ class Stage {
       }
     };
     const submitted = Promise.all(Array.from({ length: callsInFlight }, submitter));
-    const besidePlain = await this.#startsDuring(submitted);
+    const besidePlain = await this.startsDuring(submitted);
     await this.#queues.empty();
     return { plainPerS: (jobs / (systemClock.monotonic() - from)) * 1_000, besidePlain };
   }
 
-  async parts(): Promise<Omit<Round, 'plainPerS' | 'besidePlain'>> {
+  async parts(): Promise<Pick<Round, 'partsPerS' | 'readPerS' | 'starts'>> {
     const { jobs, payload } = this.#options;
     const order: MapOrder = { parts: jobs, text: 'x'.repeat(payload) };
     const run = this.#client.run(this.#job('map', JSON.stringify(order)));
-    const starts = await this.#startsDuring(run);
+    const starts = await this.startsDuring(run);
     const { ended, read, results } = JSON.parse((await run).message) as MapTimes;
     if (results !== jobs) throw new Error(`${results} of ${jobs} parts succeeded`);
     return { partsPerS: (jobs / ended) * 1_000, readPerS: (jobs / read) * 1_000, starts };
   }
 
-  async #startsDuring(work: Promise<unknown>): Promise<number[]> {
+  async startsDuring(work: Promise<unknown>): Promise<number[]> {
     const starts: number[] = [];
     let isOver = false;
     const ended = work.finally(() => (isOver = true));
