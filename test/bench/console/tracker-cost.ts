@@ -4,74 +4,58 @@ import { systemClock } from '../../../shared/time/clock.js';
 import { storeParent } from '../frame/disk.js';
 import type { Options } from '../options.js';
 import { FullLoad, type LoadCost } from '../ours/full-load.js';
-import { decimals } from '../scenarios/numbers.js';
 import { homeEvents, openPages } from './open-pages.js';
 import { startConsole } from './start-console.js';
 
 export const openPagesCount = 50;
-/** Twice the longest time between two looks of the home page. */
-const turnMs = 20_000;
+/** Short against changes in the speed of the machine, and out of step with what a tracker does every few seconds. */
+const turnMs = 1_900;
+const pairsPerRound = 16;
+const warmUpTurns = 10;
 
-/** What open pages cost a tracker in one round. */
+/** Two turns that follow each other. */
 export interface PagesCost {
-  /** Processor time a job without them, in microseconds. */
-  usPerJob: number;
-  processorRatio: number;
-  submitP99Ratio: number;
-}
-
-interface Side {
-  load: FullLoad;
-  /** Address of the events of its home page. */
-  events: string;
+  beside: LoadCost;
+  without: LoadCost;
 }
 
 /**
- * Two trackers are under full load at the same time. In each round the pages are open on one, then on the other, so that
- * neither a change in the speed of the machine nor a difference between the two processes counts.
+ * Opens and closes the pages in short turns while one tracker is under full load. Pages make all their calls when they
+ * open, so they cost a little more here than if they stayed open.
  */
 export function costOfPages(browser: Browser, options: Options): Promise<PagesCost[]> {
-  return withSide(browser, options, (first) =>
-    withSide(browser, options, async (second) => {
-      const costs: PagesCost[] = [];
-      const ms = Math.min(turnMs, options.minutes * 60_000);
-      await systemClock.sleep(ms);
-      while (costs.length < options.rounds) {
-        const [firstWith, secondWithout] = await turn(first, second, ms);
-        const [secondWith, firstWithout] = await turn(second, first, ms);
-        const ratioOf = (name: keyof LoadCost): number =>
-          Math.sqrt((firstWith[name] * secondWith[name]) / (firstWithout[name] * secondWithout[name]));
-        const usPerJob = (firstWithout.processorUsPerJob + secondWithout.processorUsPerJob) / 2;
-        const [processorRatio, submitP99Ratio] = [ratioOf('processorUsPerJob'), ratioOf('submitP99Ms')];
-        costs.push({ usPerJob, processorRatio, submitP99Ratio });
-        process.stderr.write(
-          `round ${costs.length}: ${processorRatio.toFixed(3)} times ${decimals(usPerJob)} µs a job\n`,
-        );
-      }
-      return costs;
-    }),
-  );
-}
-
-function withSide<T>(browser: Browser, options: Options, work: (side: Side) => Promise<T>): Promise<T> {
   return FullLoad.during(options, [], async (load) => {
     const site = await startConsole(storeParent(), load.trackers.addresses);
     try {
-      return await work({ load, events: site.url + (await homeEvents(browser, site.url)) });
+      const events = site.url + (await homeEvents(browser, site.url));
+      const withPages = async (): Promise<LoadCost> => {
+        const [close, cost] = await Promise.all([openPages(events, openPagesCount), load.measure(turnMs)]);
+        close();
+        return cost;
+      };
+      for (let turn = 0; turn < warmUpTurns; turn++) await withPages();
+      const costs: PagesCost[] = [];
+      while (costs.length < options.rounds * pairsPerRound) {
+        costs.push({ beside: await withPages(), without: await load.measure(turnMs) });
+        costs.push({ without: await load.measure(turnMs), beside: await withPages() });
+      }
+      return costs;
     } finally {
       await site.stop();
     }
   });
 }
 
-async function turn(watched: Side, other: Side, ms: number): Promise<[LoadCost, LoadCost]> {
-  const [close, ...costs] = await Promise.all([
-    openPages(watched.events, openPagesCount),
-    watched.load.measure(ms),
-    other.load.measure(ms),
-  ]);
-  close();
-  return costs;
+/** Geometric mean of the ratios of all pairs, and the bounds of its 95 % confidence interval. */
+export function meanRatio(
+  costs: readonly PagesCost[],
+  name: keyof LoadCost,
+): [mean: number, low: number, high: number] {
+  const logs = costs.map(({ beside, without }) => Math.log(beside[name] / without[name]));
+  const mean = logs.reduce((sum, log) => sum + log, 0) / logs.length;
+  const variance = logs.reduce((sum, log) => sum + (log - mean) ** 2, 0) / (logs.length - 1);
+  const margin = 2 * Math.sqrt(variance / logs.length);
+  return [Math.exp(mean), Math.exp(mean - margin), Math.exp(mean + margin)];
 }
 
 /** Microseconds that it takes to count the submit, start and end of a job for the charts. */

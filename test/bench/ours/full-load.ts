@@ -23,10 +23,7 @@ export interface LoadCost {
   submitP99Ms: number;
 }
 
-/**
- * A tracker with its own store that gets as many jobs as it takes. The speed of a machine changes by more from minute
- * to minute than small costs amount to, so these are measured with two such trackers at the same time.
- */
+/** A tracker with its own store that gets as many jobs as it takes. */
 export class FullLoad {
   readonly trackers: Trackers;
   readonly #client: JobClient;

@@ -4,7 +4,7 @@ import { type LiveCost, livePages } from '../console/live-pages.js';
 import { writeNumbers } from '../console/numbers-of-days.js';
 import { type PageTime, pageTimes, slowestListMs } from '../console/page-times.js';
 import { startConsole } from '../console/start-console.js';
-import { costOfCounting, costOfPages, openPagesCount, type PagesCost } from '../console/tracker-cost.js';
+import { costOfCounting, costOfPages, meanRatio, openPagesCount } from '../console/tracker-cost.js';
 import { storeParent } from '../frame/disk.js';
 import { median } from '../frame/statistics.js';
 import { grownPostgres, grownSqlite, noteAll } from '../growth/history.js';
@@ -23,7 +23,8 @@ export async function consoleCosts(options: Options): Promise<Report> {
     const { pages, listMs } = await timesWithHistory(browser, options);
     const live = await livePages(browser, options);
     const costs = await costOfPages(browser, options);
-    const all = (name: keyof PagesCost): number[] => costs.map((cost) => cost[name]);
+    const processor = meanRatio(costs, 'processorUsPerJob');
+    const usPerJob = median(costs.map(({ without }) => without.processorUsPerJob));
     const countingUs = costOfCounting();
     return {
       text: [
@@ -39,10 +40,10 @@ export async function consoleCosts(options: Options): Promise<Report> {
           [liveRow('1,000 busy workers', live.nodes), liveRow('a log with 1,000 lines/s', live.log)],
         ),
         table(
-          [`home page open in ${openPagesCount} browsers, against none`, 'ratio', 'lowest round', 'highest'],
-          [ratioRow('processor time a job', all('processorRatio')), ratioRow('submit p99', all('submitP99Ratio'))],
+          [`home page open in ${openPagesCount} browsers, against none`, 'ratio', 'with 95 % confidence from', 'to'],
+          [ratioRow('processor time a job', processor), ratioRow('submit p99', meanRatio(costs, 'submitP99Ms'))],
         ),
-        `Counting takes ${decimals(countingUs)} of the ${decimals(median(all('usPerJob')))} µs of a job.`,
+        `Counting takes ${decimals(countingUs)} of the ${decimals(usPerJob)} µs of a job.`,
       ].join('\n'),
       json: {
         scenario: 'console',
@@ -54,7 +55,7 @@ export async function consoleCosts(options: Options): Promise<Report> {
         log_ms: Math.round(live.logMs),
         nodes_kb_per_s: live.nodes.kbPerS,
         open_pages: openPagesCount,
-        processor_ratio: Math.round(median(all('processorRatio')) * 1_000) / 1_000,
+        processor_ratio: Math.round(processor[0] * 1_000) / 1_000,
         counting_us: Math.round(countingUs * 100) / 100,
       },
       fault: undefined,
@@ -65,7 +66,7 @@ export async function consoleCosts(options: Options): Promise<Report> {
 }
 
 function ratioRow(name: string, ratios: readonly number[]): string[] {
-  return [name, ...[median(ratios), Math.min(...ratios), Math.max(...ratios)].map((each) => each.toFixed(3))];
+  return [name, ...ratios.map((each) => each.toFixed(3))];
 }
 
 function liveRow(name: string, { kbPerS, changesPerS, elements, grownMiB }: LiveCost): string[] {

@@ -26,8 +26,9 @@ interface Seen {
 type Round = Record<'long' | 'short' | 'alone', Seen>;
 
 /**
- * Measures the cost of retention: a tracker that deletes nothing runs beside one with the shortest retention. Then the
- * latter has the machine alone, which shows whether its store stops growing at the highest rate.
+ * Measures the cost of retention: a tracker that deletes nothing runs beside one with the shortest retention, so that
+ * changes in the speed of the machine affect both. Then the latter runs alone, which shows whether its store
+ * stops growing at the highest rate.
  */
 export async function retention(options: Options): Promise<Report> {
   const rounds: Round[] = [];
