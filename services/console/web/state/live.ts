@@ -161,6 +161,8 @@ export function useWatch<M extends Method>(method: M, request: Request<M> | unde
     plan();
     return () => {
       watch.users -= 1;
+      // A growing log leaves one large page after the other behind.
+      if (watch.users === 0 && method === 'AdminService/ListLogs') watches.delete(key);
       plan();
     };
   }, [key]);
