@@ -73,7 +73,7 @@ function connect(): void {
   const keys = used.map(([key]) => key).join('\n');
   const isNeeded = used.length > 0 && !document.hidden && !isPaused;
   if (isNeeded && keys === sourceKeys && source !== undefined && source.readyState !== EventSource.CLOSED) return;
-  const former = source;
+  let former = source;
   source = undefined;
   sourceKeys = keys;
   if (!isNeeded) return former?.close();
@@ -84,6 +84,8 @@ function connect(): void {
   // The console forgets answers that nobody watches: what both streams have must not be asked for again.
   opened.onopen = () => {
     former?.close();
+    // Otherwise each stream would keep all earlier ones in memory, with their answers.
+    former = undefined;
     connection.value = { state: 'live' };
   };
   opened.onerror = () => onLost(opened, former);
