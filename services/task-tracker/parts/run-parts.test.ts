@@ -74,7 +74,13 @@ describe('RunParts', () => {
       for (let i = 0; i < 2_500; i++) yield await Promise.resolve({ payload: 'x' });
     };
     expect(await parts.add(source())).toBe(2_500);
-    expect(sent.map((batch) => batch.length)).toEqual([500, 500, 500, 500, 500]);
+    expect(sent.map((batch) => batch.length)).toEqual(Array.from({ length: 20 }, () => 125));
+    expect(names(sent).flat()).toEqual(Array.from({ length: 2_500 }, (_, i) => String(i + 1)));
+  });
+
+  it.each([0, 125, 250, 375])('fails if any call in flight is refused, after %i accepted parts', async (before) => {
+    const { parts } = open([...Array.from({ length: before }, () => accepted), refused('PARENT_OVER')]);
+    await expect(parts.add(Array.from({ length: 500 }, () => ({})))).rejects.toMatchObject({ reason: 'PARENT_OVER' });
   });
 
   it('sends only those again that may be accepted later', async () => {

@@ -14,8 +14,12 @@ import type { OwnerCalls } from './owner-calls.js';
 import { type Part, sendParts } from './send-parts.js';
 
 /** Limits of one call. Other jobs of the group wait for its commit. */
-const mostInBatch = 500;
+const mostInBatch = 125;
 const mostBytes = 2 * 1024 * 1024;
+/** The tracker checks one call while it stores the other. */
+const callsInFlight = 2;
+/** Results on one page. The tracker starts no job while it encodes a page. */
+const resultsPerPage = 100;
 
 const live: InstanceState[] = [
   'INSTANCE_STATE_WAITING',
@@ -99,15 +103,15 @@ export class RunParts {
     partOf: (part: T) => Part,
     ids?: Map<string, string>,
   ): Promise<number> {
-    let sending = Promise.resolve();
-    // One call at a time keeps the parts in their order. The next batch is made meanwhile.
+    const sending: Promise<void>[] = [];
     const send = async (batch: Part[]): Promise<void> => {
-      await sending;
-      sending = sendParts(this.#calls, this.#owner.signal, batch).then((stored) =>
+      if (sending.length === callsInFlight) await sending.shift();
+      const call = sendParts(this.#calls, this.#owner.signal, batch).then((stored) =>
         stored.forEach((id, i) => ids?.set(batch[i]?.name ?? '', id)),
       );
       // It may reject before it is awaited.
-      sending.catch(() => undefined);
+      call.catch(() => undefined);
+      sending.push(call);
     };
     let batch: Part[] = [];
     let bytes = 0;
@@ -124,7 +128,7 @@ export class RunParts {
       count++;
     }
     if (batch.length > 0) await send(batch);
-    await sending;
+    await Promise.all(sending);
     return count;
   }
 
@@ -188,7 +192,7 @@ export class RunParts {
   }
 
   async *#results(counts: (part: Instance__Output) => boolean): AsyncIterable<PartResult> {
-    for await (const part of this.list([])) {
+    for await (const part of this.list([], { pageSize: resultsPerPage })) {
       if (!counts(part)) continue;
       const { instance_id, job, state, message } = part;
       yield {
@@ -241,14 +245,14 @@ export class RunParts {
   /** Lists the parts in these states, or all, the last one that was added first. */
   async *list(
     states: InstanceState[],
-    { withJobs = false, instanceId = this.#owner.instanceId, worker = '' } = {},
+    { withJobs = false, instanceId = this.#owner.instanceId, worker = '', pageSize = 1_000 } = {},
   ): AsyncIterable<Instance__Output> {
     const request: ListInstancesRequest = {
       node_group: this.#owner.nodeGroup,
       parent: instanceId,
       task_tracker: worker,
       states,
-      page_size: 1_000,
+      page_size: pageSize,
       with_jobs: withJobs,
     };
     const ask = (token: string): Promise<ListInstancesResponse__Output> =>
