@@ -159,6 +159,8 @@ export interface QueueStore extends StatusStore, ScheduleReads, AuditStore {
    * at once. Returns their number.
    */
   purge(before: number, limit: number): Promise<number>;
+  /** Frees space in the queues that the store does not reuse by itself. This can take minutes, but delays no other call. */
+  compact?(): Promise<void>;
   /** Notes the newest arrivals in the lower lane, so that searches find them quickly. Call this about every second. */
   noteArrivals(): Promise<void>;
   /**

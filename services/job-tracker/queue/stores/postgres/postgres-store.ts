@@ -74,6 +74,7 @@ import { fenced, owners, release, take } from './ownership.js';
 import { Cutting } from './cutting.js';
 import { Purge } from './purge.js';
 import { QueueReads } from './queue-reads.js';
+import { IndexRebuilds } from './rebuild-indexes.js';
 import { Shrinking, sizeOf } from './shrink.js';
 import { dayMs, type Keeps } from './stretches.js';
 import { PostgresStatistics } from './statistics-calls.js';
@@ -109,10 +110,12 @@ export interface PostgresStoreOptions {
   /** For tests: the migrations of another release. */
   migrations?: readonly Migration[];
   functions?: FunctionTexts;
+  /** For tests: unused space from which an index is rebuilt. */
+  spareIndexBytes?: number;
 }
 
 /** Options without a default here. */
-type OfAnother = 'migrations' | 'functions';
+type OfAnother = 'migrations' | 'functions' | 'spareIndexBytes';
 
 /** Maximum time of a purge. Dropping a stretch first reads all of it. */
 const purgeWithinMs = 600_000;
@@ -133,6 +136,7 @@ class PostgresStore implements QueueStore {
   readonly #purge: Purge;
   readonly #notes: BlockNotes;
   readonly #shrinking: Shrinking;
+  readonly #indexes: IndexRebuilds;
   readonly #clashes = new Clashes();
   readonly statistics: StatisticsStore;
   #isOpen = false;
@@ -169,6 +173,7 @@ class PostgresStore implements QueueStore {
     };
     this.#purge = new Purge(forgetting);
     this.#shrinking = new Shrinking(forgetting);
+    this.#indexes = new IndexRebuilds(this.#low, forgetting.onConnection, options.spareIndexBytes);
   }
 
   async open(): Promise<StoreIdentity> {
@@ -254,6 +259,10 @@ class PostgresStore implements QueueStore {
 
   purge(before: number, limit: number): Promise<number> {
     return this.#purge.run(before, limit);
+  }
+
+  compact(): Promise<void> {
+    return this.#indexes.run();
   }
 
   noteArrivals(): Promise<void> {
@@ -384,6 +393,7 @@ class PostgresStore implements QueueStore {
     if (this.#closed) return;
     this.#closed = true;
     this.#isOpen = false;
+    this.#indexes.close();
     await this.#lanes.close();
   }
 
