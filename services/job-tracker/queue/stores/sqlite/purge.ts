@@ -148,7 +148,7 @@ function removeRange(db: Database, { to, before, oldestOwed }: Range): number {
 }
 
 /** Deletes these arrivals of a range. Those that follow each other go in one pass, without a look-up for each. */
-function removeArrivals(db: Database, seqs: readonly number[], range: { from: number; to: number }): void {
+export function removeArrivals(db: Database, seqs: readonly number[], range: { from: number; to: number }): void {
   const spans: { first: number; last: number }[] = [];
   for (const seq of seqs) {
     const span = spans.at(-1);

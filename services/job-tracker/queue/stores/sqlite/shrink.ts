@@ -2,7 +2,7 @@ import type { Database } from 'better-sqlite3';
 import { systemClock } from '../../../../../shared/time/clock.js';
 import { endAbove, isPart, notEnded } from './kept-parts.js';
 import type { LowerLaneWork } from './lower-lane.js';
-import { Arrivals, leastOwed, type OutlivedRun, passRange, removeRuns, stepArrivals } from './purge.js';
+import { Arrivals, leastOwed, type OutlivedRun, passRange, removeArrivals, removeRuns, stepArrivals } from './purge.js';
 import { sizeOf } from './size.js';
 import { statement } from './statement.js';
 import type { Writer } from './writer.js';
@@ -108,14 +108,14 @@ function removeRange(db: Database, { to, before, oldestOwed }: Range): number {
   const place = { from, to, least: leastId(before) };
   const seen = statement<
     [typeof place],
-    { ended: number; owed: number | null; arrived: number; young: number; parts: number; newest: Buffer | null }
+    { ended: number; owed: number | null; young: number; parts: number; newest: Buffer | null }
   >(
     db,
     `SELECT (SELECT count(*) FROM ended WHERE ${inRange}) AS ended, (SELECT max(owed) FROM ended WHERE ${inRange}) AS owed,
-       count(*) AS arrived, count(*) FILTER (WHERE id >= @least) AS young, count(*) FILTER (WHERE ${isPart}) AS parts,
+       count(*) FILTER (WHERE id >= @least) AS young, count(*) FILTER (WHERE ${isPart}) AS parts,
        max(id) FILTER (WHERE id < @least) AS newest FROM instance i WHERE ${inRange}`,
   ).get(place);
-  const { ended = 0, owed = null, arrived = 0, young = 0, parts = 0, newest = null } = seen ?? {};
+  const { ended = 0, owed = null, young = 0, parts = 0, newest = null } = seen ?? {};
   const kept =
     young + parts === 0 && (owed === null || owed < oldestOwed)
       ? 0
@@ -126,12 +126,7 @@ function removeRange(db: Database, { to, before, oldestOwed }: Range): number {
         ).run(place).changes;
   const removable = `SELECT e.seq FROM ended e WHERE e.seq > @from AND e.seq <= @to
     AND NOT EXISTS (SELECT 1 FROM outlived o WHERE o.ended_at = e.ended_at AND o.seq = e.seq)`;
-  if (ended > kept)
-    for (const table of ['log', 'attempt', 'ended_late', 'instance', 'ended'])
-      statement(
-        db,
-        `DELETE FROM ${table} WHERE ${inRange}${ended === arrived && kept === 0 ? '' : ` AND seq IN (${removable})`}`,
-      ).run(place);
+  if (ended > kept) removeArrivals(db, statement<[typeof place], number>(db, removable).pluck().all(place), place);
   passRange(db, from, to);
   if (newest !== null) forgetBefore(db, newest.readUIntBE(0, 6) + 1);
   return ended - kept;
