@@ -11,6 +11,7 @@ import { InstanceReads as PostgresReads } from '../../services/job-tracker/queue
 import { onConnection } from '../../services/job-tracker/queue/stores/postgres/open.js';
 import { InstanceReads as SqliteReads } from '../../services/job-tracker/queue/stores/sqlite/instance-reads.js';
 import { OwnerReads } from '../../services/job-tracker/queue/stores/sqlite/owner-reads.js';
+import { RunSearch } from '../../services/job-tracker/queue/stores/sqlite/run-search.js';
 import { prepareWriterSql } from '../../services/job-tracker/queue/stores/sqlite/writer-sql.js';
 import type { WriterState } from '../../services/job-tracker/queue/stores/sqlite/writer-state.js';
 import { systemClock } from '../../shared/time/clock.js';
@@ -102,6 +103,24 @@ it('an SQLite store with ten times the history reads as many pages for the same 
   expect(grown(seen)).toEqual([]);
 });
 
+it('an SQLite store skips the notes of a worker that never ran a type, unless an earlier release wrote them', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'lts-looks-'));
+  await noted(20_000, await grownSqlite(join(folder, 'queue.db'), 20_000));
+  const db = new Database(join(folder, 'queue.db'));
+  const search = new RunSearch(db);
+  const filter = { nodeGroup: '', taskId: '', states: [], worker: 'worker-7', before: undefined, limit: 50 };
+  const find = (type: string): number[] => search.next({ ...filter, type }, { before: 16_000, want: 50 }).seqs;
+  expect([find('type-4'), search.notesRead]).toEqual([[], 0]);
+  const found = find('type-6');
+  expect(found.length).toBeGreaterThanOrEqual(50);
+  db.exec(`CREATE TEMP TABLE former AS SELECT * FROM block_worker; DELETE FROM block_worker;
+    INSERT INTO block_worker SELECT * FROM former`);
+  expect(db.prepare('SELECT * FROM block_worker_kinds').all()).toEqual([]);
+  expect(find('type-6')).toEqual(found);
+  db.close();
+  rmSync(folder, { recursive: true });
+});
+
 it('an SQLite store finds and counts blocked jobs without reading the other tasks of their group', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'lts-looks-'));
   await grownSqlite(join(folder, 'queue.db'), 100);
@@ -144,6 +163,11 @@ it('a PostgreSQL store with ten times the history reads as many pages for the sa
         return rows[0]?.pages ?? 0;
       };
       seen.push(await pagesOfLooks(runs, { listInstances: (filter) => reads.list(filter) }, pages));
+      const lastBlock = "SELECT lts.last_block_on('{7}', NULL, 'type-4', 10) AS block";
+      expect((await connection.query(lastBlock, undefined)).rows).toEqual([{ block: null }]);
+      // As an earlier release wrote the notes.
+      await connection.query('UPDATE lts.block_worker SET group_ids = NULL, types = NULL', undefined);
+      expect((await connection.query(lastBlock, undefined)).rows).toEqual([{ block: 10 }]);
     });
   }
   await admin.end();

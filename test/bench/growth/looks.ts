@@ -36,6 +36,7 @@ export function looks(runs: number): Look[] {
     list('of a worker', { worker: 'worker-7' }),
     list('succeeded', { states: ['SUCCEEDED'] }),
     list('of a type on a worker', { type: 'type-6', worker: 'worker-7' }),
+    list('of a type on a worker that never ran it', { type: 'type-4', worker: 'worker-7' }, 0),
     list('succeeded on a worker', { states: ['SUCCEEDED'], worker: 'worker-7' }),
     list('lost, of a busy type', { states: ['LOST'], type: 'type-4' }, 0),
     list('lost, of a busy group', { states: ['LOST'], nodeGroup: 'group-3' }, 0),

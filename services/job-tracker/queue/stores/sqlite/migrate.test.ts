@@ -24,6 +24,7 @@ const frozen: Record<string, string> = {
   '0014_schedule_versions.sql': '8d4dcae50c8638887519a2f7a386279ddbeba96f0b7ee58915edbaed50239cc2',
   '0015_users.sql': '8aa972f3ea8ebf011cbc5c9e4efcf5679fb0bbe7574d9c8891f04c7a01447059',
   '0016_ready_types.sql': 'cee0785facfa68b6d7ca29df083d2ce9fdbd03bc1f8d2818bfcbe9e8e7a80e11',
+  '0017_worker_kinds.sql': '3cf9df81ded4d55451c9101398e37b675aa40c3a79f6890305ab3cd92f65086f',
 };
 
 describe('the migrations', () => {

@@ -164,10 +164,7 @@ function write({ db }: WriterState, block: number, notes: Notes): void {
     notes.lastAt === 0 ? 0 : notes.firstAt,
     notes.lastAt,
   );
-  const addKind = statement<[number, number, Buffer]>(db, 'INSERT INTO block_kind VALUES (?, ?, ?)');
-  for (const kind of notes.kinds.values()) addKind.run(kindId(db, kind), block, packPlaces(kind.places));
-  const addWorker = statement<unknown[]>(db, 'INSERT INTO block_worker VALUES (?, ?, ?)');
-  for (const [workerId, places] of notes.workers) addWorker.run(workerId, block, packPlaces(places));
+  writeWorkers(db, block, notes, writeKinds(db, block, notes));
   if (!isInChapter(db, block)) {
     const addTask = statement<unknown[]>(db, 'INSERT INTO block_task VALUES (?, ?, ?)');
     notes.tasks.forEach((entries, part) => entries.length > 0 && addTask.run(part, block, packTasks(entries)));
@@ -177,6 +174,27 @@ function write({ db }: WriterState, block: number, notes: Notes): void {
     'DELETE FROM ended_late WHERE seq >= ? AND seq < ? AND seq NOT IN (SELECT value FROM json_each(?))',
   ).run(block * blockArrivals, (block + 1) * blockArrivals, JSON.stringify(notes.alive));
   statement<[number]>(db, 'UPDATE counter SET next_block = max(next_block, ?)').run(block + 1);
+}
+
+/** Returns the id of the kind at each place. */
+function writeKinds(db: Database, block: number, { kinds }: Notes): Uint32Array {
+  const add = statement<[number, number, Buffer]>(db, 'INSERT INTO block_kind VALUES (?, ?, ?)');
+  const kindAt = new Uint32Array(blockArrivals);
+  for (const kind of kinds.values()) {
+    const id = kindId(db, kind);
+    add.run(id, block, packPlaces(kind.places));
+    for (const place of kind.places) kindAt[place] = id;
+  }
+  return kindAt;
+}
+
+function writeWorkers(db: Database, block: number, { workers }: Notes, kindAt: Uint32Array): void {
+  const addRuns = statement<[number, number, Buffer]>(db, 'INSERT INTO block_worker VALUES (?, ?, ?)');
+  const addKinds = statement<[number, number, string]>(db, 'INSERT INTO block_worker_kinds VALUES (?, ?, ?)');
+  for (const [workerId, places] of workers) {
+    addRuns.run(workerId, block, packPlaces(places));
+    addKinds.run(workerId, block, JSON.stringify([...new Set(places.map((place) => kindAt[place]))]));
+  }
 }
 
 /** Whether the chapter of the block is already noted. */

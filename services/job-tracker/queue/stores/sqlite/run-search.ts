@@ -140,7 +140,8 @@ export class RunSearch {
     const isOpen = states.includes(0);
     const inTime = isOpen ? 'true' : blocksInTime(filter);
     const notNoted = isOpen ? filter : { ...filter, ended: values.states };
-    return (place) => this.#inBlocks(notNoted, place, text, values, placesIn, inTime);
+    const where = worker === '' ? inTime : `${inTime} AND ${blocksOnWorker(kinds)}`;
+    return (place) => this.#inBlocks(notNoted, place, text, values, placesIn, where);
   }
 
   /** Finds runs that had not ended when their block was noted. The notes do not have their workers. */
@@ -308,6 +309,16 @@ const queues = {
 /** Condition for the blocks in which runs have ended within the times of a filter. */
 function blocksInTime(filter: InstanceFilter): string {
   return isTimed(filter) ? 'last_at >= @from AND first_at < @until' : 'true';
+}
+
+/** Condition for the blocks in which the worker may have run one of the kinds that a query selects. */
+function blocksOnWorker(kinds: string): string {
+  return `block <= (SELECT max((
+      SELECT w.block FROM block_worker w LEFT JOIN block_worker_kinds k USING (worker_id, block)
+        WHERE w.worker_id = worker.worker_id AND w.block <= @last
+          AND (k.kinds IS NULL OR EXISTS (SELECT 1 FROM json_each(k.kinds) ran WHERE ran.value IN (${kinds})))
+        ORDER BY w.block DESC LIMIT 1))
+    FROM worker WHERE node_id = @worker)`;
 }
 
 function isTimed({ from, until }: InstanceFilter): boolean {

@@ -22,8 +22,10 @@ BEGIN
     SELECT p_block, group_id, state, type, runs FROM kinds WHERE nth <= 256
     UNION ALL SELECT p_block, group_id, state, '*', array_agg(place) FROM kinds, unnest(runs) place WHERE nth > 256 GROUP BY group_id, state),
   new_workers AS (
-    INSERT INTO lts.block_worker (block, worker_id, runs)
-    SELECT p_block, worker_id, array_agg(place::smallint) FROM arrived WHERE worker_id IS NOT NULL GROUP BY worker_id)
+    INSERT INTO lts.block_worker (block, worker_id, runs, group_ids, types)
+    SELECT p_block, worker_id, runs, ARRAY(SELECT DISTINCT unnest(group_ids)), ARRAY(SELECT DISTINCT unnest(types)) FROM (
+      SELECT worker_id, array_agg(place::smallint) AS runs, array_agg(group_id) AS group_ids, array_agg(type) AS types
+      FROM arrived WHERE worker_id IS NOT NULL GROUP BY worker_id) w)
   INSERT INTO lts.block_task (block, part, runs)
   SELECT p_block, hash & 63, array_agg(((hash >> 6) * 4096 + place)::int) FROM arrived
     WHERE p_block / 64 >= (SELECT next_chapter FROM lts.arrivals) GROUP BY hash & 63;

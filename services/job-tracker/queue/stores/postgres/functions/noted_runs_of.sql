@@ -25,7 +25,7 @@ BEGIN
   -- blocks.
   LOOP
     IF p_workers IS NOT NULL THEN
-      v_last := (SELECT max((SELECT max(block) FROM lts.block_worker WHERE worker_id = wanted AND block <= v_last)) FROM unnest(p_workers) wanted);
+      v_last := lts.last_block_on(p_workers, p_groups, p_type, v_last);
     END IF;
     SELECT block, last_at INTO v_last, v_last_at FROM lts.block
       WHERE block <= v_last AND (NOT v_timed OR (last_at >= p_from AND first_at < p_until)) ORDER BY block DESC LIMIT 1;
