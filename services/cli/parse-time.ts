@@ -3,12 +3,16 @@ import { parseInstant } from '../../shared/schedule/instant.js';
 import { parseDuration } from '../../shared/time/duration.js';
 import { UsageError } from './usage-error.js';
 
-/** "+5s" from now, ISO 8601, or milliseconds since 1970; in milliseconds. Throws UsageError. */
+/** As `date +%Y%m%d` writes it, also with minutes or seconds. As milliseconds it would be decades away. */
+const dateInDigits = /^20\d\d(0[1-9]|1[0-2])(0[1-9]|[12]\d|3[01])(\d{4}|\d{6})?$/;
+
+/** "now", "+5s" from now, ISO 8601, or milliseconds since 1970; in milliseconds. Throws UsageError. */
 export function parseTime(flag: string, value: string, nowMs: number): number {
+  if (value === 'now') return nowMs;
   const delayMs = value.startsWith('+') ? parseDuration(value.slice(1)) : undefined;
   if (delayMs !== undefined) return nowMs + delayMs;
   // Dates without a zone are refused, because they would mean another moment on each machine.
-  const isDate = /^\d{4}-\d\d-\d\d/.test(value);
+  const isDate = /^\d{4}-\d\d-\d\d/.test(value) || dateInDigits.test(value);
   const time = isDate && !/T/i.test(value) ? undefined : parseInstant(value);
   if (time === undefined && isDate)
     throw new UsageError(
@@ -29,4 +33,21 @@ export function parsePastTime(flag: string, value: string, nowMs: number): numbe
     throw new UsageError(`${flag} ${value} is not a time; for that long ago, write -${value}`);
   const agoMs = value.startsWith('-') ? parseDuration(value.slice(1)) : undefined;
   return agoMs === undefined ? parseTime(flag, value, nowMs) : nowMs - agoMs;
+}
+
+/** The fields of a request for --from and --before, in which 0 means no limit. Throws UsageError. */
+export function parsePeriod(
+  from: string | undefined,
+  before: string | undefined,
+  nowMs: number,
+): { time_from: number; time_before: number } {
+  return {
+    time_from: from === undefined ? 0 : parsePastTime('--from', from, nowMs),
+    time_before: parseEndTime('--before', before, nowMs),
+  };
+}
+
+/** The end of a period. It is 0 only without a value, because 0 selects everything. Throws UsageError. */
+export function parseEndTime(flag: string, value: string | undefined, nowMs: number): number {
+  return value === undefined ? 0 : parsePastTime(flag, value, nowMs) || 1;
 }

@@ -8,7 +8,7 @@ import type { Column } from '../columns.js';
 import type { ClientHandler } from '../command.js';
 import { groupFilter } from '../group-filter.js';
 import { formatTime } from '../output.js';
-import { parsePastTime } from '../parse-time.js';
+import { parsePeriod } from '../parse-time.js';
 import { printPages } from '../print-pages.js';
 import type { Target } from '../target.js';
 import { toJson } from '../to-json.js';
@@ -31,8 +31,7 @@ function filterOf({ caller, call, group, id, from, before }: ValuesOf<typeof exp
     method: call ?? '',
     ...groupFilter(group),
     target: id ?? '',
-    time_from: from === undefined ? 0 : parsePastTime('--from', from, now),
-    time_before: before === undefined ? 0 : parsePastTime('--before', before, now),
+    ...parsePeriod(from, before, now),
   };
 }
 

@@ -4,7 +4,7 @@ import { systemClock } from '../../../shared/time/clock.js';
 import type { ClientHandler } from '../command.js';
 import { groupFilter } from '../group-filter.js';
 import { formatTime } from '../output.js';
-import { parsePastTime } from '../parse-time.js';
+import { parsePeriod } from '../parse-time.js';
 import type { listFailuresOptions } from '../statistics-options.js';
 
 /** lts failure list: why jobs failed. */
@@ -18,8 +18,7 @@ export const listFailures: ClientHandler<ValuesOf<typeof listFailuresOptions>> =
     ...groupFilter(group),
     type: type ?? '',
     task_tracker: worker ?? '',
-    time_from: from === undefined ? 0 : parsePastTime('--from', from, now),
-    time_before: before === undefined ? 0 : parsePastTime('--before', before, now),
+    ...parsePeriod(from, before, now),
     page_size: limit,
   };
   const found = await target.call<ListFailuresResponse__Output>((clients, call, answer) =>

@@ -10,7 +10,7 @@ import type { listJobsOptions } from '../command-options.js';
 import { stateOf } from '../instances.js';
 import { groupFilter } from '../group-filter.js';
 import { formatTime } from '../output.js';
-import { parsePastTime } from '../parse-time.js';
+import { parsePeriod } from '../parse-time.js';
 import { printPages } from '../print-pages.js';
 
 const mostOfMessage = 60;
@@ -40,8 +40,7 @@ export const listJobs: ClientHandler<ValuesOf<typeof listJobsOptions>> = async (
     parent: options.parent ?? '',
     cause: options.cause ?? '',
     with_parts: options.parts,
-    time_from: from === undefined ? 0 : parsePastTime('--from', from, now),
-    time_before: before === undefined ? 0 : parsePastTime('--before', before, now),
+    ...parsePeriod(from, before, now),
     with_jobs: output.isJson,
   };
   let searchedAfter = 0;

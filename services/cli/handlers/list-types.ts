@@ -3,7 +3,7 @@ import type { ListTypesResponse__Output } from '../../../shared/grpc/generated/l
 import { systemClock } from '../../../shared/time/clock.js';
 import type { ClientHandler } from '../command.js';
 import { groupFilter } from '../group-filter.js';
-import { parsePastTime } from '../parse-time.js';
+import { parsePeriod } from '../parse-time.js';
 import type { listTypesOptions } from '../statistics-options.js';
 
 /** lts type list: how the types of jobs do. */
@@ -15,8 +15,7 @@ export const listTypes: ClientHandler<ValuesOf<typeof listTypesOptions>> = async
   const now = systemClock.now();
   const request = {
     ...groupFilter(group),
-    time_from: from === undefined ? 0 : parsePastTime('--from', from, now),
-    time_before: before === undefined ? 0 : parsePastTime('--before', before, now),
+    ...parsePeriod(from, before, now),
     page_size: limit,
   };
   const { types, more } = await target.call<ListTypesResponse__Output>((clients, call, answer) =>

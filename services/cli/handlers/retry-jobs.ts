@@ -12,7 +12,7 @@ import type { ExitName } from '../exit-codes.js';
 import { readInstance, refuseNoState, stateOf, withJobNamed } from '../instances.js';
 import { readInput } from '../read-input.js';
 import { shortName } from '../output.js';
-import { parsePastTime } from '../parse-time.js';
+import { parseEndTime, parsePastTime } from '../parse-time.js';
 import { printPages } from '../print-pages.js';
 import type { Target } from '../target.js';
 import { UsageError } from '../usage-error.js';
@@ -101,7 +101,7 @@ async function retryFitting({ options, target, output }: ClientCall<RetryOptions
     cause: options.cause ?? '',
     task_tracker: worker ?? '',
     ended_from: endedFrom === undefined ? 0 : parsePastTime('--ended-from', endedFrom, now),
-    ended_before: endedBefore === undefined ? 0 : parsePastTime('--ended-before', endedBefore, now),
+    ended_before: parseEndTime('--ended-before', endedBefore, now),
     dry_run: dryRun,
     only_failed: options.onlyFailed,
     ...payloadOf(options),

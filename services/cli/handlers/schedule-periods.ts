@@ -9,7 +9,7 @@ import type { ClientHandler } from '../command.js';
 import { describeChanges } from '../describe-changes.js';
 import { groupFilter } from '../group-filter.js';
 import { formatTime } from '../output.js';
-import { parsePastTime } from '../parse-time.js';
+import { parsePeriod } from '../parse-time.js';
 import { scheduleName } from '../schedule-call.js';
 import type { backfillOptions, forecastOptions, historyOptions } from '../schedule-periods.js';
 import { UsageError } from '../usage-error.js';
@@ -26,8 +26,7 @@ export const backfillSchedule: ClientHandler<ValuesOf<typeof backfillOptions>> =
   const now = systemClock.now();
   const request = {
     ...name,
-    time_from: parsePastTime('--from', from, now),
-    time_before: before === undefined ? 0 : parsePastTime('--before', before, now),
+    ...parsePeriod(from, before, now),
     at_once: options.atOnce,
     again: options.again,
     dry_run: dryRun,
@@ -77,8 +76,7 @@ export const forecast: ClientHandler<ValuesOf<typeof forecastOptions>> = async (
   const { group, from, before, limit } = options;
   const request = {
     ...groupFilter(group),
-    time_from: from === undefined ? 0 : parsePastTime('--from', from, now),
-    time_before: before === undefined ? 0 : parsePastTime('--before', before, now),
+    ...parsePeriod(from, before, now),
     page_size: limit,
   };
   const found = await target.call<ForecastSchedulesResponse__Output>((clients, call, answer) =>
