@@ -11,33 +11,37 @@ export const openPagesCount = 50;
 /** Short against changes in the speed of the machine, and out of step with what a tracker does every few seconds. */
 const turnMs = 1_900;
 const pairsPerRound = 16;
-const warmUpTurns = 10;
+const warmUpTurns = 5;
 
-/** Two turns that follow each other. */
+/** Turns that follow each other. */
 export interface PagesCost {
-  beside: LoadCost;
+  /** The pages connect and make all their calls. */
+  opening: LoadCost;
+  /** The turn after that. Calls that are repeated every 5 s or less often do not fall into it. */
+  open: LoadCost;
   without: LoadCost;
 }
 
 /**
- * Opens and closes the pages in short turns while one tracker is under full load. Pages make all their calls when they
- * open, so they cost a little more here than if they stayed open.
+ * Opens and closes the pages in short turns while one tracker is under full load. The cost of pages that stay open lies
+ * between that of their first and their second turn.
  */
 export function costOfPages(browser: Browser, options: Options): Promise<PagesCost[]> {
   return FullLoad.during(options, [], async (load) => {
     const site = await startConsole(storeParent(), load.trackers.addresses);
     try {
       const events = site.url + (await homeEvents(browser, site.url));
-      const withPages = async (): Promise<LoadCost> => {
-        const [close, cost] = await Promise.all([openPages(events, openPagesCount), load.measure(turnMs)]);
+      const withPages = async (): Promise<Omit<PagesCost, 'without'>> => {
+        const [close, opening] = await Promise.all([openPages(events, openPagesCount), load.measure(turnMs)]);
+        const open = await load.measure(turnMs);
         close();
-        return cost;
+        return { opening, open };
       };
       for (let turn = 0; turn < warmUpTurns; turn++) await withPages();
       const costs: PagesCost[] = [];
       while (costs.length < options.rounds * pairsPerRound) {
-        costs.push({ beside: await withPages(), without: await load.measure(turnMs) });
-        costs.push({ without: await load.measure(turnMs), beside: await withPages() });
+        costs.push({ ...(await withPages()), without: await load.measure(turnMs) });
+        costs.push({ without: await load.measure(turnMs), ...(await withPages()) });
       }
       return costs;
     } finally {
@@ -49,9 +53,10 @@ export function costOfPages(browser: Browser, options: Options): Promise<PagesCo
 /** Geometric mean of the ratios of all pairs, and the bounds of its 95 % confidence interval. */
 export function meanRatio(
   costs: readonly PagesCost[],
+  turn: 'opening' | 'open',
   name: keyof LoadCost,
 ): [mean: number, low: number, high: number] {
-  const logs = costs.map(({ beside, without }) => Math.log(beside[name] / without[name]));
+  const logs = costs.map((cost) => Math.log(cost[turn][name] / cost.without[name]));
   const mean = logs.reduce((sum, log) => sum + log, 0) / logs.length;
   const variance = logs.reduce((sum, log) => sum + (log - mean) ** 2, 0) / (logs.length - 1);
   const margin = 2 * Math.sqrt(variance / logs.length);

@@ -23,7 +23,7 @@ export async function consoleCosts(options: Options): Promise<Report> {
     const { pages, listMs } = await timesWithHistory(browser, options);
     const live = await livePages(browser, options);
     const costs = await costOfPages(browser, options);
-    const processor = meanRatio(costs, 'processorUsPerJob');
+    const processor = meanRatio(costs, 'opening', 'processorUsPerJob');
     const usPerJob = median(costs.map(({ without }) => without.processorUsPerJob));
     const countingUs = costOfCounting();
     return {
@@ -41,7 +41,12 @@ export async function consoleCosts(options: Options): Promise<Report> {
         ),
         table(
           [`home page open in ${openPagesCount} browsers, against none`, 'ratio', 'with 95 % confidence from', 'to'],
-          [ratioRow('processor time a job', processor), ratioRow('submit p99', meanRatio(costs, 'submitP99Ms'))],
+          [
+            ratioRow('processor time a job, while they open', processor),
+            ratioRow('processor time a job, afterwards', meanRatio(costs, 'open', 'processorUsPerJob')),
+            ratioRow('submit p99, while they open', meanRatio(costs, 'opening', 'submitP99Ms')),
+            ratioRow('submit p99, afterwards', meanRatio(costs, 'open', 'submitP99Ms')),
+          ],
         ),
         `Counting takes ${decimals(countingUs)} of the ${decimals(usPerJob)} µs of a job.`,
       ].join('\n'),
