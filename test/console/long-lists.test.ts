@@ -62,6 +62,27 @@ it('a long log opens at its end, keeps few lines while it grows, and is saved as
   expect(await shownRows()).toEqual(upTo(11, 11).map((thousands) => thousands * 1_000));
 });
 
+it('a page that follows a log releases the event streams that it has closed', async () => {
+  const { page: own, context } = await openPage(browser);
+  onTestFinished(() => context.close());
+  await own.addInitScript(`window.streams = [];
+    window.EventSource = class extends EventSource {
+      constructor(address) { super(address); streams.push(new WeakRef(this)); }
+    };`);
+  const worker = await workerOf('follow');
+  const { instance_id: id } = await cluster.client.submit({ task_id: 'follow', node_group: 'follow' });
+  await own.goto(`${cluster.url}runs/${id}`);
+  for (let last = 1_000; (await own.evaluate<number>('streams.length')) < 6; last += 1_000) {
+    worker.log(id, 1, last - 999, 1_000);
+    await own.locator('.lines', { hasText: `row ${last} ` }).waitFor();
+  }
+  const kept = async (): Promise<number> => {
+    await own.requestGC();
+    return own.evaluate<number>('streams.filter((stream) => stream.deref()).length');
+  };
+  await expect.poll(kept, { timeout: 60_000 }).toBe(1);
+});
+
 it('a log with wrapped lines shows its end while it grows, and keeps its place when earlier lines are loaded', async () => {
   const worker = await workerOf('wordy');
   const { instance_id: id } = await cluster.client.submit({ task_id: 'wordy', node_group: 'wordy' });
