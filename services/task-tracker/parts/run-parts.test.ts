@@ -33,8 +33,9 @@ function open(answers: SubmitResult[] = [], states: string[] = [], more: Partial
       answer(null, { results: parts.map(() => answers.shift() ?? accepted) });
     },
   };
+  const time = { ms: 0 };
   const calls = {
-    clock: { sleep: () => Promise.resolve() },
+    clock: { sleep: () => Promise.resolve(), monotonic: () => time.ms },
     call: (_: AbortSignal, call: (clients: object, options: object, answer: unknown) => void) =>
       new Promise((resolve) => call({ job, admin }, {}, (_error: null, response: object) => resolve(response))),
   } as unknown as OwnerCalls;
@@ -50,7 +51,7 @@ function open(answers: SubmitResult[] = [], states: string[] = [], more: Partial
     onWaiting: () => (hasWaited = true),
     ...more,
   };
-  return { parts: new RunParts(owner, calls), sent, instanceId, hasWaited: () => hasWaited };
+  return { parts: new RunParts(owner, calls), sent, time, instanceId, hasWaited: () => hasWaited };
 }
 
 const names = (sent: { name: string }[][]): string[][] => sent.map((batch) => batch.map(({ name }) => name));
@@ -81,6 +82,23 @@ describe('RunParts', () => {
   it.each([0, 125, 250, 375])('fails if any call in flight is refused, after %i accepted parts', async (before) => {
     const { parts } = open([...Array.from({ length: before }, () => accepted), refused('PARENT_OVER')]);
     await expect(parts.add(Array.from({ length: 500 }, () => ({})))).rejects.toMatchObject({ reason: 'PARENT_OVER' });
+  });
+
+  it('sends the parts of a slow source as they come, and stops reading it when the run is cancelled', async () => {
+    const stop = new AbortController();
+    const { parts, sent, time } = open([], [], { signal: stop.signal });
+    const source = function* (): Generator<object> {
+      for (time.ms = 100; time.ms < 100_000; time.ms += 100) {
+        if (time.ms === 500) stop.abort(new Error('cancelled'));
+        yield {};
+      }
+    };
+    await expect(parts.add(source())).rejects.toThrow('cancelled');
+    expect(names(sent)).toEqual([
+      ['1', '2'],
+      ['3', '4'],
+    ]);
+    expect(time.ms).toBe(500);
   });
 
   it('sends only those again that may be accepted later', async () => {

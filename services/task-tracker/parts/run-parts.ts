@@ -16,6 +16,8 @@ import { type Part, sendParts } from './send-parts.js';
 /** Limits of one call. Other jobs of the group wait for its commit. */
 const mostInBatch = 125;
 const mostBytes = 2 * 1024 * 1024;
+/** Parts of a slow source do not wait for a full batch: the first one after this time is sent at once. */
+const gatherMs = 200;
 /** The tracker checks one call while it stores the other. */
 const callsInFlight = 2;
 /** Results on one page. The tracker starts no job while it encodes a page. */
@@ -103,31 +105,34 @@ export class RunParts {
     partOf: (part: T) => Part,
     ids?: Map<string, string>,
   ): Promise<number> {
+    const { signal } = this.#owner;
+    const { clock } = this.#calls;
     const sending: Promise<void>[] = [];
-    const send = async (batch: Part[]): Promise<void> => {
+    let batch: Part[] = [];
+    let bytes = 0;
+    let sentAt = clock.monotonic();
+    const send = async (): Promise<void> => {
       if (sending.length === callsInFlight) await sending.shift();
-      const call = sendParts(this.#calls, this.#owner.signal, batch).then((stored) =>
-        stored.forEach((id, i) => ids?.set(batch[i]?.name ?? '', id)),
+      const sent = batch;
+      [batch, bytes, sentAt] = [[], 0, clock.monotonic()];
+      const call = sendParts(this.#calls, signal, sent).then((stored) =>
+        stored.forEach((id, i) => ids?.set(sent[i]?.name ?? '', id)),
       );
       // It may reject before it is awaited.
       call.catch(() => undefined);
       sending.push(call);
     };
-    let batch: Part[] = [];
-    let bytes = 0;
     let count = 0;
     for await (const part of parts) {
+      signal.throwIfAborted();
       const added = partOf(part);
-      const size = added.bytes.length;
-      if (batch.length === mostInBatch || (batch.length > 0 && bytes + size > mostBytes)) {
-        await send(batch);
-        [batch, bytes] = [[], 0];
-      }
+      if (batch.length > 0 && bytes + added.bytes.length > mostBytes) await send();
       batch.push(added);
-      bytes += size;
+      bytes += added.bytes.length;
       count++;
+      if (batch.length === mostInBatch || clock.monotonic() - sentAt >= gatherMs) await send();
     }
-    if (batch.length > 0) await send(batch);
+    if (batch.length > 0) await send();
     await Promise.all(sending);
     return count;
   }
