@@ -10,7 +10,7 @@ import type { cancelOptions } from './command-options.js';
 import type { ExitName } from './exit-codes.js';
 import { refuseNoState, stateOf, withJobNamed } from './instances.js';
 import { formatTime } from './output.js';
-import { parseTime } from './parse-time.js';
+import { parseEndTime, parsePastTime } from './parse-time.js';
 import { printPages } from './print-pages.js';
 import { UsageError } from './usage-error.js';
 
@@ -43,8 +43,8 @@ export async function cancelFitting({ args, options, target, output }: ClientCal
     node_group: group,
     type: type ?? '',
     states: (state ?? []).map((name): InstanceState => `INSTANCE_STATE_${name}`),
-    due_from: dueFrom === undefined ? 0 : parseTime('--due-from', dueFrom, now),
-    due_before: dueBefore === undefined ? 0 : parseTime('--due-before', dueBefore, now),
+    due_from: dueFrom === undefined ? 0 : parsePastTime('--due-from', dueFrom, now),
+    due_before: parseEndTime('--due-before', dueBefore, now),
     dry_run: dryRun,
   };
   if (!dryRun) output.finishUnread();

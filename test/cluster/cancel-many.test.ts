@@ -74,7 +74,8 @@ it.each(storesFor('sqlite'))('a cancel of many jobs continues after the tracker 
 
   const run = (...words: string[]) => lts(['job', ...words], { env: { LTS_TARGET: address } });
   const left = ['cancel', '--group', 'g', '--type', 'mail', '--state', 'WAITING'];
-  expect((await run(...left, '--due-before', '+30m', '--dry-run')).err).toBe('0 jobs match, none was changed\n');
+  for (const end of ['+30m', '-1h', '0'])
+    expect((await run(...left, '--due-before', end, '--dry-run')).err).toBe('0 jobs match, none was changed\n');
   expect((await run(...left, '--dry-run', '--limit', '10')).err).toMatch(
     /^there are more; see --limit\n\d+ jobs match, none was changed\n$/,
   );
