@@ -318,7 +318,7 @@ function blocksOnWorker(kinds: string): string {
         WHERE w.worker_id = worker.worker_id AND w.block <= @last
           AND (k.kinds IS NULL OR EXISTS (SELECT 1 FROM json_each(k.kinds) ran WHERE ran.value IN (${kinds})))
         ORDER BY w.block DESC LIMIT 1))
-    FROM worker WHERE node_id = @worker)`;
+    FROM worker WHERE node_id = @worker AND EXISTS (${kinds}))`;
 }
 
 function isTimed({ from, until }: InstanceFilter): boolean {
