@@ -74,7 +74,7 @@ export const exportAuditOptions = {
   id: { schema: text({ max: 128, word: 'id' }), description: 'Only changes of this task, instance or node.' },
   from: {
     ...time,
-    description: 'Only changes at this time or later: 2026-12-31T23:00:00Z, -12h, or milliseconds since 1970.',
+    description: 'Only changes at this time or later: 2026-12-31T23:00:00Z, -12h, now, or milliseconds since 1970.',
   },
   before: { ...time, description: 'Only changes before this time.' },
 } as const;

@@ -7,10 +7,11 @@ import { systemClock } from '../../shared/time/clock.js';
 import type { Column } from './columns.js';
 import type { ClientCall } from './command.js';
 import type { cancelOptions } from './command-options.js';
+import { counted } from './counted.js';
 import type { ExitName } from './exit-codes.js';
 import { refuseNoState, stateOf, withJobNamed } from './instances.js';
 import { formatTime } from './output.js';
-import { parseEndTime, parsePastTime } from './parse-time.js';
+import { parsePeriod } from './parse-time.js';
 import { printPages } from './print-pages.js';
 import { UsageError } from './usage-error.js';
 
@@ -38,13 +39,13 @@ export async function cancelFitting({ args, options, target, output }: ClientCal
   if (!all && [type, state, dueFrom, dueBefore].every((value) => value === undefined))
     throw new UsageError('say which jobs: --type, --state, --due-from, --due-before, or --all');
   refuseNoState(options);
-  const now = systemClock.now();
+  const period = parsePeriod(dueFrom, dueBefore, systemClock.now(), '--due-');
   const request: CancelJobsRequest = {
     node_group: group,
     type: type ?? '',
     states: (state ?? []).map((name): InstanceState => `INSTANCE_STATE_${name}`),
-    due_from: dueFrom === undefined ? 0 : parsePastTime('--due-from', dueFrom, now),
-    due_before: parseEndTime('--due-before', dueBefore, now),
+    due_from: period.time_from,
+    due_before: period.time_before,
     dry_run: dryRun,
   };
   if (!dryRun) output.finishUnread();
@@ -56,8 +57,12 @@ export async function cancelFitting({ args, options, target, output }: ClientCal
   });
   output.message(
     dryRun
-      ? `${count} jobs match, none was changed`
-      : `${count} jobs were cancelled, or their workers were asked to stop them`,
+      ? `${counted(count, 'job matches', 'jobs match')}, none was changed`
+      : counted(
+          count,
+          'job was cancelled, or its worker was asked to stop it',
+          'jobs were cancelled, or their workers were asked to stop them',
+        ),
   );
   return 'ok';
 }

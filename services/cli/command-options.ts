@@ -36,7 +36,7 @@ export const listJobsOptions = {
   from: {
     ...time,
     description:
-      'Only jobs that ended at this time or later, and live jobs that are due then: 2026-12-31T23:00:00Z, -12h, or milliseconds since 1970.',
+      'Only jobs that ended at this time or later, and live jobs that are due then: 2026-12-31T23:00:00Z, -12h, now, or milliseconds since 1970.',
   },
   before: { ...time, description: 'Only jobs that ended before this time, and live jobs that are due before it.' },
   limit: { schema: int({ min: 1, max: 100_000 }), default: 50, description: 'Maximum number of jobs, newest first.' },
@@ -52,7 +52,7 @@ export const cancelOptions = {
   dueFrom: {
     ...time,
     description:
-      'Cancels only jobs that are due at this time or later: 2026-12-31T23:00:00Z, +1h, or milliseconds since 1970.',
+      'Cancels only jobs that are due at this time or later: 2026-12-31T23:00:00Z, +1h, now, or milliseconds since 1970.',
   },
   dueBefore: { ...time, description: 'Cancels only jobs that are due before this time.' },
   all: { schema: bool(), default: false, description: 'Cancels all jobs of the group that wait or run.' },
@@ -76,7 +76,8 @@ export const retryOptions = {
   worker: { schema: text({ word: 'id' }), description: 'Only jobs that ended on this TaskTracker.' },
   endedFrom: {
     ...time,
-    description: 'Only jobs that ended at this time or later: 2026-12-31T23:00:00Z, -12h, or milliseconds since 1970.',
+    description:
+      'Only jobs that ended at this time or later: 2026-12-31T23:00:00Z, -12h, now, or milliseconds since 1970.',
   },
   endedBefore: { ...time, description: 'Only jobs that ended before this time.' },
   all: { schema: bool(), default: false, description: 'All jobs of the group that ended as FAILED or LOST.' },

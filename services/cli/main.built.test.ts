@@ -410,6 +410,13 @@ describe('lts', () => {
     expect(out).toBe('2023-11-14T22:13:20.000Z 1 WARN  page \n2023-11-14T22:13:20.000Z 1 WARN  page two\n');
   });
 
+  it('says when the log of an attempt is asked for that has not begun', async () => {
+    expect(await run(['job', 'logs', 'x', '--attempt', '9'])).toMatchObject({
+      code: 0,
+      err: expect.stringContaining('there is no attempt 9'),
+    });
+  });
+
   it('shows queues in columns', async () => {
     expect((await run(['queue', 'list'])).out).toMatch(/^group +waiting +ready .*\n+demo +0 +4 /);
     expect((await run(['queue', 'list'])).out).toMatch(/ limits\n.* running 3\n/);

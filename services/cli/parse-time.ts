@@ -35,19 +35,24 @@ export function parsePastTime(flag: string, value: string, nowMs: number): numbe
   return agoMs === undefined ? parseTime(flag, value, nowMs) : nowMs - agoMs;
 }
 
-/** The fields of a request for --from and --before, in which 0 means no limit. Throws UsageError. */
+/**
+ * The fields of a request for --from and --before, in which 0 means no limit. Throws UsageError.
+ *
+ * @param prefix what the two flags begin with, such as --due-
+ */
 export function parsePeriod(
   from: string | undefined,
   before: string | undefined,
   nowMs: number,
+  prefix = '--',
 ): { time_from: number; time_before: number } {
-  return {
-    time_from: from === undefined ? 0 : parsePastTime('--from', from, nowMs),
-    time_before: parseEndTime('--before', before, nowMs),
-  };
-}
-
-/** The end of a period. It is 0 only without a value, because 0 selects everything. Throws UsageError. */
-export function parseEndTime(flag: string, value: string | undefined, nowMs: number): number {
-  return value === undefined ? 0 : parsePastTime(flag, value, nowMs) || 1;
+  const start = from === undefined ? 0 : parsePastTime(`${prefix}from`, from, nowMs);
+  if (before === undefined) return { time_from: start, time_before: 0 };
+  // An end of 0 would select everything.
+  const end = parsePastTime(`${prefix}before`, before, nowMs) || 1;
+  if (from !== undefined && start > end)
+    throw new UsageError(
+      `${prefix}from ${from} is later than ${prefix}before ${before}; give the earlier time in ${prefix}from`,
+    );
+  return { time_from: start, time_before: end };
 }

@@ -76,10 +76,20 @@ function addClientCommand(
     made.addArgument(new Argument(spec.required ? `<${name}>` : `[${name}]`, spec.description));
   }
   addOptions(made, { fields: row.options, checks: [] }, { short: row.short ?? {} });
+  for (const option of made.options) if (option.required && option.parseArg === undefined) warnOfRepeats(option);
   addOptions(made, commonOf(row), { short: { output: '-o' } });
   const ends: ExitName[] = ['ok', 'failed', 'usage', ...row.exits, 'refused', 'unavailable', 'timeout'];
   made.addHelpText('after', `${examplesText(row.examples)}\nExit codes:\n${exitTable(ends)}`);
   made.action(async () => end(exitCodes[await runClient(row, made, otherKeys)].code));
+}
+
+/** Some commands take several groups or states, so people expect it of the others. */
+function warnOfRepeats(option: Option): void {
+  option.argParser<string | undefined>((value, before) => {
+    if (before !== undefined && before !== value)
+      process.stderr.write(`lts: ${option.long} takes one value here; only the last one is used\n`);
+    return value;
+  });
 }
 
 /** What every command that calls a server takes, with this one's default of the time and forms of output. */

@@ -59,6 +59,29 @@ describe('lts job retry and cancel', () => {
     expect(requests).toEqual([]);
   });
 
+  it.each([
+    ['cancel', '--due-from', '--due-before'],
+    ['retry', '--ended-from', '--ended-before'],
+    ['list', '--from', '--before'],
+  ])('name the flags of swapped times: %s', async (name, from, before) => {
+    expect(await run(name, '--group', 'g', from, '-1h', before, '-2h')).toMatchObject({
+      code: 2,
+      err: expect.stringContaining(`${from} -1h is later than ${before} -2h`),
+    });
+    expect(requests).toEqual([]);
+  });
+
+  it('read states in any case, and say that only one group counts', async () => {
+    instances = [{ instance_id: 'i' }];
+    expect(
+      await run('cancel', '--group', 'a', '--group', 'b', '--state', 'ready', '--state', 'Waiting', '--dry-run'),
+    ).toMatchObject({
+      code: 0,
+      err: 'lts: --group takes one value here; only the last one is used\n1 job matches, none was changed\n',
+    });
+    expect(requests).toMatchObject([{ node_group: 'b', states: ['INSTANCE_STATE_READY', 'INSTANCE_STATE_WAITING'] }]);
+  });
+
   it('omit from the JSON of a job what the answer does not have', async () => {
     const job = { task_id: 't', node_group: 'g', type: 'bill', priority: 3 };
     instances = [{ instance_id: 'i', job }];

@@ -5,7 +5,8 @@ const time = { schema: text({ word: 'time' }) };
 const range = {
   from: {
     ...time,
-    description: 'Start of the time range: 2026-12-31T23:00:00Z, -12h, or milliseconds since 1970. Default: a day ago.',
+    description:
+      'Start of the time range: 2026-12-31T23:00:00Z, -12h, now, or milliseconds since 1970. Default: a day ago.',
   },
   before: { ...time, description: 'End of the time range. Default: now.' },
 };

@@ -185,7 +185,7 @@ export const submitOptions = {
   },
   triggerTime: {
     schema: text({ word: 'time' }),
-    description: 'Earliest start: 2026-12-31T23:00:00Z, +5s, or milliseconds since 1970.',
+    description: 'Earliest start: 2026-12-31T23:00:00Z, +5s, now, or milliseconds since 1970.',
   },
   maxRetryTimes: {
     schema: int({ min: 0, max: 1_000 }),

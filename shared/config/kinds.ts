@@ -121,12 +121,12 @@ export function secret(options: Parameters<typeof text>[0] = {}): SettingKind<st
   return { ...text(options), secret: true };
 }
 
-/** A word from a list. */
+/** A word from a list, in upper or lower case. */
 export function choice<const T extends string>(words: readonly T[]): SettingKind<T> {
   return fromText(
     words.join('|'),
     `one of ${words.join(', ')}`,
-    (value) => words.find((word) => word === value),
+    (value) => words.find((word) => word.toLowerCase() === value.toLowerCase()),
     (value) => value,
   );
 }

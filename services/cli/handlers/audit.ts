@@ -6,6 +6,7 @@ import { systemClock } from '../../../shared/time/clock.js';
 import type { exportAuditOptions, listAuditOptions } from '../access-options.js';
 import type { Column } from '../columns.js';
 import type { ClientHandler } from '../command.js';
+import { counted } from '../counted.js';
 import { groupFilter } from '../group-filter.js';
 import { formatTime } from '../output.js';
 import { parsePeriod } from '../parse-time.js';
@@ -18,7 +19,7 @@ const columns: readonly Column<AuditEntry__Output>[] = [
   ['caller', ({ caller, address }) => caller || address],
   ['call', ({ method }) => method],
   ['group', ({ node_group: group }) => group],
-  ['target', ({ target, jobs }) => target || (jobs === 0 ? '' : `${jobs} jobs`)],
+  ['target', ({ target, jobs }) => target || (jobs === 0 ? '' : counted(jobs, 'job'))],
   ['result', ({ reason }) => reason || 'OK'],
   ['change', ({ new_value: value }) => value, 'rare'],
   ['before', ({ old_value: value }) => value, 'rare'],

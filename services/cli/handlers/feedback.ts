@@ -3,6 +3,7 @@ import type { ListFeedbackResponse__Output } from '../../../shared/grpc/generate
 import type { ResendFeedbackResponse__Output } from '../../../shared/grpc/generated/lts/v1/ResendFeedbackResponse.js';
 import type { ClientHandler } from '../command.js';
 import type { feedbackListOptions, feedbackResendOptions } from '../command-options.js';
+import { counted } from '../counted.js';
 import { formatTime, shortName } from '../output.js';
 import { exitOfResend } from '../resend.js';
 import { UsageError } from '../usage-error.js';
@@ -46,7 +47,7 @@ export const listFeedback: ClientHandler<ValuesOf<typeof feedbackListOptions>> =
   }));
   for (const { submit_node_group: group, owed, since } of unclaimed)
     output.message(
-      `nobody has picked up ${owed} results for group ${group} since ${formatTime(since)}; start a JobClient of that group`,
+      `nobody has picked up ${counted(owed, 'result')} for group ${group} since ${formatTime(since)}; start a JobClient of that group`,
     );
   return 'ok';
 };

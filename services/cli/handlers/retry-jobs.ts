@@ -8,11 +8,12 @@ import { systemClock } from '../../../shared/time/clock.js';
 import type { Column } from '../columns.js';
 import type { ClientCall, ClientHandler } from '../command.js';
 import type { retryOptions } from '../command-options.js';
+import { counted } from '../counted.js';
 import type { ExitName } from '../exit-codes.js';
 import { readInstance, refuseNoState, stateOf, withJobNamed } from '../instances.js';
 import { readInput } from '../read-input.js';
 import { shortName } from '../output.js';
-import { parseEndTime, parsePastTime } from '../parse-time.js';
+import { parsePeriod } from '../parse-time.js';
 import { printPages } from '../print-pages.js';
 import type { Target } from '../target.js';
 import { UsageError } from '../usage-error.js';
@@ -92,7 +93,7 @@ async function retryFitting({ options, target, output }: ClientCall<RetryOptions
       'say which jobs: --task-id, --type, --state, --cause, --worker, --ended-from, --ended-before, or --all',
     );
   refuseNoState(options);
-  const now = systemClock.now();
+  const period = parsePeriod(endedFrom, endedBefore, systemClock.now(), '--ended-');
   const request: RetryJobsRequest = {
     node_group: group,
     task_id: taskId ?? '',
@@ -100,8 +101,8 @@ async function retryFitting({ options, target, output }: ClientCall<RetryOptions
     states: (state ?? (['FAILED', 'LOST'] as const)).map((name): InstanceState => `INSTANCE_STATE_${name}`),
     cause: options.cause ?? '',
     task_tracker: worker ?? '',
-    ended_from: endedFrom === undefined ? 0 : parsePastTime('--ended-from', endedFrom, now),
-    ended_before: parseEndTime('--ended-before', endedBefore, now),
+    ended_from: period.time_from,
+    ended_before: period.time_before,
     dry_run: dryRun,
     only_failed: options.onlyFailed,
     ...payloadOf(options),
@@ -119,10 +120,10 @@ async function retryFitting({ options, target, output }: ClientCall<RetryOptions
   });
   output.message(
     dryRun
-      ? `${count} jobs would run again, none was changed`
-      : `${accepted === 1 ? '1 job runs' : `${accepted} jobs run`} again`,
+      ? `${counted(count, 'job')} would run again, none was changed`
+      : `${counted(accepted, 'job runs', 'jobs run')} again`,
   );
-  if (skipped > 0) output.message(`${skipped === 1 ? '1 was' : `${skipped} were`} skipped: their task has run since`);
+  if (skipped > 0) output.message(`${counted(skipped, 'was skipped: its', 'were skipped: their')} task has run since`);
   if (!dryRun && count > accepted) {
     output.message(`${count - accepted} could not be run again; repeat the command later: it runs no job twice`);
     return 'refused';

@@ -6,6 +6,7 @@ import type { ListScheduleVersionsResponse__Output } from '../../../shared/grpc/
 import { changedFields } from '../../../shared/job/changed-fields.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import type { ClientHandler } from '../command.js';
+import { counted } from '../counted.js';
 import { describeChanges } from '../describe-changes.js';
 import { groupFilter } from '../group-filter.js';
 import { formatTime } from '../output.js';
@@ -42,7 +43,11 @@ export const backfillSchedule: ClientHandler<ValuesOf<typeof backfillOptions>> =
     times.map((time, i) => ({ scheduled_time: time, instance_id: ids[i] ?? '' })),
     () => ({ head: ['scheduled', 'instance id'], rows: times.map((time, i) => [formatTime(time), ids[i] ?? '']) }),
   );
-  output.message(dryRun ? `${times.length} times would run, nothing was changed` : `${times.length} times run now`);
+  output.message(
+    dryRun
+      ? `${counted(times.length, 'time')} would run, nothing was changed`
+      : `${counted(times.length, 'time runs', 'times run')} now`,
+  );
   if (skipped > 0) output.message(`${skipped} have run already; --again runs them once more`);
   return 'ok';
 };

@@ -4,6 +4,7 @@ import type { LogLine__Output } from '../../../shared/grpc/generated/lts/v1/LogL
 import { systemClock } from '../../../shared/time/clock.js';
 import type { ClientHandler } from '../command.js';
 import type { logsOptions } from '../command-options.js';
+import { counted } from '../counted.js';
 import { hasEnded, instanceName, readInstance } from '../instances.js';
 import { formatTime, type Output, shortName } from '../output.js';
 import type { Target } from '../target.js';
@@ -18,9 +19,15 @@ export const showLogs: ClientHandler<ValuesOf<typeof logsOptions>> = async ({ ar
   if (options.last !== undefined) await reader.skipTo(options.last);
   for (;;) {
     // Read before the lines: lines that are stored with the end are then seen too.
-    const ended = hasEnded(await readInstance(target, { instance_id: instanceId, task_id: '', node_group: '' }));
+    const instance = await readInstance(target, { instance_id: instanceId, task_id: '', node_group: '' });
     await reader.printNew();
-    if (!options.follow || ended) return 'ok';
+    if (!options.follow || hasEnded(instance)) {
+      if ((options.attempt ?? 0) > instance.attempt)
+        output.message(
+          `there is no attempt ${options.attempt}: the job has had ${counted(instance.attempt, 'attempt')}`,
+        );
+      return 'ok';
+    }
     await systemClock.sleep(followPauseMs);
   }
 };
