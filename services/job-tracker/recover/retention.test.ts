@@ -6,12 +6,16 @@ const hourMs = 3_600_000;
 
 describe('the retention', () => {
   /** What one round asks of the store, which has so many runs to remove each time. */
-  async function round(maxBytes: number | undefined, { steadyMs = hourMs, isMine = true } = {}): Promise<string[]> {
+  async function round(
+    maxBytes: number | undefined,
+    { steadyMs = hourMs, isMine = true, expires = false, jumps = false } = {},
+  ): Promise<string[]> {
     const asked: string[] = [];
     const left = { purge: [10_000, 5], shrink: [10_000, 5] };
     const store = {
       purge: async (before: number) => (asked.push(`purge ${before}`), left.purge.shift() ?? 0),
       shrink: async (most: number, until: number) => (asked.push(`shrink ${most} ${until}`), left.shrink.shift() ?? 0),
+      ...(expires && { expire: async (before: number) => void asked.push(`expire ${before}`) }),
       forgetAudit: async () => 0,
       size: async () => 990,
     };
@@ -20,7 +24,12 @@ describe('the retention', () => {
       auditMs: Number.POSITIVE_INFINITY,
       retentionMs: 2 * hourMs,
       maxBytes,
-      clock: { now: () => 3 * hourMs, steadyMs },
+      clock: {
+        now: () => 3 * hourMs,
+        get steadyMs() {
+          return jumps && asked.length > 0 ? 0 : steadyMs;
+        },
+      },
       log: silentLogger,
       isMine: () => isMine,
     }).round();
@@ -41,6 +50,16 @@ describe('the retention', () => {
 
   it('deletes by size also while the clock is in doubt', async () => {
     expect(await round(1_000, { steadyMs: 0 })).toEqual([tooMuch, tooMuch, tooMuch]);
+  });
+
+  it('leaves the runs of one round to commits that can delete', async () => {
+    const older = `purge ${hourMs - 10_000}`;
+    expect(await round(undefined, { expires: true })).toEqual([older, older, `expire ${hourMs}`]);
+  });
+
+  it('stops deleting when the clock jumps during a round', async () => {
+    expect(await round(undefined, { jumps: true })).toEqual([old]);
+    expect(await round(undefined, { jumps: true, expires: true })).toHaveLength(1);
   });
 
   it('is done by one tracker', async () => {

@@ -2,6 +2,8 @@ import type { Logger } from '../../../shared/log/logger.js';
 import type { QueueStore } from '../queue/queue-store.js';
 import type { StoreClock } from '../queue/store-clock.js';
 
+/** Time between two rounds. Short, because removing much at once would delay commits. */
+export const retentionRoundMs = 10_000;
 /** Runs that one call removes; the store lets commits pass in between. */
 const purgeAtOnce = 10_000;
 /**
@@ -20,7 +22,7 @@ const mostAudited = 1_000_000;
 
 /** What retention works with. */
 export interface RetentionOptions {
-  store: Pick<QueueStore, 'purge' | 'shrink' | 'size' | 'forgetAudit'>;
+  store: Pick<QueueStore, 'purge' | 'expire' | 'shrink' | 'size' | 'forgetAudit'>;
   retentionMs: number;
   /** Retention of the audit. */
   auditMs: number;
@@ -39,7 +41,6 @@ export interface RetentionOptions {
  */
 export class Retention {
   readonly #options: RetentionOptions;
-  #running = false;
   /** Whether the log has reported that the store is too large. */
   #isTooLarge = false;
 
@@ -47,25 +48,23 @@ export class Retention {
     this.#options = options;
   }
 
-  /** Runs one round. The owner calls this every few seconds, because removing much at once would delay commits. */
+  /** Runs one round. Rejects if the store fails. */
   async round(): Promise<void> {
-    const { store, retentionMs, auditMs, maxBytes, clock, log, isMine } = this.#options;
-    if (this.#running || !isMine()) return;
-    this.#running = true;
-    try {
-      let gone: number;
-      if (clock.steadyMs >= Math.min(steadyForMs, retentionMs)) {
-        do gone = await store.purge(clock.now() - retentionMs, purgeAtOnce);
-        while (gone >= purgeAtOnce && isMine());
-        do gone = await store.forgetAudit(clock.now() - auditMs, mostAudited);
-        while (gone > 0 && isMine());
-      }
-      if (maxBytes !== undefined) await this.#shrink(maxBytes);
-    } catch (error) {
-      log.warn('store.failed', { operation: 'purge', error });
-    } finally {
-      this.#running = false;
-    }
+    const { retentionMs, maxBytes, clock, isMine } = this.#options;
+    const mayPurge = (): boolean => isMine() && clock.steadyMs >= Math.min(steadyForMs, retentionMs);
+    await this.#purge(mayPurge);
+    if (maxBytes !== undefined && isMine()) await this.#shrink(maxBytes);
+  }
+
+  /** @param mayPurge asked before each call, because the clock may jump during a long round */
+  async #purge(mayPurge: () => boolean): Promise<void> {
+    const { store, retentionMs, auditMs, clock } = this.#options;
+    // Commits that can delete get one round for it.
+    const ageMs = retentionMs + (store.expire === undefined ? 0 : retentionRoundMs);
+    for (let gone = purgeAtOnce; gone >= purgeAtOnce && mayPurge();)
+      gone = await store.purge(clock.now() - ageMs, purgeAtOnce);
+    if (mayPurge()) await store.expire?.(clock.now() - retentionMs);
+    for (let gone = 1; gone > 0 && mayPurge();) gone = await store.forgetAudit(clock.now() - auditMs, mostAudited);
   }
 
   async #shrink(maxBytes: number): Promise<void> {

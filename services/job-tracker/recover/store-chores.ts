@@ -1,7 +1,6 @@
 import type { QueueStore } from '../queue/queue-store.js';
-import { Retention, type RetentionOptions } from './retention.js';
+import { Retention, type RetentionOptions, retentionRoundMs } from './retention.js';
 
-const retentionRoundMs = 10_000;
 const noteRoundMs = 1_000;
 const compactRoundMs = 60_000;
 
@@ -21,7 +20,7 @@ export class StoreChores {
   /** `often` repeats an action until the tracker stops. */
   start(often: (periodMs: number, action: () => void) => unknown): void {
     const { store } = this.#options;
-    often(retentionRoundMs, () => void this.#retention.round());
+    often(retentionRoundMs, () => void this.#round('purge', () => this.#retention.round()));
     often(noteRoundMs, () => void this.#round('note', () => store.noteArrivals()));
     often(compactRoundMs, () => void this.#round('compact', () => store.compact?.()));
   }

@@ -131,7 +131,9 @@ function setPragmas(db: Database.Database, file: string): void {
   db.pragma(`journal_size_limit = ${64 * 1024 * 1024}`);
   // Other pages are cached by the system. A larger cache costs more than it saves: when free pages are used again, as
   // with retention, SQLite scans the whole cache at nearly every commit.
-  db.pragma('cache_size = -16000');
+  db.pragma('cache_size = -2000');
+  // A large transaction still keeps this many pages until its commit, so that it writes each of them once.
+  db.pragma('cache_spill = 4000');
   db.pragma('temp_store = MEMORY');
   const mode = db.pragma('journal_mode', { simple: true }) as string;
   const level = db.pragma('synchronous', { simple: true }) as number;

@@ -13,6 +13,10 @@ export const stepArrivals = 1_000;
 const stepRuns = 100;
 /** Number of arrivals that one step skips to find one that came while the clock was right. */
 const stepAhead = 20_000;
+/** Longest time for which a range waits until its runs are old. Half of the retention applies if that is shorter. */
+const longestWaitMs = 3_600_000;
+/** Minimum number of runs for which a range waits. */
+const fewestAwaited = 50;
 /** Time without attempts after which no kept record names a worker. */
 const workerGraceMs = 2 * 86_400_000;
 
@@ -20,6 +24,8 @@ const workerGraceMs = 2 * 86_400_000;
  * Deletes instances that ended before a time, with all that belongs to them: up to `limit` runs, the oldest arrivals
  * first. Whole ranges cost a third of a look-up for each run. Runs of a range that still live, or ended later, stay.
  * From their end on they are in `outlived`, and are deleted by the time of their end. Parts stay as long as their run.
+ * A range in which many runs ended only a little later waits for them: otherwise every run that was queued or ran for
+ * more than a few seconds would be deleted alone.
  */
 export function* purge(writer: Writer, before: number, limit: number): LowerLaneWork<number> {
   const now = systemClock.now();
@@ -31,7 +37,7 @@ export function* purge(writer: Writer, before: number, limit: number): LowerLane
     if (looked < step || deleted === limit) break;
     yield;
   }
-  const oldestOwed = writer.read(({ db }) => leastOwed(db));
+  const cutoff = writer.read(({ db }) => cutoffOf(db, before));
   const arrivals = new Arrivals(writer, now);
   let size = stepArrivals;
   while (size > 0 && deleted < limit) {
@@ -39,8 +45,9 @@ export function* purge(writer: Writer, before: number, limit: number): LowerLane
     const last = yield* arrivals.next(size);
     if (last === undefined) break;
     if (last.cameAt < before) {
-      const range = { to: last.seq, before, oldestOwed };
-      deleted += writer.transact(({ db }) => removeRange(db, range));
+      const gone = writer.transact(({ db }) => removeRange(db, last, cutoff));
+      if (gone === undefined) break;
+      deleted += gone;
       yield;
     } else size >>= 1;
   }
@@ -48,6 +55,11 @@ export function* purge(writer: Writer, before: number, limit: number): LowerLane
   // Without commits, nobody else keeps the log short.
   if (deleted > 0) writer.checkpoint(false);
   return deleted;
+}
+
+interface Arrival {
+  seq: number;
+  cameAt: number;
 }
 
 /** Finds the arrivals that were not purged yet. */
@@ -63,21 +75,8 @@ export class Arrivals {
   }
 
   /** Returns the last of the next arrivals, up to a maximum, and its arrival time. */
-  *next(most: number): LowerLaneWork<{ seq: number; cameAt: number } | undefined> {
-    const last = this.#writer.read(({ db }) => {
-      const from = statement<[], number | null>(
-        db,
-        'SELECT min(seq) FROM instance WHERE seq > (SELECT purged_seq FROM counter)',
-      )
-        .pluck()
-        .get();
-      if (from === null || from === undefined) return undefined;
-      // Nearly all numbers are in use: this is a look-up, not a count.
-      return statement<[number], { seq: number; cameAt: number }>(
-        db,
-        'SELECT seq, created_at AS cameAt FROM instance WHERE seq < ? ORDER BY seq DESC LIMIT 1',
-      ).get(from + most);
-    });
+  *next(most: number): LowerLaneWork<Arrival | undefined> {
+    const last = this.#writer.read(({ db }) => lastOfNext(db, most));
     if (last !== undefined && last.cameAt > this.#now) last.cameAt = yield* this.#beforeNext(last.seq);
     return last;
   }
@@ -113,25 +112,52 @@ export class Arrivals {
   }
 }
 
-interface Range {
-  /** The last arrival. The range begins after the last purged one. */
-  to: number;
-  before: number;
-  oldestOwed: number;
+/** Returns the last of the next arrivals that were not purged yet, up to a maximum, with its stored arrival time. */
+export function lastOfNext(db: Database, most: number): Arrival | undefined {
+  // Nearly all numbers are in use: this is a look-up, not a count.
+  return statement<[number], Arrival>(
+    db,
+    `SELECT seq, created_at AS cameAt FROM instance
+       WHERE seq < ? + (SELECT min(seq) FROM instance WHERE seq > (SELECT purged_seq FROM counter)) ORDER BY seq DESC LIMIT 1`,
+  ).get(most);
 }
 
-/** Deletes the old runs of a range and returns their number. */
-function removeRange(db: Database, { to, before, oldestOwed }: Range): number {
+/** Which runs are old. */
+export interface Cutoff {
+  before: number;
+  /** Results with lower numbers are delivered. */
+  oldestOwed: number;
+  /** A range waits for runs that ended within this time after it came. */
+  waitMs: number;
+}
+
+/** Returns the cutoff for runs that ended before a time. */
+export function cutoffOf(db: Database, before: number): Cutoff {
+  return { before, oldestOwed: leastOwed(db), waitMs: Math.min(longestWaitMs, (systemClock.now() - before) / 2) };
+}
+
+/**
+ * Deletes the old runs from the last purged arrival up to this one, and returns their number. Returns undefined if the
+ * range has to wait.
+ */
+export function removeRange(
+  db: Database,
+  { seq: to, cameAt }: Arrival,
+  { before, oldestOwed, waitMs }: Cutoff,
+): number | undefined {
   const from = statement<[], number>(db, 'SELECT purged_seq FROM counter').pluck().get() ?? 0;
   const place = { from, to, before };
   const seen = statement<[typeof place], { ended: number; old: string }>(
     db,
     `SELECT count(*) AS ended, json_group_array(seq) FILTER (WHERE ended_at < @before) AS old FROM ended WHERE ${inRange}`,
   ).get(place);
+  const expired = JSON.parse(seen?.old ?? '[]') as number[];
+  const mayWait = (seen?.ended ?? 0) - expired.length >= fewestAwaited;
+  if (mayWait && countEnds(db, { ...place, waitsUntil: cameAt + waitMs }) >= fewestAwaited) return undefined;
   const hasParts = statement(db, `SELECT 1 FROM instance i WHERE ${inRange} AND ${isPart}`).get(place) !== undefined;
   const kept = hasParts ? keptParts(db, place) : [];
   const keptSeqs = new Set(kept.map(({ seq }) => seq));
-  const old = (JSON.parse(seen?.old ?? '[]') as number[]).filter((seq) => !keptSeqs.has(seq));
+  const old = expired.filter((seq) => !keptSeqs.has(seq));
   if (old.length > 0) {
     // The feedback row is found through the others, so it is deleted first.
     if (oldestOwed < Infinity) statement(db, deleteFeedback).run({ ...place, oldestOwed });
@@ -145,6 +171,18 @@ function removeRange(db: Database, { to, before, oldestOwed }: Range): number {
     ).run({ ...place, kept: JSON.stringify(kept) });
   passRange(db, from, to);
   return old.length;
+}
+
+/** Counts the runs of a range that are not old yet, but will be before its wait is over. */
+function countEnds(db: Database, place: { from: number; to: number; before: number; waitsUntil: number }): number {
+  return (
+    statement<[typeof place], number>(
+      db,
+      `SELECT count(*) FROM ended WHERE ${inRange} AND ended_at >= @before AND ended_at < @waitsUntil`,
+    )
+      .pluck()
+      .get(place) ?? 0
+  );
 }
 
 /** Deletes these arrivals of a range. Those that follow each other go in one pass, without a look-up for each. */
@@ -179,7 +217,8 @@ const runTables = ['log', 'attempt', 'ended_late', 'instance', 'ended'];
 
 /** Marks a range as removed, except for live runs and those in `outlived`. */
 export function passRange(db: Database, from: number, to: number): void {
-  statement<[number]>(db, 'UPDATE counter SET purged_seq = ?').run(to);
+  // A commit may have passed the range since it was chosen.
+  statement<[number]>(db, 'UPDATE counter SET purged_seq = max(purged_seq, ?)').run(to);
   // The notes of the last block are deleted with the next range.
   if (blockOf(from) < blockOf(to)) forgetBlocks(db, [blockOf(from)]);
 }

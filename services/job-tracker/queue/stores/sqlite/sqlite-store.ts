@@ -6,8 +6,8 @@
  *     └──outcomes, in order of the calls──┘
  *
  * Writer: commits, takeovers and reads of the owner run one after the other as they arrive. The lower lane (logs,
- * settlements, purge) runs one small transaction between two of them. The log is moved into the file by explicit
- * checkpoints after commits and in idle moments, never inside a commit.
+ * settlements, purge) runs one small transaction between two of them; large commits purge too (expiry.ts). The log is
+ * moved into the file by explicit checkpoints after commits and in idle moments, never inside a commit.
  *
  * Failure: work that fails before its COMMIT is certainly rolled back. An I/O error in COMMIT, a passed deadline or a dead
  * thread leave the outcome unknown. After an I/O error the file is opened again and verified. A second one in a row, or
@@ -208,6 +208,10 @@ class SqliteStore implements QueueStore {
 
   purge(before: number, limit: number): Promise<number> {
     return this.#writer.call('purge', [before, limit]);
+  }
+
+  expire(before: number): Promise<void> {
+    return this.#writer.call('expire', [before]);
   }
 
   noteArrivals(): Promise<void> {

@@ -40,6 +40,7 @@ const served = {
   recount: (group: string, most: number) => writer.recount(group, most),
   nextDue: (partition: number) => writer.nextDue(partition),
   commit: (packed: PackedBatch) => packOutcomes(writer.commit(unpackBatch(packed))),
+  expire: (before: number) => writer.expire(before),
   close: () => {
     while (lane.length > 0) runStep();
     writer.close();

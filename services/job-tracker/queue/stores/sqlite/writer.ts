@@ -19,6 +19,7 @@ import { applyBatch, applyOneByOne } from './apply-batch.js';
 import { prepareBulkSql } from './bulk-sql.js';
 import { Checkpoints } from './checkpoints.js';
 import { openForWriting, type Wanted } from './database.js';
+import { Expiry } from './expiry.js';
 import { FactsCache } from './facts-cache.js';
 import { FaultPlan, type StoreFault } from './faults.js';
 import { readScheduledGroups } from './live-schedules.js';
@@ -54,6 +55,7 @@ export type WriterNotice = { state: 'OK' | 'LOCKED' | 'FAILED'; message: string 
  * again and verified. A second error in a row, or damage, fails the store for good.
  */
 export class Writer {
+  readonly #expiry = new Expiry();
   readonly #options: WriterOptions;
   readonly #locks: LockWait;
   readonly #faults: FaultPlan;
@@ -78,11 +80,20 @@ export class Writer {
 
   commit(batch: CommitBatch): Outcome[] {
     try {
-      return this.transact((w) => applyBatch(w, batch));
+      return this.transact((w) => {
+        this.#expiry.makeRoom(w.db, batch.transitions);
+        return applyBatch(w, batch);
+      });
     } catch (error) {
+      // If deleting was the cause, it must not fail the next commit too.
+      this.#expiry.stop();
       if (!(error instanceof StoreFailure) || !error.rolledBack || kindOf(error.cause) !== 'data') throw error;
       return this.transact((w) => applyOneByOne(w, batch));
     }
+  }
+
+  expire(before: number): void {
+    this.read(({ db }) => this.#expiry.allow(db, before));
   }
 
   take(partitions: readonly number[], owner: OwnerIdentity, now: number): HeldEpoch[] {

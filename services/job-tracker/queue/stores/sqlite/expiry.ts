@@ -1,0 +1,41 @@
+import type { Database } from 'better-sqlite3';
+import { systemClock } from '../../../../../shared/time/clock.js';
+import type { Transition } from '../../queue-store.js';
+import { type Cutoff, cutoffOf, lastOfNext, removeRange, stepArrivals } from './purge.js';
+
+/** Minimum number of new jobs with which a commit deletes old ones. For fewer, the statements cost more than they save. */
+const fewestAdmits = 100;
+/** Arrivals that are deleted for each new job. More than one makes up for the small commits. */
+const perAdmit = 1.125;
+/** Half of the shortest retention. A cutoff that is younger shows that the clock was set back. */
+const leastAgeMs = 30_000;
+
+/**
+ * Lets large commits delete about as many old runs as they add. The new rows then take the pages that the old ones
+ * free, so each page is written once. After a purge in a transaction of its own, it is written twice.
+ */
+export class Expiry {
+  #cutoff: Cutoff | undefined;
+
+  /** Allows commits to delete what `purge` would delete with this time. */
+  allow(db: Database, before: number): void {
+    this.#cutoff = cutoffOf(db, before);
+  }
+
+  /** Leaves the rest to the next purge. */
+  stop(): void {
+    this.#cutoff = undefined;
+  }
+
+  /** Call this at the start of the transaction that applies the transitions, before it reads the counters. */
+  makeRoom(db: Database, transitions: readonly Transition[]): void {
+    const cutoff = this.#cutoff;
+    if (cutoff === undefined) return;
+    // Runs that end from now on would count as old.
+    if (systemClock.now() - cutoff.before < leastAgeMs) return this.stop();
+    const admits = transitions.reduce((count, { kind }) => count + (kind === 'admit' ? 1 : 0), 0);
+    if (admits < fewestAdmits) return;
+    const last = lastOfNext(db, Math.min(stepArrivals, Math.floor(admits * perAdmit)));
+    if (last === undefined || last.cameAt >= cutoff.before || removeRange(db, last, cutoff) === undefined) this.stop();
+  }
+}
