@@ -7,14 +7,16 @@ DECLARE
   v_groups int[];
   v_tasks text[];
   v_ats bigint[];
+  v_any_blocked CONSTANT boolean := EXISTS (SELECT 1 FROM lts.live WHERE state = 0);
 BEGIN
-  WITH found AS (
-    SELECT k, (k - 1) * 12 AS o, l.ctid AS at FROM unnest(p_rows) k,
-      LATERAL (SELECT ctid, part, state, attempts FROM lts.live WHERE seq = p_ends[(k - 1) * 12 + 3] OFFSET 0) l
+  WITH gone AS (
+    SELECT k, (k - 1) * 12 AS o, l.* FROM unnest(p_rows) k, LATERAL (
+      SELECT ctid AS at, seq, id, part, group_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, client_id, task_id
+      FROM lts.live WHERE seq = p_ends[(k - 1) * 12 + 3] OFFSET 0) l
     WHERE p_ends[(k - 1) * 12 + 9] > 0 AND l.state >= 3 AND l.attempts = p_ends[(k - 1) * 12 + 4] AND l.part = p_ends[(k - 1) * 12 + 2]
-  ), gone AS (
-    DELETE FROM lts.live l USING found f WHERE l.ctid = f.at
-    RETURNING f.k, f.o, l.seq, l.id, l.part, l.group_id, l.task_id, l.client_id, l.attempts, l.retry_times, l.lost_times, l.worker_id, l.fence, l.assigned_at
+  ), deleted AS (
+    -- A join would start a scan for each row, and each scan asks the system for the size of the file.
+    DELETE FROM lts.live WHERE ctid = ANY (ARRAY(SELECT at FROM gone))
   ), kept AS (
     INSERT INTO lts.ended (seq, ended_at, id, state, outcome, truncated, attempts, retry_times, lost_times, worker_id, fence, assigned_at, started_at, owed, message)
     SELECT seq, p_ends[o + 8], id, p_ends[o + 9], p_ends[o + 5], p_ends[o + 6] = 1, attempts, retry_times,
@@ -25,7 +27,8 @@ BEGIN
     INSERT INTO lts.feedback (owed, next_at, id, client_id, part, deliveries, dead, last_error)
     SELECT p_owed + 2 * p_ends[o + 1], 0, id, client_id, part, 0, false, '' FROM gone WHERE client_id IS NOT NULL
   )
-  SELECT array_agg(p_ends[o + 1]), array_agg(coalesce(client_id, 0)), array_agg(group_id), array_agg(task_id), array_agg(p_ends[o + 8])
+  SELECT array_agg(p_ends[o + 1]), array_agg(coalesce(client_id, 0)), array_agg(group_id) FILTER (WHERE v_any_blocked),
+    array_agg(task_id) FILTER (WHERE v_any_blocked), array_agg(p_ends[o + 8]) FILTER (WHERE v_any_blocked)
   INTO v_ords, v_clients, v_groups, v_tasks, v_ats FROM gone;
   IF v_ords IS NOT NULL THEN
     RETURN NEXT lts.outcome(3, 0, v_ords || v_clients);
@@ -33,7 +36,9 @@ BEGIN
       RETURN QUERY SELECT (lts.outcome(4, c.id, NULL, name => g.name)).* FROM (SELECT DISTINCT unnest(v_clients) AS id) c,
         LATERAL (SELECT name FROM lts.client_group WHERE client_id = c.id OFFSET 0) g;
     END IF;
-    RETURN QUERY SELECT * FROM lts.advance(v_ords::int[], v_groups, v_tasks, v_ats);
+    IF v_any_blocked THEN
+      RETURN QUERY SELECT * FROM lts.advance(v_ords::int[], v_groups, v_tasks, v_ats);
+    END IF;
   END IF;
   IF cardinality(p_rows) > coalesce(cardinality(v_ords), 0) THEN
     RETURN QUERY SELECT * FROM lts.go_on(p_rows, p_ends, p_messages);
