@@ -1,10 +1,11 @@
 import type { Browser } from 'playwright-core';
 import { type CounterParts, RunCounter } from '../../../services/job-tracker/statistics/run-counter.js';
 import { systemClock } from '../../../shared/time/clock.js';
+import { Child } from '../frame/child.js';
 import { storeParent } from '../frame/disk.js';
 import type { Options } from '../options.js';
 import { FullLoad, type LoadCost } from '../ours/full-load.js';
-import { homeEvents, openPages } from './open-pages.js';
+import { homeEvents } from './home-events.js';
 import { startConsole } from './start-console.js';
 
 export const openPagesCount = 50;
@@ -29,12 +30,16 @@ export interface PagesCost {
 export function costOfPages(browser: Browser, options: Options): Promise<PagesCost[]> {
   return FullLoad.during(options, [], async (load) => {
     const site = await startConsole(storeParent(), load.trackers.addresses);
+    const pages = new Child(new URL('./open-pages.js', import.meta.url));
     try {
-      const events = site.url + (await homeEvents(browser, site.url));
+      const address = site.url + (await homeEvents(browser, site.url));
       const withPages = async (): Promise<Omit<PagesCost, 'without'>> => {
-        const [close, opening] = await Promise.all([openPages(events, openPagesCount), load.measure(turnMs)]);
+        const [, opening] = await Promise.all([
+          pages.call('open', { address, count: openPagesCount }),
+          load.measure(turnMs),
+        ]);
         const open = await load.measure(turnMs);
-        close();
+        await pages.call('close');
         return { opening, open };
       };
       for (let turn = 0; turn < warmUpTurns; turn++) await withPages();
@@ -45,6 +50,7 @@ export function costOfPages(browser: Browser, options: Options): Promise<PagesCo
       }
       return costs;
     } finally {
+      await pages.end();
       await site.stop();
     }
   });
