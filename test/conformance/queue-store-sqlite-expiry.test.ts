@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Admit } from '../../services/job-tracker/queue/queue-store.js';
+import { partKey } from '../../services/job-tracker/queue/task-key.js';
 import { newId } from '../../shared/ids.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { admit, allPartitions, finish, OpenStore, t0, worker } from './queue-store-bench.js';
@@ -57,6 +58,18 @@ describe('a large commit on SQLite', () => {
     expect(await open.store.purge(t0 + 31, 1_000)).toBe(1);
   });
 
+  it('does not delete a part before its run', async () => {
+    const id = newId();
+    const seq = await open.running({ id });
+    await open.store.purge(t0 + 1, 1_000);
+    const parts = await ended(1, t0 + 5, { taskId: partKey(id, 'step') });
+    await open.one(finish(seq, { at: t0 + 10 }));
+    await open.store.expire?.(t0 + 20);
+    await open.commit(admits(200, later));
+    expect([await open.stateOf(id), await countKept(parts)]).toEqual(['SUCCEEDED', 1]);
+    expect(await open.store.purge(t0 + 20, 1_000)).toBe(2);
+  });
+
   it('deletes nothing if it is refused', async () => {
     const old = await ended(300, t0 + 10);
     await open.store.expire?.(t0 + 20);
@@ -77,18 +90,19 @@ describe('a range of arrivals on SQLite', () => {
   it('waits for many runs that ended a little later', async () => {
     await ended(100, t0 + 10);
     await ended(400, t0 + 5_000);
-    expect(await open.store.purge(t0 + 20, 1_000)).toBe(0);
-    expect(await open.store.purge(t0 + 5_001, 1_000)).toBe(500);
+    await open.store.expire?.(t0 + 20, hourMs);
+    await open.commit(admits(200, later));
+    expect(await open.store.purge(t0 + 20, 1_000, hourMs)).toBe(0);
+    expect(await open.store.purge(t0 + 5_001, 1_000, hourMs)).toBe(500);
   });
 
   it.each([
-    ['a few runs', 10, t0, 5_000],
-    ['more than an hour', 400, t0, hourMs],
-    ['more than half of the retention', 400, systemClock.now() - hourMs, 0.9 * hourMs],
-  ])('does not wait for %s', async (_what, count, createdAt, tookMs) => {
-    await ended(100, createdAt + 10, { createdAt });
-    await ended(count, createdAt + tookMs, { createdAt });
-    expect(await open.store.purge(createdAt + 20, 1_000)).toBe(100);
-    expect(await open.store.purge(createdAt + tookMs + 1, 1_000)).toBe(count);
+    ['for a few runs', 10, 5_000],
+    ['longer than it may', 400, hourMs],
+  ])('does not wait %s', async (_what, count, tookMs) => {
+    await ended(100, t0 + 10);
+    await ended(count, t0 + tookMs);
+    expect(await open.store.purge(t0 + 20, 1_000, hourMs)).toBe(100);
+    expect(await open.store.purge(t0 + tookMs + 1, 1_000, hourMs)).toBe(count);
   });
 });

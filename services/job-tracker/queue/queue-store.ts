@@ -156,14 +156,16 @@ export interface QueueStore extends StatusStore, ScheduleReads, AuditStore {
   /**
    * Deletes old instances with all that belongs to them, in the lower lane: those that were created, by the time in
    * their ids, and ended before `before`. Deletes up to `limit` of them, the oldest first, or more where whole days go
-   * at once. Some may stay until those that came with them are old too. Returns the number of deleted ones.
+   * at once. Returns their number.
+   *
+   * @param waitMs how much longer instances may stay, so that they are deleted with those that came with them
    */
-  purge(before: number, limit: number): Promise<number>;
+  purge(before: number, limit: number, waitMs?: number): Promise<number>;
   /**
-   * Allows the next commits to delete what `purge` would delete with this time, where that costs less. They need not do
+   * Allows the next commits to delete what `purge` would delete with these times, where that costs less. They need not do
    * so: a later `purge` deletes what is left.
    */
-  expire?(before: number): Promise<void>;
+  expire?(before: number, waitMs?: number): Promise<void>;
   /** Frees space in the queues that the store does not reuse by itself. This can take minutes, but delays no other call. */
   compact?(): Promise<void>;
   /** Notes the newest arrivals in the lower lane, so that searches find them quickly. Call this about every second. */

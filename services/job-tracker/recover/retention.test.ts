@@ -8,21 +8,23 @@ describe('the retention', () => {
   /** What one round asks of the store, which has so many runs to remove each time. */
   async function round(
     maxBytes: number | undefined,
-    { steadyMs = hourMs, isMine = true, expires = false, jumps = false } = {},
+    { steadyMs = hourMs, isMine = true, expires = false, jumps = false, retentionMs = 2 * hourMs } = {},
   ): Promise<string[]> {
     const asked: string[] = [];
     const left = { purge: [10_000, 5], shrink: [10_000, 5] };
     const store = {
       purge: async (before: number) => (asked.push(`purge ${before}`), left.purge.shift() ?? 0),
       shrink: async (most: number, until: number) => (asked.push(`shrink ${most} ${until}`), left.shrink.shift() ?? 0),
-      ...(expires && { expire: async (before: number) => void asked.push(`expire ${before}`) }),
+      ...(expires && {
+        expire: async (before: number, waitMs?: number) => void asked.push(`expire ${before} ${waitMs}`),
+      }),
       forgetAudit: async () => 0,
       size: async () => 990,
     };
     await new Retention({
       store,
       auditMs: Number.POSITIVE_INFINITY,
-      retentionMs: 2 * hourMs,
+      retentionMs,
       maxBytes,
       clock: {
         now: () => 3 * hourMs,
@@ -54,7 +56,16 @@ describe('the retention', () => {
 
   it('leaves the runs of one round to commits that can delete', async () => {
     const older = `purge ${hourMs - 10_000}`;
-    expect(await round(undefined, { expires: true })).toEqual([older, older, `expire ${hourMs}`]);
+    expect(await round(undefined, { expires: true })).toEqual([older, older, `expire ${hourMs} ${hourMs}`]);
+  });
+
+  it.each([
+    [60_000, 30_000],
+    [3 * hourMs, hourMs],
+  ])('of %i ms lets runs wait for %i ms', async (retentionMs, waitMs) => {
+    expect(await round(undefined, { expires: true, retentionMs })).toContain(
+      `expire ${3 * hourMs - retentionMs} ${waitMs}`,
+    );
   });
 
   it('stops deleting when the clock jumps during a round', async () => {

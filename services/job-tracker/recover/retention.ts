@@ -4,6 +4,8 @@ import type { StoreClock } from '../queue/store-clock.js';
 
 /** Time between two rounds. Short, because removing much at once would delay commits. */
 export const retentionRoundMs = 10_000;
+/** Longest time for which old runs wait for those that came with them. Half of the retention applies if that is shorter. */
+const longestWaitMs = 3_600_000;
 /** Runs that one call removes; the store lets commits pass in between. */
 const purgeAtOnce = 10_000;
 /**
@@ -59,11 +61,12 @@ export class Retention {
   /** @param mayPurge asked before each call, because the clock may jump during a long round */
   async #purge(mayPurge: () => boolean): Promise<void> {
     const { store, retentionMs, auditMs, clock } = this.#options;
+    const waitMs = Math.min(longestWaitMs, retentionMs / 2);
     // Commits that can delete get one round for it.
     const ageMs = retentionMs + (store.expire === undefined ? 0 : retentionRoundMs);
     for (let gone = purgeAtOnce; gone >= purgeAtOnce && mayPurge();)
-      gone = await store.purge(clock.now() - ageMs, purgeAtOnce);
-    if (mayPurge()) await store.expire?.(clock.now() - retentionMs);
+      gone = await store.purge(clock.now() - ageMs, purgeAtOnce, waitMs);
+    if (mayPurge()) await store.expire?.(clock.now() - retentionMs, waitMs);
     for (let gone = 1; gone > 0 && mayPurge();) gone = await store.forgetAudit(clock.now() - auditMs, mostAudited);
   }
 

@@ -1,7 +1,7 @@
 import type { Database } from 'better-sqlite3';
 import { systemClock } from '../../../../../shared/time/clock.js';
 import type { Transition } from '../../queue-store.js';
-import { type Cutoff, cutoffOf, lastOfNext, removeRange, stepArrivals } from './purge.js';
+import { type Cutoff, lastOfNext, leastOwed, removeRange, stepArrivals } from './purge.js';
 
 /** Minimum number of new jobs with which a commit deletes old ones. For fewer, the statements cost more than they save. */
 const fewestAdmits = 100;
@@ -17,9 +17,9 @@ const leastAgeMs = 30_000;
 export class Expiry {
   #cutoff: Cutoff | undefined;
 
-  /** Allows commits to delete what `purge` would delete with this time. */
-  allow(db: Database, before: number): void {
-    this.#cutoff = cutoffOf(db, before);
+  /** Allows commits to delete what `purge` would delete with these times. */
+  allow(db: Database, before: number, waitMs: number): void {
+    this.#cutoff = { before, waitMs, oldestOwed: leastOwed(db) };
   }
 
   /** Leaves the rest to the next purge. */

@@ -13,8 +13,6 @@ export const stepArrivals = 1_000;
 const stepRuns = 100;
 /** Number of arrivals that one step skips to find one that came while the clock was right. */
 const stepAhead = 20_000;
-/** Longest time for which a range waits until its runs are old. Half of the retention applies if that is shorter. */
-const longestWaitMs = 3_600_000;
 /** Minimum number of runs for which a range waits. */
 const fewestAwaited = 50;
 /** Time without attempts after which no kept record names a worker. */
@@ -24,10 +22,10 @@ const workerGraceMs = 2 * 86_400_000;
  * Deletes instances that ended before a time, with all that belongs to them: up to `limit` runs, the oldest arrivals
  * first. Whole ranges cost a third of a look-up for each run. Runs of a range that still live, or ended later, stay.
  * From their end on they are in `outlived`, and are deleted by the time of their end. Parts stay as long as their run.
- * A range in which many runs ended only a little later waits for them: otherwise every run that was queued or ran for
+ * A range in which many runs ended within `waitMs` waits for them: otherwise every run that was queued or ran for
  * more than a few seconds would be deleted alone.
  */
-export function* purge(writer: Writer, before: number, limit: number): LowerLaneWork<number> {
+export function* purge(writer: Writer, before: number, limit: number, waitMs: number): LowerLaneWork<number> {
   const now = systemClock.now();
   let deleted = 0;
   for (;;) {
@@ -37,7 +35,7 @@ export function* purge(writer: Writer, before: number, limit: number): LowerLane
     if (looked < step || deleted === limit) break;
     yield;
   }
-  const cutoff = writer.read(({ db }) => cutoffOf(db, before));
+  const cutoff = writer.read(({ db }) => ({ before, waitMs, oldestOwed: leastOwed(db) }));
   const arrivals = new Arrivals(writer, now);
   let size = stepArrivals;
   while (size > 0 && deleted < limit) {
@@ -131,11 +129,6 @@ export interface Cutoff {
   waitMs: number;
 }
 
-/** Returns the cutoff for runs that ended before a time. */
-export function cutoffOf(db: Database, before: number): Cutoff {
-  return { before, oldestOwed: leastOwed(db), waitMs: Math.min(longestWaitMs, (systemClock.now() - before) / 2) };
-}
-
 /**
  * Deletes the old runs from the last purged arrival up to this one, and returns their number. Returns undefined if the
  * range has to wait.
@@ -155,9 +148,12 @@ export function removeRange(
   const mayWait = (seen?.ended ?? 0) - expired.length >= fewestAwaited;
   if (mayWait && countEnds(db, { ...place, waitsUntil: cameAt + waitMs }) >= fewestAwaited) return undefined;
   const hasParts = statement(db, `SELECT 1 FROM instance i WHERE ${inRange} AND ${isPart}`).get(place) !== undefined;
+  // Parts must not go before their run, which may be old and still in `outlived`: a retry needs their results.
+  if (hasParts && statement(db, 'SELECT 1 FROM outlived WHERE ended_at < @before').get(place) !== undefined)
+    return undefined;
   const kept = hasParts ? keptParts(db, place) : [];
   const keptSeqs = new Set(kept.map(({ seq }) => seq));
-  const old = expired.filter((seq) => !keptSeqs.has(seq));
+  const old = kept.length === 0 ? expired : expired.filter((seq) => !keptSeqs.has(seq));
   if (old.length > 0) {
     // The feedback row is found through the others, so it is deleted first.
     if (oldestOwed < Infinity) statement(db, deleteFeedback).run({ ...place, oldestOwed });

@@ -206,12 +206,12 @@ class SqliteStore implements QueueStore {
     return this.#writer.call('resendFeedback', [ids, submitNodeGroup, now]);
   }
 
-  purge(before: number, limit: number): Promise<number> {
-    return this.#writer.call('purge', [before, limit]);
+  purge(before: number, limit: number, waitMs = 0): Promise<number> {
+    return this.#writer.call('purge', [before, limit, waitMs]);
   }
 
-  expire(before: number): Promise<void> {
-    return this.#writer.call('expire', [before]);
+  expire(before: number, waitMs = 0): Promise<void> {
+    return this.#writer.call('expire', [before, waitMs]);
   }
 
   noteArrivals(): Promise<void> {

@@ -40,7 +40,7 @@ const served = {
   recount: (group: string, most: number) => writer.recount(group, most),
   nextDue: (partition: number) => writer.nextDue(partition),
   commit: (packed: PackedBatch) => packOutcomes(writer.commit(unpackBatch(packed))),
-  expire: (before: number) => writer.expire(before),
+  expire: (before: number, waitMs: number) => writer.expire(before, waitMs),
   close: () => {
     while (lane.length > 0) runStep();
     writer.close();
@@ -52,7 +52,7 @@ const lower = {
   appendLogs: (nodeGroup: string, lines: readonly LogRow[]) => appendLogs(writer, nodeGroup, lines),
   settleFeedback: (settled: FeedbackSettlement) => settleFeedback(writer, settled),
   resendFeedback: (ids: readonly string[], group: string, now: number) => resendFeedback(writer, ids, group, now),
-  purge: (before: number, limit: number) => purge(writer, before, limit),
+  purge: (before: number, limit: number, waitMs: number) => purge(writer, before, limit, waitMs),
   noteArrivals: () => noteBlocks(writer),
   ...auditCalls(writer),
   ...statisticsCalls(writer),

@@ -92,8 +92,8 @@ export class Writer {
     }
   }
 
-  expire(before: number): void {
-    this.read(({ db }) => this.#expiry.allow(db, before));
+  expire(before: number, waitMs: number): void {
+    this.read(({ db }) => this.#expiry.allow(db, before, waitMs));
   }
 
   take(partitions: readonly number[], owner: OwnerIdentity, now: number): HeldEpoch[] {
