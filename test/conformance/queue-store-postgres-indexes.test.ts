@@ -1,5 +1,6 @@
 import pg from 'pg';
-import { afterAll, afterEach, beforeEach, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
+import { startPgBouncer } from '../kit/pgbouncer.js';
 import { admit, finish, OpenStore, worker } from './queue-store-bench.js';
 import { type PostgresBench, SharedPostgres } from './queue-store-postgres-bench.js';
 
@@ -51,6 +52,15 @@ it('frees the index pages that long jobs keep among quick ones, and leaves compa
   expect(rebuilt?.bytes).toBeLessThan(100_000);
   await open.store.compact?.();
   expect(await indexes()).toEqual(rebuilt);
+});
+
+it('frees them behind a pooler', async () => {
+  const pooler = await startPgBouncer(await server.server);
+  onTestFinished(() => pooler.stop());
+  open = await OpenStore.of(bench.connect({ url: pooler.urlOf(bench.url), pooled: true, spareIndexBytes }));
+  await open.store.compact?.();
+  expect((await indexes())?.bytes).toBeLessThan(100_000);
+  await expectEachTaskOnce();
 });
 
 it('stores jobs and recognises running tasks during a rebuild', async () => {
