@@ -13,6 +13,7 @@ import { refuseNoState, stateOf, withJobNamed } from './instances.js';
 import { formatTime } from './output.js';
 import { parsePeriod } from './parse-time.js';
 import { printPages } from './print-pages.js';
+import { refuseRepeats } from './repeated-flags.js';
 import { UsageError } from './usage-error.js';
 
 type CancelOptions = ValuesOf<typeof cancelOptions>;
@@ -31,7 +32,13 @@ export function hasFilter({ type, state, dueFrom, dueBefore, all, limit, dryRun 
 }
 
 /** lts job cancel with a filter: prints the cancelled jobs page by page. */
-export async function cancelFitting({ args, options, target, output }: ClientCall<CancelOptions>): Promise<ExitName> {
+export async function cancelFitting({
+  args,
+  options,
+  repeated,
+  target,
+  output,
+}: ClientCall<CancelOptions>): Promise<ExitName> {
   const { group, type, state, dueFrom, dueBefore, all, limit = Infinity, dryRun } = options;
   if (args[0] !== undefined || options.taskId !== undefined)
     throw new UsageError('an instance id or --task-id selects the job already; leave out the filters');
@@ -39,6 +46,7 @@ export async function cancelFitting({ args, options, target, output }: ClientCal
   if (!all && [type, state, dueFrom, dueBefore].every((value) => value === undefined))
     throw new UsageError('say which jobs: --type, --state, --due-from, --due-before, or --all');
   refuseNoState(options);
+  refuseRepeats(repeated);
   const period = parsePeriod(dueFrom, dueBefore, systemClock.now(), '--due-');
   const request: CancelJobsRequest = {
     node_group: group,

@@ -17,6 +17,8 @@ export interface ClientCall<Options> {
   /** Arguments by position. Undefined if an optional one is missing. */
   args: readonly (string | undefined)[];
   options: Options;
+  /** Flags that take one value and were given several. */
+  repeated: ReadonlySet<string>;
   target: Target;
   /** Longest time for one call, in milliseconds. */
   timeoutMs: number;

@@ -46,6 +46,15 @@ const firings = [
 ];
 
 describe('a file of jobs', () => {
+  it('reads times in ISO 8601 if they are exact', async () => {
+    const line = (time: string): string => JSON.stringify({ task_id: 't', node_group: 'g', trigger_time: time });
+    expect(await jobsOf(line('2027-01-01T00:00:00+01:00'))).toMatchObject([
+      { trigger_time: Date.UTC(2026, 11, 31, 23) },
+    ]);
+    for (const time of ['2027-01-01', '2027-01-01T00:00:00', '2027-02-30T00:00:00Z'])
+      await expect(jobsOf(line(time))).rejects.toThrow('trigger_time is not an exact moment');
+  });
+
   it('knows every field of a schedule', async () => {
     const jobs = firings.map((firing) => ({ task_id: 't', node_group: 'g', ...firing, type: 'x' }));
     expect(await jobsOf(jobs.map((job) => JSON.stringify(job)).join('\n'))).toMatchObject(jobs);

@@ -2,6 +2,7 @@ import { LtsError } from '../../shared/errors/lts-error.js';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
 import { newId } from '../../shared/ids.js';
 import { checkJob } from '../../shared/job/check-job.js';
+import { parseInstant } from '../../shared/schedule/instant.js';
 import type { JobRecord } from './job-records.js';
 import { UsageError } from './usage-error.js';
 
@@ -15,7 +16,9 @@ export function jobFromRecord({ place, read, placeOf }: JobRecord): Job {
   const raw = read();
   refuseListed(raw, place);
   try {
-    const job = checkJob(typeof raw === 'object' && raw !== null && !Array.isArray(raw) ? withPayload(raw) : raw);
+    const job = checkJob(
+      typeof raw === 'object' && raw !== null && !Array.isArray(raw) ? withPayload(withTimes(raw)) : raw,
+    );
     return { ...job, instance_id: job.instance_id || newId() };
   } catch (error) {
     if (!(error instanceof LtsError)) throw error;
@@ -43,6 +46,23 @@ function refuseListed(raw: unknown, place: string): void {
           `lts job list --state WAITING,READY -o json | jq '[.[].job] | reverse'. Ended jobs would run again, and the job of a scheduled run is the whole schedule`,
         ];
   throw new NoFileOfJobs(`${place} is ${shown}, as a list prints it; submit only its job: ${advice}`);
+}
+
+/** Converts times in ISO 8601 to milliseconds. Throws INVALID_ARGUMENT for a date that is no exact moment. */
+function withTimes(job: object): object {
+  let converted = job as Record<string, unknown>;
+  for (const field of ['trigger_time', 'start_time', 'end_time']) {
+    const value = converted[field];
+    if (typeof value !== 'string' || !/^\d{4}-/.test(value)) continue;
+    const time = /T/i.test(value) ? parseInstant(value) : undefined;
+    if (time === undefined)
+      throw new LtsError(
+        'INVALID_ARGUMENT',
+        `${field} is not an exact moment; give the time and its zone, such as 2026-12-31T23:00:00Z`,
+      );
+    converted = { ...converted, [field]: time };
+  }
+  return converted;
 }
 
 interface PayloadForms {

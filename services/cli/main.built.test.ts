@@ -417,6 +417,13 @@ describe('lts', () => {
     });
   });
 
+  it('refuses a backfill from the future', async () => {
+    expect(await run(['schedule', 'backfill', '--task-id', 't', '--group', 'g', '--from', '+1d'])).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('--from +1d is not in the past'),
+    });
+  });
+
   it('shows queues in columns', async () => {
     expect((await run(['queue', 'list'])).out).toMatch(/^group +waiting +ready .*\n+demo +0 +4 /);
     expect((await run(['queue', 'list'])).out).toMatch(/ limits\n.* running 3\n/);

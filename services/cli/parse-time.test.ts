@@ -17,3 +17,7 @@ it('leaves a period open only where no limit is given', () => {
   expect(parsePeriod('-1s', 'now', now)).toEqual({ time_from: now - 1_000, time_before: now });
   expect(parsePeriod(undefined, '0', now)).toEqual({ time_from: 0, time_before: 1 });
 });
+
+it('refuses an empty period', () => {
+  expect(() => parsePeriod('-1h', '-1h', now)).toThrow('--from -1h is not earlier than --before -1h');
+});

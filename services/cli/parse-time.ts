@@ -50,9 +50,9 @@ export function parsePeriod(
   if (before === undefined) return { time_from: start, time_before: 0 };
   // An end of 0 would select everything.
   const end = parsePastTime(`${prefix}before`, before, nowMs) || 1;
-  if (from !== undefined && start > end)
+  if (from !== undefined && start >= end)
     throw new UsageError(
-      `${prefix}from ${from} is later than ${prefix}before ${before}; give the earlier time in ${prefix}from`,
+      `${prefix}from ${from} is not earlier than ${prefix}before ${before}; give the earlier time in ${prefix}from`,
     );
   return { time_from: start, time_before: end };
 }

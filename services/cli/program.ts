@@ -10,6 +10,7 @@ import { clientSettings } from './client-settings.js';
 import { exitCodes, type ExitName, exitOfError } from './exit-codes.js';
 import { Output } from './output.js';
 import { processSettings } from './process-settings.js';
+import { watchRepeats } from './repeated-flags.js';
 import type { ServiceCommand } from './service-command.js';
 import { outputSettings, type StoreCommand, storeSettings, trackerSettings } from './store-commands.js';
 import { UsageError } from './usage-error.js';
@@ -76,20 +77,11 @@ function addClientCommand(
     made.addArgument(new Argument(spec.required ? `<${name}>` : `[${name}]`, spec.description));
   }
   addOptions(made, { fields: row.options, checks: [] }, { short: row.short ?? {} });
-  for (const option of made.options) if (option.required && option.parseArg === undefined) warnOfRepeats(option);
   addOptions(made, commonOf(row), { short: { output: '-o' } });
+  const repeated = watchRepeats(made);
   const ends: ExitName[] = ['ok', 'failed', 'usage', ...row.exits, 'refused', 'unavailable', 'timeout'];
   made.addHelpText('after', `${examplesText(row.examples)}\nExit codes:\n${exitTable(ends)}`);
-  made.action(async () => end(exitCodes[await runClient(row, made, otherKeys)].code));
-}
-
-/** Some commands take several groups or states, so people expect it of the others. */
-function warnOfRepeats(option: Option): void {
-  option.argParser<string | undefined>((value, before) => {
-    if (before !== undefined && before !== value)
-      process.stderr.write(`lts: ${option.long} takes one value here; only the last one is used\n`);
-    return value;
-  });
+  made.action(async () => end(exitCodes[await runClient(row, made, otherKeys, repeated)].code));
 }
 
 /** What every command that calls a server takes, with this one's default of the time and forms of output. */
@@ -126,7 +118,12 @@ function flagsFor(settings: AnySettings, given: Readonly<Record<string, unknown>
   return Object.fromEntries(Object.keys(settings.fields).map((key) => [key, given[key]]));
 }
 
-async function runClient(row: ClientCommand, made: Command, otherKeys: readonly string[]): Promise<ExitName> {
+async function runClient(
+  row: ClientCommand,
+  made: Command,
+  otherKeys: readonly string[],
+  repeated: ReadonlySet<string>,
+): Promise<ExitName> {
   const given = made.opts<Record<string, unknown>>();
   const own: Settings<SettingFields> = defineSettings(row.options);
   const common = asUsage(() =>
@@ -146,6 +143,7 @@ async function runClient(row: ClientCommand, made: Command, otherKeys: readonly 
       (await row.handler())({
         args,
         options: options as never,
+        repeated,
         target,
         timeoutMs: common.timeout,
         output: new Output(common.output),

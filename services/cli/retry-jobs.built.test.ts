@@ -66,20 +66,26 @@ describe('lts job retry and cancel', () => {
   ])('name the flags of swapped times: %s', async (name, from, before) => {
     expect(await run(name, '--group', 'g', from, '-1h', before, '-2h')).toMatchObject({
       code: 2,
-      err: expect.stringContaining(`${from} -1h is later than ${before} -2h`),
+      err: expect.stringContaining(`${from} -1h is not earlier than ${before} -2h`),
     });
     expect(requests).toEqual([]);
   });
 
-  it('read states in any case, and say that only one group counts', async () => {
+  it('read states in any case', async () => {
     instances = [{ instance_id: 'i' }];
-    expect(
-      await run('cancel', '--group', 'a', '--group', 'b', '--state', 'ready', '--state', 'Waiting', '--dry-run'),
-    ).toMatchObject({
+    expect(await run('cancel', '--group', 'g', '--state', 'ready', '--state', 'Waiting', '--dry-run')).toMatchObject({
       code: 0,
-      err: 'lts: --group takes one value here; only the last one is used\n1 job matches, none was changed\n',
+      err: '1 job matches, none was changed\n',
     });
-    expect(requests).toMatchObject([{ node_group: 'b', states: ['INSTANCE_STATE_READY', 'INSTANCE_STATE_WAITING'] }]);
+    expect(requests).toMatchObject([{ states: ['INSTANCE_STATE_READY', 'INSTANCE_STATE_WAITING'] }]);
+  });
+
+  it.each(['cancel', 'retry'])('change nothing if two groups are given: %s', async (name) => {
+    expect(await run(name, '--group', 'a', '--group', 'b', '--all')).toMatchObject({
+      code: 2,
+      err: expect.stringMatching(/--group takes one value.*give --group once/s),
+    });
+    expect(requests).toEqual([]);
   });
 
   it('omit from the JSON of a job what the answer does not have', async () => {

@@ -90,6 +90,7 @@ it.each(storesFor('postgres'))(
     const other = await as('limited', 'queue', 'limit', 'other', '--max-running', '6');
     expect(other.err).toContain('limited may not call /lts.v1.AdminService/SetGroupLimits for group other');
     const audit = await as('admin', 'audit', 'list', '--call', 'SetGroupLimits', '-o', 'json');
+    expect((await as('admin', 'audit', 'list', '--call', 'setgrouplimits', '-o', 'json')).out).toBe(audit.out);
     const changed = { method: 'SetGroupLimits', node_group: 'g', gateway: 'gateway', reason: '' };
     expect(JSON.parse(audit.out)).toEqual([
       expect.objectContaining({ ...changed, caller: 'limited', old_value: '{"max_running":5}' }),

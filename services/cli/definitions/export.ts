@@ -14,7 +14,7 @@ export const exportDefinitions: ClientHandler<ValuesOf<typeof exportOptions>> = 
   const { queues, missing } = await target.call<ListQueuesResponse__Output>((clients, call, done) =>
     clients.admin.listQueues({}, call, done),
   );
-  const chosen = new GroupSet((options.group ?? '*').split(',').map((each) => each.trim()));
+  const chosen = new GroupSet((options.group?.join(',') ?? '*').split(',').map((each) => each.trim()));
   const groups = queues.flatMap(({ node_group: name, limits }) => {
     if (!chosen.has(name)) return [];
     // A pause is for the moment, not for a file.

@@ -1,3 +1,4 @@
+import { permissions } from '../../../shared/access/permissions.js';
 import type { ValuesOf } from '../../../shared/config/settings.js';
 import type { AuditEntry__Output } from '../../../shared/grpc/generated/lts/v1/AuditEntry.js';
 import type { ListAuditRequest } from '../../../shared/grpc/generated/lts/v1/ListAuditRequest.js';
@@ -25,11 +26,17 @@ const columns: readonly Column<AuditEntry__Output>[] = [
   ['before', ({ old_value: value }) => value, 'rare'],
 ];
 
+/** Finds a method in any case. An unknown name is passed on, because the server may be newer. */
+function methodNamed(name = ''): string {
+  const methods = Object.values(permissions).flatMap((service) => Object.keys(service));
+  return methods.find((method) => method.toLowerCase() === name.toLowerCase()) ?? name;
+}
+
 function filterOf({ caller, call, group, id, from, before }: ValuesOf<typeof exportAuditOptions>): ListAuditRequest {
   const now = systemClock.now();
   return {
     caller: caller ?? '',
-    method: call ?? '',
+    method: methodNamed(call),
     ...groupFilter(group),
     target: id ?? '',
     ...parsePeriod(from, before, now),

@@ -15,6 +15,7 @@ import { readInput } from '../read-input.js';
 import { shortName } from '../output.js';
 import { parsePeriod } from '../parse-time.js';
 import { printPages } from '../print-pages.js';
+import { refuseRepeats } from '../repeated-flags.js';
 import type { Target } from '../target.js';
 import { UsageError } from '../usage-error.js';
 import { waitForRuns } from '../wait-for-results.js';
@@ -82,7 +83,7 @@ function hasFilter({ taskId, type, state, cause, worker, endedFrom, endedBefore,
   );
 }
 
-async function retryFitting({ options, target, output }: ClientCall<RetryOptions>): Promise<ExitName> {
+async function retryFitting({ options, repeated, target, output }: ClientCall<RetryOptions>): Promise<ExitName> {
   const { group, taskId, type, state, worker, endedFrom, endedBefore, limit = Infinity, dryRun, wait } = options;
   if (group === undefined) throw new UsageError('name the job by its instance id, or the group of the jobs: --group');
   if (wait) throw new UsageError('--wait goes with an instance id');
@@ -93,6 +94,7 @@ async function retryFitting({ options, target, output }: ClientCall<RetryOptions
       'say which jobs: --task-id, --type, --state, --cause, --worker, --ended-from, --ended-before, or --all',
     );
   refuseNoState(options);
+  refuseRepeats(repeated);
   const period = parsePeriod(endedFrom, endedBefore, systemClock.now(), '--ended-');
   const request: RetryJobsRequest = {
     node_group: group,

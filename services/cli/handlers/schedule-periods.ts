@@ -25,9 +25,12 @@ export const backfillSchedule: ClientHandler<ValuesOf<typeof backfillOptions>> =
   const { from, before, dryRun } = options;
   if (from === undefined) throw new UsageError('say since when: --from, such as --from -7d');
   const now = systemClock.now();
+  const period = parsePeriod(from, before, now);
+  if (period.time_from >= now)
+    throw new UsageError(`--from ${from} is not in the past; write a week ago as --from -7d`);
   const request = {
     ...name,
-    ...parsePeriod(from, before, now),
+    ...period,
     at_once: options.atOnce,
     again: options.again,
     dry_run: dryRun,
