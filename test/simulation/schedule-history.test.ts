@@ -84,6 +84,19 @@ it('allows a schedule to skip times that it discarded between two runs while its
   expect(silent.violations).toEqual([expect.stringContaining('fires next at')]);
 });
 
+it('allows the same when the clock reaches these times several fires after it was set back', () => {
+  const violationsWith = (nextAt: number): string[] => {
+    const schedule = ranAhead();
+    const [first, second] = [t0 + hour - 2 * minute, t0 + hour - minute];
+    schedule.setBack(first);
+    schedule.fires(first, first, second, [first]);
+    schedule.fires(second, second, nextAt, [second]);
+    return schedule.violations;
+  };
+  expect(violationsWith(t0 + hour + 4 * minute)).toEqual([]);
+  expect(violationsWith(t0 + hour + 5 * minute)).toEqual([expect.stringContaining('fires next at')]);
+});
+
 it('counts a row that summarises missed times for the first of them', () => {
   for (const earlier of [60, 59]) {
     const schedule = new PlayedSchedule(t0 - 1, t0);

@@ -282,7 +282,7 @@ export class ScheduleHistory {
     }
     // Times that were discarded before the clock was set back have their rows, and need not be answered once more.
     const skipDiscarded = (until: number | undefined): void => {
-      while (track.isSetBack && expected !== until && track.discarded.has(expected)) expected = following(expected);
+      while (expected !== until && track.discarded.has(expected)) expected = following(expected);
     };
     if (track.nextAt !== from) this.#violate(2, `${id} fired from ${at(from)}, its next time was ${track.nextAt}`);
     for (const each of answered) {
