@@ -391,8 +391,7 @@ describe('lts', () => {
       err += text;
     });
     const code = once(child, 'close');
-    await eventually(() => looks > -1_000_000);
-    child.kill('SIGINT');
+    child.stderr.once('data', () => child.kill('SIGINT'));
     expect((await code)[0]).toBe(130);
     expect(err).toMatch(/^waiting for (\S+) …\nthe job continues; see: lts job get \1\n$/);
   });

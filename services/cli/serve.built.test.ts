@@ -27,14 +27,14 @@ function start(args: string[], env: Record<string, string> = {}): Service {
   });
   let out = '';
   let err = '';
-  const ended = new Promise<number | null>((resolve) => child.once('exit', resolve));
+  const ended = new Promise<number | null>((resolve) => child.once('close', resolve));
   const ready = new Promise<string>((resolve, reject) => {
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
       out += text;
       if (out.includes('\n')) resolve(out.slice(0, out.indexOf('\n')));
     });
     child.stderr.setEncoding('utf8').on('data', (text: string) => (err += text));
-    child.once('exit', () => reject(new Error(`it ended: ${err}`)));
+    child.once('close', () => reject(new Error(`it ended: ${err}`)));
   });
   // Not every test waits for the first line.
   ready.catch(() => undefined);

@@ -39,7 +39,6 @@ export function waitForRuns(
   output: Output,
   stored?: ReadonlySet<string>,
 ): Promise<ExitName> {
-  output.message(`waiting for ${ids.length === 1 ? ids[0] : `${ids.length} jobs, ${ids[0]} first`} …`);
   // Ends the process at once: a call may be under way, and nothing is lost with it.
   process.once('SIGINT', () => {
     output.message(
@@ -49,6 +48,8 @@ export function waitForRuns(
     );
     process.exit(exitCodes.interrupted.code);
   });
+  // Only now, because a script may send its signal as soon as it reads this.
+  output.message(`waiting for ${ids.length === 1 ? ids[0] : `${ids.length} jobs, ${ids[0]} first`} …`);
   return waitForEnd(ids, withinMs, target, output, stored);
 }
 

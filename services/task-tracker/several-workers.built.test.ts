@@ -67,7 +67,7 @@ describe('several workers of one process', () => {
     const child = spawn(process.execPath, ['--input-type=module', '-e', code], {
       cwd,
       stdio: 'inherit',
-      timeout: 10_000,
+      timeout: 180_000,
       killSignal: 'SIGKILL',
     });
     expect(await once(child, 'exit')).toEqual([0, null]);

@@ -84,6 +84,7 @@ function takeOver(store: FailStore): number {
 class Owner {
   readonly child: ChildProcess;
   output = '';
+  #hasEnded = false;
 
   constructor(nodeId: string, body: string) {
     const module = (path: string): string => JSON.stringify(new URL(path, import.meta.url).href);
@@ -103,6 +104,7 @@ class Owner {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     this.child.stdout?.on('data', (chunk: Buffer) => (this.output += chunk.toString()));
+    this.child.once('close', () => (this.#hasEnded = true));
     children.push(this.child);
   }
 
@@ -111,15 +113,13 @@ class Owner {
   }
 
   async says(text: string): Promise<void> {
-    await eventually(() => this.output.includes(text), {
-      what: `${text} of ${this.child.spawnargs.length} in ${this.output.slice(-200)}`,
-    });
+    await eventually(() => this.#hasEnded || this.output.includes(text), { what: `"${text}" in the output` });
+    expect(this.output, `the process ended with ${this.child.signalCode ?? this.child.exitCode}`).toContain(text);
   }
 
   async kill(): Promise<void> {
-    const gone = new Promise<void>((resolve) => this.child.once('exit', () => resolve()));
     this.child.kill('SIGKILL');
-    await gone;
+    await eventually(() => this.#hasEnded);
   }
 }
 
@@ -196,7 +196,7 @@ describe('a dead neighbour', () => {
       (name) =>
         new Owner(
           name,
-          `const store = open(); say('ready'); process.on('SIGUSR2', () => { let n = 0; for (;;) { const s = store.takeOver(); n += s.moved; if (!s.more && !existsSync(dir + '/dead/entries.db')) break; } say('took ' + n); });`,
+          `const store = open(); process.on('SIGUSR2', () => { let n = 0; for (;;) { const s = store.takeOver(); n += s.moved; if (!s.more && !existsSync(dir + '/dead/entries.db')) break; } say('took ' + n); }); say('ready');`,
         ),
     );
     await Promise.all(takers.map((taker) => taker.says('ready')));

@@ -40,7 +40,7 @@ describe('nodes are drained and undrained under load', () => {
       '--data-dir',
       `${cluster.folder}/gateway`,
     ]);
-    await gateway.address(30_000);
+    await gateway.address();
     admin = new Admin(address);
     load = new Load(cluster);
     load.receive();

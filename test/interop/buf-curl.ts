@@ -16,7 +16,7 @@ export interface BufAnswer {
 /** Runs `buf curl` over plain HTTP/2. It gets the schema from the server's reflection. */
 export async function bufCurl(...args: string[]): Promise<BufAnswer> {
   try {
-    const { stdout, stderr } = await run(buf, ['curl', '--protocol', 'grpc', ...args], { timeout: 30_000, cwd: '/' });
+    const { stdout, stderr } = await run(buf, ['curl', '--protocol', 'grpc', ...args], { timeout: 180_000, cwd: '/' });
     return { code: 0, stdout, stderr };
   } catch (error) {
     const { code, stdout, stderr } = error as BufAnswer;

@@ -120,7 +120,7 @@ async function runScript({ file = '', text }: Block, cwd: string): Promise<void>
   const child = execFile(process.execPath, [file], { cwd, env: { ...process.env, ...env }, timeout: 120_000 });
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream?.on('data', (chunk: string) => (output += chunk));
-  const ended = new Promise<number | null>((resolve) => child.once('exit', resolve));
+  const ended = new Promise<number | null>((resolve) => child.once('close', resolve));
   if (/\bworker\.run\(\)/.test(text)) {
     await eventually(() => output !== '', { what: `a word of ${file}` });
     child.kill('SIGTERM');

@@ -47,7 +47,7 @@ export class PythonProgram {
     });
     for (const stream of [this.#child.stdout, this.#child.stderr])
       stream?.on('data', (chunk: Buffer) => (this.#output += chunk.toString()));
-    this.#child.once('exit', (code) => (this.#ended = { code }));
+    this.#child.once('close', (code) => (this.#ended = { code }));
   }
 
   /** All that it has written. */

@@ -28,7 +28,7 @@ export class ServiceProcess {
     });
     for (const stream of [this.#child.stdout, this.#child.stderr])
       stream?.on('data', (chunk: Buffer) => (this.#output += chunk.toString()));
-    this.#child.once('exit', (code, signal) => {
+    this.#child.once('close', (code, signal) => {
       this.#ended = { code, signal };
       running.delete(this);
     });
@@ -96,7 +96,7 @@ export class ServiceProcess {
   async exited(withinMs = 180_000): Promise<number | null> {
     if (this.#ended === undefined) {
       await Promise.race([
-        once(this.#child, 'exit'),
+        once(this.#child, 'close'),
         eventually(() => this.#ended, { withinMs, what: 'the end of the process' }),
       ]);
     }

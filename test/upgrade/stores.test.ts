@@ -134,7 +134,7 @@ async function goOn(release: string, store: 'sqlite' | 'postgres'): Promise<Ende
   const stored = await restored(store, folder);
   // The long grace time keeps the attempts of missing workers during the comparison.
   const options = '--listen 127.0.0.1:0 --node-id tracker-1 --retention 36500d --grace 10m';
-  const address = await start(folder, `job-tracker ${options}`, ...stored).address(60_000);
+  const address = await start(folder, `job-tracker ${options}`, ...stored).address();
   const print: Print = (command) => lts.json(...command.split(' '), '--target', address);
   await eventually(() => print(allJobs), { withinMs: 180_000, what: 'the tracker owns its groups' });
   await expectWhole(print, printed);

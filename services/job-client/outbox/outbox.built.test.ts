@@ -52,7 +52,7 @@ function startClient(address: string, count: number): { acked: string[]; child: 
 }
 
 function kill(child: ChildProcess): Promise<void> {
-  const gone = new Promise<void>((resolve) => child.once('exit', () => resolve()));
+  const gone = new Promise<void>((resolve) => child.once('close', () => resolve()));
   child.kill('SIGKILL');
   return gone;
 }
