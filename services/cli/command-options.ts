@@ -31,6 +31,11 @@ export const listJobsOptions = {
   state: { schema: list(choice(stateNames)), description: 'Only these states. Can be repeated.' },
   worker: { schema: text({ word: 'id' }), description: 'Only jobs that run on this TaskTracker or ended on it.' },
   cause: causeOption,
+  text: {
+    schema: text({ max: 128 }),
+    description: 'Only jobs whose task id, type or message contains this text, in any case. Faster with --from.',
+  },
+  payloads: { schema: bool(), default: false, description: 'Looks for --text in payloads and parameters, too.' },
   parent: { schema: text({ word: 'id' }), description: 'Only parts of the run with this instance id.' },
   parts: { schema: bool(), default: false, description: 'Lists the parts of runs, too.' },
   from: {
@@ -111,6 +116,16 @@ export const retryOptions = {
 export const listSchedulesOptions = {
   group: groupsOption,
   state: { schema: choice(['ACTIVE', 'SUSPENDED']), description: 'Only schedules in this state.' },
+  text: {
+    schema: text({ max: 128 }),
+    description: 'Only schedules whose task id, type or group contains this text, in any case.',
+  },
+  next: { schema: bool(), default: false, description: 'Only schedules that have a next time, the earliest first.' },
+  overdue: {
+    schema: bool(),
+    default: false,
+    description: 'Only schedules that should have fired more than a minute ago.',
+  },
   limit: {
     schema: int({ min: 1, max: 100_000 }),
     default: 100,

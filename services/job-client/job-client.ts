@@ -13,6 +13,7 @@ import type { Instance__Output } from '../../shared/grpc/generated/lts/v1/Instan
 import type { ListInstancesResponse__Output } from '../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
 import type { RetryJobsResponse__Output } from '../../shared/grpc/generated/lts/v1/RetryJobsResponse.js';
 import type { GroupMaster__Output } from '../../shared/grpc/generated/lts/v1/GroupMaster.js';
+import { requireFiltered } from '../../shared/job/require-filtered.js';
 import { type Logger, silentLogger } from '../../shared/log/logger.js';
 import { MasterLease, type MasterListener, type Mastership, tellListeners } from '../../shared/master/master-lease.js';
 import type { Registry } from '../../shared/registry/registry.js';
@@ -237,9 +238,13 @@ export class JobClient {
   async list(filter: JobFilter = {}): Promise<ListInstancesResponse__Output> {
     this.#requireOpen();
     const request = checkJobFilter(filter);
-    return callOwner(this.#parts, request.node_group ?? '', searchWithinMs, ({ admin }, options, done) =>
-      admin.listInstances(request, options, done),
+    const page = await callOwner<ListInstancesResponse__Output>(
+      this.#parts,
+      request.node_group ?? '',
+      searchWithinMs,
+      ({ admin }, options, done) => admin.listInstances(request, options, done),
     );
+    return requireFiltered(request, page);
   }
 
   /**

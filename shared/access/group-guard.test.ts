@@ -48,6 +48,23 @@ describe('a caller with a role in some groups', () => {
     expect(await ended({ instance_id: newId(), node_group: '' })).toEqual([{}, {}, {}]);
   });
 
+  it.each([
+    ['read', {}, false],
+    ['read', { node_group: 'billing' }, false],
+    ['read', { in_payloads: false }, true],
+    ['read inspect', {}, true],
+    ['operate:etl-*', {}, true],
+    ['read inspect:etl-*', {}, false],
+    ['read inspect:etl-*', { node_group: 'etl-1' }, true],
+    ['read inspect:etl-*', { node_groups: ['etl-1', 'e*'] }, false],
+    ['read inspect:etl-*', { node_group: 'secret', node_groups: ['etl-1'] }, false],
+  ])('searches only payloads that it may see: %s, %o', async (roles, fields, isAllowed) => {
+    const request = { node_group: '', node_groups: [], text: 'a', in_payloads: true, ...fields };
+    expect(await call(roles.split(' '), 'AdminService/ListInstances', request)).toEqual(
+      isAllowed ? {} : 'NOT_PERMITTED',
+    );
+  });
+
   it('may not make calls about the whole cluster', async () => {
     const all = Object.entries(permissions).flatMap(([service, methods]) =>
       Object.entries(methods).flatMap(([method, { scope }]) => (scope === 'cluster' ? [`${service}/${method}`] : [])),

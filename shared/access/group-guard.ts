@@ -47,6 +47,7 @@ export class GroupGuard {
       return (method === undefined ? reply : method.responseDeserialize(reply as Buffer)) as Message;
     };
     await call.requireGroups(message, this.#groupOf);
+    if (readable !== undefined && message['in_payloads'] === true) call.requirePayloads(message, readable);
     const isLimited = permission.scope === 'list' || permission.scope === 'sums';
     const whole = await answer(isLimited ? call.narrowed(message) : message);
     const reply = permission.scope === 'list' ? call.visible(whole) : whole;
@@ -103,6 +104,15 @@ class GuardedCall {
     // Nothing is found then, and the handler says so.
     if (id !== '' && group === '') return;
     for (const each of named === '' ? [group] : [group, named]) if (!this.#groups.has(each)) throw this.refusal(each);
+  }
+
+  /** Who may search payloads can read them, letter by letter. */
+  requirePayloads(request: Message, readable: GroupSet): void {
+    const named = namedIn(request);
+    const searched = named === '' ? (groupsIn(this.narrowed(request))?.[1] ?? ['*']) : [named];
+    if (searched.every((pattern) => readable.includes(pattern))) return;
+    const allowed = readable.isEmpty ? 'this needs the role inspect' : `choose among the groups ${readable.toString()}`;
+    throw new LtsError('NOT_PERMITTED', `${this.#caller.name} may not search these payloads: ${allowed}`);
   }
 
   /** The request for a list, limited to the groups that the caller may see. */

@@ -15,6 +15,7 @@ import {
   requestTime,
   type Values,
   whole,
+  shortText,
   texts,
 } from './field-checks.js';
 
@@ -60,6 +61,9 @@ const listFields: Record<keyof ListSchedulesRequest, FieldCheck> = {
   page_token: (value, field) =>
     typeof value === 'string' ? value : refuse(field, value, 'give next_page_token of the page before'),
   with_jobs: flag,
+  text: shortText,
+  by_next_time: flag,
+  overdue: flag,
 };
 
 /*

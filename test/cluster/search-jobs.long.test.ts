@@ -47,6 +47,7 @@ it.each(storesFor('postgres'))(
       Array.from({ length: count }, (_, i) => ({
         task_id: `t${i}`,
         node_group: 'g',
+        payload: `{"order":${i}}`,
         type: i % 500 === 3 ? 'invoice' : 'mail',
         ...(i === 4_444 ? { trigger_time: later } : {}),
       })),
@@ -80,11 +81,16 @@ it.each(storesFor('postgres'))(
       expect(await list('--from', '+30m')).toEqual(['t4444']);
       expect(await list('--task-id', 't7')).toEqual(['t7']);
       expect(await list('--worker', 'worker-b')).toEqual([]);
+      expect(await list('--text', 'NO ADDRESS', '--from', '-1h')).toEqual(['t3']);
+      expect(await list('--text', 'no address', '--before', '-1h')).toEqual([]);
+      expect(await list('--text', 'voice')).toEqual(invoices);
+      expect(await list('--text', '"order":12}')).toEqual([]);
+      expect(await list('--text', '"order":12}', '--payloads')).toEqual(['t12']);
     };
     await check();
     tracker?.kill();
     await start();
     await eventually(async () => (await list('--limit', '1')).length === 1);
-    expect(await list('--type', 'invoice')).toEqual(invoices);
+    await check();
   },
 );

@@ -18,6 +18,7 @@ import { queries } from './queue-store-queries.js';
 import { results } from './queue-store-results.js';
 import { runs } from './queue-store-runs.js';
 import { schedules } from './queue-store-schedules.js';
+import { textSearches } from './queue-store-texts.js';
 import { searches } from './queue-store-searches.js';
 import { shrinking } from './queue-store-shrink.js';
 import { statistics } from './queue-store-statistics.js';
@@ -70,6 +71,7 @@ export function queueStoreConformance(name: string, make: MakeBench): void {
     });
     describe('searches', () => {
       searches(current);
+      textSearches(current);
     });
     describe('retention by size', () => {
       shrinking(current);

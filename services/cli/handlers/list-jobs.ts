@@ -3,6 +3,7 @@ import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Ins
 import type { InstanceState } from '../../../shared/grpc/generated/lts/v1/InstanceState.js';
 import type { ListInstancesRequest } from '../../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
 import type { ListInstancesResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
+import { requireFiltered } from '../../../shared/job/require-filtered.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import type { Column } from '../columns.js';
 import type { ClientHandler } from '../command.js';
@@ -12,6 +13,7 @@ import { groupFilter } from '../group-filter.js';
 import { formatTime } from '../output.js';
 import { parsePeriod } from '../parse-time.js';
 import { printPages } from '../print-pages.js';
+import { UsageError } from '../usage-error.js';
 
 const mostOfMessage = 60;
 
@@ -31,6 +33,8 @@ const columns: readonly Column<Instance__Output>[] = [
 export const listJobs: ClientHandler<ValuesOf<typeof listJobsOptions>> = async ({ options, target, output }) => {
   const now = systemClock.now();
   const { from, before } = options;
+  if (options.payloads && options.text === undefined)
+    throw new UsageError('--payloads goes with --text; to print payloads, use -o json');
   const filter: ListInstancesRequest = {
     ...groupFilter(options.group),
     task_id: options.taskId ?? '',
@@ -39,6 +43,8 @@ export const listJobs: ClientHandler<ValuesOf<typeof listJobsOptions>> = async (
     task_tracker: options.worker ?? '',
     parent: options.parent ?? '',
     cause: options.cause ?? '',
+    text: options.text ?? '',
+    in_payloads: options.payloads,
     with_parts: options.parts,
     ...parsePeriod(from, before, now),
     with_jobs: output.isJson,
@@ -50,7 +56,7 @@ export const listJobs: ClientHandler<ValuesOf<typeof listJobsOptions>> = async (
         clients.admin.listInstances({ ...filter, ...place }, call, answer),
       );
       searchedAfter = page.searched_after;
-      return { items: page.instances, next_page_token: page.next_page_token };
+      return { items: requireFiltered(filter, page).instances, next_page_token: page.next_page_token };
     });
   } catch (error) {
     if (searchedAfter > 0)

@@ -30,6 +30,7 @@ export const listNodes: ClientHandler<object> = async ({ target, output }) => {
       'tzdata',
       'tags',
       'release',
+      'load',
     ],
     rows: nodes.map((node) => [
       shortName(node.kind, 'NODE_KIND'),
@@ -48,6 +49,7 @@ export const listNodes: ClientHandler<object> = async ({ target, output }) => {
       node.tzdata,
       node.tags.join(', '),
       node.release,
+      node.load === 0 ? '' : node.load.toFixed(2),
     ]),
   }));
   for (const { node_id: id, clock_offset: offset = 0 } of nodes) {

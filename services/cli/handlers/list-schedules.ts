@@ -2,6 +2,7 @@ import type { ValuesOf } from '../../../shared/config/settings.js';
 import type { ListSchedulesRequest } from '../../../shared/grpc/generated/lts/v1/ListSchedulesRequest.js';
 import type { ListSchedulesResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListSchedulesResponse.js';
 import type { Schedule__Output } from '../../../shared/grpc/generated/lts/v1/Schedule.js';
+import { requireFiltered } from '../../../shared/job/require-filtered.js';
 import type { Column } from '../columns.js';
 import type { ClientHandler } from '../command.js';
 import type { listSchedulesOptions } from '../command-options.js';
@@ -30,13 +31,16 @@ export const listSchedules: ClientHandler<ValuesOf<typeof listSchedulesOptions>>
   const filter: ListSchedulesRequest = {
     ...groupFilter(options.group),
     state: options.state === undefined ? 'SCHEDULE_STATE_UNSPECIFIED' : `SCHEDULE_STATE_${options.state}`,
+    text: options.text ?? '',
+    by_next_time: options.next,
+    overdue: options.overdue,
     with_jobs: output.isJson,
   };
   await printPages(output, { columns, limit: options.limit }, async (place) => {
     const page = await target.call<ListSchedulesResponse__Output>((clients, call, answer) =>
       clients.schedule.listSchedules({ ...filter, ...place }, call, answer),
     );
-    return { items: page.schedules, next_page_token: page.next_page_token };
+    return { items: requireFiltered(filter, page).schedules, next_page_token: page.next_page_token };
   });
   return 'ok';
 };

@@ -4,13 +4,13 @@ import { Frame } from './parts/frame.js';
 import { Jump } from './parts/jump.js';
 import { KeyHelp } from './parts/keys.js';
 import { Notices } from './parts/notice.js';
+import { WithJobForms, WithSettings } from './parts/on-demand.js';
 import { Questions } from './parts/dialog.js';
 import { Audit } from './pages/audit.js';
 import { Failures } from './pages/failures.js';
 import { Groups } from './pages/groups.js';
 import { Home } from './pages/home.js';
 import { Login } from './pages/login.js';
-import { EditSchedule, New } from './pages/new.js';
 import { Nodes } from './pages/nodes.js';
 import { Reruns } from './pages/rerun.js';
 import { Run } from './pages/run.js';
@@ -18,7 +18,6 @@ import { Runs } from './pages/runs.js';
 import { Schedule } from './pages/schedule.js';
 import { Schedules } from './pages/schedules.js';
 import { Type, Types } from './pages/types.js';
-import { Settings } from './pages/settings.js';
 import { place } from './state/address.js';
 import { preferences } from './state/preferences.js';
 import { session } from './state/session.js';
@@ -50,7 +49,7 @@ function pageAt(path: string): { title: string; page: JSX.Element } {
         title: third,
         page:
           fourth === 'edit' ? (
-            <EditSchedule key={key} group={second} task={third} />
+            <WithJobForms>{({ EditSchedule }) => <EditSchedule key={key} group={second} task={third} />}</WithJobForms>
           ) : (
             <Schedule key={key} group={second} task={third} />
           ),
@@ -70,9 +69,9 @@ function pageAt(path: string): { title: string; page: JSX.Element } {
     case 'audit':
       return { title: t.pages.audit, page: <Audit /> };
     case 'settings':
-      return { title: t.pages.settings, page: <Settings /> };
+      return { title: t.pages.settings, page: <WithSettings>{({ Settings }) => <Settings />}</WithSettings> };
     case 'new':
-      return { title: t.pages.new, page: <New /> };
+      return { title: t.pages.new, page: <WithJobForms>{({ New }) => <New />}</WithJobForms> };
     default:
       return { title: t.noSuchPage, page: <NoPage /> };
   }

@@ -26,6 +26,7 @@ const node = (
   stopping: 0,
   tags: [],
   release: '',
+  load: 0,
   ...more,
 });
 

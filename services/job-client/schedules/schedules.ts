@@ -10,6 +10,7 @@ import type { ScheduleServiceClient } from '../../../shared/grpc/generated/lts/v
 import type { SuspendScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/SuspendScheduleResponse.js';
 import type { TriggerScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/TriggerScheduleResponse.js';
 import type { UpdateScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/UpdateScheduleResponse.js';
+import { requireFiltered } from '../../../shared/job/require-filtered.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { newId } from '../../../shared/ids.js';
 import { checkJobFields } from '../../../shared/job/check-job.js';
@@ -88,9 +89,10 @@ export class Schedules {
   /** Returns a page of schedules, by group and task, without payloads. */
   async list(filter: ScheduleFilter = {}): Promise<ListSchedulesResponse__Output> {
     const request = checkScheduleList(filter);
-    return this.#call(request.node_group ?? '', (client, options, done) =>
+    const page = await this.#call<ListSchedulesResponse__Output>(request.node_group ?? '', (client, options, done) =>
       client.listSchedules(request, options, done),
     );
+    return requireFiltered(request, page);
   }
 
   /**

@@ -12,7 +12,7 @@ export const rowBytes = 256;
 export function page<T>(
   rows: Iterable<T>,
   limit: number,
-  textOf: (row: T) => string | null,
+  textOf: (row: T) => string | Buffer | null,
 ): { rows: T[]; full: boolean } {
   const taken: T[] = [];
   let bytes = 0;

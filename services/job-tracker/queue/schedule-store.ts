@@ -325,6 +325,8 @@ export interface ScheduleQueries {
     after: { nodeGroup: string; taskId: string } | undefined;
     limit: number;
   }): Promise<ScheduleRow[]>;
+  /** Lists schedules by (nextAt, sched), after such a key. Those of other groups may be among them. */
+  listNextSchedules(nodeGroup: GroupChoice, after: ScheduleKey, limit: number): Promise<ScheduleRow[]>;
   /** Lists earlier definitions of a live schedule, newest first, as far as they are kept. */
   listDefinitions(nodeGroup: string, taskId: string): Promise<PastDefinition[]>;
   /** Returns the schedule with its job. */

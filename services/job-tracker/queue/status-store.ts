@@ -16,6 +16,11 @@ export interface StatusStore extends ScheduleQueries {
   listByIds(filter: Omit<InstanceFilter, 'before'>, range: IdRange): Promise<IdPage>;
   /** Returns the states of these instances, without those that do not exist. */
   findStates(ids: readonly string[]): Promise<KnownState[]>;
+  /**
+   * Returns the jobs of these instances in their order, an empty one where there is none. The list ends with the job that
+   * brings it to `pageBytes`.
+   */
+  findJobs(ids: readonly string[]): Promise<Buffer[]>;
   /** Lists live instances of a group without their jobs, task by task, after a key, for a number of tasks. */
   listLive(nodeGroup: string, afterKey: string, limit: number): Promise<LivePage>;
   /** Returns when the oldest kept instance arrived. */

@@ -6,7 +6,6 @@ import type { DeleteScheduleRequest__Output } from '../../../shared/grpc/generat
 import type { DeleteScheduleResponse } from '../../../shared/grpc/generated/lts/v1/DeleteScheduleResponse.js';
 import type { GetScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/GetScheduleRequest.js';
 import type { ListSchedulesRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListSchedulesRequest.js';
-import type { ListSchedulesResponse } from '../../../shared/grpc/generated/lts/v1/ListSchedulesResponse.js';
 import type { PreviewScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/PreviewScheduleRequest.js';
 import type { PreviewScheduleResponse } from '../../../shared/grpc/generated/lts/v1/PreviewScheduleResponse.js';
 import type { TriggerScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/TriggerScheduleRequest.js';
@@ -32,9 +31,8 @@ import { backfill, type BackfillParts } from '../manage/backfill.js';
 import { forecastSchedules } from '../status/forecast-schedules.js';
 import { listVersions } from '../status/schedule-versions.js';
 import type { ScheduleControl, ScheduleName, StoppedRuns } from '../manage/schedule-control.js';
-import { chosenGroups } from '../status/chosen-groups.js';
-import { withJobs } from '../status/with-jobs.js';
-import { fromPageToken, toListedSchedule, toPageToken, toPastSchedule, toSchedule } from '../status/schedule-views.js';
+import { listSchedules } from '../status/list-schedules.js';
+import { toPastSchedule, toSchedule } from '../status/schedule-views.js';
 
 /** What the service is drawn from. */
 export interface ScheduleParts extends BackfillParts {
@@ -62,7 +60,7 @@ export function scheduleService(handlers: Handlers, parts: ScheduleParts): Recor
     ListSchedules: unary((request: ListSchedulesRequest__Output) => {
       checkScheduleList(request);
       ownership.requireAccepting();
-      return listSchedules(store, request);
+      return listSchedules(store, request, clock.now());
     }),
     SuspendSchedule: unary(async (request: Named) => {
       const { schedule, nextTimes, changed, runs } = await schedules.suspend(nameIn(request));
@@ -123,34 +121,6 @@ function toRuns({ running, cancelled, more }: StoppedRuns): DeleteScheduleRespon
     running_count: running.length,
     cancelled_count: cancelled.length,
     more,
-  };
-}
-
-async function listSchedules(
-  store: ScheduleParts['store'],
-  request: ListSchedulesRequest__Output,
-): Promise<ListSchedulesResponse> {
-  const limit = request.page_size === 0 ? 100 : request.page_size;
-  const state =
-    request.state === 'SCHEDULE_STATE_ACTIVE'
-      ? 'ACTIVE'
-      : request.state === 'SCHEDULE_STATE_SUSPENDED'
-        ? 'SUSPENDED'
-        : undefined;
-  const rows = await store.listSchedules({
-    nodeGroup: chosenGroups(request.node_group, request.node_groups),
-    state,
-    after: fromPageToken(request.page_token),
-    limit,
-  });
-  const shown = request.with_jobs
-    ? await withJobs(rows, ({ nodeGroup, taskId }) => store.findSchedule(nodeGroup, taskId))
-    : rows;
-  const last = shown.at(-1);
-  const isLast = rows.length < limit && shown.length === rows.length;
-  return {
-    schedules: shown.map(toListedSchedule),
-    next_page_token: isLast || last === undefined ? '' : toPageToken(last),
   };
 }
 

@@ -3,7 +3,7 @@ import { quoted } from '../../../shared/errors/quoted.js';
 import type { ListInstancesRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
 import type { ListInstancesResponse } from '../../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
 import { isId } from '../../../shared/ids.js';
-import { refuseSeconds } from '../../../shared/job/field-checks.js';
+import { refuseSeconds, shortText } from '../../../shared/job/field-checks.js';
 import type { Ownership } from '../lead/ownership.js';
 import { type InstanceState, states } from '../queue/instance-state.js';
 import { isChosen } from '../queue/group-choice.js';
@@ -17,16 +17,17 @@ import { toInstance } from './instance-views.js';
 import { chosenGroups } from './chosen-groups.js';
 import { isPartsToken, listParts, type TokenPage } from './list-parts.js';
 import { pageSize, pageToken } from './paging.js';
+import { TextSearch } from './text-search.js';
 import { listed, withJobs } from './with-jobs.js';
 
 /** What instances are listed from. */
 export interface ListParts {
-  store: Pick<StatusStore, 'findInstance' | 'listInstances' | 'listByIds' | 'listLive'>;
+  store: Pick<StatusStore, 'findInstance' | 'listInstances' | 'listByIds' | 'listLive' | 'findJobs'>;
   ownership: Pick<Ownership, 'requireAccepting'>;
   groups: OwnedGroups;
 }
 
-/** Pages that one call reads to pass over parts, and their rows. */
+/** Pages that one call reads to pass over what is not wanted, and their rows. */
 const mostPages = 20;
 const mostRows = 1_000;
 
@@ -49,6 +50,7 @@ export async function listInstances(
   return {
     instances: rows.map((row) => listed(toInstance(row, groups), row)),
     next_page_token: next,
+    filtered: request.text !== '',
     searched_after: isCut || rows.length === limit || !isSearch ? 0 : await arrivalAt(store, Number(next)),
   };
 }
@@ -60,12 +62,8 @@ async function search(
   filter: Omit<InstanceFilter, 'before'>,
 ): Promise<TokenPage> {
   const placed = { ...filter, before: pageToken(request.page_token) };
-  const { cause } = request;
-  const isOfRuns = request.parent === '' && !request.with_parts;
-  const isWanted = (row: InstanceRow): boolean =>
-    (!isOfRuns || row.parent === undefined) && (cause === '' || causeOf(row) === cause);
-  const { rows, nextBefore } =
-    isOfRuns || cause !== '' ? await listWanted(store, placed, isWanted) : await store.listInstances(placed);
+  const wantsAll = (request.parent !== '' || request.with_parts) && request.cause + request.text === '';
+  const { rows, nextBefore } = await (wantsAll ? store.listInstances(placed) : listWanted(store, placed, request));
   return { rows, next: nextBefore === undefined ? '' : String(nextBefore), tokenOf: ({ seq }) => String(seq) };
 }
 
@@ -79,7 +77,7 @@ async function partsOf(
   if (nodeGroup === undefined || !isChosen(nodeGroup, filter.nodeGroup))
     return { rows: [], next: '', tokenOf: () => '' };
   const found =
-    request.cause === '' && isPartsToken(token)
+    request.cause + request.text === '' && isPartsToken(token)
       ? await listParts(store, parent, { ...filter, nodeGroup }, token)
       : undefined;
   return found ?? search(store, request, { ...filter, nodeGroup });
@@ -92,13 +90,14 @@ async function partsOf(
 async function listWanted(
   store: ListParts['store'],
   filter: InstanceFilter,
-  isWanted: (row: InstanceRow) => boolean,
+  request: ListInstancesRequest__Output,
 ): Promise<InstancePage> {
   const runs: InstanceRow[] = [];
   let { before } = filter;
   for (let pages = 0; pages < mostPages; pages++) {
-    const found = await store.listInstances({ ...filter, before, limit: pages === 0 ? filter.limit : mostRows });
-    runs.push(...found.rows.filter(isWanted));
+    const read = await store.listInstances({ ...filter, before, limit: pages === 0 ? filter.limit : mostRows });
+    const found = await wantedOf(store, read, request);
+    runs.push(...found.rows);
     const { rows, full } = page(runs, filter.limit, ({ message }) => message);
     if (full) return { rows, nextBefore: rows.at(-1)?.seq };
     before = found.nextBefore;
@@ -107,8 +106,30 @@ async function listWanted(
   return { rows: runs, nextBefore: before };
 }
 
+/** Applies what no index knows. The page ends earlier if its jobs are too large to be read at once. */
+async function wantedOf(
+  store: ListParts['store'],
+  { rows, nextBefore }: InstancePage,
+  { parent, with_parts: withParts, cause, text, in_payloads: inPayloads }: ListInstancesRequest__Output,
+): Promise<InstancePage> {
+  const fitting = rows.filter(
+    (row) => (parent !== '' || withParts || row.parent === undefined) && (cause === '' || causeOf(row) === cause),
+  );
+  if (text === '') return { rows: fitting, nextBefore };
+  const wanted = new TextSearch(text);
+  const hasText = ({ taskId, type, message }: InstanceRow): boolean => wanted.isIn(taskId, type, message);
+  if (!inPayloads) return { rows: fitting.filter(hasText), nextBefore };
+  const jobs = await store.findJobs(fitting.map(({ id }) => id));
+  const read = fitting.slice(0, jobs.length);
+  return {
+    rows: read.filter((row, i) => hasText(row) || wanted.isInJob(jobs[i] as Buffer)),
+    nextBefore: read.length < fitting.length ? read.at(-1)?.seq : nextBefore,
+  };
+}
+
 function instanceFilter(request: ListInstancesRequest__Output): Omit<InstanceFilter, 'limit' | 'before'> {
   const { time_from: from, time_before: until } = request;
+  shortText(request.text, 'text');
   refuseSeconds('time_from', from);
   refuseSeconds('time_before', until);
   if (from < 0 || until < 0 || (until > 0 && until <= from))

@@ -73,6 +73,8 @@ function toNode(worker: Worker, masterToken: number, clock: Clock): Node {
     host: worker.info.host,
     tags: [...worker.tags],
     release: worker.info.release,
+    // In steps, so that the list of many workers does not change with every heartbeat.
+    load: Math.round((worker.session?.load ?? 0) * 20) / 20,
     ...(offset === undefined ? {} : { clock_offset: offset }),
     ...mastership(masterToken),
   };

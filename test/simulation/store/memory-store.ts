@@ -38,6 +38,7 @@ import type {
   LivePage,
 } from '../../../services/job-tracker/queue/status-store.js';
 import { isChosen } from '../../../services/job-tracker/queue/group-choice.js';
+import { page } from '../../../services/job-tracker/queue/page.js';
 import { type UserStore, usersBehind } from '../../../services/job-tracker/queue/user-store.js';
 import { namesOf } from '../../../services/job-tracker/queue/task-key.js';
 import type { InstanceState } from '../../../services/job-tracker/queue/instance-state.js';
@@ -264,6 +265,18 @@ export class MemoryStore implements QueueStore {
     );
   }
 
+  findJobs(ids: readonly string[]): Promise<Buffer[]> {
+    return this.#run(
+      'findJobs',
+      ({ tables }) =>
+        page(
+          ids.map((id) => tables.byId.get(id)?.job ?? Buffer.alloc(0)),
+          ids.length,
+          (job) => job,
+        ).rows,
+    );
+  }
+
   listLive(nodeGroup: string, afterKey: string, limit: number): Promise<LivePage> {
     return this.#run('listLive', ({ tables }) => {
       const alive = [...tables.live.values()].filter((row) => row.nodeGroup === nodeGroup && row.key > afterKey);
@@ -364,6 +377,18 @@ export class MemoryStore implements QueueStore {
 
   listSchedules(filter: Parameters<QueueStore['listSchedules']>[0]): Promise<ScheduleRow[]> {
     return this.#run('listSchedules', (db) => db.listSchedules(filter));
+  }
+
+  listNextSchedules(nodeGroup: string, after: ScheduleKey, limit: number): Promise<ScheduleRow[]> {
+    const behind = (row: ScheduleRow, key: Partial<ScheduleRow>): number =>
+      (row.nextAt ?? 0) - (key.nextAt ?? 0) || row.sched - (key.sched ?? 0);
+    return this.#run('listNextSchedules', (db) =>
+      db
+        .listSchedules({ nodeGroup, state: 'ACTIVE', after: undefined, limit: Infinity })
+        .filter((row) => row.nextAt !== undefined && behind(row, after) > 0)
+        .toSorted(behind)
+        .slice(0, limit),
+    );
   }
 
   listDefinitions(nodeGroup: string, taskId: string): Promise<PastDefinition[]> {

@@ -37,13 +37,13 @@ export function RunningNow(): JSX.Element {
   );
 }
 
-/** The schedules that fire next. Only if all of them are known: the cluster lists them by name. */
+/** The schedules that fire next. Older trackers list them by name, which helps only if one page has them all. */
 export function FiresNext({
   page,
 }: {
   page: Response<'ScheduleService/ListSchedules'> | undefined;
 }): JSX.Element | null {
-  if (page === undefined || page.next_page_token !== undefined) return null;
+  if (page === undefined || (page.filtered !== true && page.next_page_token !== undefined)) return null;
   const next = (page.schedules ?? [])
     .filter((schedule) => num(schedule.next_fire_time) > 0)
     .toSorted((a, b) => num(a.next_fire_time) - num(b.next_fire_time));
@@ -51,7 +51,7 @@ export function FiresNext({
     <section>
       <div class="section-head">
         <h2>{t.firesNext}</h2>
-        <a href="schedules">{t.pages.schedules}</a>
+        <a href="schedules?state=next">{t.pages.schedules}</a>
       </div>
       <ul class="brief">
         {next.slice(0, shown).map((schedule) => {

@@ -16,10 +16,9 @@ import { useWatch } from '../state/live.js';
 import { now } from '../state/time.js';
 import { t } from '../texts/texts.js';
 import { FiresNext, RunningNow } from './home-lists.js';
-import { type Known, longestWait, problemsOf } from './problems.js';
+import { type Known, longestWait, mostSchedules, problemsOf } from './problems.js';
 
 const mostFailures = 100;
-const mostSchedules = 200;
 
 /** Is anything wrong now, since when, and who must act? */
 export function Home(): JSX.Element {
@@ -33,6 +32,7 @@ export function Home(): JSX.Element {
   const newest = useNewest(queues.data?.queues);
   const schedules = useWatch('ScheduleService/ListSchedules', {
     state: 'SCHEDULE_STATE_ACTIVE',
+    by_next_time: true,
     page_size: mostSchedules,
   }).data;
   return (

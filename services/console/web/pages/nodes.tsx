@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { formatDuration, visible } from '../format.js';
+import { formatDuration, formatShare, visible } from '../format.js';
 import { Action, ask } from '../parts/dialog.js';
 import { Icon } from '../parts/icon.js';
 import { Loaded } from '../parts/loaded.js';
@@ -45,12 +45,16 @@ function About({ node }: { node: Node }): JSX.Element {
   const offset = num(node.clock_offset);
   return (
     <>
+      {node.release !== undefined && <span class="tag">{t.runsRelease(visible(node.release))}</span>}
       {node.master && <span class="tag">{t.master}</span>}
       {node.tags?.map((tag) => (
         <span key={tag} class="tag">
           {visible(tag)}
         </span>
       ))}
+      {num(node.load) > 0 && (
+        <span class={num(node.load) >= 1 ? 'warn' : 'soft'}>{t.hostLoad(formatShare(num(node.load)))}</span>
+      )}
       {Math.abs(offset) > offsetMs && <span class="warn"> {t.clockOff(formatDuration(Math.abs(offset)))}</span>}
       {node.tzdata !== undefined && <span class="soft">tzdata {node.tzdata}</span>}
     </>
@@ -120,6 +124,7 @@ function hasWords(node: Node, words: readonly string[]): boolean {
     host,
     address,
     version,
+    node.release,
     node.master ? t.master : '',
     t.nodeStates[stateOfNode(node)],
     ...tags,

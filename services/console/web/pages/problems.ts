@@ -7,6 +7,9 @@ import { addressOf } from '../state/address.js';
 import { type Cluster, type Node, num, type Queue, type Schedule } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 
+/** Number of schedules that are looked at, the earliest next time first. */
+export const mostSchedules = 20;
+
 /** Something that is wrong now. */
 export interface Problem {
   key: string;
@@ -99,7 +102,7 @@ export function problemsOf({ cluster, queues, nodes, schedules }: Known): Proble
     late.length === 0
       ? []
       : [
-          from('late', t.overdueSchedules(late.length), 'schedules', {
+          from('late', t.overdueSchedules(late.length, late.length < mostSchedules), 'schedules?state=overdue', {
             since: Math.min(...late.map((each) => num(each.next_fire_time))),
           }),
         ];

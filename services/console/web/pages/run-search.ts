@@ -2,15 +2,18 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { filterOf } from '../parts/run-filters.js';
 import { place } from '../state/address.js';
 import { call } from '../state/call.js';
-import type { Run } from '../state/calls.js';
+import { num, type Run } from '../state/calls.js';
+import { requireSearched } from '../state/find-all.js';
 
 /** A page with fewer runs is filled up by searching on. */
 const enough = 30;
 /** Maximum number of further calls. Then somebody has to ask for more. */
 const mostCalls = 40;
+/** Maximum number of runs that a page gathers while it stays open. */
+const mostKept = 500;
 
 /** What was found behind the first page. */
-interface Further {
+export interface Further {
   runs: readonly Run[];
   next: string;
   /** All runs that were accepted after this time have been searched. */
@@ -39,6 +42,7 @@ export function useFurther(first: readonly Run[], next: string, searched: number
       ) {
         const page = await call('AdminService/ListInstances', { ...filter, page_token: state.next, page_size: enough });
         if (isLeft) return;
+        requireSearched(page, filter);
         state = {
           runs: [...state.runs, ...(page.instances ?? [])],
           next: page.next_page_token ?? '',
@@ -53,10 +57,11 @@ export function useFurther(first: readonly Run[], next: string, searched: number
       isLeft = true;
     };
   }, [begun, isStopped]);
+  const recent = useKept(first, searched);
   const runs = useMemo(() => {
-    const known = new Set(first.map((run) => run.instance_id));
-    return [...first, ...(found?.runs.filter((run) => !known.has(run.instance_id)) ?? [])];
-  }, [first, found]);
+    const known = new Set(recent.map((run) => run.instance_id));
+    return [...recent, ...(found?.runs.filter((run) => !known.has(run.instance_id)) ?? [])];
+  }, [recent, found]);
   return {
     runs,
     next: begun ? (found?.next ?? next) : next,
@@ -64,6 +69,16 @@ export function useFurther(first: readonly Run[], next: string, searched: number
     isSearching: begun && !isStopped,
     stop: () => stop(true),
   };
+}
+
+/** The first page searches only the newest runs. This keeps what it has found when further runs push that out of its reach. */
+function useKept(first: readonly Run[], searched: number): readonly Run[] {
+  const kept = useRef(first);
+  return useMemo(() => {
+    const known = new Set(first.map((run) => run.instance_id));
+    const passed = kept.current.filter((run) => !known.has(run.instance_id) && num(run.created_at) <= searched);
+    return (kept.current = [...first, ...passed].slice(0, mostKept));
+  }, [first, searched]);
 }
 
 /** Holds new runs back while somebody reads further down or has picked some, so that nothing moves under the pointer. */

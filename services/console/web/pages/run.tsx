@@ -15,7 +15,7 @@ import { badStates, stateOf, StateMark } from '../parts/state.js';
 import { Ago, Block, Copy, Time } from '../parts/text.js';
 import { Timeline } from '../parts/timeline.js';
 import { WaitCauses } from '../parts/wait-causes.js';
-import { WithWorkflows } from '../parts/workflows.js';
+import { WithWorkflows } from '../parts/on-demand.js';
 import { textOf } from '../parts/dialog.js';
 import { addressOf, runAddress, scheduleAddress } from '../state/address.js';
 import { type Job, num, type Run as RunData } from '../state/calls.js';

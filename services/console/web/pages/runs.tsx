@@ -1,9 +1,9 @@
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { formatCount } from '../format.js';
-import { Action } from '../parts/dialog.js';
+import { formatCount, visible } from '../format.js';
+import { Action, changesMade } from '../parts/dialog.js';
 import { Filters, filterOf, hasFilter } from '../parts/run-filters.js';
-import { cancelAll, runAllAgain } from '../parts/mass-actions.js';
+import { cancelAll, cancelFound, runAllAgain, runFoundAgain } from '../parts/mass-actions.js';
 import { cancelRuns, runSeveralAgain } from '../parts/run-actions.js';
 import { isLive, RunTable } from '../parts/run-table.js';
 import { FirstSteps } from '../parts/first-steps.js';
@@ -13,9 +13,10 @@ import { textOf } from '../parts/dialog.js';
 import { notify } from '../parts/notice.js';
 import { addressOf, place } from '../state/address.js';
 import type { Queue, Run } from '../state/calls.js';
+import { ifSearched } from '../state/find-all.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
-import { useFurther, useHeld } from './run-search.js';
+import { type Further, useFurther, useHeld } from './run-search.js';
 import { saveRuns } from './save-runs.js';
 
 /** What ran, what failed, and where is mine? */
@@ -23,7 +24,7 @@ export function Runs(): JSX.Element {
   const { query } = place.value;
   const key = query.toString();
   const filter = useMemo(() => filterOf(query), [key]);
-  const found = useWatch('AdminService/ListInstances', { ...filter, page_size: 100 });
+  const found = ifSearched(useWatch('AdminService/ListInstances', { ...filter, page_size: 100 }), filter);
   const queues = useWatch('AdminService/ListQueues', {}).data?.queues ?? [];
   return (
     <>
@@ -37,7 +38,15 @@ export function Runs(): JSX.Element {
       <Filters queues={queues} first={found.data?.instances?.[0]} />
       <Loaded watched={found}>
         {({ instances = [], next_page_token: next = '', searched_after: searched }) => (
-          <Results key={key} first={instances} next={next} searched={Number(searched ?? 0)} queues={queues} />
+          // The token of the former filter says nothing about this one.
+          <Results
+            key={`${key} ${found.isOld} ${changesMade.value}`}
+            isOld={found.isOld}
+            first={instances}
+            next={found.isOld ? '' : next}
+            searched={Number(searched ?? 0)}
+            queues={queues}
+          />
         )}
       </Loaded>
     </>
@@ -47,7 +56,8 @@ export function Runs(): JSX.Element {
 /** What can be done with everything that fits the filter, in whatever number. */
 function ForAll(): JSX.Element | null {
   const { query } = place.value;
-  const { node_group: group = '', ...filter } = filterOf(query);
+  const filter = filterOf(query);
+  const group = filter.node_group ?? '';
   const choice = query.get('state') ?? '';
   const attempt = (work: Promise<void>): void =>
     void work.catch((error: unknown) => notify({ text: textOf(error), isBad: true }));
@@ -60,24 +70,31 @@ function ForAll(): JSX.Element | null {
       <Action
         method="JobService/RetryJobs"
         group={group}
-        onClick={() => attempt(runAllAgain(group === '' ? [] : [group], which))}
+        onClick={() =>
+          attempt(filter.text ? runFoundAgain(filter, which) : runAllAgain(group === '' ? [] : [group], which))
+        }
       >
         {t.allAgain}
       </Action>
     );
   }
   const usual = { '': ['WAITING', 'READY'], waiting: ['WAITING'], ready: ['READY'], running: ['EXECUTING'] }[choice];
-  // These cannot be cancelled by their names or workers.
-  if (usual === undefined || ['task', 'worker', 'cause'].some((name) => query.has(name))) return null;
+  if (usual === undefined || query.has('cause')) return null;
+  const isById = Boolean(filter.text || filter.task_id || filter.task_tracker);
   const live = { type: filter.type ?? '', due_from: from, due_before: before };
   return (
-    <Action method="JobService/CancelJobs" group={group} onClick={() => attempt(cancelAll(group, live, usual))}>
+    <Action
+      method="JobService/CancelJobs"
+      group={group}
+      onClick={() => attempt(isById ? cancelFound(filter, usual) : cancelAll(group, live, usual))}
+    >
       {t.cancelAll}
     </Action>
   );
 }
 
 function Results(props: {
+  isOld: boolean;
   first: readonly Run[];
   next: string;
   searched: number;
@@ -92,6 +109,7 @@ function Results(props: {
     if (!next.delete(id)) next.add(id);
     setPicked(next);
   };
+  if (shown.length === 0 && props.isOld) return <div class="loading" aria-label={t.loading} />;
   if (shown.length === 0 && !further.isSearching)
     return hasFilter(query) ? <NothingFound next={further.next} searched={further.searched} /> : <FirstSteps />;
   return (
@@ -108,14 +126,7 @@ function Results(props: {
       )}
       <p class="hint order">{t.orderOfRuns}</p>
       <RunTable runs={shown} queues={props.queues} picks={{ picked, toggle }} />
-      {further.isSearching && (
-        <p class="hint" role="status">
-          {t.searching} <Time at={further.searched} />{' '}
-          <button type="button" class="quiet" onClick={further.stop}>
-            {t.stop}
-          </button>
-        </p>
-      )}
+      <Reach {...further} />
       <nav class="pager" aria-label={t.otherPages}>
         {query.has('before') && (
           <a href={addressOf('runs', { ...Object.fromEntries(query), before: undefined })}>{t.newest}</a>
@@ -125,6 +136,21 @@ function Results(props: {
         )}
       </nav>
     </>
+  );
+}
+
+/** How far back a search has got that is not complete. */
+function Reach({ isSearching, next, searched, stop }: Further): JSX.Element | null {
+  if (next === '' || searched === 0) return null;
+  return (
+    <p class="hint" role="status">
+      {isSearching ? t.searching : t.searchedUntil} <Time at={searched} />{' '}
+      {isSearching && (
+        <button type="button" class="quiet" onClick={stop}>
+          {t.stop}
+        </button>
+      )}
+    </p>
   );
 }
 
@@ -173,6 +199,11 @@ function NothingFound({ next, searched }: { next: string; searched: number }): J
       </p>
       <p class="buttons">
         {next !== '' && <a href={addressOf('runs', { ...query, before: next })}>{t.searchOn}</a>}
+        {query['task'] && (
+          <a href={addressOf('runs', { ...query, task: undefined, before: undefined, text: query['task'] })}>
+            {t.search.asPart(visible(query['task']))}
+          </a>
+        )}
         <a href="runs">{t.clearFilter}</a>
       </p>
     </div>

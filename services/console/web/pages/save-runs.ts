@@ -3,6 +3,7 @@ import { type CsvColumn, csvTime, saveCsv } from '../parts/save-csv.js';
 import { stateOf } from '../parts/state.js';
 import { place } from '../state/address.js';
 import { num, type Run } from '../state/calls.js';
+import { requireSearched } from '../state/find-all.js';
 
 /** The headings are the names of the fields in the contract, in every language. */
 const columns: readonly CsvColumn<Run>[] = [
@@ -21,11 +22,12 @@ const columns: readonly CsvColumn<Run>[] = [
 
 /** Saves all runs that fit the filter of the page. */
 export function saveRuns(): void {
+  const request = filterOf(place.value.query);
   saveCsv({
     name: 'runs',
     method: 'AdminService/ListInstances',
-    request: filterOf(place.value.query),
-    itemsOf: ({ instances }) => instances,
+    request,
+    itemsOf: (page) => requireSearched(page, request).instances,
     columns,
   });
 }

@@ -9,7 +9,7 @@ import { ScheduleButtons } from '../parts/schedule-actions.js';
 import { ScheduleMark } from '../parts/state.js';
 import { Ago, Time } from '../parts/text.js';
 import { Versions } from '../parts/versions.js';
-import { WithWorkflows } from '../parts/workflows.js';
+import { WithWorkflows } from '../parts/on-demand.js';
 import { addressOf } from '../state/address.js';
 import { num, type Run, type Schedule as ScheduleData } from '../state/calls.js';
 import { useWatch } from '../state/live.js';

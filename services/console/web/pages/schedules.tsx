@@ -1,15 +1,19 @@
 import type { JSX } from 'preact';
+import { useEffect } from 'preact/hooks';
 import { shortened, visible } from '../format.js';
 import { firesWhen } from '../firing.js';
+import { ChangeAll } from '../parts/all-schedules.js';
 import { FirstSteps } from '../parts/first-steps.js';
 import { Loaded } from '../parts/loaded.js';
 import { RecentRuns } from '../parts/recent-runs.js';
+import { Field } from '../parts/run-filters.js';
 import { ScheduleButtons } from '../parts/schedule-actions.js';
 import { ScheduleMark } from '../parts/state.js';
 import { type Column, Table } from '../parts/table.js';
 import { Ago, Time } from '../parts/text.js';
 import { addressOf, place, scheduleAddress, setQuery } from '../state/address.js';
-import { num, type Schedule } from '../state/calls.js';
+import { num, type Request, type Schedule } from '../state/calls.js';
+import { ifSearched } from '../state/find-all.js';
 import { useWatch } from '../state/live.js';
 import { Day } from './day.js';
 import { now } from '../state/time.js';
@@ -104,44 +108,56 @@ export function Schedules(): JSX.Element {
   );
 }
 
+type Filter = Request<'ScheduleService/ListSchedules'>;
+
+/** Choices of the list, as they stand in the address. */
+const choices = (): { name: string; title: string; filter: Filter }[] => [
+  { name: '', title: t.all, filter: {} },
+  { name: 'active', title: t.scheduleStates.ACTIVE, filter: { state: 'SCHEDULE_STATE_ACTIVE' } },
+  { name: 'suspended', title: t.scheduleStates.SUSPENDED, filter: { state: 'SCHEDULE_STATE_SUSPENDED' } },
+  { name: 'next', title: t.search.next, filter: { state: 'SCHEDULE_STATE_ACTIVE', by_next_time: true } },
+  { name: 'overdue', title: t.search.overdue, filter: { state: 'SCHEDULE_STATE_ACTIVE', overdue: true } },
+];
+
 function List(): JSX.Element {
   const { query } = place.value;
-  const state = query.get('state') ?? '';
-  const text = (query.get('text') ?? '').toLowerCase();
-  const found = useWatch('ScheduleService/ListSchedules', {
+  const filter: Filter = {
     node_group: query.get('group') ?? '',
-    state: state === 'suspended' ? 'SCHEDULE_STATE_SUSPENDED' : state === 'active' ? 'SCHEDULE_STATE_ACTIVE' : 0,
-    page_size: text === '' ? pageSize : 1_000,
-    page_token: query.get('after') ?? '',
-  });
+    text: query.get('text') ?? '',
+    ...choices().find(({ name }) => name === query.get('state'))?.filter,
+  };
+  const request = { ...filter, page_size: pageSize, page_token: query.get('after') ?? '' };
+  const found = ifSearched(useWatch('ScheduleService/ListSchedules', request), filter);
+  // A search among very many schedules takes several calls.
+  const onward = found.isOld || found.data?.schedules !== undefined ? undefined : found.data?.next_page_token;
+  useEffect(() => {
+    if (onward !== undefined) setQuery({ after: onward });
+  }, [onward]);
   return (
     <>
-      <ScheduleFilters />
+      <ScheduleFilters filter={filter} />
       <Loaded watched={found}>
-        {({ schedules = [], next_page_token: next }) => <Found schedules={schedules} next={next} text={text} />}
+        {({ schedules = [], next_page_token: next }) => <Found schedules={schedules} next={next} />}
       </Loaded>
     </>
   );
 }
 
-function Found(props: { schedules: readonly Schedule[]; next: string | undefined; text: string }): JSX.Element {
-  const { schedules, next, text } = props;
+function Found({ schedules, next }: { schedules: readonly Schedule[]; next: string | undefined }): JSX.Element {
   const { query } = place.value;
   if (schedules.length === 0 && query.size === 0) return <FirstSteps />;
-  const fitting = schedules.filter(({ job }) =>
-    `${job?.task_id} ${job?.type} ${job?.node_group}`.toLowerCase().includes(text),
-  );
   return (
     <>
       <Table
         label={t.pages.schedules}
         class="schedules"
         columns={columns()}
-        rows={fitting}
+        rows={schedules}
         keyOf={keyOf}
         classOf={(schedule) => (isOverdue(schedule) ? 'bad' : '')}
       />
-      {fitting.length === 0 && <p class="hint">{next ? t.nothingOnPage : t.nothingFits}</p>}
+      {schedules.length === 0 && <p class="hint">{next ? t.nothingOnPage : t.nothingFits}</p>}
+      {next && schedules.length < pageSize && <p class="hint">{t.search.mayBeMore}</p>}
       <nav class="pager" aria-label={t.otherPages}>
         {query.has('after') && (
           <a href={addressOf('schedules', { ...Object.fromEntries(query), after: undefined })}>{t.firstPage}</a>
@@ -152,39 +168,33 @@ function Found(props: { schedules: readonly Schedule[]; next: string | undefined
   );
 }
 
-function ScheduleFilters(): JSX.Element {
+function ScheduleFilters({ filter }: { filter: Filter }): JSX.Element {
   const { query } = place.value;
   const chosen = query.get('state') ?? '';
   const rest = { ...Object.fromEntries(query), after: undefined };
   return (
     <div class="filters">
       <nav class="choices" aria-label={t.state}>
-        {(['', 'active', 'suspended'] as const).map((state) => (
+        {choices().map(({ name: state, title }) => (
           <a
             key={state}
             href={addressOf('schedules', { ...rest, state })}
             aria-current={chosen === state ? 'true' : undefined}
           >
-            {state === '' ? t.all : t.scheduleStates[state === 'active' ? 'ACTIVE' : 'SUSPENDED']}
+            {title}
           </a>
         ))}
       </nav>
       <form class="fields" onSubmit={(event) => event.preventDefault()}>
-        <label>
-          <span>{t.find}</span>
-          <input
-            data-search
-            value={query.get('text') ?? ''}
-            onInput={(event) => setQuery({ text: event.currentTarget.value, after: undefined })}
-          />
-        </label>
-        <label>
-          <span>{t.group}</span>
-          <input
-            value={query.get('group') ?? ''}
-            onChange={(event) => setQuery({ group: event.currentTarget.value.trim(), after: undefined })}
-          />
-        </label>
+        <Field name="text" label={t.search.contains} hint={t.search.inSchedules} isSearch />
+        <Field name="group" label={t.group} />
+        <ChangeAll change="suspend" filter={filter} />
+        <ChangeAll change="resume" filter={filter} />
+        {(filter.text || filter.node_group) && (
+          <a class="quiet" href={addressOf('runs', { text: filter.text, group: filter.node_group })}>
+            {t.search.itsRuns}
+          </a>
+        )}
       </form>
     </div>
   );

@@ -26,6 +26,9 @@ export interface Question {
 
 const asked = signal<Question | undefined>(undefined);
 
+/** Number of questions whose work was done. What a page has read only once is out of date when it grows. */
+export const changesMade = signal(0);
+
 /** Asks before something is done, and then does it. */
 export function ask(question: Question): void {
   asked.value = question;
@@ -75,6 +78,7 @@ function Ask({ question }: { question: Question }): JSX.Element {
     setState({ isBusy: true, failure: '' });
     try {
       const notice = await question.run();
+      changesMade.value += 1;
       close();
       if (notice !== undefined) notify(notice);
     } catch (error) {

@@ -8,7 +8,7 @@ import { textOf } from './dialog.js';
 import { CronField } from './cron-field.js';
 import { TextField } from './field.js';
 import { PayloadField } from './payload.js';
-import { WithWorkflows } from './workflows.js';
+import { WithWorkflows } from './on-demand.js';
 
 type Change = (change: Partial<Draft>) => void;
 

@@ -21,7 +21,7 @@ interface Goal {
 }
 
 const isOpen = signal(false);
-const mostShown = 12;
+const mostShown = 10;
 const idPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
 
 /** Opens the search for anything. */
@@ -133,7 +133,11 @@ function fitting(goals: readonly Goal[], text: string): Goal[] {
 function ownGoals(text: string): Goal[] {
   if (text === '') return [];
   if (idPattern.test(text)) return [{ icon: 'play', text, kind: t.run, href: runAddress(text.toLowerCase()), rank: 0 }];
-  return [{ icon: 'search', text, kind: t.runsOfTask, href: addressOf('runs', { task: text }), rank: 0 }];
+  return [
+    { icon: 'search', text, kind: t.runsOfTask, href: addressOf('runs', { task: text }), rank: 0 },
+    { icon: 'search', text, kind: t.search.runsWith, href: addressOf('runs', { text }), rank: 0 },
+    { icon: 'search', text, kind: t.search.schedulesWith, href: addressOf('schedules', { text }), rank: 0 },
+  ];
 }
 
 function Search({ close }: { close: () => void }): JSX.Element {

@@ -1,36 +1,23 @@
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { formatCount, visible } from '../format.js';
+import { formatCount } from '../format.js';
 import { addressOf, go } from '../state/address.js';
 import { call } from '../state/call.js';
 import { num, type Request, type Run } from '../state/calls.js';
+import { findRuns } from '../state/find-all.js';
 import { eachPage, requestOf, type Rerun, startRuns } from '../state/reruns.js';
 import { t } from '../texts/texts.js';
 import { ask, textOf } from './dialog.js';
-import { notify } from './notice.js';
+import { groupsOf, Names } from './names.js';
+import { type Notice, notify } from './notice.js';
+import { cancelEach, runSeveralAgain } from './run-actions.js';
 import { type StateName, stateOf } from './state.js';
-
-/** Names of the first runs, for questions. */
-function Names({ runs }: { runs: readonly Run[] }): JSX.Element {
-  return (
-    <ul class="names">
-      {runs.slice(0, 5).map((run) => (
-        <li key={run.instance_id}>{visible(run.job?.task_id ?? '')}</li>
-      ))}
-      {runs.length > 5 && <li>{t.andMore(runs.length - 5)}</li>}
-    </ul>
-  );
-}
 
 /** The groups that were chosen, or all that there are. */
 async function groupsFor(chosen: readonly string[]): Promise<readonly string[]> {
   if (chosen.length > 0) return chosen;
   const { queues = [] } = await call('AdminService/ListQueues', {});
   return queues.map(({ node_group: group }) => group ?? '');
-}
-
-function groupsOf(runs: readonly Run[]): string[] {
-  return [...new Set(runs.map(({ job }) => job?.node_group ?? ''))];
 }
 
 /** The address that shows what has become of the runs. */
@@ -41,11 +28,10 @@ export function rerunAddress({ groups, filter, endedFrom, endedBefore, since, co
   return addressOf('again', { group: groups.join(','), task, type, worker, cause, ...Object.fromEntries(texts) });
 }
 
-/** Counts the failed runs that a filter finds, asks, runs them again, and opens the page that shows their results. */
-export async function runAllAgain(
-  chosen: readonly string[],
-  which: Pick<Rerun, 'filter' | 'endedFrom' | 'endedBefore'>,
-): Promise<void> {
+type Failed = Pick<Rerun, 'filter' | 'endedFrom' | 'endedBefore'>;
+
+/** The failed runs in whose place nothing has run, and the time of the tracker before it looked. */
+async function stillOwed(chosen: readonly string[], which: Failed): Promise<{ found: Run[]; since: number }> {
   const found: Run[] = [];
   let since = Infinity;
   for (const group of await groupsFor(chosen))
@@ -54,6 +40,22 @@ export async function runAllAgain(
       found.push(...jobs.flatMap(({ instance }) => (instance === undefined ? [] : [instance])));
       return true;
     });
+  return { found, since };
+}
+
+/** Asks, and runs the failed runs of a text search again by their ids, unless their task has run since. */
+export async function runFoundAgain(search: Request<'AdminService/ListInstances'>, which: Failed): Promise<void> {
+  const listed = await findRuns(search);
+  const ids = new Set(listed.map(({ instance_id: id }) => id));
+  const owed = listed.length === 0 ? [] : (await stillOwed(groupsOf(listed), which)).found;
+  const runs = owed.filter(({ instance_id: id }) => ids.has(id));
+  if (runs.length === 0) return notify({ text: t.nothingToRun });
+  runSeveralAgain(runs.toReversed(), () => undefined);
+}
+
+/** Counts the failed runs that a filter finds, asks, runs them again, and opens the page that shows their results. */
+export async function runAllAgain(chosen: readonly string[], which: Failed): Promise<void> {
+  const { found, since } = await stillOwed(chosen, which);
   if (found.length === 0) return notify({ text: t.nothingToRun });
   const groups = groupsOf(found);
   // Only what was counted: a run that fails meanwhile is not part of the question.
@@ -63,7 +65,7 @@ export async function runAllAgain(
     title: t.againTitle(found.length),
     body: (
       <>
-        <Names runs={found} />
+        <Names of={found} />
         <p>{t.inGroups(groups)}</p>
       </>
     ),
@@ -106,6 +108,28 @@ export async function cancelAll(group: string, filter: Cancel, usual: readonly s
   await eachToCancel(await groupsFor(group === '' ? [] : [group]), { ...filter, dry_run: true }, (runs) =>
     found.push(...runs),
   );
+  askToCancel(found, usual, async (runs, chosen) => {
+    let count = 0;
+    const states = chosen.map((state) => `INSTANCE_STATE_${state}` as const);
+    await eachToCancel(groupsOf(runs), { ...filter, states }, (cancelled) => (count += cancelled.length));
+    return { text: t.cancelled(count, 0) };
+  });
+}
+
+/** The same for a search that CancelJobs has no filter for. It cancels by id, waiting runs first. */
+export async function cancelFound(
+  search: Request<'AdminService/ListInstances'>,
+  usual: readonly string[],
+): Promise<void> {
+  const states = cancellable.map((state) => `INSTANCE_STATE_${state}` as const);
+  askToCancel(await findRuns({ ...search, states }), usual, cancelEach);
+}
+
+function askToCancel(
+  found: readonly Run[],
+  usual: readonly string[],
+  cancel: (runs: readonly Run[], states: readonly Cancellable[]) => Promise<Notice>,
+): void {
   const byState = new Map(cancellable.map((state) => [state, found.filter((run) => stateOf(run) === state)]));
   const given = cancellable.filter((state) => (byState.get(state)?.length ?? 0) > 0);
   if (given.length === 0) return notify({ text: t.nothingToCancel });
@@ -128,7 +152,7 @@ export async function cancelAll(group: string, filter: Cancel, usual: readonly s
             countOf={(state) => runsOf([state]).length}
             toggle={toggle}
           />
-          <Names runs={runs} />
+          <Names of={runs} />
           {runs.length > 0 && <p>{t.inGroups(groupsOf(runs))}</p>}
           <p>{t.cancelHelp}</p>
         </>
@@ -136,12 +160,9 @@ export async function cancelAll(group: string, filter: Cancel, usual: readonly s
       button: runs.length === 0 ? t.cancelNone : t.cancelRuns(runs.length),
       isDangerous: true,
       run: async () => {
-        let count = 0;
-        const states = chosen.value.map((state) => `INSTANCE_STATE_${state}` as const);
         // Without a state, all of them would be cancelled.
-        if (states.length === 0) throw new Error(t.cancelNone);
-        await eachToCancel(groupsOf(runs), { ...filter, states }, (cancelled) => (count += cancelled.length));
-        return { text: t.cancelled(count, 0) };
+        if (chosen.value.length === 0) throw new Error(t.cancelNone);
+        return cancel(runs, chosen.value);
       },
     });
   };

@@ -1,21 +1,20 @@
-import { visible } from '../format.js';
 import { call } from '../state/call.js';
 import { type Request, type Response, type Run } from '../state/calls.js';
 import { runAddress } from '../state/address.js';
 import { t } from '../texts/texts.js';
 import { ask } from './dialog.js';
+import { Names } from './names.js';
 import type { Notice } from './notice.js';
 
-/** Names of the first runs, for questions. */
-function Names({ runs }: { runs: readonly Run[] }): preact.JSX.Element {
-  return (
-    <ul class="names">
-      {runs.slice(0, 5).map((run) => (
-        <li key={run.instance_id}>{visible(run.job?.task_id ?? '')}</li>
-      ))}
-      {runs.length > 5 && <li>{t.andMore(runs.length - 5)}</li>}
-    </ul>
-  );
+/** Cancels runs one after the other. */
+export async function cancelEach(runs: readonly Run[]): Promise<Notice> {
+  let ended = 0;
+  for (const run of runs) {
+    const request = { instance_id: run.instance_id ?? '', node_group: run.job?.node_group ?? '' };
+    const { outcome } = await call('JobService/CancelJob', request);
+    if (outcome === 'CANCEL_OUTCOME_ALREADY_ENDED') ended += 1;
+  }
+  return { text: t.cancelled(runs.length - ended, ended) };
 }
 
 /** Asks, and then cancels runs. */
@@ -24,21 +23,16 @@ export function cancelRuns(runs: readonly Run[], done: () => void = () => undefi
     title: t.cancelTitle(runs.length),
     body: (
       <>
-        <Names runs={runs} />
+        <Names of={runs} />
         <p>{t.cancelHelp}</p>
       </>
     ),
     button: t.cancelRuns(runs.length),
     isDangerous: true,
     run: async () => {
-      let ended = 0;
-      for (const run of runs) {
-        const request = { instance_id: run.instance_id ?? '', node_group: run.job?.node_group ?? '' };
-        const { outcome } = await call('JobService/CancelJob', request);
-        if (outcome === 'CANCEL_OUTCOME_ALREADY_ENDED') ended += 1;
-      }
+      const notice = await cancelEach(runs);
       done();
-      return { text: t.cancelled(runs.length - ended, ended) };
+      return notice;
     },
   });
 }
@@ -67,7 +61,7 @@ export async function runAgain(run: Run, change: Partial<Request<'JobService/Ret
 export function runSeveralAgain(runs: readonly Run[], done: () => void): void {
   ask({
     title: t.againTitle(runs.length),
-    body: <Names runs={runs} />,
+    body: <Names of={runs} />,
     button: t.runAgain,
     run: async () => {
       const notices: Notice[] = [];

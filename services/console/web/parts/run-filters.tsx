@@ -1,4 +1,5 @@
 import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
 import { formatCount } from '../format.js';
 import { addressOf, place, setQuery } from '../state/address.js';
 import { num, type Queue, type Request, type Run } from '../state/calls.js';
@@ -57,7 +58,9 @@ export function filterOf(query: URLSearchParams): Request<'AdminService/ListInst
 function readFilter(query: URLSearchParams): Request<'AdminService/ListInstances'> {
   const text = (name: string): string => query.get(name) ?? '';
   const choice = text('state');
-  const states = choice in choices ? choices[choice as Choice].map((state) => `INSTANCE_STATE_${state}` as const) : [];
+  const states = Object.hasOwn(choices, choice)
+    ? choices[choice as Choice].map((state) => `INSTANCE_STATE_${state}` as const)
+    : [];
   return {
     node_group: text('group'),
     task_id: text('task'),
@@ -65,6 +68,7 @@ function readFilter(query: URLSearchParams): Request<'AdminService/ListInstances
     task_tracker: text('worker'),
     parent: text('parent'),
     cause: text('cause'),
+    ...(text('text') === '' ? {} : { text: text('text'), in_payloads: query.has('payloads') }),
     page_token: text('before'),
     states,
     ...timesOf(query),
@@ -107,11 +111,17 @@ export function Filters({ queues, first }: { queues: readonly Queue[]; first: Ru
         ))}
       </nav>
       <form class="fields" onSubmit={(event) => event.preventDefault()}>
-        <Field name="task" label={t.task} isSearch />
+        <TextFields />
+        <Field name="task" label={t.task} />
         <Field name="type" label={t.type} />
         <Field name="group" label={t.group} values={queues.map((queue) => queue.node_group ?? '')} />
         <Field name="worker" label={t.worker} />
         <Span />
+        {(query.has('text') || group !== null) && (
+          <a class="quiet" href={addressOf('schedules', { text: query.get('text') ?? '', group: group ?? '' })}>
+            {t.search.itsSchedules}
+          </a>
+        )}
         {hasFilter(query) && (
           <a class="quiet" href="runs">
             {t.clearFilter}
@@ -130,26 +140,57 @@ export function Filters({ queues, first }: { queues: readonly Queue[]; first: Ru
   );
 }
 
+/** The search for a text, and where it looks. */
+function TextFields(): JSX.Element {
+  const { query } = place.value;
+  return (
+    <>
+      <Field name="text" label={t.search.contains} hint={t.search.inRuns} isSearch />
+      {query.has('text') && (
+        <label class="check">
+          <input
+            type="checkbox"
+            checked={query.has('payloads')}
+            onChange={({ currentTarget }) =>
+              setQuery({ payloads: currentTarget.checked ? '1' : undefined, before: undefined })
+            }
+          />
+          {t.search.inPayloads}
+        </label>
+      )}
+    </>
+  );
+}
+
 /** A text of the filter. It counts when it is complete: each letter would be a search of its own. */
 export function Field(props: {
   name: string;
   label: string;
   values?: readonly string[];
+  hint?: string;
   isSearch?: boolean;
 }): JSX.Element {
   const { name, label, values } = props;
   const value = place.value.query.get(name) ?? '';
+  // New data draws the field again, which must not undo what is being typed.
+  const [typed, setTyped] = useState<string | undefined>(undefined);
   return (
     <label class={value === '' ? '' : 'used'}>
       <span>{label}</span>
       <input
         name={name}
-        value={value}
+        value={typed ?? value}
+        placeholder={props.hint}
         autocomplete="off"
         spellcheck={false}
         list={values === undefined ? undefined : `values-${name}`}
         data-search={props.isSearch}
-        onChange={(event) => setQuery({ [name]: event.currentTarget.value.trim(), before: undefined })}
+        onInput={(event) => setTyped(event.currentTarget.value)}
+        onBlur={() => setTyped(undefined)}
+        onChange={(event) => {
+          setQuery({ [name]: event.currentTarget.value.trim(), before: undefined, after: undefined });
+          setTyped(undefined);
+        }}
       />
       {values && (
         <datalist id={`values-${name}`}>

@@ -2,6 +2,7 @@ import { enAudit } from './en-audit.js';
 import { enFrame } from './en-frame.js';
 import { enPeriods } from './en-periods.js';
 import { enReruns } from './en-reruns.js';
+import { enSearch } from './en-search.js';
 import { enStatistics } from './en-statistics.js';
 import { enPeople } from './en-people.js';
 import { enWorkflow } from './en-workflow.js';
@@ -188,7 +189,10 @@ export const en = {
   nothingRuns: 'Nothing runs now.',
   firesNext: 'Fires next',
   noSchedules: 'There are no schedules.',
-  overdueSchedules: (count: number): string => `${some(count, 'schedule')} should have fired already`,
+  overdueSchedules: (count: number, isAll: boolean): string =>
+    `${isAll ? '' : 'At least '}${some(count, 'schedule')} should have fired already`,
+  hostLoad: (share: string): string => `host load ${share}`,
+  runsRelease: (name: string): string => `release ${name}`,
   trackers: 'Trackers',
   store: 'Store',
   registry: 'Registry',
@@ -428,6 +432,7 @@ export const en = {
   ...enStatistics,
   ...enAudit,
   ...enReruns,
+  ...enSearch,
   ...enPeriods,
   ...enFrame,
   ...enPeople,

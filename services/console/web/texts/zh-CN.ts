@@ -1,6 +1,7 @@
 import { zhAudit } from './zh-audit.js';
 import { zhPeriods } from './zh-periods.js';
 import { zhReruns } from './zh-reruns.js';
+import { zhSearch } from './zh-search.js';
 import { zhStatistics } from './zh-statistics.js';
 import type { Texts } from './texts.js';
 import { zhFrame } from './zh-frame.js';
@@ -17,6 +18,7 @@ export const zhCN = {
   ...zhStatistics,
   ...zhAudit,
   ...zhReruns,
+  ...zhSearch,
   ...zhPeriods,
   pages: {
     home: '首页',
@@ -186,7 +188,9 @@ export const zhCN = {
   nothingRuns: '现在没有任务在运行。',
   firesNext: '即将触发',
   noSchedules: '没有定时计划。',
-  overdueSchedules: (count) => `${count} 个定时计划早该触发`,
+  overdueSchedules: (count, isAll) => `${isAll ? '' : '至少 '}${count} 个定时计划早该触发`,
+  hostLoad: (share) => `主机负载 ${share}`,
+  runsRelease: (name) => `发布版本 ${name}`,
   trackers: 'Tracker',
   store: '存储',
   registry: '注册中心',

@@ -101,6 +101,13 @@ const pageOfIds = pageSelect(`i.id = ANY ($1::uuid[]) AND ${isFitting}`, '$9', '
 const statesSelect = `SELECT i.id, i.created_at AS "createdAt", coalesce(e.state, nullif(l.state, 0), ${stateCodes.WAITING}) AS state
   FROM lts.instance i ${joins} WHERE ${isInstance} AND i.id = ANY ($1::uuid[])`;
 
+const jobsSelect = byteLimited(
+  `SELECT v.place, coalesce(i.job, '') AS job FROM unnest($1::uuid[]) WITH ORDINALITY v (id, place)
+    LEFT JOIN LATERAL (SELECT job FROM lts.instance WHERE id = v.id OFFSET 0) i ON true`,
+  'job',
+  'place',
+);
+
 /** The current instance of each task of a group, and the one that is blocked behind it. */
 const liveOfGroup = `WITH now AS MATERIALIZED (
     SELECT id, seq, task_id FROM lts.live WHERE group_id = ${groupOf} AND state > 0 AND task_id > $2 ORDER BY task_id LIMIT $3)
@@ -202,6 +209,10 @@ export class InstanceReads {
   async states(ids: readonly string[]): Promise<KnownState[]> {
     const { rows } = await this.#read<Pick<InstanceData, 'id' | 'createdAt' | 'state'>>(statesSelect, [ids]);
     return rows.map((row) => ({ ...row, state: stateOf(row.state) }));
+  }
+
+  async jobs(ids: readonly string[]): Promise<Buffer[]> {
+    return (await this.#read<{ job: Buffer }>(jobsSelect, [ids])).rows.map(({ job }) => job);
   }
 
   async live(nodeGroup: string, after: string, limit: number): Promise<LivePage> {

@@ -82,6 +82,7 @@ import {
   findPastSchedule,
   findSchedule,
   listDefinitions,
+  listNextSchedules,
   listSchedules,
   readUnguardedRuns,
   readSchedule,
@@ -309,6 +310,10 @@ class PostgresStore implements QueueStore {
     return this.#instances.states(ids);
   }
 
+  findJobs(ids: readonly string[]): Promise<Buffer[]> {
+    return this.#instances.jobs(ids);
+  }
+
   listLive(nodeGroup: string, afterKey: string, limit: number): Promise<LivePage> {
     return this.#instances.live(nodeGroup, afterKey, limit);
   }
@@ -370,6 +375,10 @@ class PostgresStore implements QueueStore {
 
   listSchedules(filter: Parameters<QueueStore['listSchedules']>[0]): Promise<ScheduleRow[]> {
     return listSchedules(this.#read, filter);
+  }
+
+  listNextSchedules(...which: Parameters<QueueStore['listNextSchedules']>): Promise<ScheduleRow[]> {
+    return listNextSchedules(this.#read, ...which);
   }
 
   listDefinitions(nodeGroup: string, taskId: string): Promise<PastDefinition[]> {

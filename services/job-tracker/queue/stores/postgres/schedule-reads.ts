@@ -9,6 +9,7 @@ import {
   type ScheduleQueries,
   type ScheduleRow,
 } from '../../queue-store.js';
+import type { GroupChoice } from '../../group-choice.js';
 import { leftBy, stateCodes as instanceStates } from '../codes.js';
 import { unguardedRunKeys } from '../../task-key.js';
 import { policyOf } from '../policy-text.js';
@@ -62,6 +63,13 @@ const listText = (where: string): string => `SELECT ${columns}, NULL::bytea AS j
       SELECT * FROM lts.schedule WHERE group_id = o.group_id AND (o.name > $2 OR task_id > $3) ${where} ORDER BY group_id, task_id LIMIT $4) p
     WHERE o.name >= $2 AND lts.is_chosen(o.name, $1) ORDER BY o.name, p.task_id LIMIT $4) s, ${nextOf}, ${groupOf}
   ORDER BY g.name, s.task_id`;
+
+/** The index orders each partition by itself, so this takes the first ones of each. */
+const nextText = `SELECT ${columns}, NULL::bytea AS job
+  FROM (SELECT f.* FROM (SELECT DISTINCT part FROM lts.node_group WHERE lts.is_chosen(name, $1)) p, LATERAL (
+      SELECT * FROM lts.schedule_next WHERE part = p.part AND (next_at, sched) > ($2, $3) AND next_at < ${heldUntil} ORDER BY next_at, sched LIMIT $4) f
+    ORDER BY f.next_at, f.sched LIMIT $4) n, ${scheduleOf}, ${groupOf}
+  ORDER BY n.next_at, n.sched`;
 
 const guardedText = `SELECT l.seq, l.id, g.name AS "nodeGroup", l.task_id AS "taskKey", l.state, l.due_at AS "dueAt"
   FROM lts.node_group g, LATERAL (SELECT * FROM lts.live WHERE group_id = g.group_id AND task_id >= '#' AND task_id < '$' AND state > 0 OFFSET 0) l
@@ -161,6 +169,15 @@ export async function listSchedules(
 ): Promise<ScheduleRow[]> {
   const where = state === undefined ? '' : `AND state = ${stateCodes[state]}`;
   return scheduleRows(query, listText(where), [nodeGroup, after?.nodeGroup ?? '', after?.taskId ?? '', limit]);
+}
+
+export function listNextSchedules(
+  query: RunStatement,
+  nodeGroup: GroupChoice,
+  after: ScheduleKey,
+  limit: number,
+): Promise<ScheduleRow[]> {
+  return scheduleRows(query, nextText, [nodeGroup, after.nextAt, after.sched, limit]);
 }
 
 export function readUnguardedRuns(

@@ -81,6 +81,8 @@ const byIdsSelect = `SELECT ${columns}, NULL AS job FROM (SELECT seq FROM instan
 const statesSelect = `SELECT i.id, i.created_at AS createdAt, ${stateColumn} AS state
   FROM json_each(?) v CROSS JOIN instance i ON i.id = unhex(v.value, '-') ${joins} WHERE ${isInstance}`;
 
+const jobsSelect = `SELECT coalesce(i.job, x'') FROM json_each(?) v LEFT JOIN instance i ON i.id = unhex(v.value, '-')`;
+
 /** Selects the current and the next instance of each task, in the order of the tasks of a group. */
 const liveSelect = `SELECT ${columns}, NULL AS job, v.task_id AS taskKey
   FROM (SELECT task_id, seq, next_seq FROM task WHERE group_id = (SELECT group_id FROM node_group WHERE name = @nodeGroup) AND task_id > @after
@@ -107,6 +109,7 @@ export class InstanceReads {
   readonly #fitting: Statement<[object], InstanceData>;
   readonly #byIds: Statement<[object], InstanceData>;
   readonly #states: Statement<[string], Pick<InstanceData, 'id' | 'createdAt' | 'state'>>;
+  readonly #jobs: Statement<[string], Buffer>;
   readonly #rangeEnd: Statement<[Buffer, Buffer, number], Buffer>;
   readonly #search: RunSearch;
   readonly #groups: ChosenGroups;
@@ -137,6 +140,7 @@ export class InstanceReads {
     this.#fitting = db.prepare(fittingSelect);
     this.#byIds = db.prepare(byIdsSelect);
     this.#states = db.prepare(statesSelect);
+    this.#jobs = db.prepare<[string], Buffer>(jobsSelect).pluck();
     this.#rangeEnd = db
       .prepare<[Buffer, Buffer, number], Buffer>(
         'SELECT id FROM instance WHERE id >= ? AND id < ? ORDER BY id DESC LIMIT 1 OFFSET ?',
@@ -231,6 +235,10 @@ export class InstanceReads {
   states(ids: readonly string[]): KnownState[] {
     const found = this.#states.all(JSON.stringify(ids));
     return found.map(({ id, createdAt, state }) => ({ id: idFromBytes(id), createdAt, state: stateOf(state) }));
+  }
+
+  jobs(ids: readonly string[]): Buffer[] {
+    return page(this.#jobs.iterate(JSON.stringify(ids)), ids.length, (job) => job).rows;
   }
 
   live(nodeGroup: string, after: string, limit: number): LivePage {

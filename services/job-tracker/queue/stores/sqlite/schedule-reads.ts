@@ -1,6 +1,7 @@
 import type { Database, Statement } from 'better-sqlite3';
 import { idFromBytes } from '../../../../../shared/ids.js';
-import type { PastDefinition, ScheduleQueries, ScheduleRow } from '../../queue-store.js';
+import type { GroupChoice } from '../../group-choice.js';
+import type { PastDefinition, ScheduleKey, ScheduleQueries, ScheduleRow } from '../../queue-store.js';
 import { stateCodes } from '../codes.js';
 import type { PastStep } from '../search-past.js';
 import { ChosenGroups } from './chosen-groups.js';
@@ -36,6 +37,14 @@ const pastFrom = (
 const isScheduled = `(i.task_id >= '#' || @taskId || '#' AND i.task_id < '#' || @taskId || '#m' OR i.task_id >= '$' || @taskId || '#' AND i.task_id < '$' || @taskId || '#m')
   AND i.answer < ${answers.duplicate}`;
 
+/** The index orders each partition by itself, so this takes the first ones of each. */
+const nextSelect = `SELECT ${scheduleColumns}, NULL AS job FROM (
+    SELECT n.sched FROM (SELECT DISTINCT part FROM node_group WHERE @groups = '' OR group_id IN (SELECT value FROM json_each(@groups))) p
+      CROSS JOIN schedule n ON n.sched IN (
+        SELECT sched FROM schedule WHERE part = p.part AND active = 1 AND (next_at, sched) > (@nextAt, @sched) ORDER BY next_at, sched LIMIT @limit)
+    ORDER BY n.next_at, n.sched LIMIT @limit) v
+  CROSS JOIN schedule s ON s.sched = v.sched CROSS JOIN node_group g ON g.group_id = s.group_id ${scheduleJoins} ORDER BY s.next_at, s.sched`;
+
 /** Reads of schedules for status calls. */
 export class ScheduleReads {
   readonly #pastSchedule: Statement<[StepValues], { id: Buffer; endedAt: number; job: Buffer }>;
@@ -47,6 +56,7 @@ export class ScheduleReads {
   readonly #all: Statement<[ListValues], ScheduleData>;
   readonly #active: Statement<[ListValues], ScheduleData>;
   readonly #suspended: Statement<[ListValues], ScheduleData>;
+  readonly #next: Statement<[ScheduleKey & Pick<ListValues, 'groups' | 'limit'>], ScheduleData>;
   readonly #definitions: Statement<[string, string], Omit<PastDefinition, 'id'> & { id: Buffer }>;
   readonly #find: Statement<[string, string], ScheduleData>;
 
@@ -63,6 +73,7 @@ export class ScheduleReads {
     this.#all = list('true');
     this.#active = list('s.active = 1');
     this.#suspended = list('s.active = 0', 'INDEXED BY schedule_suspended');
+    this.#next = db.prepare(nextSelect);
     this.#definitions = db.prepare(
       `SELECT version, id, created_at AS createdAt, job FROM schedule_version
        WHERE group_id = (SELECT group_id FROM node_group WHERE name = ?) AND task_id = ? ORDER BY version DESC`,
@@ -91,6 +102,10 @@ export class ScheduleReads {
         limit,
       })
       .map(scheduleRow);
+  }
+
+  next(nodeGroup: GroupChoice, { nextAt, sched }: ScheduleKey, limit: number): ScheduleRow[] {
+    return this.#next.all({ groups: this.#groups.ids(nodeGroup), nextAt, sched, limit }).map(scheduleRow);
   }
 
   definitions(nodeGroup: string, taskId: string): PastDefinition[] {

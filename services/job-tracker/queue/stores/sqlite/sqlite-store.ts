@@ -276,6 +276,10 @@ class SqliteStore implements QueueStore {
     return this.#read('findStates', [ids]);
   }
 
+  async findJobs(ids: readonly string[]): Promise<Buffer[]> {
+    return (await this.#read('findJobs', [ids])).map((job) => withBuffer({ job }).job);
+  }
+
   listLive(nodeGroup: string, afterKey: string, limit: number): Promise<LivePage> {
     return this.#read('listLive', [nodeGroup, afterKey, limit]);
   }
@@ -337,6 +341,10 @@ class SqliteStore implements QueueStore {
 
   listSchedules(filter: ScheduleFilter): Promise<ScheduleRow[]> {
     return this.#read('listSchedules', [filter]);
+  }
+
+  listNextSchedules(...which: Parameters<QueueStore['listNextSchedules']>): Promise<ScheduleRow[]> {
+    return this.#read('listNextSchedules', which);
   }
 
   async listDefinitions(nodeGroup: string, taskId: string): Promise<PastDefinition[]> {

@@ -1,0 +1,64 @@
+import type { JSX } from 'preact';
+import { call, CallError } from '../state/call.js';
+import type { Request, Schedule } from '../state/calls.js';
+import { findSchedules } from '../state/find-all.js';
+import { t } from '../texts/texts.js';
+import { Action, ask, textOf } from './dialog.js';
+import { groupsOf, Names } from './names.js';
+import { type Notice, notify } from './notice.js';
+
+const changes = {
+  suspend: { method: 'ScheduleService/SuspendSchedule', state: 'SCHEDULE_STATE_ACTIVE' },
+  resume: { method: 'ScheduleService/ResumeSchedule', state: 'SCHEDULE_STATE_SUSPENDED' },
+} as const;
+
+type Change = keyof typeof changes;
+type Filter = Request<'ScheduleService/ListSchedules'>;
+
+/** A refusal concerns one schedule. Any other failure ends the work, which can be repeated. */
+async function changeEach(change: Change, schedules: readonly Schedule[]): Promise<Notice> {
+  let [done, why] = [0, ''];
+  for (const { job } of schedules) {
+    try {
+      await call(changes[change].method, { node_group: job?.node_group ?? '', task_id: job?.task_id ?? '' });
+      done += 1;
+    } catch (error) {
+      why = textOf(error);
+      if (!(error instanceof CallError && ['not_found', 'permission_denied'].includes(error.failure.code))) break;
+    }
+  }
+  const text = t.changeAll[change].done(done);
+  return why === '' ? { text } : { text: `${text} ${t.changeAll.left(schedules.length - done)} ${why}`, isBad: true };
+}
+
+async function askToChange(change: Change, filter: Filter): Promise<void> {
+  const words = t.changeAll[change];
+  const found = await findSchedules({ ...filter, state: changes[change].state, by_next_time: false });
+  if (found.length === 0) return notify({ text: words.none });
+  ask({
+    title: words.title(found.length),
+    body: (
+      <>
+        <Names of={found} />
+        <p>{t.inGroups(groupsOf(found))}</p>
+        <p>{words.help}</p>
+      </>
+    ),
+    button: t[change],
+    isDangerous: change === 'suspend',
+    run: () => changeEach(change, found),
+  });
+}
+
+/** Suspends or resumes all schedules that fit a filter, on whichever page they are. */
+export function ChangeAll({ change, filter }: { change: Change; filter: Filter }): JSX.Element | null {
+  const { method, state } = changes[change];
+  if (filter.state && filter.state !== state) return null;
+  const start = (): void =>
+    void askToChange(change, filter).catch((error: unknown) => notify({ text: textOf(error), isBad: true }));
+  return (
+    <Action method={method} group={filter.node_group || undefined} onClick={start}>
+      {t.changeAll[change].button}
+    </Action>
+  );
+}

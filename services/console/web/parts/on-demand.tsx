@@ -1,0 +1,26 @@
+import type { JSX } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { t } from '../texts/texts.js';
+
+type With<Module> = (props: { children: (module: Module) => JSX.Element }) => JSX.Element;
+
+/** Makes a component that loads a module when it is first shown, so that other pages open without it. */
+function onDemand<Module>(load: () => Promise<Module>): With<Module> {
+  let loaded: Module | undefined;
+  return function OnDemand({ children }) {
+    const [state, setState] = useState<{ module?: Module | undefined; failure?: string }>({ module: loaded });
+    useEffect(() => {
+      if (loaded !== undefined) return;
+      load().then(
+        (module) => setState({ module: (loaded = module) }),
+        (error: unknown) => setState({ failure: String(error) }),
+      );
+    }, []);
+    if (state.failure !== undefined) return <p class="failure">{state.failure}</p>;
+    return state.module === undefined ? <div class="loading" aria-label={t.loading} /> : children(state.module);
+  };
+}
+
+export const WithWorkflows = onDemand(() => import('../workflow/views.js'));
+export const WithJobForms = onDemand(() => import('../pages/new.js'));
+export const WithSettings = onDemand(() => import('../pages/settings.js'));

@@ -1,0 +1,66 @@
+import { t } from '../texts/texts.js';
+import { call, CallError, type Failure } from './call.js';
+import type { Request, Run, Schedule } from './calls.js';
+import type { Watched } from './live.js';
+
+/** Maximum number of runs or schedules that a page changes one by one. */
+const mostFound = 10_000;
+
+type Search = Pick<Request<'ScheduleService/ListSchedules'>, 'text' | 'overdue' | 'by_next_time'>;
+
+interface Page {
+  filtered?: boolean;
+  next_page_token?: string;
+}
+
+/** Older servers ignore some filters, and list everything. */
+function ignoredIn(page: Page, { text, overdue, by_next_time: byTime }: Search): Failure | undefined {
+  const isIgnored = page.filtered !== true && Boolean(text || overdue || byTime);
+  return isIgnored ? { code: 'unimplemented', reason: 'UNSUPPORTED', message: t.search.tooOld } : undefined;
+}
+
+/** Returns the page. Throws if its server has ignored the search. */
+export function requireSearched<P extends Page>(page: P, search: Search): P {
+  const failure = ignoredIn(page, search);
+  if (failure !== undefined) throw new CallError(failure);
+  return page;
+}
+
+/** Turns a page whose server has ignored the search into a failure. */
+export function ifSearched<P extends Page>(watched: Watched<P>, search: Search): Watched<P> {
+  const { data, isOld, failure } = watched;
+  return data === undefined || isOld ? watched : { ...watched, failure: failure ?? ignoredIn(data, search) };
+}
+
+async function findAll<T>(read: (token: string) => Promise<Page & { items: readonly T[] }>): Promise<T[]> {
+  const found: T[] = [];
+  let token = '';
+  do {
+    const page = await read(token);
+    found.push(...page.items);
+    if (found.length > mostFound)
+      throw new CallError({
+        code: 'invalid_argument',
+        reason: 'INVALID_ARGUMENT',
+        message: t.search.tooMany(mostFound),
+      });
+    token = page.next_page_token ?? '';
+  } while (token !== '');
+  return found;
+}
+
+/** The runs of all pages. */
+export function findRuns(filter: Request<'AdminService/ListInstances'>): Promise<Run[]> {
+  return findAll(async (token) => {
+    const page = await call('AdminService/ListInstances', { ...filter, page_size: 1_000, page_token: token });
+    return { ...requireSearched(page, filter), items: page.instances ?? [] };
+  });
+}
+
+/** The schedules of all pages. */
+export function findSchedules(filter: Request<'ScheduleService/ListSchedules'>): Promise<Schedule[]> {
+  return findAll(async (token) => {
+    const page = await call('ScheduleService/ListSchedules', { ...filter, page_size: 1_000, page_token: token });
+    return { ...requireSearched(page, filter), items: page.schedules ?? [] };
+  });
+}

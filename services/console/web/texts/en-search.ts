@@ -1,0 +1,39 @@
+const schedules = (count: number): string => `${count.toLocaleString('en')} schedule${count === 1 ? '' : 's'}`;
+
+/** English, for searches by text and for what is done with all that they find. */
+export const enSearch = {
+  search: {
+    contains: 'Contains',
+    inRuns: 'in task, type or message',
+    inSchedules: 'in task, type or group',
+    inPayloads: 'Also in payloads',
+    runsWith: 'runs that contain this',
+    schedulesWith: 'schedules that contain this',
+    asPart: (text: string): string => `Find all that contain "${text}"`,
+    itsSchedules: 'Schedules of this search',
+    itsRuns: 'Runs of this search',
+    next: 'Next to fire',
+    overdue: 'Overdue',
+    mayBeMore: 'More may fit on the next page.',
+    tooOld: 'This search needs JobTrackers and gateways of version 0.14.0 or newer.',
+    tooMany: (most: number): string =>
+      `More than ${most.toLocaleString('en')} fit. Nothing was changed: narrow the filter.`,
+  },
+  changeAll: {
+    suspend: {
+      button: 'Suspend all',
+      title: (count: number): string => `Suspend ${schedules(count)}?`,
+      help: 'They do not fire until they are resumed. Their waiting runs are cancelled; running ones continue.',
+      none: 'No active schedule fits.',
+      done: (count: number): string => `${schedules(count)} suspended.`,
+    },
+    resume: {
+      button: 'Resume all',
+      title: (count: number): string => `Resume ${schedules(count)}?`,
+      help: 'They fire again, whoever has suspended them.',
+      none: 'No suspended schedule fits.',
+      done: (count: number): string => `${schedules(count)} resumed.`,
+    },
+    left: (count: number): string => `${schedules(count)} left:`,
+  },
+};

@@ -1,0 +1,40 @@
+import type { enSearch } from './en-search.js';
+
+const schedules = (count: number): string => `${count.toLocaleString('zh-CN')} 个定时计划`;
+
+/** 中文：按文本搜索，以及对搜索结果的批量操作。 */
+export const zhSearch = {
+  search: {
+    contains: '包含',
+    inRuns: '任务、类型或消息',
+    inSchedules: '任务、类型或分组',
+    inPayloads: '同时搜索任务数据',
+    runsWith: '包含此文本的运行',
+    schedulesWith: '包含此文本的定时计划',
+    asPart: (text) => `查找所有包含“${text}”的运行`,
+    itsSchedules: '符合此搜索的定时计划',
+    itsRuns: '符合此搜索的运行',
+    next: '即将触发',
+    overdue: '已逾期',
+    mayBeMore: '下一页可能还有符合条件的结果。',
+    tooOld: '此搜索需要 0.14.0 或更高版本的 JobTracker 和网关。',
+    tooMany: (most) => `符合条件的超过 ${most.toLocaleString('zh-CN')} 个，未做任何更改。请缩小筛选范围。`,
+  },
+  changeAll: {
+    suspend: {
+      button: '全部暂停',
+      title: (count) => `暂停 ${schedules(count)}？`,
+      help: '恢复之前不再触发。等待中的运行将被取消，正在执行的会继续。',
+      none: '没有符合条件且已启用的定时计划。',
+      done: (count) => `已暂停 ${schedules(count)}。`,
+    },
+    resume: {
+      button: '全部恢复',
+      title: (count) => `恢复 ${schedules(count)}？`,
+      help: '无论由谁暂停，它们都将重新触发。',
+      none: '没有符合条件且已暂停的定时计划。',
+      done: (count) => `已恢复 ${schedules(count)}。`,
+    },
+    left: (count) => `还剩 ${schedules(count)}：`,
+  },
+} satisfies typeof enSearch;

@@ -1,0 +1,92 @@
+import { GroupSet } from '../../../shared/access/group-set.js';
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import { quoted } from '../../../shared/errors/quoted.js';
+import type { ListSchedulesRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListSchedulesRequest.js';
+import type { ListSchedulesResponse } from '../../../shared/grpc/generated/lts/v1/ListSchedulesResponse.js';
+import type { GroupChoice } from '../queue/group-choice.js';
+import type { ScheduleQueries, ScheduleRow } from '../queue/queue-store.js';
+import { chosenGroups } from './chosen-groups.js';
+import { fromPageToken, toListedSchedule, toPageToken } from './schedule-views.js';
+import { TextSearch } from './text-search.js';
+import { withJobs } from './with-jobs.js';
+
+type Store = Pick<ScheduleQueries, 'listSchedules' | 'listNextSchedules' | 'findSchedule'>;
+
+/** Pages that one call reads to pass over what is not wanted, and their rows. */
+const mostPages = 20;
+const mostRows = 1_000;
+/** A fire that is later than this is overdue. */
+const lateMs = 60_000;
+
+const states: Readonly<Record<string, ScheduleRow['state']>> = {
+  SCHEDULE_STATE_ACTIVE: 'ACTIVE',
+  SCHEDULE_STATE_SUSPENDED: 'SUSPENDED',
+};
+
+/** An order of schedules. Only its last page is short. */
+interface Order {
+  read: (token: string, limit: number) => Promise<ScheduleRow[]>;
+  tokenOf: (row: ScheduleRow) => string;
+}
+
+/** Returns a page of the matching schedules. */
+export async function listSchedules(
+  store: Store,
+  request: ListSchedulesRequest__Output,
+  now: number,
+): Promise<ListSchedulesResponse> {
+  const limit = request.page_size === 0 ? 100 : request.page_size;
+  const groups = chosenGroups(request.node_group, request.node_groups);
+  const state = states[request.state];
+  const isByTime = request.by_next_time || request.overdue;
+  const filtered = isByTime || request.text !== '';
+  if (isByTime && state === 'SUSPENDED') return { schedules: [], filtered };
+  const order = isByTime
+    ? byTime(store, groups, request.overdue ? now - lateMs : Infinity)
+    : byName(store, groups, state);
+  const chosen = new GroupSet((groups || '*').split(','));
+  const wanted = new TextSearch(request.text);
+  const found: ScheduleRow[] = [];
+  let token = request.page_token;
+  for (let pages = 0; pages < mostPages && found.length < limit; pages++) {
+    const size = pages === 0 ? limit : mostRows;
+    const rows = await order.read(token, size);
+    found.push(...rows.filter((row) => chosen.has(row.nodeGroup) && wanted.isIn(row.taskId, row.type, row.nodeGroup)));
+    const last = rows[size - 1];
+    token = last === undefined ? '' : order.tokenOf(last);
+    if (token === '') break;
+  }
+  const first = found.slice(0, limit);
+  const shown = request.with_jobs
+    ? await withJobs(first, ({ nodeGroup, taskId }) => store.findSchedule(nodeGroup, taskId))
+    : first;
+  const last = shown.at(-1);
+  return {
+    schedules: shown.map(toListedSchedule),
+    next_page_token: last !== undefined && shown.length < found.length ? order.tokenOf(last) : token,
+    filtered,
+  };
+}
+
+function byName(store: Store, nodeGroup: GroupChoice, state: ScheduleRow['state'] | undefined): Order {
+  return {
+    read: (token, limit) => store.listSchedules({ nodeGroup, state, after: fromPageToken(token), limit }),
+    tokenOf: toPageToken,
+  };
+}
+
+function byTime(store: Store, nodeGroup: GroupChoice, before: number): Order {
+  return {
+    read: async (token, limit) => {
+      if (!/^(\d{1,16}\/\d{1,16})?$/.test(token))
+        throw new LtsError(
+          'INVALID_ARGUMENT',
+          `page_token is ${quoted(token)}; use next_page_token of the page before`,
+        );
+      const [nextAt = 0, sched = 0] = token.split('/').map(Number);
+      const rows = await store.listNextSchedules(nodeGroup, { nextAt, sched }, limit);
+      return rows.filter((row) => (row.nextAt ?? Infinity) < before);
+    },
+    tokenOf: ({ nextAt, sched }) => `${nextAt}/${sched}`,
+  };
+}

@@ -1,0 +1,36 @@
+import { readGivenFields } from '../../../shared/grpc/job-codec.js';
+
+/** Many JSON writers escape all letters beyond ASCII, and some escape slashes. */
+const jsonEscape = /\\u([0-9a-f]{4})|\\\//gi;
+
+/** The form in which texts are compared. Lower case alone has two letters for the Greek sigma. */
+function folded(text: string): string {
+  return text.toLowerCase().normalize().replaceAll('ς', 'σ');
+}
+
+function unescaped(text: string): string {
+  return text.replaceAll(jsonEscape, (_, code?: string) =>
+    code === undefined ? '/' : String.fromCharCode(Number.parseInt(code, 16)),
+  );
+}
+
+/** Looks for a text as it was typed, in any case. No character is a wildcard. */
+export class TextSearch {
+  readonly #wanted: string;
+
+  constructor(text: string) {
+    this.#wanted = folded(text);
+  }
+
+  /** Whether one of the texts contains it. All contain the empty text. */
+  isIn(...texts: readonly string[]): boolean {
+    const has = (text: string): boolean => folded(text).includes(this.#wanted);
+    return this.#wanted === '' || texts.some((text) => has(text) || (text.includes('\\') && has(unescaped(text))));
+  }
+
+  /** Looks at payload and parameters only: a search must not give away the secrets of scripts and calls. */
+  isInJob(bytes: Buffer): boolean {
+    const { payload, ext_params: params } = readGivenFields(bytes);
+    return this.isIn(payload.toString(), ...Object.entries(params).map(([name, value]) => `${name}=${value}`));
+  }
+}
