@@ -83,6 +83,19 @@ export function failures(bench: () => StoreBench): void {
     });
   });
 
+  it.each([
+    ['in the night before', released - 13 * hourMs, released + 11 * hourMs],
+    ['in the minute of the release', released + 1_000, released + 9_000],
+  ])('names the release if the last run before it succeeded %s', async (_, succeededAt, failedAt) => {
+    const open = await OpenStore.of(bench().connect());
+    const seq = await open.running({ type: 'invoice', createdAt: succeededAt, dueAt: succeededAt });
+    await open.one(finish(seq, { at: succeededAt }));
+    await open.store.statistics.noteRelease({ nodeGroup: 'group', name: '2.0', firstAt: released + 5_000 });
+    await failed(open, 'a', failedAt);
+    const { causes } = await listFailures({ store: open.store, searches }, failuresRequest, failedAt + hourMs);
+    expect(causes).toMatchObject([{ release: { name: '2.0' } }]);
+  });
+
   it('names no release when the cause is older, or may be', async () => {
     const open = await OpenStore.of(bench().connect());
     await open.store.statistics.noteRelease({ nodeGroup: 'group', name: '2.0', firstAt: released });

@@ -31,6 +31,8 @@ const mostWithEvidence = 50;
 interface Cause {
   newest: InstanceRow;
   count: number;
+  /** How many of them are parts of runs. */
+  parts: number;
   firstAt: number;
   /** Number of runs by their group and type. */
   types: Map<string, number>;
@@ -71,7 +73,7 @@ export async function listFailures(
     // No release of workers makes trackers miss a time.
     if (cause.newest.state === 'MISSED') return undefined;
     const [{ node_group: group, type } = { node_group: '', type: '' }] = typesOf(cause);
-    return evidenceOf(store.statistics, { nodeGroup: group, type, firstAt: cause.firstAt, knownFrom }, releases, now);
+    return evidenceOf(store, { nodeGroup: group, type, firstAt: cause.firstAt, knownFrom }, releases, now);
   };
   const shown = sorted.slice(0, limit);
   const known = await Promise.all(shown.slice(0, mostWithEvidence).map(([, cause]) => evidence(cause)));
@@ -86,9 +88,17 @@ function add(causes: Map<string, Cause>, row: InstanceRow, range: TimeRange): vo
   const id = causeOf(row);
   const known = causes.get(id);
   const counts = known?.counts ?? Array.from({ length: partsOfRange }, () => 0);
-  const cause = known ?? { newest: row, count: 0, firstAt: row.endedAt, types: new Map<string, number>(), counts };
+  const cause = known ?? {
+    newest: row,
+    count: 0,
+    parts: 0,
+    firstAt: row.endedAt,
+    types: new Map<string, number>(),
+    counts,
+  };
   causes.set(id, cause);
   cause.count++;
+  if (row.parent !== undefined) cause.parts++;
   if (row.endedAt > cause.newest.endedAt) cause.newest = row;
   cause.firstAt = Math.min(cause.firstAt, row.endedAt);
   const type = `${row.nodeGroup}\n${row.type}`;
@@ -117,6 +127,7 @@ function toCause(id: string, cause: Cause, evidence: Evidence | undefined): Fail
     first_at: firstAt,
     last_at: newest.endedAt,
     instance_id: newest.id,
+    parent: cause.parts === count ? (newest.parent ?? '') : '',
     types: typesOf(cause).slice(0, mostTypes),
     counts,
     succeeded_since: evidence?.succeededSince ?? 0,

@@ -1,12 +1,15 @@
 import { hourMs, minuteMs, type SeenRelease, type StatisticsStore, type Stretch } from '../queue/statistics-store.js';
+import type { StatusStore } from '../queue/status-store.js';
 import { RunCounts } from './run-counts.js';
 
 /** How long minutes are kept, with some room for clocks that differ. */
 export const minutesKeptMs = 47 * hourMs;
-/** A release is looked at if the failures began within this time after it. */
+/** A release is looked at if the failures began within this time after it, or if all since then are known. */
 const soonMs = hourMs;
 /** How long before a release runs must have succeeded, by the stretches that are read. */
 const beforeMs: Readonly<Record<Stretch, number>> = { [minuteMs]: 2 * hourMs, [hourMs]: 24 * hourMs };
+
+type Store = Pick<StatusStore, 'listInstances'> & { statistics: StatisticsStore };
 
 /** Failures of one cause, by the type that fails most often. */
 export interface Failing {
@@ -30,19 +33,20 @@ export interface Evidence {
  * failure before the release, and none after it.
  */
 export async function evidenceOf(
-  store: StatisticsStore,
+  store: Store,
   failing: Failing,
   releases: readonly SeenRelease[],
   now: number,
 ): Promise<Evidence> {
   const { nodeGroup, firstAt, knownFrom } = failing;
   const last = releases.find((each) => each.nodeGroup === nodeGroup && each.firstAt <= firstAt);
-  const isSoon = last !== undefined && firstAt - last.firstAt < soonMs;
+  const isSuspect = last !== undefined && (firstAt - last.firstAt < soonMs || knownFrom <= last.firstAt);
   const [succeededSince, withRelease] = await Promise.all([
-    succeededFrom(store, failing, firstAt, now),
-    isSoon ? succeededFrom(store, failing, last.firstAt, now) : undefined,
+    succeededFrom(store.statistics, failing, firstAt, now),
+    isSuspect ? succeededFrom(store.statistics, failing, last.firstAt, now) : undefined,
   ]);
-  const isBroken = isSoon && withRelease === 0 && (await hadWorked(store, failing, last.firstAt, { knownFrom, now }));
+  const isBroken =
+    isSuspect && withRelease === 0 && (await hadWorked(store, failing, last.firstAt, { knownFrom, now }));
   return { succeededSince, release: isBroken ? last : undefined };
 }
 
@@ -62,17 +66,25 @@ async function succeededFrom(store: StatisticsStore, type: Failing, from: number
   return parts.reduce((sum, { succeeded }) => sum + succeeded, 0);
 }
 
-/** Whether runs of the type succeeded shortly before a time, and none failed for a cause that may be the same. */
+/** Whether runs of the type succeeded before a time, and none failed for a cause that may be the same. */
 async function hadWorked(
-  store: StatisticsStore,
+  store: Store,
   type: Failing,
   at: number,
   { knownFrom, now }: { knownFrom: number; now: number },
 ): Promise<boolean> {
   const stretch = at < now - minutesKeptMs + beforeMs[minuteMs] ? hourMs : minuteMs;
   const from = at - beforeMs[stretch];
-  const { succeeded, failed } = await endedIn(store, type, { stretch, from, until: at - (at % stretch) });
-  return succeeded > 0 && (failed === 0 || knownFrom <= from);
+  const { succeeded, failed } = await endedIn(store.statistics, type, { stretch, from, until: at - (at % stretch) });
+  if (failed > 0 && knownFrom > from) return false;
+  if (succeeded > 0) return true;
+  // Nightly work last ran long before the release, and the numbers leave out the minute of the release.
+  const { rows } = await store.listInstances({
+    ...{ nodeGroup: type.nodeGroup, type: type.type, taskId: '', states: ['SUCCEEDED', 'FAILED', 'LOST'] },
+    ...{ until: at, before: undefined, limit: 1 },
+  });
+  // As a filter, the empty type stands for all.
+  return rows[0]?.state === 'SUCCEEDED' && rows[0].type === type.type;
 }
 
 async function endedIn(
