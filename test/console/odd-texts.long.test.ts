@@ -63,11 +63,11 @@ beforeAll(async () => {
       {
         node_group: group,
         task_id: `${task}script`,
-        script: { program: odd, text: odd, arguments: [odd], folder: odd },
+        script: { program: odd, text: odd, arguments: [odd], folder: `/${odd}` },
       },
     ])),
   ];
-  expect(runs.filter((run) => run.reason)).toEqual([]);
+  for (const { reason, message } of runs) if (reason) throw new Error(message);
   await eventually(async () => (await client.list({ states: ['FAILED'] })).instances.length === 3);
   await client.submit({ ...job, task_id: task, cron_expression: '0 3 * * *' });
   const name = { node_group: group, task_id: task };
@@ -81,9 +81,10 @@ beforeAll(async () => {
       .split(' ')
       .map((each) => `${each}=${text}`)
       .join('&');
-  const all = filters('group type task worker text state cause range last from to day call who');
+  const all = filters('group type task worker text cause range call who');
   paths = [
     ...listPages,
+    ...['runs?state', 'runs?from', 'schedules?view=day&day', 'again?before'].map((path) => `${path}=${text}`),
     ...runs.map(({ instance_id: id }) => `runs/${id}`),
     ...[schedule, `${schedule}/edit`, `types/${group}/=${text}`, `runs?text=${text}&payloads=1`],
     ...[
@@ -108,7 +109,9 @@ const findFaults = String.raw`[
   ...[...document.querySelectorAll('title, body :not(script)')]
     .filter(({ childNodes }) => [...childNodes].some(({ data }) => /[\u202E\u0007]/.test(data ?? '')))
     .map(({ outerHTML }) => 'hidden characters in ' + outerHTML.slice(0, 60)),
-  ...(document.documentElement.scrollWidth > innerWidth ? ['too wide'] : []),
+  ...(document.documentElement.scrollWidth <= innerWidth ? [] : ['too wide: ' + [...document.querySelectorAll('main *')]
+    .filter((each) => each.scrollWidth > each.clientWidth + 2 && getComputedStyle(each).overflowX === 'visible')
+    .map(({ localName, className }) => localName + '.' + className).join(' ')]),
 ]`;
 
 it.each([1360, 760, 390])('any text in any field stays text on every page, %i pixels wide', async (width) => {

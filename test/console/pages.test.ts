@@ -258,7 +258,7 @@ describe('the console', () => {
       { ...job, task_id: 'later', trigger_time: systemClock.now() + 3_600_000 },
     ]);
     await page.goto(`${cluster.url}runs?group=billing&type=dunning`);
-    await page.getByRole('button', { name: 'Cancel all of them' }).click();
+    await page.getByRole('button', { name: 'Cancel all that fit the filter' }).click();
     await page.getByRole('checkbox', { name: 'Waiting 1' }).click();
     await page.getByRole('button', { name: 'Cancel the run' }).waitFor();
     await page.getByRole('checkbox', { name: 'Waiting 1' }).click();
@@ -271,11 +271,11 @@ describe('the console', () => {
   it('cancels everything that fits a filter, after it has said what that is', async () => {
     const { page } = tab;
     await page.goto(`${cluster.url}runs?state=waiting&group=mail`);
-    await page.getByRole('button', { name: 'Cancel all of them' }).click();
+    await page.getByRole('button', { name: 'Cancel all that fit the filter' }).click();
     await page.getByRole('dialog').getByText('reminder/441').waitFor();
     await page.getByRole('button', { name: 'Cancel the run' }).click();
     await shows('1 run cancelled.', 'Nothing fits the filter');
-    expect(await page.evaluate('document.activeElement.textContent')).toBe('Cancel all of them…');
+    expect(await page.evaluate('document.activeElement.textContent')).toBe('Cancel all that fit the filter…');
     expect(await cluster.client.get({ node_group: 'mail', task_id: 'reminder/441' })).toMatchObject({
       state: 'INSTANCE_STATE_CANCELLED',
     });

@@ -1,5 +1,6 @@
 import { useSignalEffect } from '@preact/signals';
 import type { JSX } from 'preact';
+import { visible } from './format.js';
 import { Frame } from './parts/frame.js';
 import { Jump } from './parts/jump.js';
 import { KeyHelp } from './parts/keys.js';
@@ -18,6 +19,7 @@ import { Runs } from './pages/runs.js';
 import { Schedule } from './pages/schedule.js';
 import { Schedules } from './pages/schedules.js';
 import { Type, Types } from './pages/types.js';
+import { UnknownFilter, unknownFilter } from './pages/unknown-filter.js';
 import { place } from './state/address.js';
 import { preferences } from './state/preferences.js';
 import { session } from './state/session.js';
@@ -42,7 +44,7 @@ function pageAt(path: string): { title: string; page: JSX.Element } {
     case 'runs':
       return second === ''
         ? { title: t.pages.runs, page: <Runs /> }
-        : { title: t.run, page: <Run key={key} id={second} /> };
+        : { title: t.run, page: <Run key={key} id={second.trim().toLowerCase()} /> };
     case 'schedules':
       if (third === '') return { title: t.pages.schedules, page: <Schedules /> };
       return {
@@ -95,10 +97,11 @@ export function App(): JSX.Element {
   });
   if (session.value === undefined) return <Login />;
   const { title, page } = pageAt(place.value.path);
-  document.title = `${title} · LTS`;
+  const unknown = unknownFilter(place.value);
+  document.title = `${visible(title)} · LTS`;
   return (
     <>
-      <Frame>{page}</Frame>
+      <Frame>{unknown === undefined ? page : <UnknownFilter name={unknown} />}</Frame>
       <Questions />
       <Jump />
       <KeyHelp />

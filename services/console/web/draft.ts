@@ -1,6 +1,6 @@
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { parseDuration, formatDuration } from '../../../shared/time/duration.js';
-import { fromBase64, textOfBytes, toBase64 } from './payload.js';
+import { fromBase64, jsonProblem, textOfBytes, toBase64 } from './payload.js';
 import { type Job, num, type Request } from './state/calls.js';
 import { t } from './texts/texts.js';
 import { namedSteps, problemOf, type StepDraft, stepDrafts } from './workflow/step-drafts.js';
@@ -163,6 +163,15 @@ export function jobOf(draft: Draft): NewJob {
     ...(draft.timeout.trim() === '' ? {} : { execution_timeout: durationOf(draft.timeout, t.timeout) }),
     ...(priority === undefined ? {} : { priority }),
   };
+}
+
+/** What is allowed in a draft, but more often a slip. */
+export function doubtsAbout(draft: Draft, before: Draft, now: number): string[] {
+  const problem = draft.payload === before.payload ? undefined : jsonProblem(draft.payload ?? '');
+  return [
+    ...(problem === undefined ? [] : [t.invalidJson(problem)]),
+    ...(draft.when === 'at' && Date.parse(draft.at) < now ? [t.timeHasPassed] : []),
+  ];
 }
 
 /** The names and values of the fields of a job. Those of a policy count one by one, since a form shows only some of them. */

@@ -118,5 +118,5 @@ export function shortened(text: string, length = 300): string {
     .slice(0, length * 2)
     .replaceAll(/\s+/g, ' ')
     .trim();
-  return visible(line.length <= length ? line : `${line.slice(0, length)}…`);
+  return line.length <= length ? line : `${line.slice(0, length)}…`;
 }

@@ -1,5 +1,6 @@
-import { render } from 'preact';
+import { options, render } from 'preact';
 import { App } from './app.js';
+import { visible } from './format.js';
 import { listenToKeys } from './parts/keys.js';
 import { followLinks } from './state/address.js';
 import { send } from './state/call.js';
@@ -21,6 +22,17 @@ async function readSession(): Promise<void> {
   }
 }
 
+/** Escapes hidden characters in every text that is drawn: names of users reach pages within many messages. */
+function showHiddenCharacters(): void {
+  const others = options.vnode?.bind(options);
+  options.vnode = (node) => {
+    // Preact keeps the text of a text node in its props.
+    if (typeof node.props === 'string') Object.assign(node, { props: visible(node.props) });
+    others?.(node);
+  };
+}
+
+showHiddenCharacters();
 document.documentElement.dataset['theme'] = preferences.value.theme;
 await Promise.all([loadTexts(preferences.value.language), readSession()]);
 if (session.value !== undefined) {

@@ -20,17 +20,38 @@ export function textOfBytes(bytes: Uint8Array): string | undefined {
   }
 }
 
-/** JSON with a line for each value; undefined if the text is no object or list. */
-export function prettyJson(text: string): string | undefined {
+/** Whether a text begins as an object or a list does. */
+export function looksLikeJson(text: string): boolean {
+  return /^\s*[{[]/.test(text);
+}
+
+/** Why a text that looks like JSON is none. */
+export function jsonProblem(text: string): string | undefined {
   try {
-    const value: unknown = JSON.parse(text);
-    if (typeof value !== 'object' || value === null) return undefined;
-    // Large numbers would lose digits on the way.
-    const pretty = JSON.stringify(value, undefined, 2);
-    return JSON.stringify(value) === text.replaceAll(/\s/g, '') || !/\d{16}/.test(text) ? pretty : undefined;
-  } catch {
+    if (looksLikeJson(text)) JSON.parse(text);
     return undefined;
+  } catch (error) {
+    return error instanceof Error ? error.message : '';
   }
+}
+
+const mostIndents = 20;
+
+/**
+ * JSON with a line for each value; undefined if the text is no object or list. Numbers and the order of keys stay as they
+ * are written, which parsing would change.
+ */
+export function prettyJson(text: string): string | undefined {
+  if (!looksLikeJson(text) || jsonProblem(text) !== undefined) return undefined;
+  let depth = 0;
+  const line = (step: number): string => `\n${'  '.repeat(Math.min((depth += step), mostIndents))}`;
+  return text.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"|\{\}|\[\]|[{}[\],:]|\s+/g, (token) => {
+    if (token.startsWith('"')) return JSON.stringify(JSON.parse(token));
+    if (token === '{' || token === '[') return token + line(1);
+    if (token === '}' || token === ']') return line(-1) + token;
+    if (token === ',') return token + line(0);
+    return token === ':' ? ': ' : token.trim();
+  });
 }
 
 /** Lines of 16 bytes: place, hexadecimal, characters. */

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { shortened, visible } from '../format.js';
+import { shortened } from '../format.js';
 import { Loaded } from '../parts/loaded.js';
 import { type CsvColumn, csvTime, saveCsv } from '../parts/save-csv.js';
 import { Field, Span, timesOf } from '../parts/run-filters.js';
@@ -71,9 +71,7 @@ function Raw({ entry }: { entry: Entry }): JSX.Element {
   return (
     <details class="raw">
       <summary>{t.rawForm}</summary>
-      <pre class="block">
-        {visible([method, after, before && `${t.insteadOf} ${before}`].filter(Boolean).join('\n'))}
-      </pre>
+      <pre class="block">{[method, after, before && `${t.insteadOf} ${before}`].filter(Boolean).join('\n')}</pre>
     </details>
   );
 }
@@ -83,7 +81,7 @@ function sentenceOf(entry: Entry): string {
   const { method = '', target = '', node_group: group = '', jobs, reason } = entry;
   if (num(jobs) > 0) return t.didSubmit(num(jobs), group);
   const words = t.changes[method];
-  const what = { target: visible(target), group: visible(group), isJob: target !== '' };
+  const what = { target: target, group: group, isJob: target !== '' };
   if (words === undefined) return [method, what.target, what.group].filter(Boolean).join(' ');
   return (reason === undefined ? words.done(what) : words.failed(what)).trim();
 }
@@ -110,12 +108,12 @@ function Change({ entry }: { entry: Entry }): JSX.Element {
             <span class="soft">{address}</span>
           ) : (
             <a href={addressOf('audit', { caller })} title={address}>
-              {visible(caller)}
+              {caller}
             </a>
           )}{' '}
           {href === undefined ? sentence : <a href={href}>{sentence}</a>}
         </p>
-        {message !== '' && <p class="warn">{visible(message)}</p>}
+        {message !== '' && <p class="warn">{message}</p>}
         <Fields entry={entry} />
         <Raw entry={entry} />
       </div>

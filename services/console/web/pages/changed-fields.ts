@@ -1,4 +1,4 @@
-import { formatDuration, formatExactly, visible } from '../format.js';
+import { formatDuration, formatExactly } from '../format.js';
 import { t } from '../texts/texts.js';
 
 /** A field that a change was about, with its texts before and after. */
@@ -33,10 +33,10 @@ function textOf(value: unknown, name = ''): string {
   if (typeof value === 'number') return value >= earliest ? formatExactly(value) : String(value);
   if (typeof value === 'string') {
     const state = value.replace('INSTANCE_STATE_', '');
-    return state === value ? visible(value) : (t.states[state as 'FAILED'] ?? state);
+    return state === value ? value : (t.states[state as 'FAILED'] ?? state);
   }
   if (Array.isArray(value)) return value.map((each) => textOf(each)).join(', ');
-  return visible(JSON.stringify(value));
+  return JSON.stringify(value);
 }
 
 /** The fields of an audited call, side by side. A field that was reset has no text afterwards. */

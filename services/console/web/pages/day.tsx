@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { formatCount, formatTime, visible } from '../format.js';
+import { formatCount, formatTime } from '../format.js';
 import { Bars } from '../parts/bars.js';
 import { Loaded } from '../parts/loaded.js';
 import { type Column, Table } from '../parts/table.js';
@@ -20,7 +20,7 @@ const columns = (): Column<Forecast>[] => [
     title: t.task,
     cell: ({ node_group: group = '', task_id: task = '' }) => (
       <a class="main" href={scheduleAddress(group, task)}>
-        {visible(task)}
+        {task}
       </a>
     ),
   },

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { formatCount, formatDuration, visible } from '../format.js';
+import { formatCount, formatDuration } from '../format.js';
 import { Bars } from '../parts/bars.js';
 import { causeText } from '../parts/cause-name.js';
 import { Action, textOf } from '../parts/dialog.js';
@@ -7,9 +7,9 @@ import { Icon } from '../parts/icon.js';
 import { Loaded } from '../parts/loaded.js';
 import { notify } from '../parts/notice.js';
 import { runAllAgain } from '../parts/mass-actions.js';
-import { Field, Span, timesOf } from '../parts/run-filters.js';
+import { Field, minuteText, Span, timesOf } from '../parts/run-filters.js';
 import { Ago, Time } from '../parts/text.js';
-import { addressOf, place } from '../state/address.js';
+import { addressOf, place, runAddress } from '../state/address.js';
 import { type Cause, num } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
@@ -17,11 +17,37 @@ import { t } from '../texts/texts.js';
 /** With this number of types, the cause may have further ones. */
 const mostTypes = 10;
 
+/** The failures that a page shows. Links and buttons concern the same ones. */
+interface Filter {
+  node_group: string;
+  type: string;
+  time_from: number;
+  time_before: number;
+}
+
+function runAgain({ type, time_from: from, time_before: before }: Filter, groups: readonly string[], cause = ''): void {
+  runAllAgain(groups.filter(Boolean), {
+    filter: { task_id: '', type, task_tracker: '', cause },
+    endedFrom: from,
+    endedBefore: before,
+  }).catch((error: unknown) => notify({ text: textOf(error), isBad: true }));
+}
+
+function runsOf(
+  { cause, parent }: Cause,
+  { node_group: group, type, time_from: start, time_before: end }: Filter,
+): string {
+  const [from, to] = [start, end].map((at) => (at === 0 ? '' : minuteText(at)));
+  return addressOf('runs', { state: 'failed', cause, group, type, from, to, parts: parent && '1' });
+}
+
 /** One cause or many, and since what? */
 export function Failures(): JSX.Element {
   const { query } = place.value;
   const queues = useWatch('AdminService/ListQueues', {}).data?.queues ?? [];
   const filter = { node_group: query.get('group') ?? '', type: query.get('type') ?? '', ...timesOf(query, '24h') };
+  // Without a start the list has the last 24 hours, whereas a retry would take all.
+  filter.time_from ||= Math.floor((filter.time_before || Date.now()) / 60_000 - 24 * 60) * 60_000;
   const all = useWatch('StatisticsService/ListFailures', filter);
   const isSearching = all.data === undefined || all.isOld;
   // Of very many failures, the newest ones are there at once.
@@ -31,6 +57,13 @@ export function Failures(): JSX.Element {
     <>
       <header class="page-head">
         <h1>{t.pages.failures}</h1>
+        <Action
+          method="JobService/RetryJobs"
+          group={filter.node_group || undefined}
+          onClick={() => runAgain(filter, [filter.node_group])}
+        >
+          {t.allAgain}
+        </Action>
       </header>
       <form class="fields filters-row" onSubmit={(event) => event.preventDefault()}>
         <Field name="group" label={t.group} values={queues.map((queue) => queue.node_group ?? '')} />
@@ -45,7 +78,7 @@ export function Failures(): JSX.Element {
                 <Icon name="check" /> {t.noFailures}
               </p>
             ) : (
-              <CauseList causes={causes} since={filter.time_from} />
+              <CauseList causes={causes} filter={filter} />
             )}
             {num(more) > 0 && <p class="hint">{t.moreCauses(num(more))}</p>}
             {num(searched) > 0 && (
@@ -62,40 +95,33 @@ export function Failures(): JSX.Element {
 }
 
 /** Causes of failures, a row for each. */
-export function CauseList({ causes, since }: { causes: readonly Cause[]; since: number }): JSX.Element {
+export function CauseList({ causes, filter }: { causes: readonly Cause[]; filter: Filter }): JSX.Element {
   return (
     <ul class="cause-list">
       {causes.map((cause) => (
-        <CauseRow key={cause.cause} cause={cause} since={since} />
+        <CauseRow key={cause.cause} cause={cause} filter={filter} />
       ))}
     </ul>
   );
 }
 
-function CauseRow({ cause, since }: { cause: Cause; since: number }): JSX.Element {
+function CauseRow({ cause, filter }: { cause: Cause; filter: Filter }): JSX.Element {
   const { cause: id = '', message = '', state, types = [], counts = [] } = cause;
   const groups = [...new Set(types.map(({ node_group: group = '' }) => group))];
-  const last = place.value.query.get('last') ?? '24h';
   const text = causeText({ state: `INSTANCE_STATE_${state as 'FAILED'}`, message });
-  const again = (): void => {
-    // Of very many types not all are named.
-    const chosen = types.length < mostTypes ? groups : [];
-    const filter = { task_id: '', type: '', task_tracker: '', cause: id };
-    runAllAgain(chosen, { filter, endedFrom: since, endedBefore: 0 }).catch((error: unknown) =>
-      notify({ text: textOf(error), isBad: true }),
-    );
-  };
+  // Of very many types not all are named.
+  const again = (): void => runAgain(filter, types.length < mostTypes ? groups : [filter.node_group], id);
   return (
     <li data-row>
       <strong class="count">{formatCount(num(cause.count))}</strong>
       <div class="what">
-        <a class="main" href={addressOf('runs', { state: 'failed', cause: id, last })}>
+        <a class="main" href={runsOf(cause, filter)}>
           {text}
         </a>
         <p class="soft">
           {types
             .slice(0, 3)
-            .map(({ type = '', node_group: group }) => `${visible(type) || t.standardType} · ${group}`)
+            .map(({ type = '', node_group: group }) => `${type || t.standardType} · ${group}`)
             .join(', ')}
           {types.length > 3 && ` ${t.andMore(types.length - 3)}`}
         </p>
@@ -105,14 +131,20 @@ function CauseRow({ cause, since }: { cause: Cause; since: number }): JSX.Elemen
       <span class="when">
         <Ago at={num(cause.last_at)} />
       </span>
-      <Action
-        method="JobService/RetryJobs"
-        group={groups.length === 1 ? groups[0] : undefined}
-        class="small"
-        onClick={again}
-      >
-        {t.runAgain}…
-      </Action>
+      {cause.parent !== undefined ? (
+        <a class="button small" title={t.search.ofParts} href={runAddress(cause.parent)}>
+          {t.openRun}
+        </a>
+      ) : (
+        <Action
+          method="JobService/RetryJobs"
+          group={groups.length === 1 ? groups[0] : undefined}
+          class="small"
+          onClick={again}
+        >
+          {t.runAgain}…
+        </Action>
+      )}
     </li>
   );
 }
@@ -120,7 +152,7 @@ function CauseRow({ cause, since }: { cause: Cause; since: number }): JSX.Elemen
 /** Since when something fails, and what is known about why. */
 function Began({ cause }: { cause: Cause }): JSX.Element {
   const { first_at: first, release, succeeded_since: succeeded, types: [type] = [] } = cause;
-  const name = visible(type?.type ?? '') || t.standardType;
+  const name = (type?.type ?? '') || t.standardType;
   if (release === undefined)
     return (
       <p class="soft">
@@ -131,8 +163,7 @@ function Began({ cause }: { cause: Cause }): JSX.Element {
   const after = formatDuration(num(first) - num(release.first_at));
   return (
     <p class="warn">
-      {t.since} <Time at={num(first)} />,{' '}
-      {t.afterRelease(after, visible(release.name ?? ''), release.node_group ?? '', name)}
+      {t.since} <Time at={num(first)} />, {t.afterRelease(after, release.name ?? '', release.node_group ?? '', name)}
     </p>
   );
 }

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { formatCount, formatDuration, visible } from '../format.js';
+import { formatCount, formatDuration } from '../format.js';
 import { Action, ask } from '../parts/dialog.js';
 import { TextField } from '../parts/field.js';
 import { FirstSteps } from '../parts/first-steps.js';
@@ -222,7 +222,7 @@ function OwedResults(): JSX.Element | null {
             title: t.task,
             cell: ({ result }) => (
               <a class="main" href={runAddress(result?.instance_id ?? '')}>
-                {visible(result?.task_id ?? '')}
+                {result?.task_id ?? ''}
               </a>
             ),
           },
@@ -233,7 +233,7 @@ function OwedResults(): JSX.Element | null {
             title: t.nextTry,
             cell: (entry) => (entry.dead ? t.gaveUp : <Ago at={num(entry.next_at)} />),
           },
-          { name: 'message', title: t.message, cell: (entry) => visible(entry.last_error ?? '') },
+          { name: 'message', title: t.message, cell: (entry) => entry.last_error ?? '' },
         ]}
       />
     </section>

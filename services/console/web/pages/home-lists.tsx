@@ -1,5 +1,4 @@
 import type { JSX } from 'preact';
-import { visible } from '../format.js';
 import { Ago, Lasted, Time } from '../parts/text.js';
 import { addressOf, runAddress, scheduleAddress } from '../state/address.js';
 import { num, type Response } from '../state/calls.js';
@@ -23,7 +22,7 @@ export function RunningNow(): JSX.Element {
         {runs.map((run) => (
           <li key={run.instance_id} data-row>
             <a class="main" href={runAddress(run.instance_id ?? '')}>
-              {visible(run.job?.task_id ?? '')}
+              {run.job?.task_id ?? ''}
             </a>
             <span class="soft">{num(run.progress) > 0 ? `${Math.round(num(run.progress) * 100)} %` : ''}</span>
             <span class="soft">
@@ -60,7 +59,7 @@ export function FiresNext({
           return (
             <li key={`${group} ${task}`} data-row>
               <a class="main" href={scheduleAddress(group, task)}>
-                {visible(task)}
+                {task}
               </a>
               <span class="soft">
                 <Time at={at} />

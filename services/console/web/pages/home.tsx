@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
-import { formatCount, formatDuration, shortened, visible } from '../format.js';
+import { formatCount, formatDuration, shortened } from '../format.js';
 import { FirstSteps } from '../parts/first-steps.js';
 import { History, useFailedLastHour } from '../parts/history.js';
 import { GroupCause } from '../parts/group-cause.js';
@@ -181,10 +181,10 @@ function Failures({ runs }: { runs: readonly Run[] }): JSX.Element | null {
           <li key={key} data-row>
             <StateMark run={first} />
             <a class="main" href={runAddress(first.instance_id ?? '')}>
-              {visible(first.job?.task_id ?? '')}
+              {first.job?.task_id ?? ''}
             </a>
             <span class="soft">
-              {visible(first.job?.type ?? '') || t.standardType} · {first.job?.node_group}
+              {(first.job?.type ?? '') || t.standardType} · {first.job?.node_group}
             </span>
             <span class="why">{stateOf(first) === 'MISSED' ? t.missedHelp : shortened(first.message ?? '', 160)}</span>
             <More first={first} count={more.length} />

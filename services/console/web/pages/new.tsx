@@ -1,13 +1,12 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { changesOf, type Draft, draftOf, emptyDraft, jobOf } from '../draft.js';
-import { visible } from '../format.js';
 import { JobForm } from '../parts/job-form.js';
 import { Loaded } from '../parts/loaded.js';
 import { notify } from '../parts/notice.js';
 import { go, place, runAddress, scheduleAddress } from '../state/address.js';
 import { call } from '../state/call.js';
-import type { Schedule } from '../state/calls.js';
+import type { Job, Schedule } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { whyNot } from '../state/session.js';
 import { t } from '../texts/texts.js';
@@ -44,7 +43,7 @@ export function New(): JSX.Element {
   );
 }
 
-/** Edits a schedule. Somebody else's change in between is never overwritten. */
+/** Edits a schedule. Somebody else's change in between is never overwritten without a question. */
 export function EditSchedule({ group, task }: { group: string; task: string }): JSX.Element {
   const found = useWatch('ScheduleService/GetSchedule', { node_group: group, task_id: task, live_only: true });
   const first = found.data?.schedule;
@@ -52,7 +51,7 @@ export function EditSchedule({ group, task }: { group: string; task: string }): 
     <>
       <header class="page-head">
         <h1>
-          {t.edit}: <span class="name">{visible(task)}</span>
+          {t.edit}: <span class="name">{task}</span>
         </h1>
         <a class="button" href={scheduleAddress(group, task)}>
           {t.back}
@@ -65,18 +64,29 @@ export function EditSchedule({ group, task }: { group: string; task: string }): 
   );
 }
 
+function changedFields({ job: before = {} }: Schedule, { job: after = {} }: Schedule): string[] {
+  return (Object.keys({ ...before, ...after }) as (keyof Job)[]).filter(
+    (name) => name !== 'instance_id' && JSON.stringify(before[name]) !== JSON.stringify(after[name]),
+  );
+}
+
 function Edit(props: { schedule: Schedule; group: string; task: string }): JSX.Element {
   const { group, task } = props;
-  // As it was when the form was opened: the tracker refuses to overwrite what came later.
+  // As it was when the form was opened.
   const [schedule] = useState(props.schedule);
   const before = draftOf(schedule.job ?? {});
   const submit = async (draft: Draft): Promise<void> => {
     const { job, fields } = changesOf(before, draft);
     if (fields.length === 0) throw new Error(t.nothingChanged);
-    const request = { node_group: group, task_id: task, job, fields, version: schedule.version ?? 0 };
+    // The tracker refuses to overwrite a version of which the form has not warned.
+    const request = { node_group: group, task_id: task, job, fields, version: props.schedule.version ?? 0 };
     await call('ScheduleService/UpdateSchedule', request);
     notify({ text: t.saved });
     go(scheduleAddress(group, task));
   };
-  return <JobForm start={before} isSchedule button={t.save} submit={submit} />;
+  const warning =
+    props.schedule.version === schedule.version
+      ? undefined
+      : t.changedMeanwhile(changedFields(schedule, props.schedule).join(', '));
+  return <JobForm start={before} warning={warning} isSchedule button={t.save} submit={submit} />;
 }

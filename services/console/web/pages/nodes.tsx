@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { formatDuration, formatShare, visible } from '../format.js';
+import { formatDuration, formatShare, shortened } from '../format.js';
 import { Action, ask } from '../parts/dialog.js';
 import { Icon } from '../parts/icon.js';
 import { Loaded } from '../parts/loaded.js';
@@ -45,11 +45,11 @@ function About({ node }: { node: Node }): JSX.Element {
   const offset = num(node.clock_offset);
   return (
     <>
-      {node.release !== undefined && <span class="tag">{t.runsRelease(visible(node.release))}</span>}
+      {node.release !== undefined && <span class="tag">{t.runsRelease(node.release)}</span>}
       {node.master && <span class="tag">{t.master}</span>}
       {node.tags?.map((tag) => (
         <span key={tag} class="tag">
-          {visible(tag)}
+          {tag}
         </span>
       ))}
       {num(node.load) > 0 && (
@@ -172,7 +172,7 @@ export function Nodes(): JSX.Element {
         <h1>{t.pages.nodes}</h1>
         {group !== null && (
           <a class="button" href="nodes">
-            {t.group}: {group} <Icon name="cross" />
+            {t.group}: {shortened(group, 24)} <Icon name="cross" />
           </a>
         )}
       </header>

@@ -1,5 +1,4 @@
 import type { JSX } from 'preact';
-import { visible } from '../format.js';
 import { Action, ask } from '../parts/dialog.js';
 import { Loaded } from '../parts/loaded.js';
 import { type Column, Table } from '../parts/table.js';
@@ -48,7 +47,7 @@ function Buttons({ person }: { person: Person }): JSX.Element {
 }
 
 const columns: () => Column<Person>[] = () => [
-  { name: 'task', title: t.userName, cell: ({ name = '' }) => visible(name) },
+  { name: 'task', title: t.userName, cell: ({ name = '' }) => name },
   { name: 'rights', title: t.rights, cell: (person) => <Rights {...person} /> },
   { name: 'when', title: t.changed, cell: (person) => <Time at={num(person.changed_at)} /> },
   { name: 'actions', title: '', cell: (person) => <Buttons person={person} /> },

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
-import { formatCount, visible } from '../format.js';
+import { formatCount } from '../format.js';
 import { CauseName } from '../parts/cause-name.js';
 import { Action, textOf } from '../parts/dialog.js';
 import { Loaded } from '../parts/loaded.js';
@@ -79,7 +79,7 @@ export function Reruns(): JSX.Element {
             {t.rerun.ofCause} <CauseName id={rerun.filter.cause ?? ''} />{' '}
           </>
         )}
-        <span class="soft">{t.inGroups(rerun.groups.map(visible))}</span>
+        <span class="soft">{t.inGroups(rerun.groups)}</span>
       </p>
       <Loaded watched={found}>
         {(results) => (

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { formatExactly, visible } from '../format.js';
+import { formatExactly } from '../format.js';
 import { Action, ask } from '../parts/dialog.js';
 import { Icon } from '../parts/icon.js';
 import { Fact } from '../parts/fact.js';
@@ -46,7 +46,7 @@ function Whole({ run }: { run: RunData }): JSX.Element {
       <header class="page-head">
         <h1>
           <StateMark run={run} />
-          <span class="name">{visible(job.task_id ?? '')}</span>
+          <span class="name">{job.task_id ?? ''}</span>
         </h1>
         <Buttons run={run} />
       </header>
@@ -80,7 +80,7 @@ function Facts({ run }: { run: RunData }): JSX.Element {
       <Fact name={t.group}>
         <a href={addressOf('runs', { group })}>{group}</a>
       </Fact>
-      <Fact name={t.type}>{visible(job.type ?? '') || t.standardType}</Fact>
+      <Fact name={t.type}>{(job.type ?? '') || t.standardType}</Fact>
       {scheduled > 0 && (
         <Fact name={t.scheduledFor}>
           <a href={scheduleAddress(group, task)} title={formatExactly(scheduled)}>
@@ -122,7 +122,7 @@ function Facts({ run }: { run: RunData }): JSX.Element {
 
 function Progress({ run }: { run: RunData }): JSX.Element | null {
   const progress = num(run.progress);
-  const text = visible(run.progress_text ?? '');
+  const text = run.progress_text ?? '';
   if (progress === 0 && text === '') return null;
   return (
     <p class="progress">

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { formatCount, visible } from '../format.js';
+import { formatCount } from '../format.js';
 import { Action, changesMade } from '../parts/dialog.js';
 import { Filters, filterOf, hasFilter } from '../parts/run-filters.js';
 import { cancelAll, cancelFound, runAllAgain, runFoundAgain } from '../parts/mass-actions.js';
@@ -62,7 +62,7 @@ function ForAll(): JSX.Element | null {
   const attempt = (work: Promise<void>): void =>
     void work.catch((error: unknown) => notify({ text: textOf(error), isBad: true }));
   const [from, before] = [Number(filter.time_from ?? 0), Number(filter.time_before ?? 0)];
-  if (query.has('parent')) return null;
+  if (query.has('parent') || query.has('parts')) return null;
   if (choice === 'failed') {
     const { task_id = '', type = '', task_tracker = '', cause = '' } = filter;
     const which = { filter: { task_id, type, task_tracker, cause }, endedFrom: from, endedBefore: before };
@@ -201,7 +201,7 @@ function NothingFound({ next, searched }: { next: string; searched: number }): J
         {next !== '' && <a href={addressOf('runs', { ...query, before: next })}>{t.searchOn}</a>}
         {query['task'] && (
           <a href={addressOf('runs', { ...query, task: undefined, before: undefined, text: query['task'] })}>
-            {t.search.asPart(visible(query['task']))}
+            {t.search.asPart(query['task'])}
           </a>
         )}
         <a href="runs">{t.clearFilter}</a>

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { formatCount, formatFire, formatTime, visible } from '../format.js';
+import { formatCount, formatFire, formatTime } from '../format.js';
 import { firesWhen } from '../firing.js';
 import { JobDetails } from '../parts/job-details.js';
 import { Fact } from '../parts/fact.js';
@@ -32,7 +32,7 @@ export function Schedule({ group, task }: { group: string; task: string }): JSX.
           <header class="page-head">
             <h1>
               <ScheduleMark schedule={schedule} />
-              <span class="name">{visible(task)}</span>
+              <span class="name">{task}</span>
             </h1>
             {num(schedule.ended_at) === 0 && <ScheduleButtons schedule={schedule} />}
           </header>
@@ -73,8 +73,8 @@ function Facts({ schedule, group }: { schedule: ScheduleData; group: string }): 
   return (
     <dl class="facts">
       <Fact name={t.firesColumn}>
-        <span class={isCode ? 'code' : ''}>{visible(text)}</span>{' '}
-        {!isCode && job.cron_expression !== undefined && <span class="code soft">{visible(job.cron_expression)}</span>}
+        <span class={isCode ? 'code' : ''}>{text}</span>{' '}
+        {!isCode && job.cron_expression !== undefined && <span class="code soft">{job.cron_expression}</span>}
       </Fact>
       <Fact name={t.zone}>{job.time_zone ?? 'UTC'}</Fact>
       <Fact name={t.nextTime} class={isOverdue(schedule) ? 'warn' : ''}>
@@ -83,7 +83,7 @@ function Facts({ schedule, group }: { schedule: ScheduleData; group: string }): 
       <Fact name={t.group}>
         <a href={addressOf('runs', { group })}>{group}</a>
       </Fact>
-      <Fact name={t.type}>{visible(job.type ?? '') || t.standardType}</Fact>
+      <Fact name={t.type}>{(job.type ?? '') || t.standardType}</Fact>
       <Fact name={t.runsSoFar}>{formatCount(num(schedule.fire_count))}</Fact>
       {num(schedule.updated_at) > 0 && (
         <Fact name={t.changed}>

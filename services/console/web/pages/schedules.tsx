@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { shortened, visible } from '../format.js';
+import { shortened } from '../format.js';
 import { firesWhen } from '../firing.js';
 import { ChangeAll } from '../parts/all-schedules.js';
 import { FirstSteps } from '../parts/first-steps.js';
@@ -40,7 +40,7 @@ const columns: () => Column<Schedule>[] = () => [
     title: t.task,
     cell: ({ job }) => (
       <a class="main" href={scheduleAddress(job?.node_group ?? '', job?.task_id ?? '')}>
-        {visible(job?.task_id ?? '')}
+        {job?.task_id ?? ''}
       </a>
     ),
   },
@@ -111,7 +111,7 @@ export function Schedules(): JSX.Element {
 type Filter = Request<'ScheduleService/ListSchedules'>;
 
 /** Choices of the list, as they stand in the address. */
-const choices = (): { name: string; title: string; filter: Filter }[] => [
+export const scheduleChoices = (): { name: string; title: string; filter: Filter }[] => [
   { name: '', title: t.all, filter: {} },
   { name: 'active', title: t.scheduleStates.ACTIVE, filter: { state: 'SCHEDULE_STATE_ACTIVE' } },
   { name: 'suspended', title: t.scheduleStates.SUSPENDED, filter: { state: 'SCHEDULE_STATE_SUSPENDED' } },
@@ -124,7 +124,7 @@ function List(): JSX.Element {
   const filter: Filter = {
     node_group: query.get('group') ?? '',
     text: query.get('text') ?? '',
-    ...choices().find(({ name }) => name === query.get('state'))?.filter,
+    ...scheduleChoices().find(({ name }) => name === query.get('state'))?.filter,
   };
   const request = { ...filter, page_size: pageSize, page_token: query.get('after') ?? '' };
   const found = ifSearched(useWatch('ScheduleService/ListSchedules', request), filter);
@@ -175,7 +175,7 @@ function ScheduleFilters({ filter }: { filter: Filter }): JSX.Element {
   return (
     <div class="filters">
       <nav class="choices" aria-label={t.state}>
-        {choices().map(({ name: state, title }) => (
+        {scheduleChoices().map(({ name: state, title }) => (
           <a
             key={state}
             href={addressOf('schedules', { ...rest, state })}

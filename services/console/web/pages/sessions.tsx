@@ -1,6 +1,5 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { visible } from '../format.js';
 import { Action, ask } from '../parts/dialog.js';
 import { Loaded } from '../parts/loaded.js';
 import { notify } from '../parts/notice.js';
@@ -27,13 +26,13 @@ function askEnd({ session_id: id = '', name = '' }: Session): void {
 }
 
 const columns: () => Column<Session>[] = () => [
-  { name: 'task', title: t.userName, cell: ({ name = '' }) => visible(name) },
+  { name: 'task', title: t.userName, cell: ({ name = '' }) => name },
   {
     name: 'device',
     title: t.device,
     cell: (session) => (
       <>
-        {visible(session.device ?? '')} {session.is_current && <span class="tag">{t.thisSession}</span>}
+        {session.device ?? ''} {session.is_current && <span class="tag">{t.thisSession}</span>}
       </>
     ),
   },

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { formatCount, formatDuration, formatShare, visible } from '../format.js';
+import { formatCount, formatDuration, formatShare } from '../format.js';
 import { Bars } from '../parts/bars.js';
 import { FirstSteps } from '../parts/first-steps.js';
 import { History, rangeOf } from '../parts/history.js';
@@ -51,7 +51,7 @@ const columns = (): Column<TypeNumbers>[] => [
     title: t.type,
     cell: ({ node_group: group = '', type = '' }) => (
       <a class="main" href={typeAddress(group, type)}>
-        {visible(type) || t.standardType}
+        {type || t.standardType}
       </a>
     ),
   },
@@ -128,7 +128,7 @@ export function Type({ group, type }: { group: string; type: string }): JSX.Elem
     <>
       <header class="page-head">
         <h1>
-          <span class="name">{visible(type) || t.standardType}</span> <span class="soft">{group}</span>
+          <span class="name">{type || t.standardType}</span> <span class="soft">{group}</span>
         </h1>
         <a class="button" href={addressOf('new', { type, group })}>
           {t.pages.new}
@@ -138,7 +138,7 @@ export function Type({ group, type }: { group: string; type: string }): JSX.Elem
       {causes.length > 0 && (
         <section>
           <h2>{t.whyFailed}</h2>
-          <CauseList causes={causes} since={since} />
+          <CauseList causes={causes} filter={{ node_group: group, type, time_from: since, time_before: 0 }} />
         </section>
       )}
       <section>

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { formatCount, formatExactly, visible } from '../format.js';
+import { formatCount, formatExactly } from '../format.js';
 import { call } from '../state/call.js';
 import { num } from '../state/calls.js';
 import { t } from '../texts/texts.js';
@@ -32,7 +32,7 @@ export function askBackfill(which: { node_group: string; task_id: string }, over
   const midnight = new Date().setHours(0, 0, 0, 0);
   const period: Period = { from: minuteText(midnight - day), to: minuteText(midnight), atOnce: '1', again: false };
   ask({
-    title: t.backfillTitle(visible(which.task_id)),
+    title: t.backfillTitle(which.task_id),
     body: <Fields which={which} period={period} overlaps={overlaps} />,
     button: t.runThem,
     run: async () => {
@@ -55,6 +55,7 @@ function Fields(props: {
     show({ ...period });
   };
   useEffect(() => {
+    if (shown.to !== '' && shown.from >= shown.to) return setFound(t.search.swapped);
     let isOld = false;
     call('ScheduleService/BackfillSchedule', { ...requestOf(which, shown), dry_run: true }).then(
       ({ scheduled_times: times = [], skipped }) => {

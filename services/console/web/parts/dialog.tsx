@@ -56,7 +56,8 @@ export function Dialog(props: {
       class={props.class ?? ''}
       aria-label={props.label}
       onClose={props.onClose}
-      onClick={(event) => event.target === element.current && element.current?.close()}
+      // The second click of a double click on its button lands beside the box.
+      onClick={(event) => event.detail < 2 && event.target === element.current && element.current?.close()}
     >
       <div class="dialog-body">{props.children}</div>
     </dialog>

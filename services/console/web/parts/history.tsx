@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { formatCount, formatDuration, formatTime, visible } from '../format.js';
+import { formatCount, formatDuration, formatTime } from '../format.js';
 import { addressOf, place, setQuery } from '../state/address.js';
 import { num, type Response } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
@@ -192,7 +192,7 @@ function Releases({ series, from, until }: { series: Series; from: number; until
         const x = ((num(at) - from) / (until - from)) * 100;
         return (
           <line key={`${group} ${name}`} x1={x} x2={x} y1={0} y2={100}>
-            <title>{t.releaseOf(visible(name ?? ''), group ?? '', formatTime(num(at)))}</title>
+            <title>{t.releaseOf(name ?? '', group ?? '', formatTime(num(at)))}</title>
           </line>
         );
       })}

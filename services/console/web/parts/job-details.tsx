@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { formatCount, formatDuration, visible } from '../format.js';
+import { formatCount, formatDuration } from '../format.js';
 import { type Job, num } from '../state/calls.js';
 import { whyNot } from '../state/session.js';
 import { t } from '../texts/texts.js';
@@ -21,7 +21,7 @@ export function policiesOf(job: Job): string[] {
     num(job.execution_timeout) > 0 ? t.policy.timeout(formatDuration(num(job.execution_timeout))) : t.policy.noTimeout,
     job.on_worker_loss === 'ON_WORKER_LOSS_FAIL' ? t.policy.atMostOnce : t.policy.atLeastOnce,
     ...(job.priority === undefined ? [] : [t.policy.priority(formatCount(job.priority as number))]),
-    ...(job.need_feedback === true ? [t.policy.feedback(visible(job.submit_node_group ?? ''))] : []),
+    ...(job.need_feedback === true ? [t.policy.feedback(job.submit_node_group ?? '')] : []),
     ...(placement === undefined ? [] : [t.policy.placement]),
     ...(isScheduled
       ? [t.blocking[job.rely_on_prev_cycle === false ? 'CONCURRENT' : blocking] ?? t.blocking.DISCARD_LATER]
@@ -48,8 +48,8 @@ export function JobDetails({ job }: { job: Job }): JSX.Element {
             <dl class="pairs">
               {params.map(([key, value]) => (
                 <div key={key}>
-                  <dt>{visible(key)}</dt>
-                  <dd>{visible(value ?? '')}</dd>
+                  <dt>{key}</dt>
+                  <dd>{value ?? ''}</dd>
                 </div>
               ))}
             </dl>

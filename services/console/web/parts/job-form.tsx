@@ -1,10 +1,10 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Draft } from '../draft.js';
+import { doubtsAbout, type Draft } from '../draft.js';
 import { preferences } from '../state/preferences.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
-import { textOf } from './dialog.js';
+import { ask, textOf } from './dialog.js';
 import { CronField } from './cron-field.js';
 import { TextField } from './field.js';
 import { PayloadField } from './payload.js';
@@ -17,6 +17,8 @@ export function JobForm(props: {
   start: Draft;
   isSchedule?: boolean;
   button: string;
+  /** Has to be confirmed before the form is submitted. */
+  warning?: string | undefined;
   submit: (draft: Draft) => Promise<void>;
 }): JSX.Element {
   const [draft, setDraft] = useState(props.start);
@@ -24,6 +26,14 @@ export function JobForm(props: {
   const change: Change = (changed) => setDraft({ ...draft, ...changed });
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
+    const doubts = doubtsAbout(draft, props.start, Date.now()).concat(props.warning ?? []);
+    if (doubts.length > 0)
+      return ask({
+        title: t.areYouSure,
+        body: doubts.map((doubt) => <p key={doubt}>{doubt}</p>),
+        button: props.button,
+        run: () => props.submit(draft).then(() => undefined),
+      });
     setState({ isBusy: true, failure: '' });
     try {
       await props.submit(draft);
@@ -37,6 +47,11 @@ export function JobForm(props: {
       <What draft={draft} change={change} isFixed={props.isSchedule === true} />
       <When draft={draft} change={change} isSchedule={props.isSchedule === true} />
       <How draft={draft} change={change} />
+      {props.warning !== undefined && (
+        <p class="warn" role="status">
+          {props.warning}
+        </p>
+      )}
       {state.failure !== '' && (
         <p class="failure" role="alert">
           {state.failure}

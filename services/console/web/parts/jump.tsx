@@ -1,7 +1,6 @@
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { visible } from '../format.js';
 import { addressOf, go, runAddress, scheduleAddress } from '../state/address.js';
 import { call } from '../state/call.js';
 import { t } from '../texts/texts.js';
@@ -206,7 +205,7 @@ function Goals(props: {
           onMouseMove={() => props.choose(index)}
         >
           <Icon name={goal.icon} />
-          <span class="name">{visible(goal.text)}</span>
+          <span class="name">{goal.text}</span>
           <span class="soft">{goal.kind}</span>
         </li>
       ))}

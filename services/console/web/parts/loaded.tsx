@@ -1,4 +1,5 @@
 import type { ComponentChildren, JSX } from 'preact';
+import { place } from '../state/address.js';
 import type { Watched } from '../state/live.js';
 import { t } from '../texts/texts.js';
 import { Icon } from './icon.js';
@@ -6,6 +7,11 @@ import { Time } from './text.js';
 
 /** Failures that pass by themselves. All others are answers, such as that there is no such run. */
 const passing = ['unavailable', 'deadline_exceeded', 'resource_exhausted', 'unknown', 'internal'];
+
+function hasSwappedTimes(): boolean {
+  const { from, to } = Object.fromEntries(place.value.query);
+  return from !== undefined && to !== undefined && from >= to;
+}
 
 /** Shows data as soon as it is there. Old data stays, grey, with the time since which there is no newer. */
 export function Loaded<T>({
@@ -20,7 +26,7 @@ export function Loaded<T>({
     return (
       <p class="failure" role="alert">
         <Icon name="warning" />
-        <span>{failure.message}</span>
+        <span>{failure.code === 'invalid_argument' && hasSwappedTimes() ? t.search.swapped : failure.message}</span>
       </p>
     );
   return (

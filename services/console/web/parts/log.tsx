@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { formatCount, formatExactly, formatLogTime, visible } from '../format.js';
+import { formatCount, formatExactly, formatLogTime } from '../format.js';
 import { place, setQuery } from '../state/address.js';
 import { type LogLine, num } from '../state/calls.js';
 import { t } from '../texts/texts.js';
@@ -115,10 +115,10 @@ function Line({ line, hasAttempt }: { line: LogLine; hasAttempt: boolean }): JSX
       <span class="text">
         {colouredParts(line.text ?? '').map(({ text, colour }, index) =>
           colour === '' ? (
-            visible(text)
+            text
           ) : (
             <span key={index} class={colour}>
-              {visible(text)}
+              {text}
             </span>
           ),
         )}

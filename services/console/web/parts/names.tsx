@@ -1,5 +1,4 @@
 import type { JSX } from 'preact';
-import { visible } from '../format.js';
 import type { Run } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 
@@ -10,7 +9,7 @@ export function Names({ of }: { of: readonly Named[] }): JSX.Element {
   return (
     <ul class="names">
       {of.slice(0, 5).map(({ job }, index) => (
-        <li key={index}>{visible(job?.task_id ?? '')}</li>
+        <li key={index}>{job?.task_id ?? ''}</li>
       ))}
       {of.length > 5 && <li>{t.andMore(of.length - 5)}</li>}
     </ul>

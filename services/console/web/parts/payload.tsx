@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { formatSize } from '../format.js';
-import { fromBase64, hexOf, prettyJson, textOfBytes } from '../payload.js';
+import { fromBase64, hexOf, jsonProblem, looksLikeJson, prettyJson, textOfBytes } from '../payload.js';
 import { t } from '../texts/texts.js';
 import { Block, Copy } from './text.js';
 
@@ -37,30 +37,14 @@ export function Payload({ base64 }: { base64: string }): JSX.Element {
 
 /** Edits a payload as text, and says whether it is JSON. */
 export function PayloadField({ value, onChange }: { value: string; onChange: (text: string) => void }): JSX.Element {
-  const looksLikeJson = /^\s*[{[]/.test(value);
-  const problem = looksLikeJson ? jsonProblem(value) : undefined;
+  const problem = jsonProblem(value);
   return (
     <label class="wide">
       <span>{t.payload}</span>
-      <textarea
-        rows={5}
-        spellcheck={false}
-        value={value}
-        onInput={(event) => onChange(event.currentTarget.value)}
-        onBlur={() => looksLikeJson && problem === undefined && onChange(prettyJson(value) ?? value)}
-      />
+      <textarea rows={5} spellcheck={false} value={value} onInput={(event) => onChange(event.currentTarget.value)} />
       <small class={problem === undefined ? '' : 'warn'}>
-        {problem === undefined ? (looksLikeJson ? t.validJson : t.anyText) : t.invalidJson(problem)}
+        {problem === undefined ? (looksLikeJson(value) ? t.validJson : t.anyText) : t.invalidJson(problem)}
       </small>
     </label>
   );
-}
-
-function jsonProblem(text: string): string | undefined {
-  try {
-    JSON.parse(text);
-    return undefined;
-  } catch (error) {
-    return error instanceof Error ? error.message : '';
-  }
 }

@@ -22,7 +22,7 @@ type Choice = keyof typeof choices;
 export const choiceNames = Object.keys(choices) as Choice[];
 
 const hour = 3_600_000;
-const spans: Readonly<Record<string, number>> = { '1h': hour, '24h': 24 * hour, '7d': 7 * 24 * hour };
+export const spans: Readonly<Record<string, number>> = { '1h': hour, '24h': 24 * hour, '7d': 7 * 24 * hour };
 
 /** A time of the address, written as in the zone of the viewer. */
 export function timeOf(text: string | null): number {
@@ -68,6 +68,7 @@ function readFilter(query: URLSearchParams): Request<'AdminService/ListInstances
     task_tracker: text('worker'),
     parent: text('parent'),
     cause: text('cause'),
+    with_parts: query.has('parts'),
     ...(text('text') === '' ? {} : { text: text('text'), in_payloads: query.has('payloads') }),
     page_token: text('before'),
     states,
@@ -131,7 +132,7 @@ export function Filters({ queues, first }: { queues: readonly Queue[]; first: Ru
       {query.has('cause') && (
         <p class="of-cause">
           {t.ofCause}: <CauseName id={query.get('cause') ?? ''} known={first} />{' '}
-          <a class="quiet" href={addressOf('runs', { ...rest, cause: undefined })}>
+          <a class="quiet" href={addressOf('runs', { ...rest, cause: undefined, parts: undefined })}>
             {t.anyCause}
           </a>
         </p>

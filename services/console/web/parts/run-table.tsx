@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { formatCount, shortened, visible } from '../format.js';
+import { formatCount, shortened } from '../format.js';
 import { addressOf, runAddress } from '../state/address.js';
 import { num, type Queue, type Run } from '../state/calls.js';
 import { now } from '../state/time.js';
@@ -95,7 +95,7 @@ const columns = (
     title,
     cell: (run) => (
       <a class="main" href={runAddress(run.instance_id ?? '')}>
-        {visible(nameOf(run))}
+        {nameOf(run)}
       </a>
     ),
   },
@@ -104,7 +104,7 @@ const columns = (
     title: t.type,
     cell: ({ job }) => (
       <a class="soft" href={addressOf('runs', { type: job?.type, group: job?.node_group })}>
-        {visible(job?.type ?? '') || t.standardType}
+        {(job?.type ?? '') || t.standardType}
       </a>
     ),
   },

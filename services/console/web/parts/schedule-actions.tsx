@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { formatCount, visible } from '../format.js';
+import { formatCount } from '../format.js';
 import { go, runAddress, scheduleAddress } from '../state/address.js';
 import { call } from '../state/call.js';
 import { num, type Schedule } from '../state/calls.js';
@@ -20,11 +20,11 @@ async function trigger(which: Which): Promise<void> {
 
 async function resume(which: Which): Promise<void> {
   await call('ScheduleService/ResumeSchedule', which);
-  notify({ text: t.resumed(visible(which.task_id)) });
+  notify({ text: t.resumed(which.task_id) });
 }
 
 function suspend(which: Which): void {
-  const name = visible(which.task_id);
+  const name = which.task_id;
   ask({
     title: t.suspendTitle(name),
     body: <p>{t.suspendHelp}</p>,
@@ -40,7 +40,7 @@ function suspend(which: Which): void {
 }
 
 function remove(which: Which): void {
-  const name = visible(which.task_id);
+  const name = which.task_id;
   ask({
     title: t.deleteTitle(name),
     body: <p>{t.deleteHelp}</p>,

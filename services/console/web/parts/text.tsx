@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { formatDuration, formatExactly, formatTime, visible } from '../format.js';
+import { formatDuration, formatExactly, formatTime } from '../format.js';
 import { now } from '../state/time.js';
 import { t } from '../texts/texts.js';
 import { notify } from './notice.js';
@@ -67,7 +67,7 @@ export function Block({ text }: { text: string }): JSX.Element {
   const isLong = text.length > longText || text.split('\n').length > 20;
   return (
     <pre class="block" tabIndex={isLong ? 0 : undefined}>
-      {visible(text)}
+      {text}
     </pre>
   );
 }

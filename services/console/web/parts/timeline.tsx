@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { formatDuration, visible } from '../format.js';
+import { formatDuration } from '../format.js';
 import { type Attempt, num, type Run } from '../state/calls.js';
 import { now } from '../state/time.js';
 import { t } from '../texts/texts.js';
@@ -91,7 +91,7 @@ function Bar(props: {
       )}
       {attempt.late_outcome !== undefined && (
         <p class="hint">
-          {t.lateResult} {visible(attempt.late_message ?? '')}
+          {t.lateResult} {attempt.late_message ?? ''}
         </p>
       )}
     </li>

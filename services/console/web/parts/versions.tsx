@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { type ChangedField, changedFields } from '../../../../shared/job/changed-fields.js';
-import { formatCount, shortened, visible } from '../format.js';
+import { formatCount, shortened } from '../format.js';
 import { fromBase64, textOfBytes } from '../payload.js';
 import { call } from '../state/call.js';
 import type { Job, Schedule } from '../state/calls.js';
@@ -41,7 +41,7 @@ export function Versions({ schedule }: { schedule: Schedule }): JSX.Element | nu
   const goBack = (job: Job): void => {
     const fields = changedFields(readable(now), readable(job));
     ask({
-      title: t.backTitle(visible(task)),
+      title: t.backTitle(task),
       body: <Changes fields={fields} />,
       button: t.backToThis,
       run: async () => {
@@ -62,7 +62,7 @@ export function Versions({ schedule }: { schedule: Schedule }): JSX.Element | nu
             <li key={version}>
               <span class="soft">{formatCount(num(version))}</span>
               <Time at={num(at)} />
-              <span>{visible(caller)}</span>
+              <span>{caller}</span>
               {before === undefined ? (
                 <span class="soft">{i === versions.length - 1 ? t.firstVersion : ''}</span>
               ) : (

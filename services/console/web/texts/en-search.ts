@@ -15,6 +15,10 @@ export const enSearch = {
     next: 'Next to fire',
     overdue: 'Overdue',
     mayBeMore: 'More may fit on the next page.',
+    unknown: 'This filter in the address is not understood',
+    without: 'Show the page without it',
+    swapped: '"To" must be later than "From". For a night, set "From" to the day before.',
+    ofParts: 'A part runs again with its run.',
     tooOld: 'This search needs JobTrackers and gateways of version 0.14.0 or newer.',
     tooMany: (most: number): string =>
       `More than ${most.toLocaleString('en')} fit. Nothing was changed: narrow the filter.`,

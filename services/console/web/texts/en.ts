@@ -198,7 +198,7 @@ export const en = {
   registry: 'Registry',
 
   allAgain: 'Run all failed ones again…',
-  cancelAll: 'Cancel all of them…',
+  cancelAll: 'Cancel all that fit the filter…',
   nothingToCancel: 'Nothing is left to cancel.',
   newRuns: (count: string): string => `${count} new`,
   searching: 'Searching. Everything is searched back to',
@@ -270,6 +270,10 @@ export const en = {
   text: 'Text',
   anyText: 'Text, or JSON',
   validJson: 'Valid JSON',
+  areYouSure: 'Is this what you mean?',
+  timeHasPassed: 'This time has passed, so the job runs at once.',
+  changedMeanwhile: (fields: string): string =>
+    `Somebody has changed this schedule meanwhile${fields && `: ${fields}`}. Saving replaces only the fields that you changed.`,
   invalidJson: (why: string): string => `Not JSON: ${why}`,
   shownInPart: (size: string): string => `The first ${size} are shown.`,
   parameters: 'Parameters',

@@ -196,7 +196,7 @@ export const zhCN = {
   registry: '注册中心',
 
   allAgain: '重新运行全部失败任务…',
-  cancelAll: '全部取消…',
+  cancelAll: '取消所有符合筛选条件的运行…',
   nothingToCancel: '没有可取消的内容。',
   newRuns: (count) => `${count} 条新记录`,
   searching: '正在查找，已查到',
@@ -262,6 +262,9 @@ export const zhCN = {
   text: '文本',
   anyText: '文本或 JSON',
   validJson: '有效的 JSON',
+  areYouSure: '确定要这样做吗？',
+  timeHasPassed: '该时间已过，任务将立即运行。',
+  changedMeanwhile: (fields) => `此定时计划已被他人修改${fields && `：${fields}`}。保存只会替换你修改过的字段。`,
   invalidJson: (why) => `不是 JSON：${why}`,
   shownInPart: (size) => `仅显示前 ${size}。`,
   parameters: '参数',

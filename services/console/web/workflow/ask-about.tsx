@@ -1,5 +1,4 @@
 import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
-import { visible } from '../format.js';
 import { ask } from '../parts/dialog.js';
 import type { Notice } from '../parts/notice.js';
 import { runAgain } from '../parts/run-actions.js';
@@ -41,13 +40,13 @@ export function askAbout(run: Run, workflow: Workflow, known: KnownSteps, choice
   const asked = { [field]: [step] };
   const names = (isLive(run) ? stepsFromNow : stepsAgain)(workflow, known.begun, asked, known.rerun);
   ask({
-    title: t.workflow[`${choice}Title`](visible(step)),
+    title: t.workflow[`${choice}Title`](step),
     body: (
       <>
         <p>{names.length === 0 ? t.workflow.nothingRuns : t.workflow.willRun(names.length)}</p>
         <ul class="names">
           {names.slice(0, mostNamed).map((name) => (
-            <li key={name}>{visible(name)}</li>
+            <li key={name}>{name}</li>
           ))}
           {names.length > mostNamed && <li>{t.andMore(names.length - mostNamed)}</li>}
         </ul>

@@ -1,7 +1,6 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
-import { visible } from '../format.js';
 import { Action, textOf } from '../parts/dialog.js';
 import { Icon } from '../parts/icon.js';
 import { Loaded } from '../parts/loaded.js';
@@ -165,7 +164,7 @@ function Failure({ seen, run, decide }: DecideProps & { seen: SeenStep }): JSX.E
   return (
     <section class="failed-step result bad">
       <h2>
-        <StateMark run={failed} /> <a href={runAddress(failed.instance_id ?? '')}>{visible(name)}</a>
+        <StateMark run={failed} /> <a href={runAddress(failed.instance_id ?? '')}>{name}</a>
       </h2>
       {(failed.message ?? '') !== '' && <Block text={failed.message ?? ''} />}
       {decide && (

@@ -1,6 +1,5 @@
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
-import { visible } from '../format.js';
 import { Dialog } from '../parts/dialog.js';
 import { Fact } from '../parts/fact.js';
 import { JobDetails } from '../parts/job-details.js';
@@ -16,11 +15,11 @@ export function StepDetails(props: { seen: SeenStep; group: string; close: () =>
   const foot = useRef<HTMLDivElement>(null);
   return (
     <Dialog label={name} class="step-details" onClose={props.close}>
-      <h2>{visible(name)}</h2>
+      <h2>{name}</h2>
       <dl class="facts">
-        <Fact name={t.type}>{visible(job.type ?? '') || t.standardType}</Fact>
+        <Fact name={t.type}>{(job.type ?? '') || t.standardType}</Fact>
         <Fact name={t.group}>{job.node_group}</Fact>
-        {(step.after?.length ?? 0) > 0 && <Fact name={t.workflow.begins}>{visible(waitsFor(step))}</Fact>}
+        {(step.after?.length ?? 0) > 0 && <Fact name={t.workflow.begins}>{waitsFor(step)}</Fact>}
       </dl>
       <JobDetails job={job} />
       <div class="buttons" ref={foot}>

@@ -1,6 +1,5 @@
 import type { JSX } from 'preact';
 import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
-import { visible } from '../format.js';
 import { TextField } from '../parts/field.js';
 import { Icon } from '../parts/icon.js';
 import { PayloadField } from '../parts/payload.js';
@@ -106,7 +105,7 @@ function Before({ draft, steps, change }: StepFormProps): JSX.Element {
               </option>
             ))}
           </select>
-          <span class="hint">{visible(edgeWords({ conditions }))}</span>
+          <span class="hint">{edgeWords({ conditions })}</span>
           <button
             type="button"
             class="quiet icon-only"

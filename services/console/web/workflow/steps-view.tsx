@@ -143,11 +143,11 @@ function StepItem(props: StepsProps & { seen: SeenStep; place?: { x: number; y: 
   const content = (
     <>
       <span class="step-name" title={visible(name)}>
-        {visible(name)}
+        {name}
       </span>
       <span class="step-state">
         {state === undefined ? (
-          <span class="soft">{visible(step.job?.type ?? '') || t.standardType}</span>
+          <span class="soft">{(step.job?.type ?? '') || t.standardType}</span>
         ) : (
           <StepMark state={state} />
         )}{' '}
@@ -175,7 +175,7 @@ function StepItem(props: StepsProps & { seen: SeenStep; place?: { x: number; y: 
         <a href={runAddress(run.instance_id ?? '')}>{content}</a>
       )}
       {tags.length > 0 && <span class="tags">{t.and(tags)}</span>}
-      <span class="waits-for">{visible(waitsFor(step, props.nameOf))}</span>
+      <span class="waits-for">{waitsFor(step, props.nameOf)}</span>
       {isBad && <span class="step-error">{shortened(run?.message ?? '')}</span>}
       {action?.(seen)}
     </li>

@@ -1,0 +1,47 @@
+import type { JSX } from 'preact';
+import { choiceNames, spans, timeOf } from '../parts/run-filters.js';
+import { addressOf, type Place, place } from '../state/address.js';
+import { t } from '../texts/texts.js';
+import { scheduleChoices } from './schedules.js';
+
+type Check = (value: string) => boolean;
+
+const among =
+  (names: readonly string[]): Check =>
+  (value) =>
+    names.includes(value);
+const isTime: Check = (value) => /^\d{4,6}-\d\d-\d\dT\d\d:\d\d(:\d\d)?$/.test(value) && timeOf(value) !== 0;
+const isNumber: Check = (value) => /^\d{1,14}$/.test(value);
+const times = { from: isTime, to: isTime, last: among(Object.keys(spans)) };
+
+const checks = new Map<string, Record<string, Check>>([
+  ['runs', { ...times, state: among(choiceNames) }],
+  ['failures', times],
+  ['types', times],
+  ['audit', times],
+  [
+    'schedules',
+    { day: (value) => /^\d{1,3}$/.test(value), state: (value) => scheduleChoices().some(({ name }) => name === value) },
+  ],
+  ['again', { from: isNumber, before: isNumber, since: isNumber, count: isNumber }],
+]);
+
+/** The name of a filter that its page cannot read. Without it, the page would show and change more than was meant. */
+export function unknownFilter({ path, query }: Place): string | undefined {
+  return Object.entries(checks.get(path.replace(/\/$/, '')) ?? {}).find(([name, isKnown]) => {
+    const value = query.get(name) ?? '';
+    return value !== '' && !isKnown(value);
+  })?.[0];
+}
+
+/** Stands in place of such a page. */
+export function UnknownFilter({ name }: { name: string }): JSX.Element {
+  const { path, query } = place.value;
+  return (
+    <div class="empty">
+      <h1>{t.search.unknown}</h1>
+      <p class="code">{`${name}=${query.get(name)}`}</p>
+      <a href={addressOf(path, { ...Object.fromEntries(query), [name]: undefined })}>{t.search.without}</a>
+    </div>
+  );
+}
