@@ -21,7 +21,6 @@ import type { SubmitJobsRequest__Output } from '../../shared/grpc/generated/lts/
 import { createHandlers } from '../../shared/grpc/handlers.js';
 import { createServer, listen, shutDown } from '../../shared/grpc/listen.js';
 import { silentLogger } from '../../shared/log/logger.js';
-import { eventually } from '../../test/kit/eventually.js';
 import { type Ended, lts } from '../../test/kit/lts.js';
 import { packageRoot } from '../../shared/package-root.js';
 
@@ -500,7 +499,7 @@ describe('lts', () => {
     });
     expect(await run(['node', 'list'])).toMatchObject({
       ...differ,
-      out: expect.stringMatching(/ tzdata +tags +release\n.* 2025b\n.* 2024a$/m),
+      out: expect.stringMatching(/ tzdata +tags +release +load\n.* 2025b\n.* 2024a$/m),
     });
   });
 

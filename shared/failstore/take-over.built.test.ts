@@ -114,7 +114,8 @@ class Owner {
 
   async says(text: string): Promise<void> {
     await eventually(() => this.#hasEnded || this.output.includes(text), { what: `"${text}" in the output` });
-    expect(this.output, `the process ended with ${this.child.signalCode ?? this.child.exitCode}`).toContain(text);
+    if (!this.output.includes(text))
+      throw new Error(`the process ended with ${this.child.signalCode ?? this.child.exitCode} after: ${this.output}`);
   }
 
   async kill(): Promise<void> {

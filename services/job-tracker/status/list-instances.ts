@@ -117,7 +117,8 @@ async function wantedOf(
   );
   if (text === '') return { rows: fitting, nextBefore };
   const wanted = new TextSearch(text);
-  const hasText = ({ taskId, type, message }: InstanceRow): boolean => wanted.isIn(taskId, type, message);
+  const hasText = ({ id, taskId, type, message }: InstanceRow): boolean =>
+    id === text || wanted.isIn(taskId, type, message);
   if (!inPayloads) return { rows: fitting.filter(hasText), nextBefore };
   const jobs = await store.findJobs(fitting.map(({ id }) => id));
   const read = fitting.slice(0, jobs.length);

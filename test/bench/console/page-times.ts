@@ -82,6 +82,20 @@ export async function slowestListMs(url: string): Promise<number> {
   return Math.max(...medians);
 }
 
+/** Time of one step of a search for a text that no run contains. */
+export async function textStepMs(url: string, inPayloads: boolean): Promise<number> {
+  const took: number[] = [];
+  let token = '';
+  while (took.length < 2 * times) {
+    const from = systemClock.monotonic();
+    const request = { text: 'nowhere', in_payloads: inPayloads, page_size: 1_000, page_token: token };
+    const page = JSON.parse(await post(url, 'AdminService/ListInstances', request)) as { next_page_token?: string };
+    took.push(systemClock.monotonic() - from);
+    token = page.next_page_token ?? '';
+  }
+  return median(took);
+}
+
 /**
  * A script that logs the time from the start of the navigation until the first frame with the element is drawn. Waiting
  * from outside would add the pauses between the looks of Playwright, and the time to load its script into the page.

@@ -2,7 +2,7 @@ import type { Browser } from 'playwright-core';
 import { startBrowser } from '../../console/browser.js';
 import { type LiveCost, livePages } from '../console/live-pages.js';
 import { writeNumbers } from '../console/numbers-of-days.js';
-import { type PageTime, pageTimes, slowestListMs } from '../console/page-times.js';
+import { type PageTime, pageTimes, slowestListMs, textStepMs } from '../console/page-times.js';
 import { startConsole } from '../console/start-console.js';
 import { costOfCounting, costOfPages, meanRatio, openPagesCount } from '../console/tracker-cost.js';
 import { storeParent } from '../frame/disk.js';
@@ -20,7 +20,7 @@ const failedOneOf = 100;
 export async function consoleCosts(options: Options): Promise<Report> {
   const browser = await startBrowser();
   try {
-    const { pages, listMs } = await timesWithHistory(browser, options);
+    const { pages, listMs, textMs, payloadMs } = await timesWithHistory(browser, options);
     const live = await livePages(browser, options);
     const costs = await costOfPages(browser, options);
     const processor = meanRatio(costs, 'opening', 'processorUsPerJob');
@@ -34,6 +34,7 @@ export async function consoleCosts(options: Options): Promise<Report> {
           pages.map(({ name, ms, slowMs }) => [name, whole(ms), whole(slowMs)]),
         ),
         `A page of 100 runs arrives after ${whole(listMs)} ms at most.`,
+        `A step of a search by text takes ${whole(textMs)} ms, with payloads ${whole(payloadMs)} ms.`,
         `The end of a log of 100,000 lines is visible after ${whole(live.logMs)} ms, a new line after ${whole(live.behindMs)} ms.`,
         table(
           [`open for ${options.minutes} min`, 'KB/s', 'changes/s', 'elements', 'growth of the heap, MiB'],
@@ -57,6 +58,8 @@ export async function consoleCosts(options: Options): Promise<Report> {
         page_ms: Object.fromEntries(pages.map(({ name, ms }) => [name, Math.round(ms)])),
         slow_page_ms: Object.fromEntries(pages.map(({ name, slowMs }) => [name, Math.round(slowMs)])),
         list_ms: Math.round(listMs),
+        text_step_ms: Math.round(textMs),
+        payload_step_ms: Math.round(payloadMs),
         log_ms: Math.round(live.logMs),
         nodes_kb_per_s: live.nodes.kbPerS,
         open_pages: openPagesCount,
@@ -81,7 +84,7 @@ function liveRow(name: string, { kbPerS, changesPerS, elements, grownMiB }: Live
 async function timesWithHistory(
   browser: Browser,
   { store, jobs }: Options,
-): Promise<{ pages: PageTime[]; listMs: number }> {
+): Promise<{ pages: PageTime[]; listMs: number; textMs: number; payloadMs: number }> {
   const parent = storeParent();
   const trackers = await startTrackers({
     ...{ parent, store, trackers: 1, args: ['--cluster', 'bench', '--partitions', '1'] },
@@ -90,7 +93,12 @@ async function timesWithHistory(
   try {
     const site = await startConsole(parent, trackers.addresses);
     try {
-      return { pages: await pageTimes(browser, site.url, jobs), listMs: await slowestListMs(site.url) };
+      return {
+        pages: await pageTimes(browser, site.url, jobs),
+        listMs: await slowestListMs(site.url),
+        textMs: await textStepMs(site.url, false),
+        payloadMs: await textStepMs(site.url, true),
+      };
     } finally {
       await site.stop();
     }
