@@ -3,12 +3,16 @@ import pg from 'pg';
 import { createPostgresStore } from '../../../services/job-tracker/queue/stores/postgres/postgres-store.js';
 import { createSqliteStore } from '../../../services/job-tracker/queue/stores/sqlite/sqlite-store.js';
 import type { QueueStore } from '../../../services/job-tracker/queue/queue-store.js';
+import { encodeJob } from '../../../shared/grpc/job-codec.js';
 import { systemClock } from '../../../shared/time/clock.js';
 
 /** Number of runs that one statement inserts. */
 const atOnce = 100_000;
 /** All runs arrived within the last hour, so they are where a running tracker has the newest ones. */
 const spanMs = 3_600_000;
+
+/** The job of every run: 160 bytes, in hexadecimal. */
+const job = encodeJob({ payload: Buffer.alloc(157, 'Payload ') }).toString('hex');
 
 /** Contents of every history, whatever its size, so that queries have the same answers. */
 export const history = {
@@ -51,7 +55,7 @@ export async function grownSqlite(
   const [group, type, state, task] = columns(runs, failed);
   const instance =
     db.prepare(`${numbers} INSERT INTO instance (seq, id, group_id, task_id, type, priority, due_at, created_at, answer, job)
-    SELECT s * ${apart}, unhex(printf('%012x7000a', ${at}) || substr(hex(randomblob(8)), 2)), ${group}, ${task}, ${type}, 100, ${at}, ${at}, 0, zeroblob(160) FROM n`);
+    SELECT s * ${apart}, unhex(printf('%012x7000a', ${at}) || substr(hex(randomblob(8)), 2)), ${group}, ${task}, ${type}, 100, ${at}, ${at}, 0, x'${job}' FROM n`);
   const ended =
     db.prepare(`${numbers} INSERT INTO ended (seq, state, ended_at, attempts, retry_times, lost_times, message, fence, worker_id, assigned_at, started_at, outcome, truncated)
     SELECT s * ${apart}, ${state}, ${at} + 50, 1, 0, 0, 'done ' || s, s, 1 + s % ${history.workers}, ${at} + 1, ${at} + 10, 1, 0 FROM n`);
@@ -92,7 +96,7 @@ export async function grownPostgres(
     const numbers = `generate_series(${first}::bigint, ${Math.min(runs, first + atOnce - 1)}) s, LATERAL (SELECT (${from} + s * ${spanMs / runs}::float8)::bigint AS at) t,
       LATERAL (SELECT (substr(lts.least_id(at)::text, 1, 14) || '7000-a000-' || lpad(to_hex(s), 12, '0'))::uuid AS id) i`;
     await run(`INSERT INTO lts.instance (seq, created_at, due_at, id, group_id, priority, answer, task_id, type, job)
-      SELECT s * ${apart}, at, at, id, ${group}, 100, 0, ${task}, ${type}, decode(repeat('00', 160), 'hex') FROM ${numbers}`);
+      SELECT s * ${apart}, at, at, id, ${group}, 100, 0, ${task}, ${type}, decode('${job}', 'hex') FROM ${numbers}`);
     await run(`INSERT INTO lts.ended (seq, ended_at, id, state, outcome, truncated, attempts, retry_times, lost_times, worker_id, fence, assigned_at, started_at, message)
       SELECT s, at + 50, id, ${state}, 1, false, 1, 0, 0, 1 + s % ${history.workers}, s, at + 1, at + 10, 'done ' || s FROM ${numbers}`);
   }
