@@ -65,10 +65,10 @@ it('keeps what a search has found, and what is being typed, while very many runs
   const group = page.locator('input[name=group]');
   await group.pressSequentially('sho');
   await flood('other');
-  await cluster.client.submit(later('late-bird'));
+  await cluster.client.submit(later('late-bird', { node_group: 'new' }));
   await link('late-bird');
   await link('early-bird');
-  await page.getByText('21,004').waitFor();
+  await page.locator('option[value=new]').waitFor({ state: 'attached' });
   expect(await group.inputValue()).toBe('sho');
 });
 

@@ -94,6 +94,8 @@ export function Filters({ queues, first }: { queues: readonly Queue[]; first: Ru
   const rest = { ...Object.fromEntries(query), before: undefined };
   const chosen = query.get('state') ?? '';
   const group = query.get('group');
+  // The numbers are those of whole groups.
+  const isCounted = [...query.keys()].every((name) => ['state', 'group', 'before'].includes(name));
   const counted = group === null ? queues : queues.filter((queue) => queue.node_group === group);
   return (
     <div class="filters">
@@ -107,7 +109,7 @@ export function Filters({ queues, first }: { queues: readonly Queue[]; first: Ru
             href={addressOf('runs', { ...rest, state: name })}
             aria-current={chosen === name ? 'true' : undefined}
           >
-            {t.choices[name]} <span class="count">{countOf(name, counted)}</span>
+            {t.choices[name]} <span class="count">{isCounted && countOf(name, counted)}</span>
           </a>
         ))}
       </nav>
