@@ -35,6 +35,7 @@ test('defaults follow the scenario', () => {
     trackers: 1,
   });
   expect(readOptions(['--scenario', 'timers', '--minutes', '0.5'])).toMatchObject({ minutes: 0.5 });
+  expect(readOptions(['--scenario', 'latency', '--warm-up', '10000'])).toMatchObject({ warmUp: 10_000 });
   expect(readOptions(['--scenario', 'waiting'])).toMatchObject({ jobs: 1_000_000 });
   expect(readOptions(['--scenario', 'latency', '--peers', '--json'])).toMatchObject({
     jobs: 500,

@@ -21,6 +21,7 @@ export const usage = `npm run bench -- --scenario NAME [options]
   --batch N         jobs per submit call (default 100; throughput only)
   --in-flight N     submit calls in flight (default: for each system those with which it is fastest, as the table shows,
                     64 with --batch 1; throughput only)
+  --warm-up N       jobs that each system runs without a pause before it is measured (default 0; latency only)
   --schedules N     schedules (default 1000000; timers only)
   --minutes N       how long fires, the full load or open pages are watched, such as 10 or 0.5 (default 1; timers, retention and console)
   --payload N       bytes of payload per job (default 100)
@@ -59,6 +60,7 @@ export interface Options {
   batch: number;
   /** Undefined selects the number with which each contender is fastest. */
   inFlight: number | undefined;
+  warmUp: number;
   /** Bytes per job. */
   payload: number;
   rounds: number;
@@ -79,6 +81,7 @@ const known = {
   jobs: text,
   batch: text,
   'in-flight': text,
+  'warm-up': text,
   payload: text,
   rounds: text,
   schedules: text,
@@ -128,6 +131,7 @@ export function readOptions(args: string[]): Options | undefined {
   const scenario = oneOf('scenario', values.scenario, scenarioNames);
   const throughput = scenario === 'throughput';
   refuseForeign(scenario, values, 'throughput', ['batch', 'in-flight']);
+  refuseForeign(scenario, values, 'latency', ['warm-up']);
   refuseForeign(scenario, values, 'timers', ['schedules']);
   if (scenario !== 'retention' && scenario !== 'console') refuseForeign(scenario, values, 'timers', ['minutes']);
   const compared = throughput || scenario === 'latency';
@@ -164,6 +168,7 @@ export function readOptions(args: string[]): Options | undefined {
       1,
       1_000,
     ),
+    warmUp: number('warm-up', values['warm-up'], 0, 0, 1_000_000),
     payload,
     rounds: number(
       'rounds',

@@ -13,6 +13,8 @@ const stallMs = 20_000;
  * whether that has happened, because polling would keep some contenders busy and others not.
  */
 const idleMs = 15;
+/** Number of jobs at the end of the warm-up that have this pause, too. */
+export const idleWarmUp = 50;
 
 /** Lets the producer and the worker of a contender do the work, then closes both. */
 export async function measure(producer: Child, worker: Child, work: Work): Promise<Measurement> {
@@ -31,7 +33,10 @@ export async function measure(producer: Child, worker: Child, work: Work): Promi
   };
   const submitPart = work.scenario === 'latency' ? each : submit;
 
-  await submitPart(0, work.warmUp);
+  const busy = work.scenario === 'latency' ? Math.max(0, work.warmUp - idleWarmUp) : 0;
+  await submit(0, busy);
+  await ended(busy);
+  await submitPart(busy, work.warmUp - busy);
   await ended(work.warmUp);
   const submitted = await submitPart(work.warmUp, work.jobs);
   const lastEnd = await ended(work.warmUp + work.jobs);

@@ -1,3 +1,4 @@
+import { idleWarmUp } from '../frame/measure.js';
 import type { Scenario } from './scenario.js';
 import { decimals, ratio, whole } from './numbers.js';
 
@@ -6,7 +7,14 @@ import { decimals, ratio, whole } from './numbers.js';
  * pause after the start of the one before.
  */
 export const latency: Scenario = {
-  work: ({ jobs, payload }) => ({ scenario: 'latency', jobs, batch: 1, inFlight: 1, payload, warmUp: 50 }),
+  work: ({ jobs, payload, warmUp }) => ({
+    scenario: 'latency',
+    jobs,
+    batch: 1,
+    inFlight: 1,
+    payload,
+    warmUp: warmUp + idleWarmUp,
+  }),
   headings: [
     'submit to start p50 ms',
     'p99 ms',
