@@ -96,6 +96,20 @@ export function failures(bench: () => StoreBench): void {
     expect(causes).toMatchObject([{ release: { name: '2.0' } }]);
   });
 
+  it('does not take the shards of failed runs for runs that have succeeded', async () => {
+    const open = await OpenStore.of(bench().connect());
+    await open.store.statistics.noteRelease({ nodeGroup: 'group', name: '2.0', firstAt: released });
+    await ended(open, released - 10 * minuteMs, 40);
+    await failed(open, 'a', firstFailure, '1 of 5 shards failed');
+    const counts = new RunCounts();
+    Object.assign(counts.numbers, { succeeded: 4, parts_succeeded: 4, failed: 2, parts_failed: 1 });
+    await open.store.statistics.writeCounts(1, [
+      { nodeGroup: 'group', type: 'invoice', counts: counts.toText(), stretch: minuteMs, at: now - minuteMs },
+    ]);
+    const { causes } = await listFailures({ store: open.store, searches }, failuresRequest, now);
+    expect(causes).toMatchObject([{ succeeded_since: 0, release: { name: '2.0' } }]);
+  });
+
   it('names no release when the cause is older, or may be', async () => {
     const open = await OpenStore.of(bench().connect());
     await open.store.statistics.noteRelease({ nodeGroup: 'group', name: '2.0', firstAt: released });

@@ -31,8 +31,8 @@ const mostWithEvidence = 50;
 interface Cause {
   newest: InstanceRow;
   count: number;
-  /** How many of them are parts of runs. */
-  parts: number;
+  /** Groups and types of which whole runs failed, not only parts. */
+  ofWholeRuns: Set<string>;
   firstAt: number;
   /** Number of runs by their group and type. */
   types: Map<string, number>;
@@ -73,7 +73,8 @@ export async function listFailures(
     // No release of workers makes trackers miss a time.
     if (cause.newest.state === 'MISSED') return undefined;
     const [{ node_group: group, type } = { node_group: '', type: '' }] = typesOf(cause);
-    return evidenceOf(store, { nodeGroup: group, type, firstAt: cause.firstAt, knownFrom }, releases, now);
+    const ofParts = !cause.ofWholeRuns.has(`${group}\n${type}`);
+    return evidenceOf(store, { nodeGroup: group, type, ofParts, firstAt: cause.firstAt, knownFrom }, releases, now);
   };
   const shown = sorted.slice(0, limit);
   const known = await Promise.all(shown.slice(0, mostWithEvidence).map(([, cause]) => evidence(cause)));
@@ -91,17 +92,17 @@ function add(causes: Map<string, Cause>, row: InstanceRow, range: TimeRange): vo
   const cause = known ?? {
     newest: row,
     count: 0,
-    parts: 0,
+    ofWholeRuns: new Set<string>(),
     firstAt: row.endedAt,
     types: new Map<string, number>(),
     counts,
   };
   causes.set(id, cause);
   cause.count++;
-  if (row.parent !== undefined) cause.parts++;
   if (row.endedAt > cause.newest.endedAt) cause.newest = row;
   cause.firstAt = Math.min(cause.firstAt, row.endedAt);
   const type = `${row.nodeGroup}\n${row.type}`;
+  if (row.parent === undefined) cause.ofWholeRuns.add(type);
   cause.types.set(type, (cause.types.get(type) ?? 0) + 1);
   const part = partAt(range, row.endedAt);
   counts[part] = (counts[part] ?? 0) + 1;
@@ -127,7 +128,7 @@ function toCause(id: string, cause: Cause, evidence: Evidence | undefined): Fail
     first_at: firstAt,
     last_at: newest.endedAt,
     instance_id: newest.id,
-    parent: cause.parts === count ? (newest.parent ?? '') : '',
+    parent: cause.ofWholeRuns.size === 0 ? (newest.parent ?? '') : '',
     types: typesOf(cause).slice(0, mostTypes),
     counts,
     succeeded_since: evidence?.succeededSince ?? 0,

@@ -15,6 +15,8 @@ type Store = Pick<StatusStore, 'listInstances'> & { statistics: StatisticsStore 
 export interface Failing {
   nodeGroup: string;
   type: string;
+  /** Whether only parts failed. Parts and whole runs say nothing about each other: most shards of a failed run succeed. */
+  ofParts: boolean;
   firstAt: number;
   /** Since when all failures are known by their causes. */
   knownFrom: number;
@@ -89,13 +91,12 @@ async function hadWorked(
 
 async function endedIn(
   store: StatisticsStore,
-  { nodeGroup, type }: Pick<Failing, 'nodeGroup' | 'type'>,
+  { nodeGroup, type, ofParts }: Failing,
   range: { stretch: Stretch; from: number; until: number },
 ): Promise<{ succeeded: number; failed: number }> {
   const rows = await store.readCounts({ of: 'types', nodeGroup, type, ...range });
   const numbers = rows.map(({ counts }) => RunCounts.fromText(counts).numbers);
-  return {
-    succeeded: numbers.reduce((sum, each) => sum + each.succeeded, 0),
-    failed: numbers.reduce((sum, each) => sum + each.failed + each.lost, 0),
-  };
+  const sumOf = (name: 'succeeded' | 'failed' | 'lost'): number =>
+    numbers.reduce((sum, each) => sum + (ofParts ? each[`parts_${name}`] : each[name] - each[`parts_${name}`]), 0);
+  return { succeeded: sumOf('succeeded'), failed: sumOf('failed') + sumOf('lost') };
 }
