@@ -80,6 +80,21 @@ describe('calls over HTTP', () => {
     });
   });
 
+  it.each([
+    ['SubmitJob', { job: { payload: 'hello world' } }],
+    ['SubmitJob', { job: { payload: '{"a":1}' } }],
+    ['SubmitJobs', { jobs: [{ payload: 'aGk=' }, { payload: 'run it now' }] }],
+    ['SubmitJob', { job: { workflow: { steps: [{ job: { payload: 'hello world' } }] } } }],
+  ])('refuse text where %s needs base64: %j', async (method, request) => {
+    const response = await routes().request(`/lts.v1.JobService/${method}`, post(JSON.stringify(request)));
+    expect(await response.json()).toMatchObject({ message: expect.stringContaining('payload is not base64') });
+  });
+
+  it('take base64 with line breaks', async () => {
+    await routes().request('/lts.v1.JobService/SubmitJob', post(JSON.stringify({ job: { payload: 'aGVs\nbG8=\n' } })));
+    expect(asked.at(-1)?.request).toMatchObject({ job: { payload: Buffer.from('hello') } });
+  });
+
   it('pass protobuf through as it is', async () => {
     answers['ListQueues'] = () => ({ queues: [{ node_group: 'mail', ready: 7 }] });
     const { requestSerialize, responseDeserialize } = contract.AdminService.service.ListQueues;

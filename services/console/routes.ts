@@ -66,7 +66,10 @@ export function createRoutes(config: ConsoleConfig, { gateway, looks, log, clock
   });
   inner.use(compress());
   inner.route('/session', sessions.routes());
-  inner.route('/', bridge(gateway, sessions));
+  inner.route(
+    '/',
+    bridge(gateway, sessions, () => looks.noteChange()),
+  );
   const answersFor = async (context: Context): Promise<string> => {
     const { pathname, search } = new URL(context.req.url);
     return first.of(await sessions.callerOf(context), pathname + search);

@@ -29,6 +29,9 @@ const rarelyMs: Readonly<Record<string, number>> = {
 /** A look that took long is followed by a pause of this many times its duration, so it never fills a tracker. */
 const restShare = 5;
 const longestRestMs = 30_000;
+/** After a change, the lists that show it rest only this long. */
+const afterChangeMs = 200;
+const showsChanges = /^\/lts\.v1\.(Admin|Schedule)Service\/(Get|List)/;
 
 const runList = '/lts.v1.AdminService/ListInstances';
 /** Lists show the beginning of a message, which can have 64 KiB. */
@@ -44,7 +47,10 @@ interface Look {
   request: Buffer;
   listeners: Map<Listener, Caller>;
   last: Answer | undefined;
-  timer: Timer | undefined;
+  /** Set while it rests: when the last call ended, and how long it took. */
+  rest: { from: number; tookMs: number; timer?: Timer } | undefined;
+  /** Whether something was changed since the last call began. */
+  isStale: boolean;
 }
 
 /** Repeats calls that open pages watch: one look for all pages whose callers have the same rights. */
@@ -74,7 +80,7 @@ export class Looks {
     const who = method.path.startsWith('/lts.v1.UserService/') ? caller.token : caller.key;
     const key = JSON.stringify([who, method.path, request.toString('base64')]);
     const known = this.#looks.get(key);
-    const look = known ?? { method, request, listeners: new Map(), last: undefined, timer: undefined };
+    const look = known ?? { method, request, listeners: new Map(), last: undefined, rest: undefined, isStale: false };
     look.listeners.set(listener, caller);
     if (look.last !== undefined) listener(look.last);
     if (known === undefined) {
@@ -84,12 +90,23 @@ export class Looks {
     return () => {
       look.listeners.delete(listener);
       if (look.listeners.size > 0) return;
-      look.timer?.cancel();
+      look.rest?.timer?.cancel();
       this.#looks.delete(key);
     };
   }
 
+  /** Repeats calls sooner, so that people see what they have just changed. */
+  noteChange(): void {
+    for (const look of this.#looks.values()) {
+      if (look.isStale || !showsChanges.test(look.method.path)) continue;
+      look.isStale = true;
+      this.#plan(look);
+    }
+  }
+
   async #repeat(look: Look): Promise<void> {
+    look.rest = undefined;
+    look.isStale = false;
     const began = this.#clock.monotonic();
     const seen = await this.#see(look);
     if (look.listeners.size === 0) return;
@@ -97,9 +114,19 @@ export class Looks {
       const answer = (look.last = new Answer(seen));
       for (const listener of look.listeners.keys()) listener(answer);
     }
-    const everyMs = rarelyMs[look.method.path] ?? usualMs;
-    const restMs = Math.min(longestRestMs, Math.max(everyMs, restShare * (this.#clock.monotonic() - began)));
-    look.timer = this.#clock.after(restMs, () => void this.#repeat(look), { unref: true });
+    const from = this.#clock.monotonic();
+    look.rest = { from, tookMs: from - began };
+    this.#plan(look);
+  }
+
+  /** Sets the end of the rest. A look whose call is under way is planned when that ends. */
+  #plan(look: Look): void {
+    const { rest } = look;
+    if (rest === undefined) return;
+    const everyMs = look.isStale ? afterChangeMs : (rarelyMs[look.method.path] ?? usualMs);
+    const until = rest.from + Math.min(longestRestMs, Math.max(everyMs, restShare * rest.tookMs));
+    rest.timer?.cancel();
+    rest.timer = this.#clock.after(until - this.#clock.monotonic(), () => void this.#repeat(look), { unref: true });
   }
 
   /** Looks with the token of one of the callers. One that has just ended does not end the look of the others. */

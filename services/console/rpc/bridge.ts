@@ -12,11 +12,14 @@ const maxBodyBytes = Math.ceil((maxMessageBytes * 4) / 3);
 /** Would give scripts of a page the token that the cookie hides from them. */
 const renewPath = '/lts.v1.UserService/RenewSession';
 
+/** Methods with which people change what pages show. Submits are left out, because programs send them all the time. */
+const changing = /^(Cancel|Retry|Change|Update|Suspend|Resume|Delete|Trigger|Backfill|Set|Drain|Undrain|Resend)/;
+
 /**
  * Serves every unary method of the contract over HTTP, in the unary form of the Connect protocol: `POST
  * /lts.v1.JobService/SubmitJob` with JSON or protobuf. The gateway checks the token of the caller.
  */
-export function bridge(gateway: Gateway, sessions: Sessions): Hono {
+export function bridge(gateway: Gateway, sessions: Sessions, onChange: () => void): Hono {
   const app = new Hono();
   const tooLarge = (): never => {
     throw new LtsError('INVALID_ARGUMENT', `the request is larger than ${maxBodyBytes.toLocaleString('en-US')} bytes`);
@@ -41,6 +44,7 @@ export function bridge(gateway: Gateway, sessions: Sessions): Hono {
           ? await gateway.logIn(request, sessions.addressOf(context))
           : await gateway.call(method.path, request, options);
       if (service === 'lts.v1.UserService') sessions.checkAgain();
+      if (changing.test(name)) onChange();
       if (isJson) return context.json(method.decode(response));
       return context.body(new Uint8Array(response), 200, { 'content-type': 'application/proto' });
     },

@@ -2,10 +2,12 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   createFileRegistry,
+  type DescMessage,
   type DescMethod,
   fromBinary,
   fromJson,
   type JsonValue,
+  ScalarType,
   toBinary,
   toJson,
 } from '@bufbuild/protobuf';
@@ -50,6 +52,7 @@ function toUnary(method: DescMethod): UnaryMethod {
     path: pathOf(method),
     encode: (json) => {
       if (!isFlat(json, deepest)) throw new LtsError('INVALID_ARGUMENT', 'the request is nested too deeply');
+      refuseTextAsBytes(method.input, json);
       try {
         return Buffer.from(toBinary(method.input, fromJson(method.input, json as JsonValue, { registry })));
       } catch (error) {
@@ -63,4 +66,19 @@ function toUnary(method: DescMethod): UnaryMethod {
 function isFlat(value: unknown, levels: number): boolean {
   if (typeof value !== 'object' || value === null) return true;
   return levels > 0 && Object.values(value).every((inner) => isFlat(inner, levels - 1));
+}
+
+/** The decoder skips spaces, so it would accept "hello world" as base64. Line breaks, which `base64` writes, are fine. */
+function refuseTextAsBytes(type: DescMessage, json: unknown): void {
+  if (typeof json !== 'object' || json === null) return;
+  const given = json as Record<string, unknown>;
+  for (const field of type.fields)
+    for (const value of [given[field.name] ?? given[field.jsonName] ?? []].flat()) {
+      if (field.message !== undefined) refuseTextAsBytes(field.message, value);
+      else if (field.scalar === ScalarType.BYTES && typeof value === 'string' && /[^\w+/=\r\n-]/.test(value))
+        throw new LtsError(
+          'INVALID_ARGUMENT',
+          `${field.name} is not base64; in JSON, "hello" is written as "aGVsbG8="`,
+        );
+    }
 }
