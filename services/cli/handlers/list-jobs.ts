@@ -51,13 +51,17 @@ export const listJobs: ClientHandler<ValuesOf<typeof listJobsOptions>> = async (
   };
   let searchedAfter = 0;
   try {
-    await printPages(output, { columns, limit: options.limit }, async (place) => {
+    const count = await printPages(output, { columns, limit: options.limit }, async (place) => {
       const page = await target.call<ListInstancesResponse__Output>((clients, call, answer) =>
         clients.admin.listInstances({ ...filter, ...place }, call, answer),
       );
       searchedAfter = page.searched_after;
       return { items: requireFiltered(filter, page).instances, next_page_token: page.next_page_token };
     });
+    if (count === 0 && options.text !== undefined)
+      output.message(
+        `no job has this text in its task id, type or message${options.payloads ? ', payload or parameters' : '; --payloads looks further'}. Quotes and * are searched for as they are`,
+      );
   } catch (error) {
     if (searchedAfter > 0)
       output.message(`only jobs that were accepted after ${formatTime(searchedAfter)} were searched`);

@@ -10,6 +10,8 @@ it.each([
   ['😀', '"\\ud83d\\ude00"'],
   ['acme/42', '"acme\\/42"'],
   ['C:\\ubeef', 'c:\\ubeef\\x'],
+  ['STRASSE', 'Straße'],
+  ['istanbul', 'İstanbul'],
   ['ΟΣ', 'ΚΟΣΜΟΙ'],
 ])('finds %s in %s', (wanted, text) => {
   expect(new TextSearch(wanted).isIn('other', text)).toBe(true);

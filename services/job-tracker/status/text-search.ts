@@ -3,9 +3,12 @@ import { readGivenFields } from '../../../shared/grpc/job-codec.js';
 /** Many JSON writers escape all letters beyond ASCII, and some escape slashes. */
 const jsonEscape = /\\u([0-9a-f]{4})|\\\//gi;
 
-/** The form in which texts are compared. Lower case alone has two letters for the Greek sigma. */
+/**
+ * The form in which texts are compared. The way over upper case makes "ss" of "ß". Lower case has two letters for the
+ * Greek sigma, and keeps the dot of the Turkish "İ" as a mark of its own.
+ */
 function folded(text: string): string {
-  return text.toLowerCase().normalize().replaceAll('ς', 'σ');
+  return text.toUpperCase().toLowerCase().normalize().replaceAll('ς', 'σ').replaceAll('i\u0307', 'i');
 }
 
 function unescaped(text: string): string {
