@@ -57,7 +57,9 @@ it.each(storesFor('sqlite'))('a cancel of many jobs continues after the tracker 
         else reject(error ?? new Error('no answer'));
       });
     });
-  const first = await step({});
+  // All jobs came after this time.
+  expect((await step({ created_before: later - 3_600_000 })).instances).toEqual([]);
+  const first = await step({ created_before: later });
   expect(first.instances.length).toBeGreaterThan(700);
   expect(first.instances[0]).toMatchObject({ state: 'INSTANCE_STATE_CANCELLED', job: { type: 'report' } });
   const { next_page_token: token } = first;

@@ -120,6 +120,50 @@ it('runs again only the failed runs that contain a text, unless their task has r
   expect(await listed('job list --group demo --type fail')).toEqual(['eta/1', 'zeta/1', 'zeta/1', 'zeta/2']);
 });
 
+it('names what contains a text elsewhere, and leaves it out on request', async () => {
+  const tasks = ['a', 'b', 'c', 'd', 'e', 'f'].map((name) => `beta/${name}`);
+  await cluster.client.submitMany([...tasks, 'notbeta/a'].map((task) => schedule(task, 'mail')));
+  await cluster.client.submitMany([later('beta/once'), later('notbeta/once')]);
+  const leaveOut = async (button: string, other: string): Promise<void> => {
+    await page.getByRole('button', { name: button }).click();
+    await page.locator('dialog').getByText(other).waitFor();
+    await page.getByLabel('Also 1 whose task does not begin with "Beta/"').uncheck();
+    await confirm();
+  };
+  await page.goto(`${cluster.url}schedules?text=Beta/`);
+  await leaveOut('Suspend all', 'notbeta/a');
+  await page.getByText('6 schedules suspended.').waitFor();
+  expect(await listed('schedule list --state active --text beta/')).toEqual(['notbeta/a']);
+  await page.getByRole('link', { name: 'Runs of this search' }).click();
+  await leaveOut('Cancel all', 'notbeta/once');
+  await page.getByText('1 run cancelled.').waitFor();
+  expect(await listed('job list --state waiting --text beta/')).toEqual(['notbeta/once']);
+});
+
+it('cancels only the jobs that it has counted', async () => {
+  const ping = (task: string): NewJob => later(task, { node_group: 'pings' });
+  await cluster.client.submitMany([ping('a'), ping('b')]);
+  await page.goto(`${cluster.url}runs?group=pings`);
+  await page.getByRole('button', { name: 'Cancel all' }).click();
+  await page.getByRole('button', { name: 'Cancel 2 runs' }).waitFor();
+  await cluster.client.submit(ping('meanwhile'));
+  await confirm();
+  await page.getByText('2 runs cancelled.').waitFor();
+  expect(await listed('job list --group pings --state waiting')).toEqual(['meanwhile']);
+});
+
+it('says that failed jobs have run since, and leads to their later failures', async () => {
+  await page.goto(`${cluster.url}runs?task=zeta/2&state=failed`);
+  await page.locator('.page-head').getByRole('button', { name: 'again' }).click();
+  await page.getByText('may have failed again').waitFor();
+  expect(await page.getByRole('link', { name: 'Later failures' }).getAttribute('href')).toMatch(/^failures/);
+});
+
+it('tells the user of the command where a text was not found', async () => {
+  const { code, err } = await lts(['job', 'list', '--text', 'nowhere', '--target', cluster.suite.address]);
+  expect([code, err]).toEqual([0, expect.stringContaining('--payloads looks further')]);
+});
+
 it('offers no change of more than 10,000 runs, nor of what an older server lists without searching', async () => {
   await page.goto(`${cluster.url}runs?text=other`);
   await page.getByRole('button', { name: 'Cancel all' }).click();

@@ -2,6 +2,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { systemClock } from '../../shared/time/clock.js';
 import { post } from '../bench/console/start-console.js';
+import { eventually } from '../kit/eventually.js';
 import { openPage, startBrowser } from './browser.js';
 import { type SampleCluster, startSampleCluster } from './sample-cluster.js';
 
@@ -39,6 +40,33 @@ it('explains swapped times', async () => {
   await open('runs?from=2026-03-01T22:00&to=2026-03-01T06:00');
   expect(await page.getByRole('alert').textContent()).toContain('"To" must be later than "From"');
 });
+
+it('explains a start in the future', async () => {
+  await open('failures?from=2999-03-01T22:00');
+  expect(await page.getByRole('alert').textContent()).toContain('in the future');
+});
+
+it('keeps the end of a period while it is half typed, and drops it when it is emptied', async () => {
+  await open('runs?from=2026-03-01T22:00&to=2026-03-02T06:00');
+  const to = page.getByLabel('To', { exact: true });
+  await to.press('Backspace');
+  await page.locator('h1').click();
+  expect(new URL(page.url()).searchParams.get('to')).toBe('2026-03-02T06:00');
+  await eventually(async () => (await to.inputValue()) === '2026-03-02T06:00');
+  await to.fill('2026-03-02T07:00');
+  expect(new URL(page.url()).searchParams.get('to')).toBe('2026-03-02T07:00');
+  await to.clear();
+  expect(new URL(page.url()).searchParams.has('to')).toBe(false);
+});
+
+it.each(['failures?group=Shop', 'failures?type=Invoice', 'types?group=Shop'])(
+  'does not report that all is well for the mistyped name in %s',
+  async (path) => {
+    await open(path);
+    await page.getByText('Names must match exactly').waitFor();
+    expect(await page.locator('.all-clear').count()).toBe(0);
+  },
+);
 
 it('keeps a question open after a double click', async () => {
   await open('schedules');

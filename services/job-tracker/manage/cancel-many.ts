@@ -74,6 +74,7 @@ function filterOf({
   states,
   due_from: from,
   due_before: before,
+  created_before: createdBefore,
 }: CancelJobsRequest__Output): (row: InstanceRow) => boolean {
   const named = states.map((state) => String(state).replace('INSTANCE_STATE_', ''));
   const wrong = named.find((state) => !cancellable.includes(state));
@@ -81,8 +82,10 @@ function filterOf({
     throw new LtsError('INVALID_ARGUMENT', `states has ${quoted(wrong)}; use ${cancellable.join(', ')}`);
   refuseSeconds('due_from', from);
   refuseSeconds('due_before', before);
+  refuseSeconds('created_before', createdBefore);
   const wanted = new Set(named.length === 0 ? cancellable : named);
   return (row) => {
+    if (createdBefore !== 0 && row.createdAt >= createdBefore) return false;
     // A held run has no due time, so its scheduled time counts.
     const dueAt = row.dueAt === heldUntil ? row.scheduledAt : row.dueAt;
     return (

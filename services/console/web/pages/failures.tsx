@@ -73,13 +73,7 @@ export function Failures(): JSX.Element {
       <Loaded watched={found}>
         {({ causes = [], more, searched_after: searched }) => (
           <>
-            {causes.length === 0 ? (
-              <p class="all-clear">
-                <Icon name="check" /> {t.noFailures}
-              </p>
-            ) : (
-              <CauseList causes={causes} filter={filter} />
-            )}
+            {causes.length === 0 ? <NoFailures filter={filter} /> : <CauseList causes={causes} filter={filter} />}
             {num(more) > 0 && <p class="hint">{t.moreCauses(num(more))}</p>}
             {num(searched) > 0 && (
               <p class="hint">
@@ -91,6 +85,26 @@ export function Failures(): JSX.Element {
         )}
       </Loaded>
     </>
+  );
+}
+
+/** With a mistyped name nothing is found either, which must not look like good news. */
+function NoFailures({ filter }: { filter: Filter }): JSX.Element {
+  if (filter.node_group + filter.type !== '') return <NothingFits />;
+  return (
+    <p class="all-clear">
+      <Icon name="check" /> {t.noFailures}
+    </p>
+  );
+}
+
+/** Stands in place of a list in which a group or type has nothing. */
+export function NothingFits(): JSX.Element {
+  return (
+    <div class="empty">
+      <h2>{t.nothingFits}</h2>
+      <p>{t.search.exactNames}</p>
+    </div>
   );
 }
 
@@ -153,11 +167,12 @@ function CauseRow({ cause, filter }: { cause: Cause; filter: Filter }): JSX.Elem
 function Began({ cause }: { cause: Cause }): JSX.Element {
   const { first_at: first, release, succeeded_since: succeeded, types: [type] = [] } = cause;
   const name = (type?.type ?? '') || t.standardType;
+  const since = cause.parent === undefined ? t.succeededSince : t.partsSucceededSince;
   if (release === undefined)
     return (
       <p class="soft">
         {t.firstInTime} <Time at={num(first)} />
-        {num(succeeded) > 0 && `, ${t.succeededSince(formatCount(num(succeeded)), name)}`}
+        {num(succeeded) > 0 && `, ${since(formatCount(num(succeeded)), name)}`}
       </p>
     );
   const after = formatDuration(num(first) - num(release.first_at));

@@ -11,7 +11,7 @@ import { addressOf, place } from '../state/address.js';
 import { num, type TypeNumbers } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
-import { CauseList } from './failures.js';
+import { CauseList, NothingFits } from './failures.js';
 
 /** The address of a type. The standard type has no name, so all begin with "=". */
 export function typeAddress(group: string, type: string): string {
@@ -97,7 +97,11 @@ export function Types(): JSX.Element {
       <Loaded watched={found}>
         {({ types = [], more }) =>
           types.length === 0 ? (
-            <FirstSteps />
+            query.has('group') ? (
+              <NothingFits />
+            ) : (
+              <FirstSteps />
+            )
           ) : (
             <>
               <Table
@@ -108,6 +112,7 @@ export function Types(): JSX.Element {
                 keyOf={({ node_group: group = '', type = '' }) => typeAddress(group, type)}
                 classOf={(row) => (failuresOf(row) > 0 ? 'bad' : '')}
               />
+              <p class="hint">{t.typesWithParts}</p>
               {num(more) > 0 && <p class="hint">{t.moreTypes(num(more))}</p>}
             </>
           )

@@ -4,8 +4,9 @@ import type { Request, Schedule } from '../state/calls.js';
 import { findSchedules } from '../state/find-all.js';
 import { t } from '../texts/texts.js';
 import { Action, ask, textOf } from './dialog.js';
-import { groupsOf, Names } from './names.js';
+import { groupsOf } from './names.js';
 import { type Notice, notify } from './notice.js';
+import { textChoice } from './text-choice.js';
 
 const changes = {
   suspend: { method: 'ScheduleService/SuspendSchedule', state: 'SCHEDULE_STATE_ACTIVE' },
@@ -35,19 +36,25 @@ async function askToChange(change: Change, filter: Filter): Promise<void> {
   const words = t.changeAll[change];
   const found = await findSchedules({ ...filter, state: changes[change].state, by_next_time: false });
   if (found.length === 0) return notify({ text: words.none });
-  ask({
-    title: words.title(found.length),
-    body: (
-      <>
-        <Names of={found} />
-        <p>{t.inGroups(groupsOf(found))}</p>
-        <p>{words.help}</p>
-      </>
-    ),
-    button: t[change],
-    isDangerous: change === 'suspend',
-    run: () => changeEach(change, found),
-  });
+  const askAgain = (): void => {
+    const { chosen, names } = choose(found);
+    ask({
+      key: change,
+      title: words.title(chosen.length),
+      body: (
+        <>
+          {names}
+          <p>{t.inGroups(groupsOf(chosen))}</p>
+          <p>{words.help}</p>
+        </>
+      ),
+      button: t[change],
+      isDangerous: change === 'suspend',
+      run: () => changeEach(change, chosen),
+    });
+  };
+  const choose = textChoice(filter.text ?? '', askAgain);
+  askAgain();
 }
 
 /** Suspends or resumes all schedules that fit a filter, on whichever page they are. */

@@ -16,6 +16,8 @@ export function textOf(error: unknown): string {
 /** A question before something is done. */
 export interface Question {
   title: string;
+  /** Keeps the box open when the question is asked again under another title. */
+  key?: string;
   body: ComponentChildren;
   /** The word on the button that does it. */
   button: string;
@@ -67,7 +69,7 @@ export function Dialog(props: {
 /** The place of the question that is asked now. */
 export function Questions(): JSX.Element | null {
   const question = asked.value;
-  return question === undefined ? null : <Ask key={question.title} question={question} />;
+  return question === undefined ? null : <Ask key={question.key ?? question.title} question={question} />;
 }
 
 function Ask({ question }: { question: Question }): JSX.Element {

@@ -3,14 +3,18 @@ import { place } from '../state/address.js';
 import type { Watched } from '../state/live.js';
 import { t } from '../texts/texts.js';
 import { Icon } from './icon.js';
+import { timeOf } from './run-filters.js';
 import { Time } from './text.js';
 
 /** Failures that pass by themselves. All others are answers, such as that there is no such run. */
 const passing = ['unavailable', 'deadline_exceeded', 'resource_exhausted', 'unknown', 'internal'];
 
-function hasSwappedTimes(): boolean {
+/** Says in the words of the page why its time range is refused. */
+function faultOfTimes(): string | undefined {
   const { from, to } = Object.fromEntries(place.value.query);
-  return from !== undefined && to !== undefined && from >= to;
+  if (from === undefined) return undefined;
+  if (to !== undefined) return from >= to ? t.search.swapped : undefined;
+  return timeOf(from) > Date.now() ? t.search.future : undefined;
 }
 
 /** Shows data as soon as it is there. Old data stays, grey, with the time since which there is no newer. */
@@ -26,7 +30,7 @@ export function Loaded<T>({
     return (
       <p class="failure" role="alert">
         <Icon name="warning" />
-        <span>{failure.code === 'invalid_argument' && hasSwappedTimes() ? t.search.swapped : failure.message}</span>
+        <span>{(failure.code === 'invalid_argument' ? faultOfTimes() : undefined) ?? failure.message}</span>
       </p>
     );
   return (

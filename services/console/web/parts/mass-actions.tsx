@@ -11,7 +11,9 @@ import { ask, textOf } from './dialog.js';
 import { groupsOf, Names } from './names.js';
 import { type Notice, notify } from './notice.js';
 import { cancelEach, runSeveralAgain } from './run-actions.js';
+import { minuteText } from './run-filters.js';
 import { type StateName, stateOf } from './state.js';
+import { textChoice } from './text-choice.js';
 
 /** The groups that were chosen, or all that there are. */
 async function groupsFor(chosen: readonly string[]): Promise<readonly string[]> {
@@ -28,19 +30,40 @@ export function rerunAddress({ groups, filter, endedFrom, endedBefore, since, co
   return addressOf('again', { group: groups.join(','), task, type, worker, cause, ...Object.fromEntries(texts) });
 }
 
+/** The millisecond after the latest of these times. Spreading very many runs into Math.max would overflow the stack. */
+function afterLast(runs: readonly Run[], time: 'created_at' | 'ended_at'): number {
+  return runs.reduce((last, run) => Math.max(last, num(run[time])), 0) + 1;
+}
+
 type Failed = Pick<Rerun, 'filter' | 'endedFrom' | 'endedBefore'>;
 
-/** The failed runs in whose place nothing has run, and the time of the tracker before it looked. */
-async function stillOwed(chosen: readonly string[], which: Failed): Promise<{ found: Run[]; since: number }> {
+interface Owed {
+  /** The failed runs in whose place nothing has run. */
+  found: Run[];
+  /** Number of the others. */
+  skipped: number;
+  /** Time of the tracker before it looked. */
+  since: number;
+}
+
+async function stillOwed(chosen: readonly string[], which: Failed): Promise<Owed> {
   const found: Run[] = [];
-  let since = Infinity;
+  let [skipped, since] = [0, Infinity];
   for (const group of await groupsFor(chosen))
-    await eachPage({ ...requestOf(which, group), dry_run: true }, ({ jobs = [], at }) => {
+    await eachPage({ ...requestOf(which, group), dry_run: true }, ({ jobs = [], skipped: passed, at }) => {
+      skipped += num(passed);
       since = Math.min(since, num(at));
       found.push(...jobs.flatMap(({ instance }) => (instance === undefined ? [] : [instance])));
       return true;
     });
-  return { found, since };
+  return { found, skipped, since };
+}
+
+/** Says why nothing runs again. Runs that came in place of the failed ones may have failed as well, after the period. */
+function notifyNothing(skipped: number, { filter, endedBefore }: Failed): void {
+  if (skipped === 0) return notify({ text: t.nothingToRun });
+  const href = addressOf('failures', { type: filter.type, from: endedBefore === 0 ? '' : minuteText(endedBefore) });
+  notify({ text: t.search.ranSince(skipped), isBad: true, link: { href, text: t.search.laterFailures } });
 }
 
 /** Asks, and runs the failed runs of a text search again by their ids, unless their task has run since. */
@@ -49,17 +72,22 @@ export async function runFoundAgain(search: Request<'AdminService/ListInstances'
   const ids = new Set(listed.map(({ instance_id: id }) => id));
   const owed = listed.length === 0 ? [] : (await stillOwed(groupsOf(listed), which)).found;
   const runs = owed.filter(({ instance_id: id }) => ids.has(id));
-  if (runs.length === 0) return notify({ text: t.nothingToRun });
-  runSeveralAgain(runs.toReversed(), () => undefined);
+  if (runs.length === 0) return notifyNothing(listed.length, which);
+  const askAgain = (): void => {
+    const { chosen, names } = choose(runs.toReversed());
+    runSeveralAgain(chosen, () => undefined, names);
+  };
+  const choose = textChoice(search.text ?? '', askAgain);
+  askAgain();
 }
 
 /** Counts the failed runs that a filter finds, asks, runs them again, and opens the page that shows their results. */
 export async function runAllAgain(chosen: readonly string[], which: Failed): Promise<void> {
-  const { found, since } = await stillOwed(chosen, which);
-  if (found.length === 0) return notify({ text: t.nothingToRun });
+  const { found, skipped, since } = await stillOwed(chosen, which);
+  if (found.length === 0) return notifyNothing(skipped, which);
   const groups = groupsOf(found);
   // Only what was counted: a run that fails meanwhile is not part of the question.
-  const endedBefore = Math.max(...found.map((run) => num(run.ended_at))) + 1;
+  const endedBefore = afterLast(found, 'ended_at');
   const rerun = { ...which, groups, endedBefore, since, count: found.length };
   ask({
     title: t.againTitle(found.length),
@@ -108,10 +136,12 @@ export async function cancelAll(group: string, filter: Cancel, usual: readonly s
   await eachToCancel(await groupsFor(group === '' ? [] : [group]), { ...filter, dry_run: true }, (runs) =>
     found.push(...runs),
   );
-  askToCancel(found, usual, async (runs, chosen) => {
+  askToCancel(found, { usual, text: '' }, async (runs, chosen) => {
     let count = 0;
     const states = chosen.map((state) => `INSTANCE_STATE_${state}` as const);
-    await eachToCancel(groupsOf(runs), { ...filter, states }, (cancelled) => (count += cancelled.length));
+    // Only what was counted: a job that arrives meanwhile is not part of the question.
+    const counted = { ...filter, states, created_before: afterLast(runs, 'created_at') };
+    await eachToCancel(groupsOf(runs), counted, (cancelled) => (count += cancelled.length));
     return { text: t.cancelled(count, 0) };
   });
 }
@@ -122,12 +152,12 @@ export async function cancelFound(
   usual: readonly string[],
 ): Promise<void> {
   const states = cancellable.map((state) => `INSTANCE_STATE_${state}` as const);
-  askToCancel(await findRuns({ ...search, states }), usual, cancelEach);
+  askToCancel(await findRuns({ ...search, states }), { usual, text: search.text ?? '' }, cancelEach);
 }
 
 function askToCancel(
   found: readonly Run[],
-  usual: readonly string[],
+  { usual, text }: { usual: readonly string[]; text: string },
   cancel: (runs: readonly Run[], states: readonly Cancellable[]) => Promise<Notice>,
 ): void {
   const byState = new Map(cancellable.map((state) => [state, found.filter((run) => stateOf(run) === state)]));
@@ -141,7 +171,7 @@ function askToCancel(
     askAgain();
   };
   const askAgain = (): void => {
-    const runs = runsOf(chosen.value);
+    const { chosen: runs, names } = choose(runsOf(chosen.value));
     ask({
       title: t.cancelChoice,
       body: (
@@ -149,10 +179,10 @@ function askToCancel(
           <StateChoice
             states={given}
             chosen={chosen.value}
-            countOf={(state) => runsOf([state]).length}
+            countOf={(state) => choose(runsOf([state])).chosen.length}
             toggle={toggle}
           />
-          <Names of={runs} />
+          {names}
           {runs.length > 0 && <p>{t.inGroups(groupsOf(runs))}</p>}
           <p>{t.cancelHelp}</p>
         </>
@@ -161,11 +191,12 @@ function askToCancel(
       isDangerous: true,
       run: async () => {
         // Without a state, all of them would be cancelled.
-        if (chosen.value.length === 0) throw new Error(t.cancelNone);
+        if (runs.length === 0) throw new Error(t.cancelNone);
         return cancel(runs, chosen.value);
       },
     });
   };
+  const choose = textChoice(text, askAgain);
   askAgain();
 }
 

@@ -2,7 +2,8 @@ import type { JSX } from 'preact';
 import type { Run } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 
-type Named = Pick<Run, 'job'>;
+/** A run or a schedule. */
+export type Named = Pick<Run, 'job'>;
 
 /** Names of the first runs or schedules, for questions. */
 export function Names({ of }: { of: readonly Named[] }): JSX.Element {

@@ -58,10 +58,11 @@ export async function runAgain(run: Run, change: Partial<Request<'JobService/Ret
 }
 
 /** Asks, and then runs several ended runs again. */
-export function runSeveralAgain(runs: readonly Run[], done: () => void): void {
+export function runSeveralAgain(runs: readonly Run[], done: () => void, names = <Names of={runs} />): void {
   ask({
+    key: 'again',
     title: t.againTitle(runs.length),
-    body: <Names of={runs} />,
+    body: names,
     button: t.runAgain,
     run: async () => {
       const notices: Notice[] = [];

@@ -122,7 +122,7 @@ export function Filters({ queues, first }: { queues: readonly Queue[]; first: Ru
         <Span />
         {(query.has('text') || group !== null) && (
           <a class="quiet" href={addressOf('schedules', { text: query.get('text') ?? '', group: group ?? '' })}>
-            {t.search.itsSchedules}
+            {query.has('payloads') ? t.search.butNoPayloads : t.search.itsSchedules}
           </a>
         )}
         {hasFilter(query) && (
@@ -215,16 +215,6 @@ export function Span({ usual }: { usual?: string }): JSX.Element {
     const from = next === 'own' ? new Date(Date.now() - 24 * hour).toISOString().slice(0, 11) + '00:00' : undefined;
     setQuery({ last: next === 'own' ? undefined : next, from, to: undefined, before: undefined });
   };
-  const bound = (name: 'from' | 'to', label: string): JSX.Element => (
-    <label>
-      <span>{label}</span>
-      <input
-        type="datetime-local"
-        value={query.get(name) ?? ''}
-        onChange={(event) => setQuery({ [name]: event.currentTarget.value, before: undefined })}
-      />
-    </label>
-  );
   return (
     <>
       <label class={value === (usual ?? '') ? '' : 'used'}>
@@ -239,8 +229,35 @@ export function Span({ usual }: { usual?: string }): JSX.Element {
           <option value="own">{t.ownTime}</option>
         </select>
       </label>
-      {isOwn && bound('from', t.from)}
-      {isOwn && bound('to', t.to)}
+      {isOwn && <Bound name="from" label={t.from} />}
+      {isOwn && <Bound name="to" label={t.to} />}
     </>
+  );
+}
+
+/** One end of a time range. A half-typed time changes nothing: as no bound, it would widen what the buttons change. */
+function Bound({ name, label }: { name: 'from' | 'to'; label: string }): JSX.Element {
+  const value = place.value.query.get(name) ?? '';
+  const [isIncomplete, setIncomplete] = useState(false);
+  const take = ({ value: typed, validity }: HTMLInputElement): void => {
+    if (!validity.badInput && typed !== value) setQuery({ [name]: typed, before: undefined });
+  };
+  return (
+    <label class="moment">
+      <span>{label}</span>
+      <input
+        type="datetime-local"
+        value={isIncomplete ? '' : value}
+        onChange={({ currentTarget }) => {
+          setIncomplete(currentTarget.validity.badInput);
+          take(currentTarget);
+        }}
+        // Emptying the last part of the field causes no change event.
+        onBlur={({ currentTarget }) => {
+          take(currentTarget);
+          setIncomplete(false);
+        }}
+      />
+    </label>
   );
 }

@@ -11,6 +11,16 @@ export const enSearch = {
     schedulesWith: 'schedules that contain this',
     asPart: (text: string): string => `Find all that contain "${text}"`,
     itsSchedules: 'Schedules of this search',
+    butNoPayloads: 'Schedules of this search, without their payloads',
+    elsewhere: (count: number, text: string): string =>
+      `Also ${count.toLocaleString('en')} whose task does not begin with "${text}"`,
+    ranSince: (count: number): string =>
+      count === 1
+        ? 'Nothing was started: the task of the failed run has run since, and may have failed again.'
+        : `Nothing was started: the tasks of all ${count.toLocaleString('en')} failed runs have run since, and may have failed again.`,
+    laterFailures: 'Later failures',
+    exactNames: 'Names must match exactly, also in upper and lower case.',
+    future: '"From" is in the future.',
     itsRuns: 'Runs of this search',
     next: 'Next to fire',
     overdue: 'Overdue',

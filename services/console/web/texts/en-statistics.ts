@@ -16,6 +16,8 @@ export const enStatistics = {
     `${duration} after release ${name} of ${group}, with which no ${type} has succeeded`,
   firstInTime: 'First in this time:',
   succeededSince: (count: string, type: string): string => `${count} of ${type} have succeeded since`,
+  partsSucceededSince: (count: string, type: string): string => `${count} parts of ${type} have succeeded since`,
+  typesWithParts: 'Shards, steps and other parts count like runs here.',
   developed: 'How it developed',
   whyFailed: 'Why runs failed',
   byCause: 'By cause',

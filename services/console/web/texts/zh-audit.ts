@@ -68,6 +68,7 @@ export const zhAudit = {
     ended_before: '结束时间至',
     due_from: '到期时间从',
     due_before: '到期时间至',
+    created_before: '接收时间至',
     at_once: '同时运行',
     device: '设备',
     name: '名称',

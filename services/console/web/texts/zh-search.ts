@@ -13,6 +13,13 @@ export const zhSearch = {
     schedulesWith: '包含此文本的定时计划',
     asPart: (text) => `查找所有包含“${text}”的运行`,
     itsSchedules: '符合此搜索的定时计划',
+    butNoPayloads: '符合此搜索的定时计划（不搜索任务数据）',
+    elsewhere: (count, text) => `也包括任务不以“${text}”开头的 ${count.toLocaleString('zh-CN')} 个`,
+    ranSince: (count) =>
+      `未启动任何运行：这 ${count.toLocaleString('zh-CN')} 个失败运行的任务此后都已运行过，可能再次失败。`,
+    laterFailures: '之后的失败',
+    exactNames: '名称必须完全一致，区分大小写。',
+    future: '开始时间尚未到来。',
     itsRuns: '符合此搜索的运行',
     next: '即将触发',
     overdue: '已逾期',

@@ -17,6 +17,8 @@ export const zhStatistics = {
   afterRelease: (duration, name, group, type) => `在 ${group} 发布 ${name} 之后 ${duration}，此后没有 ${type} 成功过`,
   firstInTime: '此时间范围内首次：',
   succeededSince: (count, type) => `此后 ${type} 成功 ${count} 次`,
+  partsSucceededSince: (count, type) => `此后 ${type} 的子任务成功 ${count} 次`,
+  typesWithParts: '这里的分片、步骤和其他子任务与运行一样计数。',
   developed: '变化趋势',
   whyFailed: '失败原因',
   byCause: '按原因',

@@ -1,0 +1,45 @@
+import type { JSX } from 'preact';
+import { t } from '../texts/texts.js';
+import { type Named, Names } from './names.js';
+
+/** What a question is about, and the names that it shows. */
+export interface Chosen<T> {
+  chosen: readonly T[];
+  names: JSX.Element;
+}
+
+/**
+ * Returns a function that divides what a text has found. Tasks that do not begin with the text are named apart and can be
+ * left out, because "acme/" also finds "notacme/".
+ *
+ * @param askAgain called when the choice has changed
+ */
+export function textChoice(text: string, askAgain: () => void): <T extends Named>(found: readonly T[]) => Chosen<T> {
+  const begins = ({ job }: Named): boolean => (job?.task_id ?? '').toLowerCase().startsWith(text.toLowerCase());
+  let withOthers = true;
+  const toggle = (): void => {
+    withOthers = !withOthers;
+    askAgain();
+  };
+  return (found) => {
+    const first = found.filter(begins);
+    const others = found.filter((each) => !begins(each));
+    if (others.length === 0 || (first.length === 0 && withOthers))
+      return { chosen: found, names: <Names of={found} /> };
+    return {
+      chosen: withOthers ? found : first,
+      names: (
+        <>
+          <Names of={first} />
+          <label class="check">
+            <input type="checkbox" checked={withOthers} onChange={toggle} />
+            {t.search.elsewhere(others.length, text)}
+          </label>
+          <div class={withOthers ? '' : 'left-out'}>
+            <Names of={others} />
+          </div>
+        </>
+      ),
+    };
+  };
+}
