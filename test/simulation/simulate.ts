@@ -105,6 +105,8 @@ async function recover(world: World, faults: Faults, operators: Operators): Prom
     if (scheduler.now > world.settings.loadUntilMs) world.clients[0]?.schedules.endAll();
     await scheduler.runUntil(scheduler.now + 2_000);
   }
+  // A violation ends the simulation early, with everything left that was under way.
+  if (history.violations.length > 0) return;
   for (const left of leftovers(world))
     history.violate(1, `nothing has ended for ${endWithinMs} ms without faults, and ${left}`);
   // One grace time passes until the master is chosen, and another one if its worker has left meanwhile.
