@@ -191,10 +191,7 @@ function wireRuns(parts: TrackerParts, ports: TrackerPorts, life: TrackerLife): 
   parts.follow = new FollowCommits(groups, {
     ready: (group, row) => parts.dispatcher.place(group, row),
     dispatch: (group) => parts.dispatcher.dispatch(group),
-    sendTask: (execution, reservation, job) => {
-      parts.runParts.began(execution);
-      parts.dispatcher.sendTask(execution, reservation, job);
-    },
+    sendTask: (execution, reservation, job) => parts.dispatcher.sendTask(execution, reservation, job),
     cancelling: (execution) => {
       parts.directory.cancel(execution);
       parts.runParts.cancelling(execution);
@@ -215,7 +212,7 @@ function wireRuns(parts: TrackerParts, ports: TrackerPorts, life: TrackerLife): 
     counter: parts.counter,
   });
   parts.runParts = new RunParts(groups, () => parts.scheduler.ending, parts.follow, store, clock, config.maxParts);
-  parts.dispatcher = new Dispatcher(groups, parts.directory, pipeline, parts.follow, store, clock);
+  parts.dispatcher = new Dispatcher(groups, parts.directory, pipeline, parts.follow, store, clock, parts.runParts);
   parts.dueTimer = new DueTimer(groups, pipeline, parts.follow, clock);
   const settlement = new AttemptSettlement(pipeline, parts.follow, wireFollowers(parts, ports), clock);
   parts.lost = new LostAttempts(groups, settlement, parts.directory, clock, log);

@@ -207,8 +207,8 @@ export const mutants: readonly Mutant[] = [
   {
     guard: 'parts end with a run that ended under an earlier owner',
     file: `${tracker}/complete/run-parts.ts`,
-    from: 'run.endedAt > 0) && this.ended(parent)',
-    to: 'run.endedAt > 0) && undefined',
+    from: "if (run?.endedAt === 0 && run.state !== 'CANCELLING') return;",
+    to: 'if (run !== undefined) return;',
     proof: unit('services/job-tracker/complete/run-parts.test.ts', 'under an earlier owner'),
   },
   {

@@ -7,8 +7,14 @@ import type { InstanceRow } from '../queue/status-store.js';
 import type { EndingRuns } from '../schedule/ending-runs.js';
 import { RunParts } from './run-parts.js';
 
-/** The parts of run `run`, which has ended at this time. */
-function open(endedAt = 0): { parts: RunParts; cancelled: string[]; part: Admit & Execution } {
+/** The parts of run `run`, which the store finds like this. */
+function open(find = (): Promise<Partial<InstanceRow>> => Promise.resolve({ endedAt: 0 })): {
+  parts: RunParts;
+  cancelled: string[];
+  part: Admit & Execution;
+  clock: VirtualClock;
+} {
+  const clock = new VirtualClock();
   const cancelled: string[] = [];
   const ending = {
     end: ({ taskId = '' }: Cancel, _by: string, settle: (outcome: object) => void) => {
@@ -17,15 +23,15 @@ function open(endedAt = 0): { parts: RunParts; cancelled: string[]; part: Admit 
     },
   };
   const parts = new RunParts(
-    { isOpen: () => true, executions: new Map() } as unknown as OwnedGroups,
+    { partitions: new Map([[0, {}]]), executions: new Map() } as unknown as OwnedGroups,
     () => ending as unknown as EndingRuns,
     { cancelled: () => undefined } as unknown as FollowCommits,
-    { findInstance: () => Promise.resolve({ endedAt } as InstanceRow) },
-    new VirtualClock(),
+    { findInstance: () => find() as Promise<InstanceRow> },
+    clock,
     2,
   );
   const part = { partition: 0, nodeGroup: 'g', policy: { parent: 'run' } } as unknown as Admit & Execution;
-  return { parts, cancelled, part };
+  return { parts, cancelled, part, clock };
 }
 
 it('cancels the parts that are left when their run ends', async () => {
@@ -39,16 +45,39 @@ it('cancels the parts that are left when their run ends', async () => {
   expect(cancelled).toHaveLength(1);
 });
 
-it('cancels the parts of a run that ended under an earlier owner, once one of them begins', async () => {
-  for (const [endedAt, expected] of [
-    [5, ['%run']],
-    [0, []],
-  ] as const) {
-    const { parts, cancelled, part } = open(endedAt);
-    parts.began(part);
-    await new Promise(setImmediate);
+it.each([
+  [{ endedAt: 5, state: 'FAILED' }, ['%run']],
+  [{ endedAt: 0, state: 'CANCELLING' }, ['%run']],
+  [{ endedAt: 0, state: 'WAITING' }, []],
+] as const)(
+  'lets a part wait until it knows what became of its run under an earlier owner: %j',
+  async (run, expected) => {
+    const { parts, cancelled, part } = open(() => Promise.resolve(run));
+    const check = parts.check(part, part.policy);
+    expect(parts.check(part, part.policy)).toBe(check);
+    await check;
     expect(cancelled).toEqual(expected);
-  }
+    expect(parts.check(part, part.policy)).toBeUndefined();
+  },
+);
+
+it('asks for the run again a second after the store has failed', async () => {
+  const answers = [() => Promise.reject(new Error('away')), () => Promise.resolve({ endedAt: 5 })];
+  const { parts, cancelled, part, clock } = open(() => answers.shift()?.() ?? Promise.resolve({}));
+  const failed = parts.check(part, part.policy);
+  await clock.advance(2_000);
+  await failed;
+  await parts.check(part, part.policy);
+  expect(cancelled).toEqual(['%run']);
+});
+
+it.each([
+  [1, []],
+  [2, ['%run']],
+])('cancels parts that only an earlier attempt can have added: attempt %i', (attempt, expected) => {
+  const { parts, cancelled, part } = open();
+  parts.cancelling({ ...part, id: 'run', attempt, policy: { ...part.policy, parent: undefined } });
+  expect(cancelled).toEqual(expected);
 });
 
 it('counts the parts of a run, but not those that were there before', () => {

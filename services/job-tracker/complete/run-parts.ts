@@ -3,13 +3,15 @@ import type { Clock } from '../../../shared/time/clock.js';
 import type { PartitionListener } from '../lead/ownership-ports.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { Execution, GroupQueue, OwnedGroups } from '../queue/owned-groups.js';
-import type { Admit, Cancel } from '../queue/queue-store.js';
+import type { Admit, Cancel, RunPolicy } from '../queue/queue-store.js';
 import type { StatusStore } from '../queue/status-store.js';
 import { ownsParts } from '../admit/to-part.js';
 import { partsTask } from '../queue/task-key.js';
 import type { EndingRuns } from '../schedule/ending-runs.js';
 
 const retryMs = 1_000;
+/** Maximum number of runs that are remembered as cleared. */
+const mostCleared = 1_000;
 
 /** Where the parts of a run are. */
 type Place = Pick<Admit, 'partition' | 'nodeGroup'>;
@@ -24,7 +26,8 @@ interface Run extends Place {
  * its key says to which run it belongs, and nothing changes in the row of the run.
  *
  * On failure: a cancel that fails is tried again after a second. An owner that dies between the end of a run and the
- * cancel of its parts leaves them behind; its successor looks whether a run has ended when it meets the first of them.
+ * cancel of its parts leaves them behind, and so does one that never knew of them. Therefore no part starts before its
+ * owner has seen that the run lives.
  */
 export class RunParts implements PartitionListener {
   readonly #groups: OwnedGroups;
@@ -37,6 +40,10 @@ export class RunParts implements PartitionListener {
   readonly #runs = new Map<string, Run>();
   /** Cancels on their way. */
   readonly #cancels = new Set<Promise<void>>();
+  /** Checks on their way, by run. */
+  readonly #checks = new Map<string, { partition: number; done: Promise<void> }>();
+  /** Runs whose parts a check has cancelled. Their outdated rows in memory may pass: the store refuses to start them. */
+  readonly #cleared = new Set<string>();
 
   constructor(
     groups: OwnedGroups,
@@ -83,16 +90,12 @@ export class RunParts implements PartitionListener {
     );
   }
 
-  /** A part begins, or was found on a worker. Its run may have ended under an earlier owner. */
-  began({ partition, nodeGroup, policy: { parent } }: Execution): void {
-    if (parent === undefined || this.#runs.has(parent)) return;
-    this.#note(parent, partition, nodeGroup);
-    if (this.#groups.executions.has(parent)) return;
-    this.#store.findInstance({ id: parent }).then(
-      (run) => (run === undefined || run.endedAt > 0) && this.ended(parent),
-      // Asked again when another part begins.
-      () => this.#runs.delete(parent),
-    );
+  /**
+   * Call this before a job starts. If it is a part whose run may be over, it must wait for the returned promise, which
+   * never rejects.
+   */
+  check(place: Place, { parent }: RunPolicy): Promise<void> | undefined {
+    return parent === undefined ? undefined : this.#check(parent, place);
   }
 
   /** A run only waits for its parts, as its worker says. */
@@ -104,12 +107,16 @@ export class RunParts implements PartitionListener {
   /** Each attempt that was started under an earlier owner may have added parts. */
   adopted(partition: number): void {
     const adopted = [...this.#groups.executions.values()].filter((execution) => execution.partition === partition);
-    for (const execution of adopted) if (ownsParts(execution)) this.#note(execution.id, partition, execution.nodeGroup);
-    for (const execution of adopted) this.began(execution);
+    for (const execution of adopted) {
+      if (ownsParts(execution)) void this.#check(execution.id, execution);
+      void this.check(execution, execution.policy);
+    }
   }
 
   dropped(partitions: readonly number[]): void {
     for (const [runId, { partition }] of this.#runs) if (partitions.includes(partition)) this.#runs.delete(runId);
+    for (const [runId, { partition }] of this.#checks) if (partitions.includes(partition)) this.#checks.delete(runId);
+    this.#cleared.clear();
   }
 
   /** A run has ended. */
@@ -125,10 +132,43 @@ export class RunParts implements PartitionListener {
     this.#note(runId, partition, nodeGroup);
   }
 
-  /** A run was told to stop. */
-  cancelling({ id }: Execution): void {
+  /** A run was told to stop. An earlier attempt may have added parts under another owner. */
+  cancelling(execution: Execution): void {
+    const { id, partition, nodeGroup, attempt } = execution;
+    if (attempt > 1 && ownsParts(execution)) this.#note(id, partition, nodeGroup);
     const place = this.#runs.get(id);
     if (place !== undefined) this.#cancel(id, place);
+  }
+
+  #check(runId: string, { partition, nodeGroup }: Place): Promise<void> | undefined {
+    const pending = this.#checks.get(runId)?.done;
+    if (pending !== undefined || this.#runs.has(runId) || this.#cleared.has(runId)) return pending;
+    // Noted first, so that an end during the check is not missed.
+    this.#note(runId, partition, nodeGroup);
+    if (this.#groups.executions.get(runId)?.cancelling === false) return undefined;
+    const done = this.#clearIfOver(runId, { partition, nodeGroup }).finally(() => {
+      if (this.#checks.get(runId)?.done === done) this.#checks.delete(runId);
+    });
+    this.#checks.set(runId, { partition, done });
+    return done;
+  }
+
+  async #clearIfOver(runId: string, place: Place): Promise<void> {
+    const owned = this.#groups.partitions.get(place.partition);
+    try {
+      const run = await this.#store.findInstance({ id: runId });
+      if (run?.endedAt === 0 && run.state !== 'CANCELLING') return;
+    } catch {
+      // The next check asks again.
+      if (this.#groups.executions.get(runId)?.cancelling !== false) this.#runs.delete(runId);
+      return this.#clock.sleep(retryMs);
+    }
+    this.#runs.delete(runId);
+    this.#cancel(runId, place);
+    await this.cancelled;
+    if (this.#groups.partitions.get(place.partition) !== owned) return;
+    if (this.#cleared.size >= mostCleared) this.#cleared.clear();
+    this.#cleared.add(runId);
   }
 
   #count(runId: string, by: 1 | -1): void {
@@ -148,9 +188,15 @@ export class RunParts implements PartitionListener {
   }
 
   #cancelNow(runId: string, place: Place, resolve: () => void): void {
-    // The next owner finds the parts that still begin.
-    if (!this.#groups.isOpen(place.partition)) return resolve();
-    const cancel: Cancel = { kind: 'cancel', ...place, taskId: partsTask(runId), at: this.#clock.now() };
+    // The next owner checks the run before it starts a part.
+    if (!this.#groups.partitions.has(place.partition)) return resolve();
+    const cancel: Cancel = {
+      kind: 'cancel',
+      partition: place.partition,
+      nodeGroup: place.nodeGroup,
+      taskId: partsTask(runId),
+      at: this.#clock.now(),
+    };
     this.#ending().end(cancel, 'cancel', (outcome, error) => {
       if (error === undefined) {
         this.#follow.cancelled(place.nodeGroup, outcome, `run ${runId} has ended or was cancelled`);

@@ -28,6 +28,7 @@ const row = (seq: number): ReadyRow => ({
   job: Buffer.alloc(0),
 });
 
+const noParts = { check: () => undefined };
 const job = { type: 'default', policy: {} };
 
 /** A dispatcher with one worker that always has free slots, on a store that accepts everything. */
@@ -90,7 +91,7 @@ class Bench {
       dispatch: (group) => this.dispatcher.dispatch(group),
       sendTask: (...all) => this.dispatcher.sendTask(...all),
     });
-    this.dispatcher = new Dispatcher(this.groups, directory, pipeline, this.follow, store, this.clock);
+    this.dispatcher = new Dispatcher(this.groups, directory, pipeline, this.follow, store, this.clock, noParts);
     this.groups.adopt(
       { partition: 0, epoch: 1 },
       {
@@ -295,6 +296,7 @@ describe('Dispatcher of workers that run some types only', () => {
       followCommits(groups),
       store,
       clock,
+      noParts,
     );
     dispatcher.dispatch(group);
     for (let i = 0; i < 50 && started.length === 0; i++) {
@@ -440,7 +442,7 @@ describe('Dispatcher that sends again', () => {
       touched: nothing,
       notSent: () => (unsent.push(execution.id), worker.resend.push(execution)),
     } as unknown as WorkerDirectory;
-    const dispatcher = new Dispatcher(groups, directory, pipeline, followCommits(groups), store, clock);
+    const dispatcher = new Dispatcher(groups, directory, pipeline, followCommits(groups), store, clock, noParts);
     groups.adopt(
       { partition: 0, epoch: 1 },
       {

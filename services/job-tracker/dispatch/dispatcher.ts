@@ -1,4 +1,5 @@
 import type { Clock } from '../../../shared/time/clock.js';
+import type { RunParts } from '../complete/run-parts.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { DemandsRead } from '../queue/further-rows.js';
@@ -29,6 +30,7 @@ export class Dispatcher {
   readonly #follow: FollowCommits;
   readonly #store: Pick<QueueStore, 'readReady' | 'seekReady' | 'readDemands'>;
   readonly #clock: Clock;
+  readonly #runParts: Pick<RunParts, 'check'>;
   readonly #resting = new Set<string>();
   #stopped = false;
 
@@ -39,6 +41,7 @@ export class Dispatcher {
     follow: FollowCommits,
     store: Pick<QueueStore, 'readReady' | 'seekReady' | 'readDemands'>,
     clock: Clock,
+    runParts: Pick<RunParts, 'check'>,
   ) {
     this.#groups = groups;
     this.#workers = workers;
@@ -46,6 +49,7 @@ export class Dispatcher {
     this.#follow = follow;
     this.#store = store;
     this.#clock = clock;
+    this.#runParts = runParts;
   }
 
   /** Prevents all further starts. */
@@ -74,6 +78,8 @@ export class Dispatcher {
     while (!this.#isAtLimit(group)) {
       const row = this.#nextFor(workers, group, refused);
       if (row === undefined) break;
+      const check = this.#runParts.check({ partition: group.partition, nodeGroup: group.name }, row.policy);
+      if (check !== undefined) return this.#rest(group, row, (wake) => void check.then(wake));
       const reservation = this.#take(group, workers, row, row.job?.length ?? group.largeJobBytes);
       if (reservation === undefined) {
         this.place(group, row);
@@ -195,7 +201,8 @@ export class Dispatcher {
       (outcome, error) => {
         const started = outcome?.started === true;
         reservation.release(started);
-        if (error !== undefined) return this.#rest(group, row);
+        if (error !== undefined)
+          return this.#rest(group, row, (wake) => this.#clock.after(restMs, wake, { unref: true }));
         if (!started) return this.dispatch(group);
         if (outcome.job !== undefined) noteLargeJob(group, outcome.job.length);
         this.#follow.started(group, row, at, reservation, job ?? (outcome.job as Buffer));
@@ -257,20 +264,17 @@ export class Dispatcher {
     }
   }
 
-  #rest(group: GroupQueue, row: ReadyRow): void {
+  /** Puts a row back, and starts nothing of its group until `wake` is called. */
+  #rest(group: GroupQueue, row: ReadyRow, plan: (wake: () => void) => unknown): void {
     if (this.#groups.groups.get(group.name) !== group) return;
     this.place(group, row);
     if (this.#resting.has(group.name)) return;
     this.#resting.add(group.name);
-    this.#clock.after(
-      restMs,
-      () => {
-        this.#resting.delete(group.name);
-        const current = this.#groups.groups.get(group.name);
-        if (current !== undefined) this.dispatch(current);
-      },
-      { unref: true },
-    );
+    plan(() => {
+      this.#resting.delete(group.name);
+      const current = this.#groups.groups.get(group.name);
+      if (current !== undefined) this.dispatch(current);
+    });
   }
 
   #refill(group: GroupQueue): void {

@@ -71,6 +71,7 @@ export class FollowCommits {
     if (outcome.result === 'replaced') {
       this.#left(group, outcome.existingSeq, outcome.existingPlacement);
       this.#listener.counter.noted(group.name, undefined, 'cancelled');
+      this.#listener.runs.ended(outcome.existingId);
     }
     if (!('placement' in outcome)) return;
     this.created(group, admit, outcome.seq, outcome.placement, reservation);
