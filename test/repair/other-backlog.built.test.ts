@@ -102,8 +102,15 @@ describe('a worker of one type behind a backlog of another type', () => {
     joins();
     const busy = await mail();
     await runs(busy);
+    let isKnown = false;
+    const readDemands = bench.store.readDemands.bind(bench.store);
+    bench.store.readDemands = async (...given) => {
+      const found = await readDemands(...given);
+      isKnown ||= !found.more;
+      return found;
+    };
     await takeOver();
-    await bench.until(() => reads.demands >= Math.floor((backlog - 4_096) / stretch), 'the order is known');
+    await bench.until(() => isKnown, 'the search has reached the end of the order');
     const next = await mail();
     const { demands } = reads;
     worker.finish([busy]);
