@@ -36,8 +36,8 @@ it('a statement fails on a connection that the server has closed, without a reje
   expect(unhandled).toEqual([]);
 });
 
-it('the outcome is unknown of statements that were sent behind one that found the server read-only', async () => {
-  const lane = new Lane({
+function newLane(): Lane {
+  return new Lane({
     url: server.url,
     what: 'lane',
     who: 'me',
@@ -48,18 +48,39 @@ it('the outcome is unknown of statements that were sent behind one that found th
     isPatient: true,
     onReadOnly: () => undefined,
   });
+}
+
+it('the outcome is unknown of statements that were sent behind one that found the server read-only', async () => {
+  const lane = newLane();
   await lane.query('CREATE TABLE behind (n integer)');
   await new Promise((resolve) => setImmediate(resolve));
   const readOnly = lane
-    .query("DO $$ BEGIN RAISE EXCEPTION USING ERRCODE = '25006'; END $$", [], 10_000, true)
+    .query("DO $$ BEGIN RAISE EXCEPTION USING ERRCODE = '25006'; END $$", [], 10_000, { behind: true, repeats: true })
     .catch((error: unknown) => error);
   const behind = lane
-    .query('INSERT INTO behind SELECT 1 FROM pg_sleep(0.2)', [], 10_000, true)
+    .query('INSERT INTO behind SELECT 1 FROM pg_sleep(0.2)', [], 10_000, { behind: true, repeats: true })
     .catch((error: unknown) => error);
   expect(await readOnly).toMatchObject({ kind: 'read-only', rolledBack: true });
   expect(await behind).toMatchObject({ reason: 'STORE_FAILED', rolledBack: false });
   await eventually(async () => (await lane.query('SELECT n FROM behind')).rows.length === 1, {
     what: 'the server has done it',
   });
+  await lane.close();
+});
+
+it.each([
+  [true, 'succeeds'],
+  [false, 'fails'],
+])('with repeats %s, a statement that once loses a deadlock %s', async (repeats, outcome) => {
+  const lane = newLane();
+  await lane.query(`CREATE SEQUENCE tries_${repeats}`);
+  const text = `DO $$ BEGIN IF nextval('tries_${repeats}') = 1 THEN RAISE EXCEPTION USING ERRCODE = '40P01'; END IF; END $$`;
+  const ended = lane.query(text, [], 10_000, { behind: true, repeats });
+  expect(
+    await ended.then(
+      () => 'succeeds',
+      () => 'fails',
+    ),
+  ).toBe(outcome);
   await lane.close();
 });

@@ -15,6 +15,14 @@ export interface LaneOptions extends ConnectionOptions {
   onReadOnly(): void;
 }
 
+/** How a statement is sent. */
+export interface Sending {
+  /** Whether it is sent without waiting for those before it. */
+  behind: boolean;
+  /** Whether it is sent again when the server has rolled it back in favour of another one. */
+  repeats: boolean;
+}
+
 interface Call {
   text: string;
   values: readonly unknown[] | undefined;
@@ -22,6 +30,7 @@ interface Call {
   on: Connection | undefined;
   /** Resolves when the server has answered, or the call can be sent again. */
   sent: Promise<void> | undefined;
+  mayRepeat: boolean;
   repeats: number;
   timer: Timer | undefined;
   resolve(result: pg.QueryResult): void;
@@ -75,16 +84,12 @@ export class Lane {
     return this.#away;
   }
 
-  /**
-   * Runs one statement; without values also several, as one transaction. Rejects with PgFailure.
-   *
-   * @param behind it is sent without waiting for those before it
-   */
+  /** Runs one statement; without values also several, as one transaction. Rejects with PgFailure. */
   query<R extends pg.QueryResultRow>(
     text: string,
     values?: readonly unknown[],
     withinMs = this.#options.answerWithinMs,
-    behind = false,
+    { behind, repeats }: Sending = { behind: false, repeats: true },
   ): Promise<pg.QueryResult<R>> {
     if (this.#closing.signal.aborted) return Promise.reject(this.#notOpen());
     if (this.#away !== undefined && !this.#options.isPatient) return Promise.reject(this.#unsent(this.#away));
@@ -94,6 +99,7 @@ export class Lane {
         values,
         on: undefined,
         sent: undefined,
+        mayRepeat: repeats,
         repeats: 0,
         timer: undefined,
         resolve: resolve as (result: pg.QueryResult) => void,
@@ -175,7 +181,7 @@ export class Lane {
         );
         this.#away = failure;
       }
-      if (failure.kind !== 'repeat' || ++call.repeats > mostRepeats)
+      if (failure.kind !== 'repeat' || !call.mayRepeat || ++call.repeats > mostRepeats)
         return this.#settle(call, () => call.reject(failure));
       call.on = undefined;
       await this.#sleep(call.repeats);

@@ -1,6 +1,6 @@
 import type pg from 'pg';
 import type { Clock } from '../../../../../shared/time/clock.js';
-import type { Lane } from './lane.js';
+import type { Lane, Sending } from './lane.js';
 import { PgFailure } from './pg-errors.js';
 
 /** Runs the statements of one call within its deadline. */
@@ -10,75 +10,110 @@ export type RunStatement = <R extends pg.QueryResultRow>(
 ) => Promise<pg.QueryResult<R>>;
 
 /**
- * Runs calls of several statements one after the other on a lane, so that no other call gets between the parts of a
- * split commit. A call that need not see the end of earlier ones is sent while the server still works on them, which
- * keeps the server busy. The deadline of a call starts when it is made.
+ * - `commit`: one statement, and further ones if its data make that fail
+ * - `read`: exactly one statement
+ * - `readAhead`: exactly one statement, whose caller prefers what it learns from commits during the read
+ * - `alone`: any number of statements
+ */
+export type CallKind = 'commit' | 'read' | 'readAhead' | 'alone';
+
+/**
+ * The kinds of running calls behind which a call is sent without waiting. A read waits for commits, because a commit
+ * that is split would be stored after it.
+ */
+const follows: Record<CallKind, readonly CallKind[]> = {
+  commit: ['commit', 'read', 'readAhead'],
+  read: ['read', 'readAhead'],
+  readAhead: ['commit', 'read', 'readAhead'],
+  alone: [],
+};
+
+/** A read that the server has rolled back is not repeated, because it would then see the commits behind it. */
+const sendings: Record<CallKind, Sending> = {
+  commit: { behind: true, repeats: true },
+  read: { behind: true, repeats: false },
+  readAhead: { behind: true, repeats: false },
+  alone: { behind: false, repeats: true },
+};
+
+interface Call {
+  kind: CallKind;
+  begin(): void;
+}
+
+/**
+ * Runs the calls of an owner on a lane in their order. Where that changes no result, a call is sent while the server
+ * still works on earlier ones, so that the server does not wait for this process. The deadline of a call starts when
+ * it is made.
  */
 export class OrderedCalls {
-  readonly #lane: Lane;
+  readonly #lane: Pick<Lane, 'query' | 'server'>;
   readonly #clock: Clock;
   readonly #withinMs: number;
-  #last: Promise<unknown> = Promise.resolve();
-  /** Number of calls that wait or run. */
-  #open = 0;
-  /** Number of open calls beside which no other may run. */
-  #alone = 0;
+  readonly #waiting: Call[] = [];
+  readonly #running = new Set<Call>();
+  /** Resolves when the caller of the newest call has acted on its result. */
+  #lastHandled: Promise<void> = Promise.resolve();
 
-  constructor(lane: Lane, clock: Clock, withinMs: number) {
+  constructor(lane: Pick<Lane, 'query' | 'server'>, clock: Clock, withinMs: number) {
     this.#lane = lane;
     this.#clock = clock;
     this.#withinMs = withinMs;
   }
 
   /** Runs `work` in its turn. Rejects with the error of `work`, which is a PgFailure when a statement has failed. */
-  run<T>(work: (query: RunStatement) => Promise<T>): Promise<T> {
-    const query = this.#within(false);
-    this.#alone++;
-    return this.#follow(this.#open === 0 ? work(query) : this.#last.then(() => work(query)), () => this.#alone--);
+  run<T>(kind: CallKind, work: (query: RunStatement) => Promise<T>): Promise<T> {
+    const done = new Promise<T>((resolve, reject) => {
+      const call: Call = { kind, begin: () => void this.#perform(call, () => work(query)).then(resolve, reject) };
+      const query = this.#statementsOf(call);
+      this.#waiting.push(call);
+    });
+    this.#beginNext();
+    return this.#inOrder(done);
   }
 
-  /** Like `run`, but sends the first statement of `work` without waiting for earlier calls of this kind. */
-  runBehind<T>(work: (query: RunStatement) => Promise<T>): Promise<T> {
-    const first = this.#within(true);
-    const further = this.#within(false);
-    let statements = 0;
-    const query: RunStatement = (text, values) => {
-      if (++statements === 1) return first(text, values);
-      // A second statement means that the commit is applied in parts, so later calls have to wait.
-      if (statements === 2) this.#alone++;
-      return further(text, values);
-    };
-    const ended = (): unknown => statements > 1 && this.#alone--;
-    if (this.#alone === 0) return this.#follow(work(query), ended);
-    // Later calls wait until this one has started, so that none overtakes it.
-    this.#alone++;
-    const begin = (): Promise<T> => {
-      this.#alone--;
-      return work(query);
-    };
-    return this.#follow(this.#last.then(begin), ended);
+  #beginNext(): void {
+    for (let [call] = this.#waiting; call !== undefined && this.#mayBegin(call); [call] = this.#waiting) {
+      this.#waiting.shift();
+      call.begin();
+    }
   }
 
-  /** Returns a function that runs statements until the deadline of a call made now. */
-  #within(behind: boolean): RunStatement {
+  #mayBegin({ kind }: Call): boolean {
+    for (const running of this.#running) if (!follows[kind].includes(running.kind)) return false;
+    return true;
+  }
+
+  async #perform<T>(call: Call, work: () => Promise<T>): Promise<T> {
+    this.#running.add(call);
+    try {
+      return await work();
+    } finally {
+      this.#running.delete(call);
+      this.#beginNext();
+    }
+  }
+
+  /** Returns a function that runs the statements of a call that is made now. */
+  #statementsOf(call: Call): RunStatement {
     const until = this.#clock.monotonic() + this.#withinMs;
+    let statements = 0;
     return (text, values) => {
+      // No further call may get between the parts of a split commit.
+      if (++statements > 1) call.kind = 'alone';
       const leftMs = until - this.#clock.monotonic();
-      if (leftMs > 0) return this.#lane.query(text, values, leftMs, behind);
+      if (leftMs > 0) return this.#lane.query(text, values, leftMs, sendings[call.kind]);
       const message = `store ${this.#lane.server}: no turn within ${this.#withinMs} ms; earlier calls took too long`;
       return Promise.reject(new PgFailure('STORE_FAILED', message, { rolledBack: true, kind: 'away' }));
     };
   }
 
-  #follow<T>(done: Promise<T>, ended: () => unknown): Promise<T> {
-    this.#open++;
-    const before = this.#last;
-    const end = (): Promise<unknown> => {
-      this.#open--;
-      ended();
-      return before;
-    };
-    this.#last = done.then(end, end);
-    return done;
+  /** Several answers may arrive together. Each caller gets a turn of the event loop before the next one has its result. */
+  #inOrder<T>(done: Promise<T>): Promise<T> {
+    const before = this.#lastHandled;
+    const result = done.finally(() => before);
+    const turn = (): Promise<void> => new Promise((resolve) => this.#clock.soon(resolve));
+    this.#lastHandled = result.then(turn, turn);
+    return result;
   }
 }

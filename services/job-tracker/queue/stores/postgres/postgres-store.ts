@@ -68,7 +68,7 @@ import type { Migration } from './migrate.js';
 import { BlockNotes } from './note-blocks.js';
 import { appendLogs, resendFeedback, settleFeedback } from './lower-lane.js';
 import { onConnection, openStore } from './open.js';
-import { OrderedCalls, type RunStatement } from './ordered-calls.js';
+import { type CallKind, OrderedCalls, type RunStatement } from './ordered-calls.js';
 import { load, nextDue, readExecuting, readReady, recount, seekReady } from './owner-reads.js';
 import { fenced, owners, release, take } from './ownership.js';
 import { Cutting } from './cutting.js';
@@ -187,11 +187,11 @@ class PostgresStore implements QueueStore {
   }
 
   take(partitions: readonly number[], owner: OwnerIdentity, now: number): Promise<HeldEpoch[]> {
-    return this.#run((query) => take(query, partitions, owner, now));
+    return this.#run('alone', (query) => take(query, partitions, owner, now));
   }
 
   release(held: readonly HeldEpoch[]): Promise<void> {
-    return this.#run((query) => release(query, held));
+    return this.#run('alone', (query) => release(query, held));
   }
 
   owners(): Promise<StoredOwner[]> {
@@ -208,23 +208,23 @@ class PostgresStore implements QueueStore {
   }
 
   readExecuting(partition: number, afterSeq: number, limit: number): Promise<ExecutingRow[]> {
-    return this.#run((query) => readExecuting(query, [partition], afterSeq, limit));
+    return this.#run('read', (query) => readExecuting(query, [partition], afterSeq, limit));
   }
 
   recount(nodeGroup: string, most: number): Promise<GroupCounts> {
-    return this.#run((query) => recount(query, nodeGroup, most));
+    return this.#run('read', (query) => recount(query, nodeGroup, most));
   }
 
   nextDue(partition: number): Promise<number | undefined> {
-    return this.#run((query) => nextDue(query, partition));
+    return this.#run('read', (query) => nextDue(query, partition));
   }
 
   readReady(nodeGroup: string, after: ReadyKey | undefined, limit: number, only?: ReadyChoice): Promise<ReadyRow[]> {
-    return this.#run((query) => readReady(query, nodeGroup, after, limit, only));
+    return this.#run('read', (query) => readReady(query, nodeGroup, after, limit, only));
   }
 
   seekReady(nodeGroup: string, after: ReadyKey, types: readonly string[]): Promise<ReadyKey | undefined> {
-    return this.#run((query) => seekReady(query, nodeGroup, after, types));
+    return this.#run('read', (query) => seekReady(query, nodeGroup, after, types));
   }
 
   readDemands(nodeGroup: string, after: ReadyKey | undefined, rows: number): Promise<ReadyDemands> {
@@ -233,7 +233,7 @@ class PostgresStore implements QueueStore {
 
   commit(batch: CommitBatch): Promise<Outcome[]> {
     if (!this.#isOpen) return Promise.reject(new CommitFailed('STORE_FAILED', this.#notOpen().message, true));
-    return this.#runBehind((query) => commit(query, batch, this.#clashes));
+    return this.#run('commit', (query) => commit(query, batch, this.#clashes));
   }
 
   appendLogs(nodeGroup: string, lines: readonly LogRow[]): Promise<void> {
@@ -362,15 +362,15 @@ class PostgresStore implements QueueStore {
     until: number,
     limit: number,
   ): Promise<ScheduleRow[]> {
-    return this.#runBehind((query) => readSchedules(query, partition, after, until, limit));
+    return this.#run('readAhead', (query) => readSchedules(query, partition, after, until, limit));
   }
 
   readSchedule(nodeGroup: string, taskId: string): Promise<ScheduleRow | undefined> {
-    return this.#run((query) => readSchedule(query, nodeGroup, taskId));
+    return this.#run('read', (query) => readSchedule(query, nodeGroup, taskId));
   }
 
   readUnguardedRuns(nodeGroup: string, taskId: string, limit: number): Promise<GuardedRun[]> {
-    return this.#run((query) => readUnguardedRuns(query, nodeGroup, taskId, limit));
+    return this.#run('read', (query) => readUnguardedRuns(query, nodeGroup, taskId, limit));
   }
 
   listSchedules(filter: Parameters<QueueStore['listSchedules']>[0]): Promise<ScheduleRow[]> {
@@ -406,13 +406,10 @@ class PostgresStore implements QueueStore {
     await this.#lanes.close();
   }
 
-  #run<T>(work: (query: RunStatement) => Promise<T>): Promise<T> {
-    return this.#isOpen ? this.#ordered.run(work) : Promise.reject(this.#notOpen());
-  }
-
-  /** Runs `work` without waiting for earlier calls, except behind a pooler, which may send it to another session. */
-  #runBehind<T>(work: (query: RunStatement) => Promise<T>): Promise<T> {
-    return this.#isOpen && !this.#options.pooled ? this.#ordered.runBehind(work) : this.#run(work);
+  /** Behind a pooler each call runs alone, because the pooler may send the next one to another session. */
+  #run<T>(kind: CallKind, work: (query: RunStatement) => Promise<T>): Promise<T> {
+    if (!this.#isOpen) return Promise.reject(this.#notOpen());
+    return this.#ordered.run(this.#options.pooled ? 'alone' : kind, work);
   }
 
   readonly #read: RunStatement = (text, values) =>
