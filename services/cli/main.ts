@@ -1,6 +1,9 @@
 #!/usr/bin/env node
 import { exitCodes } from './exit-codes.js';
-import { runCommand } from './run-command.js';
+import { tuneV8 } from './tune-v8.js';
+
+tuneV8(process.argv[2]);
+const { runCommand } = await import('./run-command.js');
 
 // `lts … | head` closes the pipe: not an error.
 process.stdout.on('error', (error: NodeJS.ErrnoException) =>

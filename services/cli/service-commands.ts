@@ -1,4 +1,3 @@
-import { setFlagsFromString } from 'node:v8';
 import { consoleSettings } from '../console/config.js';
 import { jobClientSettings } from '../job-client/config.js';
 import { jobTrackerSettings } from '../job-tracker/config.js';
@@ -7,15 +6,6 @@ import { taskTrackerSettings } from '../task-tracker/config.js';
 import { agentService } from './agent-commands.js';
 import { service, type ServiceCommand } from './service-command.js';
 
-/**
- * The objects of a job live through two commits. V8 takes that for a long life, makes them in its old generation from
- * then on, and needs up to three times as long to collect them.
- */
-function tuneForTracker<T>(start: T): T {
-  setFlagsFromString('--no-allocation-site-pretenuring');
-  return start;
-}
-
 /** The services that `lts` runs. An app is loaded only when it is started. */
 export const serviceCommands: readonly ServiceCommand[] = [
   service({
@@ -23,7 +13,7 @@ export const serviceCommands: readonly ServiceCommand[] = [
     description: 'Runs everything in this process: JobTracker, gateway, console and a worker with sample runners.',
     settings: standaloneSettings,
     isWhole: true,
-    load: async () => tuneForTracker((await import('../standalone/app.js')).startStandalone),
+    load: async () => (await import('../standalone/app.js')).startStandalone,
   }),
   service({
     name: 'job-client',
@@ -36,7 +26,7 @@ export const serviceCommands: readonly ServiceCommand[] = [
     name: 'job-tracker',
     description: 'Runs the scheduler, which accepts and stores jobs and hands them to workers.',
     settings: jobTrackerSettings,
-    load: async () => tuneForTracker((await import('../job-tracker/app.js')).startJobTracker),
+    load: async () => (await import('../job-tracker/app.js')).startJobTracker,
   }),
   service({
     name: 'task-tracker',
