@@ -15,8 +15,9 @@ export async function compare(scenario: Scenario, options: Options): Promise<Rep
   const fdatasyncMs = measureFdatasync(parent);
   const rivals: Contender[] = options.peers
     ? [
-        documentedGraphile(parent),
+        // The fastest peer has its turn right after ours, because the speed of a shared machine drifts.
         largeQueueGraphile(parent),
+        documentedGraphile(parent),
         defaultGraphile(parent),
         bullmq(parent, false),
         bullmq(parent, true),
