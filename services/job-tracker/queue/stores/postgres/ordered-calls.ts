@@ -110,8 +110,7 @@ export class OrderedCalls {
 
   /** Several answers may arrive together. Each caller gets a turn of the event loop before the next one has its result. */
   #inOrder<T>(done: Promise<T>): Promise<T> {
-    const before = this.#lastHandled;
-    const result = done.finally(() => before);
+    const result = Promise.allSettled([this.#lastHandled, done]).then(() => done);
     const turn = (): Promise<void> => new Promise((resolve) => this.#clock.soon(resolve));
     this.#lastHandled = result.then(turn, turn);
     return result;
