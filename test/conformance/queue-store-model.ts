@@ -275,7 +275,8 @@ interface View {
   [what: string]: unknown;
 }
 
-const byTask = (a: { taskId: string }, b: { taskId: string }): number => (a.taskId < b.taskId ? -1 : 1);
+const byTask = (a: { taskId: string }, b: { taskId: string }): number =>
+  Number(a.taskId > b.taskId) - Number(a.taskId < b.taskId);
 
 class Comparison {
   readonly #tested: Side;

@@ -18,6 +18,7 @@ queueStoreConformance('PostgreSQL behind a pooler in transaction mode', async ()
   const { urlOf } = await pooler();
   return {
     connect: (options) => bench.connect({ url: urlOf(bench.url), pooled: true, ...options }),
+    expect: (from, until) => bench.expect(from, until),
     destroy: () => bench.destroy(),
   };
 });
