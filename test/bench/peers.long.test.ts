@@ -9,6 +9,7 @@ test('throughput with --peers: each system with the calls in flight with which i
     'graphile-worker (large queue)': '4',
     'graphile-worker (default)': '4',
     bullmq: '8',
+    'bullmq (synced)': '8',
   };
   const { code, stdout, stderr } = await bench([
     '--scenario',
