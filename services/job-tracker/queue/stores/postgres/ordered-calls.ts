@@ -12,7 +12,7 @@ export type RunStatement = <R extends pg.QueryResultRow>(
 /**
  * - `commit`: one statement, and further ones if its data make that fail
  * - `read`: exactly one statement
- * - `readAhead`: exactly one statement, whose caller prefers what it learns from commits during the read
+ * - `readAhead`: exactly one statement that may miss a split commit, because its caller notes all changes during the read
  * - `alone`: any number of statements
  */
 export type CallKind = 'commit' | 'read' | 'readAhead' | 'alone';
