@@ -27,6 +27,8 @@ class Bench {
   /** Fires that wait for the next commit. Undefined means that no commit runs. */
   #waiting: { row: ScheduleRow; fired: Fired }[] | undefined;
   readsFail = false;
+  /** Duration of each read of a page, in milliseconds. */
+  readMs = 0;
   /** Number of rows of each fire. */
   rows = 1;
   readonly timer: FireTimer;
@@ -42,7 +44,8 @@ class Bench {
         );
         rows.sort((a, b) => (a.nextAt ?? 0) - (b.nextAt ?? 0) || a.sched - b.sched);
         this.reads.push(limit);
-        return Promise.resolve(partition === 0 ? rows.slice(0, limit) : []);
+        const page = partition === 0 ? rows.slice(0, limit) : [];
+        return this.readMs === 0 ? Promise.resolve(page) : this.clock.sleep(this.readMs).then(() => page);
       },
       readSchedule: (_group: string, taskId: string) =>
         Promise.resolve([...this.stored.values()].find((row) => row.taskId === taskId)),
@@ -65,8 +68,12 @@ class Bench {
       clock: this.clock,
       log: silentLogger,
     });
+    this.own(0);
+  }
+
+  own(partition: number): void {
     this.groups.adopt(
-      { partition: 0, epoch: 1 },
+      { partition, epoch: 1 },
       { groups: [], executing: [], nextDueAt: undefined, schedules: { guarded: [], resting: [], left: [] } },
     );
   }
@@ -300,6 +307,29 @@ describe('FireTimer', () => {
       await bench.clock.advance(5_000);
       expect(bench.latenesses('bill')[0]).toBeLessThan(2_000);
       expect(new Set(bench.firedScheds()).size).toBe(flood + 1);
+    });
+  });
+
+  describe.each(['first', 'last'])('on a store so slow that reads never pause, in the %s of 64 partitions', (place) => {
+    function adoptAll(): void {
+      bench.readMs = 500;
+      const others = Array.from({ length: 63 }, (_, i) => i + 1);
+      for (const partition of others) bench.own(partition);
+      for (const partition of place === 'first' ? [0, ...others] : [...others, 0]) bench.timer.adopted(partition);
+    }
+
+    it('fires all late schedules', async () => {
+      for (let sched = 1; sched <= 3_000; sched++) bench.row(sched, -5_000);
+      adoptAll();
+      await bench.clock.advance(30_000);
+      expect(new Set(bench.firedScheds()).size).toBe(3_000);
+    });
+
+    it('fires the others on time', async () => {
+      for (let sched = 1; sched <= 40; sched++) bench.row(sched, 10_000 + sched * 1_000);
+      adoptAll();
+      await bench.clock.advance(60_000);
+      expect(bench.fires.map(({ row, at }) => at - (row.nextAt ?? 0))).toEqual(Array.from({ length: 40 }, () => 0));
     });
   });
 

@@ -7,6 +7,7 @@ import { isFiring, type UpcomingFire } from './fire-window.js';
 import type { Firing } from './firing.js';
 import { mostBehind, PartitionFires } from './partition-fires.js';
 import { LateQueue } from './late-queue.js';
+import { ReadTurns } from './read-turns.js';
 
 /** Length of the period whose fires are in memory. The next read follows after half of it. */
 const horizonMs = 10_000;
@@ -21,6 +22,7 @@ const mostInMemory = 30_000;
 const pageRows = 1_000;
 /** Minimum number of fires per partition, even if memory is full. */
 const fewestRows = 100;
+/** Maximum number of reads at once, for fires on time and again for late ones. */
 const readsAtOnce = 4;
 /**
  * Maximum number of runs and passed times that are being committed, for fires on time and again for late ones. More
@@ -53,7 +55,8 @@ export class FireTimer {
   /** When the timer fires, in monotonic milliseconds. */
   #firesAt = Number.POSITIVE_INFINITY;
   readonly #inFlight = { onTime: 0, behind: 0 };
-  #reads = 0;
+  readonly #readsAhead = new ReadTurns<PartitionFires>(readsAtOnce);
+  readonly #readsBehind = new ReadTurns<PartitionFires>(readsAtOnce);
 
   constructor(parts: {
     groups: OwnedGroups;
@@ -132,11 +135,12 @@ export class FireTimer {
     let next = Number.POSITIVE_INFINITY;
     for (const owned of this.#owned.values()) {
       if (!this.#isOpen(owned)) continue;
-      this.#readAhead(owned, now);
+      owned.skipLate(now);
       const first = owned.window.first();
       if (first !== undefined && this.#inFlight.onTime < mostFiring) next = Math.min(next, first.row.nextAt);
     }
-    for (const owned of this.#owned.values()) if (this.#isOpen(owned)) this.#readBehind(owned, now);
+    this.#readAhead(now);
+    this.#readBehind(now);
     if (this.#turns.length > 0 && this.#inFlight.behind < mostFiring) next = now;
     this.#wakeAt(next, now);
   }
@@ -236,44 +240,44 @@ export class FireTimer {
     );
   }
 
-  #readAhead(owned: PartitionFires, now: number): void {
-    owned.skipLate(now);
-    const { window, partition } = owned;
-    if (window.reading || window.reach >= now + horizonMs / 2 || this.#reads >= readsAtOnce) return;
-    const room = mostInMemory - this.#inMemory();
-    if (window.size >= fewestRows && room < pageRows) return;
-    const until = now + horizonMs;
-    const limit = Math.max(fewestRows, Math.min(pageRows, room));
-    this.#read(
-      owned,
-      this.#store.readSchedules(partition.partition, window.beginRead(until), until, limit),
-      window,
-      (rows) => owned.endRead(rows, limit, this.#clock.now()),
-    );
+  #readAhead(now: number): void {
+    const wants = (owned: PartitionFires): boolean => {
+      const { window } = owned;
+      if (window.reading || window.reach >= now + horizonMs / 2 || !this.#isOpen(owned)) return false;
+      return window.size < fewestRows || mostInMemory - this.#inMemory() >= pageRows;
+    };
+    for (const owned of this.#readsAhead.take(this.#owned.values(), wants)) {
+      const { window, partition } = owned;
+      const until = now + horizonMs;
+      const limit = Math.max(fewestRows, Math.min(pageRows, mostInMemory - this.#inMemory()));
+      const page = this.#store.readSchedules(partition.partition, window.beginRead(until), until, limit);
+      this.#read(owned, page, this.#readsAhead, window, (rows) => owned.endRead(rows, limit, this.#clock.now()));
+    }
   }
 
-  #readBehind(owned: PartitionFires, now: number): void {
-    const { late, partition } = owned;
-    if (!late.wantsRead || this.#reads >= readsAtOnce || this.#turns.length > mostBehind - pageRows) return;
-    // The other partitions have their turn before this one reads again.
-    this.#owned.delete(partition.partition);
-    this.#owned.set(partition.partition, owned);
-    const { after, until } = late.beginRead(now);
-    this.#read(owned, this.#store.readSchedules(partition.partition, after, until, pageRows), late, (rows) =>
-      owned.endReadBehind(rows, pageRows, this.#clock.now()),
-    );
+  #readBehind(now: number): void {
+    if (this.#turns.length > mostBehind - pageRows) return;
+    const wants = (owned: PartitionFires): boolean => owned.late.wantsRead && this.#isOpen(owned);
+    for (const owned of this.#readsBehind.take(this.#owned.values(), wants)) {
+      const { late, partition } = owned;
+      const { after, until } = late.beginRead(now);
+      const page = this.#store.readSchedules(partition.partition, after, until, pageRows);
+      this.#read(owned, page, this.#readsBehind, late, (rows) =>
+        owned.endReadBehind(rows, pageRows, this.#clock.now()),
+      );
+    }
   }
 
   #read(
     owned: PartitionFires,
     page: Promise<ScheduleRow[]>,
+    reads: ReadTurns<PartitionFires>,
     reader: { failRead(): void },
     came: (rows: ScheduleRow[]) => void,
   ): void {
-    this.#reads++;
     page.then(
       (rows) => {
-        this.#reads--;
+        reads.end();
         if (this.#isCurrent(owned)) came(rows);
         this.arm();
       },
@@ -282,7 +286,7 @@ export class FireTimer {
         this.#clock.after(
           retryMs,
           () => {
-            this.#reads--;
+            reads.end();
             reader.failRead();
             this.arm();
           },
