@@ -165,6 +165,8 @@ async function measure(
       at: wholeSecond(3_000 + (burstCount / loadPerSecond) * 3_000),
     };
     await stage.submit(burst);
+    if (systemClock.now() > burst.at)
+      throw new Error('the store was too slow to accept the schedules of the burst before their time');
     await systemClock.sleep(burst.at - systemClock.now());
     const starts = await allStarted(stage, burst);
     const edits = await stage.producer.call<number>('endEdits');
