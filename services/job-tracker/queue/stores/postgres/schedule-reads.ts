@@ -60,7 +60,8 @@ const oneText = (job: string): string => `SELECT ${columns}, ${job}
 /** Reads a page of each group, from the first group on, until there are enough rows. */
 const listText = (where: string): string => `SELECT ${columns}, NULL::bytea AS job
   FROM (SELECT p.* FROM lts.node_group o, LATERAL (
-      SELECT * FROM lts.schedule WHERE group_id = o.group_id AND (o.name > $2 OR task_id > $3) ${where} ORDER BY group_id, task_id LIMIT $4) p
+      SELECT * FROM lts.schedule WHERE group_id = o.group_id AND task_id > CASE WHEN o.name = $2 THEN $3 ELSE '' END ${where}
+      ORDER BY group_id, task_id LIMIT $4) p
     WHERE o.name >= $2 AND lts.is_chosen(o.name, $1) ORDER BY o.name, p.task_id LIMIT $4) s, ${nextOf}, ${groupOf}
   ORDER BY g.name, s.task_id`;
 
