@@ -118,7 +118,8 @@ function fileCommand(file: string, searchPath: string): ScriptCommand {
   return { file: found, before: [...interpreter.before, file], ending: '' };
 }
 
-function findProgram(name: string, searchPath: string): string | undefined {
+/** The executable file of this name in the absolute folders of a PATH. */
+export function findProgram(name: string, searchPath: string): string | undefined {
   if (name.includes('/')) return undefined;
   return searchPath
     .split(delimiter)

@@ -1,6 +1,6 @@
 import { type ChildProcessWithoutNullStreams as Child, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chownSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
@@ -17,6 +17,7 @@ import { endProcesses, endWithUs, type ProcessTree } from './process-tree.js';
 import { RunFailed } from './run-failed.js';
 import { commandOf, type ScriptCommand } from './script-command.js';
 import { environmentOf, inheritedNames, runVariable } from './script-environment.js';
+import { asUser, type Launch } from './script-launch.js';
 import { type HostUser, userOf } from './script-user.js';
 import { hiderOf } from './secrets.js';
 
@@ -43,16 +44,20 @@ const linesOfFailure = 10;
 /** Makes the runner of jobs with a script. */
 export function scriptRunner(allowed: Allowed, clock: Clock): Runner {
   const inherited = hostEnvironment(inheritedNames);
+  const searchPath = inherited['PATH'] ?? '/usr/local/bin:/usr/bin:/bin';
   return async (context) => {
     const { script } = context.job;
     if (!script) throw new DoNotRetry('the job has no script; its sender does not know the field');
     const user = userOf(script.user, allowed);
-    const command = commandOf(script, allowed, inherited['PATH'] ?? '/usr/local/bin:/usr/bin:/bin');
+    const command = commandOf(script, allowed, searchPath);
     const environment = environmentOf(context, script, user, inherited);
+    const folder = script.folder || (existsSync(user.home) ? user.home : '/');
+    if (!existsSync(folder)) throw new RunFailed(`the working folder ${folder} does not exist`);
     const saved = script.text === '' ? undefined : saveText(script.text, command, user);
     try {
       const args = [...command.before, ...(saved === undefined ? [] : [saved.path]), ...script.arguments];
-      return await run(context, script, startOf(command.file, args, user), { environment, home: user.home, clock });
+      const launch = asUser({ file: command.file, args, environment, folder }, user, searchPath);
+      return await run(context, script, launch, { mark: `${runVariable}=${environment[runVariable]}`, clock });
     } finally {
       saved?.remove();
     }
@@ -65,38 +70,22 @@ function saveText(text: string, { ending }: ScriptCommand, { ids }: HostUser): {
   const path = join(folder, `script${ending}`);
   // Shells take the line ends of Windows for a part of the last word.
   writeFileSync(path, text.replaceAll('\r\n', '\n'), { mode: 0o600 });
-  if (ids !== undefined) for (const each of [folder, path]) chownSync(each, ids.uid, ids.gid);
+  if (ids !== undefined) {
+    // The folder stays root's: its owner could put links into it while root changes or deletes its files.
+    chmodSync(folder, 0o755);
+    chownSync(path, ids.uid, ids.gid);
+  }
   return { path, remove: () => rmSync(folder, { recursive: true, force: true }) };
-}
-
-interface Start {
-  file: string;
-  args: string[];
-}
-
-/** Another user also gets his further groups, which only this program of Linux can set for a child. */
-function startOf(file: string, args: string[], { ids }: HostUser): Start {
-  if (ids === undefined) return { file, args };
-  const change = ['--reuid', String(ids.uid), '--regid', String(ids.gid), '--init-groups', '--inh-caps=-all', '--'];
-  return { file: 'setpriv', args: [...change, file, ...args] };
-}
-
-interface Surroundings {
-  environment: Record<string, string>;
-  home: string;
-  clock: Clock;
 }
 
 async function run(
   context: RunnerContext,
   script: Script__Output,
-  { file, args }: Start,
-  { environment, home, clock }: Surroundings,
+  { file, args, environment, folder }: Launch,
+  { mark, clock }: { mark: string; clock: Clock },
 ): Promise<unknown> {
   const { job, log, signal } = context;
   if (signal.aborted) throw signal.reason;
-  const folder = script.folder || (existsSync(home) ? home : '/');
-  if (!existsSync(folder)) throw new RunFailed(`the working folder ${folder} does not exist`);
   const child = spawn(file, args, { cwd: folder, env: environment, detached: true, stdio: 'pipe' });
   const output = new OutputLog(log, hiderOf(script.environment));
   const isRead = Promise.all([
@@ -106,7 +95,7 @@ async function run(
   // A program need not read its input.
   child.stdin.on('error', () => undefined);
   child.stdin.end(job.payload);
-  const [code, killedBy] = await ended(child, clock, signal, `${runVariable}=${environment[runVariable]}`, log);
+  const [code, killedBy] = await ended(child, clock, signal, mark, log);
   await atMost(isRead, clock, readMs);
   child.stdout.destroy();
   child.stderr.destroy();
