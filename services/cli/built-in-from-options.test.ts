@@ -32,12 +32,23 @@ describe('the options of a script', () => {
 
   it.each([
     ['a.sh', '#!/usr/bin/env -S python3 -u\nprint()', 'python3'],
-    ['b.txt', '#! /bin/bash\n', 'bash'],
+    ['b.txt', '#! /bin/bash -e\n', '/bin/bash'],
+    ['venv.py', '#!/opt/venv/bin/python\r\n', '/opt/venv/bin/python'],
+    ['e', '#!/usr/bin/env -S TZ=UTC perl -w\n', 'perl'],
     ['c.PY', 'print()', 'python3'],
     ['d', 'echo', 'sh'],
   ])('find what runs %s', (name, text, program) => {
     expect(jobOf({ script: save(name, text) }).script).toEqual({ program, text });
   });
+
+  it.each(['-S -u HOME bash', '-S bash ${FLAGS}', '-S bash "-e', ''])(
+    'refuse the first line #!/usr/bin/env %s',
+    (rest) => {
+      expect(() => jobOf({ script: save('odd', `#!/usr/bin/env ${rest}\n`) })).toThrow(
+        /odd: the #! line (gives|names no)/,
+      );
+    },
+  );
 
   it('take a script that Windows has saved as UTF-16, and refuse one in an unknown encoding', () => {
     const wide = Buffer.from('\ufeffecho 你好\r\n', 'utf16le');

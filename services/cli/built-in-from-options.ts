@@ -1,10 +1,11 @@
-import { basename, extname } from 'node:path';
+import { extname } from 'node:path';
 import { flagOf, type ValuesOf } from '../../shared/config/settings.js';
 import { LtsError, messageOf } from '../../shared/errors/lts-error.js';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
 import type { Script } from '../../shared/grpc/generated/lts/v1/Script.js';
 import { builtInFields, builtInTypes } from '../../shared/job/built-in-jobs.js';
 import { readText } from '../../shared/text/read-text.js';
+import { readShebang } from '../../shared/text/shebang.js';
 import type { builtInOptions } from './built-in-options.js';
 import { definedFields } from './defined-fields.js';
 import { readInput } from './read-input.js';
@@ -99,11 +100,11 @@ function readScript(file: string): string {
   }
 }
 
-/** The program in the first line of a script, such as #!/usr/bin/env python3, or that for its ending. */
+/** The program in the first line of a script, such as #!/usr/bin/env python3, or that for its ending. The worker adds the options. */
 function programOf(file: string, text: string): string {
-  const words = /^#!(.*)/.exec(text)?.[1]?.trim().split(/\s+/) ?? [];
-  const program = words.find((word) => !word.startsWith('-') && basename(word) !== 'env');
-  return program === undefined ? (programs[extname(file).toLowerCase()] ?? 'sh') : basename(program);
+  const shebang = readShebang(text);
+  if (shebang?.refusal !== undefined) throw new UsageError(`${file}: ${shebang.refusal}`);
+  return shebang?.program ?? programs[extname(file).toLowerCase()] ?? 'sh';
 }
 
 function namedBy(mark: string, entries: readonly string[]): Record<string, string> {

@@ -1,5 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
+import { cutMark } from '../report/text.js';
 import type { RunnerLog } from '../run/runner.js';
+import { asCutResult, maxKeptCharacters } from './cut-result.js';
 import type { HideSecrets } from './secrets.js';
 
 /** Within what a run may log: see job-context.ts. The rest is for the end of the output. */
@@ -7,7 +9,7 @@ const firstLines = 900;
 const firstCharacters = 800 * 1024;
 const lastLines = 90;
 const lastCharacters = 64 * 1024;
-const mostInLine = 32 * 1024;
+const maxLineCharacters = 32 * 1024;
 
 /** Where lines of one stream go. */
 type Level = 'info' | 'warn';
@@ -54,10 +56,12 @@ export class OutputLog {
     const take = (text: string): void => {
       const lines = text.split('\n');
       lines[0] = open + (lines[0] ?? '');
-      open = withoutOverwritten(lines.pop() ?? '').slice(0, mostInLine);
+      open = withoutOverwritten(lines.pop() ?? '').slice(0, maxKeptCharacters);
       // Of what comes after the first lines, only the end can be kept.
       const skipped = this.#isFull ? Math.max(lines.length - lastLines, 0) : 0;
       this.#leftOut += skipped;
+      const lastSkipped = lines.slice(0, skipped).findLast((line) => line.trim() !== '');
+      if (lastSkipped !== undefined) this.#read(level, lastSkipped);
       for (const line of lines.slice(skipped)) this.#take(level, line);
     };
     return {
@@ -81,9 +85,18 @@ export class OutputLog {
     for (const { level, text, isLogged } of this.#last) if (!isLogged) this.#log[level](text);
   }
 
+  /** Returns a line as a terminal would show it, and notes it as the result. */
+  #read(level: Level, raw: string): string {
+    const shown = withoutOverwritten(raw);
+    const text = this.#hide(stripVTControlCharacters(withoutReturns(shown.slice(0, maxKeptCharacters))));
+    if (level === 'info' && text.trim() !== '')
+      this.result = shown.length < maxKeptCharacters ? text : asCutResult(text);
+    return text;
+  }
+
   #take(level: Level, raw: string): void {
-    const text = this.#hide(stripVTControlCharacters(withoutReturns(withoutOverwritten(raw).slice(0, mostInLine))));
-    if (level === 'info' && text.trim() !== '') this.result = text;
+    const whole = this.#read(level, raw);
+    const text = whole.length > maxLineCharacters ? whole.slice(0, maxLineCharacters) + cutMark : whole;
     this.#isFull ||= this.#lines >= firstLines || this.#characters + text.length > firstCharacters;
     if (!this.#isFull) {
       this.#lines++;

@@ -1,8 +1,10 @@
-import { accessSync, constants, realpathSync, statSync } from 'node:fs';
+import { accessSync, closeSync, constants, existsSync, openSync, readSync, realpathSync, statSync } from 'node:fs';
 import { basename, delimiter, dirname, extname, isAbsolute, join, sep } from 'node:path';
 import type { Script__Output } from '../../../shared/grpc/generated/lts/v1/Script.js';
+import { readShebang, type Shebang } from '../../../shared/text/shebang.js';
 import { DoNotRetry } from '../run/outcome.js';
 import type { Allowed } from './allow-settings.js';
+import { RunFailed } from './run-failed.js';
 
 /** What to start for a script. */
 export interface ScriptCommand {
@@ -12,6 +14,10 @@ export interface ScriptCommand {
   before: string[];
   /** Ending of the file that holds the text of a script. */
   ending: string;
+  /** Variables that the `#!` line sets. */
+  environment?: Record<string, string>;
+  /** For the log of the run. */
+  warning?: string;
 }
 
 interface Interpreter {
@@ -21,7 +27,7 @@ interface Interpreter {
 
 const powerShell = ['-NoProfile', '-NonInteractive', '-File'];
 
-/** What runs a file that is not executable by itself. */
+/** Interpreters of files that are not executable and have no `#!` line. */
 const interpreters: Readonly<Record<string, Interpreter>> = {
   '.sh': { program: 'sh', before: [] },
   '.py': { program: 'python3', before: [] },
@@ -51,8 +57,8 @@ export function commandOf(script: Script__Output, allowed: Allowed, searchPath: 
   const file = isAbsolute(program) ? program : findProgram(program, searchPath);
   if (isListed(program, file, allowed, searchPath)) {
     if (file === undefined) throw new DoNotRetry(`program ${program} is not installed on this worker`);
-    const name = basename(program);
-    return { file, before: isPowerShell(name) && text !== '' ? powerShell : [], ending: endingFor(name) };
+    requireInterpreter(file);
+    return text === '' ? { file, before: [], ending: '' } : textCommand(file, text);
   }
   if (!isAbsolute(program) || !isAllowedFile(program, allowed))
     throw new DoNotRetry(
@@ -109,13 +115,61 @@ function isInside(path: string, folders: readonly string[]): boolean {
   return folders.some((folder) => `${real}${sep}`.startsWith(within(folder) ?? '\0'));
 }
 
+/** The job names the program, since that is what the lists check. A `#!` line for the same program adds its options. */
+function textCommand(file: string, text: string): ScriptCommand {
+  const name = basename(file);
+  const command = { file, before: isPowerShell(name) ? powerShell : [], ending: endingFor(name) };
+  const shebang = readShebang(text);
+  if (shebang === undefined) return command;
+  const warning = `the #! line names ${shebang.program}, but the program of the job is ${file}`;
+  if (basename(shebang.program) !== name) return { ...command, warning: `${warning}; the line has no effect` };
+  const isElsewhere = isAbsolute(shebang.program) && placeOf(shebang.program) !== placeOf(file);
+  return { ...withShebang(command, shebang), ...(isElsewhere && { warning }) };
+}
+
+function withShebang(command: ScriptCommand, { options, environment, refusal }: Shebang): ScriptCommand {
+  if (refusal !== undefined) throw new DoNotRetry(refusal);
+  return { ...command, before: [...options, ...command.before], environment };
+}
+
 function fileCommand(file: string, searchPath: string): ScriptCommand {
-  const interpreter = interpreters[extname(file)];
-  if (interpreter === undefined || isExecutable(file)) return { file, before: [], ending: '' };
-  const found = findProgram(interpreter.program, searchPath);
-  if (found === undefined)
-    throw new DoNotRetry(`${interpreter.program}, which runs ${extname(file)} files, is not installed on this worker`);
-  return { file: found, before: [...interpreter.before, file], ending: '' };
+  const byEnding = interpreters[extname(file)];
+  if (byEnding === undefined || isExecutable(file)) {
+    requireInterpreter(file);
+    return { file, before: [], ending: '' };
+  }
+  const shebang = readShebang(headOf(file));
+  const { program } = shebang ?? byEnding;
+  const found = isAbsolute(program) && isExecutable(program) ? program : findProgram(program, searchPath);
+  if (found === undefined) throw new DoNotRetry(`${program}, which runs ${file}, is not installed on this worker`);
+  const command = { file: found, before: [...byEnding.before, file], ending: '' };
+  return shebang === undefined ? command : withShebang(command, shebang);
+}
+
+/** Names the cause where the system would only say that an executable script does not exist. */
+function requireInterpreter(file: string): void {
+  const head = headOf(file);
+  if (/^#![ \t]*(?:\S*\/env[ \t]+(?!-))?\S+\r\n/.test(head))
+    throw new RunFailed(
+      `${file} has the line ends of Windows, so its #! line names no program; convert it with dos2unix`,
+    );
+  const interpreter = /^#![ \t]*(\/\S+)/.exec(head)?.[1];
+  if (interpreter !== undefined && !existsSync(interpreter))
+    throw new RunFailed(`the #! line of ${file} names ${interpreter}, which is not installed on this worker`);
+}
+
+/** The beginning of a file; empty if it cannot be read. */
+function headOf(file: string): string {
+  let descriptor: number | undefined;
+  try {
+    descriptor = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK);
+    const bytes = Buffer.alloc(1_024);
+    return bytes.toString('utf8', 0, readSync(descriptor, bytes));
+  } catch {
+    return '';
+  } finally {
+    if (descriptor !== undefined) closeSync(descriptor);
+  }
 }
 
 /** The executable file of this name in the absolute folders of a PATH. */

@@ -1,5 +1,6 @@
-import type { Script__Output } from '../../../shared/grpc/generated/lts/v1/Script.js';
-import type { RunnerContext } from '../run/runner.js';
+import { messageOf } from '../../../shared/errors/lts-error.js';
+import type { RunnerContext, RunnerLog } from '../run/runner.js';
+import type { ScriptFiles } from './script-files.js';
 import type { HostUser } from './script-user.js';
 
 /** Variables of the worker that scripts get, too. All others stay with the worker, since some are secrets. */
@@ -8,23 +9,35 @@ export const inheritedNames = ['PATH', 'LANG', 'LC_ALL', 'TZ', 'TMPDIR'] as cons
 /** The variable by which all processes of a run are found. */
 export const runVariable = 'JOB_RUN';
 
-/** Environment of the script of one attempt. */
+type Values = Readonly<Record<string, string>>;
+
+interface EnvironmentDeps {
+  user: HostUser;
+  /** Variables of the worker. */
+  inherited: Values;
+  files: ScriptFiles;
+}
+
+/** Environment of the script of one attempt. `own` has the variables that the job sets. */
 export function environmentOf(
   context: RunnerContext,
-  script: Pick<Script__Output, 'environment'>,
-  user: HostUser,
-  inherited: Readonly<Record<string, string>>,
+  own: Values,
+  { user, inherited, files }: EnvironmentDeps,
 ): Record<string, string> {
-  const { job, shard, instanceId, attempt, fencingToken, scheduledTime, inputs } = context;
-  const params = Object.entries(job.extParams).map(([name, value]) => [variableOf('PARAM', name), value]);
-  const results = Object.entries(inputs).map(([name, value]) => [variableOf('INPUT', name), value]);
+  const { job, shard, instanceId, attempt, fencingToken, scheduledTime, inputs, log } = context;
   return {
-    ...{ LANG: 'C.UTF-8', ...inherited },
-    ...{ HOME: user.home, USER: user.name, LOGNAME: user.name, SHELL: user.shell },
+    LANG: 'C.UTF-8',
+    ...inherited,
+    HOME: user.home,
+    USER: user.name,
+    LOGNAME: user.name,
+    SHELL: user.shell,
     // Python would keep lines back until it has many.
     PYTHONUNBUFFERED: '1',
-    ...script.environment,
-    ...Object.fromEntries([...params, ...results]),
+    ...own,
+    ...variablesOf('PARAM', job.extParams, log),
+    ...variablesOf('INPUT', inputs, log),
+    JOB_VALUES_FILE: saveValues(context, files),
     JOB_TASK_ID: job.taskId,
     JOB_GROUP: job.nodeGroup,
     JOB_INSTANCE_ID: instanceId,
@@ -38,7 +51,29 @@ export function environmentOf(
   };
 }
 
-/** Shells read only names of letters, digits and underscores. */
-function variableOf(kind: 'PARAM' | 'INPUT', name: string): string {
-  return `JOB_${kind}_${name.toUpperCase().replaceAll(/[^A-Z0-9_]/g, '_')}`;
+/** Shells read only names of letters, digits and underscores, so several names can become one. The last one has it. */
+function variablesOf(kind: 'PARAM' | 'INPUT', values: Values, log: RunnerLog): Values {
+  const variables: Record<string, string> = {};
+  const names = new Map<string, string[]>();
+  for (const [name, value] of Object.entries(values)) {
+    const variable = `JOB_${kind}_${name.toUpperCase().replaceAll(/[^A-Z0-9_]/g, '_')}`;
+    variables[variable] = value;
+    names.set(variable, [...(names.get(variable) ?? []), name]);
+  }
+  for (const [variable, sharing] of names)
+    if (sharing.length > 1)
+      log.warn(
+        `${sharing.join(' and ')} share the variable ${variable}, which has the value of ${sharing.at(-1)}; read them from the file in JOB_VALUES_FILE`,
+      );
+  return variables;
+}
+
+/** Returns the path; empty if the file cannot be written. A full disk must not stop the program that empties it. */
+function saveValues({ job, inputs, log }: RunnerContext, files: ScriptFiles): string {
+  try {
+    return files.save('values.json', JSON.stringify({ params: job.extParams, inputs }));
+  } catch (error) {
+    log.warn(`JOB_VALUES_FILE is empty, since the file cannot be written: ${messageOf(error)}`);
+    return '';
+  }
 }

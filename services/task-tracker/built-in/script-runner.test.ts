@@ -1,21 +1,13 @@
-import {
-  chmodSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, vi } from 'vitest';
 import type { Script } from '../../../shared/grpc/generated/lts/v1/Script.js';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { type Clock, systemClock } from '../../../shared/time/clock.js';
 import { eventually } from '../../../test/kit/eventually.js';
 import { contextOf, type TestContext } from '../../../test/kit/runner-context.js';
+import { capText } from '../report/text.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
 import { RunAborted } from '../run/runner.js';
 import type { Allowed } from './allow-settings.js';
@@ -94,11 +86,11 @@ describe('a script', () => {
   });
 
   it('leaves its secrets out of log and result, and no file behind', async () => {
-    const before = readdirSync(tmpdir()).filter((name) => name.startsWith('lts-script-'));
     const environment = { API_TOKEN: 'abc123', DAY: 'monday' };
     const { returned, context } = await run({ program: 'sh', text: 'echo "$API_TOKEN on $DAY"', environment });
     expect([returned, ...context.lines]).toEqual(['*** on monday', 'info *** on monday']);
-    expect(readdirSync(tmpdir()).filter((name) => name.startsWith('lts-script-'))).toEqual(before);
+    const saved = String((await run({ program: 'sh', text: 'echo "${0%/*}"' })).returned);
+    expect([saved.includes('lts-script-'), existsSync(saved)]).toEqual([true, false]);
   });
 
   it('reports its exit code', async () => {
@@ -271,5 +263,106 @@ describe.runIf(process.getuid?.() === 0)('a script of another user', () => {
     writeFileSync(program, '#!/bin/sh\necho "the file got $1"\n', { mode: 0o755 });
     expect((await asNobody({ program, arguments: ['id'] })).returned).toBe('the file got id');
     expect((await asNobody({ program: 'sh', text: 'test -w "${0%/*}" || echo closed' })).returned).toBe('closed');
+  });
+});
+
+describe('the first line of a script', () => {
+  it.each([
+    ['/bin/bash', '#!/bin/bash -e'],
+    ['bash', '#!/bin/bash -eu'],
+    ['bash', '#!/usr/bin/env -S bash -o errexit # strict\r'],
+  ])('gives %s the options of %j', async (program, line) => {
+    const allowed = { ...nothing, programs: [program] };
+    const { thrown, context } = await run({ program, text: `${line}\nfalse\necho went on\n` }, { allowed });
+    expect(thrown).toMatchObject({ message: 'exit code 1' });
+    expect(context.lines).not.toContain('info went on');
+  });
+
+  it('sets variables through env', async () => {
+    const text = `#!/usr/bin/env -S A='b c' D=e=f sh\necho "$A|$D"`;
+    expect((await run({ program: 'sh', text })).returned).toBe('b c|e=f');
+    expect(await refusal({ program: 'sh', text: '#!/usr/bin/env -S -i sh\n' }, shells)).toContain('gives -i to env');
+  });
+
+  it('runs an interpreter of another folder only if the worker allows that one', async () => {
+    const program = join(folder, 'venv', 'sh');
+    mkdirSync(join(folder, 'venv'));
+    writeFileSync(program, '#!/bin/sh\necho from the venv\n', { mode: 0o755 });
+    const text = `#!${program}\necho from the system`;
+    expect(await refusal({ program, text }, shells)).toContain(`may not run ${program}`);
+    expect((await run({ program, text }, { allowed: { ...nothing, programs: [program] } })).returned).toBe(
+      'from the venv',
+    );
+    expect((await run({ program: 'sh', text })).context.lines).toEqual([
+      expect.stringContaining(`warn the #! line names ${program}, but the program of the job is`),
+      'info from the system',
+    ]);
+  });
+
+  it('counts in a file that is not executable', async () => {
+    const program = join(folder, 'strict.sh');
+    writeFileSync(program, '#!/bin/bash -e\necho "${BASH:+bash}"\nfalse\necho went on\n');
+    const { thrown } = await run({ program }, { allowed: { ...nothing, folders: [folder] } });
+    expect(thrown).toMatchObject({ message: 'exit code 1\nbash' });
+  });
+
+  it.each([
+    ['#!/bin/sh\r\n', 'has the line ends of Windows'],
+    ['#!/usr/bin/env sh\r\n', 'has the line ends of Windows'],
+    ['#!/no/such/python\n', 'names /no/such/python, which is not installed'],
+  ])('%j of an executable file is named as the cause', async (line, cause) => {
+    const program = join(folder, 'executable');
+    writeFileSync(program, `${line}echo ran\r\n`, { mode: 0o755 });
+    const { thrown } = await run({ program }, { allowed: { ...nothing, folders: [folder] } });
+    expect(thrown).toMatchObject({ message: expect.stringContaining(cause) });
+  });
+});
+
+describe('the values of a script', () => {
+  const users = process.getuid?.() === 0 ? ['root', 'nobody'] : [userInfo().username];
+  const allowed = { ...shells, users };
+
+  it.each(users)('pass through /dev/stdin, /dev/stdout and /dev/stderr as through pipes, for %s', async (user) => {
+    const text =
+      'set -e; read -r head; echo warn > /dev/stderr; echo "$head" > /dev/stdout; echo $(wc -c < /dev/stdin)';
+    const job = { payload: `head\n${'x'.repeat(200_000)}` };
+    const { context } = await run({ program: 'sh', text, user }, { job, allowed });
+    expect(context.lines.toSorted()).toEqual(['info 200000', 'info head', 'warn warn']);
+    expect((await run({ program: 'sh', text: 'cat /dev/stdin && echo end', user }, { allowed })).returned).toBe('end');
+  });
+
+  it.each(users)('are all in a file for %s, also those that share a variable', async (user) => {
+    const params = { 城市: '北京', 日期: '周一' };
+    const inputs = { 'load-eu': '1', 'load.eu': '2' };
+    const script = { program: 'sh', text: 'cat "$JOB_VALUES_FILE"', user };
+    const context = { ...contextOf({ script, ext_params: params }), inputs };
+    expect(JSON.parse(String(await scriptRunner(allowed, systemClock)(context)))).toEqual({ params, inputs });
+    expect(context.lines.slice(0, 2)).toEqual([
+      expect.stringMatching(/^warn 城市 and 日期 share the variable JOB_PARAM___, which has the value of 日期/),
+      expect.stringMatching(/^warn load-eu and load.eu share the variable JOB_INPUT_LOAD_EU/),
+    ]);
+  });
+
+  it('do not stop a program on a host without room for temporary files', async () => {
+    vi.stubEnv('TMPDIR', join(folder, 'missing'));
+    const { context } = await run({ program: 'sh', arguments: ['-c', 'echo cleaned'] }).finally(() =>
+      vi.unstubAllEnvs(),
+    );
+    expect(context.lines).toEqual([expect.stringMatching(/^warn JOB_VALUES_FILE is empty/), 'info cleaned']);
+  });
+
+  it('come back whole up to 64 KiB, and beyond that as a result that the report marks', async () => {
+    const printed = async (line: string): Promise<ReturnType<typeof capText>> => {
+      const script = { program: 'node', arguments: ['-e', `console.log(${line})`] };
+      return capText(String((await run(script)).returned));
+    };
+    expect(await printed(`'x'.repeat(65536)`)).toEqual({ text: 'x'.repeat(65_536), truncated: false });
+    for (const line of [`'x'.repeat(65537)`, `'x'.repeat(3e6)`, String.raw`'\x1b[31mx\x1b[0m'.repeat(1e5)`])
+      expect((await printed(line)).truncated).toBe(true);
+  });
+
+  it('end in the last line with content, however many empty ones follow', async () => {
+    const text = String.raw`console.log('early\n'.repeat(2000) + 'last' + '\n'.repeat(200))`;
+    expect((await run({ program: 'node', text })).returned).toBe('last');
   });
 });

@@ -1,9 +1,7 @@
-import { type ChildProcessWithoutNullStreams as Child, spawn } from 'node:child_process';
+import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, chownSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import type { Readable } from 'node:stream';
+import { closeSync, existsSync } from 'node:fs';
+import type { Readable, Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { hostEnvironment } from '../../../shared/config/host-environment.js';
 import { messageOf } from '../../../shared/errors/lts-error.js';
@@ -15,9 +13,11 @@ import type { Allowed } from './allow-settings.js';
 import { OutputLog, type OutputStream } from './output-log.js';
 import { endProcesses, endWithUs, type ProcessTree } from './process-tree.js';
 import { RunFailed } from './run-failed.js';
-import { commandOf, type ScriptCommand } from './script-command.js';
+import { commandOf } from './script-command.js';
 import { environmentOf, inheritedNames, runVariable } from './script-environment.js';
+import { ScriptFiles } from './script-files.js';
 import { asUser, type Launch } from './script-launch.js';
+import { openPipes } from './script-pipes.js';
 import { type HostUser, userOf } from './script-user.js';
 import { hiderOf } from './secrets.js';
 
@@ -36,7 +36,7 @@ const linesOfFailure = 10;
 /*
  * The way of one script:
  *
- *   check against the lists → save its text → start → log what it prints → end all that it left → outcome
+ *   check against the lists → save its files → start → log what it prints → end all that it left → outcome
  *
  * The program leads a process group. Whatever ends the attempt, it is over when no process of the run is alive.
  */
@@ -50,55 +50,82 @@ export function scriptRunner(allowed: Allowed, clock: Clock): Runner {
     if (!script) throw new DoNotRetry('the job has no script; its sender does not know the field');
     const user = userOf(script.user, allowed);
     const command = commandOf(script, allowed, searchPath);
-    const environment = environmentOf(context, script, user, inherited);
+    if (command.warning !== undefined) context.log.warn(command.warning);
     const folder = script.folder || (existsSync(user.home) ? user.home : '/');
     if (!existsSync(folder)) throw new RunFailed(`the working folder ${folder} does not exist`);
-    const saved = script.text === '' ? undefined : saveText(script.text, command, user);
+    const files = new ScriptFiles(user);
     try {
-      const args = [...command.before, ...(saved === undefined ? [] : [saved.path]), ...script.arguments];
+      // Shells take the line ends of Windows for a part of the last word.
+      const text =
+        script.text === '' ? [] : [files.save(`script${command.ending}`, script.text.replaceAll('\r\n', '\n'))];
+      const args = [...command.before, ...text, ...script.arguments];
+      const own = { ...script.environment, ...command.environment };
+      const environment = environmentOf(context, own, { user, inherited, files });
       const launch = asUser({ file: command.file, args, environment, folder }, user, searchPath);
-      return await run(context, script, launch, { mark: `${runVariable}=${environment[runVariable]}`, clock });
+      return await run(context, script, await start(launch, user, context), {
+        mark: `${runVariable}=${environment[runVariable]}`,
+        clock,
+      });
     } finally {
-      saved?.remove();
+      files.remove();
     }
   };
 }
 
-/** Saves the text of a script where only its user can read it. */
-function saveText(text: string, { ending }: ScriptCommand, { ids }: HostUser): { path: string; remove(): void } {
-  const folder = mkdtempSync(join(tmpdir(), 'lts-script-'));
-  const path = join(folder, `script${ending}`);
-  // Shells take the line ends of Windows for a part of the last word.
-  writeFileSync(path, text.replaceAll('\r\n', '\n'), { mode: 0o600 });
-  if (ids !== undefined) {
-    // The folder stays root's: its owner could put links into it while root changes or deletes its files.
-    chmodSync(folder, 0o755);
-    chownSync(path, ids.uid, ids.gid);
+/** A program that has been started. */
+interface Started {
+  pid: number;
+  exit: Promise<Exit>;
+  stdin: Writable;
+  stdout: Readable;
+  stderr: Readable;
+}
+
+type Exit = [code: number | null, signal: NodeJS.Signals | null];
+
+async function start(
+  { file, args, environment, folder }: Launch,
+  user: HostUser,
+  context: RunnerContext,
+): Promise<Started> {
+  const pipes = await openPipes(user).catch((error: unknown) => {
+    context.log.warn(`the program cannot open /dev/stdin, /dev/stdout and /dev/stderr: ${messageOf(error)}`);
+    return undefined;
+  });
+  let child: ChildProcess;
+  try {
+    context.signal.throwIfAborted();
+    child = spawn(file, args, { cwd: folder, env: environment, detached: true, stdio: pipes?.ends ?? 'pipe' });
+    await once(child, 'spawn');
+  } catch (error) {
+    for (const stream of [pipes?.stdin, pipes?.stdout, pipes?.stderr]) stream?.destroy();
+    context.signal.throwIfAborted();
+    throw new RunFailed(`the program cannot be started: ${messageOf(error)}`);
+  } finally {
+    for (const end of pipes?.ends ?? []) closeSync(end);
   }
-  return { path, remove: () => rmSync(folder, { recursive: true, force: true }) };
+  const { stdin, stdout, stderr } = pipes ?? (child as ChildProcessWithoutNullStreams);
+  return { pid: child.pid ?? 0, exit: once(child, 'exit') as Promise<Exit>, stdin, stdout, stderr };
 }
 
 async function run(
   context: RunnerContext,
   script: Script__Output,
-  { file, args, environment, folder }: Launch,
+  { pid, exit, stdin, stdout, stderr }: Started,
   { mark, clock }: { mark: string; clock: Clock },
 ): Promise<unknown> {
   const { job, log, signal } = context;
-  if (signal.aborted) throw signal.reason;
-  const child = spawn(file, args, { cwd: folder, env: environment, detached: true, stdio: 'pipe' });
   const output = new OutputLog(log, hiderOf(script.environment));
   const isRead = Promise.all([
-    read(child.stdout, output.stream('info', script.encoding)),
-    read(child.stderr, output.stream('warn', script.encoding)),
+    read(stdout, output.stream('info', script.encoding)),
+    read(stderr, output.stream('warn', script.encoding)),
   ]);
   // A program need not read its input.
-  child.stdin.on('error', () => undefined);
-  child.stdin.end(job.payload);
-  const [code, killedBy] = await ended(child, clock, signal, mark, log);
+  stdin.on('error', () => undefined);
+  stdin.end(job.payload, () => stdin.destroy());
+  const [code, killedBy] = await ended({ root: pid, mark }, { exit, isRead }, context, clock);
   await atMost(isRead, clock, readMs);
-  child.stdout.destroy();
-  child.stderr.destroy();
+  for (const stream of [stdin, stdout, stderr]) stream.destroy();
   output.end();
   if (signal.aborted) throw signal.reason;
   return outcomeOf(code, killedBy, output);
@@ -118,24 +145,13 @@ async function atMost(done: Promise<unknown>, clock: Clock, limitMs: number): Pr
   isDone.abort();
 }
 
-type Exit = [code: number | null, signal: NodeJS.Signals | null];
-
 /** Waits for the end of the program, then ends what it has left. An abort ends all of it at once. */
 async function ended(
-  child: Child,
+  tree: ProcessTree,
+  { exit, isRead }: { exit: Promise<Exit>; isRead: Promise<unknown> },
+  { signal, log }: RunnerContext,
   clock: Clock,
-  signal: AbortSignal,
-  mark: string,
-  log: RunnerContext['log'],
 ): Promise<Exit> {
-  const exit = once(child, 'exit') as Promise<Exit>;
-  try {
-    await once(child, 'spawn');
-  } catch (error) {
-    exit.catch(() => undefined);
-    throw new RunFailed(`the program cannot be started: ${messageOf(error)}`);
-  }
-  const tree: ProcessTree = { root: child.pid ?? 0, mark };
   const isOver = endWithUs(tree);
   let stopping: Promise<number> | undefined;
   const stop = (): void => {
@@ -147,14 +163,19 @@ async function ended(
   const how = await exit;
   signal.removeEventListener('abort', stop);
   if (stopping !== undefined) await stopping;
-  else await endLeft(child, tree, clock, log);
+  else await endLeft(isRead, tree, clock, log);
   isOver();
   return how;
 }
 
 /** Processes at the end of a pipe may still write the last lines: they get a moment. */
-async function endLeft(child: Child, tree: ProcessTree, clock: Clock, log: RunnerContext['log']): Promise<void> {
-  if (!child.stdout.closed || !child.stderr.closed) await atMost(once(child, 'close'), clock, lastOutputMs);
+async function endLeft(
+  isRead: Promise<unknown>,
+  tree: ProcessTree,
+  clock: Clock,
+  log: RunnerContext['log'],
+): Promise<void> {
+  await atMost(isRead, clock, lastOutputMs);
   const count = await endProcesses(tree, clock, politeMs.usual);
   if (count > 0)
     log.warn(`the program left ${count} ${count === 1 ? 'process' : 'processes'} running, which were ended`);
