@@ -71,6 +71,8 @@ describe('the options of calls', () => {
     expect(() => jobOf({ arg: ['x'] })).toThrow('--arg needs --program, --script, --url or --grpc');
     expect(() => jobOf({ url: 'http://a', arg: ['x'] })).toThrow('--arg has no meaning for a job with web_call');
     expect(() => jobOf({ url: 'a' })).toThrow('web_call.url is "a"');
+    expect(() => jobOf({ url: 'http://a', header: ['Tag: a', 'Tag: b'] })).toThrow('the header Tag is given twice');
+    expect(() => jobOf({ url: 'http://a', header: ['City: 北京'] })).toThrow('printable characters of Latin-1');
     expect(() => jobOf({ grpc: 'a:1' })).toThrow('--grpc needs --method');
   });
 });

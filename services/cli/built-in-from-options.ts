@@ -4,6 +4,7 @@ import { LtsError, messageOf } from '../../shared/errors/lts-error.js';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
 import type { Script } from '../../shared/grpc/generated/lts/v1/Script.js';
 import { builtInFields, builtInTypes } from '../../shared/job/built-in-jobs.js';
+import { checkHeaders, repeatedHeader, repeatedHeaderRule } from '../../shared/job/check-headers.js';
 import { readText } from '../../shared/text/read-text.js';
 import { readShebang } from '../../shared/text/shebang.js';
 import type { builtInOptions } from './built-in-options.js';
@@ -39,7 +40,7 @@ export function builtInFromOptions(options: BuiltInOptions): Job {
   if (options.program !== undefined || options.script !== undefined)
     return jobWith('script', scriptOf(options), options, ofScript);
   const { connectTimeout: connect_timeout, responseTimeout: response_timeout } = options;
-  const headers = options.header === undefined ? undefined : namedBy(':', options.header);
+  const headers = options.header === undefined ? undefined : headersOf(options.header, options.url === undefined);
   if (options.url !== undefined) {
     const { url, method, expectStatus: expected_status, expectText: expected_text } = options;
     const expected = { expected_status, expected_text, max_redirects: options.maxRedirects };
@@ -73,7 +74,9 @@ function jobWith(
     );
   if (field === undefined) return {};
   try {
-    return { type: builtInTypes[field], [field]: builtInFields[field](definedFields(value), field) };
+    const job: Job = { type: builtInTypes[field], [field]: builtInFields[field](definedFields(value), field) };
+    checkHeaders(job);
+    return job;
   } catch (error) {
     throw error instanceof LtsError ? new UsageError(error.message) : error;
   }
@@ -85,7 +88,7 @@ function scriptOf(options: BuiltInOptions): Script {
     program: options.program ?? programOf(options.script ?? '', text ?? ''),
     text,
     arguments: options.arg,
-    environment: options.env === undefined ? undefined : namedBy('=', options.env),
+    environment: options.env === undefined ? undefined : variablesOf(options.env),
     folder: options.folder,
     user: options.runAs,
     encoding: options.outputEncoding,
@@ -107,13 +110,20 @@ function programOf(file: string, text: string): string {
   return shebang?.program ?? programs[extname(file).toLowerCase()] ?? 'sh';
 }
 
-function namedBy(mark: string, entries: readonly string[]): Record<string, string> {
-  const isHeader = mark === ':';
-  return Object.fromEntries(
-    entries.map((entry) => {
-      const at = entry.indexOf(mark);
-      const value = entry.slice(at + 1);
-      return [entry.slice(0, at), isHeader ? value.trim() : value];
-    }),
-  );
+/** Variables from NAME=value. As in a shell, the last value of a name counts. */
+export function variablesOf(entries: readonly string[]): Record<string, string> {
+  return Object.fromEntries(entries.map((entry) => splitAt('=', entry)));
+}
+
+/** Headers from `Name: value`; names of gRPC metadata are in lower case. Throws UsageError. */
+export function headersOf(entries: readonly string[], isMetadata: boolean): Record<string, string> {
+  const pairs = entries.map((entry) => splitAt(':', entry));
+  const twice = repeatedHeader(pairs.map(([name]) => name));
+  if (twice !== undefined) throw new UsageError(`the header ${twice} is given twice; ${repeatedHeaderRule}`);
+  return Object.fromEntries(pairs.map(([name, value]) => [isMetadata ? name.toLowerCase() : name, value.trim()]));
+}
+
+function splitAt(mark: string, entry: string): [name: string, value: string] {
+  const at = entry.indexOf(mark);
+  return [entry.slice(0, at), entry.slice(at + 1)];
 }

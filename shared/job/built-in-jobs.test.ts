@@ -1,7 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import type { Job } from '../grpc/generated/lts/v1/Job.js';
+import { encodeJob } from '../grpc/job-codec.js';
 import { withoutSecrets, withSecretsOf } from './built-in-jobs.js';
 import { checkJob } from './check-job.js';
+import { readJob } from './read-job.js';
 
 const check = (job: Job): Job => checkJob({ task_id: 't', node_group: 'g', ...job });
 
@@ -25,9 +27,29 @@ describe('a job that needs no runner of the user', () => {
     ['web_call.url is "http://…@a"; give the password in the header', { web_call: { url: 'http://u:pw@a' } }],
     ['web_call.expected_status is "2xx"', { web_call: { url: 'http://a', expected_status: '2xx' } }],
     ['a name in web_call.headers is "A b"', { web_call: { url: 'http://a', headers: { 'A b': 'c' } } }],
+    [
+      'web_call.headers.City is "(hidden)"; use printable',
+      { web_call: { url: 'http://a', headers: { City: '北京' } } },
+    ],
+    [
+      'a name in web_call.headers is "tag"; give each',
+      { web_call: { url: 'http://a', headers: { Tag: 'a', tag: 'b' } } },
+    ],
+    ['grpc_call.metadata.city is', { grpc_call: { address: 'a:1', method: 'a/B', metadata: { city: 'Köln' } } }],
+    [
+      'workflow.steps[0].job.web_call.headers.A is',
+      { workflow: { steps: [{ name: 'a', job: { web_call: { url: 'http://a', headers: { A: '\x01' } } } }] } },
+    ],
     ['grpc_call.method is "Send"', { grpc_call: { address: 'a:1', method: 'Send' } }],
   ])('is refused with a reason: %s', (reason, job) => {
     expect(() => check(job)).toThrow(reason);
+  });
+
+  it('that an earlier release has stored with such a header can still be read', () => {
+    const web_call = { url: 'http://a', headers: { City: '北京' } };
+    const bytes = encodeJob({ task_id: 't', node_group: 'g', type: 'lts.web-call', web_call });
+    expect(() => readJob(bytes)).toThrow('web_call.headers.City');
+    expect(readJob(bytes, true).web_call).toMatchObject(web_call);
   });
 
   it('never has the values of headers and variables in an error or a list', () => {

@@ -3,6 +3,7 @@ import type { RetryPolicy } from '../grpc/generated/lts/v1/RetryPolicy.js';
 import { isId } from '../ids.js';
 import { planOf } from '../schedule/schedule-plan.js';
 import { builtInFields, checkBuiltIn, withBuiltInType } from './built-in-jobs.js';
+import { checkHeaders } from './check-headers.js';
 import { checkPlacement, placementFields } from './check-placement.js';
 import { isSchedule, scheduleFields } from './check-schedule.js';
 import {
@@ -110,6 +111,7 @@ export function checkJobFields(values: unknown): Job {
     return refuse('the job', values, 'give an object');
   const checked = checkFields(values as Values, fields, '') as Job;
   refuseTimesInSeconds(checked);
+  checkHeaders(checked);
   return checked;
 }
 
@@ -123,6 +125,7 @@ export function checkJob(job: unknown, submitNodeGroup = ''): Job {
   if (checked.task_id === undefined) refuse('task_id', undefined, 'it is required');
   if (checked.node_group === undefined) refuse('node_group', undefined, 'it is required');
   refuseTimesInSeconds(checked);
+  checkHeaders(checked);
   if (checked.need_feedback && !checked.submit_node_group && submitNodeGroup !== '')
     checked.submit_node_group = submitNodeGroup;
   withBuiltInType(checked);

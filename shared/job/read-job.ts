@@ -1,6 +1,7 @@
 import { LtsError } from '../errors/lts-error.js';
 import type { Job__Output } from '../grpc/generated/lts/v1/Job.js';
 import { readGivenFields } from '../grpc/job-codec.js';
+import { checkHeaders } from './check-headers.js';
 import { checkDecodedJob, refuseTimesInSeconds } from './check-job.js';
 
 /**
@@ -11,7 +12,9 @@ import { checkDecodedJob, refuseTimesInSeconds } from './check-job.js';
 export function readJob(bytes: Uint8Array, isStored = false): Job__Output {
   const job = decode(bytes);
   checkDecodedJob(job);
-  if (!isStored) refuseTimesInSeconds(job);
+  if (isStored) return job;
+  refuseTimesInSeconds(job);
+  checkHeaders(job);
   return job;
 }
 

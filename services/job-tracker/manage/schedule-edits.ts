@@ -3,6 +3,7 @@ import { quoted } from '../../../shared/errors/quoted.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { decodeJob, encodeJob } from '../../../shared/grpc/job-codec.js';
 import { isId } from '../../../shared/ids.js';
+import { checkHeaders } from '../../../shared/job/check-headers.js';
 import { refuseTimesInSeconds } from '../../../shared/job/check-job.js';
 import { readJob } from '../../../shared/job/read-job.js';
 import { planToText } from '../../../shared/schedule/schedule-plan.js';
@@ -172,6 +173,7 @@ export class ScheduleEdits {
   #enrollOf(partition: number, { instanceId: id, change, fields }: UpdateOrder, { row, job: old }: Read): Enroll {
     const now = this.#parts.clock.now();
     refuseTimesInSeconds(change);
+    checkHeaders(change);
     const changed = changedJob(old, change, fields);
     const bytes = encodeJob({ ...changed.job, instance_id: id });
     const job = readJob(bytes, true);

@@ -1,21 +1,34 @@
 import { type Client, Metadata, type ServiceError, status } from '@grpc/grpc-js';
+import { messageOf } from '../../../shared/errors/lts-error.js';
 import { openOutsideClient } from '../../../shared/grpc/channel.js';
 import type { GrpcCall__Output } from '../../../shared/grpc/generated/lts/v1/GrpcCall.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
 import type { Runner, RunnerContext } from '../run/runner.js';
 import { limitOf, withTimeLimit } from './call-time.js';
-import { cancelOn, type MethodSchema, readSchema } from './grpc-schema.js';
+import { asCutResult, maxKeptCharacters } from './cut-result.js';
+import { cancelOn } from './grpc-reflection.js';
+import { readSchema } from './grpc-schema.js';
 import { allowedAddresses, type Network } from './network.js';
 import { RunFailed } from './run-failed.js';
 import { hiderOf } from './secrets.js';
+import { requireSendable } from './sendable-headers.js';
 import type { Destination, Targets } from './targets.js';
 
 /** Codes that another attempt does not change. */
 const lasting = new Set<status>([
-  ...[status.INVALID_ARGUMENT, status.NOT_FOUND, status.ALREADY_EXISTS, status.PERMISSION_DENIED],
-  ...[status.FAILED_PRECONDITION, status.OUT_OF_RANGE, status.UNIMPLEMENTED, status.UNAUTHENTICATED],
+  status.INVALID_ARGUMENT,
+  status.NOT_FOUND,
+  status.ALREADY_EXISTS,
+  status.PERMISSION_DENIED,
+  status.FAILED_PRECONDITION,
+  status.OUT_OF_RANGE,
+  status.UNIMPLEMENTED,
+  status.UNAUTHENTICATED,
 ]);
+/** Begins the details of the error by which grpc-js drops a response that is too large. */
+const tooLarge = /^Received message (?:that decompresses to a size )?larger than/;
+const probeTimeoutMs = 1_000;
 /** Payloads that are sent as they are. */
 const encoded = /^application\/(x-|vnd\.google\.)?protobuf\b/;
 
@@ -25,15 +38,19 @@ export function grpcCallRunner(targets: Targets, network: Network, clock: Clock)
     const { grpcCall: call } = context.job;
     if (!call) throw new DoNotRetry('the job has no grpc_call; its sender does not know the field');
     const { signal, log } = context;
+    requireSendable({ grpc_call: call });
     const hide = hiderOf(call.metadata);
     const target = targetOf(call.address);
-    const client = await withTimeLimit(
-      { clock, signal, limitMs: limitOf.connect(call), what: `connecting to ${call.address}` },
-      async () => connect(target, call, await allowedAddresses(target, targets, network), clock),
+    const addresses = await withTimeLimit(
+      { clock, signal, limitMs: limitOf.connect(call), what: `finding the address of ${target.host}` },
+      () => allowedAddresses(target, targets, network),
     );
+    const client = clientOf(target, addresses, call);
     const began = clock.monotonic();
     try {
-      return hide(await answerOf(client, call, context, clock));
+      await connected(client, call, signal, clock);
+      const answer = await answerOf(client, call, context, clock);
+      return answer.length > maxKeptCharacters ? asCutResult(hide(answer.slice(0, maxKeptCharacters))) : hide(answer);
     } catch (error) {
       return outcomeOf(error, hide);
     } finally {
@@ -48,63 +65,81 @@ function targetOf(address: string): Destination {
   return { host: address.slice(0, colon).replace(/^\[(.*)\]$/, '$1'), port: Number(address.slice(colon + 1)) };
 }
 
-async function connect(
-  { host, port }: Destination,
-  call: GrpcCall__Output,
-  all: readonly string[],
-  clock: Clock,
-): Promise<Client> {
+function clientOf({ host, port }: Destination, all: readonly string[], call: GrpcCall__Output): Client {
   // One client connects to addresses of one family.
   const isV6 = all[0]?.includes(':');
   const addresses = all.filter((address) => address.includes(':') === isV6);
-  const client = openOutsideClient({ host, port, addresses, plainText: call.plain_text });
-  try {
-    await new Promise<void>((resolve, reject) =>
-      client.waitForReady(clock.now() + limitOf.connect(call), (error) => (error ? reject(error) : resolve())),
-    );
-    return client;
-  } catch {
-    client.close();
-    throw new RunFailed(`${call.address} cannot be reached${call.plain_text ? '' : ' with TLS'}`);
-  }
+  return openOutsideClient({ host, port, addresses, plainText: call.plain_text });
+}
+
+/** Waits for a connection, through failed tries, until the connect timeout. Throws RunFailed with the cause. */
+async function connected(client: Client, call: GrpcCall__Output, signal: AbortSignal, clock: Clock): Promise<void> {
+  const limitMs = limitOf.connect(call);
+  const failure = await new Promise<Error | undefined>((resolve) => {
+    client.waitForReady(clock.now() + limitMs, resolve);
+    cancelOn(signal, { cancel: () => resolve(undefined) });
+  });
+  signal.throwIfAborted();
+  if (failure === undefined) return;
+  // Only a failed call tells why there is no connection. This one would do no harm if it arrived.
+  const probe = { metadata: new Metadata(), deadline: clock.now() + probeTimeoutMs, signal };
+  const { code, details = '' } = await send(client, 'grpc.health.v1.Health/Check', Buffer.alloc(0), probe).then(
+    (): Partial<ServiceError> => ({}),
+    (error: ServiceError) => error,
+  );
+  if (code !== status.UNAVAILABLE) throw new RunFailed(`connecting to ${call.address} took longer than ${limitMs} ms`);
+  const cause = details.replaceAll(/^.*?Last error: (?:Error: )?|\.? *Resolution note:.*$/gs, '').trim();
+  throw new RunFailed(`${call.address} cannot be reached${call.plain_text ? '' : ' with TLS'}: ${cause}`);
 }
 
 async function answerOf(
   client: Client,
   call: GrpcCall__Output,
-  { job, instanceId, signal }: RunnerContext,
+  { job, instanceId, signal, log }: RunnerContext,
   clock: Clock,
 ): Promise<string> {
   const deadline = clock.now() + limitOf.response(call);
-  const isEncoded = encoded.test(job.contentType);
-  const schema: MethodSchema | undefined = isEncoded
-    ? undefined
-    : await readSchema(client, call.method, { deadline, signal });
-  const metadata = new Metadata();
-  metadata.set('idempotency-key', instanceId);
+  const ofJob = new Metadata();
   for (const [name, value] of Object.entries(call.metadata))
-    metadata.set(name, name.endsWith('-bin') ? Buffer.from(value, 'base64') : value);
-  const request = schema?.toRequest(job.text()) ?? job.payload;
-  const response = await new Promise<Buffer>((resolve, reject) => {
+    ofJob.set(name, name.endsWith('-bin') ? Buffer.from(value, 'base64') : value);
+  const schema = encoded.test(job.contentType)
+    ? undefined
+    : await readSchema(call.method, { client, metadata: ofJob, deadline, signal });
+  const request = (await schema?.toRequest(job.text())) ?? job.payload;
+  const metadata = ofJob.clone();
+  if (!Object.hasOwn(call.metadata, 'idempotency-key')) metadata.set('idempotency-key', instanceId);
+  const response = await send(client, call.method, request, { metadata, deadline, signal });
+  // The server has done its work, so nothing may fail the attempt any more: a retry would repeat the call.
+  const text = await schema?.toText(response).catch((error: unknown) => {
+    log.warn(
+      hiderOf(call.metadata)(
+        `the result is the response in base64, since it cannot be shown as JSON: ${messageOf(error)}`,
+      ),
+    );
+  });
+  return text ?? response.toString('base64');
+}
+
+function send(
+  client: Client,
+  method: string,
+  request: Buffer,
+  { metadata, deadline, signal }: { metadata: Metadata; deadline: number; signal: AbortSignal },
+): Promise<Buffer> {
+  return new Promise((resolve, reject) => {
     const same = (message: Buffer): Buffer => message;
-    const sent = client.makeUnaryRequest(
-      `/${call.method}`,
-      same,
-      same,
-      request,
-      metadata,
-      { deadline },
-      (error, answer) => (error ? reject(error) : resolve(answer ?? Buffer.alloc(0))),
+    const sent = client.makeUnaryRequest(`/${method}`, same, same, request, metadata, { deadline }, (error, answer) =>
+      error ? reject(error) : resolve(answer ?? Buffer.alloc(0)),
     );
     cancelOn(signal, sent);
   });
-  return schema?.toText(response) ?? response.toString('base64');
 }
 
 function outcomeOf(error: unknown, hide: (text: string) => string): Outcome {
   const { code, details } = error as Partial<ServiceError>;
   if (code === undefined) throw error;
   const message = hide(`${status[code]}: ${details ?? ''}`);
+  if (code === status.RESOURCE_EXHAUSTED && tooLarge.test(details ?? '')) return Outcome.failed(message);
   if (lasting.has(code)) return Outcome.failed(message);
   throw new RunFailed(message);
 }

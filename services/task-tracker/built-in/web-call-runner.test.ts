@@ -1,10 +1,12 @@
 import { createServer, type IncomingHttpHeaders, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { brotliCompressSync, deflateSync, gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { WebCall } from '../../../shared/grpc/generated/lts/v1/WebCall.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { contextOf, type TestContext } from '../../../test/kit/runner-context.js';
+import { capText } from '../report/text.js';
 import { DoNotRetry, Outcome, RetryLater } from '../run/outcome.js';
 import { hostNetwork, type Network } from './network.js';
 import { Targets } from './targets.js';
@@ -126,12 +128,53 @@ describe('a web call', () => {
     await expect(run(context)).rejects.toThrow('cancelled');
   });
 
-  it('keeps little of a response without end', async () => {
-    answer = (response) => {
-      const write = (): void => void (response.destroyed || response.write('x'.repeat(100_000), write));
-      write();
+  it('reads a response to its end, and keeps little of it', async () => {
+    const long = 'x'.repeat(3_000_000);
+    answer = (response) => response.write(`${long}pa`, () => response.end('id'));
+    const { end } = await call({ url: here(), expected_text: 'paid' });
+    expect(String(end).length).toBeLessThan(200_000);
+    expect(capText(String(end)).truncated).toBe(true);
+    answer = (response) => response.write(long, () => response.destroy());
+    expect((await call({ url: here() })).end).toMatchObject({
+      name: 'RunFailed',
+      message: expect.stringContaining('has answered with status 200 and an incomplete body'),
+    });
+  });
+
+  it('marks a long result as cut, however short the hiding of secrets makes it', async () => {
+    const secret = 's'.repeat(100);
+    answer = (response) => response.end(secret.repeat(10_000));
+    expect(capText(String((await call({ url: here(), headers: { 'X-Key': secret } })).end)).truncated).toBe(true);
+  });
+
+  it('unpacks a response, up to a limit', async () => {
+    const packed = async (encoding: string, body: Buffer): Promise<unknown> => {
+      answer = (response) => response.writeHead(200, { 'content-encoding': encoding }).end(body);
+      return (await call({ url: here() })).end;
     };
-    expect(String((await call({ url: here() })).end)).toHaveLength(1024 * 1024);
+    expect(await packed('deflate', deflateSync('paid'))).toBe('paid');
+    expect(await packed('br', brotliCompressSync('paid'))).toBe('paid');
+    expect(await packed('gzip', Buffer.alloc(0))).toBe('status 200');
+    expect(await packed('gzip', gzipSync('paid').subarray(0, 12))).toMatchObject({ name: 'RunFailed' });
+    const megabyte = gzipSync(Buffer.alloc(1024 * 1024));
+    expect(await packed('gzip', Buffer.concat(Array.from({ length: 5_000 }, () => megabyte)))).toEqual(
+      new DoNotRetry('the response (status 200) unpacks to more than 256 MiB'),
+    );
+  });
+
+  it('names the host without a default port', async () => {
+    await call(
+      { url: 'http://api.example/' },
+      { allow: ['127.0.0.1'], network: madeUp({ 'api.example': ['127.0.0.1'] }) },
+    );
+    expect(received[0]?.headers.host).toBe('api.example');
+  });
+
+  it('is not repeated for a header that an earlier release has accepted, and that cannot be sent', async () => {
+    const context = contextOf({ web_call: { url: here() } });
+    const job = { webCall: { ...context.job.webCall, headers: { City: '北京' } } } as unknown as TestContext['job'];
+    const run = webCallRunner(new Targets(['127.0.0.1']), hostNetwork, systemClock);
+    await expect(run({ ...context, job })).rejects.toBeInstanceOf(DoNotRetry);
   });
 
   it('follows redirects only if the job says so, and never takes its headers to another server', async () => {

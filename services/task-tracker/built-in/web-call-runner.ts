@@ -9,13 +9,15 @@ import type { Clock } from '../../../shared/time/clock.js';
 import { DoNotRetry, Outcome, RetryLater } from '../run/outcome.js';
 import type { Runner, RunnerContext } from '../run/runner.js';
 import { limitOf, withTimeLimit } from './call-time.js';
+import { asCutResult } from './cut-result.js';
 import { allowedAddresses, type Network, openConnection } from './network.js';
+import { readBody, type ResponseBody } from './response-body.js';
+import { retryDelayOf } from './retry-after.js';
 import { RunFailed } from './run-failed.js';
 import { hiderOf } from './secrets.js';
+import { requireSendable } from './sendable-headers.js';
 import type { Targets } from './targets.js';
 
-/** What is read of a response; the rest is dropped. */
-const mostBytes = 1024 * 1024;
 /** Characters of a response in the message of a failure. */
 const charactersOfFailure = 2_000;
 /** Status codes that say: not now. */
@@ -29,9 +31,8 @@ interface Request {
   body: Buffer;
 }
 
-interface Response {
+interface Response extends ResponseBody {
   status: number;
-  text: string;
   location: string;
   retryAfter: string;
 }
@@ -41,6 +42,7 @@ export function webCallRunner(targets: Targets, network: Network, clock: Clock):
   return async (context) => {
     const { webCall } = context.job;
     if (!webCall) throw new DoNotRetry('the job has no web_call; its sender does not know the field');
+    requireSendable({ web_call: webCall });
     const hide = hiderOf(webCall.headers);
     let request = requestOf(context, webCall);
     for (let followed = 0; ; followed++) {
@@ -53,7 +55,7 @@ export function webCallRunner(targets: Targets, network: Network, clock: Clock):
         ),
       );
       if (!redirects.has(response.status) || response.location === '' || isExpected(response.status, webCall))
-        return outcomeOf({ ...response, text: hide(response.text) }, webCall);
+        return outcomeOf({ ...response, text: hide(response.text) }, webCall, clock);
       if (followed >= webCall.max_redirects)
         throw new DoNotRetry(
           `status ${response.status} leads to ${hide(response.location)}, and the call follows ${webCall.max_redirects} redirects (max_redirects)`,
@@ -122,43 +124,38 @@ async function send(request: Request, { targets, network, clock, call, signal }:
   try {
     return await withTimeLimit(
       { clock, signal, limitMs: limitOf.response(call), what: `the response of ${url.host}` },
-      async (limited) => exchange(request, { createConnection: () => socket, signal: limited }),
+      async (limited) => exchange(request, call.expected_text, { createConnection: () => socket, signal: limited }),
     );
   } finally {
     socket.destroy();
   }
 }
 
-async function exchange({ url, method, headers, body }: Request, options: RequestOptions): Promise<Response> {
+async function exchange(
+  { url, method, headers, body }: Request,
+  expected: string,
+  options: RequestOptions,
+): Promise<Response> {
   const send = url.protocol === 'https:' ? requestHttps : requestHttp;
-  const sent = send(url, { ...options, method, headers: { ...headers, 'content-length': String(body.length) } });
+  // Without an agent, Node.js knows no default port, and would add :80 to each host.
+  const sent = send(url, {
+    ...options,
+    method,
+    headers: { host: url.host, ...headers, 'content-length': String(body.length) },
+  });
+  // After the head of the response, its body reports a broken connection.
+  sent.on('error', () => undefined);
+  let fault = 'has not answered';
   try {
     sent.end(body);
     const [response] = (await once(sent, 'response')) as [IncomingMessage];
     const { statusCode: status = 0, headers: answered } = response;
-    const text = await readBody(response);
-    return { status, text, location: answered.location ?? '', retryAfter: answered['retry-after'] ?? '' };
+    fault = `has answered with status ${status} and an incomplete body`;
+    const read = await readBody(response, expected);
+    return { ...read, status, location: answered.location ?? '', retryAfter: answered['retry-after'] ?? '' };
   } catch (error) {
     options.signal?.throwIfAborted();
-    throw new RunFailed(`${url.host} has not answered: ${messageOf(error)}`);
-  }
-}
-
-async function readBody(response: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    chunks.push(chunk.subarray(0, mostBytes - bytes));
-    bytes += chunk.length;
-    // Leaving the loop ends the connection.
-    if (bytes >= mostBytes) break;
-  }
-  const charset = /charset="?([\w-]+)/i.exec(response.headers['content-type'] ?? '')?.[1] ?? 'utf-8';
-  const content = Buffer.concat(chunks);
-  try {
-    return new TextDecoder(charset).decode(content);
-  } catch {
-    return content.toString('utf8');
+    throw error instanceof DoNotRetry ? error : new RunFailed(`${url.host} ${fault}: ${messageOf(error)}`);
   }
 }
 
@@ -169,20 +166,17 @@ function isExpected(status: number, { expected_status: expected }: WebCall__Outp
   });
 }
 
-function outcomeOf({ status, text, retryAfter }: Response, call: WebCall__Output): unknown {
+function outcomeOf(
+  { status, text, isCut, hasExpected, retryAfter }: Response,
+  call: WebCall__Output,
+  clock: Clock,
+): unknown {
   if (isExpected(status, call)) {
-    if (call.expected_text === '' || text.includes(call.expected_text)) return text === '' ? `status ${status}` : text;
+    if (hasExpected) return isCut ? asCutResult(text) : text || `status ${status}`;
     throw new RunFailed(`the response lacks the expected text\n${text.slice(0, charactersOfFailure)}`);
   }
   const message = `status ${status}\n${text.slice(0, charactersOfFailure)}`.trim();
-  if (busy.has(status)) throw new RetryLater(retryTime(retryAfter), message);
+  if (busy.has(status)) throw new RetryLater(retryDelayOf(retryAfter, clock.now()), message);
   if (status >= 400 && status < 500) return Outcome.failed(message);
   throw new RunFailed(message);
-}
-
-/** Retry-After is a number of seconds or a date. Undefined: by the retry policy. */
-function retryTime(text: string): Date | number | undefined {
-  if (/^\d{1,8}$/.test(text)) return Number(text) * 1_000;
-  const at = Date.parse(text);
-  return Number.isNaN(at) ? undefined : new Date(at);
 }

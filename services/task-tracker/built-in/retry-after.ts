@@ -1,0 +1,16 @@
+const maxDelayMs = 86_400_000;
+
+/** The three forms of a date in RFC 9110, 5.6.7. The last one has no zone, and means GMT, too. */
+const dateForm = /^[a-z]+, \d\d?[ -][a-z]{3}[ -]\d{2,4} [\d:]{8} (?:GMT|UTC|[+-]\d{4})$/i;
+const zonelessForm = /^[a-z]{3} [a-z]{3} +\d\d? [\d:]{8} \d{4}$/i;
+
+/**
+ * The delay in milliseconds that a Retry-After header asks for, at most a day. Undefined, which leaves it to the retry
+ * policy, for anything but seconds or a date in the future.
+ */
+export function retryDelayOf(header: string, now: number): number | undefined {
+  if (/^\d+(?:\.\d+)?$/.test(header)) return Math.min(Math.ceil(Number(header) * 1_000), maxDelayMs);
+  const date = zonelessForm.test(header) ? `${header} GMT` : dateForm.test(header) ? header : '';
+  const delayMs = Date.parse(date) - now;
+  return delayMs > 0 ? Math.min(delayMs, maxDelayMs) : undefined;
+}

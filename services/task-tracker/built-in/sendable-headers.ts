@@ -1,0 +1,12 @@
+import { messageOf } from '../../../shared/errors/lts-error.js';
+import { checkHeaders } from '../../../shared/job/check-headers.js';
+import { DoNotRetry } from '../run/outcome.js';
+
+/** Throws DoNotRetry for headers or metadata that an earlier release has accepted, and that no attempt can send. */
+export function requireSendable(call: Parameters<typeof checkHeaders>[0]): void {
+  try {
+    checkHeaders(call);
+  } catch (error) {
+    throw new DoNotRetry(messageOf(error));
+  }
+}

@@ -1,0 +1,40 @@
+import type { Job } from '../grpc/generated/lts/v1/Job.js';
+import { refuse } from './field-checks.js';
+import { hiddenValue } from './hidden-value.js';
+
+/** The field value of RFC 9110, and the ASCII value of gRPC. */
+const headerForm = /^[\t\x20-\x7e\x80-\xff]*$/;
+const metadataForm = /^[\x20-\x7e]*$/;
+
+/**
+ * Refuses headers and metadata that cannot be sent as they are, also in steps. Earlier releases accepted them, so stored
+ * jobs are exempt until they run. Throws INVALID_ARGUMENT.
+ */
+export function checkHeaders(job: Pick<Job, 'web_call' | 'grpc_call' | 'workflow'>, prefix = ''): void {
+  if (job.web_call) {
+    const headers = job.web_call.headers ?? {};
+    checkValues(headers, `${prefix}web_call.headers`, headerForm, 'Latin-1; percent-encode others');
+    const twice = repeatedHeader(Object.keys(headers));
+    if (twice !== undefined) refuse(`a name in ${prefix}web_call.headers`, twice, repeatedHeaderRule);
+  }
+  if (job.grpc_call)
+    checkValues(
+      job.grpc_call.metadata ?? {},
+      `${prefix}grpc_call.metadata`,
+      metadataForm,
+      'ASCII; give others as base64 under a name that ends in -bin',
+    );
+  job.workflow?.steps?.forEach((step, index) => checkHeaders(step.job ?? {}, `${prefix}workflow.steps[${index}].job.`));
+}
+
+export const repeatedHeaderRule = 'give each header once, with its values separated by commas';
+
+/** The first name that stands twice, in whatever case. */
+export function repeatedHeader(names: readonly string[]): string | undefined {
+  return names.find((name, index) => names.findIndex((each) => each.toLowerCase() === name.toLowerCase()) < index);
+}
+
+function checkValues(values: Readonly<Record<string, string>>, field: string, form: RegExp, characters: string): void {
+  for (const [name, value] of Object.entries(values))
+    if (!form.test(value)) refuse(`${field}.${name}`, hiddenValue, `use printable characters of ${characters}`);
+}

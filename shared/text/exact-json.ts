@@ -1,0 +1,48 @@
+import { randomUUID } from 'node:crypto';
+
+/*
+ * JSON.parse rounds every number to a double: 2064875200729235458 becomes …5500, and 1e400 is written back as null. Here such
+ * numbers keep their text. Node.js 20 has no JSON.rawJSON.
+ */
+
+/** A number of JSON that a double may not hold. */
+export class ExactNumber {
+  readonly text: string;
+
+  constructor(text: string) {
+    this.text = text;
+  }
+}
+
+/** Doubles hold every number of up to 15 digits whose exponent has up to two. */
+const mayBeRounded = /\d[\d.]{15}|\d[eE][+-]?\d{3}/;
+const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+/** Begins the strings that stand for numbers while JSON is parsed or written. No input can guess it. */
+const marker = randomUUID();
+const marked = new RegExp(`"${marker}([^"]*)"`, 'g');
+
+/** Whether a number of JSON would lose digits as a double. */
+export function isRounded(literal: string): boolean {
+  return mayBeRounded.test(literal) && String(Number(literal)) !== literal;
+}
+
+/** JSON.parse, with `keep` of its text in place of each number that would be rounded. Throws SyntaxError. */
+export function parseExactly(json: string, keep = (text: string): unknown => new ExactNumber(text)): unknown {
+  const parsed: unknown = JSON.parse(json);
+  if (!mayBeRounded.test(json)) return parsed;
+  const withMarks = json.replaceAll(stringOrNumber, (token) =>
+    !token.startsWith('"') && isRounded(token) ? `"${marker}${token}"` : token,
+  );
+  if (withMarks.length === json.length) return parsed;
+  return JSON.parse(withMarks, (_name, value: unknown) =>
+    typeof value === 'string' && value.startsWith(marker) ? keep(value.slice(marker.length)) : value,
+  );
+}
+
+/** JSON.stringify, which writes an ExactNumber with its own digits. */
+export function stringifyExactly(value: unknown): string {
+  const json = JSON.stringify(value, (_name, each: unknown) =>
+    each instanceof ExactNumber ? marker + each.text : each,
+  );
+  return json.replaceAll(marked, '$1');
+}
