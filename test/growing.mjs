@@ -11,5 +11,6 @@ export const growing = [
   'schedules/results.built',
   'simulation/crash-points',
   'simulation/replay',
+  'upgrade/features',
   'upgrade/stores',
 ];

@@ -10,7 +10,7 @@ import { startPostgres } from '../kit/postgres.js';
 import type { ServiceProcess } from '../kit/service-process.js';
 import { unpack } from './fixtures.js';
 import { Release } from './release.js';
-import type { ListedJob } from './scenario.js';
+import type { ListedJob } from './services.js';
 
 // The notes for searches are made after the upgrade, beside the work. Answers must be right before they are complete.
 

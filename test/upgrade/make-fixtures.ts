@@ -5,13 +5,16 @@ import { tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { packageRoot } from '../../shared/package-root.js';
-import { type Postgres, postgresPrograms, startPostgres } from '../kit/postgres.js';
+import { lastingPort } from '../kit/ports.js';
+import { postgresPrograms, startPostgres } from '../kit/postgres.js';
 import { Release } from './release.js';
-import { Scenario } from './scenario.js';
+import { playBasics } from './scenario.js';
+import { playFeatures } from './scenario-features.js';
+import { Services } from './services.js';
 
-const [root, name] = process.argv.slice(2);
+const [root, name, only] = process.argv.slice(2);
 if (root === undefined || name === undefined) {
-  process.stderr.write('usage: node dist/test/upgrade/make-fixtures.js CHECKOUT NAME\n');
+  process.stderr.write('usage: node dist/test/upgrade/make-fixtures.js CHECKOUT NAME [basics|features]\n');
   process.exit(2);
 }
 
@@ -46,24 +49,38 @@ function dump(url: string): string {
     .join('\n');
 }
 
-async function make(kind: 'sqlite' | 'postgres', store: readonly string[], server?: Postgres): Promise<void> {
-  const data = join(work, kind);
-  const kept = join(work, `${kind}-kept`);
-  const printed = await new Scenario(release, data, gates, store).run();
-  cpSync(data, kept, { recursive: true, filter: (path) => !isPassing(path) });
-  writeFileSync(join(kept, 'printed.json'), JSON.stringify(printed, null, 1));
-  if (server !== undefined) writeFileSync(join(kept, 'store.sql'), dump(server.url));
-  rmSync(join(target, kind), { recursive: true, force: true });
-  pack(kept, join(target, kind));
-  rmSync(gates, { recursive: true });
+async function make(scenario: 'basics' | 'features', kind: 'sqlite' | 'postgres'): Promise<void> {
+  const [folder, kept] = [join(work, 'data'), join(work, 'kept')];
+  const server = kind === 'postgres' ? await startPostgres() : undefined;
+  const services = new Services({
+    release,
+    folder,
+    gates,
+    store: server === undefined ? [] : ['--store', 'postgres', '--postgres-url', server.url],
+    address: `127.0.0.1:${await lastingPort()}`,
+    ...(scenario === 'features' ? { access: join(folder, 'access') } : {}),
+  });
+  try {
+    const play = scenario === 'basics' ? playBasics : playFeatures;
+    const printed = await play(services);
+    await services.killAll();
+    cpSync(folder, kept, { recursive: true, filter: (path) => !isPassing(path) });
+    writeFileSync(join(kept, 'printed.json'), JSON.stringify(printed, null, 1));
+    if (server !== undefined) writeFileSync(join(kept, 'store.sql'), dump(server.url));
+    const to = join(target, scenario === 'basics' ? kind : `features-${kind}`);
+    rmSync(to, { recursive: true, force: true });
+    pack(kept, to);
+  } finally {
+    await services.killAll();
+    await server?.stop();
+    for (const used of [folder, kept, gates]) rmSync(used, { recursive: true, force: true });
+  }
 }
 
-const server = await startPostgres();
 try {
-  await make('sqlite', []);
-  const store = ['--store', 'postgres', '--postgres-url', server.url];
-  await make('postgres', store, server);
+  for (const scenario of ['basics', 'features'] as const)
+    if (only === undefined || only === scenario)
+      for (const kind of ['sqlite', 'postgres'] as const) await make(scenario, kind);
 } finally {
-  await server.stop();
   rmSync(work, { recursive: true });
 }

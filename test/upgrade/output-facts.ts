@@ -32,6 +32,31 @@ const tour = [
   'schedule delete --task-id cron --group demo',
   'schedule preview --cron @daily --count 2',
   'schedule preview --cron @daily --count 2 --json',
+  'job submit --task-id s --group demo --type echo --shards 2 --wait',
+  'job get --task-id s --group demo',
+  'job submit --file {folder}/workflow.jsonl --wait',
+  'job get --task-id w --group demo',
+  'job retry --task-id b --group demo',
+  'job retry --group demo --type fail --dry-run',
+  'job cancel --group demo --type nothing',
+  'apply {folder}/definitions.json --dry-run',
+  'apply {folder}/definitions.json',
+  'export',
+  'schedule update --task-id applied --group demo --priority 5',
+  'schedule history --task-id applied --group demo',
+  'schedule forecast',
+  'schedule backfill --task-id applied --group demo --from -3d --dry-run',
+  'import crontab {folder}/crontab --group cron --zone UTC',
+  'failure list',
+  'type list',
+  'audit list',
+  'audit export',
+  'queue pause idle',
+  'queue resume idle',
+  'access init --dir {folder}/access',
+  'access renew --dir {folder}/access',
+  'token create --authority {folder}/access/authority --name app --role submit',
+  'token list --authority {folder}/access/authority',
   'node list',
   'node drain {worker}',
   'node undrain {worker}',
@@ -59,6 +84,25 @@ const batch = [
   { task_id: 'cron', node_group: 'demo', type: 'echo', cron_expression: '@yearly' },
 ];
 
+/** Files that the commands read. */
+const files = {
+  'jobs.jsonl': batch.map((job) => JSON.stringify(job)).join('\n'),
+  'workflow.jsonl': JSON.stringify({
+    task_id: 'w',
+    node_group: 'demo',
+    workflow: {
+      steps: [
+        { name: 'a', job: { type: 'echo' } },
+        { name: 'b', job: { type: 'echo' }, after: ['a'] },
+      ],
+    },
+  }),
+  'definitions.json': JSON.stringify({
+    jobs: [{ task_id: 'applied', node_group: 'demo', type: 'echo', cron_expression: '@daily' }],
+  }),
+  crontab: '0 0 1 1 * true\n',
+};
+
 /** Adds the field names of each object in a document by its path. All objects of a list count as one. */
 function addFields(facts: Facts, place: string, value: unknown): void {
   if (Array.isArray(value)) for (const one of value) addFields(facts, place, one);
@@ -73,7 +117,7 @@ function addFields(facts: Facts, place: string, value: unknown): void {
 /** Returns the exit code of each command, and the fields of its JSON with `-o json`. */
 export async function outputFacts(lts: Release): Promise<Facts> {
   const folder = mkdtempSync(join(tmpdir(), 'lts-tour-'));
-  writeFileSync(join(folder, 'jobs.jsonl'), batch.map((job) => JSON.stringify(job)).join('\n'));
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
   const [gateway, tracker, lonely, nobody] = (await Promise.all(
     Array.from({ length: 4 }, async () => `127.0.0.1:${await lastingPort()}`),
   )) as [string, string, string, string];
@@ -98,7 +142,13 @@ export async function outputFacts(lts: Release): Promise<Facts> {
     const places: Record<string, string> = { folder, worker, lonely, nobody };
     for (const command of tour) {
       const words = command.replaceAll(/\{(\w+)\}/g, (_, name: string) => places[name] ?? '').split(' ');
-      const asksServer = !/^(store|config|schedule preview)|--target|--self/.test(command);
+      const asksServer = !/^(store|config|schedule preview|access|token create)|--target|--self/.test(command);
+      // These lists are filled in the background.
+      if (/^(type|failure|audit) list/.test(command))
+        await eventually(async () => (await lts.json<unknown[]>(...words, '--target', gateway)).length > 0, {
+          everyMs: 300,
+          what: command,
+        });
       const { code, out } = await lts.lts(...words, ...(asksServer ? ['--target', gateway] : []), '-o', 'json');
       const subject = `output of ${command.replaceAll(/[{}]/g, '')}`;
       facts[subject] = [`exit=${code}`];

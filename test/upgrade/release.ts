@@ -17,13 +17,18 @@ export class Release {
 
   /** Runs `lts` with these words. */
   lts(...args: readonly string[]): Promise<Ended> {
-    if (this.root === packageRoot) return lts(args, { env: this.#env });
+    return this.withInput('', ...args);
+  }
+
+  /** Runs `lts` with this standard input. */
+  withInput(input: string, ...args: readonly string[]): Promise<Ended> {
+    if (this.root === packageRoot) return lts(args, { env: this.#env, input });
     return new Promise((resolve) => {
       const env = { PATH: process.env['PATH'], ...this.#env };
       const command = [join(this.root, 'dist/services/cli/main.js'), ...args];
       execFile(process.execPath, command, { env, timeout: 60_000, maxBuffer: 64 * 1024 * 1024 }, (error, out, err) =>
         resolve({ code: error === null ? 0 : Number(error.code), out, err }),
-      );
+      ).stdin?.end(input);
     });
   }
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 // Workers of every release load these runners, so they import nothing of LTS and use only features of the first
-// release.
+// release, except those for workflows and shards.
 
 interface Context {
   attempt: number;
@@ -11,6 +11,8 @@ interface Context {
   job: { taskId: string; text(): string };
   log: { info(text: string): void; warn(text: string): void };
   progress: (fraction: number, text: string) => void;
+  inputs: Record<string, string>;
+  shard: { index: number; parameter: string };
 }
 
 /** Waits until the folder has a file with the name of the task. Does not wait without the variable. */
@@ -46,5 +48,10 @@ export const runners = {
     progress(0.25, 'a quarter');
     await gate(job.taskId, signal);
     return 'through';
+  },
+  inputs: ({ inputs }: Context): string => Object.entries(inputs).flat().join(' '),
+  'first-shard-ends': async ({ shard, signal }: Context): Promise<string> => {
+    if (shard.index > 0) await gate('shards', signal);
+    return shard.parameter;
   },
 };

@@ -1,16 +1,14 @@
-import { readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
-import pg from 'pg';
-import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { rmSync } from 'node:fs';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { JobClient, type JobResult } from '../../services/job-client/index.js';
 import { eventually } from '../kit/eventually.js';
 import type { Ended } from '../kit/lts.js';
-import { type Postgres, startPostgres } from '../kit/postgres.js';
 import { sized } from '../kit/sized.js';
 import type { ServiceProcess } from '../kit/service-process.js';
 import { type Left, releases, unpack } from './fixtures.js';
 import { Release } from './release.js';
-import { type ListedJob, runnersFile } from './scenario.js';
+import { restored } from './restore.js';
+import { type ListedJob, runnersFile } from './services.js';
 
 type Fields = Record<string, unknown>;
 type Job = ListedJob & Fields;
@@ -20,19 +18,6 @@ type Print = <T>(command: string) => Promise<T>;
 
 const lts = new Release();
 const allJobs = 'job list --limit 100000';
-let server: Postgres | undefined;
-afterAll(() => server?.stop());
-
-/** Restores a store, and returns the options with which a tracker opens it. */
-async function restored(store: string, folder: string): Promise<string[]> {
-  if (store === 'sqlite') return [];
-  server ??= await startPostgres();
-  const client = new pg.Client({ connectionString: server.url });
-  await client.connect();
-  await client.query(readFileSync(join(folder, 'store.sql'), 'utf8'));
-  await client.end();
-  return ['--store', 'postgres', '--postgres-url', server.url];
-}
 
 function start(folder: string, command: string, ...more: string[]): ServiceProcess {
   const process = lts.start(...command.split(' '), ...more, '--data-dir', folder);
