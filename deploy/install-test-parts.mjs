@@ -1,99 +1,12 @@
-// Sees to it that the real parts which the tests start are on this machine: ZooKeeper, PostgreSQL, PgBouncer, Python with gRPC, …
-// With `peers` it sees to what the other job systems need that `npm run bench -- --peers` measures.
-// Installs what is missing where that is possible (root on a Debian-like system), else says what to do and exits with 1.
-// Nothing is started as a system service: every test starts its own copy on a free port.
+// Installs the missing parts of test/kit/system-parts.ts, as root on a Debian-like system. With `peers`, it installs
+// what `npm run bench -- --peers` needs. Nothing is started as a system service: every test starts its own copy.
+// A part that stays missing is a failure only with `peers` or CI=true. Otherwise `npm test` leaves out what needs it.
 import { spawnSync } from 'node:child_process';
-import { chmodSync, existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { chmodSync, existsSync, rmSync, writeFileSync } from 'node:fs';
+import './ensure-built.mjs';
 
-const onPath = (name) => (process.env.PATH ?? '').split(delimiter).some((folder) => existsSync(join(folder, name)));
-const anyServer = (folder) =>
-  existsSync(folder) && readdirSync(folder).some((version) => existsSync(join(folder, version, 'bin/initdb')));
-
-/**
- * What is needed, how it is recognised, which package of Debian and Ubuntu brings it, the system services of that
- * package, and what needs it (without a word: the tests).
- */
-const parts = [
-  { what: 'a Java runtime (java)', present: () => onPath('java'), pkg: 'default-jre-headless', services: [] },
-  {
-    what: 'ZooKeeper (/usr/share/java/zookeeper.jar)',
-    present: () => existsSync('/usr/share/java/zookeeper.jar'),
-    pkg: 'zookeeper',
-    services: [],
-  },
-  {
-    what: 'PostgreSQL (/usr/lib/postgresql/*/bin/initdb)',
-    present: () => anyServer('/usr/lib/postgresql'),
-    pkg: 'postgresql',
-    services: ['postgresql'],
-    use: ['tests', 'peers'],
-  },
-  {
-    what: 'PgBouncer (pgbouncer)',
-    present: () => onPath('pgbouncer') || existsSync('/usr/sbin/pgbouncer'),
-    pkg: 'pgbouncer',
-    services: ['pgbouncer'],
-  },
-  {
-    what: 'nginx (nginx)',
-    present: () => onPath('nginx') || existsSync('/usr/sbin/nginx'),
-    pkg: 'nginx-light',
-    services: ['nginx'],
-  },
-  {
-    what: 'HAProxy (haproxy)',
-    present: () => onPath('haproxy') || existsSync('/usr/sbin/haproxy'),
-    pkg: 'haproxy',
-    services: ['haproxy'],
-  },
-  {
-    what: 'Redis (redis-server)',
-    present: () => onPath('redis-server'),
-    pkg: 'redis-server',
-    services: ['redis-server'],
-    use: ['peers'],
-  },
-  {
-    what: 'the browser Chromium (/usr/bin/chromium)',
-    present: () => onPath('chromium'),
-    pkg: 'chromium',
-    services: [],
-  },
-  { what: 'curl', present: () => onPath('curl'), pkg: 'curl', services: [] },
-  {
-    what: 'gRPC for /usr/bin/python3',
-    present: () => existsSync('/usr/lib/python3/dist-packages/grpc'),
-    pkg: 'python3-grpcio',
-    services: [],
-  },
-  {
-    what: 'protobuf for /usr/bin/python3',
-    present: () => existsSync('/usr/lib/python3/dist-packages/google/protobuf'),
-    pkg: 'python3-protobuf',
-    services: [],
-  },
-  { what: 'the protobuf compiler (protoc)', present: () => onPath('protoc'), pkg: 'protobuf-compiler', services: [] },
-  {
-    what: 'the checker of systemd units (systemd-analyze)',
-    present: () => onPath('systemd-analyze'),
-    pkg: 'systemd',
-    services: [],
-  },
-  {
-    what: 'its gRPC plugins (grpc_python_plugin)',
-    present: () => onPath('grpc_python_plugin'),
-    pkg: 'protobuf-compiler-grpc',
-    services: [],
-  },
-  {
-    what: 'a wall clock for a process of its own (faketime)',
-    present: () =>
-      ['x86_64', 'aarch64'].some((cpu) => existsSync(`/usr/lib/${cpu}-linux-gnu/faketime/libfaketimeMT.so.1`)),
-    pkg: 'faketime',
-    services: [],
-  },
-];
+const { findPart, howToGet, packageManager, partNames, systemParts, variableOf } =
+  await import('../dist/test/kit/system-parts.js');
 
 const policyFile = '/usr/sbin/policy-rc.d';
 
@@ -160,8 +73,8 @@ function updateLists() {
 }
 
 function install(missing) {
-  const packages = missing.map((part) => part.pkg);
-  process.stderr.write(`installing for the ${wanted}: ${packages.join(' ')}\n`);
+  const packages = missing.flatMap((part) => part.packages['apt-get'].split(' '));
+  process.stderr.write(`Installing system packages for the ${wanted} with apt-get: ${packages.join(' ')}\n`);
   withoutServices(() => {
     updateLists();
     run('apt-get', [
@@ -174,32 +87,23 @@ function install(missing) {
       ...packages,
     ]);
   });
-  keepServicesOff(missing.flatMap((part) => part.services));
-}
-
-function reasonNotToInstall() {
-  if (process.platform !== 'linux' || !onPath('apt-get')) return 'this is not a Debian-like system (no apt-get)';
-  return process.getuid() === 0 ? undefined : 'this user is not root';
+  keepServicesOff(missing.flatMap((part) => part.service ?? []));
 }
 
 const wanted = process.argv[2] ?? 'tests';
-let missing = parts.filter(({ use = ['tests'], present }) => use.includes(wanted) && !present());
-const reason = reasonNotToInstall();
-if (missing.length > 0 && reason === undefined) {
-  install(missing);
-  missing = missing.filter((part) => !part.present());
+const needed = wanted === 'peers' ? ['postgres', 'redis'] : partNames.filter((name) => name !== 'redis');
+const isMissing = (name) => findPart(name) === undefined;
+
+if (process.getuid?.() === 0 && packageManager() === 'apt-get') {
+  // A part whose variable names a folder is not looked for where a package would put it.
+  const packaged = needed.filter((name) => systemParts[name].packages['apt-get'] && !process.env[variableOf(name)]);
+  const missing = packaged.filter(isMissing).map((name) => systemParts[name]);
+  if (missing.length > 0) install(missing);
 }
-if (missing.length > 0) {
-  const packages = missing.map((part) => part.pkg).join(' ');
-  process.stderr.write(
-    [
-      `The ${wanted === 'tests' ? 'tests use' : 'comparison uses'} real servers. Missing here:`,
-      ...missing.map((part) => `  ${part.what}: package ${part.pkg}`),
-      reason === undefined ? 'apt-get did not install them (see above).' : `They were not installed: ${reason}.`,
-      `Get them with:  sudo apt-get install --no-install-recommends ${packages}`,
-      ...(wanted === 'tests' ? ['or run only what needs none of them:  npm run test:unit'] : []),
-      '',
-    ].join('\n'),
-  );
-  process.exit(1);
+if (wanted === 'peers' || process.env.CI === 'true') {
+  const lines = needed.filter(isMissing).map((name) => `  ${systemParts[name].title}: ${howToGet(name)}\n`);
+  if (lines.length > 0) {
+    process.stderr.write(`System parts for the ${wanted} are missing:\n${lines.join('')}`);
+    process.exit(1);
+  }
 }

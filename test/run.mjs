@@ -44,13 +44,24 @@ const [first, ...others] = process.argv.slice(2);
 const unit = first === '--unit';
 const args = (unit ? others : process.argv.slice(2)).map(asFilter);
 
+/** Parts of the paths of the chosen files. A word after an option without `=` is the value of that option. */
+const filters = args.filter(
+  (arg, at) => !arg.startsWith('-') && !/^(--project|--reporter|--testNamePattern|-t)$/.test(args[at - 1]),
+);
+
 /** Whether one of the chosen unit tests starts threads or processes, which need the compiled output. */
 function needsBuild() {
-  const filters = args.filter((arg) => !arg.startsWith('-'));
   const built = ['services', 'shared', 'test']
     .flatMap((folder) => readdirSync(join(root, folder), { recursive: true }).map((name) => join(folder, name)))
     .filter((path) => path.endsWith('.built.test.ts'));
   return filters.length === 0 || built.some((path) => filters.some((filter) => path.includes(filter)));
+}
+
+/** Returns the parts of the paths of the files that the configuration may leave out. Long tests are never left out. */
+function chosenPaths() {
+  if (args.some((arg, at) => arg === '--project' && args[at + 1] === 'long')) return [];
+  if (filters.length > 0) return filters;
+  return unit ? ['services/', 'shared/'] : [''];
 }
 
 run('deploy/ensure-built.mjs', unit && !needsBuild() ? ['types'] : []);
@@ -58,8 +69,7 @@ if (!unit) run('deploy/install-test-parts.mjs');
 const usual = unit ? ['--project', 'unit', '--project', 'built'] : ['--project', '!long'];
 const projects = args.includes('--project') ? [] : usual;
 const folder = unit ? undefined : memoryFolder();
-run(
-  'node_modules/vitest/vitest.mjs',
-  ['run', '--config', 'test/vitest.config.mjs', ...projects, ...args],
-  folder === undefined ? {} : { TMPDIR: folder },
-);
+run('node_modules/vitest/vitest.mjs', ['run', '--config', 'test/vitest.config.mjs', ...projects, ...args], {
+  TEST_FILTERS: JSON.stringify(chosenPaths()),
+  ...(folder === undefined ? {} : { TMPDIR: folder }),
+});

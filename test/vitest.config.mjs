@@ -1,9 +1,35 @@
 import { availableParallelism } from 'node:os';
+import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
 import { growing } from './growing.mjs';
+import { describeMissing, missingByFile, testFiles } from './kit/needed-parts.ts';
+import { findPart } from './kit/system-parts.ts';
 
-const root = new URL('..', import.meta.url).pathname;
-const dist = new URL('../dist', import.meta.url).pathname;
+const root = fileURLToPath(new URL('..', import.meta.url));
+const dist = fileURLToPath(new URL('../dist', import.meta.url));
+
+/** Below these folders lie unit tests; a `*.built.test.ts` among them starts threads or processes. */
+const unitFolders = '{services,shared,test/{bench,chaos/unit,checker,cluster/kills,demo,kit,repair,rules,schedules}}';
+
+/** Returns the chosen files that lack a system part, and names them in the last lines of the run. */
+function leaveOut() {
+  // run.mjs passes on the parts of paths by which files were chosen. Without it, nothing is left out.
+  const filters = JSON.parse(process.env.TEST_FILTERS ?? '[]');
+  const chosen = testFiles(root).filter((file) => filters.some((filter) => file.includes(filter)));
+  const missing = missingByFile(root, chosen, (name) => findPart(name) !== undefined);
+  if (missing.size === 0) return [];
+  if (process.env.CI === 'true') {
+    process.stderr.write(
+      `With CI=true no test is left out, but system parts are missing:\n${describeMissing(missing)}\n`,
+    );
+    process.exit(1);
+  }
+  const lines = `\nLeft out for lack of system parts, ${missing.size} of ${chosen.length} test files:\n${describeMissing(missing)}\n`;
+  process.once('exit', () => process.stderr.write(lines));
+  return [...missing.keys()].map((file) => file.replace(/ts$/, '{ts,js}'));
+}
+
+const leftOut = leaveOut();
 
 /** These bounds end what hangs. No busy machine reaches them, and no test is about them. */
 const patient = { testTimeout: 300_000, hookTimeout: 300_000 };
@@ -12,21 +38,29 @@ const patient = { testTimeout: 300_000, hookTimeout: 300_000 };
 const shared = { isolate: false };
 
 const suite = (name, include, options = {}) => ({
-  test: { name, root: dist, include, exclude: ['**/*.long.test.js'], ...patient, ...shared, ...options },
+  test: {
+    name,
+    root: dist,
+    include,
+    exclude: ['**/*.long.test.js', ...leftOut],
+    setupFiles: ['test/kit/declare-parts.js'],
+    ...patient,
+    ...shared,
+    ...options,
+  },
 });
-
-/** Below these folders lie unit tests; a `*.built.test.ts` among them starts threads or processes. */
-const unitFolders = '{services,shared,test/{bench,chaos/unit,checker,cluster/kills,demo,kit,repair,rules,schedules}}';
 
 export default defineConfig({
   test: {
     // Most tests wait for other processes most of the time.
     maxWorkers: 2 * availableParallelism(),
+    passWithNoTests: leftOut.length > 0,
     projects: [
       // From the source. All others run as compiled, since worker threads cannot load TypeScript on Node 20.
       suite('unit', [`${unitFolders}/**/*.test.ts`], {
         root,
-        exclude: ['**/*.{built,long}.test.ts'],
+        exclude: ['**/*.{built,long}.test.ts', ...leftOut],
+        setupFiles: ['test/kit/declare-parts.ts'],
       }),
       suite('built', [`${unitFolders}/**/*.built.test.js`]),
       suite('conformance', ['test/{conformance,upgrade}/**/*.test.js']),
@@ -36,6 +70,7 @@ export default defineConfig({
       // Only with `npm run test:long`.
       suite('long', ['test/**/*.long.test.js', ...growing.map((name) => `test/${name}.test.js`)], {
         exclude: [],
+        setupFiles: [],
         testTimeout: 1_800_000,
         fileParallelism: false,
         env: { TESTS_IN_FULL: '1' },

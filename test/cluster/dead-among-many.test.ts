@@ -1,3 +1,4 @@
+// System parts: none.
 import { afterEach, describe, expect, it } from 'vitest';
 import { Caller } from '../interop/caller.js';
 import { WorkStream } from '../interop/malformed/work-stream.js';

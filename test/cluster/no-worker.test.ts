@@ -1,3 +1,4 @@
+// System parts: none.
 import { join } from 'node:path';
 import Database from 'better-sqlite3';
 import { afterEach, describe, expect, it } from 'vitest';

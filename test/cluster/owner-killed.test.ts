@@ -1,3 +1,4 @@
+// System parts: java, zookeeper.
 import { afterEach, describe, expect, it } from 'vitest';
 import { epochOf } from '../checker/history.js';
 import { eventually } from '../kit/eventually.js';

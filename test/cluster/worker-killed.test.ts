@@ -1,3 +1,4 @@
+// System parts: none.
 import { afterEach, describe, expect, it } from 'vitest';
 import { eventually } from '../kit/eventually.js';
 import { Cluster } from './cluster.js';

@@ -1,3 +1,4 @@
+// System parts: java, zookeeper.
 import { afterEach, describe, expect, it } from 'vitest';
 import { eventually } from '../kit/eventually.js';
 import { Cluster, sessionMs } from './cluster.js';

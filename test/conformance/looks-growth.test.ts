@@ -18,6 +18,7 @@ import { systemClock } from '../../shared/time/clock.js';
 import { grownPostgres, grownSqlite, history, noteAll } from '../bench/growth/history.js';
 import { type Asked, combinedFilters, looks } from '../bench/growth/looks.js';
 import { startPostgres } from '../kit/postgres.js';
+import { systemPart } from '../kit/system-parts.js';
 
 /**
  * Sizes of the histories, a hundredth of those of `npm run bench -- --scenario growth`. This test counts pages, whose
@@ -67,7 +68,9 @@ async function newest(store: Asked, filter: Partial<InstanceFilter>, count: numb
 
 /** Number of pages that this thread has read from files. */
 function filePages(): number {
-  return Math.round(Number(/rchar: (\d+)/.exec(readFileSync('/proc/thread-self/io', 'utf8'))?.[1]) / 4_096);
+  return Math.round(
+    Number(/rchar: (\d+)/.exec(readFileSync(`${systemPart('proc')}/thread-self/io`, 'utf8'))?.[1]) / 4_096,
+  );
 }
 
 async function pagesOfLooks(runs: number, asked: Asked, pages: () => Promise<number>): Promise<Seen> {

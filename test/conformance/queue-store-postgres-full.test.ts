@@ -5,12 +5,16 @@ import { newId } from '../../shared/ids.js';
 import { createPostgresStore } from '../../services/job-tracker/queue/stores/postgres/postgres-store.js';
 import { limitFiles } from '../kit/file-limit.js';
 import { serverUser, startPostgres } from '../kit/postgres.js';
+import { systemPart } from '../kit/system-parts.js';
 import { admit, OpenStore } from './queue-store-bench.js';
 
 /** Returns the child processes of a process. */
 function childrenOf(pid: number): number[] {
-  return readdirSync(`/proc/${pid}/task`).flatMap((task) =>
-    readFileSync(`/proc/${pid}/task/${task}/children`, 'utf8').split(' ').filter(Boolean).map(Number),
+  return readdirSync(`${systemPart('proc')}/${pid}/task`).flatMap((task) =>
+    readFileSync(`${systemPart('proc')}/${pid}/task/${task}/children`, 'utf8')
+      .split(' ')
+      .filter(Boolean)
+      .map(Number),
   );
 }
 

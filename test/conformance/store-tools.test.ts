@@ -24,6 +24,7 @@ import { type Ended, lts as runLts } from '../kit/lts.js';
 import { startPgBouncer } from '../kit/pgbouncer.js';
 import { ServiceProcess } from '../kit/service-process.js';
 import { ZooKeeperServer } from '../kit/zookeeper.js';
+import { systemPart } from '../kit/system-parts.js';
 import { admit, OpenStore, owner, t0 } from './queue-store-bench.js';
 import { type PostgresBench, SharedPostgres } from './queue-store-postgres-bench.js';
 
@@ -106,9 +107,13 @@ describe('lts store on SQLite', () => {
     await made(dataDir, 300);
     const file = `${folder()}.db`;
     const command = [join(packageRoot, 'dist/services/cli/main.js'), 'store', 'backup', '--data-dir', dataDir];
-    const { status, stderr } = spawnSync('prlimit', ['--fsize=100000:', process.execPath, ...command, '--file', file], {
-      encoding: 'utf8',
-    });
+    const { status, stderr } = spawnSync(
+      systemPart('prlimit'),
+      ['--fsize=100000:', process.execPath, ...command, '--file', file],
+      {
+        encoding: 'utf8',
+      },
+    );
     expect({ status, stderr }).toEqual({ status: 4, stderr: expect.stringMatching(/DISK_LOW.*free disk space/) });
     expect(readdirSync(dirname(file)).filter((name) => name.startsWith(basename(file)))).toEqual([]);
   });

@@ -1,14 +1,12 @@
 import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core';
-
-/** Where Debian's package has the browser. */
-const program = '/usr/bin/chromium';
+import { systemPart } from '../kit/system-parts.js';
 
 /** Ends what hangs. No busy machine needs it. */
 const longestMs = 180_000;
 
 /** Starts the browser. It may run as root, and only what the tests serve is opened in it. */
 export function startBrowser(): Promise<Browser> {
-  return chromium.launch({ executablePath: program, args: ['--no-sandbox'] });
+  return chromium.launch({ executablePath: systemPart('chromium'), args: ['--no-sandbox'] });
 }
 
 /** Addresses of the pages that every cluster has. */

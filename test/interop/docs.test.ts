@@ -1,3 +1,4 @@
+// System parts: none.
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,7 +10,7 @@ import { lts } from '../kit/lts.js';
 import { ServiceProcess } from '../kit/service-process.js';
 import { sized } from '../kit/sized.js';
 import { allBlocks, type Block, pictures } from '../rules/blocks.js';
-import { PythonStubs } from './python-program.js';
+import { systemPart } from '../kit/system-parts.js';
 import { readCommands, type ShellCommand } from './shell-commands.js';
 
 /** Commands that start the services. The tests skip them, since the services already run. */
@@ -26,7 +27,6 @@ const bin = (name: string): string => join(packageRoot, 'node_modules/.bin', nam
 const folder = mkdtempSync(join(packageRoot, 'dist/docs-'));
 const folderOf = (page: string): string => join(folder, page.replaceAll(/[/.]/g, '-'));
 let suite: ServiceProcess;
-let stubs: PythonStubs;
 let env: Record<string, string>;
 let consoleAddress = '';
 
@@ -48,7 +48,6 @@ beforeAll(async () => {
   await suite.says(tracker);
   env['LTS_TRACKERS'] = tracker.exec(suite.output)?.[1] ?? '';
   consoleAddress = /console \(browsers\) +http:\/\/(\S+)\/\n/.exec(suite.output)?.[1] ?? '';
-  stubs = new PythonStubs();
   for (const { page, file, text } of examples) {
     mkdirSync(folderOf(page), { recursive: true });
     if (file !== undefined) writeFileSync(join(folderOf(page), file), here(text));
@@ -57,7 +56,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await suite.stop();
-  stubs.remove();
   rmSync(folder, { recursive: true, force: true });
 });
 
@@ -68,7 +66,7 @@ async function runCommand({ words, input }: ShellCommand, cwd: string): Promise<
     const { code, out, err } = await lts(others, { cwd, env, input });
     return { code, printed: out + err };
   }
-  if (program === 'curl') return { code: 0, printed: (await run(program, words.slice(1), { cwd })).stdout };
+  if (program === 'curl') return { code: 0, printed: (await run(systemPart('curl'), words.slice(1), { cwd })).stdout };
   // Uses buf in place of grpcurl, which is not an npm package.
   const [json = '', address = '', method = ''] = words.slice(3);
   const args =
@@ -129,24 +127,14 @@ async function runScript({ file = '', text }: Block, cwd: string): Promise<void>
   expect(output.split('\n')).toEqual(expect.arrayContaining(expected));
 }
 
-async function runPython({ file = '' }: Block, cwd: string): Promise<void> {
-  const paths = { PYTHONPATH: stubs.folder, PYTHONDONTWRITEBYTECODE: '1' };
-  const { stdout } = await run('/usr/bin/python3', [file], {
-    cwd,
-    env: { ...process.env, ...paths },
-    timeout: 120_000,
-  });
-  expect(stdout).not.toBe('');
-}
-
 /** Whether the example is a module of runners, which the worker of the page loads. */
 const isModule = ({ text }: Block): boolean => text.includes('\nexport ');
 
+/** Runs an example, except one in Python: docs-python.test.ts has those. */
 async function runExample(block: Block): Promise<void> {
   const cwd = folderOf(block.page);
   if (block.language === 'sh') await runShell(block, cwd);
   else if (block.language === 'js' && !isModule(block)) await runScript(block, cwd);
-  else if (block.language === 'python') await runPython(block, cwd);
 }
 
 describe('the examples of the documentation', () => {

@@ -4,9 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { packageRoot } from '../../shared/package-root.js';
 import { eventually } from '../kit/eventually.js';
-
-/** The Python of Debian, which has the gRPC packages. */
-const python = '/usr/bin/python3';
+import { systemPart } from '../kit/system-parts.js';
 
 /** Python stubs made by protoc from proto/, in a folder of their own. */
 export class PythonStubs {
@@ -14,12 +12,11 @@ export class PythonStubs {
 
   constructor() {
     const files = readdirSync(join(packageRoot, 'proto/lts/v1'), 'utf8').filter((name) => name.endsWith('.proto'));
-    const plugin = execFileSync('which', ['grpc_python_plugin'], { encoding: 'utf8' }).trim();
-    execFileSync('protoc', [
+    execFileSync(systemPart('protoc'), [
       `-I${join(packageRoot, 'proto')}`,
       `--python_out=${this.folder}`,
       `--grpc_python_out=${this.folder}`,
-      `--plugin=protoc-gen-grpc_python=${plugin}`,
+      `--plugin=protoc-gen-grpc_python=${systemPart('grpc_plugin')}`,
       ...files.map((name) => `lts/v1/${name}`),
     ]);
   }
@@ -41,7 +38,7 @@ export class PythonProgram {
   #ended: { code: number | null } | undefined;
 
   constructor(stubs: string, program: string, args: readonly string[]) {
-    this.#child = spawn(python, ['-u', resolve(packageRoot, 'test/interop/python', program), ...args], {
+    this.#child = spawn(systemPart('python'), ['-u', resolve(packageRoot, 'test/interop/python', program), ...args], {
       env: { ...process.env, PYTHONPATH: stubs, PYTHONDONTWRITEBYTECODE: '1' },
       stdio: ['ignore', 'pipe', 'pipe'],
     });

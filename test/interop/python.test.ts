@@ -1,3 +1,4 @@
+// System parts: python, protoc, grpc_plugin.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

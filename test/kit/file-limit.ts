@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import type { OsUser } from './own-server.js';
+import { systemPart } from './system-parts.js';
 
 /**
  * Limits the size of the files of a process. Undefined removes the limit. SQLite and PostgreSQL get the same errors as
@@ -7,5 +8,5 @@ import type { OsUser } from './own-server.js';
  * @param user the user of the process, if that is not this user
  */
 export function limitFiles(pid: number, bytes: number | undefined, user?: OsUser): void {
-  execFileSync('prlimit', ['--pid', String(pid), `--fsize=${bytes ?? 'unlimited'}:`], { ...user });
+  execFileSync(systemPart('prlimit'), ['--pid', String(pid), `--fsize=${bytes ?? 'unlimited'}:`], { ...user });
 }

@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { accepts } from './nginx.js';
 import { OwnServer, serverFolder } from './own-server.js';
+import { systemPart } from './system-parts.js';
 
 /** The defaults of Debian's package. */
 const defaults = `defaults
@@ -18,7 +19,7 @@ export async function startHaproxy(sections: string, listen: string): Promise<{ 
   writeFileSync(file, `${defaults}\n${sections}`);
   const server = new OwnServer({
     name: 'haproxy',
-    command: '/usr/sbin/haproxy',
+    command: systemPart('haproxy'),
     args: ['-db', '-f', file],
     folder,
     stopSignal: 'SIGTERM',

@@ -3,6 +3,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { OwnServer, serverFolder } from './own-server.js';
 import { lastingPort } from './ports.js';
+import { systemPart } from './system-parts.js';
 
 /** A reverse proxy with its default limit of 1 MB for a call. */
 export interface Nginx {
@@ -35,7 +36,7 @@ export async function serveNginx(servers: string, listen: string): Promise<Nginx
   writeFileSync(file, `${lines.join('\n')}\n`);
   const server = new OwnServer({
     name: 'nginx',
-    command: '/usr/sbin/nginx',
+    command: systemPart('nginx'),
     args: ['-e', 'stderr', '-p', folder, '-c', file],
     folder,
     stopSignal: 'SIGTERM',

@@ -4,6 +4,7 @@ import pg from 'pg';
 import { OwnServer, serverFolder } from './own-server.js';
 import { lastingPort } from './ports.js';
 import { type Postgres, serverUser } from './postgres.js';
+import { systemPart } from './system-parts.js';
 
 /** A pooler in transaction mode: a client keeps a session only for one transaction. */
 export interface PgBouncer {
@@ -39,7 +40,7 @@ export async function startPgBouncer(server: Postgres, ...more: string[]): Promi
   if (user !== undefined) chownSync(file, user.uid, user.gid);
   const process = new OwnServer({
     name: 'pgbouncer',
-    command: '/usr/sbin/pgbouncer',
+    command: systemPart('pgbouncer'),
     args: [file],
     folder,
     stopSignal: 'SIGINT',

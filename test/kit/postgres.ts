@@ -1,13 +1,10 @@
-import { execFileSync } from 'node:child_process';
-import { existsSync, readdirSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import pg from 'pg';
 import { eventually } from './eventually.js';
 import { OwnServer, type OsUser, serverFolder } from './own-server.js';
 import { lastingPort } from './ports.js';
-
-/** Where Debian and Ubuntu put each version's programs. */
-const versionsFolder = '/usr/lib/postgresql';
+import { systemPart } from './system-parts.js';
 
 export interface PostgresOptions {
   /** Where the private folder is made. Default: the system's temporary folder. */
@@ -36,10 +33,19 @@ export interface Postgres {
   stop(): Promise<void>;
 }
 
-/** Starts a new, empty PostgreSQL on 127.0.0.1 with the newest version that is installed. Takes about 2 s. */
+/** Starts a new, empty PostgreSQL on 127.0.0.1. Takes about 2 s. */
 export async function startPostgres(options: PostgresOptions = {}): Promise<Postgres> {
   // Only the creation of the empty database skips fsync, not the server.
-  const initdb = ['initdb', '-A', 'trust', '--no-sync', '-E', 'UTF8', '--locale', 'C.UTF-8'];
+  const initdb = [
+    'initdb',
+    '-A',
+    'trust',
+    '--no-sync',
+    '-E',
+    'UTF8',
+    '--locale',
+    process.platform === 'linux' ? 'C.UTF-8' : 'C',
+  ];
   return startServer(initdb, options);
 }
 
@@ -99,21 +105,15 @@ async function startServer([maker = '', ...words]: string[], options: PostgresOp
   };
 }
 
-/** The folder of the programs of the newest version that is installed. */
+/** The folder of PostgreSQL's programs. */
 export function postgresPrograms(): string {
-  const versions = existsSync(versionsFolder) ? readdirSync(versionsFolder) : [];
-  const newest = versions
-    .filter((version) => existsSync(join(versionsFolder, version, 'bin/initdb')))
-    .toSorted((a, b) => Number(b) - Number(a))[0];
-  if (newest !== undefined) return join(versionsFolder, newest, 'bin');
-  throw new Error(
-    `PostgreSQL is not installed: no ${versionsFolder}/*/bin/initdb. On Debian or Ubuntu: sudo apt-get install --no-install-recommends postgresql`,
-  );
+  return systemPart('postgres');
 }
 
-/** The user for PostgreSQL, which refuses to run as root: that of its package. */
+/** The user for PostgreSQL, which refuses to run as root: that of its package, or nobody. */
 export function serverUser(): OsUser | undefined {
   if (process.getuid?.() !== 0) return undefined;
-  const id = (option: string): number => Number(execFileSync('id', [option, 'postgres'], { encoding: 'utf8' }));
+  const name = spawnSync('id', ['postgres']).status === 0 ? 'postgres' : 'nobody';
+  const id = (option: string): number => Number(execFileSync('id', [option, name], { encoding: 'utf8' }));
   return { uid: id('-u'), gid: id('-g') };
 }

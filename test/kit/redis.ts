@@ -1,11 +1,7 @@
-import { existsSync } from 'node:fs';
 import { connect } from 'node:net';
-import { join } from 'node:path';
 import { OwnServer, serverFolder } from './own-server.js';
 import { lastingPort } from './ports.js';
-
-/** Where distributions and builds from source put it. */
-const folders = ['/usr/bin', '/usr/local/bin', '/opt/homebrew/bin'];
+import { systemPart } from './system-parts.js';
 
 /** A private Redis that appends to its file. */
 export interface Redis {
@@ -23,12 +19,7 @@ export interface Redis {
  * @param options.synced whether it syncs its file before each answer. Default: every second
  */
 export async function startRedis(options: { parent?: string; synced?: boolean } = {}): Promise<Redis> {
-  const command = folders.map((place) => join(place, 'redis-server')).find((path) => existsSync(path));
-  if (command === undefined) {
-    throw new Error(
-      `Redis is not installed: no redis-server in ${folders.join(', ')}. On Debian or Ubuntu: sudo apt-get install --no-install-recommends redis-server`,
-    );
-  }
+  const command = systemPart('redis');
   const folder = serverFolder('redis', options.parent);
   const port = await lastingPort();
   const settings = {

@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { appendFileSync, mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { systemPart } from './system-parts.js';
 
 const mib = 1024 * 1024;
 
@@ -11,7 +12,7 @@ export class SmallDisk {
 
   constructor(sizeMib: number) {
     const { status, stderr } = spawnSync(
-      'mount',
+      systemPart('mount'),
       ['-t', 'tmpfs', '-o', `size=${sizeMib}m`, 'lts-small-disk', this.folder],
       { encoding: 'utf8' },
     );

@@ -1,29 +1,16 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { eventually } from './eventually.js';
 import { lastingPort } from './ports.js';
+import { systemPart } from './system-parts.js';
 
-const jar = '/usr/share/java/zookeeper.jar';
-/** What the server needs for TLS besides what the jar names itself. Without them, it closes all connections. */
-const tlsJars = ['netty-codec', 'netty-resolver'].map((name) => `/usr/share/java/${name}.jar`);
-
-/** Says what is missing for a real ZooKeeper, and the command that installs it. Undefined when nothing is missing. */
-export function zookeeperMissing(): string | undefined {
-  if (!(process.env['PATH'] ?? '').split(delimiter).some((folder) => existsSync(join(folder, 'java'))))
-    return 'java is not on the PATH: apt-get install default-jre-headless';
-  if (!existsSync(jar)) return `${jar} is not there: apt-get install zookeeper`;
-  return undefined;
-}
-
-/** Whether a real ZooKeeper can run here. With `orThrow`, throws an error that says what is missing. */
-export function zookeeperAvailable(orThrow = false): boolean {
-  const missing = zookeeperMissing();
-  if (missing !== undefined && orThrow) throw new Error(`no real ZooKeeper can be started: ${missing}`);
-  return missing === undefined;
+/** Debian's jar does not name the libraries for TLS, without which the server closes all connections. */
+function classPath(): string {
+  const jar = systemPart('zookeeper');
+  return [jar, ...['netty-codec.jar', 'netty-resolver.jar'].map((name) => join(dirname(jar), name))].join(delimiter);
 }
 
 export interface ZooKeeperServerOptions {
@@ -84,7 +71,6 @@ export class ZooKeeperServer {
     peers: string[] = [],
     id?: number,
   ): Promise<ZooKeeperServer> {
-    zookeeperAvailable(true);
     const folder = await mkdtemp(join(tmpdir(), 'lts-zookeeper-'));
     const lines = [
       `tickTime=${options.tickMs ?? 250}`,
@@ -130,11 +116,11 @@ export class ZooKeeperServer {
       '-Dzookeeper.forceSync=no',
     ];
     const child = spawn(
-      'java',
+      systemPart('java'),
       [
         ...flags,
         '-cp',
-        [jar, ...tlsJars].join(delimiter),
+        classPath(),
         'org.apache.zookeeper.server.quorum.QuorumPeerMain',
         join(this.#folder, 'zoo.cfg'),
       ],

@@ -1,3 +1,4 @@
+// System parts: none.
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';

@@ -1,3 +1,4 @@
+// System parts: none.
 import { rmSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { JobClient, type JobResult } from '../../services/job-client/index.js';

@@ -1,0 +1,233 @@
+// The programs and abilities of the system that tests use, for the installer, the test kit and vitest's configuration.
+// The configuration loads this file from the source before anything is built, so it imports only Node.js.
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readdirSync, rmdirSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { delimiter, join } from 'node:path';
+
+export type PackageManager = 'apt-get' | 'dnf' | 'brew';
+
+/** A program or an ability of the system. */
+export interface SystemPart {
+  title: string;
+  /** Returns the path of the part if this folder has it. */
+  findIn(folder: string): string | undefined;
+  /** Usual folders of Debian, Fedora and Homebrew, besides PATH and the folders of programs. `*` is any entry. */
+  folders?: string[];
+  packages: Partial<Record<PackageManager, string>>;
+  /** The way to get it where no package has it. */
+  otherwise?: string;
+  /** System service that its Debian package starts. */
+  service?: string;
+}
+
+const brewPrefixes = ['/opt/homebrew', '/usr/local', '/home/linuxbrew/.linuxbrew'];
+const inBrew = (path: string): string[] => brewPrefixes.map((prefix) => join(prefix, path));
+const programFolders = ['/usr/bin', '/usr/sbin', ...inBrew('bin'), ...inBrew('sbin')];
+const linuxOnly = 'run the tests on Linux';
+
+const entriesOf = (folder: string): string[] => {
+  try {
+    return readdirSync(folder);
+  } catch {
+    return [];
+  }
+};
+
+const succeeds = (command: string, ...args: string[]): boolean =>
+  spawnSync(command, args, { stdio: 'ignore', timeout: 60_000 }).status === 0;
+
+/** Finds the first of these files. */
+const file =
+  (...names: string[]): SystemPart['findIn'] =>
+  (folder) =>
+    names.map((name) => join(folder, name)).find((path) => existsSync(path));
+
+/** Finds a program that succeeds with these arguments. */
+const working =
+  (name: string, ...args: string[]): SystemPart['findIn'] =>
+  (folder) =>
+    [join(folder, name)].find((path) => existsSync(path) && succeeds(path, ...args));
+
+const everywhere = (name: string): SystemPart['packages'] => ({ 'apt-get': name, dnf: name, brew: name });
+
+function findMount(folder: string): string | undefined {
+  const [mount, umount] = [file('mount')(folder), join(folder, 'umount')];
+  if (mount === undefined || process.getuid?.() !== 0) return undefined;
+  const place = mkdtempSync(join(tmpdir(), 'lts-mount-'));
+  const works = succeeds(mount, '-t', 'tmpfs', 'tmpfs', place) && succeeds(umount, place);
+  rmdirSync(place);
+  return works ? mount : undefined;
+}
+
+/** Finds the jar of Debian, which names its libraries, or returns all jars of a release as an entry of a class path. */
+function findZooKeeper(folder: string): string | undefined {
+  const hasJars = (place: string): boolean => entriesOf(place).some((name) => /^zookeeper-[\d.]+\.jar$/.test(name));
+  const release = [folder, join(folder, 'lib')].find(hasJars);
+  return file('zookeeper.jar')(folder) ?? (release === undefined ? undefined : join(release, '*'));
+}
+
+export const systemParts = {
+  java: {
+    title: 'a Java runtime',
+    // macOS has a `java` that only says how to get one.
+    findIn: process.platform === 'darwin' ? working('java', '-version') : file('java'),
+    folders: inBrew('opt/openjdk/bin'),
+    packages: { 'apt-get': 'default-jre-headless', dnf: 'java-latest-openjdk-headless', brew: 'openjdk' },
+  },
+  zookeeper: {
+    title: 'ZooKeeper',
+    findIn: findZooKeeper,
+    folders: ['/usr/share/java', '/opt/zookeeper', ...inBrew('opt/zookeeper/libexec')],
+    packages: { 'apt-get': 'zookeeper', brew: 'zookeeper' },
+    otherwise: 'unpack a release of zookeeper.apache.org',
+  },
+  postgres: {
+    title: 'PostgreSQL',
+    findIn: (folder) => (['initdb', 'postgres', 'pg_dump'].every((name) => file(name)(folder)) ? folder : undefined),
+    folders: ['/usr/lib/postgresql/*/bin', '/usr/pgsql-*/bin', ...inBrew('opt/postgresql*/bin')],
+    packages: { 'apt-get': 'postgresql', dnf: 'postgresql-server', brew: 'postgresql@17' },
+    service: 'postgresql',
+  },
+  pgbouncer: { title: 'PgBouncer', findIn: file('pgbouncer'), packages: everywhere('pgbouncer'), service: 'pgbouncer' },
+  nginx: {
+    title: 'nginx',
+    findIn: file('nginx'),
+    packages: { ...everywhere('nginx'), 'apt-get': 'nginx-light' },
+    service: 'nginx',
+  },
+  haproxy: { title: 'HAProxy', findIn: file('haproxy'), packages: everywhere('haproxy'), service: 'haproxy' },
+  redis: {
+    title: 'Redis',
+    findIn: file('redis-server'),
+    packages: { ...everywhere('redis'), 'apt-get': 'redis-server' },
+    service: 'redis-server',
+  },
+  chromium: {
+    title: 'Chromium or Chrome',
+    findIn: file('chromium', 'chromium-browser', 'google-chrome', 'Chromium', 'Google Chrome'),
+    folders: ['/Applications/*Chrom*.app/Contents/MacOS'],
+    packages: { ...everywhere('chromium'), brew: 'google-chrome' },
+  },
+  curl: { title: 'curl', findIn: file('curl'), packages: everywhere('curl') },
+  python: {
+    title: 'Python with gRPC and protobuf',
+    findIn: working('python3', '-c', 'import grpc, google.protobuf'),
+    packages: { 'apt-get': 'python3-grpcio python3-protobuf', dnf: 'python3-grpcio python3-protobuf' },
+    otherwise: 'python3 -m venv VENV && VENV/bin/pip install grpcio protobuf',
+  },
+  protoc: {
+    title: 'the protobuf compiler',
+    findIn: file('protoc'),
+    packages: { ...everywhere('protobuf-compiler'), brew: 'protobuf' },
+  },
+  grpc_plugin: {
+    title: "protoc's gRPC plugin for Python",
+    findIn: file('grpc_python_plugin'),
+    packages: { 'apt-get': 'protobuf-compiler-grpc', dnf: 'grpc-plugins', brew: 'grpc' },
+  },
+  systemd: {
+    title: 'systemd-analyze',
+    findIn: file('systemd-analyze'),
+    packages: { 'apt-get': 'systemd', dnf: 'systemd' },
+    otherwise: linuxOnly,
+  },
+  faketime: {
+    title: 'the library of faketime',
+    findIn: file('libfaketimeMT.so.1'),
+    folders: ['/usr/lib/*-linux-gnu/faketime', '/usr/lib64/faketime', '/usr/lib64'],
+    packages: { 'apt-get': 'faketime', dnf: 'libfaketime' },
+    otherwise: linuxOnly,
+  },
+  prlimit: {
+    title: 'prlimit',
+    findIn: file('prlimit'),
+    packages: { 'apt-get': 'util-linux', dnf: 'util-linux' },
+    otherwise: linuxOnly,
+  },
+  strace: {
+    title: 'strace, with the right to trace',
+    findIn: working('strace', '-qq', '-o', '/dev/null', 'true'),
+    packages: { 'apt-get': 'strace', dnf: 'strace' },
+    otherwise: linuxOnly,
+  },
+  mount: {
+    title: 'the right to mount a small disk',
+    findIn: findMount,
+    packages: {},
+    otherwise: `${linuxOnly} as root`,
+  },
+  proc: {
+    title: 'the file system /proc',
+    findIn: (folder) => (existsSync(join(folder, 'thread-self/io')) ? folder : undefined),
+    folders: ['/proc'],
+    packages: {},
+    otherwise: linuxOnly,
+  },
+} satisfies Record<string, SystemPart>;
+
+export type PartName = keyof typeof systemParts;
+export const partNames = Object.keys(systemParts) as PartName[];
+
+type Environment = Record<string, string | undefined>;
+
+/** Name of the variable with the only folder in which a part is looked for. */
+export const variableOf = (name: PartName): string => `TEST_${name.toUpperCase()}_DIR`;
+
+/** Returns the folders that fit a pattern with one `*` segment, the highest version first. */
+function expand(pattern: string): string[] {
+  const [, parent, segment, rest = ''] = /^(.*?)\/([^/]*\*[^/]*)(.*)$/.exec(pattern) ?? [];
+  if (parent === undefined || segment === undefined) return [pattern];
+  const fits = new RegExp(`^${segment.replaceAll('.', '\\.').replaceAll('*', '.*')}$`);
+  return entriesOf(parent)
+    .filter((name) => fits.test(name))
+    .toSorted((a, b) => b.localeCompare(a, 'en', { numeric: true }))
+    .map((name) => join(parent, name, rest));
+}
+
+const onPath = (env: Environment): string[] => (env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== '');
+
+/** Returns the path of a part, or undefined if this machine does not have it. */
+export function findPart(name: PartName, env: Environment = process.env): string | undefined {
+  const part: SystemPart = systemParts[name];
+  const only = env[variableOf(name)];
+  const folders = only ? [only] : [...onPath(env), ...(part.folders ?? []).flatMap(expand), ...programFolders];
+  for (const folder of new Set(folders)) {
+    const path = part.findIn(folder);
+    if (path !== undefined) return path;
+  }
+  return undefined;
+}
+
+export function packageManager(env: Environment = process.env): PackageManager | undefined {
+  const folders = [...onPath(env), ...programFolders];
+  const managers = process.platform === 'darwin' ? (['brew'] as const) : (['apt-get', 'dnf', 'brew'] as const);
+  return managers.find((name) => folders.some(file(name)));
+}
+
+/** Says how to get a part on a system with this package manager. */
+export function howToGet(name: PartName, manager = packageManager(), env: Environment = process.env): string {
+  const { packages, otherwise }: SystemPart = systemParts[name];
+  const variable = variableOf(name);
+  const known = manager === undefined ? undefined : packages[manager];
+  const command = `${manager === 'brew' ? '' : 'sudo '}${manager} install ${known}`;
+  const way = known === undefined ? (otherwise ?? 'install it') : command;
+  if (env[variable]) return `it is not in ${variable}=${env[variable]}; correct that, or unset it and: ${way}`;
+  return way.startsWith(linuxOnly) ? way : `${way} (${variable} can name its folder)`;
+}
+
+const found = new Map<PartName, string>();
+
+/**
+ * Returns the path of a part, or throws an error that says how to get it. Give the name as a literal: needed-parts.ts
+ * finds the tests that need a part by these calls.
+ */
+export function systemPart(name: PartName): string {
+  const declared = process.env['TEST_DECLARED_PARTS'];
+  if (declared !== undefined && !declared.split(',').includes(name))
+    throw new Error(`the line "System parts" at the head of this test file lacks ${name}`);
+  const path = found.get(name) ?? findPart(name);
+  if (path === undefined) throw new Error(`${systemParts[name].title} is missing: ${howToGet(name)}`);
+  found.set(name, path);
+  return path;
+}
