@@ -97,7 +97,7 @@ function scriptOf(options: BuiltInOptions): Script {
 
 function readScript(file: string): string {
   try {
-    return readText(readInput(file));
+    return readText(readInput(file, 1, 'a script has at most 256 KiB'));
   } catch (error) {
     throw error instanceof UsageError ? error : new UsageError(`cannot read the script ${file}: ${messageOf(error)}`);
   }

@@ -187,6 +187,27 @@ export const updateOptions = {
     ...param,
     description: 'Entry of ext_params. Can be repeated. Replaces all entries that the schedule had.',
   },
+  env: {
+    ...ofSchedule.env,
+    description: 'Environment variable of --program. Can be repeated. Replaces all variables that the schedule had.',
+  },
+  setEnv: { ...ofSchedule.env, description: 'Sets an environment variable and keeps the others. Can be repeated.' },
+  unsetEnv: {
+    schema: list(text({ word: 'name' })),
+    description: 'Removes an environment variable and keeps the others. Can be repeated.',
+  },
+  header: {
+    ...ofSchedule.header,
+    description: 'Header of --url, or metadata of --grpc. Can be repeated. Replaces all that the schedule had.',
+  },
+  setHeader: {
+    ...ofSchedule.header,
+    description: 'Sets a header, or metadata, and keeps the others. Can be repeated.',
+  },
+  unsetHeader: {
+    schema: list(text({ word: 'name' })),
+    description: 'Removes a header, or metadata, and keeps the others. Can be repeated.',
+  },
   clear: {
     schema: list(text({ word: 'option' })),
     description:

@@ -55,11 +55,28 @@ describe('a CSV file of jobs', () => {
           .replaceAll(/,(?! )/g, ';')
           .replace('x; ""y""', 'x, ""y""'),
     ],
+    ['a space after each comma', (text: string) => text.replaceAll(/,(?! )/g, ', ')],
+    ['a prefix in capitals', (text: string) => text.replace('ext_params.', 'EXT_PARAMS.')],
     ['the line of a spreadsheet', (text: string) => `sep=,\r\n${text}`],
     ['a byte-order mark', (text: string) => `\uFEFF${text}`],
     ['UTF-16', (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le')],
   ])('is read with %s', async (_name, change) => {
     expect(await jobsOf(change(rows.join('\n')))).toMatchObject(jobs);
+  });
+
+  it('keeps a space at the beginning of a cell if the header has none', async () => {
+    expect(await jobsOf('task_id,node_group,payload_text\na,g, x')).toMatchObject([{ payload: Buffer.from(' x') }]);
+  });
+
+  it('is refused when an open quote has swallowed more than a job can have', async () => {
+    const rest = `b,g,${'x'.repeat(100_000)}\n`.repeat(170);
+    // The last line would be refused for its encoding if it were read.
+    const content = Buffer.concat([
+      Buffer.from(`task_id,node_group,payload_text\na,g,"open\n${rest}`),
+      Buffer.alloc(1e6, 'x\n'),
+      Buffer.from([0xff]),
+    ]);
+    await expect(jobsOf(content)).rejects.toThrow('line 2 begins a row of more than 16 MiB, or has an unmatched quote');
   });
 
   it('may have every field of a job', async () => {
@@ -80,7 +97,7 @@ describe('a CSV file of jobs', () => {
     ],
     ['task_id,node_group,payload_json\na,g,hello', 'line 2 has a payload_json that is not JSON: hello'],
     ['task_id,node_group,need_feedback\na,g,yes', 'line 2 is not a job: need_feedback is "yes"'],
-    ['task_id,node_group\na,"g\nb,g', 'is not valid CSV: line 2 has an unmatched quote (")'],
+    ['task_id,node_group\na,"g\nb,g', 'line 2 has an unmatched quote (")'],
     ['task_id,node_group\na,g\n\nb,the "g"\nc,g', 'line 4 has an unmatched quote'],
     ['sep=,\ntask_id,node_group\na,"g\nh"\nb,"g\nc,g', 'line 5 has an unmatched quote'],
     ['task_id,node_group,priority\n\n\na,g,1\n\nb,g,high', 'line 6 is not a job: priority is "high"'],

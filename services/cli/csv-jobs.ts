@@ -2,8 +2,9 @@ import { pipeline } from 'node:stream/promises';
 import { didYouMean } from '../../shared/config/nearest-name.js';
 import { jobFieldNames } from '../../shared/job/check-job.js';
 import { parseInstant } from '../../shared/schedule/instant.js';
+import { parseExactly } from '../../shared/text/exact-json.js';
 import type { JobRecord } from './job-records.js';
-import { allLinesOf, linesOf } from './lines.js';
+import { allLinesOf, linesOf, maxRecordBytes } from './lines.js';
 import { UsageError } from './usage-error.js';
 
 /** How a CSV file is read. */
@@ -14,7 +15,7 @@ export interface CsvForm {
 }
 
 /** Fields whose cells are not text. Their values are those of JSON. */
-const readers: Readonly<Record<string, (cell: string, place: string) => unknown>> = {
+const readers: Readonly<Record<string, (cell: string, place: string, name: string) => unknown>> = {
   ...fields(
     ['priority', 'max_retry_times', 'execution_timeout', 'max_lost', 'repeat_interval', 'repeat_count'],
     number,
@@ -50,6 +51,8 @@ export async function* csvRecords(path: string, { delimiter, hasSeparatorLine }:
   const rows = parse({
     delimiter,
     info: true,
+    ltrim: await hasSpacedHeader(path, { delimiter, hasSeparatorLine }),
+    max_record_size: maxRecordBytes,
     on_record: (row: string[], { lines }) => {
       parsed = lines;
       return row;
@@ -72,10 +75,27 @@ export async function* csvRecords(path: string, { delimiter, hasSeparatorLine }:
     }
   } catch (error) {
     if (!(error instanceof CsvError)) throw error;
+    const fault =
+      error.code === 'CSV_MAX_RECORD_SIZE'
+        ? `begins a row of more than ${maxRecordBytes / 1024 / 1024} MiB, or has an unmatched quote (")`
+        : 'has an unmatched quote (")';
     throw new UsageError(
-      `${path} is not valid CSV: ${await firstAfter(path, before + parsed)} has an unmatched quote ("); put a text that contains quotes in quotes, and double each quote inside it`,
+      `${await firstAfter(path, before + parsed)} ${fault}; in CSV, put a text that contains quotes in quotes, and double each quote inside it`,
     );
   }
+}
+
+/** Whether a space follows each separator of the header, as people type it. Then it is no part of the cells, either. */
+async function hasSpacedHeader(path: string, { delimiter, hasSeparatorLine }: CsvForm): Promise<boolean> {
+  for await (const { text, number } of linesOf(path)) {
+    if (hasSeparatorLine && number === 1) continue;
+    const later = text
+      .split(delimiter)
+      .slice(1)
+      .filter((name) => name.trim() !== '');
+    return delimiter.trim() !== '' && later.length > 0 && later.every((name) => name.startsWith(' '));
+  }
+  return false;
 }
 
 /** Where the row begins that follows this line: empty ones belong to none. */
@@ -91,12 +111,14 @@ async function* textOf(path: string, withoutFirst: boolean): AsyncGenerator<stri
 function checkHeader(cells: readonly string[], place: string): string[] {
   const known = [...jobFieldNames, ...payloads];
   const names = cells.map((cell) => {
-    const name = cell.trim();
+    const name = cell.trim().replace(/^ext_params\./i, paramsPrefix);
     return known.find((field) => field === name.toLowerCase()) ?? name;
   });
-  names.forEach((name, index) => {
+  const seen = new Set<string>();
+  names.forEach((name) => {
     if (name === '') return;
-    if (names.indexOf(name) !== index) throw new UsageError(`${place} has ${name} twice`);
+    if (seen.has(name)) throw new UsageError(`${place} has ${name} twice`);
+    seen.add(name);
     if (!known.includes(name) && !(name.startsWith(paramsPrefix) && name.length > paramsPrefix.length))
       throw new UsageError(
         `${place} is the header, and jobs have no field ${JSON.stringify(name)}${didYouMean(name, known)}`,
@@ -120,7 +142,8 @@ function readRow(names: readonly string[], cells: readonly string[], place: stri
       else if (name === 'payload_text') job[name] = cell;
       else {
         const value = cell.trim();
-        job[name] = readers[name]?.(value, place) ?? value;
+        const reader = readers[name];
+        job[name] = reader === undefined ? value : reader(value, place, name);
       }
     });
     return Object.keys(params).length === 0 ? job : { ...job, ext_params: params };
@@ -153,18 +176,17 @@ function flag(cell: string): unknown {
 
 function message(cell: string): unknown {
   try {
-    return JSON.parse(cell);
+    return parseExactly(cell);
   } catch {
     return cell;
   }
 }
 
-function json(cell: string, place: string): unknown {
+function json(cell: string, place: string, name: string): unknown {
   try {
-    return JSON.parse(cell);
+    return parseExactly(cell);
   } catch {
-    throw new UsageError(
-      `${place} has a payload_json that is not JSON: ${cell.slice(0, 80)}; give text as payload_text`,
-    );
+    const advice = name === 'payload_json' ? '; give text as payload_text' : '';
+    throw new UsageError(`${place} has a ${name} that is not JSON: ${cell.slice(0, 80)}${advice}`);
   }
 }

@@ -19,6 +19,7 @@ function shown(fields: Job, more: Partial<Schedule__Output> = {}): string {
     version: 1,
     next_fire_times: [],
     ended_at: 0,
+    payloads_hidden: false,
     ...more,
   };
   return describeSchedule(schedule).replaceAll(/ +/g, ' ');

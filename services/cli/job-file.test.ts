@@ -68,6 +68,29 @@ describe('a file of jobs', () => {
     await expect(jobsOf('groups:\n  - { node_group: g }\n')).rejects.toThrow('line 2 is a group');
   });
 
+  const payload =
+    '{"order":2064875200729235458,"rate":-0.12345678901234567890,"far":1e400,"text":"\\" 12345678901234567890"}';
+  const step = `{"steps":[{"name":"a","job":{"type":"t","payload_json":${payload}}}]}`;
+  const line = `{"task_id":"a","node_group":"g","payload_json":${payload},"workflow":${step}}`;
+  const cell = (text: string): string => `"${text.replaceAll('"', '""')}"`;
+
+  it.each([
+    ['JSON lines', line],
+    ['a JSON list', `[${line}]`],
+    ['CSV', `task_id,node_group,payload_json,workflow\na,g,${cell(payload)},${cell(step)}`],
+    ['YAML', `jobs: [${line}]`],
+  ])('keeps the digits of long numbers in %s', async (_name, text) => {
+    const [job] = await jobsOf(text);
+    expect([job?.payload, job?.workflow?.steps?.[0]?.job?.payload].map(String)).toEqual([payload, payload]);
+  });
+
+  it.each(['1', '2064875200729235458'])('refuses JSON that is too deep around %s', async (core) => {
+    const deep = `${'['.repeat(100_000)}${core}${']'.repeat(100_000)}`;
+    await expect(jobsOf(`{"task_id":"a","node_group":"g","payload_json":${deep}}`)).rejects.toThrow(
+      /^line 1 .*has more than 500 lists and objects in each other/,
+    );
+  });
+
   it('reads jobs with their payload in three forms', async () => {
     const lines = [
       '{"task_id":"a","node_group":"g","payload":"aGk="}',

@@ -9,7 +9,7 @@ import { firingFromOptions } from './firing-from-options.js';
 import { definedFields } from './defined-fields.js';
 import { parseTime } from './parse-time.js';
 import { placementFromOptions } from './placement-from-options.js';
-import { readInput } from './read-input.js';
+import { readPayload } from './read-input.js';
 import { shardingFromOptions } from './sharding-from-options.js';
 import { UsageError } from './usage-error.js';
 
@@ -31,7 +31,7 @@ function payloadOf(options: SubmitOptions): Pick<Job, 'payload' | 'content_type'
   if (options.payload !== undefined)
     return { payload: Buffer.from(options.payload), content_type: contentType ?? 'text/plain' };
   return {
-    ...(options.payloadFile === undefined ? {} : { payload: readInput(options.payloadFile) }),
+    ...(options.payloadFile === undefined ? {} : { payload: readPayload(options.payloadFile) }),
     ...(contentType === undefined ? {} : { content_type: contentType }),
   };
 }

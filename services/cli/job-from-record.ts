@@ -1,24 +1,35 @@
+import { randomUUID } from 'node:crypto';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
 import { newId } from '../../shared/ids.js';
+import { mapSecrets } from '../../shared/job/built-in-jobs.js';
 import { checkJob } from '../../shared/job/check-job.js';
+import { hiddenValue } from '../../shared/job/hidden-value.js';
 import { parseInstant } from '../../shared/schedule/instant.js';
+import { ExactNumber, stringifyExactly } from '../../shared/text/exact-json.js';
 import type { JobRecord } from './job-records.js';
 import { UsageError } from './usage-error.js';
 
-const base64Form = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
+const base64Form = /^[A-Za-z0-9+/]*={0,2}$/;
+/** Maximum number of lists and objects in each other. Much deeper ones overflow the stack of JSON.stringify. */
+export const maxDepth = 500;
+export const tooDeep = `has more than ${maxDepth} lists and objects in each other`;
+/** Takes the place of (hidden) while a job is checked, since the check refuses that. */
+const keptValue = randomUUID();
 
 /**
  * Makes a job from the fields of lts.v1.Job. payload (base64) may be replaced by payload_text or payload_json. Throws
- * UsageError with the line.
+ * UsageError with the line. With `keepsHidden`, variables and headers may have the value (hidden).
  */
-export function jobFromRecord({ place, read, placeOf }: JobRecord): Job {
+export function jobFromRecord({ place, read, placeOf }: JobRecord, { keepsHidden = false } = {}): Job {
   const raw = read();
   refuseListed(raw, place);
   try {
-    const job = checkJob(
+    prepare(raw, { name: '', depth: 0, isPayload: false, keepsHidden });
+    const checked = checkJob(
       typeof raw === 'object' && raw !== null && !Array.isArray(raw) ? withPayload(withTimes(raw)) : raw,
     );
+    const job = keepsHidden ? mapSecrets(checked, (value) => (value === keptValue ? hiddenValue : value)) : checked;
     return { ...job, instance_id: job.instance_id || newId() };
   } catch (error) {
     if (!(error instanceof LtsError)) throw error;
@@ -26,6 +37,31 @@ export function jobFromRecord({ place, read, placeOf }: JobRecord): Job {
     throw new UsageError(
       exactly === place ? `${place} is not a job: ${error.message}` : `${exactly}: ${error.message}`,
     );
+  }
+}
+
+interface Position {
+  /** Name of the field that has the value. */
+  name: string;
+  depth: number;
+  isPayload: boolean;
+  keepsHidden: boolean;
+}
+
+/** Readies the values of a record for the check, in place. Only payloads and conditions keep all digits of a number. */
+function prepare(value: unknown, { name, depth, isPayload, keepsHidden }: Position): void {
+  if (typeof value !== 'object' || value === null) return;
+  if (depth > maxDepth) throw new LtsError('INVALID_ARGUMENT', `it ${tooDeep}`);
+  const members = value as Record<string, unknown>;
+  const hasSecrets = keepsHidden && !isPayload && ['environment', 'headers', 'metadata'].includes(name);
+  for (const key in members) {
+    const member = members[key];
+    const isInPayload = isPayload || key === 'payload_json';
+    if (member instanceof ExactNumber && !isInPayload)
+      members[key] = key === 'equals' ? member.text : Number(member.text);
+    else if (hasSecrets && member === hiddenValue) members[key] = keptValue;
+    else if (typeof member === 'object')
+      prepare(member, { name: key, depth: depth + 1, isPayload: isInPayload, keepsHidden });
   }
 }
 
@@ -91,14 +127,14 @@ function withPayload({ payload, payload_text: text, payload_json: json, ...given
       'it has more than one payload; give one of payload, payload_text, payload_json',
     );
   if (json !== undefined)
-    return { ...fields, payload: JSON.stringify(json), content_type: fields.content_type ?? 'application/json' };
+    return { ...fields, payload: stringifyExactly(json), content_type: fields.content_type ?? 'application/json' };
   if (text !== undefined) {
     if (typeof text !== 'string')
       throw new LtsError('INVALID_ARGUMENT', 'payload_text is not a text; give JSON as payload_json');
     return { ...fields, payload: text, content_type: fields.content_type ?? 'text/plain' };
   }
   if (payload === undefined) return fields;
-  if (typeof payload !== 'string' || !base64Form.test(payload))
+  if (typeof payload !== 'string' || payload.length % 4 !== 0 || !base64Form.test(payload))
     throw new LtsError(
       'INVALID_ARGUMENT',
       'payload is not base64; give plain text as payload_text, and an object as payload_json',

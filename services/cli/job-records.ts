@@ -1,5 +1,7 @@
 import { messageOf } from '../../shared/errors/lts-error.js';
+import { parseExactly } from '../../shared/text/exact-json.js';
 import { csvForm, csvRecords } from './csv-jobs.js';
+import { tooDeep } from './job-from-record.js';
 import { type Line, linesOf, piecesOf } from './lines.js';
 import { UsageError } from './usage-error.js';
 import { ValueSplitter } from './value-splitter.js';
@@ -26,7 +28,7 @@ export async function* recordsOf(path: string): AsyncGenerator<JobRecord> {
   else if (/^\s*\[/.test(first.text) || goesOn(first.text)) yield* objectsOf(path);
   else if (/^\s*\{/.test(first.text))
     for await (const { text, number } of linesOf(path)) yield record(text, `line ${number}`);
-  else if (/^(#|---|x-[\w-]+:|jobs:|groups:)/.test(first.text)) yield* yamlRecords(path);
+  else if (/^\s*(#|---|%YAML|x-[\w-]+:|jobs:|groups:)/.test(first.text)) yield* yamlRecords(path);
   else
     throw new UsageError(
       `line ${first.number} is not JSON: ${short(first.text)}; a CSV file begins with the names of its fields, such as task_id,node_group`,
@@ -44,7 +46,7 @@ function goesOn(line: string): boolean {
 async function* yamlRecords(path: string): AsyncGenerator<JobRecord> {
   const { entriesOf } = await import('./definitions/read-entries.js');
   const asLine = (place: string): string => `line ${place.slice(place.lastIndexOf(':') + 1)}`;
-  for (const { list, place, value, placeOf } of await entriesOf(path)) {
+  for (const { list, place, value, placeOf } of entriesOf(path)) {
     const line = asLine(place);
     if (list !== 'jobs') throw new UsageError(`${line} is a group; lts apply sets the limits of groups`);
     yield { place: line, read: () => value, placeOf: (message) => asLine(placeOf(message)) };
@@ -59,8 +61,9 @@ async function firstLine(path: string): Promise<Line | undefined> {
 function record(text: string, place: string): JobRecord {
   const read = (): unknown => {
     try {
-      return JSON.parse(text);
+      return parseExactly(text);
     } catch (error) {
+      if (error instanceof RangeError) throw new UsageError(`${place} ${tooDeep}`);
       // The fault may lie far behind what is shown of a long line.
       const at = Number(/at position (\d+)/.exec(messageOf(error))?.[1] ?? 0);
       const rest = at === 0 ? '' : short(text.slice(at));

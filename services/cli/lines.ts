@@ -8,7 +8,7 @@ import { exitCodes } from './exit-codes.js';
 import { UsageError } from './usage-error.js';
 
 /** No job that can be sent has a longer line. */
-const mostBytes = 16 * 1024 * 1024;
+export const maxRecordBytes = 16 * 1024 * 1024;
 const newline = 0x0a;
 
 /** A line of a file, counted from 1. */
@@ -41,7 +41,8 @@ export async function* allLinesOf(path: string): AsyncGenerator<Line> {
     }
     begun.push(chunk.subarray(from));
     bytes += chunk.length - from;
-    if (bytes > mostBytes) throw new UsageError(`line ${number} is longer than ${mostBytes / 1024 / 1024} MiB`);
+    if (bytes > maxRecordBytes)
+      throw new UsageError(`line ${number} is longer than ${maxRecordBytes / 1024 / 1024} MiB`);
   }
   if (bytes > 0) yield take(Buffer.alloc(0));
 }

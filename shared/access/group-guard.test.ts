@@ -189,3 +189,15 @@ it('shows payloads only to those who may inspect jobs, also when a gateway passe
     instance: { job: { payload: Buffer.alloc(0), ext_params: {} }, message: 'done' },
   });
 });
+
+it('marks the schedules whose payloads or parameters it has left out', async () => {
+  const schedule = (job: object): object => ({ state: 'SCHEDULE_STATE_ACTIVE', job: { node_group: 'g', ...job } });
+  const inStep = { workflow: { steps: [{ name: 'a', job: { ext_params: { a: '' } } }] } };
+  const reply = { schedules: [schedule({ payload: Buffer.from('x') }), schedule(inStep), schedule({})] };
+  const marks = async (role: string): Promise<unknown[]> => {
+    const shown = await call([role], 'ScheduleService/ListSchedules', { node_group: 'g' }, reply);
+    return (shown as { schedules: { payloads_hidden?: true }[] }).schedules.map((each) => each.payloads_hidden);
+  };
+  expect(await marks('read')).toEqual([true, true, undefined]);
+  expect(await marks('inspect')).toEqual([undefined, undefined, undefined]);
+});

@@ -4,7 +4,7 @@ import { methodAt } from '../grpc/contract.js';
 import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.js';
 import type { SubmitResult } from '../grpc/generated/lts/v1/SubmitResult.js';
 import { readGivenFields } from '../grpc/job-codec.js';
-import { groupsOfSteps, withoutPayloads } from '../workflow/step-groups.js';
+import { groupsOfSteps, hasPayloads, withoutPayloads } from '../workflow/step-groups.js';
 import { type Caller, callerOf } from './caller.js';
 import type { GroupSet } from './group-set.js';
 import { type Permission, permissionAt, seesPayloads } from './permissions.js';
@@ -201,7 +201,8 @@ function withoutHidden(reply: Message, readable: GroupSet): Message {
   const hide = (row: Message): Message => {
     const { job } = row as { job?: Message | null };
     if (!job || readable.has(textIn(job, 'node_group'))) return row;
-    return { ...row, job: withoutPayloads(job) };
+    const isMarked = textIn(row, 'state').startsWith('SCHEDULE_STATE_') && hasPayloads(job);
+    return { ...row, job: withoutPayloads(job), ...(isMarked && { payloads_hidden: true }) };
   };
   const shown = Object.entries(reply).map(([name, value]) => [
     name,

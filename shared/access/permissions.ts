@@ -53,6 +53,7 @@ export const permissions: Readonly<Record<string, Readonly<Record<string, Permis
     ForecastSchedules: { roles: ['submit', 'read'], scope: 'sums' },
     BackfillSchedule: { roles: operate, scope: 'group' },
     UpdateSchedule: { roles: operate, scope: 'group' },
+    CompareSchedule: { roles: operate, scope: 'group' },
     SuspendSchedule: { roles: operate, scope: 'group' },
     ResumeSchedule: { roles: operate, scope: 'group' },
     DeleteSchedule: { roles: operate, scope: 'group' },

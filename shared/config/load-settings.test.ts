@@ -173,6 +173,13 @@ describe('loadSettings', () => {
     ]);
   });
 
+  it('takes a file with a last ---, and refuses one of two documents or above 1 MiB', () => {
+    const problems = (text: string): string[] => problemsOf({ env: { LTS_CONFIG: fileWith(text) } });
+    expect(problems('---\ngroup: g\n---\n# the end\n')).toEqual([]);
+    expect(problems('group: g\n---\ngroup: h\n')[0]).toContain('it has several documents');
+    expect(problems(`group: g\n#${'x'.repeat(1024 * 1024)}`)[0]).toMatch(/^config: .+ it has more than 1 MiB/);
+  });
+
   it('accepts variables of the command and of other services', () => {
     expect(
       problemsOf({ flags: { group: 'g' }, env: { LTS_TARGET: 'x', LTS_DATA_DIR: 'y' }, otherKeys: ['dataDir'] }),

@@ -1,7 +1,7 @@
-import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type yaml from 'yaml';
 import { LtsError, messageOf } from '../errors/lts-error.js';
+import { readAtMost } from '../text/read-at-most.js';
 import { readText } from '../text/read-text.js';
 import { didYouMean } from './nearest-name.js';
 import {
@@ -135,15 +135,29 @@ function collect(
 
 type Entries = Record<string, unknown>;
 
+const maxFileBytes = 1024 * 1024;
+
+/** The one document of a file. Empty ones, as after a last ---, do not count. */
+function parseFile(text: string, schema: 'core' | 'failsafe'): unknown {
+  // Loaded on demand, because it takes a tenth of a command's start.
+  const { parseAllDocuments } = createRequire(import.meta.url)('yaml') as typeof yaml;
+  const documents = [...parseAllDocuments(text, { schema })];
+  const [error] = documents.flatMap(({ errors }) => errors);
+  if (error !== undefined) throw error;
+  const contents = documents.map((document): unknown => document.toJS()).filter((each) => each !== null && each !== '');
+  if (contents.length > 1) throw new Error('it has several documents; remove the lines with ---');
+  return contents[0];
+}
+
 /** The entries of a file, as YAML takes them and with all values as they were typed. */
 function readFile(file: string, problems: string[]): { values: Entries; typed: Entries } {
   try {
-    // Loaded on demand, because it takes a tenth of a command's start.
-    const { parse } = createRequire(import.meta.url)('yaml') as typeof yaml;
-    const text = readText(readFileSync(file));
-    const content: unknown = parse(text) ?? {};
+    const bytes = readAtMost(file, maxFileBytes);
+    if (bytes === undefined) throw new Error('it has more than 1 MiB');
+    const text = readText(bytes);
+    const content = parseFile(text, 'core') ?? {};
     if (typeof content === 'object' && !Array.isArray(content))
-      return { values: content as Entries, typed: parse(text, { schema: 'failsafe' }) as Entries };
+      return { values: content as Entries, typed: parseFile(text, 'failsafe') as Entries };
     problems.push(`config: ${file} does not hold key: value pairs`);
   } catch (error) {
     problems.push(`config: ${file} cannot be read: ${messageOf(error).split('\n')[0]}`);

@@ -32,6 +32,11 @@ function jobType(): JobType {
   return made;
 }
 
+/** The message Job, for readers that convert values by the types of their fields. */
+export function jobMessage(): protobuf.Type {
+  return jobType().type;
+}
+
 /** The bytes of a job. Values are coerced silently: check them first. */
 export function encodeJob(job: Job): Buffer {
   return encodePlainJob(job) ?? encodeSlowly(job);

@@ -79,26 +79,50 @@ function refuseBareType(type: string): void {
   if (name !== undefined) refuse('type', type, `that type needs the field ${name}`);
 }
 
-/** Whether lists of jobs hide something of the job. */
-export function hasSecrets({ script, web_call: webCall, grpc_call: grpcCall, workflow }: Job): boolean {
-  const hidden = [script?.environment, webCall?.headers, grpcCall?.metadata];
-  return (
-    hidden.some((texts) => Object.keys(texts ?? {}).length > 0) ||
-    (workflow?.steps ?? []).some(({ job }) => job && hasSecrets(job))
+/** The job with `change` applied to each value that may be a secret. `path` is such as workflow.load.script.environment.PATH. */
+export function mapSecrets<T extends Job | Job__Output>(
+  job: T,
+  change: (value: string, path: string) => string,
+  prefix = '',
+): T {
+  const { script, web_call: webCall, grpc_call: grpcCall, workflow } = job;
+  if (!script && !webCall && !grpcCall && !workflow) return job;
+  const changed = (field: string, values: Readonly<Record<string, string>> = {}): Record<string, string> =>
+    Object.fromEntries(
+      Object.entries(values).map(([name, value]) => [name, change(value, `${prefix}${field}.${name}`)]),
+    );
+  return {
+    ...job,
+    ...(workflow && {
+      workflow: withJobs(workflow, (each, name) => mapSecrets(each, change, `${prefix}workflow.${name}.`)),
+    }),
+    ...(script && { script: { ...script, environment: changed('script.environment', script.environment) } }),
+    ...(webCall && { web_call: { ...webCall, headers: changed('web_call.headers', webCall.headers) } }),
+    ...(grpcCall && { grpc_call: { ...grpcCall, metadata: changed('grpc_call.metadata', grpcCall.metadata) } }),
+  };
+}
+
+/** The values of environment variables, headers and metadata, by their paths. */
+export function secretsOf(job: Job | Job__Output): Map<string, string> {
+  const found = new Map<string, string>();
+  mapSecrets(job, (value, path) => {
+    found.set(path, value);
+    return value;
+  });
+  return found;
+}
+
+/** Paths of the secrets that both jobs have, with different values. A hidden value of `after` is the same. */
+export function changedSecrets(before: Job | Job__Output, after: Job | Job__Output): string[] {
+  const known = secretsOf(before);
+  return [...secretsOf(after)].flatMap(([path, value]) =>
+    value === hiddenValue || (known.get(path) ?? value) === value ? [] : [path],
   );
 }
 
 /** The job without the values of environment variables, headers and metadata, which may be secrets. */
 export function withoutSecrets<T extends Job | Job__Output>(job: T): T {
-  const { script, web_call: webCall, grpc_call: grpcCall, workflow } = job;
-  if (!script && !webCall && !grpcCall && !workflow) return job;
-  return {
-    ...job,
-    ...(workflow && { workflow: withJobs(workflow, withoutSecrets) }),
-    ...(script && { script: { ...script, environment: hide(script.environment) } }),
-    ...(webCall && { web_call: { ...webCall, headers: hide(webCall.headers) } }),
-    ...(grpcCall && { grpc_call: { ...grpcCall, metadata: hide(grpcCall.metadata) } }),
-  };
+  return mapSecrets(job, () => hiddenValue);
 }
 
 /** The job with the hidden values of a list replaced by those that `known` has under the same names. */
@@ -121,10 +145,6 @@ function unhide(values: Texts = {}, known: Texts = {}): Record<string, string> {
   const real = (name: string, value: string): string =>
     value === hiddenValue && Object.hasOwn(known, name) ? (known[name] ?? value) : value;
   return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, real(name, value)]));
-}
-
-function hide(values: Texts = {}): Record<string, string> {
-  return Object.fromEntries(Object.keys(values).map((name) => [name, hiddenValue]));
 }
 
 function text(most: number): FieldCheck {

@@ -1,5 +1,5 @@
 import type { Workflow } from '../grpc/generated/lts/v1/Workflow.js';
-import { isEmptyValue } from '../grpc/empty-value.js';
+import { givenFields } from './given-fields.js';
 
 /** A field that differs between two definitions of a job, as texts. An empty text means that it is not set. */
 export interface ChangedField {
@@ -13,9 +13,9 @@ const ofDefinition = new Set(['instance_id', 'replace_on_exist']);
 
 /** What differs between two definitions of a job. */
 export function changedFields(before: object, after: object): ChangedField[] {
-  const [from, to] = [before as Record<string, unknown>, after as Record<string, unknown>];
+  const [from, to] = [givenFields(before), givenFields(after)];
   return [...new Set([...Object.keys(from), ...Object.keys(to)])]
-    .filter((name) => !name.startsWith('_') && !ofDefinition.has(name))
+    .filter((name) => !ofDefinition.has(name))
     .flatMap((name) => {
       if (name === 'workflow') return changedSteps(from[name], to[name]);
       const field = { name, from: textOf(from[name]), to: textOf(to[name]) };
@@ -33,26 +33,22 @@ function changedSteps(before: unknown, after: unknown): ChangedField[] {
     ]);
   }) as [Map<string, unknown>, Map<string, unknown>];
   return [...new Set([...from.keys(), ...to.keys()])].flatMap((name) => {
-    const field = { name: `workflow.${name}`, from: givenText(from.get(name)), to: givenText(to.get(name)) };
+    const field = { name: `workflow.${name}`, from: textOf(from.get(name)), to: textOf(to.get(name)) };
     return field.from === field.to ? [] : [field];
   });
 }
 
-/** A value as JSON, without the members that nobody has set. */
-function givenText(value: unknown): string {
-  if (typeof value !== 'object' || value === null) return textOf(value);
-  return JSON.stringify(value, (_name, each: unknown) =>
-    typeof each === 'object' && each !== null && !Array.isArray(each) && !(each instanceof Uint8Array)
-      ? Object.fromEntries(
-          Object.entries(each).filter(([name, member]) => !name.startsWith('_') && !isEmptyValue(member)),
-        )
-      : each,
-  );
-}
-
 function textOf(value: unknown): string {
   // JSON has large numbers as texts.
-  if (isEmptyValue(value) || value === '0') return '';
-  if (value instanceof Uint8Array) return new TextDecoder().decode(value);
+  if (value === undefined || value === '0') return '';
+  if (value instanceof Uint8Array) return bytesText(value);
   return typeof value === 'string' ? value : JSON.stringify(value);
+}
+
+function bytesText(bytes: Uint8Array): string {
+  try {
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
+  } catch {
+    return `0x${Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')}`;
+  }
 }

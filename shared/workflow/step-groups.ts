@@ -8,6 +8,15 @@ export function groupsOfSteps({ workflow }: Pick<Job, 'workflow'>): string[] {
   );
 }
 
+/** Whether the job or one of its steps has a payload or parameters. */
+export function hasPayloads({ payload, ext_params: params, workflow }: Job): boolean {
+  return (
+    (payload?.length ?? 0) > 0 ||
+    Object.keys(params ?? {}).length > 0 ||
+    (workflow?.steps ?? []).some(({ job }) => job && hasPayloads(job))
+  );
+}
+
 /** The job without its payload and parameters, and without those of its steps. */
 export function withoutPayloads<T extends Job | Job__Output>(job: T): T {
   const { workflow } = job;

@@ -3,7 +3,7 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { ClientHandler } from '../command.js';
 import { type applyOptions } from './definition-commands.js';
 import { groupSteps } from './group-steps.js';
-import { jobSteps, pruneSteps } from './job-steps.js';
+import { jobStep, pruneSteps } from './job-steps.js';
 import { readDefinitions } from './read-definitions.js';
 import type { Step } from './step.js';
 import { UsageError } from '../usage-error.js';
@@ -15,22 +15,26 @@ const atOnce = 20;
 export const apply: ClientHandler<ValuesOf<typeof applyOptions>> = async ({ args, options, target, output }) => {
   const files = [...options.file, ...args.filter((file) => file !== undefined)];
   if (files.length === 0) throw new UsageError('name the files, such as: lts apply nightly.yaml');
-  const definitions = await readDefinitions(files);
+  const definitions = readDefinitions(files);
   const steps: Step[] = [
     ...(await groupSteps(definitions, target)),
-    ...(await inTurns(definitions.jobs, (job) => jobSteps(job, target))).flat(),
-    ...(options.prune ? await pruneSteps(definitions, target) : []),
+    ...(await inTurns(definitions.jobs, (job) => jobStep(job, target))),
   ];
-  const done = await inTurns(steps, async ({ run, ...step }) => {
+  const unwanted = options.prune ? await pruneSteps(definitions, target) : [];
+  const take = async ({ run, ...step }: Step): Promise<Step> => {
     if (options.dryRun || run === undefined) return step;
     try {
       await run();
       return step;
     } catch (error) {
       if (!(error instanceof LtsError)) throw error;
-      return { ...step, outcome: 'FAILED' as const, changes: `${error.reason}: ${error.message}` };
+      return { ...step, outcome: 'FAILED', changes: `${error.reason}: ${error.message}` };
     }
-  });
+  };
+  const done = await inTurns(steps, take);
+  // A schedule that is in no file may be the predecessor of one that could not be made.
+  const hasFailed = done.some(({ outcome }) => outcome === 'FAILED');
+  if (!hasFailed) done.push(...(await inTurns(unwanted, take)));
   const shown = output.isJson ? done : done.filter(({ outcome }) => outcome !== 'UNCHANGED');
   const rows = shown.map(({ outcome, what, node_group: group, name, changes }) => [
     outcome,
@@ -42,6 +46,10 @@ export const apply: ClientHandler<ValuesOf<typeof applyOptions>> = async ({ args
   output.data(shown, () => (rows.length === 0 ? '' : { head: ['outcome', 'what', 'group', 'name', 'changes'], rows }));
   const count = done.length - shown.length;
   if (count > 0) output.message(`${count} ${count === 1 ? 'entry is' : 'entries are'} as the files say`);
+  if (hasFailed && unwanted.length > 0)
+    output.message(
+      `--prune deletes nothing after a failure; these stay: ${unwanted.map(({ node_group: group, name }) => `${group}/${name}`).join(', ')}`,
+    );
   if (options.dryRun && rows.length > 0) output.message('nothing was changed; run it again without --dry-run');
   return done.some(({ outcome }) => outcome === 'FAILED') ? 'failed' : 'ok';
 };

@@ -12,7 +12,8 @@ export const applyOptions = {
   prune: {
     schema: bool(),
     default: false,
-    description: 'Deletes schedules that no file has, in the groups that the files name.',
+    description:
+      'Deletes schedules that no file has, in the groups that the files name. Deletes nothing if an entry fails.',
   },
 } as const;
 

@@ -81,10 +81,9 @@ describe('definitions in a file', () => {
     ]);
     expect((await run('schedule', 'list', '-o', 'json')).out).toBe('[]\n');
     await applied();
-    // Nobody can tell whether a hidden value has changed.
-    const repeated = ['UNCHANGED etl/', 'UNCHANGED etl/007', 'UNCHANGED etl/rest'];
-    expect(await applied()).toEqual([...repeated, 'CHANGED ops/backup values that are not shown']);
-    writeFileSync(file, (await run('export', '--group', 'etl')).out);
+    const repeated = ['UNCHANGED etl/', 'UNCHANGED etl/007', 'UNCHANGED etl/rest', 'UNCHANGED ops/backup'];
+    expect(await applied()).toEqual(repeated);
+    writeFileSync(file, (await run('export')).out);
     expect(await applied('--dry-run')).toEqual(repeated);
   });
 
@@ -147,5 +146,83 @@ describe('definitions in a file', () => {
     expect((await run('apply', '-f', file)).err).toMatch(/nightly\.yaml:3: /);
     writeFileSync(file, '- task_id: a\n');
     expect((await run('apply', '-f', file)).err).toContain('has no list jobs: or groups:');
+  });
+});
+
+describe('values that lists do not show', () => {
+  const job = (fields: string, name = 'a'): string =>
+    `jobs:\n- {task_id: ${name}, node_group: hidden, cron_expression: '@daily', ${fields}}`;
+  const script = (variables: string): string => `script: {program: sh, environment: {${variables}}}`;
+  const apply = (text: string, ...args: string[]): Promise<string[]> => {
+    writeFileSync(file, text);
+    return applied(...args);
+  };
+  const update = (...args: string[]): ReturnType<typeof run> =>
+    run('schedule', 'update', '--task-id', 'a', '--group', 'hidden', ...args);
+  const unchanged = ['UNCHANGED hidden/a'];
+
+  it('are compared by the tracker, and kept where a file has (hidden)', async () => {
+    await apply(job(script('A: 1, B: 2')));
+    expect(await apply(job(script('B: 2, A: 1')))).toEqual(unchanged);
+    expect(await apply(job(script('A: (hidden), B: 3')))).toEqual([
+      'CHANGED hidden/a the value of script.environment.B',
+    ]);
+    expect(await apply(job(script('A: 1, B: 3')))).toEqual(unchanged);
+    const step = (value: string): string => job(`workflow: {steps: [{name: s, job: {${script(`A: ${value}`)}}}]}`);
+    await apply(step('1'));
+    expect(await apply(step('(hidden)'))).toEqual(unchanged);
+    expect(await apply(step('2'))).toEqual(['CHANGED hidden/a the value of workflow.s.script.environment.A']);
+  });
+
+  it('cannot make a new schedule, and its predecessor is not pruned then', async () => {
+    await apply(job(script('A: 1')));
+    for (const successor of [job(script('A: (hidden)'), 'b'), job('end_time: 2020-01-01T00:00:00Z', 'b')]) {
+      writeFileSync(file, successor);
+      const { code, out, err } = await run('apply', file, '--prune');
+      expect([code, err]).toEqual([1, '--prune deletes nothing after a failure; these stay: hidden/a\n']);
+      expect(out).toMatch(/FAILED .*(script.environment.A is \(hidden\)|never fire)/);
+    }
+    expect(await apply(job(script('A: 1')))).toEqual(unchanged);
+  });
+
+  it('are changed one by one with --set-… and --unset-…, and all at once with a word about those that go', async () => {
+    await apply(job(script('A: 1, B: 2, C: 3')));
+    expect(await update('--set-env', 'B=x=y', '--set-env', 'D=', '--unset-env', 'C')).toMatchObject({
+      code: 0,
+      err: '',
+    });
+    expect(await apply(job(script('A: 1, B: x=y, D: ""')))).toEqual(unchanged);
+    expect((await update('--program', 'sh', '--env', 'B=2')).err).toBe(
+      '--env has dropped A, D; --set-env keeps the others\n',
+    );
+    expect(await update('--set-header', 'A: 1')).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('has no headers'),
+    });
+    for (const [call, field] of [
+      ['web_call: {url: "http://a/"', 'headers'],
+      ['grpc_call: {address: "a:1", method: a/B', 'metadata'],
+    ]) {
+      await apply(job(`${call}, ${field}: {x-a: 1, x-b: 2, x-c: 3}}`));
+      expect(await update('--set-header', 'X-B: new', '--unset-header', 'X-C')).toMatchObject({ code: 0 });
+      expect(await apply(job(`${call}, ${field}: {x-a: 1, ${field === 'headers' ? 'X-B' : 'x-b'}: new}}`))).toEqual(
+        unchanged,
+      );
+    }
+  });
+
+  it.each([
+    ['ext_params: {_hint: a, empty: "", mode: MODE_UNSPECIFIED, 007: x, "<<": y}', 'ext_params: {_hint: a}'],
+    ['payload_json: {order: 2064875200729235458}', 'payload_json: {order: 2064875200729235459}'],
+    ['payload_text: "a\\n\\n"', 'payload_text: "a\\n"'],
+    ['script: {program: sh, text: "a \\n\\n"}', 'script: {program: sh, text: "a \\n"}'],
+    ['payload: /w==', 'payload: /g=='],
+    ['rely_on_prev_cycle: false', 'type: default'],
+    ['priority: 0', 'priority: 100'],
+  ])('like all others come back from export and differ from their neighbours: %s', async (fields, neighbour) => {
+    await apply(job(fields));
+    expect(await apply((await run('export', '--group', 'hidden')).out)).toEqual(unchanged);
+    expect(await apply(job(fields))).toEqual(unchanged);
+    expect(await apply(job(neighbour))).toEqual([expect.stringMatching(/^CHANGED/)]);
   });
 });

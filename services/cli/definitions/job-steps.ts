@@ -1,50 +1,39 @@
-import { contract } from '../../../shared/grpc/contract.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Reason } from '../../../shared/errors/reasons.js';
-import type { GetScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/GetScheduleResponse.js';
-import type { Job, Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { SubmitJobsResponse__Output } from '../../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';
 import { newId } from '../../../shared/ids.js';
-import { hasSecrets, withoutSecrets } from '../../../shared/job/built-in-jobs.js';
-import { changedFields } from '../../../shared/job/changed-fields.js';
+import { secretsOf } from '../../../shared/job/built-in-jobs.js';
 import { changeableFields } from '../../../shared/job/check-job.js';
-import { describeChanges } from '../describe-changes.js';
+import { hiddenValue } from '../../../shared/job/hidden-value.js';
+import { liveSchedule, scheduleChanges } from '../schedule-changes.js';
 import type { Target } from '../target.js';
 import { allSchedules } from './all-schedules.js';
-import { withoutStandard } from './plain-fields.js';
 import type { Definitions } from './read-definitions.js';
 import type { Step } from './step.js';
 
 /** Compares a schedule with its definition in a file. */
-export async function jobSteps(job: Job, target: Target): Promise<Step[]> {
+export async function jobStep(job: Job, target: Target): Promise<Step> {
   const name = { node_group: job.node_group ?? '', task_id: job.task_id ?? '' };
   const step = { what: 'schedule', node_group: name.node_group, name: name.task_id } as const;
-  const known = await target
-    .call<GetScheduleResponse__Output>((clients, call, done) =>
-      clients.schedule.getSchedule({ ...name, live_only: true }, call, done),
-    )
-    .catch((error: unknown) => {
-      if (error instanceof LtsError && error.reason === 'NOT_FOUND') return undefined;
-      throw error;
-    });
-  if (!known?.schedule?.job) return [{ ...step, outcome: 'CREATED', changes: '', run: () => create(job, target) }];
-  const { job: before, version } = known.schedule;
-  const wanted = decoded(job);
-  const changes = changedFields(withoutStandard(before), withoutStandard(withoutSecrets(wanted))).filter(
-    ({ name: field }) => changeableFields.includes(field.split('.')[0] ?? ''),
-  );
-  const hidden = hasSecrets(wanted) ? 'values that are not shown' : '';
-  if (changes.length === 0 && hidden === '') return [{ ...step, outcome: 'UNCHANGED', changes: '' }];
+  const known = await liveSchedule(name, target);
+  const stored = secretsOf(known?.job ?? {});
+  const [lacking] = [...secretsOf(job)].find(([path, value]) => value === hiddenValue && !stored.has(path)) ?? [];
+  if (lacking !== undefined) {
+    const changes = `INVALID_ARGUMENT: ${lacking} is ${hiddenValue}, and there is no stored value to keep; give the real one`;
+    return { ...step, outcome: 'FAILED', changes };
+  }
+  if (known === undefined) return { ...step, outcome: 'CREATED', changes: '', run: () => create(job, target) };
+  const changes = await scheduleChanges(known, job, target);
+  if (changes === '') return { ...step, outcome: 'UNCHANGED', changes };
   // Everything that the file does not say gets its default, but the schedule keeps its count and its suspension.
-  const request = { ...name, instance_id: newId(), job, fields: [...changeableFields], version };
-  return [
-    {
-      ...step,
-      outcome: 'CHANGED',
-      changes: [describeChanges(changes), hidden].filter(Boolean).join(', '),
-      run: () => target.call((clients, call, done) => clients.schedule.updateSchedule(request, call, done)),
-    },
-  ];
+  const request = { ...name, instance_id: newId(), job, fields: [...changeableFields], version: known.version };
+  return {
+    ...step,
+    outcome: 'CHANGED',
+    changes,
+    run: () => target.call((clients, call, done) => clients.schedule.updateSchedule(request, call, done)),
+  };
 }
 
 /** Deletes schedules in the groups of the files that these do not have. */
@@ -57,7 +46,11 @@ export async function pruneSteps({ groups, jobs }: Definitions, target: Target):
       const task = job?.task_id ?? '';
       if (wanted.has(`${group}\n${task}`)) continue;
       steps.push({
-        ...{ outcome: 'DELETED', what: 'schedule', node_group: group, name: task, changes: '' },
+        outcome: 'DELETED',
+        what: 'schedule',
+        node_group: group,
+        name: task,
+        changes: '',
         run: () =>
           target.call((clients, call, done) =>
             clients.schedule.deleteSchedule({ node_group: group, task_id: task }, call, done),
@@ -75,10 +68,4 @@ async function create(job: Job, target: Target): Promise<void> {
   if (outcome === 'SUBMIT_OUTCOME_REJECTED') throw new LtsError(reason as Reason, message);
   if (outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED')
     throw new LtsError('INVALID_ARGUMENT', `a single job of this task waits or runs (${existing}); cancel it first`);
-}
-
-/** The job as a server reads it, with all fields. */
-function decoded(job: Job): Job__Output {
-  const { requestSerialize: encode, requestDeserialize: decode } = contract.JobService.service.SubmitJob;
-  return decode(encode({ job })).job as Job__Output;
 }

@@ -1,22 +1,6 @@
 import { isUtf8 } from 'node:buffer';
-import { isEmptyValue } from '../../../shared/grpc/empty-value.js';
 import { jobFieldNames } from '../../../shared/job/check-job.js';
-
-/** The fields of a message that are set, as a file has them. */
-export function plainFields(message: object): Record<string, unknown> {
-  return Object.fromEntries(
-    Object.entries(message).flatMap(([name, value]: [string, unknown]) => {
-      // `_name` says that an optional field is given, though it may be 0.
-      if (name.startsWith('_') || (isEmptyValue(value) && !(`_${name}` in message))) return [];
-      return [[name, plain(value)]];
-    }),
-  );
-}
-
-function plain(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(plain);
-  return typeof value === 'object' && value !== null && !(value instanceof Uint8Array) ? plainFields(value) : value;
-}
+import { givenFields } from '../../../shared/job/given-fields.js';
 
 /** What some answers say in place of nothing. */
 const standard: Readonly<Record<string, unknown>> = {
@@ -33,7 +17,7 @@ export function withoutStandard(job: object): Record<string, unknown> {
 
 /** The fields of a job in the order of the contract, with a payload that people can read if it is one. */
 export function plainJob(job: object): Record<string, unknown> {
-  return inOrder(plainFields(job));
+  return inOrder(givenFields(job));
 }
 
 function inOrder(job: Record<string, unknown>): Record<string, unknown> {

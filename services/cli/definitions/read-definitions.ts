@@ -18,12 +18,12 @@ export interface Definitions {
 const mostProblems = 20;
 
 /** Reads YAML or JSON files. Throws UsageError, which names up to 20 problems with their lines. */
-export async function readDefinitions(paths: readonly string[]): Promise<Definitions> {
+export function readDefinitions(paths: readonly string[]): Definitions {
   const found: Definitions = { groups: [], jobs: [] };
   const places = new Map<string, string>();
   const problems: string[] = [];
   for (const path of paths)
-    for (const entry of await entriesOf(path))
+    for (const entry of entriesOf(path))
       try {
         const name = take(entry, found);
         const before = places.get(name);
@@ -50,7 +50,7 @@ function take({ list, place, value, placeOf }: Entry, { groups, jobs }: Definiti
     groups.push({ name, limits: checkedLimits(limits, place) });
     return `group ${name}`;
   }
-  const job = jobFromRecord({ place, read: () => value, placeOf });
+  const job = jobFromRecord({ place, read: () => value, placeOf }, { keepsHidden: true });
   if (!isSchedule(job))
     throw new UsageError(
       `${place} has neither cron_expression nor repeat_interval, so it would run each time; send single jobs with lts job submit`,

@@ -1,13 +1,22 @@
-import type { Document, Node, Pair } from 'yaml';
+import {
+  type Document,
+  isMap,
+  isNode,
+  isScalar,
+  isSeq,
+  LineCounter,
+  type Node,
+  parseAllDocuments,
+  type YAMLError,
+} from 'yaml';
 import { messageOf } from '../../../shared/errors/lts-error.js';
+import { jobMessage } from '../../../shared/grpc/job-codec.js';
 import { readText } from '../../../shared/text/read-text.js';
+import { tooDeep } from '../job-from-record.js';
 import { readInput } from '../read-input.js';
 import { UsageError } from '../usage-error.js';
-
-const mostBytes = 4 * 1024 * 1024;
-/** Fields whose values may look like a number. */
-const textFields = ['task_id', 'node_group', 'type', 'time_zone', 'payload_text'];
-const textMaps = ['ext_params', 'environment', 'headers', 'metadata'];
+import { placeOfMistake } from './place-of-mistake.js';
+import { YamlMistake, YamlValues } from './yaml-values.js';
 
 /** One entry of a list in a file. */
 export interface Entry {
@@ -19,63 +28,72 @@ export interface Entry {
   placeOf: (message: string) => string;
 }
 
-/** The entries of all documents of a file. */
-export async function entriesOf(path: string): Promise<Entry[]> {
-  const [{ isMap, isPair, isScalar, isSeq, LineCounter, parseAllDocuments, visit }, { placeOfMistake }] =
-    await Promise.all([import('yaml'), import('./place-of-mistake.js')]);
+/** The entries of all documents of a file. Throws UsageError. */
+export function entriesOf(path: string): Entry[] {
   const text = textOf(path);
   const lines = new LineCounter();
-  const documents = parseAllDocuments(text, { lineCounter: lines, merge: true });
-  const lineOf = (node: { range?: Node['range'] } | null | undefined): string =>
-    `${path}:${lines.linePos(node?.range?.[0] ?? 0).line}`;
-  const listsOf = (document: Document): Pair<unknown, unknown>[] => {
-    const [error] = document.errors;
-    if (error !== undefined)
-      throw new UsageError(`${path}:${error.linePos?.[0].line ?? 1}: ${error.message.split('\n')[0]}`);
-    if (document.contents === null) return [];
-    if (!isMap(document.contents))
-      throw new UsageError(`${lineOf(document.contents)} has no list jobs: or groups:; that is how a file begins`);
-    visit(document, {
-      Pair: (_, { key, value }, path) => {
-        const name = isScalar(key) ? String(key.value) : '';
-        const around = path.findLast(isPair)?.key;
-        if (name === 'payload_json') return visit.SKIP;
-        const isText = textFields.includes(name) || (isScalar(around) && textMaps.includes(String(around.value)));
-        // 007, 1.10 and yes stay as they were written.
-        if (isText && isScalar(value) && (typeof value.value === 'number' || typeof value.value === 'boolean'))
-          value.value = value.source ?? String(value.value);
-        return undefined;
-      },
+  const placeAt = (offset: number): string => `${path}:${Math.max(lines.linePos(offset).line, 1)}`;
+  const placeOf = (node: unknown): string => placeAt((isNode(node) ? node.range?.[0] : 0) ?? 0);
+  const values = new YamlValues();
+  try {
+    // YamlValues finds names that stand twice; the parser would compare each name with all others.
+    const options = { lineCounter: lines, intAsBigInt: true, uniqueKeys: false, prettyErrors: false };
+    return [...parseAllDocuments(text, options)].flatMap((document) => {
+      const [error] = document.errors;
+      if (error !== undefined) throw new UsageError(`${placeAt(error.pos[0])}: ${causeOf(error, text)}`);
+      values.add(document);
+      return entriesIn(document, values, placeOf);
     });
-    return document.contents.items;
-  };
-  const entries: Entry[] = [];
-  for (const document of 'empty' in documents ? [] : documents)
-    for (const { key, value } of listsOf(document)) {
-      const name = isScalar(key) ? String(key.value) : '';
-      // Anchors for what several entries share can stand there.
-      if (name.startsWith('x-')) continue;
-      if (name !== 'jobs' && name !== 'groups')
-        throw new UsageError(`${lineOf(key as Node)} has ${name}:; a file has the lists jobs and groups`);
-      if (isScalar(value) && value.value === null) continue;
-      if (!isSeq<Node>(value)) throw new UsageError(`${lineOf(key as Node)}: ${name} is no list`);
-      for (const item of value.items)
-        entries.push({
-          list: name,
-          place: lineOf(item),
-          value: item.toJS(document) as unknown,
-          placeOf: (message) => lineOf(placeOfMistake(item, message)),
-        });
-    }
-  return entries;
+  } catch (error) {
+    if (error instanceof YamlMistake) throw new UsageError(`${placeOf(error.node)}: ${error.message}`);
+    if (error instanceof RangeError) throw new UsageError(`${placeAt(text.length - 1)}: the file ${tooDeep}`);
+    throw error;
+  }
+}
+
+function entriesIn({ contents }: Document, values: YamlValues, placeOf: (node: unknown) => string): Entry[] {
+  if (isEmpty(contents)) return [];
+  if (!isMap(contents))
+    throw new UsageError(`${placeOf(contents)} has no list jobs: or groups:; that is how a file begins`);
+  const seen = new Set<string>();
+  return contents.items.flatMap(({ key, value }) => {
+    const list = isScalar(key) ? (key.source ?? '') : '';
+    // Anchors for what several entries share can stand there.
+    if (list.startsWith('x-')) return [];
+    if (list !== 'jobs' && list !== 'groups')
+      throw new UsageError(`${placeOf(key)} has ${list.slice(0, 80)}:; a file has the lists jobs and groups`);
+    if (seen.has(list)) throw new YamlMistake(key, `${list} is given twice; join the lists, or put --- between them`);
+    seen.add(list);
+    const items = values.resolve(value);
+    if (isEmpty(items)) return [];
+    if (!isSeq<Node>(items)) throw new YamlMistake(key, `${list} is no list`);
+    return items.items.map((item): Entry => ({
+      list,
+      place: placeOf(item),
+      // Of the fields of a group, only node_group is a text, as in a job.
+      value: values.valueOf(item, jobMessage()),
+      placeOf: (message) => placeOf(placeOfMistake(item, message)),
+    }));
+  });
+}
+
+const isEmpty = (node: unknown): boolean => node === null || (isScalar(node) && node.value === null);
+
+/** The message of the parser, or plain words for the usual mistakes. */
+function causeOf({ code, message, pos: [offset] }: YAMLError, text: string): string {
+  if (code === 'RESOURCE_EXHAUSTION') return `the file ${tooDeep}`;
+  const line = /.*/.exec(text.slice(text.lastIndexOf('\n', offset - 1) + 1))?.[0] ?? '';
+  const [, value = '', mark] = /: +((@|\*(?![\w-]))[^#}]*)/.exec(line) ?? [];
+  if (mark === undefined) return message.split('\n')[0] ?? '';
+  return `a text that begins with ${mark} needs quotes: "${value
+    .replace(/, +\w+:.*/, '')
+    .trim()
+    .slice(0, 80)}"`;
 }
 
 function textOf(path: string): string {
   try {
-    const bytes = readInput(path);
-    if (bytes.length > mostBytes)
-      throw new UsageError(`${path} has more than 4 MiB; make several files of it, which can be applied together`);
-    return readText(bytes);
+    return readText(readInput(path, 4, 'make several files of it, which can be applied together'));
   } catch (error) {
     throw error instanceof UsageError ? error : new UsageError(`cannot read ${path}: ${messageOf(error)}`);
   }

@@ -59,7 +59,7 @@ export const importCrontab: ClientHandler<ImportOptions> = async ({ args: [file]
 
 function readFile(file: string): string {
   try {
-    return readText(readInput(file));
+    return readText(readInput(file, 1, 'that is no crontab'));
   } catch (error) {
     throw error instanceof UsageError ? error : new UsageError(`cannot read ${file}: ${messageOf(error)}`);
   }

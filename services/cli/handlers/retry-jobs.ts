@@ -11,7 +11,7 @@ import type { retryOptions } from '../command-options.js';
 import { counted } from '../counted.js';
 import type { ExitName } from '../exit-codes.js';
 import { readInstance, refuseNoState, stateOf, withJobNamed } from '../instances.js';
-import { readInput } from '../read-input.js';
+import { readPayload } from '../read-input.js';
 import { shortName } from '../output.js';
 import { parsePeriod } from '../parse-time.js';
 import { printPages } from '../print-pages.js';
@@ -145,7 +145,7 @@ function payloadOf({ payload, payloadFile }: RetryOptions): Pick<RetryJobsReques
   if (payload !== undefined && payloadFile !== undefined)
     throw new UsageError('give only one of --payload, --payload-file');
   if (payload !== undefined) return { payload: Buffer.from(payload) };
-  return payloadFile === undefined ? {} : { payload: readInput(payloadFile) };
+  return payloadFile === undefined ? {} : { payload: readPayload(payloadFile) };
 }
 
 function outcomeOf({ outcome }: RetriedJob__Output): string {

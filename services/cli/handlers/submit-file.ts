@@ -18,13 +18,22 @@ export async function submitFile(file: string, call: ClientCall<SubmitOptions>):
   checkJobOptions(call.options, call.output);
   const input = await rereadable(file);
   try {
-    const { count, schedule } = await checkFile(input.path);
+    const { count, schedule } = await checkFile(input.path).catch((error: unknown) => {
+      throw error instanceof UsageError ? withFileName(error, file, input.path) : error;
+    });
     if (count === 0) throw new UsageError(`${file} holds no job`);
     if (call.options.wait) refuseSchedule(schedule);
     return await submitAll(input.path, count, call);
   } finally {
     input.remove();
   }
+}
+
+/** Puts the name of the file before each problem that lacks it. `path` is the file, or its copy. */
+function withFileName({ message }: UsageError, file: string, path: string): UsageError {
+  const name = file === '-' ? 'standard input' : file;
+  const problems = message.replaceAll(/^(?=line \d|the (?:job|list|last line) )/gm, () => `${path}: `);
+  return new UsageError(problems.replaceAll(path, () => name));
 }
 
 /** Options that describe a single job do not apply to a file. A task id is refused; the others get a warning. */

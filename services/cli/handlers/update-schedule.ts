@@ -1,4 +1,5 @@
 import type { ValuesOf } from '../../../shared/config/settings.js';
+import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { UpdateScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/UpdateScheduleResponse.js';
 import { newId } from '../../../shared/ids.js';
@@ -7,7 +8,9 @@ import type { ClientHandler } from '../command.js';
 import { clearable, type updateOptions } from '../command-options.js';
 import { describeSchedule } from '../describe-schedule.js';
 import { jobFromOptions } from '../job-from-options.js';
+import { droppedValues, mergesValues, withMergedValues } from '../named-values.js';
 import { scheduleIn, scheduleName } from '../schedule-call.js';
+import { liveSchedule } from '../schedule-changes.js';
 import { UsageError } from '../usage-error.js';
 
 type UpdateOptions = ValuesOf<typeof updateOptions>;
@@ -15,16 +18,24 @@ type UpdateOptions = ValuesOf<typeof updateOptions>;
 /** lts schedule update: changes what is named. */
 export const updateSchedule: ClientHandler<UpdateOptions> = async ({ options, target, output }) => {
   const name = scheduleName(options);
-  const job = changeOf(options);
+  const change = changeOf(options);
+  const merges = mergesValues(options);
+  const replaces = [options.env, options.header, options.param].some((given) => given !== undefined);
+  const stored = merges || replaces ? await liveSchedule(name, target) : undefined;
+  const job = stored?.job ? withMergedValues(change, stored.job, options) : change;
+  if (merges && stored === undefined)
+    throw new LtsError('NOT_FOUND', `group ${name.node_group} has no live schedule ${name.task_id}`);
   const cleared = (options.clear ?? []).map(clearedField);
   const fields = [...Object.entries(job).flatMap(([field, value]) => pathsOf(field, value, options)), ...cleared];
   if (fields.length === 0) throw new UsageError('say what changes, such as --cron "30 7 * * *"');
   // Followed to another owner, the call must not undo what others have changed since.
-  const request = { ...name, instance_id: newId(), job, fields, version: options.ifVersion ?? 0 };
+  const version = options.ifVersion ?? (merges && stored ? stored.version : 0);
+  const request = { ...name, instance_id: newId(), job, fields, version };
   const answer = await target.call<UpdateScheduleResponse__Output>((clients, call, done) =>
     clients.schedule.updateSchedule(request, call, done),
   );
   output.data(answer, () => describeSchedule(scheduleIn(answer)));
+  for (const dropped of droppedValues(change, stored?.job ?? {})) output.message(dropped);
   return 'ok';
 };
 

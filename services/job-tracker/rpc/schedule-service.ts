@@ -1,5 +1,7 @@
 import type { UntypedHandleCall } from '@grpc/grpc-js';
 import type { BackfillScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleRequest.js';
+import type { CompareScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/CompareScheduleRequest.js';
+import type { CompareScheduleResponse } from '../../../shared/grpc/generated/lts/v1/CompareScheduleResponse.js';
 import type { ForecastSchedulesRequest__Output } from '../../../shared/grpc/generated/lts/v1/ForecastSchedulesRequest.js';
 import type { ListScheduleVersionsRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListScheduleVersionsRequest.js';
 import type { DeleteScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/DeleteScheduleRequest.js';
@@ -10,9 +12,11 @@ import type { PreviewScheduleRequest__Output } from '../../../shared/grpc/genera
 import type { PreviewScheduleResponse } from '../../../shared/grpc/generated/lts/v1/PreviewScheduleResponse.js';
 import type { TriggerScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/TriggerScheduleRequest.js';
 import type { UpdateScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/UpdateScheduleRequest.js';
+import type { UpdateScheduleResponse } from '../../../shared/grpc/generated/lts/v1/UpdateScheduleResponse.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { decodeJob } from '../../../shared/grpc/job-codec.js';
 import type { Handlers } from '../../../shared/grpc/handlers.js';
+import { changedSecrets } from '../../../shared/job/built-in-jobs.js';
 import {
   checkPreview,
   checkScheduleList,
@@ -77,17 +81,8 @@ export function scheduleService(handlers: Handlers, parts: ScheduleParts): Recor
       const run = await schedules.trigger({ ...nameIn(request), instanceId, extParams, payload, scheduledTime });
       return { instance_id: run.instanceId, waits: run.waits };
     }),
-    UpdateSchedule: unary(async (request: UpdateScheduleRequest__Output) => {
-      const { instance_id: instanceId, job, fields, version } = request;
-      const name = nameIn(request);
-      if (job === null && fields.length === 0)
-        throw new LtsError('INVALID_ARGUMENT', 'job is missing; give the new values in it');
-      if (version < 0 || !Number.isSafeInteger(version))
-        throw new LtsError('INVALID_ARGUMENT', `version is ${version}; use that of GetSchedule, or 0 for any`);
-      const order = { ...name, instanceId, change: job ?? noJob, fields, version };
-      const { schedule, nextTimes } = await schedules.update(order);
-      return { schedule: toSchedule(schedule, nextTimes) };
-    }),
+    UpdateSchedule: unary((request: UpdateScheduleRequest__Output) => updateSchedule(schedules, request)),
+    CompareSchedule: unary((request: CompareScheduleRequest__Output) => compareSchedule(schedules, request)),
     BackfillSchedule: unary((request: BackfillScheduleRequest__Output) => {
       nameIn(request);
       parts.ownership.require(request.node_group);
@@ -107,6 +102,30 @@ export function scheduleService(handlers: Handlers, parts: ScheduleParts): Recor
       return previewSchedule(request, clock);
     }),
   };
+}
+
+async function updateSchedule(
+  schedules: ScheduleControl,
+  request: UpdateScheduleRequest__Output,
+): Promise<UpdateScheduleResponse> {
+  const { instance_id: instanceId, job, fields, version } = request;
+  const name = nameIn(request);
+  if (job === null && fields.length === 0)
+    throw new LtsError('INVALID_ARGUMENT', 'job is missing; give the new values in it');
+  if (version < 0 || !Number.isSafeInteger(version))
+    throw new LtsError('INVALID_ARGUMENT', `version is ${version}; use that of GetSchedule, or 0 for any`);
+  const order = { ...name, instanceId, change: job ?? noJob, fields, version };
+  const { schedule, nextTimes } = await schedules.update(order);
+  return { schedule: toSchedule(schedule, nextTimes) };
+}
+
+async function compareSchedule(
+  schedules: ScheduleControl,
+  request: CompareScheduleRequest__Output,
+): Promise<CompareScheduleResponse> {
+  const found = await schedules.get(nameIn(request), true);
+  const { job: stored = Buffer.alloc(0) } = 'schedule' in found ? found.schedule : found;
+  return { changed_values: changedSecrets(decodeJob(stored), request.job ?? noJob) };
 }
 
 function nameIn({ node_group, task_id }: Named): ScheduleName {

@@ -439,6 +439,12 @@ export const requestRpcs: Record<string, RequestRpc> = {
     cases: badNames,
     needs: yearly,
   },
+  'ScheduleService/CompareSchedule': {
+    type: 'CompareScheduleRequest',
+    valid: () => yearlyName,
+    cases: badNames,
+    needs: yearly,
+  },
   'ScheduleService/ForecastSchedules': {
     type: 'ForecastSchedulesRequest',
     valid: () => ({ node_group: 'hostile' }),

@@ -1,0 +1,29 @@
+import { isEmptyValue } from '../grpc/empty-value.js';
+
+/** Fields of a job that are maps. Each of their entries counts, whatever its name and value. */
+const mapFields: ReadonlySet<string> = new Set(['ext_params', 'inputs', 'environment', 'headers', 'metadata']);
+
+/** The fields of a message that are set, as a file has them. Maps are sorted by name. */
+export function givenFields(message: object): Record<string, unknown> {
+  return Object.fromEntries(
+    Object.entries(message).flatMap(([name, value]: [string, unknown]) => {
+      if (name.startsWith('_') || !isGiven(message, name)) return [];
+      return [[name, mapFields.has(name) ? sorted(value as object) : given(value)]];
+    }),
+  );
+}
+
+/** Whether a field is set. In a decoded message, `_name` says that an optional field is, though it may be 0 or false. */
+function isGiven(message: object, name: string): boolean {
+  const value = (message as Record<string, unknown>)[name];
+  return !isEmptyValue(value) || (value !== undefined && `_${name}` in message);
+}
+
+function given(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(given);
+  return typeof value === 'object' && value !== null && !(value instanceof Uint8Array) ? givenFields(value) : value;
+}
+
+function sorted(map: object): object {
+  return Object.fromEntries(Object.entries(map).toSorted(([a], [b]) => (a < b ? -1 : 1)));
+}
