@@ -20,6 +20,7 @@ function shown(fields: Job, more: Partial<Schedule__Output> = {}): string {
     next_fire_times: [],
     ended_at: 0,
     payloads_hidden: false,
+    job_incomplete: false,
     ...more,
   };
   return describeSchedule(schedule).replaceAll(/ +/g, ' ');

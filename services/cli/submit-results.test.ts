@@ -10,6 +10,8 @@ it('the exit code follows the worst of the results', () => {
   expect(exitOfResults(results('ACCEPTED', 'NOT_OWNER'), false)).toBe('unavailable');
   expect(exitOfResults(results('REJECTED', 'NOT_OWNER'), false)).toBe('refused');
   expect(exitOfResults(results('ACCEPTED'), false, 'refused')).toBe('refused');
+  const unknown = results('REJECTED').map((result) => ({ ...result, may_be_stored: true }));
+  expect(exitOfResults([...unknown, ...results('REJECTED')], false)).toBe('timeout');
 });
 
 it('an ignored duplicate counts as a refusal with --fail-on-duplicate', () => {

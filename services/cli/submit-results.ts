@@ -36,11 +36,13 @@ export async function printSubmitted(submitted: readonly Submitted[], output: Ou
 }
 
 function messageOf(result: SubmitResult__Output): string {
+  if (result.may_be_stored)
+    return `${result.reason}: ${result.message}; it may be stored: submit it again only with this instance id`;
   if (result.reason !== '') return `${result.reason}: ${result.message}`;
   return result.existing_instance_id === '' ? result.message : `in place: ${result.existing_instance_id}`;
 }
 
-const exits: readonly ExitName[] = ['ok', 'unavailable', 'refused'];
+const exits: readonly ExitName[] = ['ok', 'unavailable', 'refused', 'timeout'];
 
 /**
  * How a command ends that has submitted these: by the worst.
@@ -52,7 +54,8 @@ export function exitOfResults(
   failOnDuplicate: boolean,
   before: ExitName = 'ok',
 ): ExitName {
-  const severity = results.map(({ outcome }) => {
+  const severity = results.map(({ outcome, may_be_stored: mayBeStored }) => {
+    if (mayBeStored) return 3;
     if (outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED') return failOnDuplicate ? 2 : 0;
     return outcome === 'SUBMIT_OUTCOME_REJECTED' ? 2 : outcome === 'SUBMIT_OUTCOME_NOT_OWNER' ? 1 : 0;
   });

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type CallOptions, credentials, Metadata, status, type ServiceError } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { fromGrpcError } from '../../shared/errors/grpc-status.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { contract } from '../../shared/grpc/contract.js';
 import { checkHealth } from '../../shared/grpc/health-client.js';
@@ -14,6 +15,7 @@ import type { SubmitJobResponse__Output } from '../../shared/grpc/generated/lts/
 import type { SubmitJobsResponse__Output } from '../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';
 import type { WatchFeedbackResponse__Output } from '../../shared/grpc/generated/lts/v1/WatchFeedbackResponse.js';
 import { clientOptions } from '../../shared/grpc/options.js';
+import { rejectedResult } from '../../shared/grpc/submit-refusal.js';
 import { isId, newId } from '../../shared/ids.js';
 import { silentLogger } from '../../shared/log/logger.js';
 import { systemClock } from '../../shared/time/clock.js';
@@ -283,7 +285,7 @@ describe('the gateway', () => {
 
   it('passes the metadata of calls on, such as a token and the id of a trace', async () => {
     const tracker = await startTracker();
-    const { schedule } = clientsOf((await startGateway(portOf(tracker.address))).address);
+    const { schedule, job } = clientsOf((await startGateway(portOf(tracker.address))).address);
     tracker.onSchedule = () => ({ schedule: { schedule_id: 's' } });
     const metadata = new Metadata();
     metadata.set('authorization', 'Bearer abc');
@@ -296,6 +298,16 @@ describe('the gateway', () => {
     expect(arrived?.get('tracestate').join(', ')).toBe('a=1, b=2');
     expect(arrived?.get('trace-bin')).toEqual([Buffer.from([0, 255])]);
     expect(arrived?.get('user-agent')).toHaveLength(1);
+    await call((options, answer) => job.cancelJob(least, metadata, options, answer));
+    expect(tracker.cancelMetadata[0]?.get('trace-bin')).toEqual([Buffer.from([0, 255])]);
+  });
+
+  it('names the id of a job whose outcome is unknown', async () => {
+    const tracker = await startTracker();
+    const { job } = clientsOf((await startGateway(portOf(tracker.address))).address);
+    tracker.onJob = ({ instance_id: id }) => rejectedResult(id, { reason: 'DISK_LOW', message: 'full' }, true);
+    const error = await call((options, answer) => job.submitJob({ job: least }, options, answer)).catch(fromGrpcError);
+    expect(error).toMatchObject({ reason: 'DISK_LOW', mayBeStored: true, instanceId: tracker.jobs[0]?.instance_id });
   });
 
   it('relays results to an application within its limit, and its acks to the tracker', async () => {

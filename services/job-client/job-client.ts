@@ -6,7 +6,7 @@ import { formatAddress, parseAddress } from '../../shared/config/kinds.js';
 import { unknownOptions } from '../../shared/config/unknown-options.js';
 import { ClusterWatcher } from '../../shared/discovery/cluster-watcher.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
-import type { Reason } from '../../shared/errors/reasons.js';
+import { requireAccepted } from '../../shared/grpc/submit-refusal.js';
 import type { CancelJobResponse__Output } from '../../shared/grpc/generated/lts/v1/CancelJobResponse.js';
 import type { SubmitResult__Output } from '../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import type { Instance__Output } from '../../shared/grpc/generated/lts/v1/Instance.js';
@@ -161,8 +161,8 @@ export class JobClient {
 
   /**
    * Submits one job. Resolves when it is durable: ACCEPTED, DUPLICATE_IGNORED, REPLACED, or STORED_LOCALLY on this disk.
-   * Throws LtsError when it is refused, or with NO_TRACKER or DEADLINE_PASSED when there is no FailStore: its outcome is
-   * then not known, and the same `instance_id` may be sent again.
+   * Throws LtsError otherwise. If its `mayBeStored` is true, the outcome is unknown and the job may run: send it again
+   * with `instance_id: error.instanceId`.
    */
   async submit(job: NewJob): Promise<SubmittedJob> {
     this.#requireOpen();
@@ -171,14 +171,13 @@ export class JobClient {
     if (!this.#parts.submitter.hasRoom) await this.#parts.submitter.whenRoom();
     this.#parts.submitter.submit(pending);
     const [result] = (await list.all()) as [SubmittedJob];
-    if (result.outcome !== 'SUBMIT_OUTCOME_REJECTED') return result;
-    throw new LtsError(result.reason as Reason, `${result.message} (instance_id ${pending.instanceId})`);
+    return requireAccepted(result, ` (instance_id ${pending.instanceId})`);
   }
 
   /**
    * Submits any number of jobs; gives one result per job in their order. Throws only when the client is closed: a job
-   * that is refused, here or by the scheduler, has the outcome REJECTED with its reason. Waits while too many are on
-   * their way.
+   * that is not confirmed has the outcome REJECTED with its reason. With `may_be_stored` it may run all the same: send
+   * it again with its `instance_id`. Waits while too many are on their way.
    */
   async submitMany(jobs: readonly NewJob[]): Promise<SubmittedJob[]> {
     this.#requireOpen();
@@ -234,7 +233,10 @@ export class JobClient {
     return readInstance(this.#parts, checkJobName(name));
   }
 
-  /** Returns a page of runs, newest first, without payloads. A page may be short although there is a next one. */
+  /**
+   * Returns a page of runs, newest first. Without `with_jobs`, their jobs have no payloads, parameters and options, and
+   * `job_incomplete` says so. A page may be short although there is a next one.
+   */
   async list(filter: JobFilter = {}): Promise<ListInstancesResponse__Output> {
     this.#requireOpen();
     const request = checkJobFilter(filter);

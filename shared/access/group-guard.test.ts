@@ -177,7 +177,11 @@ it('shows payloads only to those who may inspect jobs, also when a gateway passe
   for (const roles of [['inspect'], ['read', 'inspect:billing'], ['operate'], ['submit:billing']])
     expect(await call(roles, path, request, reply)).toEqual(reply);
   const hidden = {
-    instance: { job: { node_group: 'billing', payload: Buffer.alloc(0), ext_params: {} }, message: 'done' },
+    instance: {
+      job: { node_group: 'billing', payload: Buffer.alloc(0), ext_params: {} },
+      job_incomplete: true,
+      message: 'done',
+    },
   };
   for (const roles of [['read'], ['read', 'inspect:etl-*']])
     expect(await call(roles, path, request, reply)).toEqual(hidden);

@@ -202,7 +202,7 @@ function withoutHidden(reply: Message, readable: GroupSet): Message {
     const { job } = row as { job?: Message | null };
     if (!job || readable.has(textIn(job, 'node_group'))) return row;
     const isMarked = textIn(row, 'state').startsWith('SCHEDULE_STATE_') && hasPayloads(job);
-    return { ...row, job: withoutPayloads(job), ...(isMarked && { payloads_hidden: true }) };
+    return { ...row, job: withoutPayloads(job), job_incomplete: true, ...(isMarked && { payloads_hidden: true }) };
   };
   const shown = Object.entries(reply).map(([name, value]) => [
     name,

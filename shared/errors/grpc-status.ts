@@ -8,6 +8,10 @@ import { type Reason, reasons } from './reasons.js';
 export const reasonKey = 'lts-reason';
 /** Trailing metadata with the owner's host:port, with NOT_OWNER. */
 export const ownerKey = 'lts-owner';
+/** Trailing metadata of a submit whose outcome is unknown. */
+export const mayBeStoredKey = 'lts-may-be-stored';
+/** Trailing metadata with the id of a job whose outcome is unknown. */
+const instanceIdKey = 'lts-instance-id';
 
 /** Trailing metadata with the time to wait before the next try. gRPC clients that retry by themselves follow it. */
 const waitKey = 'grpc-retry-pushback-ms';
@@ -19,6 +23,8 @@ export function toGrpcStatus(error: unknown, onUnknown: (error: unknown, correla
   metadata.set(reasonKey, known.reason);
   if (known.owner !== undefined && known.owner !== '') metadata.set(ownerKey, known.owner);
   if (known.retryAfterMs !== undefined) metadata.set(waitKey, String(known.retryAfterMs));
+  if (known.mayBeStored) metadata.set(mayBeStoredKey, 'true');
+  if (known.mayBeStored && known.instanceId !== undefined) metadata.set(instanceIdKey, known.instanceId);
   let details = known.message;
   if (known.reason === 'INTERNAL') {
     const correlationId = randomUUID();
@@ -51,6 +57,7 @@ export function fromGrpcError(error: unknown): LtsError {
   if (proxied !== undefined) return proxied;
   const reason = named !== undefined && named in reasons ? (named as Reason) : reasonOfCode(call.code);
   const owner = call.metadata?.get(ownerKey)[0]?.toString();
+  const instanceId = call.metadata?.get(instanceIdKey)[0]?.toString();
   const unknownCall = named === undefined ? missingMethod.exec(call.details ?? '')?.[1] : undefined;
   const message =
     unknownCall === undefined
@@ -58,6 +65,8 @@ export function fromGrpcError(error: unknown): LtsError {
       : `the server does not know ${unknownCall}: its version is older than that of the caller, or it is another service; update it, or check the address`;
   return new LtsError(reason, message, {
     cause: error,
+    mayBeStored: (call.metadata?.get(mayBeStoredKey).length ?? 0) > 0,
+    ...(instanceId === undefined ? {} : { instanceId }),
     ...(owner === undefined ? {} : { owner }),
   });
 }

@@ -8,6 +8,10 @@ export interface LtsErrorOptions {
   owner?: string;
   /** How long the caller should wait before it calls again. */
   retryAfterMs?: number;
+  /** A submit whose outcome is unknown. */
+  mayBeStored?: boolean;
+  /** Id of the submitted job. */
+  instanceId?: string;
 }
 
 /** The one error family. The message names what was wrong, with the value, and what to do next. */
@@ -15,6 +19,10 @@ export class LtsError extends Error {
   readonly reason: Reason;
   readonly owner: string | undefined;
   readonly retryAfterMs: number | undefined;
+  /** After a submit: the job may be stored and run. Send it again with `instanceId`, never with a new id. */
+  readonly mayBeStored: boolean;
+  /** After a submit: the id of the job. */
+  readonly instanceId: string | undefined;
 
   constructor(reason: Reason, message: string, options: LtsErrorOptions = {}) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
@@ -22,6 +30,8 @@ export class LtsError extends Error {
     this.reason = reason;
     this.owner = options.owner;
     this.retryAfterMs = options.retryAfterMs;
+    this.mayBeStored = options.mayBeStored ?? false;
+    this.instanceId = options.instanceId;
   }
 }
 

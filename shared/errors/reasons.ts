@@ -120,3 +120,15 @@ export const reasons = {
 
 /** The name of a reason. */
 export type Reason = keyof typeof reasons;
+
+const passingCodes = new Set([
+  status.UNAVAILABLE,
+  status.DEADLINE_EXCEEDED,
+  status.RESOURCE_EXHAUSTED,
+  status.CANCELLED,
+]);
+
+/** Whether the same request can succeed later. */
+export function mayRepeat(reason: string): boolean {
+  return reason === 'STALE_EPOCH' || (reason in reasons && passingCodes.has(reasons[reason as Reason].code));
+}

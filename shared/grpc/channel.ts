@@ -17,23 +17,28 @@ export function openClient<C>(service: ClientClass<C>, address: string, access?:
   return new service(address, credentialsOf(access), {
     ...clientOptions,
     ...serverCheck(access),
-    ...(agent === undefined ? {} : { 'grpc.primary_user_agent': agent }),
+    ...agentOption(agent),
   });
 }
 
 /** Opens a client for a stream that stays open, on a connection of its own. */
-export function openStreamClient<C>(service: ClientClass<C>, address: string, access?: string): C {
-  return new service(address, credentialsOf(access), { ...ownConnection, ...serverCheck(access) });
+export function openStreamClient<C>(service: ClientClass<C>, address: string, access?: string, agent?: string): C {
+  return new service(address, credentialsOf(access), {
+    ...ownConnection,
+    ...serverCheck(access),
+    ...agentOption(agent),
+  });
 }
 
 /**
- * Opens a client for calls that are passed on: each carries the token of its caller, and this process adds none.
+ * Opens a client on a connection of its own for calls that are passed on: each carries the token of its caller, and
+ * this process adds none.
  *
  * @param access folder with the authorities that are trusted. Undefined means plain text
  */
 export function openPassingClient(address: string, access?: string): Client {
   const channel = access === undefined ? insecure : tlsOnly(access);
-  return new Client(address, channel, { ...clientOptions, ...serverCheck(access) });
+  return new Client(address, channel, { ...ownConnection, ...serverCheck(access) });
 }
 
 /** A server of somebody else, whose name was resolved before. */
@@ -58,6 +63,10 @@ export function openOutsideClient({ host, port, addresses, plainText }: OutsideS
 
 function credentialsOf(access: string | undefined): ChannelCredentials {
   return access === undefined ? insecure : channelAccess(access);
+}
+
+function agentOption(agent: string | undefined): ChannelOptions {
+  return agent === undefined ? {} : { 'grpc.primary_user_agent': agent };
 }
 
 function serverCheck(access: string | undefined): ChannelOptions {

@@ -103,6 +103,8 @@ function writeSubmitResult(w: WireWriter, result: SubmitResult): void {
   w.int32(5, result.code);
   w.text(6, result.existing_instance_id);
   w.text(7, result.owner);
+  w.bool(8, result.may_be_stored);
+  w.bool(9, result.may_repeat);
 }
 
 function readSubmitResult(r: WireReader): SubmitResult__Output {
@@ -114,6 +116,8 @@ function readSubmitResult(r: WireReader): SubmitResult__Output {
     code: r.int32(5),
     existing_instance_id: r.text(6),
     owner: r.name(7),
+    may_be_stored: r.bool(8),
+    may_repeat: r.bool(9),
   };
 }
 
@@ -187,6 +191,8 @@ export const newSubmitResult = (): SubmitResult__Output => ({
   code: 0,
   existing_instance_id: '',
   owner: '',
+  may_be_stored: false,
+  may_repeat: false,
 });
 
 /** A quick codec of a whole message. Undefined means that protobufjs must handle it. */

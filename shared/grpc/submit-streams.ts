@@ -1,9 +1,10 @@
-import type {
-  sendUnaryData,
-  ServerDuplexStream,
-  ServerUnaryCall,
-  StatusObject,
-  UntypedHandleCall,
+import {
+  Metadata,
+  type sendUnaryData,
+  type ServerDuplexStream,
+  type ServerUnaryCall,
+  type StatusObject,
+  type UntypedHandleCall,
 } from '@grpc/grpc-js';
 import { ownerKey, reasonKey } from '../errors/grpc-status.js';
 import { LtsError } from '../errors/lts-error.js';
@@ -62,6 +63,8 @@ export class SubmitStreams {
       call.end();
     };
     this.#open.add(end);
+    // An error without headers before it then tells the client that no batch was read.
+    call.sendMetadata(new Metadata());
     call.on('data', (batch: Batch) => {
       if (++unanswered === mostAtOnce) call.pause();
       const single = {

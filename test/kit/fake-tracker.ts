@@ -36,6 +36,7 @@ export class FakeTracker {
   /** Ids of the jobs that were marked as late from a FailStore. */
   readonly late = new Set<string>();
   readonly cancels: CancelJobRequest__Output[] = [];
+  readonly cancelMetadata: Metadata[] = [];
   readonly receivers = new Set<FakeReceiver>();
   readonly frames: WatchFeedbackRequest__Output[] = [];
   /** Awaited before the stream of a receiver that leaves is closed. */
@@ -74,7 +75,8 @@ export class FakeTracker {
       SubmitJobs: handlers.unary<Raw<SubmitJobsRequest__Output>, SubmitJobsResponse>(async (request) => ({
         results: await this.#submit(request.jobs, request.from_fail_store),
       })) as UntypedHandleCall,
-      CancelJob: handlers.unary<CancelJobRequest__Output, CancelJobResponse>((request) => {
+      CancelJob: handlers.unary<CancelJobRequest__Output, CancelJobResponse>((request, { metadata }) => {
+        this.cancelMetadata.push(metadata);
         this.cancels.push(request);
         return this.onCancel(request);
       }) as UntypedHandleCall,

@@ -226,6 +226,13 @@ export const mutants: readonly Mutant[] = [
     proof: unit('shared/access/group-guard.test.ts', 'needs the groups of all steps'),
   },
   {
+    guard: 'a job whose try had no answer is marked as maybe stored',
+    file: 'services/job-client/submit/send-batch.ts',
+    from: 'if (mayCallHaveStored(error))',
+    to: 'if (false)',
+    proof: unit('services/job-client/submit/unknown-outcome.test.ts', 'a try without an answer'),
+  },
+  {
     guard: 'the run of a follower has an id that follows from the run before it',
     file: `${tracker}/complete/followers.ts`,
     from: 'derivedId(`follower ${taskId} of ${joined.join()}`',

@@ -4,6 +4,7 @@ import type { AttemptOutcome } from '../../services/job-tracker/queue/instance-s
 import type { CommitBatch, Finish, Outcome } from '../../services/job-tracker/queue/queue-store.js';
 import { LimitChecks } from './limit-checks.js';
 import { PlacementChecks } from './placements.js';
+import { RefusalChecks } from './refusal-checks.js';
 import { wrongWorkflows } from './sim-workflows.js';
 import type { Tables } from './store/rows.js';
 
@@ -32,6 +33,7 @@ export class History {
 
   /** By group and token: the process that was master. */
   readonly #masters = new Map<string, string>();
+  readonly refusals = new RefusalChecks((message) => this.violate(1, message));
   readonly limits = new LimitChecks((message) => this.violate(0, message));
   readonly #placements = new PlacementChecks((message) => this.violate(0, message));
 
@@ -149,6 +151,7 @@ export class History {
         this.violate(4, `${by} and ${last.by} both committed to partition ${partition} under epoch ${epoch}`);
       if (last === undefined || epoch >= last.epoch) this.#commits.set(partition, { epoch, by });
     }
+    this.refusals.committed(transitions, outcomes);
     this.limits.committed({ epochs, transitions }, outcomes, tables, now);
     this.#placements.committed({ epochs, transitions }, outcomes, tables);
     for (const [i, outcome] of outcomes.entries()) {

@@ -114,10 +114,14 @@ export class SimClient {
     const sink = {
       settle: (index: number, result: SubmitResult) => this.#settle(jobs[index] as SimJob | SimSchedule, result),
     };
+    const { refusals: checks } = this.#world.history;
+    for (const { id } of jobs) checks.submitted(id);
     const pending = jobs.map((job, index) => fromBytes(job.bytes, sink, index, late));
     sendBatch(this.#parts, pending, callMs).then(
       ({ jobs: unsent }) => {
         this.#sending--;
+        // Without a FailStore, these would be REJECTED now.
+        for (const job of unsent) if (job.mayBeStored !== true) checks.refused(job.instanceId);
         if (unsent.length > 0) this.#sendLater(unsent);
       },
       (error: unknown) => this.#world.history.violate(0, `${this.process.name} could not send: ${String(error)}`),
@@ -141,9 +145,11 @@ export class SimClient {
     );
   }
 
-  #settle(job: SimJob | SimSchedule, { outcome, reason = '', message = '' }: SubmitResult): void {
+  #settle(job: SimJob | SimSchedule, result: SubmitResult): void {
+    const { outcome, reason = '', message = '' } = result;
     this.#world.trace(`answer ${job.id} ${String(outcome)} ${reason}`);
     if (outcome === 'SUBMIT_OUTCOME_REJECTED') {
+      if (result.may_be_stored !== true) this.#world.history.refusals.refused(job.id);
       if (!refusals.has(reason)) this.#world.history.violate(1, `${job.id} was refused: ${reason} ${message}`);
       return;
     }
@@ -191,7 +197,7 @@ export class SimClient {
             network.unary(process, address, methods[name], request, deadline - this.#clock.now(), answer),
         ]),
       ),
-      feedback: { watchFeedback: () => network.call(process, address, methods.watchFeedback) },
+      feedback: { call: () => network.call(process, address, methods.watchFeedback) },
     });
     return { at, closeAll: () => undefined } as unknown as TrackerClients;
   }

@@ -92,7 +92,7 @@ export class SimReceiver {
     this.process = process;
     this.#router = new SimRouter(world.hub, scheduler, process, world.addresses);
     const at = (address: string): object => ({
-      feedback: { watchFeedback: () => network.call(process, address, methods.watchFeedback) },
+      feedback: { call: () => network.call(process, address, methods.watchFeedback) },
     });
     const clients = { at, closeAll: () => undefined } as unknown as TrackerClients;
     this.#member = new GroupMember(world, nodeGroup, {

@@ -6,6 +6,7 @@ import { OwnToken } from '../../../shared/access/own-token.js';
 import { nameAddress } from '../../../shared/access/passed-caller.js';
 import { fromGrpcError } from '../../../shared/errors/grpc-status.js';
 import { openPassingClient } from '../../../shared/grpc/channel.js';
+import { ConnectionPool } from '../../../shared/grpc/connection-pool.js';
 import type { Clock } from '../../../shared/time/clock.js';
 
 /** What a call carries beside its request. */
@@ -26,13 +27,14 @@ export const loginPath = '/lts.v1.UserService/LogIn';
 
 /** Calls the gateway with bytes in and out, in the name of whoever asks the console. */
 export class Gateway {
-  readonly #client: Client;
+  /** Callers may let calls wait, so their number must not be bounded by one connection. */
+  readonly #pool: ConnectionPool<Client>;
   readonly #clock: Clock;
   /** Only says for which browser the console asks. Folders without a token are fine, too. */
   readonly #own: OwnToken | undefined;
 
   constructor(address: string, access: string | undefined, clock: Clock) {
-    this.#client = openPassingClient(address, access);
+    this.#pool = new ConnectionPool(() => openPassingClient(address, access), { keepsIdle: true });
     this.#clock = clock;
     const hasToken = access !== undefined && existsSync(join(access, accessFiles.token));
     this.#own = hasToken ? new OwnToken(access, clock) : undefined;
@@ -54,15 +56,17 @@ export class Gateway {
     const options = { deadline: this.#clock.now() + Math.min(withinMs, longestMs) };
     const same = (bytes: Buffer): Buffer => bytes;
     return new Promise((resolve, reject) => {
-      this.#client.makeUnaryRequest<Buffer, Buffer>(path, same, same, request, metadata, options, (error, response) => {
-        if (error !== null) reject(fromGrpcError(error));
-        else resolve(response ?? Buffer.alloc(0));
-      });
+      this.#pool.call((client) =>
+        client.makeUnaryRequest<Buffer, Buffer>(path, same, same, request, metadata, options, (error, response) => {
+          if (error !== null) reject(fromGrpcError(error));
+          else resolve(response ?? Buffer.alloc(0));
+        }),
+      );
     });
   }
 
   close(): void {
-    this.#client.close();
+    this.#pool.close();
   }
 }
 

@@ -22,21 +22,25 @@ export type UnaryCall<Res> = (
 /**
  * Calls the owner of the group, or any owner when the group is empty: follows NOT_OWNER and tries again elsewhere
  * until the time is up. For calls that may be repeated. Throws LtsError.
+ *
+ * @param heldMs time for which the tracker may hold its answer back, besides `timeoutMs`
  */
 export async function callOwner<Res>(
   { router, clients, clock }: CallParts,
   nodeGroup: string,
   timeoutMs: number,
   send: UnaryCall<Res>,
+  heldMs = 0,
 ): Promise<Res> {
-  const search = new OwnerSearch(router, clock, timeoutMs);
+  const search = new OwnerSearch(router, clock, timeoutMs + heldMs);
   let last = new LtsError('NO_TRACKER', 'no JobTracker is known; start one, or check the addresses');
   for (;;) {
     const address = search.pick(nodeGroup);
     let progress = false;
     if (address !== undefined) {
       try {
-        return await callOnce(clients.at(address), clock.now() + search.tryMs, send);
+        const tryMs = heldMs === 0 ? search.tryMs : Math.max(search.tryMs, heldMs + timeoutMs / 2);
+        return await callOnce(clients.at(address), clock.now() + tryMs, send);
       } catch (error) {
         last = toCallError(error, address, router.advice);
         if (!isPassing(last.reason)) throw last;

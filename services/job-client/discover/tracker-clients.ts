@@ -1,11 +1,12 @@
 import { contract, rawContract } from '../../../shared/grpc/contract.js';
 import type { AdminServiceClient } from '../../../shared/grpc/generated/lts/v1/AdminService.js';
+import type { FeedbackServiceClient } from '../../../shared/grpc/generated/lts/v1/FeedbackService.js';
 import type { JobServiceClient } from '../../../shared/grpc/generated/lts/v1/JobService.js';
 import type { ScheduleServiceClient } from '../../../shared/grpc/generated/lts/v1/ScheduleService.js';
-import { openClient } from '../../../shared/grpc/channel.js';
+import { openClient, openStreamClient } from '../../../shared/grpc/channel.js';
+import { ConnectionPool } from '../../../shared/grpc/connection-pool.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { SubmitStream } from '../submit/submit-stream.js';
-import { FeedbackConnections } from './feedback-connections.js';
 
 /** The clients of one address; those for calls share a connection. */
 export interface ClientsOfTracker {
@@ -14,10 +15,10 @@ export interface ClientsOfTracker {
   /** Submits jobs over `job`. */
   submits: SubmitStream;
   admin: AdminServiceClient;
-  feedback: FeedbackConnections;
+  /** For calls that the tracker holds until a run has ended. */
+  waits: ConnectionPool<AdminServiceClient>;
+  feedback: ConnectionPool<FeedbackServiceClient>;
   schedule: ScheduleServiceClient;
-  /** Whether each call has a token of this process. */
-  hasToken: boolean;
 }
 
 /** Maximum addresses with open clients, more than a cluster has. The least recently used ones are closed. */
@@ -40,6 +41,11 @@ export class TrackerClients {
     this.#agent = agent;
   }
 
+  /** Whether each call has a token of this process. */
+  get hasToken(): boolean {
+    return this.#access !== undefined;
+  }
+
   at(address: string): ClientsOfTracker {
     const known = this.#open.get(address);
     if (known !== undefined) return known;
@@ -49,9 +55,11 @@ export class TrackerClients {
       submits: new SubmitStream(job, this.#clock),
       job,
       admin: openClient(contract.AdminService, address, this.#access, this.#agent),
-      feedback: new FeedbackConnections(address, this.#access),
+      feedback: new ConnectionPool(() => openStreamClient(contract.FeedbackService, address, this.#access)),
+      waits: new ConnectionPool(() => openStreamClient(contract.AdminService, address, this.#access, this.#agent), {
+        keepsIdle: true,
+      }),
       schedule: openClient(contract.ScheduleService, address, this.#access, this.#agent),
-      hasToken: this.#access !== undefined,
     };
     this.#open.set(address, clients);
     return clients;
@@ -65,7 +73,7 @@ export class TrackerClients {
     const clients = this.#open.get(address);
     this.#open.delete(address);
     if (clients === undefined) return;
-    const { job, submits, admin, feedback, schedule } = clients;
-    for (const client of [submits, job, admin, feedback, schedule]) client.close();
+    const { job, submits, admin, waits, feedback, schedule } = clients;
+    for (const client of [submits, job, admin, waits, feedback, schedule]) client.close();
   }
 }

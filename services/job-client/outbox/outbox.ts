@@ -147,7 +147,7 @@ export class Outbox {
       for (const { done } of batch)
         done(
           known.reason === 'INTERNAL'
-            ? new LtsError('STORE_FAILED', 'the FailStore failed; see the log', { cause: error })
+            ? new LtsError('STORE_FAILED', 'the FailStore failed; see the log', { cause: error, mayBeStored: true })
             : known,
         );
       return true;

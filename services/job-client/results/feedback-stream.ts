@@ -118,7 +118,7 @@ export class FeedbackStream {
     this.#retry = undefined;
     if (this.#closed || this.#open !== undefined) return;
     const { clients, hello, onResults, masterToken, clientTime } = this.#parts;
-    const call = clients.at(this.address).feedback.watchFeedback();
+    const call = clients.at(this.address).feedback.call((client) => client.watchFeedback());
     const writer = new StreamWriter<WatchFeedbackRequest>(call, {
       clock: this.#clock,
       onStall: (error) => this.#lost(open, error),

@@ -21,7 +21,7 @@ function bench(answer: (call: Call) => void = (call) => call.emit('error', new E
     queueMicrotask(() => answer(call));
     return call;
   };
-  const clients = { at: () => ({ feedback: { watchFeedback } }) } as unknown as TrackerClients;
+  const clients = { at: () => ({ feedback: { call: watchFeedback } }) } as unknown as TrackerClients;
   const listeners: (() => void)[] = [];
   const router = {
     trackers: ['a:1'],

@@ -37,7 +37,7 @@ export function adminProxy(handlers: Handlers, parts: CallParts): Record<string,
       const handle = proxy.handle(name, method);
       return [
         name,
-        handlers.unary<Buffer, Buffer>((bytes, call) => handle(passedOn(bytes, call))) as UntypedHandleCall,
+        handlers.unary<Buffer, Buffer>((bytes, call) => handle(passedOn(parts, bytes, call))) as UntypedHandleCall,
       ];
     }),
   );

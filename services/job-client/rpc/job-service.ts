@@ -1,8 +1,6 @@
-import { Metadata, type UntypedHandleCall } from '@grpc/grpc-js';
+import type { Metadata, UntypedHandleCall } from '@grpc/grpc-js';
 import { type SubmittedSchedule, submittedSchedules } from '../../../shared/access/schedule-submits.js';
-import { passCaller } from '../../../shared/access/passed-caller.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
-import { type Reason, reasons } from '../../../shared/errors/reasons.js';
 import type { Raw } from '../../../shared/grpc/contract.js';
 import type { ChangeWorkflowRequest__Output } from '../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.js';
 import type { ChangeWorkflowResponse } from '../../../shared/grpc/generated/lts/v1/ChangeWorkflowResponse.js';
@@ -17,6 +15,7 @@ import type { SubmitJobResponse } from '../../../shared/grpc/generated/lts/v1/Su
 import type { SubmitJobsRequest__Output } from '../../../shared/grpc/generated/lts/v1/SubmitJobsRequest.js';
 import type { SubmitJobsResponse } from '../../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
+import { requireAccepted } from '../../../shared/grpc/submit-refusal.js';
 import type { SubmitStreams } from '../../../shared/grpc/submit-streams.js';
 import type { Handlers, IncomingCall } from '../../../shared/grpc/handlers.js';
 import type { ClientParts } from '../wire-client.js';
@@ -25,6 +24,7 @@ import { stepWithinMs } from '../submit/canceller.js';
 import { fromBytes } from '../submit/pending-job.js';
 import { retryStep } from '../submit/retry-step.js';
 import { refusedValue, ResultList } from '../submit/submitter.js';
+import { passedMetadata } from './pass-through.js';
 
 const maxJobs = 1_000;
 
@@ -53,9 +53,10 @@ export function jobService(
     noteSchedules(submittedSchedules(call, jobs, results));
     return results;
   };
+  const metadataOf = (call: IncomingCall): Metadata => passedMetadata(call, parts.clients.hasToken);
   return {
     SubmitJob: handlers.unary<Raw<SubmitJobRequest__Output>, SubmitJobResponse>(async ({ job }, call) => ({
-      result: taken((await submit([job], false, call))[0] ?? {}),
+      result: requireAccepted((await submit([job], false, call))[0] ?? {}),
     })) as UntypedHandleCall,
     SubmitJobs: handlers.unary<Raw<SubmitJobsRequest__Output>, SubmitJobsResponse>(
       async ({ jobs, from_fail_store: late }, call) => ({ results: await submit(jobs, late, call) }),
@@ -63,35 +64,21 @@ export function jobService(
     SubmitStream: streams.handler(handlers, submit),
     CancelJob: handlers.unary<CancelJobRequest__Output, CancelJobResponse>((request, call) => {
       accepting();
-      return parts.canceller.cancel(request, callerIn(call));
+      return parts.canceller.cancel(request, metadataOf(call));
     }) as UntypedHandleCall,
     CancelJobs: handlers.unary<CancelJobsRequest__Output, CancelJobsResponse>((request, call) => {
       accepting();
-      return parts.canceller.cancelMany(request, callerIn(call));
+      return parts.canceller.cancelMany(request, metadataOf(call));
     }) as UntypedHandleCall,
     ChangeWorkflow: handlers.unary<ChangeWorkflowRequest__Output, ChangeWorkflowResponse>((request, call) => {
       accepting();
       return callOwner(parts, request.node_group, stepWithinMs, (clients, options, done) =>
-        clients.job.changeWorkflow(request, callerIn(call), options, done),
+        clients.job.changeWorkflow(request, metadataOf(call), options, done),
       );
     }) as UntypedHandleCall,
     RetryJobs: handlers.unary<RetryJobsRequest__Output, RetryJobsResponse>((request, call) => {
       accepting();
-      return retryStep(parts, request, callerIn(call));
+      return retryStep(parts, request, metadataOf(call));
     }) as UntypedHandleCall,
   };
-}
-
-/** Names the caller to the tracker, for its audit. */
-function callerIn(call: IncomingCall): Metadata {
-  const metadata = new Metadata();
-  passCaller(metadata, call);
-  return metadata;
-}
-
-/** A refusal of a single job becomes the error of the call. */
-function taken(result: SubmitResult): SubmitResult {
-  if (result.outcome !== 'SUBMIT_OUTCOME_REJECTED') return result;
-  const reason = (result.reason ?? '') in reasons ? (result.reason as Reason) : 'INTERNAL';
-  throw new LtsError(reason, result.message ?? '');
 }

@@ -1,4 +1,4 @@
-import type { Client, Metadata, MethodDefinition, ServiceDefinition } from '@grpc/grpc-js';
+import type { Client, ClientUnaryCall, Metadata, MethodDefinition, ServiceDefinition } from '@grpc/grpc-js';
 import { passCaller } from '../../../shared/access/passed-caller.js';
 import type { IncomingCall } from '../../../shared/grpc/handlers.js';
 import { type CallParts, callOwner, type UnaryCall } from '../discover/call-owner.js';
@@ -16,16 +16,28 @@ export interface PassedCall {
 }
 
 const timeoutMs = 5_000;
+/** Maximum of GetInstanceRequest.wait. */
+const maxWaitMs = 10_000;
 /** These describe the connection of the caller, not its call. */
 const ofConnection = /^(:|grpc-|(host|te|content-type|content-length|connection|user-agent)$)/;
 const same = (bytes: Buffer): Buffer => bytes;
 
-/** A call of the gateway's caller as it is passed on, with the caller's name. */
-export function passedOn(bytes: Buffer, call: IncomingCall): PassedCall {
+/**
+ * Returns the metadata with which a call is passed on, with the caller's name.
+ *
+ * @param hasToken whether the gateway calls with a token of its own. It has then checked that of its caller
+ */
+export function passedMetadata(call: IncomingCall, hasToken: boolean): Metadata {
   const metadata = call.metadata.clone();
   for (const name of Object.keys(metadata.getMap())) if (ofConnection.test(name)) metadata.remove(name);
+  if (hasToken) metadata.remove('authorization');
   passCaller(metadata, call);
-  return { bytes, metadata };
+  return metadata;
+}
+
+/** A call of the gateway's caller as it is passed on. */
+export function passedOn(parts: CallParts, bytes: Buffer, call: IncomingCall): PassedCall {
+  return { bytes, metadata: passedMetadata(call, parts.clients.hasToken) };
 }
 
 /** The methods of a service, by name. */
@@ -46,19 +58,20 @@ export function withBytes(methods: Record<string, AnyMethod>): ServiceDefinition
   ) as unknown as ServiceDefinition;
 }
 
-/** The same call with this method at a tracker. */
-export function callWith(method: AnyMethod, { bytes, metadata }: PassedCall): UnaryCall<Buffer> {
-  const passed = metadata.clone();
+/** The same call with this method at a tracker. `isHeld`: the tracker holds its answer back. */
+export function callWith(method: AnyMethod, { bytes, metadata }: PassedCall, isHeld = false): UnaryCall<Buffer> {
   return (clients, options, answer) => {
-    // The gateway has checked the token of its caller, and calls with its own.
-    if (clients.hasToken) passed.remove('authorization');
-    // Which of the clients does not matter: they share the connection, and the path names the service.
-    return (clients.admin as Client).makeUnaryRequest(method.path, same, same, bytes, passed, options, answer);
+    const start = (client: Client): ClientUnaryCall =>
+      client.makeUnaryRequest(method.path, same, same, bytes, metadata.clone(), options, answer);
+    // Any client of a connection will do, since the path names the service.
+    return isHeld ? clients.waits.call(start) : start(clients.admin);
   };
 }
 
 /** Calls the owner of the requested group, or any owner if the request names none. */
 export function passToOwner(parts: CallParts, method: AnyMethod, call: PassedCall): Promise<Buffer> {
-  const { node_group: nodeGroup = '' } = method.requestDeserialize(call.bytes) as { node_group?: string };
-  return callOwner(parts, nodeGroup, timeoutMs, callWith(method, call));
+  const request = method.requestDeserialize(call.bytes) as { node_group?: string; wait?: number };
+  // The tracker refuses a wait outside these bounds.
+  const heldMs = Math.min(Math.max(request.wait ?? 0, 0), maxWaitMs);
+  return callOwner(parts, request.node_group ?? '', timeoutMs, callWith(method, call, heldMs > 0), heldMs);
 }

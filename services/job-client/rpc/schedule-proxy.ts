@@ -18,7 +18,7 @@ export function scheduleProxy(handlers: Handlers, parts: CallParts): Record<stri
       return [
         name,
         handlers.unary<Buffer, Buffer>((bytes, call) =>
-          passToOwner(parts, method, passedOn(ready(method, bytes), call)),
+          passToOwner(parts, method, passedOn(parts, ready(method, bytes), call)),
         ) as UntypedHandleCall,
       ];
     }),

@@ -15,7 +15,7 @@ export function statisticsProxy(handlers: Handlers, parts: CallParts): Record<st
     Object.entries(methods).map(([name, method]) => [
       name,
       handlers.unary<Buffer, Buffer>((bytes, call) =>
-        passToOwner(parts, method, passedOn(bytes, call)),
+        passToOwner(parts, method, passedOn(parts, bytes, call)),
       ) as UntypedHandleCall,
     ]),
   );

@@ -20,7 +20,7 @@ export function userProxy(handlers: Handlers, parts: CallParts): Record<string, 
       handlers.unary<Buffer, Buffer>((bytes, call) => {
         const { name = '' } = definition.requestDeserialize(bytes) as { name?: string };
         // All tries with one name go to one tracker, which counts them.
-        return callOwner(parts, name, withinMs, callWith(definition, passedOn(bytes, call)));
+        return callOwner(parts, name, withinMs, callWith(definition, passedOn(parts, bytes, call)));
       }) as UntypedHandleCall,
     ]),
   );

@@ -86,7 +86,7 @@ export class Schedules {
     return schedule;
   }
 
-  /** Returns a page of schedules, by group and task, without payloads. */
+  /** Returns a page of schedules, by group and task. Their jobs are complete only with `with_jobs`. */
   async list(filter: ScheduleFilter = {}): Promise<ListSchedulesResponse__Output> {
     const request = checkScheduleList(filter);
     const page = await this.#call<ListSchedulesResponse__Output>(request.node_group ?? '', (client, options, done) =>

@@ -19,6 +19,8 @@ export interface PendingJob {
   readonly index: number;
   /** The job comes from a FailStore and must not replace later submissions. */
   readonly late: boolean;
+  /** Set for good once a try has ended without a sure answer. */
+  mayBeStored?: true;
 }
 
 /** A checked job of this language, made into bytes. Throws INVALID_ARGUMENT. */

@@ -1,14 +1,15 @@
 import { status } from '@grpc/grpc-js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
-import { type Reason, reasons } from '../../../shared/errors/reasons.js';
+import { mayRepeat, type Reason, reasons } from '../../../shared/errors/reasons.js';
 import type { SubmitJobsResponse__Output } from '../../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';
 import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
+import { rejectedResult } from '../../../shared/grpc/submit-refusal.js';
 import type { CallParts } from '../discover/call-owner.js';
 import { isPassing, OwnerSearch, toCallError } from '../discover/owner-search.js';
-import { localResult } from './local-result.js';
 import type { PendingJob } from './pending-job.js';
+import { mayCallHaveStored, mayResultBeStored } from './unknown-outcome.js';
 
-/** Jobs that nobody took in time; whether one of them was taken after all is not known. */
+/** Jobs that nobody took in time; those with `mayBeStored` may have been taken after all. */
 export interface Unsent {
   jobs: PendingJob[];
   /** The last thing that was heard. */
@@ -33,15 +34,9 @@ interface Left {
   why?: LtsError;
 }
 
-/** The answer for a job that is refused. */
+/** Makes the answer for a job that is not confirmed. */
 export function rejected(job: PendingJob, error: LtsError): SubmitResult__Output {
-  return localResult({
-    instance_id: job.instanceId,
-    outcome: 'SUBMIT_OUTCOME_REJECTED',
-    reason: error.reason,
-    message: error.message,
-    code: reasons[error.reason].code,
-  });
+  return rejectedResult(job.instanceId, error, job.mayBeStored === true || error.mayBeStored);
 }
 
 /**
@@ -88,6 +83,7 @@ async function sendTo(parts: CallParts, search: OwnerSearch, address: string, jo
     if (response.results.length !== jobs.length)
       throw new LtsError('INTERNAL', `${address} returned ${response.results.length} results for ${jobs.length} jobs`);
   } catch (error) {
+    if (mayCallHaveStored(error)) for (const job of jobs) job.mayBeStored = true;
     return onCallError(parts, search, address, jobs, toCallError(error, address, parts.router.advice));
   }
   return onAnswer(search, address, jobs, response);
@@ -147,11 +143,16 @@ function onAnswer(
   response.results.forEach((result, at) => {
     const job = jobs[at];
     if (job === undefined) return;
+    if (mayResultBeStored(result)) job.mayBeStored = true;
     const again =
       result.outcome === 'SUBMIT_OUTCOME_NOT_OWNER' ||
       (result.outcome === 'SUBMIT_OUTCOME_REJECTED' && isPassing(result.reason));
     if (!again) {
       if (result.instance_id === '') result.instance_id = job.instanceId;
+      if (result.outcome === 'SUBMIT_OUTCOME_REJECTED') {
+        result.may_be_stored = job.mayBeStored === true;
+        result.may_repeat ||= mayRepeat(result.reason);
+      }
       job.sink.settle(job.index, result);
       return;
     }

@@ -1,5 +1,5 @@
 import { type ClientDuplexStream, Metadata, status, type StatusObject } from '@grpc/grpc-js';
-import { ownerKey, reasonKey } from '../../../shared/errors/grpc-status.js';
+import { mayBeStoredKey, ownerKey, reasonKey } from '../../../shared/errors/grpc-status.js';
 import type { Raw } from '../../../shared/grpc/contract.js';
 import type { JobServiceClient } from '../../../shared/grpc/generated/lts/v1/JobService.js';
 import type { SubmitStreamRequest } from '../../../shared/grpc/generated/lts/v1/SubmitStreamRequest.js';
@@ -99,6 +99,8 @@ export class SubmitStream {
   #start(now: number): Open {
     const call = this.#client.submitStream();
     const open: Open = { call, waiting: new Map(), openedAt: now, usedAt: now };
+    let isServed = false;
+    call.on('metadata', () => (isServed = true));
     call.on('data', (reply: SubmitStreamResponse__Output) => settle(open, reply));
     const fail = (why: StatusObject): void => {
       if (this.#open === open) this.#open = undefined;
@@ -110,7 +112,11 @@ export class SubmitStream {
     };
     // The last replies may come after the status, but before the end.
     call.on('end', () => fail(statusOf(status.UNAVAILABLE, 'the node ended the stream')));
-    call.on('error', fail);
+    call.on('error', (why: StatusObject) => {
+      // The reason for which a served stream ends, such as a revoked token, says nothing about its batches.
+      if (isServed) why.metadata.set(mayBeStoredKey, 'true');
+      fail(why);
+    });
     this.#endWhenIdle(open);
     return open;
   }

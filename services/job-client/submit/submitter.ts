@@ -1,10 +1,9 @@
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
-import { reasons } from '../../../shared/errors/reasons.js';
 import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
+import { rejectedResult } from '../../../shared/grpc/submit-refusal.js';
 import type { CallParts } from '../discover/call-owner.js';
 import type { Outbox } from '../outbox/outbox.js';
 import { Batcher } from './batcher.js';
-import { localResult } from './local-result.js';
 import type { PendingJob, ResultSink } from './pending-job.js';
 import { rejected, sendBatch } from './send-batch.js';
 
@@ -105,7 +104,7 @@ export class Submitter {
       if (unsent.jobs.length > 0 && outbox !== undefined) outbox.addUnsent(unsent.jobs);
       else for (const job of unsent.jobs) job.sink.settle(job.index, rejected(job, unsent.why));
     } catch (error) {
-      for (const job of jobs) job.sink.settle(job.index, rejected(job, toLtsError(error)));
+      for (const job of jobs) job.sink.settle(job.index, rejectedResult(job.instanceId, toLtsError(error), true));
     } finally {
       this.#jobs -= jobs.length;
       for (const job of jobs) this.#bytes -= job.bytes.length;
@@ -144,6 +143,5 @@ export class ResultList implements ResultSink {
 
 /** The answer for a job that did not pass the check. */
 export function refusedValue(error: unknown): SubmitResult__Output {
-  const { reason, message } = toLtsError(error);
-  return localResult({ outcome: 'SUBMIT_OUTCOME_REJECTED', reason, message, code: reasons[reason].code });
+  return rejectedResult('', toLtsError(error));
 }

@@ -1,20 +1,18 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
-import { reasons } from '../../../shared/errors/reasons.js';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
+import { rejectedResult } from '../../../shared/grpc/submit-refusal.js';
+import { CommitFailed } from '../queue/commit-failed.js';
 import type { AdmitOutcome, EnrollOutcome } from '../queue/queue-store.js';
 import { forgottenId } from './check-id.js';
 
 /** Makes the answer for a job that was not accepted. */
 export function refusal(id: string, error: LtsError): SubmitResult {
   const shown = error.reason === 'INTERNAL' ? 'internal error; see the log of the tracker' : error.message;
-  return {
-    instance_id: id,
-    outcome: error.reason === 'NOT_OWNER' ? 'SUBMIT_OUTCOME_NOT_OWNER' : 'SUBMIT_OUTCOME_REJECTED',
-    reason: error.reason,
-    message: shown,
-    code: reasons[error.reason].code,
-    owner: error.owner ?? '',
-  };
+  const mayBeStored = error instanceof CommitFailed ? !error.rolledBack : error.reason === 'INTERNAL';
+  const result = rejectedResult(id, { reason: error.reason, message: shown }, mayBeStored);
+  return error.reason === 'NOT_OWNER'
+    ? { ...result, outcome: 'SUBMIT_OUTCOME_NOT_OWNER', owner: error.owner ?? '' }
+    : result;
 }
 
 /** Makes the answer for a job that reached the store. */

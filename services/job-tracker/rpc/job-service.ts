@@ -1,7 +1,5 @@
 import type { UntypedHandleCall } from '@grpc/grpc-js';
 import { submittedSchedules } from '../../../shared/access/schedule-submits.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { type Reason, reasons } from '../../../shared/errors/reasons.js';
 import type { Raw } from '../../../shared/grpc/contract.js';
 import type { ChangeWorkflowRequest__Output } from '../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.js';
 import type { ChangeWorkflowResponse } from '../../../shared/grpc/generated/lts/v1/ChangeWorkflowResponse.js';
@@ -16,6 +14,7 @@ import type { SubmitJobResponse } from '../../../shared/grpc/generated/lts/v1/Su
 import type { SubmitJobsRequest__Output } from '../../../shared/grpc/generated/lts/v1/SubmitJobsRequest.js';
 import type { SubmitJobsResponse } from '../../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
+import { requireAccepted } from '../../../shared/grpc/submit-refusal.js';
 import type { SubmitStreams } from '../../../shared/grpc/submit-streams.js';
 import type { Handlers, IncomingCall } from '../../../shared/grpc/handlers.js';
 import type { AuditTrail } from '../audit/audit-trail.js';
@@ -51,7 +50,7 @@ export function jobService(handlers: Handlers, parts: JobParts): Record<string, 
   return {
     SubmitJob: handlers.unary<Raw<SubmitJobRequest__Output>, SubmitJobResponse>(async ({ job }, call) => {
       const [result] = await submit([job], false, call);
-      return { result: taken(result as SubmitResult) };
+      return { result: requireAccepted(result as SubmitResult) };
     }) as UntypedHandleCall,
     SubmitJobs: handlers.unary<Raw<SubmitJobsRequest__Output>, SubmitJobsResponse>(
       async ({ jobs, from_fail_store: late }, call) => ({ results: await submit(jobs, late, call) }),
@@ -82,11 +81,4 @@ export function jobService(handlers: Handlers, parts: JobParts): Record<string, 
       };
     }) as UntypedHandleCall,
   };
-}
-
-/** A refusal of a single job becomes the error of the call. */
-function taken(result: SubmitResult): SubmitResult {
-  if ((result.code ?? 0) === 0) return result;
-  const reason = (result.reason ?? '') in reasons ? (result.reason as Reason) : 'INTERNAL';
-  throw new LtsError(reason, result.message ?? '', { owner: result.owner ?? '' });
 }

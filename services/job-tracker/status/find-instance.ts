@@ -32,7 +32,10 @@ export async function getInstance(parts: FindParts, request: GetInstanceRequest_
   const row = await findEnded(parts, request);
   const retry = row.endedAt > 0 ? await store.findInstance({ id: retryIdOf(row) }) : undefined;
   const instance = toInstance(row, groups);
-  if (request.without_payload && instance.job) instance.job = { ...instance.job, payload: Buffer.alloc(0) };
+  if (request.without_payload && instance.job) {
+    instance.job = { ...instance.job, payload: Buffer.alloc(0) };
+    instance.job_incomplete = true;
+  }
   return { instance: { ...instance, retried_as: retry?.id ?? '' } };
 }
 

@@ -24,6 +24,7 @@ export function toInstance(row: InstanceRow, groups: OwnedGroups): Instance {
       row.job === undefined || row.job.length === 0
         ? { task_id: row.taskId, node_group: row.nodeGroup, type: row.type, priority: row.priority }
         : withoutSecrets(decodeJob(row.job)),
+    job_incomplete: row.job === undefined || row.job.length === 0,
     state: `INSTANCE_STATE_${row.state}`,
     created_at: row.createdAt,
     // A held run has no due time, so its scheduled time is shown.

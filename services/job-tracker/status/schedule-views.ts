@@ -19,6 +19,7 @@ export function toSchedule(row: ScheduleRow, nextTimes: number[] = []): Schedule
       job === undefined
         ? { task_id: taskId, node_group: nodeGroup, type, priority, ...firing(plan) }
         : withoutSecrets(decodeJob(job)),
+    job_incomplete: job === undefined,
     state: `SCHEDULE_STATE_${row.state}`,
     next_fire_time: row.nextAt ?? 0,
     last_fire_time: row.lastAt ?? 0,

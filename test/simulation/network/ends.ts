@@ -94,6 +94,9 @@ export class ServerEnd extends EventEmitter {
     this.on('error', (error: StatusObject) => this.#finish(error));
   }
 
+  /** Headers are not simulated. */
+  sendMetadata(): void {}
+
   getPeer(): string {
     return this.#peer;
   }

@@ -1,0 +1,33 @@
+import { LtsError } from '../errors/lts-error.js';
+import { mayRepeat, type Reason, reasons } from '../errors/reasons.js';
+import type { SubmitResult, SubmitResult__Output } from './generated/lts/v1/SubmitResult.js';
+import { newSubmitResult } from './hot-codecs.js';
+
+/** Makes the answer REJECTED. */
+export function rejectedResult(
+  instanceId: string,
+  { reason, message }: Pick<LtsError, 'reason' | 'message'>,
+  mayBeStored = false,
+): SubmitResult__Output {
+  return {
+    ...newSubmitResult(),
+    instance_id: instanceId,
+    outcome: 'SUBMIT_OUTCOME_REJECTED',
+    reason,
+    message,
+    code: reasons[reason].code,
+    may_be_stored: mayBeStored,
+    may_repeat: mayRepeat(reason),
+  };
+}
+
+/** Returns the answer for a single job, or throws it if it is a refusal. */
+export function requireAccepted<T extends SubmitResult>(result: T, suffix = ''): T {
+  const { outcome, reason = '', message = '', owner = '', instance_id: instanceId = '' } = result;
+  if (outcome !== 'SUBMIT_OUTCOME_REJECTED' && outcome !== 'SUBMIT_OUTCOME_NOT_OWNER') return result;
+  throw new LtsError(reason in reasons ? (reason as Reason) : 'INTERNAL', `${message}${suffix}`, {
+    mayBeStored: result.may_be_stored === true,
+    ...(owner === '' ? {} : { owner }),
+    ...(instanceId === '' ? {} : { instanceId }),
+  });
+}
