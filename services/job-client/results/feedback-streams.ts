@@ -36,11 +36,11 @@ export class FeedbackStreams {
     const { router } = this.#parts;
     const live = new Set(router.live);
     const known = `${router.mapVersion} ${router.connected}`;
-    const shouldLog = known !== this.#known;
+    const hasChanged = known !== this.#known;
     this.#known = known;
     for (const [address, stream] of this.#streams) {
       if (live.has(address)) {
-        if (shouldLog) stream.hurry();
+        if (hasChanged) stream.hurry();
       } else {
         void stream.close();
         this.#streams.delete(address);

@@ -25,11 +25,11 @@ export class DiskGuard {
   /** Takes the newest figure and returns whether new jobs are refused since or accepted again. */
   note({ freeBytes }: StoreHealth): boolean {
     const low = freeBytes !== undefined && freeBytes < this.#reserveBytes;
-    const shouldLog = low !== this.isLow;
-    if (shouldLog)
+    const hasChanged = low !== this.isLow;
+    if (hasChanged)
       this.#log.warn(low ? 'store.disk_low' : 'store.disk_ok', { freeBytes, reserveBytes: this.#reserveBytes });
     this.#lowBytes = low ? freeBytes : undefined;
-    return shouldLog;
+    return hasChanged;
   }
 
   /** Throws DISK_LOW while new jobs are refused. */

@@ -27,8 +27,8 @@ export class StreamCredits {
 
   /** Nothing is taken any more, whatever was granted. False: that was said before. */
   close(): boolean {
-    const shouldLog = !this.#closed;
+    const wasOpen = !this.#closed;
     this.#closed = true;
-    return shouldLog;
+    return wasOpen;
   }
 }
