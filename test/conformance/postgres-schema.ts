@@ -6,6 +6,7 @@ const relations = `
     CASE WHEN relispartition THEN 'other rows of ' || (SELECT inhparent::regclass FROM pg_inherits WHERE inhrelid = c.oid) END,
     CASE WHEN relkind = 'p' THEN 'by ' || pg_get_partkeydef(c.oid) END,
     CASE WHEN relpersistence <> 'p' THEN 'not logged' END,
+    CASE WHEN relreplident = 'f' THEN 'replica identity full' END,
     array_to_string(reloptions, ', ')) AS options
   FROM pg_class c
   WHERE relnamespace = 'lts'::regnamespace AND relkind IN ('r', 'p', 'c') AND (NOT relispartition OR pg_get_expr(relpartbound, c.oid) = 'DEFAULT')`;

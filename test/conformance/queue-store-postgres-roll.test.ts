@@ -105,6 +105,16 @@ it('repeats a change of the schema after a deadlock with a commit', async () => 
   await commit.end();
 });
 
+it('can delete from every table under a publication of all tables', async () => {
+  const bench = await server.prepared();
+  onTestFinished(() => bench.destroy());
+  await bench.expect(Date.now(), Date.now() + 60_000);
+  await bench.sql('CREATE PUBLICATION capture FOR ALL TABLES');
+  const tables = await bench.sql<{ name: string }>(`SELECT tablename AS name FROM pg_tables WHERE schemaname = 'lts'`);
+  expect(tables.length).toBeGreaterThan(30);
+  await bench.sql(tables.map(({ name }) => `DELETE FROM lts.${name} WHERE ctid = '(0,0)';`).join('\n'));
+});
+
 it('has the schema of schema.txt in a new store and in those of former releases', async () => {
   const fresh = await server.prepared();
   onTestFinished(() => fresh.destroy());
