@@ -101,7 +101,8 @@ async function hasSpacedHeader(path: string, { delimiter, hasSeparatorLine }: Cs
 /** Where the row begins that follows this line: empty ones belong to none. */
 async function firstAfter(path: string, line: number): Promise<string> {
   for await (const { number } of linesOf(path)) if (number > line) return `line ${number}`;
-  return 'the last line';
+  // Lines that end in CR alone are lines only for the parser.
+  return `line ${line + 1}`;
 }
 
 async function* textOf(path: string, withoutFirst: boolean): AsyncGenerator<string> {

@@ -119,7 +119,9 @@ function withPayloadsOfSteps(fields: Omit<PayloadForms, 'payload'>): Omit<Payloa
 }
 
 /** Converts the given form of the payload to bytes, also in the steps of a workflow. Throws INVALID_ARGUMENT. */
-function withPayload({ payload, payload_text: text, payload_json: json, ...given }: PayloadForms): object {
+function withPayload({ payload: base64, payload_text: plain, payload_json: json, ...given }: PayloadForms): object {
+  // As for all other fields, null leaves them out; but it is a value of JSON.
+  const [payload, text] = [base64 ?? undefined, plain ?? undefined];
   const fields = withPayloadsOfSteps(given);
   if ([payload, text, json].filter((value) => value !== undefined).length > 1)
     throw new LtsError(

@@ -82,7 +82,7 @@ export class ValueSplitter {
         `the job that begins in line ${this.#begun.line} does not end: the file may have been cut off`,
       );
     if (this.#base === 1 && !this.#isOver)
-      throw new UsageError('the list does not end: the file may have been cut off');
+      throw new UsageError(`the list does not end in line ${this.#line}: the file may have been cut off`);
   }
 
   #end(rest: string): Value {

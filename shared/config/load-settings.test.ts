@@ -176,6 +176,8 @@ describe('loadSettings', () => {
   it('takes a file with a last ---, and refuses one of two documents or above 1 MiB', () => {
     const problems = (text: string): string[] => problemsOf({ env: { LTS_CONFIG: fileWith(text) } });
     expect(problems('---\ngroup: g\n---\n# the end\n')).toEqual([]);
+    expect(problems('# saved with CR\rgroup: g\r')).toEqual([]);
+    expect(problems('a: 1\n'.repeat(100_000))[0]).toContain('line 3334: the file has more than 10,000 names');
     expect(problems('group: g\n---\ngroup: h\n')[0]).toContain('it has several documents');
     expect(problems(`group: g\n#${'x'.repeat(1024 * 1024)}`)[0]).toMatch(/^config: .+ it has more than 1 MiB/);
   });

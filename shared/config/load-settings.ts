@@ -1,9 +1,8 @@
-import { createRequire } from 'node:module';
-import type yaml from 'yaml';
 import { LtsError, messageOf } from '../errors/lts-error.js';
 import { readAtMost } from '../text/read-at-most.js';
 import { readText } from '../text/read-text.js';
 import { didYouMean } from './nearest-name.js';
+import { parseYaml, YamlRefusal } from './parse-yaml.js';
 import {
   type AnySettings,
   envNameOf,
@@ -139,11 +138,7 @@ const maxFileBytes = 1024 * 1024;
 
 /** The one document of a file. Empty ones, as after a last ---, do not count. */
 function parseFile(text: string, schema: 'core' | 'failsafe'): unknown {
-  // Loaded on demand, because it takes a tenth of a command's start.
-  const { parseAllDocuments } = createRequire(import.meta.url)('yaml') as typeof yaml;
-  const documents = [...parseAllDocuments(text, { schema })];
-  const [error] = documents.flatMap(({ errors }) => errors);
-  if (error !== undefined) throw error;
+  const { documents } = parseYaml(text, { maxTokens: 10_000, maxDepth: 20 }, { schema });
   const contents = documents.map((document): unknown => document.toJS()).filter((each) => each !== null && each !== '');
   if (contents.length > 1) throw new Error('it has several documents; remove the lines with ---');
   return contents[0];
@@ -160,7 +155,12 @@ function readFile(file: string, problems: string[]): { values: Entries; typed: E
       return { values: content as Entries, typed: parseFile(text, 'failsafe') as Entries };
     problems.push(`config: ${file} does not hold key: value pairs`);
   } catch (error) {
-    problems.push(`config: ${file} cannot be read: ${messageOf(error).split('\n')[0]}`);
+    const line = error instanceof YamlRefusal ? `line ${error.line}: ` : '';
+    const cause = messageOf(error).replace(
+      /^Excessive alias count.*/,
+      'its aliases repeat a value more than 100 times',
+    );
+    problems.push(`config: ${file} cannot be read: ${line}${cause}`);
   }
   return { values: {}, typed: {} };
 }

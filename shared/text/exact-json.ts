@@ -16,7 +16,7 @@ export class ExactNumber {
 
 /** Doubles hold every number of up to 15 digits whose exponent has up to two. */
 const mayBeRounded = /\d[\d.]{15}|\d[eE][+-]?\d{3}/;
-const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+const escapeQuoteOrNumber = /\\.|"|-?\d[\d.eE+-]*/g;
 /** Begins the strings that stand for numbers while JSON is parsed or written. No input can guess it. */
 const marker = randomUUID();
 const marked = new RegExp(`"${marker}([^"]*)"`, 'g');
@@ -30,9 +30,11 @@ export function isRounded(literal: string): boolean {
 export function parseExactly(json: string, keep = (text: string): unknown => new ExactNumber(text)): unknown {
   const parsed: unknown = JSON.parse(json);
   if (!mayBeRounded.test(json)) return parsed;
-  const withMarks = json.replaceAll(stringOrNumber, (token) =>
-    !token.startsWith('"') && isRounded(token) ? `"${marker}${token}"` : token,
-  );
+  let isInString = false;
+  const withMarks = json.replaceAll(escapeQuoteOrNumber, (token) => {
+    if (token === '"') isInString = !isInString;
+    return !isInString && isRounded(token) ? `"${marker}${token}"` : token;
+  });
   if (withMarks.length === json.length) return parsed;
   return JSON.parse(withMarks, (_name, value: unknown) =>
     typeof value === 'string' && value.startsWith(marker) ? keep(value.slice(marker.length)) : value,

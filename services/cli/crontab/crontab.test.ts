@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { formatInstant } from '../../../shared/schedule/instant.js';
 import { planOf, spreadOf, timetableOf } from '../../../shared/schedule/schedule-plan.js';
+import { warningsOf } from './entry-warnings.js';
 import { jobFromEntry } from './job-from-entry.js';
-import { type Crontab, readCrontab } from './read-crontab.js';
+import { type Crontab, crontabText, readCrontab } from './read-crontab.js';
 
 const place = { group: 'ops', zone: 'UTC', user: '', node: undefined };
 const from = Date.UTC(2026, 0, 1);
@@ -37,11 +38,13 @@ describe('a crontab', () => {
       entries: [
         {
           ...{ line: 6, schedule: '5 0 * * *', user: 'root', command: 'echo "$GREETING" # no comment', input: '' },
+          text: 'echo "$GREETING" # no comment',
           variables: { SHELL: '/bin/bash', GREETING: '  hello ', PLAIN: 'a "b" c' },
         },
         {
           ...{ line: 8, schedule: '0 22 * * 1-5', user: 'joe', command: 'mail -s "10% off" joe' },
-          input: 'Joe,\n\nWhere?\n\n',
+          text: 'mail -s "10\\% off" joe%Joe,%%Where?%',
+          input: 'Joe,\n\nWhere?\n',
           variables: { SHELL: '/bin/bash', GREETING: '', PLAIN: 'a "b" c' },
         },
       ],
@@ -66,7 +69,64 @@ describe('a crontab', () => {
   });
 });
 
+describe('a crontab as people save it', () => {
+  it('may have comments in Latin-1, but no commands', () => {
+    const latin = (text: string): Buffer => Buffer.from(text, 'latin1');
+    expect(readCrontab(crontabText(latin('# für Jörg\n@daily true\n')), false).entries).toMatchObject([{ line: 2 }]);
+    expect(() => crontabText(latin('# für Jörg\n@daily echo Jörg\n'))).toThrow('line 2 is not UTF-8');
+  });
+
+  it('names a no-break space as the cause', () => {
+    expect(readCrontab('0\u00a03 * * * true', false).unread).toMatchObject([
+      { reason: expect.stringContaining('no-break space') },
+    ]);
+  });
+});
+
 describe('an entry of a crontab', () => {
+  // As child_process in do_command.c of cronie reads them.
+  it.each([
+    [String.raw`a \%b`, 'a %b', ''],
+    [String.raw`a \\%b`, String.raw`a \\`, 'b\n'],
+    [String.raw`a \\\%b`, String.raw`a \\%b`, ''],
+    [String.raw`a%b\%c%d\x`, 'a', 'b%c\nd\\x\n'],
+    ['a%', 'a', ''],
+    ['a%b%', 'a', 'b\n'],
+  ])('%s is the command %j with the input %j', (text, command, input) => {
+    expect(readCrontab(`@daily ${text}`, false).entries).toMatchObject([{ command, input }]);
+  });
+
+  it.each([
+    ['0 0 3 * * * /opt/job', 'five time fields, so the command begins with *'],
+    ['0 0 3 ? * MON-FRI /opt/job', 'begins with MON-FRI'],
+    ['0 3 * * * www-data /opt/job', 'www-data is no program on this host; if it is the user'],
+    ['0 3 * * * deploy cd /srv && make', 'import with --system'],
+    ['0 3 * * * tar cf /b/$(date +%F).tar /a', 'the command ends at %'],
+    ['0 3 * * * /opt/job > /dev/null 2>&1 &', 'the final & is left out'],
+    ['0 3 * * * /opt/job\u00a0--all', 'no-break space'],
+    ['MAILTO=ops@example.com\n0 3 * * * /opt/job', 'ops@example.com gets no mail'],
+  ])('%j gets a warning', (text, warning) => {
+    expect(readCrontab(text, false).entries.flatMap(warningsOf)).toEqual([expect.stringContaining(warning)]);
+  });
+
+  it('gets no warning if it is as usual', () => {
+    const commands = [
+      'cd /srv && make',
+      'sh /opt/job',
+      'date +\\%F',
+      'find . -exec rm {} \\; 2>&1',
+      'echo \\&',
+      'certbot renew',
+    ];
+    const text = `MAILTO=""\n${commands.map((command) => `@daily ${command}`).join('\n')}`;
+    expect(readCrontab(text, false).entries.map(warningsOf)).toEqual(commands.map(() => []));
+  });
+
+  it('runs in the foreground', () => {
+    const [entry] = readCrontab('@daily /opt/job 2>&1 &', false).entries;
+    expect(entry && jobFromEntry(entry, place).script?.arguments).toEqual(['-c', '/opt/job 2>&1']);
+  });
+
   it.each([
     ['30 4 1,15 * 5', ['2026-01-01T04:30', '2026-01-02T04:30', '2026-01-09T04:30']],
     ['0 0 */2 * sun', ['2026-01-11T00:00', '2026-01-25T00:00', '2026-02-01T00:00']],
@@ -101,10 +161,10 @@ describe('an entry of a crontab', () => {
       script: { program: '/bin/sh', arguments: ['-c', 'A=2 /opt/backup.sh --full'], folder: '/srv', user: 'joe' },
     });
     expect(job?.script?.environment).toEqual({
-      ...{ PATH: '/usr/bin:/bin:/usr/sbin:/sbin', CRON_TZ: 'Japan', HOME: '/srv', A: '1' },
+      ...{ PATH: '/usr/bin:/bin:/usr/sbin:/sbin', SHELL: '/bin/sh', CRON_TZ: 'Japan', HOME: '/srv', A: '1' },
     });
-    expect(entry && jobFromEntry({ ...entry, schedule: '0 4 * * *' }, { ...place, user: 'joe' }).task_id).toBe(
-      job?.task_id,
-    );
+    expect(
+      entry && jobFromEntry({ ...entry, schedule: '0 4 * * *' }, { ...place, user: 'joe', node: 'web-1' }).task_id,
+    ).toBe(job?.task_id);
   });
 });

@@ -15,42 +15,75 @@ export interface CrontabPlace {
   node: string | undefined;
 }
 
-/** What cron sets if the crontab does not. */
-const defaultPath = '/usr/bin:/bin:/usr/sbin:/sbin';
+/** The variables that cron sets if the crontab does not. */
+export const cronDefaults = { PATH: '/usr/bin:/bin:/usr/sbin:/sbin', SHELL: '/bin/sh' } as const;
 /** Cron sets these from the user, whatever the crontab says. */
 const ofUser = new Set(['LOGNAME', 'USER']);
+export const taskIdPrefix = 'cron:';
 
-/**
- * The schedule that runs an entry in its shell, with its environment. The same command gets the same task id again, so
- * a changed crontab can be imported again. Throws INVALID_ARGUMENT and CRON_INVALID.
- */
-export function jobFromEntry({ schedule, user, command, input, variables }: CronEntry, place: CrontabPlace): Job {
-  const { SHELL: shell = '/bin/sh', HOME: home = '', CRON_TZ: zone = place.zone } = variables;
-  const runAs = user || place.user;
-  const environment = Object.fromEntries(
-    Object.entries({ PATH: defaultPath, ...variables }).filter(([name]) => !ofUser.has(name)),
-  );
+/** The fields that a crontab decides. People may set all others on the schedule. */
+export const crontabFields: readonly string[] = [
+  'payload',
+  'cron_expression',
+  'cron_dialect',
+  'time_zone',
+  'script.program',
+  'script.arguments',
+  'script.environment',
+  'script.folder',
+  'script.user',
+];
+
+/** The schedule that runs an entry in its shell, with its environment. Throws INVALID_ARGUMENT and CRON_INVALID. */
+export function jobFromEntry(entry: CronEntry, place: CrontabPlace): Job {
+  const { schedule, user, command, input } = entry;
+  const variables: Record<string, string> = { ...cronDefaults, ...entry.variables };
+  const { SHELL: shell, HOME: home = '', CRON_TZ: zone = place.zone } = variables;
+  const environment = Object.fromEntries(Object.entries(variables).filter(([name]) => !ofUser.has(name)));
   return checkJob({
-    task_id: taskIdOf(runAs, command, input),
+    task_id: taskIdsOf(entry, place)[0],
     node_group: place.group,
     instance_id: newId(),
     ...(input === '' ? {} : { payload: input }),
-    script: { program: shell, arguments: ['-c', command], environment, folder: home, user: runAs },
+    script: {
+      program: shell,
+      arguments: ['-c', inForeground(command)],
+      environment,
+      folder: home,
+      user: user || place.user,
+    },
     cron_expression: schedule,
     cron_dialect: 'UNIX',
     time_zone: zone,
-    replace_on_exist: true,
     ...(place.node === undefined ? {} : { placement: { nodes: [place.node], only_nodes: true } }),
   });
 }
 
-/** cron:backup.sh-1f9a03 for /opt/backup.sh --full. */
-function taskIdOf(user: string, command: string, input: string): string {
+/** The command without a final &. Cron lets it go on in the background; an agent would end it, and report a success. */
+export function inForeground(command: string): string {
+  const trimmed = command.trimEnd();
+  return /[^\\&<>|]&$/.test(trimmed.slice(-2)) ? trimmed.slice(0, -1).trimEnd() : command;
+}
+
+/**
+ * The task ids that an entry can have, such as cron:backup.sh-1f9a03 for /opt/backup.sh --full; a new schedule takes the
+ * first. They follow from user and command, so a changed crontab can be imported again. Up to release 0.14 the
+ * node had no part in them.
+ */
+export function taskIdsOf({ user, text }: CronEntry, place: CrontabPlace): string[] {
+  // Not quite how cron splits the text, but how the ids of existing schedules were made.
+  const [command = '', ...lines] = text.split(/(?<!\\)%/).map((part) => part.replaceAll('\\%', '%'));
+  const input = lines.map((line) => `${line}\n`).join('');
   const first = command.split(/\s+/).find((word) => word !== '' && !word.includes('=')) ?? '';
   const name =
     basename(first)
       .replaceAll(/[^A-Za-z0-9._-]/g, '')
       .slice(0, 60) || 'command';
-  const hash = createHash('sha256').update([user, command, input].join('\0')).digest('hex');
-  return `cron:${name}-${hash.slice(0, 6)}`;
+  const idOf = (...more: string[]): string => {
+    const hash = createHash('sha256')
+      .update([user || place.user, command, input, ...more].join('\0'))
+      .digest('hex');
+    return `${taskIdPrefix}${name}-${hash.slice(0, 6)}`;
+  };
+  return place.node === undefined ? [idOf()] : [idOf(place.node), idOf()];
 }

@@ -19,6 +19,8 @@ const job = (fields: string): string => `jobs:\n- {${named}, ${fields}}\n`;
 
 describe('a file of definitions', () => {
   it.each([
+    ['CR as its line end', `# nightly\rjobs: [{${named}}]\r`],
+    ['a payload without a value', job('payload_text: null')],
     ['a last ---', `jobs: [{${named}}]\n---\n`],
     ['a document of comments', `---\n# nothing yet\n---\njobs: [{${named}}]\n`],
     ['an alias as its list', `x-all: &all [{${named}}]\njobs: *all\n`],
@@ -76,6 +78,7 @@ describe('a file of definitions', () => {
     ['jobs:\n- {cron_expression: @daily, type: t}\n', ':2: a text that begins with @ needs quotes: "@daily"'],
     ['x-a: &base {}\njobs:\n- <<: *bsae\n', ':3: *bsae names no anchor &bsae above it'],
     ['jobs:\n- task_id: a\n  task_id: b\n', ':3: task_id is given twice'],
+    ['jobs:\n- task_id:\u00a0a\n  type: t\n', ':2: the line has a no-break space'],
     ['jobs: []\njobs: []\n', ':2: jobs is given twice'],
     [job('payload_json: .inf'), ':2: JSON has no number .inf'],
     [job('payload_json: &self [*self]'), ':2: the entry has more than 500 lists and objects in each other'],

@@ -1,18 +1,9 @@
-import {
-  type Document,
-  isMap,
-  isNode,
-  isScalar,
-  isSeq,
-  LineCounter,
-  type Node,
-  parseAllDocuments,
-  type YAMLError,
-} from 'yaml';
+import { type Document, isMap, isNode, isScalar, isSeq, type Node } from 'yaml';
+import { parseYaml, YamlRefusal } from '../../../shared/config/parse-yaml.js';
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import { jobMessage } from '../../../shared/grpc/job-codec.js';
 import { readText } from '../../../shared/text/read-text.js';
-import { tooDeep } from '../job-from-record.js';
+import { maxDepth } from '../job-from-record.js';
 import { readInput } from '../read-input.js';
 import { UsageError } from '../usage-error.js';
 import { placeOfMistake } from './place-of-mistake.js';
@@ -30,24 +21,16 @@ export interface Entry {
 
 /** The entries of all documents of a file. Throws UsageError. */
 export function entriesOf(path: string): Entry[] {
-  const text = textOf(path);
-  const lines = new LineCounter();
-  const placeAt = (offset: number): string => `${path}:${Math.max(lines.linePos(offset).line, 1)}`;
-  const placeOf = (node: unknown): string => placeAt((isNode(node) ? node.range?.[0] : 0) ?? 0);
+  const { documents, lineAt } = documentsOf(path);
+  const placeOf = (node: unknown): string => `${path}:${lineAt((isNode(node) ? node.range?.[0] : 0) ?? 0)}`;
   const values = new YamlValues();
   try {
-    // YamlValues finds names that stand twice; the parser would compare each name with all others.
-    const options = { lineCounter: lines, intAsBigInt: true, uniqueKeys: false, prettyErrors: false };
-    return [...parseAllDocuments(text, options)].flatMap((document) => {
-      const [error] = document.errors;
-      if (error !== undefined) throw new UsageError(`${placeAt(error.pos[0])}: ${causeOf(error, text)}`);
+    return documents.flatMap((document) => {
       values.add(document);
       return entriesIn(document, values, placeOf);
     });
   } catch (error) {
-    if (error instanceof YamlMistake) throw new UsageError(`${placeOf(error.node)}: ${error.message}`);
-    if (error instanceof RangeError) throw new UsageError(`${placeAt(text.length - 1)}: the file ${tooDeep}`);
-    throw error;
+    throw error instanceof YamlMistake ? new UsageError(`${placeOf(error.node)}: ${error.message}`) : error;
   }
 }
 
@@ -79,22 +62,16 @@ function entriesIn({ contents }: Document, values: YamlValues, placeOf: (node: u
 
 const isEmpty = (node: unknown): boolean => node === null || (isScalar(node) && node.value === null);
 
-/** The message of the parser, or plain words for the usual mistakes. */
-function causeOf({ code, message, pos: [offset] }: YAMLError, text: string): string {
-  if (code === 'RESOURCE_EXHAUSTION') return `the file ${tooDeep}`;
-  const line = /.*/.exec(text.slice(text.lastIndexOf('\n', offset - 1) + 1))?.[0] ?? '';
-  const [, value = '', mark] = /: +((@|\*(?![\w-]))[^#}]*)/.exec(line) ?? [];
-  if (mark === undefined) return message.split('\n')[0] ?? '';
-  return `a text that begins with ${mark} needs quotes: "${value
-    .replace(/, +\w+:.*/, '')
-    .trim()
-    .slice(0, 80)}"`;
-}
-
-function textOf(path: string): string {
+function documentsOf(path: string): ReturnType<typeof parseYaml> {
+  const bytes = readInput(path, 4, 'make several files of it, which can be applied together');
   try {
-    return readText(readInput(path, 4, 'make several files of it, which can be applied together'));
+    // YamlValues finds names that stand twice; the parser would compare each name with all others.
+    return parseYaml(readText(bytes), { maxTokens: 1_000_000, maxDepth }, { intAsBigInt: true, uniqueKeys: false });
   } catch (error) {
-    throw error instanceof UsageError ? error : new UsageError(`cannot read ${path}: ${messageOf(error)}`);
+    throw new UsageError(
+      error instanceof YamlRefusal
+        ? `${path}:${error.line}: ${error.message}`
+        : `cannot read ${path}: ${messageOf(error)}`,
+    );
   }
 }

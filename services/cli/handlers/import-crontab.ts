@@ -2,16 +2,21 @@ import { execFileSync } from 'node:child_process';
 import type { ValuesOf } from '../../../shared/config/settings.js';
 import { LtsError, messageOf } from '../../../shared/errors/lts-error.js';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
+import type { Schedule__Output } from '../../../shared/grpc/generated/lts/v1/Schedule.js';
 import { formatInstant } from '../../../shared/schedule/instant.js';
 import { planOf, spreadOf, timetableOf } from '../../../shared/schedule/schedule-plan.js';
-import { readText } from '../../../shared/text/read-text.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import type { ClientHandler } from '../command.js';
+import { warningsOf } from '../crontab/entry-warnings.js';
 import type { importCrontabOptions } from '../crontab/import-options.js';
-import { jobFromEntry } from '../crontab/job-from-entry.js';
-import { type Crontab, readCrontab } from '../crontab/read-crontab.js';
+import { type Match, matchEntries } from '../crontab/imported-schedules.js';
+import { type CrontabPlace, jobFromEntry, taskIdPrefix } from '../crontab/job-from-entry.js';
+import { type CronEntry, type Crontab, crontabText, readCrontab } from '../crontab/read-crontab.js';
+import { changeSchedule, createSchedules, withCrontabFields } from '../crontab/store-entries.js';
+import { allSchedules } from '../definitions/all-schedules.js';
+import type { Output } from '../output.js';
 import { readInput } from '../read-input.js';
+import { scheduleChanges } from '../schedule-changes.js';
 import type { Target } from '../target.js';
 import { UsageError } from '../usage-error.js';
 
@@ -25,49 +30,63 @@ interface ImportedLine {
   /** Next fire in ISO 8601. Empty if there is none. */
   next: string;
   text: string;
-  job?: Job;
+  /** What happens to the schedule of a line that is taken. */
+  change: 'CREATED' | 'CHANGED' | 'UNCHANGED' | '';
+  warnings: string[];
 }
 
-const mostCharacters = 1024 * 1024;
+/** The line of an entry, with what is sent for it. */
+interface PlannedLine extends ImportedLine {
+  job?: Job;
+  known?: Schedule__Output | undefined;
+}
+
 /** Jobs that one call may carry. */
-const mostInCall = 100;
+const maxJobsInCall = 100;
 
 /** lts import crontab: makes a schedule of each entry, and says what became of each line. */
 export const importCrontab: ClientHandler<ImportOptions> = async ({ args: [file], options, target, output }) => {
-  const text = file === undefined ? ownCrontab(options.user) : readFile(file);
-  if (text.length > mostCharacters) throw new UsageError('that is no crontab: it has more than 1 MiB');
   const isSystem = options.system || /^\/etc\/(crontab$|cron\.d\/)/.test(file ?? '');
-  const crontab = readCrontab(text, isSystem);
+  const crontab = readCrontab(textOf(file, options.user), isSystem);
   refuseMissingSystem(crontab, isSystem);
-  const lines = linesOf(crontab, options);
-  const wanted = lines.filter(({ job }) => job !== undefined);
-  if (!options.dryRun)
-    for (let at = 0; at < wanted.length; at += mostInCall) await submit(wanted.slice(at, at + mostInCall), target);
-  const sorted = lines.toSorted((a, b) => a.line - b.line).map(({ job: _job, ...line }) => line);
-  output.data(sorted, () => ({
-    head: ['line', 'outcome', 'task id', 'next time', 'entry or reason'],
-    rows: sorted.map((each) => [String(each.line), each.outcome, each.task_id, each.next, each.text]),
+  const { group, user = '', node, dryRun } = options;
+  const place = { group, user, node, isSystem, zone: options.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone };
+  const { matches, left } = matchEntries(crontab.entries, place, await schedulesOf(options, target, output));
+  const planned: PlannedLine[] = [];
+  for (const [entry, match] of matches) planned.push(await plan(entry, match, place, target));
+  if (!dryRun) await store(planned, target);
+  const lines = [...planned.map(({ job: _job, known: _known, ...line }) => line), ...otherLines(crontab)];
+  lines.sort((a, b) => a.line - b.line);
+  output.data(lines, () => ({
+    head: ['line', 'outcome', 'task id', 'next time', 'entry or reason', 'change'],
+    rows: lines.map((each) => [String(each.line), each.outcome, each.task_id, each.next, each.text, each.change]),
   }));
-  if (sorted.length === 0) output.message('the crontab has no entries');
-  const taken = sorted.filter(({ outcome }) => outcome === 'TAKEN').length;
+  if (lines.length === 0) output.message('the crontab has no entries');
+  for (const { line, warnings } of lines) for (const warning of warnings) output.message(`line ${line}: ${warning}`);
+  for (const taskId of left)
+    output.message(
+      `${taskId} is not in this crontab and stays; if it has left it: lts schedule delete --task-id ${taskId} --group ${group}`,
+    );
+  const taken = lines.filter(({ outcome }) => outcome === 'TAKEN').length;
   if (taken > 0)
     output.message(
-      `${taken} ${taken === 1 ? 'entry is a schedule' : 'entries are schedules'} now; remove ${taken === 1 ? 'it' : 'them'} from the crontab, or they run twice. Agents of group ${options.group} need --allow-programs ${shellsOf(wanted)}`,
+      `${taken} ${taken === 1 ? 'entry is a schedule' : 'entries are schedules'} now; remove ${taken === 1 ? 'it' : 'them'} from the crontab, or they run twice. Agents of group ${group} need --allow-programs ${shellsOf(planned)}`,
     );
-  return sorted.some(({ outcome }) => outcome === 'NOT_TAKEN') ? 'failed' : 'ok';
+  return lines.some(({ outcome }) => outcome === 'NOT_TAKEN') ? 'failed' : 'ok';
 };
 
-function readFile(file: string): string {
+function textOf(file: string | undefined, user: string | undefined): string {
+  const bytes = file === undefined ? ownCrontab(user) : readInput(file, 1, 'that is no crontab');
   try {
-    return readText(readInput(file, 1, 'that is no crontab'));
+    return crontabText(bytes);
   } catch (error) {
-    throw error instanceof UsageError ? error : new UsageError(`cannot read ${file}: ${messageOf(error)}`);
+    throw new UsageError(`cannot read ${file ?? 'the crontab'}: ${messageOf(error)}`);
   }
 }
 
-function ownCrontab(user: string | undefined): string {
+function ownCrontab(user: string | undefined): Buffer {
   try {
-    return execFileSync('crontab', ['-l', ...(user === undefined ? [] : ['-u', user])], { encoding: 'utf8' });
+    return execFileSync('crontab', ['-l', ...(user === undefined ? [] : ['-u', user])]);
   } catch (error) {
     throw new UsageError(`crontab -l failed, so give the file of the crontab: ${messageOf(error)}`);
   }
@@ -80,38 +99,63 @@ function refuseMissingSystem({ entries }: Crontab, isSystem: boolean): void {
     throw new UsageError(`line ${entry.line} has root before its command, as system crontabs have; add --system`);
 }
 
-function linesOf({ entries, unread, idle }: Crontab, options: ImportOptions): ImportedLine[] {
-  const { group, user = '', node, dryRun } = options;
-  const zone = options.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone;
-  const taken = new Map<string, number>();
-  const lines = entries.map((entry): ImportedLine => {
-    const none = { line: entry.line, outcome: 'NOT_TAKEN', task_id: '', next: '' } as const;
-    try {
-      const job = jobFromEntry(entry, { group, zone, user, node });
-      const taskId = job.task_id ?? '';
-      const before = taken.get(taskId) ?? 0;
-      taken.set(taskId, before + 1);
-      // The same command at several times.
-      const task_id = before === 0 ? taskId : `${taskId}-${before + 1}`;
-      return {
-        ...{ line: entry.line, outcome: dryRun ? 'WOULD_TAKE' : 'TAKEN', task_id, text: entry.command },
-        next: nextOf({ ...job, task_id }),
-        job: { ...job, task_id },
-      };
-    } catch (error) {
-      if (!(error instanceof LtsError)) throw error;
-      return { ...none, text: error.message };
-    }
-  });
-  const others = (outcome: ImportedLine['outcome'], from: Crontab['unread']): ImportedLine[] =>
-    from.map(({ line, text, reason }) => ({
-      line,
-      outcome,
-      task_id: '',
-      next: '',
-      text: `${text.slice(0, 60)}: ${reason}`,
-    }));
-  return [...lines, ...others('NOT_TAKEN', unread), ...others('NO_EFFECT', idle)];
+/** The schedules that earlier imports may have made. A dry run also works without a server. */
+async function schedulesOf(
+  { group, dryRun }: ImportOptions,
+  target: Target,
+  output: Output,
+): Promise<Schedule__Output[]> {
+  const schedules: Schedule__Output[] = [];
+  try {
+    for await (const schedule of allSchedules(target, { node_group: group, text: taskIdPrefix, with_jobs: true }))
+      schedules.push(schedule);
+  } catch (error) {
+    if (!dryRun || !(error instanceof LtsError)) throw error;
+    output.message(`this shows a first import, since the schedules cannot be read: ${error.message}`);
+  }
+  return schedules;
+}
+
+async function plan(
+  entry: CronEntry,
+  { taskId, known, twin }: Match,
+  place: CrontabPlace,
+  target: Target,
+): Promise<PlannedLine> {
+  const warnings = warningsOf(entry);
+  let own: Job;
+  try {
+    own = { ...jobFromEntry(entry, place), task_id: taskId };
+  } catch (error) {
+    if (!(error instanceof LtsError)) throw error;
+    return { ...notTaken(entry.line, error.message), warnings };
+  }
+  if (twin !== undefined) warnings.push(`${twin} has the same command, so it may run twice on one node`);
+  const job = known === undefined ? own : withCrontabFields(known, own);
+  const isSame = known !== undefined && (await scheduleChanges(known, job, target)) === '';
+  const change = known === undefined ? 'CREATED' : isSame ? 'UNCHANGED' : 'CHANGED';
+  const next = known?.state === 'SCHEDULE_STATE_SUSPENDED' ? '' : nextOf(job);
+  return {
+    line: entry.line,
+    outcome: 'WOULD_TAKE',
+    task_id: taskId,
+    next,
+    text: entry.command,
+    change,
+    warnings,
+    job,
+    known,
+  };
+}
+
+function notTaken(line: number, text: string): ImportedLine {
+  return { line, outcome: 'NOT_TAKEN', task_id: '', next: '', text, change: '', warnings: [] };
+}
+
+function otherLines({ unread, idle }: Crontab): ImportedLine[] {
+  const shown = ({ line, text, reason }: Crontab['unread'][number]): ImportedLine =>
+    notTaken(line, `${text.slice(0, 60)}: ${reason}`);
+  return [...unread.map(shown), ...idle.map((each): ImportedLine => ({ ...shown(each), outcome: 'NO_EFFECT' }))];
 }
 
 function nextOf(job: Job): string {
@@ -121,19 +165,33 @@ function nextOf(job: Job): string {
   return next === undefined ? '' : (formatInstant(next) ?? '');
 }
 
-async function submit(lines: readonly ImportedLine[], target: Target): Promise<void> {
-  const jobs = lines.map(({ job }) => job ?? {});
-  const { results } = await target.call<{ results: SubmitResult__Output[] }>((clients, call, done) =>
-    clients.job.submitJobs({ jobs }, call, done),
-  );
-  results.forEach(({ outcome, reason, message }, index) => {
-    const line = lines[index];
-    if (outcome !== 'SUBMIT_OUTCOME_REJECTED' || line === undefined) return;
-    line.outcome = 'NOT_TAKEN';
-    line.text = `${reason}: ${message}`;
-  });
+/** Makes and changes the schedules, and notes the outcome in each line. */
+async function store(lines: readonly PlannedLine[], target: Target): Promise<void> {
+  const note = (line: PlannedLine, refusal?: LtsError): void => {
+    if (refusal === undefined) line.outcome = 'TAKEN';
+    else Object.assign(line, { outcome: 'NOT_TAKEN', change: '', text: `${refusal.reason}: ${refusal.message}` });
+  };
+  const created = lines.filter(({ change }) => change === 'CREATED');
+  for (let at = 0; at < created.length; at += maxJobsInCall) {
+    const batch = created.slice(at, at + maxJobsInCall);
+    const refusals = await createSchedules(
+      batch.map(({ job = {} }) => job),
+      target,
+    );
+    batch.forEach((line, index) => note(line, refusals[index]));
+  }
+  for (const line of lines) {
+    if (line.known === undefined || line.job === undefined) continue;
+    try {
+      if (line.change === 'CHANGED') await changeSchedule(line.known, line.job, target);
+      note(line);
+    } catch (error) {
+      if (!(error instanceof LtsError)) throw error;
+      note(line, error);
+    }
+  }
 }
 
-function shellsOf(lines: readonly ImportedLine[]): string {
-  return [...new Set(lines.map(({ job }) => job?.script?.program ?? ''))].join(',');
+function shellsOf(lines: readonly PlannedLine[]): string {
+  return [...new Set(lines.flatMap(({ job }) => job?.script?.program ?? []))].join(',');
 }

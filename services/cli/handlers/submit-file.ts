@@ -32,7 +32,7 @@ export async function submitFile(file: string, call: ClientCall<SubmitOptions>):
 /** Puts the name of the file before each problem that lacks it. `path` is the file, or its copy. */
 function withFileName({ message }: UsageError, file: string, path: string): UsageError {
   const name = file === '-' ? 'standard input' : file;
-  const problems = message.replaceAll(/^(?=line \d|the (?:job|list|last line) )/gm, () => `${path}: `);
+  const problems = message.replaceAll(/^(?=line \d|the (?:job|list) )/gm, () => `${path}: `);
   return new UsageError(problems.replaceAll(path, () => name));
 }
 

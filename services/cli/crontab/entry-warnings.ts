@@ -1,0 +1,34 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { cronDefaults, inForeground } from './job-from-entry.js';
+import { type CronEntry, hasNoBreakSpace } from './read-crontab.js';
+
+/** A sixth time field: the weekday of an expression with seconds, or a year. */
+const timeField = /^(?:[\d*?,/#L-]|sun|mon|tue|wed|thu|fri|sat)+$/i;
+/** Words that a shell knows by itself, and that a path or another command can follow. */
+const shellWords = new Set(['cd', 'command', 'eval', 'exec', 'if', 'source', 'time', 'until', 'while']);
+
+/** The ways in which an entry probably does not do what its writer expects. */
+export function warningsOf({ command, text, user, variables }: CronEntry): string[] {
+  const [first = '', second = ''] = command.split(/[ \t]+/);
+  const { PATH: path = cronDefaults.PATH, MAILTO: mailTo = '' } = variables;
+  const isCommand = (word: string): boolean =>
+    word.startsWith('/') ||
+    shellWords.has(word) ||
+    (word !== '' && path.split(':').some((folder) => existsSync(join(folder, word))));
+  const warnings: [applies: boolean, text: string][] = [
+    [timeField.test(first) && second !== '', `cron has five time fields, so the command begins with ${first}`],
+    [
+      user === '' && /^[a-z_][\w-]*$/.test(first) && !timeField.test(first) && !isCommand(first) && isCommand(second),
+      `${first} is no program on this host; if it is the user of the entry, import with --system`,
+    ],
+    [
+      text.replaceAll('\\%', '%') !== command,
+      'the command ends at %, as in cron, and the rest is its input; write \\% for the character',
+    ],
+    [inForeground(command) !== command, 'the final & is left out, since an agent ends what a command leaves running'],
+    [hasNoBreakSpace(command), 'the command has a no-break space (U+00A0 or its like), which does not separate words'],
+    [mailTo !== '', `${mailTo} gets no mail of its output or failure`],
+  ];
+  return warnings.filter(([applies]) => applies).map(([, warning]) => warning);
+}

@@ -1,0 +1,39 @@
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import type { Reason } from '../../../shared/errors/reasons.js';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import type { Schedule__Output } from '../../../shared/grpc/generated/lts/v1/Schedule.js';
+import type { SubmitJobsResponse__Output } from '../../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';
+import type { Target } from '../target.js';
+import { crontabFields } from './job-from-entry.js';
+
+/** The job of a schedule with the fields that the crontab decides taken from the job of its entry. */
+export function withCrontabFields({ job: stored }: Schedule__Output, job: Job): Job {
+  const { placement: _placement, ...own } = job;
+  return { ...(stored as Job), payload: Buffer.alloc(0), ...own, script: { ...stored?.script, ...job.script } };
+}
+
+/** Makes schedules. Returns the refusal of each job, if any. */
+export async function createSchedules(jobs: Job[], target: Target): Promise<(LtsError | undefined)[]> {
+  const replacing = jobs.map((job) => ({ ...job, replace_on_exist: true }));
+  const { results } = await target.call<SubmitJobsResponse__Output>((clients, call, done) =>
+    clients.job.submitJobs({ jobs: replacing }, call, done),
+  );
+  return results.map(({ outcome, reason, message }) =>
+    outcome === 'SUBMIT_OUTCOME_REJECTED' ? new LtsError(reason as Reason, message) : undefined,
+  );
+}
+
+/** Gives a schedule the job of `withCrontabFields`. It keeps its suspension. Rejects with an LtsError. */
+export async function changeSchedule(known: Schedule__Output, job: Job, target: Target): Promise<void> {
+  const { node_group = '', task_id = '', instance_id = '' } = job;
+  const request = { node_group, task_id, instance_id, job, fields: [...crontabFields], version: known.version };
+  try {
+    await target.call((clients, call, done) => clients.schedule.updateSchedule(request, call, done));
+  } catch (error) {
+    // The role submit can only replace a schedule, which would resume it.
+    if (!(error instanceof LtsError) || error.reason !== 'NOT_PERMITTED' || known.state !== 'SCHEDULE_STATE_ACTIVE')
+      throw error;
+    const [refusal] = await createSchedules([job], target);
+    if (refusal !== undefined) throw refusal;
+  }
+}
