@@ -2,7 +2,7 @@
 # other lts command. From the root of the repository: docker build -f deploy/Dockerfile -t light-task-scheduler .
 ARG NODE_VERSION=24.23.0
 
-FROM node:${NODE_VERSION}-bookworm-slim AS build
+FROM node:${NODE_VERSION}-trixie-slim AS build
 # better-sqlite3 is compiled where no binary of it fits.
 RUN apt-get update \
   && apt-get install -y --no-install-recommends python3 make g++ \
@@ -20,10 +20,11 @@ RUN npm pack --ignore-scripts --silent \
   && mv node_modules /app/ \
   && chmod +x /app/dist/services/cli/main.js
 
-FROM node:${NODE_VERSION}-bookworm-slim
+FROM node:${NODE_VERSION}-trixie-slim
 ENV NODE_ENV=production LTS_DATA_DIR=/data
+# `lts store backup` needs a pg_dump that is at least as new as the server.
 RUN apt-get update \
-  && apt-get install -y --no-install-recommends tini \
+  && apt-get install -y --no-install-recommends tini postgresql-client-17 \
   && rm -rf /var/lib/apt/lists/*
 COPY --from=build /app /app
 # `docker exec` finds lts, and runners that are mounted anywhere find light-task-scheduler/worker.

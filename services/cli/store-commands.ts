@@ -65,7 +65,11 @@ export const checkOptions = {} as const satisfies SettingFields;
 export const migrateOptions = {} as const satisfies SettingFields;
 export const copyOptions = {} as const satisfies SettingFields;
 export const backupOptions = {
-  file: { schema: path('file'), required: true, description: 'File for the copy. It must not exist yet.' },
+  file: {
+    schema: path('file'),
+    required: true,
+    description: 'File for the copy. It must not exist yet. With PostgreSQL, - is standard output.',
+  },
 } as const satisfies SettingFields;
 export const adoptOptions = {
   force: { schema: bool(), default: false, description: 'Adopts the store even if trackers are registered.' },

@@ -34,7 +34,6 @@ import { createPostgresStore } from './queue/stores/postgres/postgres-store.js';
 import { PostgresTools } from './queue/stores/postgres/postgres-tools.js';
 import { createSqliteStore } from './queue/stores/sqlite/sqlite-store.js';
 import { SqliteTools } from './queue/stores/sqlite/sqlite-tools.js';
-import { withSharedAddress } from './queue/shared-address.js';
 import type { StoreTools } from './queue/store-tools.js';
 import { serve } from './rpc/serve.js';
 import type { TrackerPorts } from './tracker-ports.js';
@@ -210,11 +209,12 @@ async function isStoreMissing(config: JobTrackerConfig, clock: Clock): Promise<b
 export function openStoreTools(config: JobTrackerConfig, clock: Clock = systemClock): StoreTools {
   const { cluster, partitions, postgresUrl, postgresPooled, requireSyncReplica, acceptOff } = config;
   if (config.store === 'postgres' && postgresUrl !== undefined) {
-    const toolsAt = (url: string): PostgresTools =>
-      new PostgresTools(url, postgresPooled, { cluster, partitions, requireSyncReplica, acceptOff }, clock);
-    const backup = (file: string): Promise<void> =>
-      withSharedAddress(postgresUrl, (address) => toolsAt(address).backup(file));
-    return Object.assign(toolsAt(postgresUrl), { backup });
+    return new PostgresTools(
+      postgresUrl,
+      postgresPooled,
+      { cluster, partitions, requireSyncReplica, acceptOff },
+      clock,
+    );
   }
   return new SqliteTools(
     { file: join(config.dataDir, 'queue.db'), cluster, partitions: partitionsOf(config) },

@@ -48,7 +48,8 @@ export class Routes {
     const hint = this.#hints.get(nodeGroup);
     if (hint !== undefined) return hint;
     if (this.#map === undefined || this.#map.partitions < 1) return undefined;
-    return this.#ownerByPartition.get(partitionOf(nodeGroup, this.#map.partitions));
+    // Calls without a group go to the owner of partition 0, which runs the chores of the store and knows their failures.
+    return this.#ownerByPartition.get(nodeGroup === '' ? 0 : partitionOf(nodeGroup, this.#map.partitions));
   }
 
   /** Remembers an owner that a tracker named. Returns whether that changed the route. */

@@ -1,10 +1,12 @@
 import pg from 'pg';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { Connection } from '../../services/job-tracker/queue/stores/postgres/connection.js';
 import { Lane } from '../../services/job-tracker/queue/stores/postgres/lane.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { eventually } from '../kit/eventually.js';
-import { type Postgres, startPostgres } from '../kit/postgres.js';
+import { lastingPort } from '../kit/ports.js';
+import { type Postgres, startPostgres, startStandby } from '../kit/postgres.js';
+import { TcpProxy } from '../kit/tcp-proxy.js';
 
 let server: Postgres;
 const unhandled: unknown[] = [];
@@ -36,9 +38,40 @@ it('a statement fails on a connection that the server has closed, without a reje
   expect(unhandled).toEqual([]);
 });
 
-function newLane(): Lane {
+it('adds the options and the name of the address to its own', async () => {
+  const url = `${server.url}?options=-c%20work_mem%3D7MB&application_name=shop`;
+  const connection = await Connection.make(
+    { url, what: 'test', who: 'me', pooled: false, statementTimeoutMs: 9_000 },
+    systemClock,
+  );
+  const names = ['work_mem', 'statement_timeout', 'application_name'];
+  const { rows } = await connection.query('SELECT current_setting(name) AS value FROM unnest($1::text[]) name', [
+    names,
+  ]);
+  await connection.close();
+  expect(rows).toEqual([{ value: '7MB' }, { value: '9s' }, { value: 'lts/test/me/shop' }]);
+});
+
+it('takes the one of several hosts that accepts writes, also after a failover', async () => {
+  const standby = await startStandby(server);
+  onTestFinished(() => standby.stop());
+  const proxy = await TcpProxy.start(server.port);
+  const hosts = [await lastingPort(), standby.port, proxy.port].map((port) => `127.0.0.1:${port}`);
+  const lane = newLane(`postgres://postgres@${hosts.join()}/postgres`);
+  const port = async (): Promise<unknown> => (await lane.query('SELECT inet_server_port() AS port')).rows[0]?.['port'];
+  expect(await port()).toBe(server.port);
+  await proxy.stop();
+  const admin = new pg.Client({ connectionString: standby.url });
+  await admin.connect();
+  await admin.query('SELECT pg_promote()');
+  await admin.end();
+  await eventually(async () => (await port()) === standby.port);
+  await lane.close();
+});
+
+function newLane(url = server.url): Lane {
   return new Lane({
-    url: server.url,
+    url,
     what: 'lane',
     who: 'me',
     pooled: false,

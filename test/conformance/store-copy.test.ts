@@ -2,13 +2,15 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Database from 'better-sqlite3';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { partitionOf } from '../../shared/partition.js';
 import type { QueueStore } from '../../services/job-tracker/queue/queue-store.js';
+import { copiedTables, notFilled, notRead } from '../../services/job-tracker/queue/stores/copy/copied-tables.js';
 import { createSqliteStore } from '../../services/job-tracker/queue/stores/sqlite/sqlite-store.js';
 import { eventually } from '../kit/eventually.js';
 import { type Ended, lts as runLts } from '../kit/lts.js';
 import { ServiceProcess } from '../kit/service-process.js';
+import { unpack } from '../upgrade/fixtures.js';
 import {
   admit,
   alter,
@@ -131,6 +133,79 @@ it('the copy has schedules, waiting jobs, owed results, limits and ended jobs', 
   expect((await back.open()).storeId).toBe(storeId);
   await back.close();
   await bench.destroy();
+});
+
+it('each table and column of both schemas is copied or named as left out', async () => {
+  const { dataDir, connect } = source();
+  const store = connect();
+  await store.open();
+  await store.close();
+  const db = new Database(join(dataDir, 'queue.db'), { readonly: true });
+  onTestFinished(() => void db.close());
+  const tables = db
+    .prepare<[], string>("SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite%'")
+    .pluck()
+    .all();
+  const queriesOf = (table: string): string =>
+    copiedTables
+      .map(({ select }) => select)
+      .filter((select) => new RegExp(`(FROM|JOIN) ${table}\\b`).test(select))
+      .join(' ');
+  const unread = tables.flatMap((table) => {
+    const columns = (db.pragma(`table_info(${table})`) as { name: string }[]).map(({ name }) => name);
+    if (queriesOf(table) === '') return [table];
+    return columns
+      .filter((name) => !new RegExp(`\\b${name}\\b`).test(queriesOf(table)))
+      .map((name) => `${table}.${name}`);
+  });
+  expect(unread.toSorted()).toEqual(Object.values(notRead).flat().toSorted());
+
+  const bench = await postgres.prepared();
+  onTestFinished(() => bench.destroy());
+  const columns = await bench.sql<{ table: string; column: string }>(
+    `SELECT relname AS table, attname AS column FROM pg_class c JOIN pg_attribute ON attrelid = c.oid
+     WHERE relnamespace = 'lts'::regnamespace AND relkind IN ('r', 'p') AND NOT relispartition AND attnum > 0 AND NOT attisdropped`,
+  );
+  const unfilled = columns.flatMap(({ table, column }) => {
+    const filled = copiedTables.find(({ name }) => name === table)?.columns;
+    if (filled === undefined) return [table];
+    return filled.some(([name]) => name === column) ? [] : [`${table}.${column}`];
+  });
+  expect([...new Set(unfilled)].toSorted()).toEqual(Object.values(notFilled).flat().toSorted());
+});
+
+it('the copy has every row of versions, statistics, releases, users and the audit of a real store', async () => {
+  const { folder } = unpack('7087944e', 'features-sqlite');
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const db = new Database(join(folder, 'queue.db'));
+  onTestFinished(() => void db.close());
+  // Stands for a drain: the copy refuses runs that are with workers.
+  db.exec(
+    'DELETE FROM task WHERE seq IN (SELECT seq FROM executing); DELETE FROM instance WHERE seq IN (SELECT seq FROM executing); DELETE FROM executing',
+  );
+  const bench = await postgres.bench();
+  onTestFinished(() => bench.destroy());
+  const words = copyOf(folder, bench).map((word) => (word === 'test' ? 'default' : word));
+  expect(await runLts(words)).toMatchObject({ code: 0, err: '' });
+  const plain = (rows: unknown[]): string[] =>
+    (rows as Record<string, Buffer | string | number>[])
+      .map((row) =>
+        Object.entries(row).map(
+          ([name, value]) =>
+            `${name}=${Buffer.isBuffer(value) ? value.toString('hex') : name === 'id' ? String(value).replaceAll('-', '') : value}`,
+        ),
+      )
+      .map((cells) => cells.toSorted().join())
+      .toSorted();
+  for (const table of ['schedule_version', 'counted', 'run_count', 'release', 'login_user', 'revoked', 'audit']) {
+    const rows = plain(db.prepare(`SELECT * FROM ${table}`).all());
+    expect({ table, isEmpty: rows.length === 0, rows: plain(await bench.sql(`SELECT * FROM lts.${table}`)) }).toEqual({
+      table,
+      isEmpty: false,
+      rows,
+    });
+  }
+  await bench.sql(`INSERT INTO lts.counted (node_group, type, used_at) VALUES ('new', '', 0)`);
 });
 
 it('the copy is complete when it is repeated after a kill, and until then no tracker opens either store', async () => {

@@ -22,6 +22,7 @@ import { createSqliteStore } from '../../services/job-tracker/queue/stores/sqlit
 import { eventually } from '../kit/eventually.js';
 import { type Ended, lts as runLts } from '../kit/lts.js';
 import { startPgBouncer } from '../kit/pgbouncer.js';
+import { pathWithPostgres } from '../kit/postgres.js';
 import { ServiceProcess } from '../kit/service-process.js';
 import { ZooKeeperServer } from '../kit/zookeeper.js';
 import { systemPart } from '../kit/system-parts.js';
@@ -36,7 +37,7 @@ afterAll(() => rmSync(root, { recursive: true, force: true }));
 let count = 0;
 const folder = (): string => join(root, `${count++}`);
 
-const lts = (...words: string[]): Promise<Ended> => runLts(['store', ...words]);
+const lts = (...words: string[]): Promise<Ended> => runLts(['store', ...words], { env: { PATH: pathWithPostgres() } });
 
 describe('lts store on SQLite', () => {
   async function made(dataDir: string, jobs = 1): Promise<string> {

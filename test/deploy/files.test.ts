@@ -39,6 +39,12 @@ describe('Dockerfile', () => {
     expect(image.healthcheck).toEqual([...lts, 'node', 'check', '--self']);
   });
 
+  it('has a pg_dump that is as new as the PostgreSQL of compose.yaml', () => {
+    const client = /install .*postgresql-client-(\d+)/.exec(deployText('Dockerfile'))?.[1];
+    const server = /image: postgres:(\d+)/.exec(deployText('compose.yaml'))?.[1];
+    expect(Number(client)).toBeGreaterThanOrEqual(Number(server));
+  });
+
   it('has every file in its context that it needs', () => {
     const rules = readFileSync(join(packageRoot, '.dockerignore'), 'utf8')
       .split('\n')

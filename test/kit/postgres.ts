@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
 import pg from 'pg';
 import { eventually } from './eventually.js';
 import { OwnServer, type OsUser, serverFolder } from './own-server.js';
@@ -108,6 +108,11 @@ async function startServer([maker = '', ...words]: string[], options: PostgresOp
 /** The folder of PostgreSQL's programs. */
 export function postgresPrograms(): string {
   return systemPart('postgres');
+}
+
+/** A PATH with the programs of the server that tests start. */
+export function pathWithPostgres(): string {
+  return [postgresPrograms(), process.env['PATH']].join(delimiter);
 }
 
 /** The user for PostgreSQL, which refuses to run as root: that of its package, or nobody. */

@@ -1,4 +1,5 @@
 import type { ValuesOf } from '../../../shared/config/settings.js';
+import { LtsError } from '../../../shared/errors/lts-error.js';
 import { createLogger } from '../../../shared/log/logger.js';
 import { adoptStoreOf, copyStoreOf, migrateStore, openStoreTools } from '../../job-tracker/app.js';
 import { formatRecord } from '../output.js';
@@ -26,8 +27,11 @@ export const checkStore: StoreHandler<object> = async ({ config, output }) => {
 
 /** lts store backup: a copy in one file. */
 export const backupStore: StoreHandler<ValuesOf<typeof backupOptions>> = async ({ config, options, output }) => {
+  const isStreamed = options.file === '-';
+  if (isStreamed && config.store !== 'postgres')
+    throw new LtsError('INVALID_ARGUMENT', '--file - is for PostgreSQL; name a file for the copy of an SQLite store');
   await openStoreTools(config).backup(options.file);
-  output.data({ file: options.file }, () => `the store is copied to ${options.file}`);
+  if (!isStreamed) output.data({ file: options.file }, () => `the store is copied to ${options.file}`);
   return 'ok';
 };
 

@@ -20,6 +20,7 @@ export interface StoreWarning {
     | 'ACKS_NOT_DURABLE'
     | 'ACKS_NOT_REPLICATED'
     | 'LONG_SNAPSHOT'
+    | 'CHORE_FAILS'
     | 'CLOCK_OFFSET'
     | 'CLOCK_JUMPED'
     | 'DISK_FILLS'

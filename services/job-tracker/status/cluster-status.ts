@@ -11,6 +11,7 @@ import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import type { QueueStore, StoredOwner, StoreWarning } from '../queue/queue-store.js';
 import type { Repairs } from '../recover/repairs.js';
+import type { StoreChores } from '../recover/store-chores.js';
 import type { StoreClock } from '../queue/store-clock.js';
 
 /** What the picture of the cluster is drawn from. */
@@ -28,6 +29,7 @@ export interface ClusterParts {
   clock: StoreClock;
   repairs: Repairs;
   forecast: Pick<DiskForecast, 'warnings'>;
+  chores: Pick<StoreChores, 'warnings'>;
   openServers: Pick<OpenServers, 'warnings'>;
 }
 
@@ -38,7 +40,12 @@ export async function clusterStatus(parts: ClusterParts): Promise<GetClusterResp
   const health = await store.health();
   const holders = health.state === 'AWAY' ? [] : await holdersOf(store);
   const trouble = ownership.trouble ?? parts.pipeline.trouble;
-  const storeWarnings = [...health.warnings, ...jumpOf(clock), ...(await forecast.warnings())];
+  const storeWarnings = [
+    ...health.warnings,
+    ...parts.chores.warnings,
+    ...jumpOf(clock),
+    ...(await forecast.warnings()),
+  ];
   const { warnings } = parts.openServers;
   const storeState = trouble?.reason === 'STORE_LOCKED' ? 'LOCKED' : health.state;
   return {

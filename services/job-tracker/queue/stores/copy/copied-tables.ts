@@ -17,7 +17,32 @@ const ofGroup = 'JOIN node_group g ON g.group_id = i.group_id';
 /** PostgreSQL keeps the submission of a live schedule outside the table of instances. */
 const isLiveSchedule = 'i.answer >= 3 AND NOT EXISTS (SELECT 1 FROM ended e WHERE e.seq = i.seq)';
 
-/** All tables of a store, except owners and the notes for searches, which are created again. */
+const notesForSearches = ['block', 'block_kind', 'block_task', 'block_worker', 'chapter_task', 'ended_late'];
+
+/** Tables and columns of PostgreSQL that get no rows of the source, by the reason. A test compares both schemas. */
+export const notFilled: Record<string, readonly string[]> = {
+  'the tracker indexes the runs again': [...notesForSearches, 'arrivals'],
+  'opening the store fills it, and `setNumbers` carries over the id and the epochs': [
+    'meta',
+    'ownership',
+    'migration',
+    'function_texts',
+  ],
+  'a store with unfinished cancels is refused': ['left_runs'],
+  'it is numbered again': ['audit.seq'],
+  'only runs that are with a worker have it': ['live.is_last'],
+};
+
+/** Tables of SQLite that no query of `copiedTables` reads, by the reason. */
+export const notRead: Record<string, readonly string[]> = {
+  'the tracker indexes the runs again': [...notesForSearches, 'block_worker_kinds', 'kind'],
+  '`setNumbers` carries over the id, the numbers and the epochs': ['meta', 'counter', 'ownership'],
+  'a store with running jobs or unfinished cancels is refused': ['executing', 'left_runs'],
+  'it follows from other columns': ['ready.job_type', 'schedule.part'],
+  'it only helps the retention of SQLite': ['outlived'],
+};
+
+/** The tables that are copied, in this order. */
 export const copiedTables: readonly CopiedTable[] = [
   {
     name: 'node_group',
@@ -194,6 +219,48 @@ export const copiedTables: readonly CopiedTable[] = [
     ],
     select: `SELECT s.sched, CASE WHEN s.active = 1 THEN coalesce(s.next_at, ${heldUntil}) END, s.last_at, s.fires, part_of(i.name), s.ran, s.moved_at
       FROM schedule s JOIN node_group i ON i.group_id = s.group_id`,
+  },
+  {
+    name: 'schedule_version',
+    columns: [
+      ['group_id', 'int'],
+      ['task_id', 'text'],
+      ['version', 'bigint'],
+      ['id', 'uuid'],
+      ['created_at', 'bigint'],
+      ['job', 'bytea'],
+    ],
+    select: 'SELECT group_id, task_id, version, uuid(id), created_at, job FROM schedule_version',
+  },
+  {
+    name: 'counted',
+    columns: [
+      ['counted_id', 'int'],
+      ['node_group', 'text'],
+      ['type', 'text'],
+      ['used_at', 'bigint'],
+    ],
+    select: 'SELECT counted_id, node_group, type, used_at FROM counted',
+  },
+  {
+    name: 'run_count',
+    columns: [
+      ['counted_id', 'int'],
+      ['stretch', 'int'],
+      ['at', 'bigint'],
+      ['process', 'bigint'],
+      ['counts', 'text'],
+    ],
+    select: 'SELECT counted_id, stretch, at, process, counts FROM run_count',
+  },
+  {
+    name: 'release',
+    columns: [
+      ['node_group', 'text'],
+      ['name', 'text'],
+      ['first_at', 'bigint'],
+    ],
+    select: 'SELECT node_group, name, first_at FROM release',
   },
   {
     name: 'feedback',

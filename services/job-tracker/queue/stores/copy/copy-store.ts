@@ -92,8 +92,9 @@ function copy(db: Database, file: string, target: Target, clock: Clock): Promise
       try {
         await connection.query('BEGIN', undefined);
         const copied: Record<string, number> = {};
-        // A tracker that has run on the empty database has left its key.
-        await connection.query('DELETE FROM lts.login_key', undefined);
+        // A tracker that has run on the empty database has left its key, and maybe statistics.
+        for (const name of ['login_key', 'run_count', 'counted', 'release'])
+          await connection.query(`DELETE FROM lts.${name}`, undefined);
         for (const table of copiedTables)
           copied[table.name] = await copyTable(db, connection, table, identity.partitions);
         await setNumbers(db, connection, storeId);
@@ -208,6 +209,7 @@ async function setNumbers(db: Database, connection: Connection, storeId: string)
     ['node_group', 'group_id'],
     ['client_group', 'client_id'],
     ['worker', 'worker_id'],
+    ['counted', 'counted_id'],
   ])
     await run(
       `SELECT setval(pg_get_serial_sequence('lts.${table}', '${column}'), (SELECT coalesce(max(${column}), 0) + 1 FROM lts.${table}), false)`,

@@ -1,9 +1,9 @@
 import { Socket } from 'node:net';
 import pg from 'pg';
 import { messageOf } from '../../../../../shared/errors/lts-error.js';
-import { quoted } from '../../../../../shared/errors/quoted.js';
 import type { Clock } from '../../../../../shared/time/clock.js';
-import { PgFailure } from './pg-errors.js';
+import { driverAddress, invalidAddress, type PostgresHost, readAddress } from './address.js';
+import { failureOf, PgFailure } from './pg-errors.js';
 
 /** Options of a connection. */
 export interface ConnectionOptions {
@@ -18,7 +18,20 @@ export interface ConnectionOptions {
   statementTimeoutMs: number;
 }
 
-/** Maximum time to connect. */
+/** The server and the role of a connection, with the defaults of the driver, by the names of libpq. */
+export interface Target {
+  host: string;
+  port: number;
+  user: string | undefined;
+  dbname: string | undefined;
+}
+
+type Check = (connection: Connection) => Promise<void>;
+
+/** By the name of a store with several hosts: the index of the host that accepted writes last. It is tried first. */
+const lastPrimary = new Map<string, number>();
+
+/** Maximum time to connect to one host. */
 const connectWithinMs = 5_000;
 const goodByeWithinMs = 1_000;
 /** Time within which the server notices that the client is gone, also during a statement. */
@@ -44,24 +57,48 @@ export class Connection {
   #why: unknown;
   #isLost = false;
 
-  private constructor(options: ConnectionOptions, clock: Clock) {
+  private constructor(options: ConnectionOptions, host: PostgresHost, clock: Clock) {
     this.#clock = clock;
     this.#server = serverName(options.url);
-    this.#client = makeClient(options, this.#socket);
+    this.#client = makeClient(options, host, this.#socket);
     this.#client.on('error', (error) => this.#end(error));
     this.#client.on('end', () => this.#end(undefined));
     this.#client.on('notice', (notice) => this.#hear(notice));
   }
 
   /**
-   * Connects and runs `check` within the time limit. Rejects with the error of the server, the network or the check.
+   * Connects and runs `check` within the time limit. Of several hosts, it takes the one that accepts writes. Rejects with
+   * the error of the server, the network or the check.
    */
-  static async make(
+  static async make(options: ConnectionOptions, clock: Clock, check?: Check): Promise<Connection> {
+    const { hosts } = readAddress(options.url);
+    const server = serverName(options.url);
+    const first = lastPrimary.get(server) ?? 0;
+    const errors: unknown[] = [];
+    for (const [at, host] of [...hosts.entries()].toSorted(([a], [b]) => Number(b === first) - Number(a === first))) {
+      try {
+        const connection = await Connection.#connect(
+          options,
+          host,
+          clock,
+          check ?? (hosts.length > 1 ? requireWritable : undefined),
+        );
+        if (hosts.length > 1) lastPrimary.set(server, at);
+        return connection;
+      } catch (error) {
+        errors.push(error);
+      }
+    }
+    throw errors.find((error) => failureOf(server, error, false).kind === 'denied') ?? errors[0];
+  }
+
+  static async #connect(
     options: ConnectionOptions,
+    host: PostgresHost,
     clock: Clock,
-    check?: (connection: Connection) => Promise<void>,
+    check?: Check,
   ): Promise<Connection> {
-    const connection = new Connection(options, clock);
+    const connection = new Connection(options, host, clock);
     const timer = clock.after(
       connectWithinMs,
       () => connection.destroy(new Error(`no connection within ${connectWithinMs} ms`)),
@@ -77,6 +114,11 @@ export class Connection {
       timer.cancel();
     }
     return connection;
+  }
+
+  get target(): Target {
+    const { host, port, user, database } = this.#client;
+    return { host, port, user, dbname: database };
   }
 
   get isLost(): boolean {
@@ -146,20 +188,23 @@ export class Connection {
   }
 }
 
-/** The modes of TLS that the driver knows. It would replace any other word by its own default. */
-const sslModes = ['disable', 'no-verify', 'prefer', 'require', 'verify-ca', 'verify-full'];
+const probe = `SELECT pg_is_in_recovery() AS standby, current_setting('default_transaction_read_only') = 'on' AS "readOnly"`;
 
-function requireSslMode(url: string): void {
-  const mode = new URLSearchParams(url.split('?')[1]).get('sslmode');
-  if (mode === null || sslModes.includes(mode)) return;
-  throw new PgFailure('CONFIG_INVALID', `postgresUrl: sslmode is ${quoted(mode)}; it can be ${sslModes.join(', ')}`, {
-    rolledBack: true,
-    kind: 'denied',
-  });
+/** Throws the error of a write when the server accepts none. */
+export async function requireWritable(connection: Connection): Promise<void> {
+  const { rows } = await connection.query<{ standby: boolean; readOnly: boolean }>(probe, undefined);
+  if (rows[0]?.standby !== true && rows[0]?.readOnly !== true) return;
+  const why = rows[0].standby ? 'the server is a stand-by' : 'default_transaction_read_only is on';
+  throw Object.assign(new Error(why), { code: '25006', severity: 'ERROR' });
 }
 
-function makeClient({ url, what, who, pooled, statementTimeoutMs }: ConnectionOptions, socket: Socket): pg.Client {
-  requireSslMode(url);
+function makeClient(
+  { url, what, who, pooled, statementTimeoutMs }: ConnectionOptions,
+  host: PostgresHost,
+  socket: Socket,
+): pg.Client {
+  const address = readAddress(url);
+  const [name, given] = ['application_name', 'options'].map((each) => address.parameters.get(each));
   const settings = {
     tcp_user_timeout: goneAfterMs,
     client_connection_check_interval: checkEveryMs,
@@ -172,8 +217,9 @@ function makeClient({ url, what, who, pooled, statementTimeoutMs }: ConnectionOp
     client_min_messages: 'warning',
   };
   const config: pg.ClientConfig = {
-    connectionString: url,
-    application_name: `lts/${what}/${who}`.slice(0, 63),
+    connectionString: driverAddress(address, host),
+    // Only sessions whose names begin with lts/ are ended when their owner is paused.
+    application_name: `lts/${what}/${who}${name === undefined ? '' : `/${name}`}`.slice(0, 63),
     keepAlive: true,
     keepAliveInitialDelayMillis: goneAfterMs,
     stream: () => socket,
@@ -181,27 +227,21 @@ function makeClient({ url, what, who, pooled, statementTimeoutMs }: ConnectionOp
     pipeline: true,
     types,
   };
-  if (!pooled)
-    config.options = Object.entries(settings)
-      .map(([name, value]) => `-c ${name}=${value}`)
-      .join(' ');
+  const ours = pooled ? [] : Object.entries(settings).map(([setting, value]) => `-c ${setting}=${value}`);
+  // The last value of a setting counts, so those of the address win.
+  const all = [...ours, ...(given === undefined ? [] : [given])];
+  if (all.length > 0) config.options = all.join(' ');
   try {
     return new pg.Client(config);
   } catch (error) {
-    // The parser's message would show the whole address with its password.
     const isFile = (error as { syscall?: unknown }).syscall !== undefined;
-    const message = isFile
-      ? `postgresUrl: ${messageOf(error)}; correct sslrootcert, sslcert or sslkey`
-      : 'postgresUrl is not postgres://user:password@host:port/database';
-    throw new PgFailure('CONFIG_INVALID', message, { rolledBack: true, kind: 'denied' });
+    throw invalidAddress(`: ${messageOf(error)}${isFile ? '; correct sslrootcert, sslcert or sslkey' : ''}`);
   }
 }
 
-/** host:port/database, for people; without user and password. */
+/** host:port/database, for people; without user and password. Several hosts have commas between them. */
 export function serverName(url: string): string {
-  const { host, port, database } = makeClient(
-    { url, what: '', who: '', pooled: true, statementTimeoutMs: 0 },
-    new Socket(),
-  );
-  return `${host}:${port}/${database ?? ''}`;
+  const options = { url, what: '', who: '', pooled: true, statementTimeoutMs: 0 };
+  const clients = readAddress(url).hosts.map((host) => makeClient(options, host, new Socket()));
+  return `${clients.map(({ host, port }) => `${host}:${port}`).join()}/${clients[0]?.database ?? ''}`;
 }

@@ -1,7 +1,7 @@
 import type pg from 'pg';
 import { backoffMs } from '../../../../../shared/time/backoff.js';
 import type { Clock, Timer } from '../../../../../shared/time/clock.js';
-import { Connection, type ConnectionOptions, serverName } from './connection.js';
+import { Connection, type ConnectionOptions, requireWritable, serverName } from './connection.js';
 import { failureOf, PgFailure } from './pg-errors.js';
 
 /** Options of a lane. */
@@ -41,16 +41,6 @@ interface Call {
 const mostRepeats = 5;
 const firstPauseMs = 25;
 const mostPauseMs = 2_000;
-
-const probe = `SELECT pg_is_in_recovery() AS standby, current_setting('default_transaction_read_only') = 'on' AS "readOnly"`;
-
-/** Throws the error of a write when the server accepts none. */
-async function requireWritable(connection: Connection): Promise<void> {
-  const { rows } = await connection.query<{ standby: boolean; readOnly: boolean }>(probe, undefined);
-  if (rows[0]?.standby !== true && rows[0]?.readOnly !== true) return;
-  const why = rows[0].standby ? 'the server is a stand-by' : 'default_transaction_read_only is on';
-  throw Object.assign(new Error(why), { code: '25006', severity: 'ERROR' });
-}
 
 /**
  * Runs calls on one connection, one after the other. A call is one statement and one transaction. It is sent after the

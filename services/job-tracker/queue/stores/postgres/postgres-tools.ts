@@ -1,12 +1,11 @@
-import { spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { existsSync, renameSync, rmSync } from 'node:fs';
 import { LtsError } from '../../../../../shared/errors/lts-error.js';
 import type { Clock } from '../../../../../shared/time/clock.js';
 import type { StoreIdentity } from '../../queue-store.js';
 import { restoredEpochs, type StoreReport, type StoreTools } from '../../store-tools.js';
-import type { Connection } from './connection.js';
+import { readAddress } from './address.js';
+import type { Connection, Target } from './connection.js';
+import { dump } from './dump.js';
 import { findProblems } from './invariants.js';
 import { migrations, presentVersions } from './migrate.js';
 import { onConnection, openStore, type Wanted } from './open.js';
@@ -68,37 +67,25 @@ export class PostgresTools implements StoreTools {
   }
 
   async backup(file: string): Promise<void> {
+    if (file === '-') return dump(readAddress(this.#url), await this.#findServer(), undefined);
     if (existsSync(file)) throw new LtsError('INVALID_ARGUMENT', `${file} exists; name a new file`);
-    await this.#refusePooler();
-    const { address, password } = forLibpq(this.#url);
-    const secrets = mkdtempSync(join(tmpdir(), 'lts-backup-'));
     const unfinished = `${file}.unfinished`;
     try {
-      const target = new URL(address);
-      if (password !== '') {
-        const passfile = join(secrets, 'pgpass');
-        writeFileSync(passfile, `*:*:*:*:${password.replaceAll(/([\\:])/g, String.raw`\$1`)}\n`, { mode: 0o600 });
-        target.searchParams.set('passfile', passfile);
-      }
-      await dump(
-        ['--no-password', '--format=custom', '--schema=lts', `--file=${unfinished}`, target.href],
-        `pg_dump --format=custom --schema=lts --file=${file} '${address}'`,
-      );
+      await dump(readAddress(this.#url), await this.#findServer(), unfinished);
       renameSync(unfinished, file);
     } finally {
-      rmSync(secrets, { recursive: true, force: true });
       rmSync(unfinished, { force: true });
     }
   }
 
   /**
-   * Refuses a pooler: pg_dump leaves an empty search_path in its session, with which the queries of the next client
-   * would fail.
+   * Finds the server for pg_dump. Refuses a pooler: pg_dump leaves an empty search_path in its session, with which the
+   * queries of the next client would fail.
    */
-  async #refusePooler(): Promise<void> {
+  #findServer(): Promise<Target> {
     const options = { url: this.#url, what: 'backup', who: String(process.pid), pooled: true };
-    await onConnection(options, this.#clock, async (connection, server) => {
-      if (!(await connection.isPooled())) return;
+    return onConnection(options, this.#clock, async (connection, server) => {
+      if (!(await connection.isPooled())) return connection.target;
       const what = `${server} is the address of a pooler, and pg_dump would disturb others who share its sessions`;
       throw new LtsError('CONFIG_INVALID', `${what}; give the address of the server itself with --postgres-url`);
     });
@@ -112,36 +99,4 @@ export class PostgresTools implements StoreTools {
       withinMs,
     );
   }
-}
-
-/**
- * Converts the address for the programs of PostgreSQL. The password is separate, because all users of this host can see
- * the arguments of a process.
- */
-export function forLibpq(url: string): { address: string; password: string } {
-  const address = new URL(url);
-  const password = decodeURIComponent(address.password);
-  address.password = '';
-  // The programs of PostgreSQL do not know this mode.
-  if (address.searchParams.get('sslmode') === 'no-verify') address.searchParams.set('sslmode', 'require');
-  return { address: address.href, password };
-}
-
-function dump(args: readonly string[], byHand: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const child = spawn('pg_dump', args, { stdio: ['ignore', 'ignore', 'pipe'] });
-    let said = '';
-    child.stderr.on('data', (bytes: Buffer) => (said = (said + bytes.toString('utf8')).slice(-2_000)));
-    child.on('error', () =>
-      reject(
-        new LtsError(
-          'UNSUPPORTED',
-          `pg_dump is not on the PATH; install PostgreSQL's client, or run where it is: ${byHand}`,
-        ),
-      ),
-    );
-    child.on('close', (code) =>
-      code === 0 ? resolve() : reject(new LtsError('STORE_FAILED', `pg_dump ended with code ${code}: ${said.trim()}`)),
-    );
-  });
 }

@@ -1,0 +1,53 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { LtsError } from '../errors/lts-error.js';
+import { parseConnect } from '../registry/registries/zookeeper/servers.js';
+import { address, formatAddress, list, parseAddress } from './kinds.js';
+
+const seeded = { seed: 36, numRuns: 3_000 };
+const marks = fc.constantFrom(
+  'host',
+  '10.0.0.1',
+  '[::1]',
+  ':7401',
+  ':99999',
+  ':',
+  ',',
+  '/',
+  '/lts',
+  '[',
+  ']',
+  ' ',
+  '\n',
+);
+const texts = fc
+  .array(fc.oneof(marks, marks, marks, fc.string({ unit: 'binary', maxLength: 3 })), { maxLength: 6 })
+  .map((parts) => parts.join(''));
+
+it('reads any text as addresses of trackers that can be written again, or refuses it', () => {
+  const outcomes = new Set<boolean>();
+  const holds = (text: string): void => {
+    const { success, data = [] } = list(address()).schema.safeParse(text);
+    outcomes.add(success && data.length > 0);
+    expect(data.map((each) => parseAddress(formatAddress(each)))).toEqual(data);
+  };
+  fc.assert(fc.property(texts, holds), seeded);
+  expect(outcomes.size).toBe(2);
+});
+
+it('reads any text as servers of ZooKeeper, or refuses it with CONFIG_INVALID', () => {
+  const outcomes = new Set<string>();
+  const outcomeOf = (text: string): string => {
+    try {
+      const { servers } = parseConnect(text);
+      return servers.every(({ host, port }) => host !== '' && port >= 1 && port <= 65_535) ? 'servers' : text;
+    } catch (error) {
+      return error instanceof LtsError ? error.reason : String(error);
+    }
+  };
+  fc.assert(
+    fc.property(texts, (text) => void outcomes.add(outcomeOf(text))),
+    seeded,
+  );
+  expect([...outcomes].toSorted()).toEqual(['CONFIG_INVALID', 'servers']);
+});
