@@ -2,16 +2,20 @@ import { type CallOptions, type ClientUnaryCall, type ServiceError, status } fro
 import { type Address, formatAddress } from '../../shared/config/kinds.js';
 import { connectionText, tlsText } from '../../shared/errors/connection-text.js';
 import { fromGrpcError } from '../../shared/errors/grpc-status.js';
-import { LtsError } from '../../shared/errors/lts-error.js';
+import { LtsError, toLtsError } from '../../shared/errors/lts-error.js';
 import { httpAnswer } from '../../shared/errors/proxy-answer.js';
 import { contract } from '../../shared/grpc/contract.js';
 import type { AdminServiceClient } from '../../shared/grpc/generated/lts/v1/AdminService.js';
 import type { FailStoreServiceClient } from '../../shared/grpc/generated/lts/v1/FailStoreService.js';
+import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
 import type { JobServiceClient } from '../../shared/grpc/generated/lts/v1/JobService.js';
 import type { ScheduleServiceClient } from '../../shared/grpc/generated/lts/v1/ScheduleService.js';
 import type { StatisticsServiceClient } from '../../shared/grpc/generated/lts/v1/StatisticsService.js';
+import type { SubmitJobsResponse__Output } from '../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';
+import type { SubmitResult__Output } from '../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import type { UserServiceClient } from '../../shared/grpc/generated/lts/v1/UserService.js';
 import { openClient } from '../../shared/grpc/channel.js';
+import { rejectedResult } from '../../shared/grpc/submit-refusal.js';
 import { type Clock, systemClock } from '../../shared/time/clock.js';
 
 /** Clients of the services that the command calls, all on one address. */
@@ -29,8 +33,14 @@ type Answer<Res> = (error: unknown, response?: Res) => void;
 /** A unary call of a generated client with these options. */
 export type UnaryCall<Res> = (clients: Clients, options: CallOptions, answer: Answer<Res>) => ClientUnaryCall;
 
-/** How often a NOT_OWNER answer is followed to the owner it names. */
-const mostHops = 3;
+/** Maximum number of tries of one call that follow an answer NOT_OWNER to the owner it names. */
+const maxHops = 3;
+/** Maximum wait for a tracker that has just started, or takes over. */
+const ownerTimeoutMs = 5_000;
+const ownerPollMs = 100;
+
+/** Whether a tracker has done nothing, because it does not serve the group, or not yet. */
+const lacksOwner = (reason: string): boolean => reason === 'NOT_OWNER' || reason === 'LOADING';
 
 /** The server that the command talks to: deadlines, owners that are elsewhere, errors that say what to do. */
 export class Target {
@@ -49,18 +59,44 @@ export class Target {
     this.#clock = clock;
   }
 
-  /** Calls, and follows an answer NOT_OWNER; fails with an LtsError. */
-  async call<Res>(send: UnaryCall<Res>): Promise<Res> {
+  /** Calls, follows an answer NOT_OWNER, and waits a moment for a group without an owner. Fails with an LtsError. */
+  call<Res>(send: UnaryCall<Res>): Promise<Res> {
+    return this.#callFrom(this.address, send);
+  }
+
+  /** Submits a batch, and sends each job on to the owner of its group, as `call` does. */
+  async submit(jobs: readonly Job[], address = this.address, tries = 0): Promise<SubmitResult__Output[]> {
+    const { results } = await this.#callFrom<SubmitJobsResponse__Output>(address, (clients, options, done) =>
+      clients.job.submitJobs({ jobs: [...jobs] }, options, done),
+    );
+    if (tries * ownerPollMs >= Math.min(ownerTimeoutMs, this.#timeoutMs)) return results;
+    const byOwner = new Map<string, number[]>();
+    for (const [at, { reason, owner, may_be_stored: mayBeStored }] of results.entries())
+      if (lacksOwner(reason) && !mayBeStored) byOwner.set(owner, [...(byOwner.get(owner) ?? []), at]);
+    for (const [owner, places] of byOwner) {
+      if (owner === '' || tries >= maxHops) await this.#clock.sleep(ownerPollMs);
+      const left = places.map((at) => jobs[at] as Job);
+      const again = await this.submit(left, owner || address, tries + 1).catch((error: unknown) =>
+        // The other jobs of the batch have their answers already.
+        left.map((job) => rejectedResult(job.instance_id ?? '', toLtsError(error), true)),
+      );
+      for (const [i, at] of places.entries()) results[at] = again[i] as SubmitResult__Output;
+    }
+    return results;
+  }
+
+  async #callFrom<Res>(first: string, send: UnaryCall<Res>): Promise<Res> {
     const deadline = this.#clock.now() + this.#timeoutMs;
-    let { address } = this;
-    for (let hop = 1; ; hop++) {
+    const waitsUntil = this.#clock.now() + Math.min(ownerTimeoutMs, this.#timeoutMs / 2);
+    for (let address = first, hop = 1; ;) {
       try {
         return await this.#callAt(address, deadline, send);
       } catch (error) {
         const known = explained(error, address, this.#timeoutMs);
-        if (known.reason !== 'NOT_OWNER' || known.owner === undefined || known.owner === address || hop >= mostHops)
-          throw known;
-        address = known.owner;
+        if (!lacksOwner(known.reason) || known.mayBeStored) throw known;
+        if (known.owner !== undefined && known.owner !== address && hop++ < maxHops) address = known.owner;
+        else if (this.#clock.now() < waitsUntil) await this.#clock.sleep(ownerPollMs);
+        else throw known;
       }
     }
   }

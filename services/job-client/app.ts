@@ -13,10 +13,11 @@ import { version } from '../../shared/package-root.js';
 import { ZooKeeperRegistry } from '../../shared/registry/registries/zookeeper/zookeeper-registry.js';
 import type { Registry } from '../../shared/registry/registry.js';
 import { openHealthSocket, type ProcessState } from '../../shared/health-socket/health-socket.js';
-import { type Clock, systemClock, type Timer } from '../../shared/time/clock.js';
+import { type Clock, systemClock } from '../../shared/time/clock.js';
 import { withDeadline } from '../../shared/time/deadline.js';
 import type { JobClientConfig } from './config.js';
 import { type ClientParts, wireClient } from './wire-client.js';
+import { watchReadiness } from './readiness.js';
 import { serve } from './rpc/serve.js';
 
 /** What surrounds the gateway. */
@@ -35,7 +36,6 @@ export interface RunningJobClient {
   drain(): Promise<void>;
 }
 
-const healthEveryMs = 500;
 const callsWithinMs = 1_000;
 
 /** Starts the gateway. It needs no tracker to be there. Rejects with CONFIG_INVALID, or what opening the FailStore throws. */
@@ -81,7 +81,7 @@ export async function startJobClient(
     access: config.access && resolve(config.access),
   });
   const self = openHealthSocket({ dataDir: config.dataDir, service: 'job-client', state, log });
-  const watch = watchHealth(parts, config, clock, (good) => serving.health.setServing(good));
+  const watch = watchReadiness(parts, config.failStoreSize, (isReady) => serving.health.setServing(isReady));
   return {
     address,
     drain: async () => {
@@ -123,23 +123,4 @@ async function answered({ submitter }: ClientParts, config: JobClientConfig, log
   await withDeadline(submitter.whenIdle(), withinMs, 'answering what was submitted', clock).catch((error: unknown) =>
     log.warn('failstore.failed', { operation: 'drain', error }),
   );
-}
-
-/** Reports the gateway as ready while a tracker answers or the FailStore has room. */
-function watchHealth(
-  parts: ClientParts,
-  config: JobClientConfig,
-  clock: Clock,
-  onChange: (good: boolean) => void,
-): Timer {
-  let last: boolean | undefined;
-  let timer: Timer;
-  const look = (): void => {
-    const good = parts.router.connected || (parts.outbox?.store.counts.bytes ?? Infinity) < config.failStoreSize * 0.98;
-    if (good !== last) onChange(good);
-    last = good;
-    timer = clock.after(healthEveryMs, look, { unref: true });
-  };
-  look();
-  return { cancel: () => timer.cancel() };
 }

@@ -21,13 +21,20 @@ export function rejectedResult(
   };
 }
 
-/** Returns the answer for a single job, or throws it if it is a refusal. */
-export function requireAccepted<T extends SubmitResult>(result: T, suffix = ''): T {
+/** Returns the error for a job that was not accepted. `suffix` follows its message. */
+export function errorOf(result: SubmitResult, suffix = ''): LtsError | undefined {
   const { outcome, reason = '', message = '', owner = '', instance_id: instanceId = '' } = result;
-  if (outcome !== 'SUBMIT_OUTCOME_REJECTED' && outcome !== 'SUBMIT_OUTCOME_NOT_OWNER') return result;
-  throw new LtsError(reason in reasons ? (reason as Reason) : 'INTERNAL', `${message}${suffix}`, {
+  if (outcome !== 'SUBMIT_OUTCOME_REJECTED' && outcome !== 'SUBMIT_OUTCOME_NOT_OWNER') return undefined;
+  return new LtsError(reason in reasons ? (reason as Reason) : 'INTERNAL', `${message}${suffix}`, {
     mayBeStored: result.may_be_stored === true,
     ...(owner === '' ? {} : { owner }),
     ...(instanceId === '' ? {} : { instanceId }),
   });
+}
+
+/** Returns the answer for a single job, or throws its error. */
+export function requireAccepted<T extends SubmitResult>(result: T, suffix = ''): T {
+  const error = errorOf(result, suffix);
+  if (error !== undefined) throw error;
+  return result;
 }

@@ -8,7 +8,7 @@ import { LtsError } from '../errors/lts-error.js';
 const longestMs = 366 * 86_400_000;
 const maxPayloadBytes = 1024 * 1024;
 /** 9999-12-31T23:59:59.999Z. Beyond lie times that no Date can show, and what stores keep for "not yet". */
-const lastTime = 253_402_300_799_999;
+export const lastTime = 253_402_300_799_999;
 
 export type Values = Record<string, unknown>;
 export type FieldCheck = (value: unknown, field: string) => unknown;

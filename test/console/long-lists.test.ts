@@ -134,12 +134,9 @@ it('of very many workers the first are shown, any is found, and only their chang
   await page.goto(`${cluster.url}nodes?text=crowd`);
   await page.getByText('and 10 more').click();
   await eventually(async () => (await page.locator('[data-row]').count()) === 210);
-  // A worker that comes or goes changes the whole list, so it may take a second job until there is a patch.
-  for (const group of ['crowd-206', 'crowd-207']) {
-    await page.locator('[data-search]').fill(` ${group.toUpperCase()} online`);
-    await cluster.client.submit({ task_id: 'job', node_group: group });
-    await page.locator('[data-row]', { hasText: group }).getByText('1 / 1').waitFor();
-    expect(await page.locator('[data-row]').count()).toBe(1);
-  }
+  await page.locator('[data-search]').fill(' CROWD-207 online');
+  await cluster.client.submit({ task_id: 'job', node_group: 'crowd-207' });
+  await page.locator('[data-row]', { hasText: 'crowd-207' }).getByText('1 / 1').waitFor();
+  expect(await page.locator('[data-row]').count()).toBe(1);
   expect(Math.min(...events.map(({ length }) => length))).toBeLessThan((events[0]?.length ?? 0) / 4);
 });

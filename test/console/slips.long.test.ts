@@ -106,8 +106,12 @@ it('asks before it saves broken JSON, and saves a payload as it was typed', asyn
   await open('schedules/reports/sales-report/edit');
   const payload = page.locator('textarea').first();
   await payload.fill('{"price":10.0,}');
+  // Escape would miss a dialog that is in the page before it is open.
+  await page.evaluate(`new MutationObserver(() => (window.wasOpen ??= document.querySelector('dialog')?.open))
+    .observe(document.body, { childList: true, subtree: true })`);
   await submit();
   expect(await question()).toContain('Not JSON');
+  expect(await page.evaluate('wasOpen')).toBe(true);
   await page.keyboard.press('Escape');
   await payload.fill('{"price":10.0}');
   await submit();

@@ -52,19 +52,10 @@ describe('Dockerfile', () => {
     expect(rules[0]).toBe('*');
     const kept = rules.filter((rule) => rule.startsWith('!')).map((rule) => rule.slice(1));
     const { files } = JSON.parse(readFileSync(join(packageRoot, 'package.json'), 'utf8')) as { files: string[] };
-    const sources = files
-      .map((file) => file.split('/')[0] ?? '')
-      .filter((name) => name !== 'dist' && !name.startsWith('!'));
+    const isKept = (file: string): boolean => kept.some((name) => `${file}/`.startsWith(`${name}/`));
+    expect(files.filter((file) => !/^!?dist\//.test(file) && !isKept(file))).toEqual([]);
     expect(kept).toEqual(
-      expect.arrayContaining([
-        ...sources,
-        'package.json',
-        'package-lock.json',
-        'tsconfig.json',
-        'shared',
-        'test',
-        'LICENSE',
-      ]),
+      expect.arrayContaining(['package.json', 'package-lock.json', 'tsconfig.json', 'shared', 'test', 'LICENSE']),
     );
     expect(kept.filter((name) => !existsSync(join(packageRoot, name)))).toEqual([]);
   });

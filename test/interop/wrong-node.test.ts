@@ -31,18 +31,21 @@ function tellAny(caller: Caller, rpc: string): Promise<Told<object>> {
 }
 
 describe('a call to a node of the wrong kind', () => {
-  it.each(['tracker', 'gateway'] as const)('always gets a reason from the %s', async (kind) => {
-    const caller = new Caller(kind === 'tracker' ? services.trackerAddress : services.gatewayAddress);
-    const told = await Promise.all([...rpcs.keys()].map(async (rpc) => ({ rpc, told: await tellAny(caller, rpc) })));
-    caller.close();
-    const refused = told.flatMap(({ rpc, told: each }) =>
-      each.code === status.UNIMPLEMENTED ? [{ rpc, ...each }] : [],
-    );
-    const lacking = kind === 'tracker' ? ['FailStoreService'] : ['ClusterService', 'WorkerService'];
-    expect([...new Set(refused.map(({ rpc }) => rpc.split('/')[0] ?? ''))].toSorted()).toEqual(lacking);
-    for (const each of refused)
-      expect(each).toMatchObject({ reason: 'UNSUPPORTED', details: expect.stringMatching(/^this is a /) });
-  });
+  it.each(['tracker', 'gateway'] as const)(
+    'gets a reason from the %s, which serves every other RPC of the contract',
+    async (kind) => {
+      const caller = new Caller(kind === 'tracker' ? services.trackerAddress : services.gatewayAddress);
+      const told = await Promise.all([...rpcs.keys()].map(async (rpc) => ({ rpc, told: await tellAny(caller, rpc) })));
+      caller.close();
+      const refused = told.flatMap(({ rpc, told: each }) =>
+        each.code === status.UNIMPLEMENTED ? [{ rpc, ...each }] : [],
+      );
+      const lacking = kind === 'tracker' ? ['FailStoreService'] : ['ClusterService', 'WorkerService'];
+      expect([...new Set(refused.map(({ rpc }) => rpc.split('/')[0] ?? ''))].toSorted()).toEqual(lacking);
+      for (const each of refused)
+        expect(each).toMatchObject({ reason: 'UNSUPPORTED', details: expect.stringMatching(/^this is a /) });
+    },
+  );
 
   it('gets the addresses of trackers when a worker calls a gateway', async () => {
     const caller = new Caller(services.gatewayAddress);

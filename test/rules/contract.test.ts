@@ -3,7 +3,6 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { packageRoot } from '../../shared/package-root.js';
-import { readModules } from './modules.js';
 
 const protoFolder = join(packageRoot, 'proto/lts/v1');
 const protos = readdirSync(protoFolder).map((name) => readFileSync(join(protoFolder, name), 'utf8'));
@@ -18,6 +17,7 @@ const methods = protos.flatMap((text) =>
 const buf = (args: string[]): string =>
   execFileSync(join(packageRoot, 'node_modules/.bin/buf'), args, { cwd: packageRoot, encoding: 'utf8' });
 
+// test/interop/wrong-node.test.ts calls each method, to find those that nobody serves.
 describe('the contract', () => {
   it('passes buf lint', () => {
     expect(buf(['lint', 'proto'])).toBe('');
@@ -42,14 +42,5 @@ describe('the contract', () => {
       ]),
     );
     expect(methods.length).toBeGreaterThan(17);
-  });
-
-  it.each(methods)('$service/$method is served', ({ method }) => {
-    const property = new RegExp(`\\b(?:${method}|${method[0]?.toLowerCase()}${method.slice(1)})\\b\\s*[:(,]`);
-    const servers = readModules().filter(
-      ({ path, code }) =>
-        /^services\/(job-tracker|job-client)\//.test(path) && !path.endsWith('.test.ts') && property.test(code),
-    );
-    expect(servers.length).toBeGreaterThan(0);
   });
 });

@@ -65,6 +65,15 @@ describe.each(pages)('%s', (name, text) => {
     expect(dead).toEqual([]);
   });
 
+  it('links only to files that the installed package has, too', () => {
+    const { files } = JSON.parse(read('package.json')) as { files: string[] };
+    const packed = [...files, 'README.md', 'LICENSE', 'package.json'];
+    const paths = linksIn(text).flatMap((link) =>
+      link.startsWith('#') ? [] : join(dirname(name), link.split('#')[0] ?? ''),
+    );
+    expect(paths.filter((path) => !packed.some((entry) => `${path}/`.startsWith(`${entry}/`)))).toEqual([]);
+  });
+
   it('names files and folders that exist, by the end of their paths', () => {
     const named = filesNamedIn(text);
     const users = new Set([

@@ -1,8 +1,7 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { Reason } from '../../../shared/errors/reasons.js';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Schedule__Output } from '../../../shared/grpc/generated/lts/v1/Schedule.js';
-import type { SubmitJobsResponse__Output } from '../../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';
+import { errorOf } from '../../../shared/grpc/submit-refusal.js';
 import type { Target } from '../target.js';
 import { crontabFields } from './job-from-entry.js';
 
@@ -15,12 +14,7 @@ export function withCrontabFields({ job: stored }: Schedule__Output, job: Job): 
 /** Makes schedules. Returns the refusal of each job, if any. */
 export async function createSchedules(jobs: Job[], target: Target): Promise<(LtsError | undefined)[]> {
   const replacing = jobs.map((job) => ({ ...job, replace_on_exist: true }));
-  const { results } = await target.call<SubmitJobsResponse__Output>((clients, call, done) =>
-    clients.job.submitJobs({ jobs: replacing }, call, done),
-  );
-  return results.map(({ outcome, reason, message }) =>
-    outcome === 'SUBMIT_OUTCOME_REJECTED' ? new LtsError(reason as Reason, message) : undefined,
-  );
+  return (await target.submit(replacing)).map((result) => errorOf(result));
 }
 
 /** Gives a schedule the job of `withCrontabFields`. It keeps its suspension. Rejects with an LtsError. */

@@ -1,7 +1,7 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { Reason } from '../../../shared/errors/reasons.js';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import type { SubmitJobsResponse__Output } from '../../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';
+import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
+import { requireAccepted } from '../../../shared/grpc/submit-refusal.js';
 import { newId } from '../../../shared/ids.js';
 import { secretsOf } from '../../../shared/job/built-in-jobs.js';
 import { changeableFields } from '../../../shared/job/check-job.js';
@@ -61,11 +61,8 @@ export async function pruneSteps({ groups, jobs }: Definitions, target: Target):
 }
 
 async function create(job: Job, target: Target): Promise<void> {
-  const { results } = await target.call<SubmitJobsResponse__Output>((clients, call, done) =>
-    clients.job.submitJobs({ jobs: [job] }, call, done),
-  );
-  const { outcome, existing_instance_id: existing = '', reason = '', message = '' } = results[0] ?? {};
-  if (outcome === 'SUBMIT_OUTCOME_REJECTED') throw new LtsError(reason as Reason, message);
+  const [result] = (await target.submit([job])) as [SubmitResult];
+  const { outcome, existing_instance_id: existing } = requireAccepted(result);
   if (outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED')
     throw new LtsError('INVALID_ARGUMENT', `a single job of this task waits or runs (${existing}); cancel it first`);
 }

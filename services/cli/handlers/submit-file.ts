@@ -113,9 +113,7 @@ async function* send(path: string, sending: Sending, target: Target, output: Out
       if (showsProgress) process.stderr.write(`\r${sent} of ${count} jobs sent`);
       let results: SubmitResult__Output[];
       try {
-        ({ results } = await target.call<{ results: SubmitResult__Output[] }>((clients, call, done) =>
-          clients.job.submitJobs({ jobs }, call, done),
-        ));
+        results = await target.submit(jobs);
       } catch (error) {
         output.message(
           neverConnected(error)

@@ -7,7 +7,7 @@ const { value } = fc.letrec((tie) => ({
   value: fc.oneof(
     { maxDepth: 3 },
     fc.constantFrom(null, 0, '', 'a', false),
-    fc.array(tie('value'), { maxLength: 2 }),
+    fc.array(tie('value'), { maxLength: 4 }),
     fc.dictionary(fc.constantFrom('a', '0', 'length', 'constructor', '__proto__'), tie('value')),
   ),
 }));
@@ -37,4 +37,10 @@ it('a patch names only what has changed', () => {
     0: { running: [] },
     2: { running: [2] },
   });
+});
+
+it('a patch of a list that grows or shrinks has only the new items and the changes', () => {
+  const [a, b, c, d] = ['a', 'b', 'c', 'd'].map((id) => ({ id, host: id.repeat(20), running: 0 }));
+  expect(patchOf([a, c, d], [a, b, c, { ...d, running: 1 }])).toEqual([1, 0, [b], { 3: { running: [1] } }]);
+  expect(patchOf([a, b, c, d], [{ ...a, running: 1 }, d])).toEqual([1, 2, [], { 0: { running: [1] } }]);
 });

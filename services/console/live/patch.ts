@@ -3,8 +3,15 @@
  * makes patches, and its pages apply them.
  */
 
-/** A new value in a list of one, an empty list for a member that is gone, or the patches of some members by their keys. */
-export type Patch = [unknown] | [] | { [key: string]: Patch };
+/**
+ * A new value in a list of one, an empty list for a member that is gone, the patches of some members by their keys, or
+ * the splice of a list.
+ */
+export type Patch = [unknown] | [] | MemberPatches | Splice;
+
+type MemberPatches = { [key: string]: Patch };
+/** Items that left a list or came into it at one place, and the patches of the others by their new places. */
+type Splice = [at: number, removed: number, added: unknown[], others: MemberPatches];
 
 type Members = Record<string, unknown>;
 
@@ -12,7 +19,8 @@ type Members = Record<string, unknown>;
 export function patchOf(before: unknown, after: unknown): Patch | undefined {
   if (before === after) return undefined;
   if (after === undefined) return [];
-  if (!hasMembers(before) || !hasMembers(after) || lengthOf(before) !== lengthOf(after)) return [after];
+  if (Array.isArray(before) && Array.isArray(after) && before.length !== after.length) return spliceOf(before, after);
+  if (!hasMembers(before) || !hasMembers(after) || Array.isArray(before) !== Array.isArray(after)) return [after];
   const patches: [string, Patch][] = [];
   for (const key of Object.keys({ ...before, ...after })) {
     const patch = patchOf(memberOf(before, key), memberOf(after, key));
@@ -21,9 +29,34 @@ export function patchOf(before: unknown, after: unknown): Patch | undefined {
   return patches.length === 0 ? undefined : Object.fromEntries(patches);
 }
 
+/** Finds the place at which a splice leaves the smallest patches for the items before and behind it. */
+function spliceOf(before: unknown[], after: unknown[]): Splice {
+  const kept = Math.min(before.length, after.length);
+  const [removed, added] = [before.length - kept, after.length - kept];
+  const ahead = Array.from({ length: kept }, (_, i) => patchOf(before[i], after[i]));
+  const behind = Array.from({ length: kept }, (_, i) => patchOf(before[i + removed], after[i + added]));
+  const sizeOf = (patch: Patch | undefined): number => (patch === undefined ? 0 : JSON.stringify(patch).length);
+  let [at, size, smallest] = [0, 0, 0];
+  for (let i = 0; i < kept; i++) {
+    size += sizeOf(ahead[i]) - sizeOf(behind[i]);
+    if (size <= smallest) [at, smallest] = [i + 1, size];
+  }
+  const others: MemberPatches = {};
+  for (let i = 0; i < kept; i++) {
+    const patch = i < at ? ahead[i] : behind[i];
+    if (patch !== undefined) others[i < at ? i : i + added] = patch;
+  }
+  return [at, removed, after.slice(at, at + added), others];
+}
+
 /** Returns the new value, which shares with the former one what has not changed. */
 export function patched(before: unknown, patch: Patch): unknown {
-  if (Array.isArray(patch)) return patch[0];
+  if (Array.isArray(patch)) {
+    if (patch.length !== 4) return patch[0];
+    const [at, removed, added, others] = patch;
+    const list = before as unknown[];
+    return patched([...list.slice(0, at), ...added, ...list.slice(at + removed)], others);
+  }
   const members = new Map(Object.entries(before as Members));
   for (const [key, each] of Object.entries(patch)) {
     const value = patched(members.get(key), each);
@@ -35,10 +68,6 @@ export function patched(before: unknown, patch: Patch): unknown {
 
 function hasMembers(value: unknown): value is Members {
   return typeof value === 'object' && value !== null;
-}
-
-function lengthOf(value: object): number | undefined {
-  return Array.isArray(value) ? value.length : undefined;
 }
 
 /** Users choose the keys of parameters, such as "constructor". */

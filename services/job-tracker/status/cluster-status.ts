@@ -2,6 +2,7 @@ import type { GetClusterResponse } from '../../../shared/grpc/generated/lts/v1/G
 import { isGood, type Member, type Registry } from '../../../shared/registry/registry.js';
 import { formatDuration } from '../../../shared/time/duration.js';
 import type { DiskForecast } from './disk-forecast.js';
+import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import type { OpenServers } from './open-servers.js';
 import type { DrainedNodes } from '../lead/drained-nodes.js';
@@ -13,6 +14,7 @@ import type { QueueStore, StoredOwner, StoreWarning } from '../queue/queue-store
 import type { Repairs } from '../recover/repairs.js';
 import type { StoreChores } from '../recover/store-chores.js';
 import type { StoreClock } from '../queue/store-clock.js';
+import { sharedNodeIds } from './shared-node-ids.js';
 
 /** What the picture of the cluster is drawn from. */
 export interface ClusterParts {
@@ -29,6 +31,7 @@ export interface ClusterParts {
   clock: StoreClock;
   repairs: Repairs;
   forecast: Pick<DiskForecast, 'warnings'>;
+  directory: WorkerDirectory;
   chores: Pick<StoreChores, 'warnings'>;
   openServers: Pick<OpenServers, 'warnings'>;
 }
@@ -46,7 +49,7 @@ export async function clusterStatus(parts: ClusterParts): Promise<GetClusterResp
     ...jumpOf(clock),
     ...(await forecast.warnings()),
   ];
-  const { warnings } = parts.openServers;
+  const warnings = [...parts.openServers.warnings, ...sharedNodeIds(parts.directory.all())];
   const storeState = trouble?.reason === 'STORE_LOCKED' ? 'LOCKED' : health.state;
   return {
     cluster,

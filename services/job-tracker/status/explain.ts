@@ -1,5 +1,6 @@
 import type { WaitCause } from '../../../shared/grpc/generated/lts/v1/WaitCause.js';
 import type { Clock } from '../../../shared/time/clock.js';
+import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import { roughDuration } from '../../../shared/time/duration.js';
 import type { GroupWorkers } from '../dispatch/group-workers.js';
 import type { Worker } from '../dispatch/worker.js';
@@ -149,8 +150,11 @@ function allDrained(nodeGroup: string, workers: { identity: { nodeId: string } }
   };
 }
 
+/** Lists the types of the user's runners. Those that workers bring along are named only if there are no others. */
 function typesOf(workers: { types: ReadonlySet<string> }[]): string {
-  return [...new Set(workers.flatMap((worker) => [...worker.types]))].slice(0, 20).join(', ');
+  const all = [...new Set(workers.flatMap((worker) => [...worker.types]))];
+  const own = all.filter((type) => !Object.values<string>(builtInTypes).includes(type));
+  return (own.length > 0 ? own : all).slice(0, 20).join(', ');
 }
 
 /** The limit that holds the group, with its value and how many run. */

@@ -451,6 +451,7 @@ export const requestRpcs: Record<string, RequestRpc> = {
     cases: [
       taken('nothing', {}),
       refused('a time in seconds', { time_from: 1_800_000_000 }, /time_from is 1800000000/),
+      refused('a time after the year 9999', { time_from: 9e15 }, /after the year 9999/),
       refused('a step of a second', { step: 1_000 }, /step is 1000/),
       refused('a page_size of 1,001', { page_size: 1_001 }, /page_size is 1001/),
       refused('a group that is a path', { node_groups: ['../other'] }, /\.\.\/other/),

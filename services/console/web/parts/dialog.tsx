@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { place } from '../state/address.js';
 import { CallError } from '../state/call.js';
 import type { Method } from '../state/calls.js';
@@ -45,7 +45,8 @@ export function Dialog(props: {
 }): JSX.Element {
   const element = useRef<HTMLDialogElement>(null);
   const opened = useRef(place.value);
-  useEffect(() => {
+  // It opens at once, not after the next frame, so that no key or click in between goes to the page behind it.
+  useLayoutEffect(() => {
     element.current?.showModal();
   }, []);
   // It belongs to its page: "back" must not leave it above another one.

@@ -58,23 +58,45 @@ const fire = (sched: number, id: string): Fire => ({
   runs: [{ id, taskKey: `#task#${sched}`, scheduledAt: 1, held: false, counts: true }],
 });
 
-/** Numbers of admits, hand-outs and ends of each round. Three zeros stand for a transition that runs alone. */
-const rounds = (...transitions: Transition[]): unknown => BatchPacker.values({ epochs: [], transitions }, false)[8];
+/** Kinds of transitions that run alone, by their numbers in functions/commit.sql. */
+const aloneKinds: Record<number, string> = { 6: 'enrolls', 7: 'fires' };
 
-it('puts fires into one round, after the changes before them', () => {
-  expect(rounds(fire(1, 'a'), start(1), fire(2, 'b'), finish(2))).toBe('{0,1,1,0,0,0}');
-  expect(rounds(admit('a'), fire(1, 'b'))).toBe('{1,0,0,0,0,0}');
+/** Reads the arguments p_rounds and p_alone of lts.commit as it does, and names its steps in their order. */
+function steps(...transitions: Transition[]): string[] {
+  const values = BatchPacker.values({ epochs: [], transitions }, false);
+  const [rounds = [], alone = []] = [values[8], values[16]].map((text) =>
+    String(text).slice(1, -1).split(',').map(Number),
+  );
+  return Array.from({ length: rounds.length / 3 }, () => {
+    const [admits, starts, ends] = rounds.splice(0, 3);
+    const counts = Object.entries({ admits, starts, ends }).filter(([, count]) => count !== 0);
+    if (counts.length > 0) return counts.map(([name, count]) => `${name}: ${count}`).join(', ');
+    const [, kind = 0] = alone.splice(0, 6);
+    return aloneKinds[kind] ?? `kind ${kind}`;
+  });
+}
+
+it('puts fires into one step, after the changes before them', () => {
+  expect(steps(fire(1, 'a'), start(1), fire(2, 'b'), finish(2))).toEqual(['starts: 1, ends: 1', 'fires']);
+  expect(steps(admit('a'), fire(1, 'b'))).toEqual(['admits: 1', 'fires']);
 });
 
-it('starts a new round for a change that depends on the previous one', () => {
-  // A fire numbers arrivals, so the admit behind it needs a new round.
-  expect(rounds(fire(1, 'a'), admit('b'))).toBe('{0,0,0,1,0,0}');
-  expect(rounds(fire(1, 'a'), fire(1, 'b'))).toBe('{0,0,0,0,0,0}');
-  expect(rounds(fire(1, 'a'), fire(2, 'a'))).toBe('{0,0,0,0,0,0}');
-  expect(rounds(enroll('a', 't'), enroll('b', 'u'))).toBe('{0,0,0}');
-  expect(rounds(enroll('a', 't'), enroll('b', 't'))).toBe('{0,0,0,0,0,0}');
-  expect(rounds(enroll('a', 't'), enroll('a', 'u'))).toBe('{0,0,0,0,0,0}');
-  // The end may free the task for the schedule.
-  expect(rounds(enroll('a', 't'), finish(1))).toBe('{0,0,0,0,0,1}');
-  expect(rounds(enroll('a', 't'), fire(1, 'b'), admit('c'))).toBe('{0,0,0,0,0,0,1,0,0}');
+it('puts independent schedules into one step', () => {
+  expect(steps(enroll('a', 't'), enroll('b', 'u'))).toEqual(['enrolls']);
+});
+
+it.each<[string, Transition[], string[]]>([
+  ['an admit is numbered after a fire', [fire(1, 'a'), admit('b')], ['fires', 'admits: 1']],
+  ['two fires have one schedule', [fire(1, 'a'), fire(1, 'b')], ['fires', 'fires']],
+  ['two fires have one id', [fire(1, 'a'), fire(2, 'a')], ['fires', 'fires']],
+  ['two schedules have one task', [enroll('a', 't'), enroll('b', 't')], ['enrolls', 'enrolls']],
+  ['two schedules have one id', [enroll('a', 't'), enroll('a', 'u')], ['enrolls', 'enrolls']],
+  ['an end may free the task of a schedule', [enroll('a', 't'), finish(1)], ['enrolls', 'ends: 1']],
+  [
+    'each is numbered after the one before',
+    [enroll('a', 't'), fire(1, 'b'), admit('c')],
+    ['enrolls', 'fires', 'admits: 1'],
+  ],
+])('keeps the order in steps of their own when %s', (_, transitions, expected) => {
+  expect(steps(...transitions)).toEqual(expected);
 });

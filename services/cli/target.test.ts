@@ -1,0 +1,47 @@
+import { expect, it, onTestFinished } from 'vitest';
+import { parseAddress } from '../../shared/config/kinds.js';
+import { LtsError } from '../../shared/errors/lts-error.js';
+import { rejectedResult } from '../../shared/grpc/submit-refusal.js';
+import { FakeTracker } from '../../test/kit/fake-tracker.js';
+import { createSchedules } from './crontab/store-entries.js';
+import { Target } from './target.js';
+
+async function start(): Promise<[FakeTracker, Target]> {
+  const tracker = await new FakeTracker().start();
+  const target = new Target(parseAddress(tracker.address) ?? { host: '', port: 0 }, 120_000);
+  onTestFinished(() => {
+    target.close();
+    tracker.stop();
+  });
+  return [tracker, target];
+}
+
+const notOwner = (owner: string): object => ({ outcome: 'SUBMIT_OUTCOME_NOT_OWNER', reason: 'NOT_OWNER', owner });
+
+it.each(['LOADING', 'NOT_OWNER'] as const)('waits for a tracker that says %s just after its start', async (reason) => {
+  const [tracker, target] = await start();
+  tracker.onCancel = () => {
+    if (tracker.cancels.length === 1) throw new LtsError(reason, 'not yet');
+    return { instance_count: 1 };
+  };
+  expect(await target.call(({ job }, options, done) => job.cancelJob({}, options, done))).toMatchObject({
+    instance_count: 1,
+  });
+});
+
+it('sends each job of a batch to its owner, and again while that is loading', async () => {
+  const [[first, target], [second]] = [await start(), await start()];
+  first.onJob = ({ node_group: group }) => (group === 'far' ? notOwner(second.address) : undefined);
+  second.onJob = () => (second.calls.length === 1 ? rejectedResult('', { reason: 'LOADING', message: '' }) : undefined);
+  const jobs = ['far', 'near', 'far'].map((group, at) => ({ node_group: group, instance_id: `id-${at}` }));
+  expect(await target.submit(jobs)).toMatchObject(
+    jobs.map(({ instance_id }) => ({ instance_id, outcome: 'SUBMIT_OUTCOME_ACCEPTED' })),
+  );
+  expect([first.calls.length, second.calls.map((call) => call.length)]).toEqual([1, [2, 2]]);
+});
+
+it('does not take a schedule for made that no tracker owns', async () => {
+  const [tracker, target] = await start();
+  tracker.onJob = () => notOwner('');
+  expect(await createSchedules([{ node_group: 'g' }], target)).toMatchObject([{ reason: 'NOT_OWNER' }]);
+});

@@ -1,0 +1,41 @@
+import type { GetClusterResponse__Output } from '../../shared/grpc/generated/lts/v1/GetClusterResponse.js';
+import type { Timer } from '../../shared/time/clock.js';
+import { callAt } from './discover/call-owner.js';
+import type { ClientParts } from './wire-client.js';
+
+const checkEveryMs = 500;
+const askEveryMs = 5_000;
+
+/**
+ * Reports whether the gateway accepts jobs: while a tracker answers whose disk has room, or else while the FailStore has
+ * room. Jobs that a tracker refuses for a full disk do not go to the FailStore.
+ */
+export function watchReadiness(
+  parts: ClientParts,
+  failStoreBytes: number,
+  onChange: (isReady: boolean) => void,
+): Timer {
+  const { router, clock, outbox } = parts;
+  let last: boolean | undefined;
+  let isDiskLow = false;
+  let askedAt = -Infinity;
+  let timer: Timer;
+  const ask = async (): Promise<void> => {
+    const owner = router.ownerOf('');
+    if (owner === undefined) return;
+    askedAt = clock.monotonic();
+    const cluster = await callAt<GetClusterResponse__Output>(parts, owner, askEveryMs, ({ admin }, options, done) =>
+      admin.getCluster({}, options, done),
+    ).catch(() => undefined);
+    isDiskLow = cluster?.store_warnings.some(({ reason }) => reason === 'DISK_LOW') ?? false;
+  };
+  const check = (): void => {
+    if (router.connected && clock.monotonic() - askedAt >= askEveryMs) void ask();
+    const isReady = router.connected ? !isDiskLow : (outbox?.store.counts.bytes ?? Infinity) < failStoreBytes * 0.98;
+    if (isReady !== last) onChange(isReady);
+    last = isReady;
+    timer = clock.after(checkEveryMs, check, { unref: true });
+  };
+  check();
+  return { cancel: () => timer.cancel() };
+}
