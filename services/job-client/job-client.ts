@@ -14,7 +14,7 @@ import type { ListInstancesResponse__Output } from '../../shared/grpc/generated/
 import type { RetryJobsResponse__Output } from '../../shared/grpc/generated/lts/v1/RetryJobsResponse.js';
 import type { GroupMaster__Output } from '../../shared/grpc/generated/lts/v1/GroupMaster.js';
 import { requireFiltered } from '../../shared/job/require-filtered.js';
-import { type Logger, silentLogger } from '../../shared/log/logger.js';
+import { type Logger, loggerOf, type PinoLogger } from '../../shared/log/logger.js';
 import { MasterLease, type MasterListener, type Mastership, tellListeners } from '../../shared/master/master-lease.js';
 import type { Registry } from '../../shared/registry/registry.js';
 import { systemClock } from '../../shared/time/clock.js';
@@ -59,8 +59,8 @@ export interface JobClientOptions {
   submitTimeout?: number | undefined;
   /** Limit of the FailStore in bytes. Default 256 MiB. */
   failStoreSize?: number | undefined;
-  /** Default: nothing is logged. */
-  log?: Logger | undefined;
+  /** A logger of `createLogger`, or of pino. Default: nothing is logged. */
+  log?: Logger | PinoLogger | undefined;
 }
 
 const known = [
@@ -119,7 +119,8 @@ export class JobClient {
 
   /** Connects in the background. Throws INVALID_ARGUMENT, or what opening the FailStore throws. */
   constructor(options: JobClientOptions) {
-    const { nodeGroup = '', log = silentLogger } = options;
+    const { nodeGroup = '' } = options;
+    const log = loggerOf(options.log);
     const problems = unknownOptions(options, known);
     if (problems.length > 0) throw new LtsError('INVALID_ARGUMENT', problems.join('\n'));
     if (nodeGroup !== '' && !groupForm.test(nodeGroup))

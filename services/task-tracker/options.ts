@@ -1,4 +1,4 @@
-import type { Logger } from '../../shared/log/logger.js';
+import type { Logger, PinoLogger } from '../../shared/log/logger.js';
 import type { Allowed } from './built-in/allow-settings.js';
 import type { Runners } from './run/runner.js';
 
@@ -50,6 +50,6 @@ export interface TaskTrackerOptions {
   stopWaitMs?: number;
   /** Longest wait for acks at the end, in milliseconds. Default 5,000. */
   deliverMs?: number;
-  /** Default: no log. */
-  log?: Logger;
+  /** A logger of `createLogger`, or of pino. Default: no log. */
+  log?: Logger | PinoLogger;
 }

@@ -1,7 +1,7 @@
 import { checkCallerFolder } from '../../shared/access/access-folder.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { newId } from '../../shared/ids.js';
-import { type Logger, silentLogger } from '../../shared/log/logger.js';
+import { type Logger, loggerOf } from '../../shared/log/logger.js';
 import { type MasterListener, type Mastership, tellListeners } from '../../shared/master/master-lease.js';
 import { version } from '../../shared/package-root.js';
 import { systemClock } from '../../shared/time/clock.js';
@@ -52,7 +52,7 @@ export class TaskTracker {
   /** Errors: CONFIG_INVALID, with every problem at once. */
   constructor(options: TaskTrackerOptions) {
     this.#options = checkOptions(options);
-    this.#log = options.log ?? silentLogger;
+    this.#log = loggerOf(options.log);
     this.#calls = new OwnerCalls('', systemClock, this.#options.access);
   }
 

@@ -15,10 +15,16 @@ export interface Logger {
   child(fields: LogFields): Logger;
 }
 
+/** A logger of pino, of any version. */
+export interface PinoLogger extends Record<'debug' | 'info' | 'warn' | 'error', (fields: object) => void> {
+  bindings(): object;
+  child(fields: LogFields): PinoLogger;
+}
+
 /** How much is written. */
 export type LogLevelName = 'silent' | 'error' | 'warn' | 'info' | 'debug';
 
-function wrap(target: pino.Logger): Logger {
+function wrap(target: PinoLogger): Logger {
   const line =
     (level: 'debug' | 'info' | 'warn' | 'error') =>
     (event: LogEvent, fields: LogFields = {}): void => {
@@ -46,3 +52,9 @@ export function createLogger(service: string, level: LogLevelName, fields: LogFi
 
 /** Writes nothing. */
 export const silentLogger: Logger = wrap(pino({ level: 'silent' }));
+
+/** The logger for the option `log` of the libraries. pino takes the fields first, and would drop them after a text. */
+export function loggerOf(given: Logger | PinoLogger | undefined): Logger {
+  if (given === undefined) return silentLogger;
+  return 'bindings' in given && typeof given.bindings === 'function' ? wrap(given) : (given as Logger);
+}
