@@ -28,9 +28,12 @@ export function formatLines(rows: readonly (string | number)[][], widths: number
     .join('\n');
 }
 
+/** A longer cell fits no terminal, and measuring a result of 64 KiB takes a second. */
+const maxMeasured = 1_000;
+
 /** A cell is one line: the first of a text that has more, such as a stack. */
 function toCell(value: string | number): { text: string; width: number } {
   const [first = '', ...more] = String(value).trimEnd().split(/\r?\n/);
   const text = more.length > 0 ? `${first} …` : first;
-  return { text, width: stringWidth(text) };
+  return { text, width: text.length > maxMeasured ? text.length : stringWidth(text) };
 }
