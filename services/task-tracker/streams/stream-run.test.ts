@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type TestContext, contextOf } from '../../../test/kit/runner-context.js';
 import { VirtualClock, settle } from '../../../test/kit/virtual-clock.js';
-import { DoNotRetry } from '../run/outcome.js';
+import { DoNotRetry, Outcome } from '../run/outcome.js';
 import { RunAborted } from '../run/runner.js';
 import { checkStream, type FetchRequest, type StreamOptions } from './stream-options.js';
 import { StreamRun } from './stream-run.js';
@@ -67,6 +67,39 @@ function held(): { process: (item: Item) => Promise<void>; begun: number[]; end:
 }
 
 describe('a stream', () => {
+  it.each(['empty', 'low'] as const)(
+    'ends when process records nothing, and says so once: refill %s',
+    async (refill) => {
+      const table = new Table(3);
+      const { ended, context } = begin({ fetch: table.fetch, process: () => undefined, key, refill });
+      expect(await ended).toBe('3 processed, 0 failed');
+      expect(context.lines).toEqual([
+        expect.stringMatching(/^warn 0, 1, 2: fetch has returned only items that were just/),
+      ]);
+    },
+  );
+
+  it('rests before it takes items again that were just processed, if it waits', async () => {
+    const { clock, context, told } = begin({ fetch: new Table(3).fetch, process: () => undefined, key, idle: 'wait' });
+    await clock.advance(499);
+    expect(told()).toBe('3 processed, 0 failed');
+    await clock.advance(400);
+    expect([told(), context.lines.length]).toEqual(['6 processed, 0 failed', 1]);
+    context.abort(new RunAborted('cancelled'));
+  });
+
+  it.each([
+    [Outcome.failed('no stock'), 'DoNotRetry'],
+    [Outcome.later('1s', 'no stock'), 'Error'],
+    [new Error('no stock'), 'Error'],
+  ])('takes a failure that process returns for one: %s', async (failure, name) => {
+    const { ended } = begin({ fetch: new Table(1).fetch, process: () => failure, key });
+    await expect(ended).rejects.toMatchObject({
+      name,
+      message: expect.stringMatching(/^0 processed, 1 failed\n0: .*no stock/),
+    });
+  });
+
   it('processes all items once and ends when nothing is left', async () => {
     const table = new Table(1_200);
     const { ended, told } = begin({ fetch: table.fetch, process: table.process, key });

@@ -1,6 +1,7 @@
 import { formatInstant } from '../../../shared/schedule/instant.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import { DoNotRetry } from '../run/outcome.js';
+import { firstOf, maxErrorCharacters } from '../report/first-of.js';
+import { DoNotRetry, Outcome } from '../run/outcome.js';
 import { RunAborted, type RunnerContext } from '../run/runner.js';
 import { messageOfError } from '../run/settle.js';
 import type { CheckedStream, StreamKey } from './stream-options.js';
@@ -17,9 +18,6 @@ interface Failure {
   until: number;
 }
 
-/** Failed items that a text names, and characters of each error. */
-const mostNamed = 5;
-const mostCharacters = 200;
 /** A rest looks at the clock again after this time, since the clock may be set meanwhile. */
 const longestRestMs = 60_000;
 
@@ -41,6 +39,9 @@ export class StreamRun {
   #wake: () => void = () => undefined;
   /** Items that are left out because they have failed. */
   readonly #failed = new Map<Entry['key'], Failure>();
+  /** Keys of items that were processed, until a fetch comes without them. */
+  #done = new Set<Entry['key']>();
+  #hasWarned = false;
   #processed = 0;
   /** Whether a retry of the run may help. */
   #isRetryable = false;
@@ -146,19 +147,36 @@ export class StreamRun {
     const exclude = [...leftOut].filter((each) => typeof each !== 'symbol');
     this.#pool = [];
     this.#taken = 0;
+    const done = this.#done;
+    this.#done = new Set();
     const fetched: unknown = await fetch(this.#context, { limit: fetchSize + exclude.length, exclude });
-    this.#pool = newEntries(fetched, key, leftOut);
-    if (this.#pool.length > 0) return;
+    const entries = newEntries(fetched, key, leftOut);
+    if (entries.some((entry) => !done.has(entry.key))) {
+      this.#pool = entries;
+      return;
+    }
+    if (entries.length > 0) this.#warnOfRepeats(entries);
+    // After a rest with nothing in work they are new again: an item may come back with the same key.
+    if (!wasIdle) for (const entry of entries) this.#done.add(entry.key);
     if (idle === 'end' && wasIdle) this.#isOver = true;
     else if (idle === 'wait' || this.#inWork.size > 0) await this.#pause(idleMs);
+  }
+
+  #warnOfRepeats(entries: readonly Entry[]): void {
+    if (!this.#hasWarned)
+      this.#context.log.warn(
+        `${namesOf(entries)}fetch has returned only items that were just processed; process must record that an item is done`,
+      );
+    this.#hasWarned = true;
   }
 
   async #process(entries: readonly Entry[]): Promise<void> {
     const { process, batch } = this.#stream;
     const items = entries.map(({ item }) => item);
     try {
-      await process(batch === undefined ? items[0] : items, this.#context);
+      throwIfFailure(await process(batch === undefined ? items[0] : items, this.#context));
       this.#processed += entries.length;
+      for (const { key } of entries) if (typeof key !== 'symbol') this.#done.add(key);
     } catch (error) {
       this.#fail(entries, error);
     }
@@ -179,7 +197,7 @@ export class StreamRun {
     const [line = ''] = full.split('\n');
     const until = this.#clock.monotonic() + retryFailedMs;
     for (const entry of entries)
-      this.#failed.set(entry.key, { text: `${namesOf([entry])}${line.slice(0, mostCharacters)}`, until });
+      this.#failed.set(entry.key, { text: `${namesOf([entry])}${line.slice(0, maxErrorCharacters)}`, until });
     this.#isRetryable ||= !(error instanceof DoNotRetry);
     if (this.#failed.size >= maxFailed) this.#isOver = true;
   }
@@ -195,6 +213,13 @@ export class StreamRun {
       };
     });
   }
+}
+
+/** A failure that `process` returns counts like one that it throws. */
+function throwIfFailure(returned: unknown): void {
+  if (returned instanceof Error) throw returned;
+  if (!(returned instanceof Outcome) || returned.outcome === 'ATTEMPT_OUTCOME_SUCCESS') return;
+  throw returned.outcome === 'ATTEMPT_OUTCOME_FAILED' ? new DoNotRetry(returned.message) : new Error(returned.message);
 }
 
 /** Makes entries of what was fetched, each key once. Throws if it is no list, or a key cannot be compared. */
@@ -218,7 +243,7 @@ function isKey(value: unknown): value is StreamKey {
 }
 
 function kindOf(value: unknown): string {
-  if (typeof value !== 'object' || value === null) return String(value).slice(0, mostCharacters);
+  if (typeof value !== 'object' || value === null) return String(value).slice(0, maxErrorCharacters);
   if (Symbol.asyncIterator in value) return 'an async iterable';
   return Symbol.iterator in value ? 'an iterable that is no array' : 'an object';
 }
@@ -227,10 +252,4 @@ function kindOf(value: unknown): string {
 function namesOf(entries: readonly Entry[]): string {
   const names = entries.flatMap(({ key }) => (typeof key === 'symbol' ? [] : [String(key)]));
   return names.length === 0 ? '' : `${firstOf(names).join(', ')}: `;
-}
-
-/** The first texts, and how many more there are. */
-function firstOf(texts: readonly string[]): string[] {
-  const more = texts.length > mostNamed ? [`and ${texts.length - mostNamed} more`] : [];
-  return [...texts.slice(0, mostNamed), ...more];
 }
