@@ -1,10 +1,10 @@
 import { requireOwnRole } from '../../shared/access/own-role.js';
 import { formatAddress } from '../../shared/config/kinds.js';
-import { LtsError } from '../../shared/errors/lts-error.js';
 import type { Logger } from '../../shared/log/logger.js';
 import { allowedBy } from './built-in/allow-settings.js';
 import type { AgentConfig, TaskTrackerConfig } from './config.js';
 import type { TaskTrackerOptions } from './options.js';
+import { onlyWorkflows } from './run/runner-table.js';
 import { TaskTracker } from './task-tracker.js';
 
 /** A running worker service. */
@@ -65,12 +65,7 @@ export async function startTaskTracker(config: WorkerConfig, { log }: { log: Log
   };
 }
 
-/** Starts a worker that runs only scripts and calls, as far as its lists allow them. Throws like startTaskTracker. */
-export async function startAgent(config: AgentConfig, parts: { log: Logger }): Promise<RunningTaskTracker> {
-  if (config.allowPrograms.length + config.allowFolders.length + config.allowTargets.length === 0)
-    throw new LtsError(
-      'CONFIG_INVALID',
-      'the agent may do nothing yet; give --allow-programs or --allow-folders for scripts, or --allow-targets for calls',
-    );
-  return startTaskTracker({ ...config, runners: {} }, parts);
+/** Starts a worker that runs only workflows, and scripts and calls as far as its lists allow them. Throws like startTaskTracker. */
+export function startAgent(config: AgentConfig, parts: { log: Logger }): Promise<RunningTaskTracker> {
+  return startTaskTracker({ ...config, runners: onlyWorkflows }, parts);
 }

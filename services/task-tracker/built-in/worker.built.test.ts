@@ -3,7 +3,7 @@ import { eventually } from '../../../test/kit/eventually.js';
 import { taskOf } from '../../../test/kit/fake-job-tracker.js';
 import { loadSettings } from '../../../shared/config/load-settings.js';
 import { silentLogger } from '../../../shared/log/logger.js';
-import { cleanUp, fakeTracker, startWorker } from '../../../test/kit/worker.js';
+import { cleanUp, fakeTracker, folder, startWorker } from '../../../test/kit/worker.js';
 import { startAgent } from '../app.js';
 import { agentSettings } from '../config.js';
 import { makeRunnerTable } from '../run/runner-table.js';
@@ -33,9 +33,13 @@ it('a worker with one function for all types does not give it a script', () => {
   expect([table.find('lts.script'), table.find('other'), table.find('')]).toEqual([run, mine, mine]);
 });
 
-it('an agent that may do nothing does not start', async () => {
-  const { values } = loadSettings(agentSettings, { flags: { group: 'g' }, env: {}, file: null });
-  await expect(startAgent(values, { log: silentLogger })).rejects.toThrow(
-    'the agent may do nothing yet; give --allow-',
-  );
+it('an agent without lists runs workflows, and nothing else', async () => {
+  const tracker = await fakeTracker();
+  const flags = { group: 'g', trackers: tracker.address, dataDir: folder() };
+  const agent = await startAgent(loadSettings(agentSettings, { flags, env: {}, file: null }).values, {
+    log: silentLogger,
+  });
+  expect(await eventually(() => tracker.session.hello?.types)).toEqual(['lts.workflow']);
+  await agent.drain();
+  expect(() => makeRunnerTable({}, undefined)).toThrow('there is no runner');
 });

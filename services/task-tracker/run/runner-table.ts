@@ -21,6 +21,9 @@ export interface RunnerTable {
 /** Each worker can run workflows. */
 const workflow: Perform = (context, { job }) => runWorkflow(context as JobContext, job.fields);
 
+/** The runners of an agent: it may have none. */
+export const onlyWorkflows: Runners = Object.freeze({});
+
 /** What the trackers take. */
 const maxTypes = 1_000;
 
@@ -52,7 +55,7 @@ export function makeRunnerTable(
     if (found !== undefined) table.set(type, found);
   }
   for (const [type, run] of Object.entries(builtIn)) table.set(type, run);
-  if (table.size === 0 && problems.length === 0)
+  if (table.size === 0 && problems.length === 0 && runners !== onlyWorkflows)
     problems.push('there is no runner; give functions by job type, such as { default: async ({ job }) => {} }');
   if (table.size > maxTypes)
     problems.push(`there are ${table.size} types, at most ${maxTypes} are allowed; use one function for all types`);
