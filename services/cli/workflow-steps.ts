@@ -4,6 +4,7 @@ import type { ListInstancesResponse__Output } from '../../shared/grpc/generated/
 import type { Step__Output } from '../../shared/grpc/generated/lts/v1/Step.js';
 import { readSteps } from '../../shared/workflow/changed-steps.js';
 import { planSteps, type StepState } from '../../shared/workflow/plan-steps.js';
+import { proxiedStep } from '../../shared/workflow/step-elsewhere.js';
 import { formatRows } from './columns.js';
 import { hasEnded, stateOf } from './instances.js';
 import type { Target } from './target.js';
@@ -38,19 +39,20 @@ export async function stepsOf(target: Target, run: Instance__Output): Promise<Sh
     token = page.next_page_token;
   } while (token !== '');
   const { parts, begun, rerun: decided } = readSteps(all, rerun);
-  const { states } = planSteps(workflow, begun, decided);
+  const { states, ends } = planSteps(workflow, begun, decided);
   const byName = new Map(workflow.steps.map((step) => [step.name, step]));
   const depths = new Map<string, number>();
   return [...states].map(([name, state]) => {
     const step = byName.get(name) as Step__Output;
     const depth = Math.max(-1, ...step.after.map((edge) => depths.get(edge.step) ?? 0)) + 1;
     depths.set(name, depth);
-    const part = parts.get(name);
+    // A proxy has no parts: its step is a job of another group, and ends as it does.
+    const part = proxiedStep(run.job ?? {}) === undefined ? parts.get(name) : run;
     return {
       name,
       state: part === undefined ? nameOf(state, step, hasEnded(run)) : stateOf(part),
       instance_id: part?.instance_id ?? '',
-      message: part?.message ?? '',
+      message: part?.message ?? ends.get(name)?.result ?? '',
       after: step.after.map(
         (edge, i) => `${step.any && i === 0 && step.after.length > 1 ? 'any of ' : ''}${edgeText(edge)}`,
       ),
@@ -75,7 +77,7 @@ export function formatSteps(steps: readonly ShownStep[]): string {
 
 function nameOf(state: StepState, { disabled }: Step__Output, isOver: boolean): string {
   if (state === 'ASSUMED') return disabled ? 'DISABLED' : 'MARKED SUCCEEDED';
-  return isOver ? 'SKIPPED' : state;
+  return isOver && state !== 'FAILED' ? 'SKIPPED' : state;
 }
 
 function edgeText({ step, when, conditions }: Edge__Output): string {

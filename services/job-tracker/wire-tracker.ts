@@ -13,7 +13,7 @@ import { Followers } from './complete/followers.js';
 import { RunParts } from './complete/run-parts.js';
 import { LogIntake } from './complete/take-logs.js';
 import { ResultIntake } from './complete/take-results.js';
-import { announceStep } from './dispatch/announce-step.js';
+import { announceChange, announceStep } from './dispatch/announce-step.js';
 import { Dispatcher } from './dispatch/dispatcher.js';
 import { LimitSetting } from './manage/limit-setting.js';
 import { WorkerDirectory } from './dispatch/worker-directory.js';
@@ -28,7 +28,7 @@ import type { OwnershipEvents } from './lead/ownership-ports.js';
 import { LogThrottle } from '../../shared/log/log-throttle.js';
 import { Backlog } from './queue/backlog.js';
 import { CommitPipeline } from './queue/commit-pipeline.js';
-import { FollowCommits } from './queue/follow-commits.js';
+import { type CommitListener, FollowCommits } from './queue/follow-commits.js';
 import { OwnedGroups } from './queue/owned-groups.js';
 import { Searches } from './status/searches.js';
 import type { QueueStore } from './queue/queue-store.js';
@@ -188,36 +188,50 @@ function wireRuns(parts: TrackerParts, ports: TrackerPorts, life: TrackerLife): 
   parts.guarded = new GuardedRuns((task) => parts.scheduler.runEnded(task));
   parts.counter = new RunCounter({ store, groups, clock, log }, ports.incarnation);
   parts.releases = new Releases({ store, clock, log });
-  parts.follow = new FollowCommits(groups, {
+  parts.follow = new FollowCommits(groups, commitListener(parts));
+  parts.runParts = new RunParts(groups, () => parts.scheduler.ending, parts.follow, store, clock, config.maxParts);
+  parts.dispatcher = new Dispatcher(groups, parts.directory, pipeline, parts.follow, store, clock, parts.runParts);
+  parts.dueTimer = new DueTimer(groups, pipeline, parts.follow, clock);
+  const settlement = new AttemptSettlement({ ...parts, followers: wireFollowers(parts, ports) });
+  parts.lost = new LostAttempts(groups, settlement, parts.directory, clock, log);
+  parts.results = new ResultIntake(groups, pipeline, settlement, parts.directory, parts.lost, log);
+  parts.logs = new LogIntake(store, (session) => parts.directory.touched(session), log);
+}
+
+function commitListener(parts: TrackerParts): CommitListener {
+  const { groups, directory, guarded } = parts;
+  const wake = (runId: string | undefined): void => {
+    if (runId !== undefined) announceChange(directory, groups.executions.get(runId));
+  };
+  return {
     ready: (group, row) => parts.dispatcher.place(group, row),
     dispatch: (group) => parts.dispatcher.dispatch(group),
     sendTask: (execution, reservation, job) => parts.dispatcher.sendTask(execution, reservation, job),
     cancelling: (execution) => {
-      parts.directory.cancel(execution);
+      directory.cancel(execution);
       parts.runParts.cancelling(execution);
     },
     retryCancelled: (group, id) => parts.runParts.retryCancelled(group, id),
-    stepEnded: (...end) => announceStep(groups, parts.directory, ...end),
-    attemptEnded: (execution) => parts.directory.ended(execution),
+    queuedEnded: (id) => wake(parts.runParts.runOf(id)),
+    stepEnded: (...end) => announceStep(groups, directory, ...end),
+    attemptEnded: (execution) => {
+      directory.ended(execution);
+      const { parent, step } = execution.policy;
+      if (parent !== undefined && !step && !groups.runningParts.has(parent)) wake(parent);
+    },
     waitsUntil: (partition, at) => parts.dueTimer.dueAt(partition, at),
     resultOwed: (submitNodeGroup) => parts.delivery.owed(submitNodeGroup),
     runs: {
       ended: (id) => {
-        parts.guarded.ended(id);
-        parts.runParts.ended(id);
+        const stopping = parts.runParts.ended(id);
+        if (stopping === undefined) guarded.ended(id);
+        else void stopping.then(() => guarded.ended(id));
       },
-      waiting: (id) => parts.guarded.waiting(id),
-      active: (id) => parts.guarded.active(id),
+      waiting: (id) => guarded.waiting(id),
+      active: (id) => guarded.active(id),
     },
     counter: parts.counter,
-  });
-  parts.runParts = new RunParts(groups, () => parts.scheduler.ending, parts.follow, store, clock, config.maxParts);
-  parts.dispatcher = new Dispatcher(groups, parts.directory, pipeline, parts.follow, store, clock, parts.runParts);
-  parts.dueTimer = new DueTimer(groups, pipeline, parts.follow, clock);
-  const settlement = new AttemptSettlement(pipeline, parts.follow, wireFollowers(parts, ports), clock);
-  parts.lost = new LostAttempts(groups, settlement, parts.directory, clock, log);
-  parts.results = new ResultIntake(groups, pipeline, settlement, parts.directory, parts.lost, log);
-  parts.logs = new LogIntake(store, (session) => parts.directory.touched(session), log);
+  };
 }
 
 function wireFollowers(parts: TrackerParts, { store, log }: TrackerPorts): Followers {

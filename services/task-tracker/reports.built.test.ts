@@ -135,18 +135,44 @@ describe('log lines', () => {
     ]);
   });
 
-  it('are limited per run, and the loss is marked', async () => {
+  it('are limited per run to the first and the last ones, and the loss is marked', async () => {
     const tracker = await fakeTracker();
     await startWorker(tracker, ({ log }) => {
       log.info('é'.repeat(100_000));
       for (let i = 0; i < 3_000; i++) log.info(`line ${i}`);
     });
     tracker.session.tasks([taskOf({})]);
-    await eventually(() => tracker.session.lines.length === 1_001);
+    await eventually(() => tracker.session.lines.at(-1)?.text === 'line 2999');
     const { lines } = tracker.session;
     expect(Buffer.byteLength(lines[0]?.text ?? '')).toBeLessThanOrEqual(65_536);
     expect(lines[0]).toMatchObject({ truncated: true, text: expect.stringMatching(/é… \[truncated\]$/) });
-    expect(lines[1_000]).toMatchObject({ truncated: true, text: expect.stringContaining('more lines were dropped') });
+    expect(lines.slice(999, 1_003)).toMatchObject([
+      { text: 'line 998' },
+      { truncated: true, text: expect.stringContaining('the last 100 follow') },
+      { truncated: true, text: '1901 lines were dropped here' },
+      { text: 'line 2900' },
+    ]);
+    expect(lines).toHaveLength(1_102);
+  });
+
+  it('have objects as JSON, before or after their text', async () => {
+    const tracker = await fakeTracker();
+    await startWorker(tracker, ({ log }) => {
+      log.info({ order: 1 }, 'shipped');
+      log.info('shipped', { order: 2n, error: new Error('late') });
+      log.info([1, 2]);
+      log.info(new URL('https://shop.example/'));
+      log.info('item', 0);
+    });
+    tracker.session.tasks([taskOf({})]);
+    await eventually(() => tracker.session.lines.length === 5);
+    expect(tracker.session.lines.map(({ text }) => text)).toEqual([
+      'shipped {"order":1}',
+      'shipped {"order":"2","error":"Error: late"}',
+      '[1,2]',
+      'https://shop.example/',
+      'item',
+    ]);
   });
 
   it('are sent again without an ack, on a new stream and by a new incarnation', async () => {

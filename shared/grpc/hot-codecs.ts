@@ -71,6 +71,8 @@ export function decodePlainJob(bytes: Buffer, job: Job__Output): Job__Output | u
     if (r.has(13)) job.replace_on_exist = r.bool(13);
     if (r.has(14)) job.execution_timeout = r.int64(14);
     if (r.has(17)) job.instance_id = r.text(17);
+    // In the order in which parts are sent and stored.
+    if (r.has(1000)) job.root_run = r.message(1000, readRootRun);
     if (r.has(33)) job.parent = r.message(33, readParent);
     return job;
   });
@@ -82,7 +84,12 @@ function readParent(r: WireReader): NonNullable<Job__Output['parent']> {
     fencing_token: r.int64(2),
     repeats: r.name(3),
     step: r.bool(4),
+    added_by: r.name(5),
   };
+}
+
+function readRootRun(r: WireReader): NonNullable<Job__Output['root_run']> {
+  return { task_id: r.text(1), scheduled_time: r.int64(2), scheduled: r.bool(3) };
 }
 
 const submitOutcomes = [

@@ -130,9 +130,10 @@ const rerunField = 39;
 
 /** Field 33 with its field 1, a text of 36 bytes, and nothing else. Nearly all parts have this form. */
 const parentTag = Buffer.from([0x8a, 0x02, 38, 0x0a, 36]);
-/** Fields of the parent: 3, a text of 36 bytes, and 4, set. */
+/** Fields of the parent: 3 and 5, texts of 36 bytes, and 4, set. */
 const parentRepeatsTag = Buffer.from([0x1a, 36]);
 const parentStep = Buffer.from([0x20, 1]);
+const parentAddedByTag = Buffer.from([0x2a, 36]);
 /** Field 36, a text of 36 bytes. */
 const repeatsTag = Buffer.from([0xa2, 0x02, 36]);
 
@@ -145,16 +146,19 @@ export interface PartOrigin {
   knownResult?: string | undefined;
   /** Whether the part is a step of a workflow. */
   isStep?: boolean;
+  /** The part that adds this one. Undefined if the run itself does. */
+  addedBy?: string | undefined;
 }
 
-/** The bytes of a part as they are stored: the same whoever adds it. */
-export function asPartOf(bytes: Buffer, { runId, repeats, knownResult, isStep }: PartOrigin): Buffer {
+/** The bytes of a part as they are stored: the same in every attempt that adds it. */
+export function asPartOf(bytes: Buffer, { runId, repeats, knownResult, isStep, addedBy }: PartOrigin): Buffer {
   // A step repeats parts of its own.
   const ofRun = isStep ? [] : [repeatsField];
   const kept = withoutFields(bytes, [instanceIdField, parentField, knownResultField, ...ofRun]);
   const more = [
     ...(repeats === '' ? [] : [parentRepeatsTag, Buffer.from(repeats, 'latin1')]),
     ...(isStep ? [parentStep] : []),
+    ...(addedBy === undefined ? [] : [parentAddedByTag, Buffer.from(addedBy, 'latin1')]),
   ];
   const parent = [parentTag, Buffer.from(runId, 'latin1'), ...more];
   if (more.length > 0) {

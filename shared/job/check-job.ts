@@ -92,7 +92,9 @@ const fields: Record<string, FieldCheck> = {
     fencing_token: whole(0, Number.MAX_SAFE_INTEGER, ''),
     repeats: instanceIdCheck,
     step: flag,
+    added_by: instanceIdCheck,
   }),
+  root_run: message({ task_id: taskIdCheck, scheduled_time: time, scheduled: flag }),
   ...builtInFields,
 };
 Object.assign(fields, workflowFields(fields, finishJobOfStep));

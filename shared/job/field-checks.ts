@@ -129,6 +129,17 @@ export function delays(value: unknown, field: string): unknown {
   return value;
 }
 
+/** Fields of a job that the scheduler and its workers write, and users do not. */
+export const schedulerFields: readonly string[] = [
+  'parent',
+  'shard',
+  'repeats',
+  'known_result',
+  'inputs',
+  'rerun',
+  'root_run',
+];
+
 /** Names that other tools have for something that a job has, too, with what to write. */
 const otherNames: Readonly<Record<string, string>> = {
   steps: 'steps belong into workflow: { steps: […] }',
@@ -148,7 +159,8 @@ export function checkFields(values: Values, checks: Record<string, FieldCheck>, 
     const check = Object.hasOwn(checks, name) ? checks[name] : undefined;
     if (check === undefined) {
       const hint = Object.hasOwn(otherNames, name) ? otherNames[name] : undefined;
-      const rule = hint ?? `there is no such field; there are ${Object.keys(checks).join(', ')}`;
+      const names = Object.keys(checks).filter((each) => !schedulerFields.includes(each));
+      const rule = hint ?? `there is no such field; there are ${names.join(', ')}`;
       return refuse(prefix + name, value, rule);
     }
     checked[name] = check(value, prefix + name);

@@ -46,7 +46,7 @@ export interface NewEdge {
   /** Default SUCCESS. */
   when?: EnumName<'EDGE_WHEN', 'SUCCESS' | 'FAILURE' | 'ALWAYS'>;
   /** Comparisons with the result of the step. All must hold. */
-  conditions?: Pick<Condition, 'path' | 'equals' | 'above' | 'below'>[];
+  conditions?: (Pick<Condition, 'path' | 'above' | 'below'> & { equals?: string | number | boolean })[];
 }
 
 /** What steps and parts have in common. */

@@ -1,5 +1,3 @@
-import { randomUUID } from 'node:crypto';
-
 /*
  * JSON.parse rounds every number to a double: 2064875200729235458 becomes …5500, and 1e400 is written back as null. Here such
  * numbers keep their text. Node.js 20 has no JSON.rawJSON.
@@ -18,7 +16,7 @@ export class ExactNumber {
 const mayBeRounded = /\d[\d.]{15}|\d[eE][+-]?\d{3}/;
 const escapeQuoteOrNumber = /\\.|"|-?\d[\d.eE+-]*/g;
 /** Begins the strings that stand for numbers while JSON is parsed or written. No input can guess it. */
-const marker = randomUUID();
+const marker = `${crypto.getRandomValues(new Uint32Array(4)).join('-')}:`;
 const marked = new RegExp(`"${marker}([^"]*)"`, 'g');
 
 /** Whether a number of JSON would lose digits as a double. */

@@ -6,20 +6,35 @@ import type { BegunStep } from './plan-steps.js';
  * What people change in a workflow that goes on is stored as parts of its run, beside its steps. The names of these parts
  * have a mark that no name of a step has:
  *
- *   check            the step
- *   check@2          the step runs again, for the second time
- *   check@succeeded  the step counts as succeeded
- *   check@skipped    the step does not run
- *   @hold1           no step begins until this part has ended
+ *   check              the step
+ *   check@2            the step runs again, for the second time
+ *   check@succeeded    the step counts as succeeded
+ *   check@skipped@2    the step does not run: the second decision about it, which replaces the first
+ *   check@undecided@3  the decisions are taken back
+ *   @hold1             no step begins until this part has ended
  *
  * Only the first two do any work. The others wait for their time, or for the end of the run.
  */
 const mark = '@';
 const hold = `${mark}hold`;
 
-/** The part that stands for a change of a step. */
-export function changePart(step: string, change: 'succeeded' | 'skipped' | number): string {
-  return `${step}${mark}${change}`;
+/** The decisions of a person about a step. */
+export type Decision = (typeof decisions)[number];
+const decisions = ['succeeded', 'skipped', 'undecided'] as const;
+
+/** The part that runs a step once more, after so many times. */
+export function repeatPart(step: string, earlier: number): string {
+  return `${step}${mark}${earlier + 1}`;
+}
+
+/** The part that stores a decision about a step, after so many others. */
+export function decisionPart(step: string, decision: Decision, earlier: number): string {
+  return [step, decision, ...(earlier === 0 ? [] : [earlier + 1])].join(mark);
+}
+
+/** The step to which a part belongs. */
+export function stepOfPart(name: string): string {
+  return name.split(mark)[0] ?? '';
 }
 
 /** The part that holds a run for the time after so many others. */
@@ -31,8 +46,10 @@ export function holdPart(earlier: number): string {
 export interface StoredSteps<Part> {
   /** The newest run of each step, by the name of the step. */
   parts: ReadonlyMap<string, Part>;
-  /** How often each step has begun. */
-  counts: ReadonlyMap<string, number>;
+  /** The same with the failed runs that a decision has replaced, and how often each step has begun. */
+  newest: ReadonlyMap<string, { part: Part; count: number }>;
+  /** How often people have decided about each step in this run. */
+  decisionCounts: ReadonlyMap<string, number>;
   begun: ReadonlyMap<string, BegunStep>;
   /** What people have decided, in this run and before it. */
   rerun: Required<Pick<Rerun, 'succeeded_steps' | 'skipped_steps'>>;
@@ -52,23 +69,35 @@ export interface PartState {
 /** Reads the parts of a run, in any order. */
 export function readSteps<P extends PartState>(parts: Iterable<P>, before?: Rerun | null): StoredSteps<P> {
   const newest = new Map<string, { part: P; count: number }>();
-  const decided = { succeeded: [...(before?.succeeded_steps ?? [])], skipped: [...(before?.skipped_steps ?? [])] };
+  const decided = new Map<string, { decision: string; count: number }>();
+  for (const step of before?.succeeded_steps ?? []) decided.set(step, { decision: 'succeeded', count: 0 });
+  for (const step of before?.skipped_steps ?? []) decided.set(step, { decision: 'skipped', count: 0 });
   const holds: P[] = [];
   for (const part of parts) {
     const name = part.job?.task_id ?? '';
-    const [step = '', change = '1'] = name.split(mark);
+    const [step = '', change = '1', number = '1'] = name.split(mark);
     if (name.startsWith(hold)) holds.push(part);
-    else if (change === 'succeeded' || change === 'skipped') decided[change].push(step);
-    else if (Number(change) > (newest.get(step)?.count ?? 0)) newest.set(step, { part, count: Number(change) });
+    else if (decisions.includes(change as Decision)) {
+      // Trackers before 0.15.0 store two decisions under the first number, of which the skip counts.
+      const rank = Number(number) - (decided.get(step)?.count ?? 0);
+      if (rank > 0 || (rank === 0 && change === 'skipped'))
+        decided.set(step, { decision: change, count: Number(number) });
+    } else if (Number(change) > (newest.get(step)?.count ?? 0)) newest.set(step, { part, count: Number(change) });
   }
-  // A decision about a step replaces its end.
-  for (const step of [...decided.succeeded, ...decided.skipped]) newest.delete(step);
-  const found = [...newest].map(([step, { part }]) => [step, part] as const);
+  const stepsWith = (wanted: Decision): string[] =>
+    [...decided].filter(([, { decision }]) => decision === wanted).map(([step]) => step);
+  const rerun = { succeeded_steps: stepsWith('succeeded'), skipped_steps: stepsWith('skipped') };
+  const replaced = new Set([...rerun.succeeded_steps, ...rerun.skipped_steps]);
+  // A decision replaces a failure. A step that began at the moment of the decision counts as any other.
+  const found = [...newest]
+    .map(([step, { part }]) => [step, part] as const)
+    .filter(([step, part]) => !replaced.has(step) || begunStep(part).end !== 'FAILED');
   return {
     parts: new Map(found),
     begun: new Map(found.map(([step, part]) => [step, begunStep(part)])),
-    rerun: { succeeded_steps: decided.succeeded, skipped_steps: decided.skipped },
-    counts: new Map([...newest].map(([step, { count }]) => [step, count])),
+    rerun,
+    newest,
+    decisionCounts: new Map([...decided].map(([step, { count }]) => [step, count])),
     holds,
     isHeld: holds.some(({ ended_at: endedAt }) => Number(endedAt) === 0),
   };

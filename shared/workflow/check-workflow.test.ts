@@ -62,6 +62,14 @@ describe('the check of workflows', () => {
     expect(() => check([{ name: 'a', job: nested(8) }])).toThrow('at most 8 workflows can be in each other');
   });
 
+  it('takes numbers, true and false in equals as their text, unless digits may be lost already', () => {
+    const equalsOf = (equals: unknown): unknown =>
+      check([step('a'), { ...step('b'), after: [{ step: 'a', conditions: [{ equals }] }] }]).workflow?.steps?.[1]
+        ?.after?.[0]?.conditions?.[0]?.equals;
+    expect([true, 2.5, 20648752007292354581n].map(equalsOf)).toEqual(['true', '2.5', '20648752007292354581']);
+    expect(() => equalsOf(2e19)).toThrow('as text, in quotes');
+  });
+
   it('lets a step have shards', () => {
     const job = check([{ name: 'a', job: { type: 'work', sharding: { count: 3 } } }]);
     expect(job.workflow?.steps?.[0]?.job?.sharding?.count).toBe(3);

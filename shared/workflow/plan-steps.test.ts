@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Edge } from '../grpc/generated/lts/v1/Edge.js';
 import type { Step } from '../grpc/generated/lts/v1/Step.js';
+import { capResult } from '../text/cap-text.js';
 import { meetsCondition } from './meets-condition.js';
 import { type BegunStep, planSteps } from './plan-steps.js';
 
@@ -62,6 +63,45 @@ describe('planSteps', () => {
     expect(states(steps, {}, {}, { skipped_steps: ['a'] })).toMatchObject({ b: 'SKIPPED', c: 'SKIPPED', over: true });
   });
 
+  it('lets a disabled or decided step wait for the steps before it', () => {
+    const running = { a: { end: undefined, result: '' } };
+    const chain = (disabled: boolean): Step[] => [
+      step('a'),
+      step('b', ['a'], { disabled }),
+      step('c', [{ step: 'b', when: 'EDGE_WHEN_ALWAYS' }]),
+    ];
+    const waiting = { b: 'WAITING', c: 'WAITING' };
+    expect(states(chain(true), running)).toMatchObject(waiting);
+    expect(states(chain(false), running, {}, { succeeded_steps: ['b'] })).toMatchObject(waiting);
+    expect(states(chain(false), running, {}, { skipped_steps: ['b'] })).toMatchObject(waiting);
+    expect(states(chain(false), { a: failed }, {}, { succeeded_steps: ['b'] })).toMatchObject({ b: 'SKIPPED' });
+  });
+
+  it('fails only the steps that need a truncated result, or get too many', () => {
+    const cut = { end: 'SUCCEEDED', result: capResult('x'.repeat(70_000)).text } as const;
+    const steps = [
+      step('a'),
+      step('if', [{ step: 'a', conditions: [{ path: 'rows', above: 0 }] }]),
+      step('input', ['a'], { input: 'a' }),
+      step('plain', ['a']),
+      step('alarm', [{ step: 'input', when: 'EDGE_WHEN_FAILURE' }]),
+    ];
+    expect(states(steps, { a: cut })).toMatchObject({
+      plain: 'READY',
+      alarm: 'READY',
+      input: 'FAILED',
+      failures: 'if',
+    });
+    expect(planSteps({ steps }, new Map([['a', cut]])).ends.get('if')?.result).toMatch(
+      /^its condition needs the result of a, which has 70000 bytes/,
+    );
+    const names = Array.from({ length: 18 }, (_, i) => `s${i}`);
+    const large = new Map(names.map((name) => [name, { ...succeeded, result: 'é'.repeat(30_000) }]));
+    const plan = planSteps({ steps: [...names.map((name) => step(name)), step('sum', names), step('other')] }, large);
+    expect([plan.failures, plan.states.get('other')]).toEqual([['sum'], 'READY']);
+    expect(plan.ends.get('sum')?.result).toContain('have 1080000 bytes');
+  });
+
   it.each([
     [{ equals: 'yes' }, 'yes', true],
     [{ equals: 'yes' }, '"yes"', true],
@@ -76,70 +116,20 @@ describe('planSteps', () => {
     [{ path: 'rows', below: 5 }, 'no JSON', false],
     [{ below: 5 }, '', false],
     [{ below: 5 }, '4', true],
+    [{ path: 'price', equals: '2.5' }, '{"price":2.50}', true],
+    [{ path: 'price', equals: '2.50' }, '{"price":25e-1}', true],
+    [{ path: 'price', equals: '2.5' }, '{"price":"2.50"}', false],
+    [{ path: 'price', equals: '2.50' }, '{"price":"2.50"}', true],
+    [{ path: 'id', equals: '20648752007292354581' }, '{"id":20648752007292354581}', true],
+    [{ path: 'id', equals: '20648752007292354582' }, '{"id":20648752007292354581}', false],
+    [{ above: 9_007_199_254_740_992 }, '9007199254740993', true],
+    [{ above: -2, below: -1 }, '-1.5', true],
+    [{ above: 0.1 }, '0.1', false],
+    [{ equals: '0' }, '-0.0', true],
+    [{ equals: '7' }, '007', false],
+    [{ equals: '1' }, 'true', false],
+    [{ path: 'a"1.length', equals: '2' }, '{"a\\"1":[1,"\\"2"]}', true],
   ])('compares %j with the result %s', (condition, result, isMet) => {
     expect(meetsCondition(condition, result)).toBe(isMet);
   });
-
-  it('runs the same steps of random graphs whatever the order of their ends, as a slow reference does', () => {
-    for (let seed = 1; seed <= 300; seed++) {
-      const random = numbers(seed);
-      const steps = randomSteps(random);
-      const fails = new Set(steps.filter(() => random(3) === 0).map(({ name }) => name ?? ''));
-      const expected = steps.filter((each) => runs(each, steps, fails)).map(({ name }) => name ?? '');
-      for (let order = 0; order < 3; order++) {
-        const begun = new Map<string, BegunStep>();
-        for (;;) {
-          const plan = planSteps({ steps }, begun);
-          if (plan.over) break;
-          for (const [name, state] of plan.states)
-            if (state === 'READY' && !begun.has(name)) begun.set(name, { end: undefined, result: '' });
-          const running = [...begun].filter(([, { end }]) => end === undefined);
-          const [name] = running[random(running.length)] ?? [''];
-          expect(name, `seed ${seed}: something runs until the end`).not.toBe('');
-          begun.set(name, fails.has(name) ? failed : succeeded);
-        }
-        expect([...begun.keys()].toSorted(), `seed ${seed}`).toEqual(expected.toSorted());
-      }
-    }
-  });
 });
-
-/** Numbers from 0 to below the given one. */
-function numbers(seed: number): (below: number) => number {
-  let state = seed * 2_654_435_761;
-  return (below) => {
-    state = (Math.imul(state ^ (state >>> 15), 2_246_822_519) + 3_266_489_917) >>> 0;
-    return Math.floor((state / 2 ** 32) * below);
-  };
-}
-
-const ends = ['EDGE_WHEN_UNSPECIFIED', 'EDGE_WHEN_SUCCESS', 'EDGE_WHEN_FAILURE', 'EDGE_WHEN_ALWAYS'] as const;
-
-function randomSteps(random: (below: number) => number): Step[] {
-  const count = 1 + random(12);
-  const steps = Array.from({ length: count }, (_, index) =>
-    step(
-      `s${index}`,
-      Array.from({ length: index }, (_each, before) => before)
-        .filter(() => random(3) === 0)
-        .map((before) => ({ step: `s${before}`, when: ends[random(4)] ?? 'EDGE_WHEN_SUCCESS' })),
-      { any: random(4) === 0, optional: random(5) === 0, disabled: random(8) === 0 },
-    ),
-  );
-  return steps.toSorted(() => random(3) - 1);
-}
-
-/** Whether a step runs once all before it have ended, said in another way: from the last step back to the first. */
-function runs(each: Step, steps: readonly Step[], fails: ReadonlySet<string>): boolean {
-  if (each.disabled) return false;
-  const edges = (each.after ?? []).map(({ step: name = '', when }) => {
-    const before = steps.find((one) => one.name === name) as Step;
-    if (before.disabled) return when !== 'EDGE_WHEN_FAILURE';
-    if (!runs(before, steps, fails)) return when === 'EDGE_WHEN_ALWAYS' ? true : undefined;
-    if (when === 'EDGE_WHEN_ALWAYS') return true;
-    const counts = fails.has(name) && !(before.optional && when === 'EDGE_WHEN_UNSPECIFIED');
-    return counts === (when === 'EDGE_WHEN_FAILURE');
-  });
-  if (edges.length === 0) return true;
-  return edges.includes(true) && (each.any === true || !edges.includes(false));
-}

@@ -2,8 +2,10 @@ import type { Edge } from '../grpc/generated/lts/v1/Edge.js';
 import type { Rerun } from '../grpc/generated/lts/v1/Rerun.js';
 import type { Step } from '../grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../grpc/generated/lts/v1/Workflow.js';
+import { isTruncated } from '../text/truncated.js';
 import { meetsCondition } from './meets-condition.js';
 import { orderSteps } from './order-steps.js';
+import { inputError, truncatedError } from './step-inputs.js';
 
 /** What is known of a step whose job has begun. */
 export interface BegunStep {
@@ -15,24 +17,65 @@ export interface BegunStep {
  * Where a step is:
  * - WAITING: a step before it has not ended
  * - READY: its job can begin, or has begun
- * - SUCCEEDED, FAILED: its job has ended so
+ * - SUCCEEDED, FAILED: its job has ended so. A step that cannot get the results that it needs has FAILED without a job
  * - ASSUMED: does not run, and counts as succeeded
  * - SKIPPED: does not run, because of how the steps before it have ended, or because a person said so
  */
 export type StepState = 'WAITING' | 'READY' | 'SUCCEEDED' | 'FAILED' | 'ASSUMED' | 'SKIPPED';
 
-/** What the steps of a workflow amount to. */
+/** The states of the steps of a workflow, and what they amount to. */
 export interface StepPlan {
   /** By name, in an order in which each step comes after those that it follows. */
   states: ReadonlyMap<string, StepState>;
-  /** Steps whose failure fails the run. */
+  /** By name: the steps that have begun, and those that have failed without a job. */
+  ends: ReadonlyMap<string, BegunStep>;
+  /** Steps whose failure fails the run: it is not optional, and no handler has begun or may still begin. */
   failures: readonly string[];
   /** Whether all steps have ended, or will not run. */
   over: boolean;
 }
 
-/** How an edge judges the step before. OPEN: it has not ended. IGNORED: it does not run. */
-type Verdict = 'OPEN' | 'TAKEN' | 'REFUSED' | 'IGNORED';
+/**
+ * How an edge judges the step before:
+ * - OPEN: it has not ended
+ * - TAKEN, REFUSED: it has ended as the edge asks, or otherwise
+ * - IGNORED: it does not run
+ * - UNDECIDABLE: a condition needs its result, which is truncated
+ */
+type Verdict = 'OPEN' | 'TAKEN' | 'REFUSED' | 'IGNORED' | 'UNDECIDABLE';
+
+/** A set of failed steps, with one bit for each. */
+type Failures = bigint;
+
+/** A step as those after it see it. */
+interface Planned {
+  state: StepState;
+  isOptional: boolean;
+  /** Its own bit, if it has failed and is not optional. */
+  failure: Failures;
+  /** The failures that keep it from running. */
+  cutBy: Failures;
+  /** The failures of which it is a handler, or follows one. */
+  handles: Failures;
+  /** Whether it and all steps before it have ended. With `any`, a step can end before those that it follows. */
+  isSettled: boolean;
+}
+
+/** The edges of a step, taken together. */
+interface Joined {
+  verdicts: Verdict[];
+  /** The failures that have cut off a step before it, or are that step's own. */
+  cutBy: Failures;
+  /** Those that have cut off a step whose success it waits for. */
+  missing: Failures;
+  /** The failures that it waits for. */
+  awaits: Failures;
+  /** The failures that the steps before it handle. */
+  inherits: Failures;
+  /** Whether an edge that takes a failure, or any end, is taken. */
+  followsAnyEnd: boolean;
+  isSettled: boolean;
+}
 
 /** A run plans again at each end of a step, and most of the time would go into the same order. */
 const orders = new WeakMap<readonly Step[], readonly Step[]>();
@@ -45,82 +88,147 @@ function inOrder(steps: readonly Step[]): readonly Step[] {
 
 /**
  * Decides which steps can begin, from nothing but how those before them have ended. The order in which steps end makes no
- * difference, except with the action STOP.
+ * difference, except with the action STOP. The table of rules in docs/workflows.md is a test of this.
  */
 export function planSteps(
   { steps = [], on_failure: onFailure }: Workflow,
   begun: ReadonlyMap<string, BegunStep>,
   rerun?: Rerun | null,
 ): StepPlan {
-  const failures = unhandledFailures(steps, begun);
-  const isStopped = onFailure === 'FAILURE_ACTION_STOP' && failures.length > 0;
-  const states = new Map<string, StepState>();
-  const optional = new Set(steps.filter((step) => step.optional).map(({ name }) => name));
-  const assumed = new Set(rerun?.succeeded_steps ?? []);
-  const skipped = new Set(rerun?.skipped_steps ?? []);
-  const stateOf = (step: Step): StepState => {
-    const name = step.name ?? '';
-    const own = begun.get(name);
-    if (own !== undefined) return own.end ?? 'READY';
-    if (skipped.has(name)) return 'SKIPPED';
-    if (step.disabled || assumed.has(name)) return 'ASSUMED';
-    const after = step.after ?? [];
-    const verdicts = after.map((edge) =>
-      judge(edge, states.get(edge.step ?? '') ?? 'WAITING', optional.has(edge.step), begun.get(edge.step ?? '')),
-    );
-    const state = stateBy(verdicts, step.any === true);
-    const followsAnyEnd = after.some(
-      ({ when }, i) => verdicts[i] === 'TAKEN' && (when === 'EDGE_WHEN_FAILURE' || when === 'EDGE_WHEN_ALWAYS'),
-    );
-    return isStopped && state === 'READY' && !followsAnyEnd ? 'SKIPPED' : state;
-  };
-  let open = 0;
-  for (const step of inOrder(steps)) {
-    const state = stateOf(step);
-    states.set(step.name ?? '', state);
-    if (state === 'WAITING' || state === 'READY') open++;
+  const plan = new Planner(begun, rerun, false).plan(steps);
+  const isStopped = onFailure === 'FAILURE_ACTION_STOP' && plan.failures.length > 0;
+  return isStopped ? new Planner(begun, rerun, true).plan(steps) : plan;
+}
+
+/** The cause of the steps that STOP leaves out. No step handles it. */
+const stop: Failures = 1n;
+
+class Planner {
+  readonly #planned = new Map<string, Planned>();
+  readonly #ends: Map<string, BegunStep>;
+  readonly #assumed: ReadonlySet<string>;
+  readonly #skipped: ReadonlySet<string>;
+  readonly #isStopped: boolean;
+  #lastFailure: Failures = stop;
+  /** Failures with a handler that has begun or may still begin. */
+  #handled: Failures = 0n;
+
+  constructor(begun: ReadonlyMap<string, BegunStep>, rerun: Rerun | null | undefined, isStopped: boolean) {
+    this.#ends = new Map(begun);
+    this.#assumed = new Set(rerun?.succeeded_steps);
+    this.#skipped = new Set(rerun?.skipped_steps);
+    this.#isStopped = isStopped;
   }
-  return { states, failures, over: open === 0 };
-}
 
-/** Failed steps that are not optional, and whose failure no other step waits for. */
-function unhandledFailures(steps: readonly Step[], begun: ReadonlyMap<string, BegunStep>): string[] {
-  const failed = new Map(
-    steps.flatMap((step) => {
-      const known = begun.get(step.name ?? '');
-      return known?.end === 'FAILED' && !step.optional ? [[step.name ?? '', known] as const] : [];
-    }),
-  );
-  if (failed.size > 0)
-    for (const edge of steps.flatMap(({ after = [] }) => after)) {
-      const known = failed.get(edge.step ?? '');
-      if (known !== undefined && edge.when === 'EDGE_WHEN_FAILURE' && meetsAll(edge, known))
-        failed.delete(edge.step ?? '');
+  plan(steps: readonly Step[]): StepPlan {
+    for (const step of inOrder(steps)) this.#planned.set(step.name ?? '', this.#planStep(step));
+    const planned = [...this.#planned];
+    return {
+      states: new Map(planned.map(([name, { state }]) => [name, state])),
+      ends: this.#ends,
+      failures: planned.filter(([, { failure }]) => (failure & ~this.#handled) !== 0n).map(([name]) => name),
+      over: planned.every(([, { state }]) => !isOpen(state)),
+    };
+  }
+
+  #planStep(step: Step): Planned {
+    const name = step.name ?? '';
+    const isDecided = this.#assumed.has(name) || this.#skipped.has(name);
+    if (isDecided && this.#ends.get(name)?.end === 'FAILED') this.#ends.delete(name);
+    const joined = this.#join(step);
+    // Only a step that runs handles a failure, or one that a person counts as succeeded.
+    const isLeftOut = this.#skipped.has(name) || (step.disabled === true && !this.#assumed.has(name));
+    const awaits = isLeftOut && !this.#ends.has(name) ? 0n : joined.awaits;
+    const handles = awaits | joined.inherits;
+    const own = this.#ends.get(name);
+    const planned = own === undefined ? this.#stateOf(step, joined, handles) : (own.end ?? 'READY');
+    const state = planned === 'STOPPED' ? 'SKIPPED' : planned;
+    const hasNoJob = state === 'FAILED' && own === undefined;
+    if (state !== 'SKIPPED' && !hasNoJob) this.#handled |= awaits;
+    const isOptional = step.optional === true;
+    return {
+      state,
+      isOptional,
+      failure: state === 'FAILED' && !isOptional ? (this.#lastFailure <<= 1n) : 0n,
+      cutBy: planned === 'STOPPED' ? stop : state === 'SKIPPED' ? joined.cutBy : 0n,
+      handles: state === 'SKIPPED' ? 0n : hasNoJob ? joined.inherits : handles,
+      isSettled: joined.isSettled && !isOpen(state),
+    };
+  }
+
+  /** The state of a step without a job. Notes the error of one that fails. */
+  #stateOf(step: Step, joined: Joined, handles: Failures): StepState | 'STOPPED' {
+    const { name = '', after = [] } = step;
+    const state = stateBy(joined, handles, step.any === true);
+    if (state === 'WAITING' || state === 'SKIPPED') return state;
+    if (this.#skipped.has(name)) return 'SKIPPED';
+    if (this.#assumed.has(name) || (step.disabled === true && state === 'READY')) return 'ASSUMED';
+    const before = after[joined.verdicts.indexOf('UNDECIDABLE')]?.step ?? '';
+    const error =
+      state === 'FAILED'
+        ? truncatedError('its condition', before, this.#ends.get(before)?.result ?? '')
+        : inputError(step, this.#ends);
+    if (error === undefined) return this.#isStopped && !joined.followsAnyEnd ? 'STOPPED' : 'READY';
+    this.#ends.set(name, { end: 'FAILED', result: error });
+    return 'FAILED';
+  }
+
+  #join({ after = [] }: Step): Joined {
+    const joined: Joined = {
+      verdicts: [],
+      cutBy: 0n,
+      missing: 0n,
+      awaits: 0n,
+      inherits: 0n,
+      followsAnyEnd: false,
+      isSettled: true,
+    };
+    for (const edge of after) {
+      const { step: name = '', when } = edge;
+      const before = this.#planned.get(name);
+      const verdict = before === undefined ? 'OPEN' : judge(edge, before, this.#ends.get(name)?.result ?? '');
+      joined.verdicts.push(verdict);
+      joined.isSettled &&= before?.isSettled === true;
+      if (before === undefined) continue;
+      const takesFailure = when === 'EDGE_WHEN_FAILURE' || when === 'EDGE_WHEN_ALWAYS';
+      if (verdict === 'TAKEN') {
+        joined.inherits |= before.handles;
+        joined.followsAnyEnd ||= takesFailure;
+        if (when === 'EDGE_WHEN_FAILURE') joined.awaits |= before.failure;
+      } else if (takesFailure) joined.cutBy |= before.cutBy;
+      else {
+        joined.cutBy |= before.cutBy | before.failure;
+        joined.missing |= before.cutBy;
+      }
     }
-  return [...failed.keys()];
+    return joined;
+  }
 }
 
-function stateBy(verdicts: readonly Verdict[], any: boolean): StepState {
+function isOpen(state: StepState): boolean {
+  return state === 'WAITING' || state === 'READY';
+}
+
+/** The state that the edges of a step give it. FAILED: it depends on a condition that cannot be decided. */
+function stateBy({ verdicts, missing, isSettled }: Joined, handles: Failures, any: boolean): StepState {
   if (verdicts.length === 0 || (any && verdicts.includes('TAKEN'))) return 'READY';
   if (verdicts.includes('OPEN')) return 'WAITING';
-  return verdicts.includes('TAKEN') && !verdicts.includes('REFUSED') ? 'READY' : 'SKIPPED';
+  if (!any && verdicts.includes('REFUSED')) return 'SKIPPED';
+  // A handler further up may still end.
+  if (!any && (missing & ~handles) !== 0n) return isSettled ? 'SKIPPED' : 'WAITING';
+  if (verdicts.includes('UNDECIDABLE')) return 'FAILED';
+  return verdicts.includes('TAKEN') ? 'READY' : 'SKIPPED';
 }
 
-function judge(edge: Edge, before: StepState, isOptional: boolean, known: BegunStep | undefined): Verdict {
-  const { when = 'EDGE_WHEN_UNSPECIFIED' } = edge;
-  if (before === 'WAITING' || before === 'READY') return 'OPEN';
-  if (before === 'SKIPPED') return when === 'EDGE_WHEN_ALWAYS' ? 'TAKEN' : 'IGNORED';
-  const takesFailure = when === 'EDGE_WHEN_FAILURE' || when === 'EDGE_WHEN_ALWAYS' || (isOptional && !asks(when));
-  const takesSuccess = when !== 'EDGE_WHEN_FAILURE';
-  if (!(before === 'FAILED' ? takesFailure : takesSuccess)) return 'REFUSED';
+function judge(edge: Edge, { state, isOptional }: Planned, result: string): Verdict {
+  const { when = 'EDGE_WHEN_UNSPECIFIED', conditions = [] } = edge;
+  if (isOpen(state)) return 'OPEN';
+  if (state === 'SKIPPED') return when === 'EDGE_WHEN_ALWAYS' ? 'TAKEN' : 'IGNORED';
+  const takesFailure =
+    when === 'EDGE_WHEN_FAILURE' || when === 'EDGE_WHEN_ALWAYS' || (isOptional && when === 'EDGE_WHEN_UNSPECIFIED');
+  if (state === 'FAILED' ? !takesFailure : when === 'EDGE_WHEN_FAILURE') return 'REFUSED';
   // Without a result there is nothing to compare.
-  return before === 'ASSUMED' || meetsAll(edge, known) ? 'TAKEN' : 'REFUSED';
-}
-
-function asks(when: Edge['when']): boolean {
-  return when !== 'EDGE_WHEN_UNSPECIFIED' && when !== undefined;
-}
-
-function meetsAll({ conditions = [] }: Edge, known: BegunStep | undefined): boolean {
-  return conditions.every((condition) => meetsCondition(condition, known?.result ?? ''));
+  if (state === 'ASSUMED' || conditions.length === 0) return 'TAKEN';
+  if (isTruncated(result)) return 'UNDECIDABLE';
+  return conditions.every((condition) => meetsCondition(condition, result)) ? 'TAKEN' : 'REFUSED';
 }

@@ -1,20 +1,26 @@
-import type { Job__Output } from '../grpc/generated/lts/v1/Job.js';
+import type { Job } from '../grpc/generated/lts/v1/Job.js';
 import type { Step } from '../grpc/generated/lts/v1/Step.js';
-import { derivedId } from '../ids.js';
+import { stepOfPart } from './changed-steps.js';
 
-/** The step whose job runs in another group. Undefined if the workflow has steps of its own. */
-export function stepElsewhere({ workflow, node_group: group }: Job__Output): Step | undefined {
-  const [step, more] = workflow?.steps ?? [];
-  const isElsewhere = (step?.job?.node_group || group) !== group;
-  return isElsewhere && more === undefined ? step : undefined;
+/*
+ * A step in another group is a job of that group. In the workflow it is a proxy: an inner workflow of the same name with
+ * this one step, whose worker submits the job and waits for it.
+ */
+
+/** The proxy of a step whose job runs in another group. */
+export function proxyOf(name: string, job: Job): Job {
+  return { type: 'lts.workflow', workflow: { steps: [{ name, job }] } };
 }
 
-/**
- * The id of the job that a step is in another group. It is the same for all attempts.
- *
- * @param runId the run that passes the step on
- * @param scheduledAt when that run was first due
- */
-export function elsewhereId(step: string, runId: string, scheduledAt: number): string {
-  return derivedId(`${step} elsewhere of ${runId}`, scheduledAt);
+/** The only step of a workflow, if its job runs in another group. */
+export function onlyStepElsewhere({ workflow, node_group: group }: Job): Step | undefined {
+  const [step, more] = workflow?.steps ?? [];
+  return more === undefined && (step?.job?.node_group || group) !== group ? step : undefined;
+}
+
+/** The step that a proxy stands for. Undefined for any other job. */
+export function proxiedStep(job: Job): Step | undefined {
+  const step = onlyStepElsewhere(job);
+  if (step === undefined || job.parent?.step !== true || step.name !== stepOfPart(job.task_id ?? '')) return undefined;
+  return step.disabled || step.optional || job.workflow?.on_failure === 'FAILURE_ACTION_HOLD' ? undefined : step;
 }

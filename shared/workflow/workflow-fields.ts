@@ -2,12 +2,21 @@ import type { Condition } from '../grpc/generated/lts/v1/Condition.js';
 import type { Job } from '../grpc/generated/lts/v1/Job.js';
 import { isEmptyValue } from '../grpc/empty-value.js';
 import { scheduleFields } from '../job/check-schedule.js';
-import { type FieldCheck, flag, formed, message, oneOf, refuse, type Values } from '../job/field-checks.js';
+import {
+  type FieldCheck,
+  flag,
+  formed,
+  message,
+  oneOf,
+  refuse,
+  schedulerFields,
+  type Values,
+} from '../job/field-checks.js';
+import { maxInputBytes } from './step-inputs.js';
 
 const mostSteps = 1_000;
 const mostConditions = 10;
 const deepest = 8;
-const mostInputBytes = 1024 * 1024;
 export const stepNameForm = /^[A-Za-z0-9._-]{1,64}$/;
 const stepName = formed(stepNameForm, 'give the name of a step: 1 to 64 of the characters A-Z a-z 0-9 . _ -', false);
 const optionalName = formed(stepNameForm, 'give the name of a step', true);
@@ -26,14 +35,9 @@ export const notOfSteps: Readonly<Record<string, string>> = {
   submit_node_group: ofResult,
   replace_on_exist: ofWhole,
   instance_id: ofScheduler,
-  parent: ofScheduler,
-  shard: ofScheduler,
-  repeats: ofScheduler,
-  known_result: ofScheduler,
+  ...Object.fromEntries(schedulerFields.map((name) => [name, ofScheduler])),
   followers: ofWhole,
   follows_all: ofWhole,
-  inputs: ofScheduler,
-  rerun: ofScheduler,
 };
 
 /** Makes the check of the job of a step from the checks of all fields of a job. */
@@ -57,7 +61,14 @@ function jobOfStep(fields: Readonly<Record<string, FieldCheck>>, finish: (job: J
   };
 }
 
-const conditionFields = message({ path: text(1_024), equals: text(1_024), above: number, below: number });
+const conditionFields = message({ path: text(1_024), equals: comparedValue, above: number, below: number });
+
+/** The contract has the value as text. */
+function comparedValue(value: unknown, field: string): unknown {
+  if (typeof value === 'number' && !(Math.abs(value) <= Number.MAX_SAFE_INTEGER))
+    refuse(field, value, 'give a number of this size as text, in quotes, so that it keeps its digits');
+  return text(1_024)(['number', 'bigint', 'boolean'].includes(typeof value) ? String(value) : value, field);
+}
 
 function condition(value: unknown, field: string): unknown {
   const checked = conditionFields(value, field) as Condition;
@@ -120,7 +131,7 @@ function inputs(value: unknown, field: string): unknown {
     if (typeof text !== 'string') refuse(`${field}.${name}`, text, 'give a text');
     else bytes += Buffer.byteLength(text);
   }
-  return bytes <= mostInputBytes ? value : refuse(field, `${bytes} bytes long`, 'at most 1 MiB');
+  return bytes <= maxInputBytes ? value : refuse(field, `${bytes} bytes long`, 'at most 1 MiB');
 }
 
 function listOf(check: FieldCheck, most: number): FieldCheck {

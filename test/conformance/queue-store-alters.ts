@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { newId } from '../../shared/ids.js';
-import type { FireRun } from '../../services/job-tracker/queue/queue-store.js';
+import type { Finish, FireRun } from '../../services/job-tracker/queue/queue-store.js';
 import { runKey } from '../../services/job-tracker/queue/task-key.js';
 import {
   admit,
@@ -56,6 +56,24 @@ export function alters(bench: () => StoreBench): void {
       live: [ended(0, 'waiting'), ended(1, 'ready'), { ...ended(2, 'waiting'), attempts: 1 }],
     };
   }
+
+  it('lets a run go on despite a suspension, which still prevents its retry, but not despite a deletion', async () => {
+    const { open, at } = await busy();
+    const { seq } = at(3);
+    const again = (attempt: number, despiteSuspension?: true): Finish => ({
+      ...retry(seq, t0),
+      attempt,
+      next: { dueAt: t0, retryTimes: 0, lostTimes: 0, despiteSuspension },
+    });
+    await open.one(alter('suspend'));
+    expect(await open.one(again(1, true))).toMatchObject({ applied: true, ready: { seq } });
+    await open.one(start(seq, { attempt: 2 }));
+    expect(await open.one(again(2))).toEqual(over);
+    expect(await open.one(again(2, true))).toMatchObject({ applied: true, ready: { seq } });
+    await open.one(start(seq, { attempt: 3 }));
+    await open.one(alter('delete'));
+    expect(await open.one(again(3, true))).toEqual(over);
+  });
 
   it('suspends a schedule: its waiting runs end, its running ones are not retried, and runs by hand stay', async () => {
     const { open, sched, at, live } = await busy();

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 import { hostNetwork, type Network } from '../../services/task-tracker/built-in/network.js';
 import { Targets } from '../../services/task-tracker/built-in/targets.js';
 import { webCallRunner } from '../../services/task-tracker/built-in/web-call-runner.js';
-import { capText } from '../../services/task-tracker/report/text.js';
+import { capText } from '../../shared/text/cap-text.js';
 import { RetryLater } from '../../services/task-tracker/run/outcome.js';
 import { makeAuthority, makeServerCertificate } from '../../shared/access/authority.js';
 import type { WebCall } from '../../shared/grpc/generated/lts/v1/WebCall.js';

@@ -200,8 +200,8 @@ export const mutants: readonly Mutant[] = [
   {
     guard: 'parts end with their run',
     file: `${tracker}/complete/run-parts.ts`,
-    from: 'if (place !== undefined) this.#cancel(runId, place);',
-    to: '',
+    from: 'const cancelled = this.#cancel(runId, place);',
+    to: 'const cancelled = Promise.resolve();',
     proof: unit('services/job-tracker/complete/run-parts.test.ts', 'left when their run ends'),
   },
   {

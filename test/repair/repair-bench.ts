@@ -7,6 +7,7 @@ import { StreamWriter } from '../../shared/grpc/stream-writer.js';
 import { newId } from '../../shared/ids.js';
 import { checkJob } from '../../shared/job/check-job.js';
 import { type Logger, silentLogger } from '../../shared/log/logger.js';
+import { version } from '../../shared/package-root.js';
 import { LocalRegistry } from '../../shared/registry/registries/local.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { eventually } from '../kit/eventually.js';
@@ -27,6 +28,10 @@ export class FakeWorker {
   readonly has: Has = new Map();
   /** Ids of all received tasks, including repeated ones. */
   readonly got: string[] = [];
+  /** The scheduled time of each received task. */
+  readonly times = new Map<string, unknown>();
+  /** Ids of the runs that were asked to list their parts, once for each time. */
+  readonly woken: string[] = [];
   readonly session: WorkerSession;
   readonly worker: Worker;
   readonly incarnation = newId();
@@ -95,10 +100,12 @@ export class FakeWorker {
 
   #take(frame: RawWorkResponse): void {
     this.session.heardAt = this.#clock.monotonic();
-    for (const { instance_id: id = '', attempt = 0 } of frame.tasks?.tasks ?? []) {
+    for (const { instance_id: id = '', attempt = 0, scheduled_time: time } of frame.tasks?.tasks ?? []) {
+      this.times.set(id, time);
       this.got.push(id);
       this.has.set(id, attempt);
     }
+    for (const { parent = '', instance_id: step } of frame.ended_steps?.steps ?? []) if (!step) this.woken.push(parent);
     if (frame.owns === undefined || frame.owns === null) return;
     const held = [...this.has].map(([instance_id, attempt]) => ({ instance_id, attempt, finished: false }));
     this.#parts.directory.inventory(this.worker, held, true, Number(frame.owns.question));
@@ -163,7 +170,7 @@ export class RepairBench {
       incarnation: newId(),
       nodeGroup: '',
       address: '127.0.0.1:1',
-      version: '',
+      version,
       startedAt: 0,
     });
     await bench.until(() => bench.parts.ownership.serving, 'it owns the partition');

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import protobuf from 'protobufjs';
+import { schedulerFields } from '../../shared/job/field-checks.js';
 import { notOfSteps } from '../../shared/workflow/workflow-fields.js';
 import { packageRoot } from '../../shared/package-root.js';
 
@@ -8,8 +9,7 @@ export const schemaFile = 'docs/reference/definitions.schema.json';
 
 const numbers = ['int32', 'int64', 'uint32', 'uint64', 'double', 'float'];
 /** Fields that a file has in another form, or that have no meaning there. */
-const ofScheduler = ['parent', 'shard', 'repeats', 'known_result', 'inputs', 'rerun'];
-const ofCalls = ['instance_id', 'replace_on_exist', ...ofScheduler];
+const ofCalls = ['instance_id', 'replace_on_exist', ...schedulerFields];
 const payloads = {
   payload: { type: 'string', description: 'The payload as base64.' },
   payload_text: { type: 'string', description: 'The payload as a text.' },
@@ -50,7 +50,8 @@ export function definitionsSchema(): string {
     },
   });
   const propertyOf = (field: protobuf.Field): object => {
-    const one = schemaOf(field);
+    const one =
+      field.fullName === '.lts.v1.Condition.equals' ? { type: ['string', 'number', 'boolean'] } : schemaOf(field);
     // A bare name means a step that must have succeeded.
     if (field.fullName === '.lts.v1.Step.after') return { type: 'array', items: { anyOf: [{ type: 'string' }, one] } };
     const value =

@@ -21,14 +21,26 @@ export function makeSharding(id: string, hasNodes: boolean): Sharding | undefine
 /** Runs the shards of a job with the code of the worker library. Resolves with whether all succeeded. */
 export async function runSharded(
   around: Surroundings,
-  { instanceId, fencingToken, attempt }: TaskFacts,
+  { instanceId, fencingToken, attempt, scheduledTime }: TaskFacts,
   job: Job__Output,
   signal: AbortSignal,
   onWaiting: () => void,
 ): Promise<boolean> {
   const { node_group: nodeGroup, task_id: taskId } = job;
+  const root = job.root_run ?? { task_id: taskId, scheduled_time: scheduledTime };
   const parts = new RunParts(
-    { instanceId, fencingToken, nodeGroup, taskId, isPart: false, repeats: '', signal, onWaiting },
+    {
+      instanceId,
+      fencingToken,
+      nodeGroup,
+      taskId,
+      isPart: false,
+      repeats: '',
+      root,
+      signal,
+      onWaiting,
+      warn: () => undefined,
+    },
     ownerCalls(around),
   );
   const outcome = await runShards({ parts, attempt } as unknown as RunnerContext & { parts: RunParts }, job, {});

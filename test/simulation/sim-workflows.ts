@@ -6,6 +6,7 @@ import type { Step } from '../../shared/grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../../shared/grpc/generated/lts/v1/Workflow.js';
 import { decodeJob } from '../../shared/grpc/job-codec.js';
 import { type BegunStep, planSteps } from '../../shared/workflow/plan-steps.js';
+import { proxiedStep } from '../../shared/workflow/step-elsewhere.js';
 import type { RunPlan } from './jobs.js';
 import { Random } from './random.js';
 import { ownerCalls, type Surroundings } from './sim-calls.js';
@@ -56,10 +57,12 @@ export async function runSimulated(
 ): Promise<boolean> {
   const { node_group: nodeGroup, task_id: taskId, repeats } = job;
   const calls = ownerCalls(around);
-  const owner = { instanceId, fencingToken, nodeGroup, taskId, isPart: false, repeats, signal, onWaiting };
+  const root = job.root_run ?? { task_id: taskId, scheduled_time: scheduledTime };
+  const warn = (): void => undefined;
+  const owner = { instanceId, fencingToken, nodeGroup, taskId, isPart: false, repeats, root, signal, onWaiting, warn };
   const context = {
     ...{ parts: new RunParts(owner, calls), calls, signal, instanceId, attempt },
-    ...{ scheduledTime: new Date(scheduledTime), log: { info: () => undefined }, progress: () => undefined },
+    ...{ root, dueAt: scheduledTime, log: { info: () => undefined }, progress: () => undefined },
   };
   const outcome = await runWorkflow(context as unknown as WorkflowContext, job);
   return (outcome as { outcome: string }).outcome === 'ATTEMPT_OUTCOME_SUCCESS';
@@ -68,9 +71,8 @@ export async function runSimulated(
 /** Finds workflows whose steps did not run as the rule says for their results. */
 export function* wrongWorkflows({ rows }: Tables): Generator<string> {
   for (const { id, type, state, job } of rows.values()) {
-    const { workflow, rerun, node_group: group } = type === 'lts.workflow' ? decodeJob(job) : {};
-    // A single step in another group is passed on.
-    if (!workflow || workflow.steps.some((step) => step.job?.node_group && step.job.node_group !== group)) continue;
+    const { workflow, rerun } = type === 'lts.workflow' ? decodeJob(job) : {};
+    if (!workflow || proxiedStep(decodeJob(job)) !== undefined) continue;
     const begun = new Map<string, BegunStep>();
     for (const row of rows.values())
       if (row.policy.parent === id)

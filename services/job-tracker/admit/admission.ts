@@ -19,7 +19,7 @@ import { checkIdTime } from './check-id.js';
 import type { DiskGuard } from '../queue/disk-guard.js';
 import type { Enrollment } from './enrollment.js';
 import { refuseCircle } from './follower-circle.js';
-import { knownResultOf } from './known-result.js';
+import { KnownResults, type KnownResultStore } from './known-result.js';
 import { requireUpdated } from './require-updated.js';
 import { toAdmit } from './to-admit.js';
 import { toPart } from './to-part.js';
@@ -42,6 +42,7 @@ export class Admission {
   readonly #enrollment: Enrollment;
   readonly #backlog: Backlog;
   readonly #instances: Pick<StatusStore, 'findInstance' | 'findSchedule'>;
+  readonly #knownResults: KnownResults;
   readonly #retentionMs: () => number;
   readonly #clock: Clock;
   readonly #newId: (now: number) => string;
@@ -57,7 +58,7 @@ export class Admission {
     disk: DiskGuard;
     enrollment: Enrollment;
     backlog: Backlog;
-    store: Pick<StatusStore, 'findInstance' | 'findSchedule'>;
+    store: KnownResultStore & Pick<StatusStore, 'findSchedule'>;
     /** Minimum time for which ended instances are kept. */
     retentionMs: () => number;
     clock: Clock;
@@ -74,6 +75,7 @@ export class Admission {
     this.#enrollment = parts.enrollment;
     this.#backlog = parts.backlog;
     this.#instances = parts.store;
+    this.#knownResults = new KnownResults(parts.store);
     this.#retentionMs = parts.retentionMs;
     this.#clock = parts.clock;
     this.#newId = parts.newId;
@@ -195,7 +197,7 @@ export class Admission {
   /** Admits a part of a run that repeats another one, with the result that it had there. */
   async #admitRepeated(job: Job__Output, bytes: Buffer, settle: (result: SubmitResult) => void): Promise<void> {
     try {
-      const result = await knownResultOf(this.#instances, job);
+      const result = await this.#knownResults.of(job);
       // The group may have moved meanwhile, and the attempt may be over.
       const now = this.#clock.now();
       const partition = this.#ownership.require(job.node_group);

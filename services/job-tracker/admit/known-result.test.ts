@@ -3,8 +3,8 @@ import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { asPartOf, encodeJob } from '../../../shared/grpc/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import { readJob } from '../../../shared/job/read-job.js';
-import type { InstanceRow } from '../queue/status-store.js';
-import { knownResultOf } from './known-result.js';
+import type { InstanceRow, InstanceTarget } from '../queue/status-store.js';
+import { KnownResults } from './known-result.js';
 import { partIdOf } from '../queue/part-id.js';
 
 const run = newId();
@@ -16,16 +16,45 @@ const part: Job = {
   ext_params: { a: 'b' },
 };
 
-/** What is known of a part, if an earlier run had this one. */
-function known(sent: Job, earlier: Job, state: InstanceRow['state'] = 'SUCCEEDED'): Promise<string | undefined> {
-  const job = asPartOf(encodeJob(earlier), { runId: run, repeats: '' });
-  const rows = new Map([[partIdOf(run, earlier.task_id ?? ''), { state, message: 'done', job } as InstanceRow]]);
-  const parent = { instance_id: newId(), fencing_token: 1, repeats: run };
-  return knownResultOf(
-    { findInstance: (target) => Promise.resolve('id' in target ? rows.get(target.id) : undefined) },
-    readJob(encodeJob({ ...sent, parent })),
-  );
+/** The store of an earlier run with these parts. Reads of one part answer in the reverse order of the calls. */
+function resultsOf(parts: readonly Job[], state: InstanceRow['state'] = 'SUCCEEDED'): KnownResults {
+  const rows = parts.map((earlier) => {
+    const addedBy = earlier.parent?.added_by && partIdOf(run, earlier.parent.added_by);
+    const job = asPartOf(encodeJob(earlier), { runId: run, repeats: '', addedBy });
+    return { id: partIdOf(run, earlier.task_id ?? ''), state, message: 'done', job } as InstanceRow;
+  });
+  const rowOf = (target: InstanceTarget): InstanceRow | undefined =>
+    rows.find(({ id }) => 'id' in target && id === target.id);
+  let turns = 100;
+  return new KnownResults({
+    findInstance: async (target) => {
+      for (let turn = (turns -= 20); turn > 0; turn--) await Promise.resolve();
+      return rowOf(target);
+    },
+    listByIds: () => Promise.resolve({ rows, nextBefore: undefined }),
+    findJobs: ([id = '']) => Promise.resolve([rowOf({ id })?.job ?? Buffer.alloc(0)]),
+  });
 }
+
+const again = (sent: Job): ReturnType<typeof readJob> =>
+  readJob(encodeJob({ ...sent, parent: { instance_id: newId(), fencing_token: 1, repeats: run } }));
+
+/** The known result of a part, if an earlier run had this one. */
+function known(sent: Job, earlier: Job, state?: InstanceRow['state']): Promise<string | undefined> {
+  return resultsOf([earlier], state).of(again(sent));
+}
+
+it('lets a part run again that has added parts, and answers in the order of the calls', async () => {
+  const parts = [part, { ...part, task_id: 'Ulm' }, { ...part, task_id: 'Mitte', parent: { added_by: 'Berlin' } }];
+  const results = resultsOf(parts);
+  const answers: unknown[] = [];
+  await Promise.all(parts.map(async (each) => answers.push([each.task_id, await results.of(again(each))])));
+  expect(answers).toEqual([
+    ['Berlin', undefined],
+    ['Ulm', 'done'],
+    ['Mitte', 'done'],
+  ]);
+});
 
 it('takes over the result of a part that succeeded with the same content', async () => {
   expect(await known(part, part)).toBe('done');

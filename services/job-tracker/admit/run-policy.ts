@@ -16,6 +16,8 @@ export function policyOf(job: Job__Output): RunPolicy {
     ...(job.workflow ? { maxLost: 1_000, failOnLoss: false } : {}),
   };
   if (job.retry_policy) policy.retry = retryLaw(job.retry_policy);
+  // A workflow needs its own time for the ids of its steps in other groups, and reads the other from its job.
+  if (job.root_run && !job.workflow) policy.rootTime = job.root_run.scheduled_time;
   if (job.followers.length > 0) policy.followers = job.followers;
   const placement = placementOf(job);
   if (placement !== undefined) policy.placement = placement;

@@ -34,7 +34,13 @@ describe('toPart', () => {
   it('stores the same part for the same name, whichever attempt adds it', () => {
     const [first, again] = [add({}, 7, run), add({}, 8, { ...run, fence: 8 })];
     expect([again.id, again.taskId, again.job]).toEqual([first.id, first.taskId, first.job]);
-    expect(decodeJob(first.job).parent).toEqual({ instance_id: runId, fencing_token: 0, repeats: '', step: false });
+    expect(decodeJob(first.job).parent).toEqual({
+      instance_id: runId,
+      added_by: '',
+      fencing_token: 0,
+      repeats: '',
+      step: false,
+    });
     expect(add({ task_id: '2' }, 7, run).id).not.toBe(first.id);
   });
 
@@ -42,7 +48,13 @@ describe('toPart', () => {
     const repeats = newId();
     const step = add({ parent: { step: true, repeats } }, 7, run);
     expect(step).toMatchObject({ priority: 99, policy: { parent: runId, step: true } });
-    expect(decodeJob(step.job).parent).toEqual({ instance_id: runId, fencing_token: 0, repeats, step: true });
+    expect(decodeJob(step.job).parent).toEqual({
+      instance_id: runId,
+      added_by: '',
+      fencing_token: 0,
+      repeats,
+      step: true,
+    });
     const execution = { ...run, id: newId(), policy: { parent: runId, step: true } };
     const own = add({ parent: { instance_id: execution.id } }, 7, execution);
     expect(own.policy).toMatchObject({ parent: execution.id });

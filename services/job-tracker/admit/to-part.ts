@@ -1,6 +1,6 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { asPartOf } from '../../../shared/grpc/job-codec.js';
+import { asPartOf, decodeJob } from '../../../shared/grpc/job-codec.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import type { Admit, RunPolicy } from '../queue/queue-store.js';
 import { partKey } from '../queue/task-key.js';
@@ -27,8 +27,13 @@ export function toPart(
   const adder = adderOf(job, groups);
   const isStep = job.parent?.step === true;
   const runId = ownsParts(adder) ? adder.id : (adder.policy.parent ?? adder.id);
-  const stored = asPartOf(bytes, { runId, repeats: job.parent?.repeats ?? '', knownResult, isStep });
-  const admit = toAdmit(job, partIdOf(runId, job.task_id), stored, partition, now, false);
+  const addedBy = runId === adder.id ? undefined : adder.id;
+  const stored = asPartOf(bytes, { runId, repeats: job.parent?.repeats ?? '', knownResult, isStep, addedBy });
+  // A known result needs no certain node.
+  const placed = knownResult === undefined || !job.placement ? job : { ...decodeJob(bytes), placement: null };
+  const admit = toAdmit(placed, partIdOf(runId, job.task_id), stored, partition, now, false);
+  // Workers in other languages name no root run.
+  if (!job.workflow) admit.policy.rootTime ??= adder.policy.rootTime ?? adder.scheduledAt;
   return {
     ...admit,
     clientId: true,
@@ -61,6 +66,7 @@ const ownFields = Object.keys({
   failOnLoss: true,
   retry: true,
   placement: true,
+  rootTime: true,
   followers: true,
 } satisfies Record<Exclude<keyof RunPolicy, 'parent' | 'step'>, true>) as Exclude<keyof RunPolicy, 'parent' | 'step'>[];
 

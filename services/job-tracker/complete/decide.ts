@@ -18,6 +18,8 @@ export interface EndHints {
   neverBegan?: boolean;
   /** The schedule was deleted or suspended, so the instance gets no further attempt. */
   scheduleStopped?: boolean;
+  /** The run only decides: its steps, shards or parts do the work. */
+  onlyDecides?: boolean;
   /** When the run ended whose followers have begun. */
   endedAt?: number;
 }
@@ -32,7 +34,7 @@ const furthestRetryMs = 366 * 86_400_000;
  * - LATER and EXCEPTION use up a retry. A loss counts against max_lost. An interrupted attempt uses up nothing.
  * - A job that must not run twice ends LOST unless the attempt has certainly not begun.
  * - An instance whose schedule has stopped gets no further attempt: LATER and EXCEPTION end it FAILED, a loss LOST, an
- *   interruption CANCELLED.
+ *   interruption CANCELLED. But a suspension lets a run that only decides go on after a loss or an interruption.
  */
 export function decide(run: FinishedRun, outcome: AttemptOutcome, hints: EndHints, now: number): Finish['next'] {
   const { policy, retryTimes, lostTimes } = run;
@@ -40,6 +42,7 @@ export function decide(run: FinishedRun, outcome: AttemptOutcome, hints: EndHint
   if (outcome === 'SUCCESS') return { state: 'SUCCEEDED' };
   if (outcome === 'FAILED') return { state: 'FAILED' };
   if (run.cancelling) return { state: 'CANCELLED' };
+  const goesOn = hints.onlyDecides ? ({ despiteSuspension: true } as const) : {};
   switch (outcome) {
     case 'LATER':
     case 'EXCEPTION': {
@@ -52,10 +55,10 @@ export function decide(run: FinishedRun, outcome: AttemptOutcome, hints: EndHint
     }
     case 'LOST':
       if (policy.failOnLoss || lostTimes + 1 >= policy.maxLost || hints.scheduleStopped) return { state: 'LOST' };
-      return { dueAt: now, retryTimes, lostTimes: lostTimes + 1 };
+      return { dueAt: now, retryTimes, lostTimes: lostTimes + 1, ...goesOn };
     case 'CANCELLED':
     case 'INTERRUPTED':
       if (policy.failOnLoss && !hints.neverBegan) return { state: 'LOST' };
-      return hints.scheduleStopped ? { state: 'CANCELLED' } : { dueAt: now, retryTimes, lostTimes };
+      return hints.scheduleStopped ? { state: 'CANCELLED' } : { dueAt: now, retryTimes, lostTimes, ...goesOn };
   }
 }

@@ -3,6 +3,7 @@ import { VirtualClock } from '../../../test/kit/virtual-clock.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import type { Admit, Cancel } from '../queue/queue-store.js';
+import { RunningParts } from '../queue/running-parts.js';
 import type { InstanceRow } from '../queue/status-store.js';
 import type { EndingRuns } from '../schedule/ending-runs.js';
 import { RunParts } from './run-parts.js';
@@ -23,7 +24,11 @@ function open(find = (): Promise<Partial<InstanceRow>> => Promise.resolve({ ende
     },
   };
   const parts = new RunParts(
-    { partitions: new Map([[0, {}]]), executions: new Map() } as unknown as OwnedGroups,
+    {
+      partitions: new Map([[0, {}]]),
+      executions: new Map(),
+      runningParts: new RunningParts(),
+    } as unknown as OwnedGroups,
     () => ending as unknown as EndingRuns,
     { cancelled: () => undefined } as unknown as FollowCommits,
     { findInstance: () => find() as Promise<InstanceRow> },
@@ -36,12 +41,12 @@ function open(find = (): Promise<Partial<InstanceRow>> => Promise.resolve({ ende
 
 it('cancels the parts that are left when their run ends', async () => {
   const { parts, cancelled, part } = open();
-  parts.ended('another');
+  void parts.ended('another');
   parts.added(part);
-  parts.ended('run');
+  void parts.ended('run');
   await parts.cancelled;
   expect(cancelled).toEqual(['%run']);
-  parts.ended('run');
+  void parts.ended('run');
   expect(cancelled).toHaveLength(1);
 });
 

@@ -3,6 +3,7 @@ import type { Clock } from '../../../shared/time/clock.js';
 import type { PartitionListener } from '../lead/ownership-ports.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { Execution, GroupQueue, OwnedGroups } from '../queue/owned-groups.js';
+import { partPrefixOf, prefixOf } from '../queue/part-id.js';
 import type { Admit, Cancel, RunPolicy } from '../queue/queue-store.js';
 import type { StatusStore } from '../queue/status-store.js';
 import { ownsParts } from '../admit/to-part.js';
@@ -19,11 +20,14 @@ type Place = Pick<Admit, 'partition' | 'nodeGroup'>;
 interface Run extends Place {
   /** Number of parts that were added since the takeover. */
   parts: number;
+  /** Whether an attempt has said that it only waits for its parts. */
+  hasWaited: boolean;
 }
 
 /**
  * Cancels the parts that are left when their run ends or is cancelled. To the store, a part is an ordinary instance: only
- * its key says to which run it belongs, and nothing changes in the row of the run.
+ * its key says to which run it belongs, and nothing changes in the row of the run. A run ends only when its parts have
+ * stopped (settle-attempt.ts), so that the next run of its task does not overlap with them.
  *
  * On failure: a cancel that fails is tried again after a second. An owner that dies between the end of a run and the
  * cancel of its parts leaves them behind, and so does one that never knew of them. Therefore no part starts before its
@@ -38,6 +42,8 @@ export class RunParts implements PartitionListener {
   readonly #maxParts: number;
   /** Live runs that have had parts since their partition was taken over. */
   readonly #runs = new Map<string, Run>();
+  /** The same runs, by the beginning of the ids of their parts. */
+  readonly #byPrefix = new Map<string, string>();
   /** Cancels on their way. */
   readonly #cancels = new Set<Promise<void>>();
   /** Checks on their way, by run. */
@@ -101,7 +107,30 @@ export class RunParts implements PartitionListener {
   /** A run only waits for its parts, as its worker says. */
   waits(execution: Execution): void {
     this.#groups.waitForParts(execution);
-    this.#note(execution.id, execution.partition, execution.nodeGroup);
+    this.#note(execution.id, execution.partition, execution.nodeGroup).hasWaited = true;
+  }
+
+  /** Whether the steps, shards or parts of a run do its work, so that an attempt only decides. */
+  onlyDecides(execution: Execution, neverBegan: boolean): boolean {
+    const { id, attempt, policy } = execution;
+    if (this.#runs.get(id)?.hasWaited === true || this.#groups.runningParts.has(id)) return true;
+    const isCut = policy.placement?.workflows === true || (policy.placement?.shards === true && ownsParts(execution));
+    return isCut && (attempt > 1 || !neverBegan);
+  }
+
+  /** The live run of which an instance may be a part. */
+  runOf(id: string): string | undefined {
+    return this.#byPrefix.size === 0 ? undefined : this.#byPrefix.get(prefixOf(id));
+  }
+
+  /**
+   * Cancels the parts of a run that is about to end. Undefined if none is on a worker or can get there before that end.
+   *
+   * @param isOwnEnd the run has ended by itself, which it does after its parts
+   */
+  cancelBeforeEnd({ id, partition, nodeGroup }: Execution, isOwnEnd: boolean): Promise<void> | undefined {
+    if (!this.#groups.runningParts.has(id) && (isOwnEnd || !this.#runs.has(id))) return undefined;
+    return this.#cancel(id, { partition, nodeGroup });
   }
 
   /** Each attempt that was started under an earlier owner may have added parts. */
@@ -114,17 +143,26 @@ export class RunParts implements PartitionListener {
   }
 
   dropped(partitions: readonly number[]): void {
-    for (const [runId, { partition }] of this.#runs) if (partitions.includes(partition)) this.#runs.delete(runId);
+    for (const [runId, { partition }] of this.#runs) if (partitions.includes(partition)) this.#forget(runId);
     for (const [runId, { partition }] of this.#checks) if (partitions.includes(partition)) this.#checks.delete(runId);
     this.#cleared.clear();
   }
 
-  /** A run has ended. */
-  ended(runId: string): void {
-    if (this.#runs.size === 0) return;
-    const place = this.#runs.get(runId);
-    this.#runs.delete(runId);
-    if (place !== undefined) this.#cancel(runId, place);
+  /**
+   * A run has ended. If that was between two attempts, parts of it may be on workers: then the returned promise resolves
+   * when they have stopped.
+   */
+  ended(runId: string): Promise<void> | undefined {
+    const place = this.#runs.size === 0 ? undefined : this.#runs.get(runId);
+    if (place === undefined) return undefined;
+    this.#forget(runId);
+    const cancelled = this.#cancel(runId, place);
+    const { runningParts } = this.#groups;
+    if (!runningParts.has(runId)) return undefined;
+    // A step still counts as running for its own run.
+    const parent = this.runOf(runId);
+    runningParts.add(parent);
+    return cancelled.then(() => runningParts.stopped(runId)).then(() => runningParts.remove(parent));
   }
 
   /** A run was cancelled between two attempts. An earlier one may have added parts, perhaps under another owner. */
@@ -137,7 +175,7 @@ export class RunParts implements PartitionListener {
     const { id, partition, nodeGroup, attempt } = execution;
     if (attempt > 1 && ownsParts(execution)) this.#note(id, partition, nodeGroup);
     const place = this.#runs.get(id);
-    if (place !== undefined) this.#cancel(id, place);
+    if (place !== undefined) void this.#cancel(id, place);
   }
 
   #check(runId: string, { partition, nodeGroup }: Place): Promise<void> | undefined {
@@ -160,11 +198,11 @@ export class RunParts implements PartitionListener {
       if (run?.endedAt === 0 && run.state !== 'CANCELLING') return;
     } catch {
       // The next check asks again.
-      if (this.#groups.executions.get(runId)?.cancelling !== false) this.#runs.delete(runId);
+      if (this.#groups.executions.get(runId)?.cancelling !== false) this.#forget(runId);
       return this.#clock.sleep(retryMs);
     }
-    this.#runs.delete(runId);
-    this.#cancel(runId, place);
+    this.#forget(runId);
+    void this.#cancel(runId, place);
     await this.cancelled;
     if (this.#groups.partitions.get(place.partition) !== owned) return;
     if (this.#cleared.size >= mostCleared) this.#cleared.clear();
@@ -176,15 +214,24 @@ export class RunParts implements PartitionListener {
     if (run !== undefined) run.parts += by;
   }
 
-  #note(runId: string, partition: number, nodeGroup: string): void {
-    if (!this.#runs.has(runId)) this.#runs.set(runId, { partition, nodeGroup, parts: 0 });
+  #note(runId: string, partition: number, nodeGroup: string): Run {
+    let run = this.#runs.get(runId);
+    if (run !== undefined) return run;
+    this.#runs.set(runId, (run = { partition, nodeGroup, parts: 0, hasWaited: false }));
+    this.#byPrefix.set(partPrefixOf(runId), runId);
+    return run;
   }
 
-  #cancel(runId: string, place: Place): void {
+  #forget(runId: string): void {
+    if (this.#runs.delete(runId)) this.#byPrefix.delete(partPrefixOf(runId));
+  }
+
+  #cancel(runId: string, place: Place): Promise<void> {
     const cancel = new Promise<void>((resolve) => this.#cancelNow(runId, place, resolve)).finally(() =>
       this.#cancels.delete(cancel),
     );
     this.#cancels.add(cancel);
+    return cancel;
   }
 
   #cancelNow(runId: string, place: Place, resolve: () => void): void {

@@ -1,50 +1,63 @@
-import { type LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
-import type { Execution } from '../queue/owned-groups.js';
+import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import type { AttemptEnd } from '../queue/queue-store.js';
 import { decide, type EndHints } from './decide.js';
 import type { Followers } from './followers.js';
+import type { RunParts } from './run-parts.js';
 
 /** Called once the end is stored (applied), was not the current attempt's (not applied), or could not be stored. */
 export type Settled = (applied: boolean, error?: LtsError) => void;
+
+/** Hints of an end, with those that only its settlement needs. */
+export interface SettleHints extends EndHints {
+  /** Called if the end has to wait for parts that are on workers, which may take as long as their stop wait. */
+  onDelayed?: () => void;
+  /** The parts of the run are cancelled, and none is on a worker. */
+  partsStopped?: true;
+}
+
+interface SettlementDeps {
+  pipeline: CommitPipeline;
+  follow: FollowCommits;
+  followers: Pick<Followers, 'before'>;
+  runParts: Pick<RunParts, 'onlyDecides' | 'cancelBeforeEnd'>;
+  groups: Pick<OwnedGroups, 'executions' | 'runningParts'>;
+  clock: Pick<Clock, 'now'>;
+}
 
 /**
  * Ends an attempt (step 5): decide, commit, follow up. One commit holds the record of the attempt, the end or the retry
  * of its instance, the owed result and the next instance of the task.
  */
 export class AttemptSettlement {
-  readonly #pipeline: CommitPipeline;
-  readonly #follow: FollowCommits;
-  readonly #clock: Pick<Clock, 'now'>;
-  readonly #followers: Pick<Followers, 'before'>;
+  readonly #deps: SettlementDeps;
 
-  constructor(
-    pipeline: CommitPipeline,
-    follow: FollowCommits,
-    followers: Pick<Followers, 'before'>,
-    clock: Pick<Clock, 'now'>,
-  ) {
-    this.#followers = followers;
-    this.#pipeline = pipeline;
-    this.#follow = follow;
-    this.#clock = clock;
+  constructor(deps: SettlementDeps) {
+    this.#deps = deps;
   }
 
   /** Ends the attempt. The caller has made sure that it is the current one and that nothing else is ending it. */
-  finish(execution: Execution, end: AttemptEnd, hints: EndHints, settled: Settled): void {
-    const at = hints.endedAt ?? this.#clock.now();
-    const next = decide(execution, end.outcome, hints, at);
+  finish(execution: Execution, end: AttemptEnd, hints: SettleHints, settled: Settled): void {
+    const { pipeline, follow, runParts, clock } = this.#deps;
+    const at = hints.endedAt ?? clock.now();
+    const isOwnEnd = end.outcome === 'SUCCESS' || end.outcome === 'FAILED';
+    const onlyDecides = !isOwnEnd && runParts.onlyDecides(execution, hints.neverBegan === true);
+    const next = decide(execution, end.outcome, onlyDecides ? { ...hints, onlyDecides } : hints, at);
     const { partition, seq, attempt } = execution;
     execution.finishing = true;
+    const cancelled =
+      'state' in next && !hints.partsStopped ? runParts.cancelBeforeEnd(execution, isOwnEnd) : undefined;
+    if (cancelled !== undefined) return void cancelled.then(() => this.#afterParts(execution, end, hints, settled));
     if (execution.policy.followers !== undefined && end.outcome === 'SUCCESS' && hints.endedAt === undefined)
       return this.#afterFollowers(execution, end, hints, settled);
     const stored =
       'state' in next && next.state === 'CANCELLED' && execution.cancelReason !== ''
         ? { ...end, message: joined(execution.cancelReason, end.message) }
         : end;
-    this.#pipeline.add(
+    pipeline.add(
       { kind: 'finish', partition, seq, attempt, end: stored, next, at },
       (finished, error) => {
         if (error !== undefined) {
@@ -56,7 +69,7 @@ export class AttemptSettlement {
           return this.finish(execution, end, hints, settled);
         if (finished.scheduleStopped && hints.scheduleStopped !== true)
           return this.finish(execution, end, { ...hints, scheduleStopped: true }, settled);
-        if (finished.applied) this.#follow.finished(execution, { next, at, end: stored }, finished);
+        if (finished.applied) follow.finished(execution, { next, at, end: stored }, finished);
         settled(finished.applied);
       },
       undefined,
@@ -64,8 +77,18 @@ export class AttemptSettlement {
     );
   }
 
+  /** The run ends when its parts have stopped. Under another owner that begins again, with the result that its worker keeps. */
+  async #afterParts(execution: Execution, end: AttemptEnd, hints: SettleHints, settled: Settled): Promise<void> {
+    const { executions, runningParts } = this.#deps.groups;
+    const { id } = execution;
+    if (runningParts.has(id)) hints.onDelayed?.();
+    await runningParts.stopped(id);
+    if (executions.get(id) === execution) this.finish(execution, end, { ...hints, partsStopped: true }, settled);
+    else settled(false, new LtsError('LOADING', `the partition of run ${id} was released while its parts stopped`));
+  }
+
   /** The schedules that follow the run begin before its end is stored, so that none is forgotten. */
-  #afterFollowers(execution: Execution, end: AttemptEnd, hints: EndHints, settled: Settled): void {
+  #afterFollowers(execution: Execution, end: AttemptEnd, hints: SettleHints, settled: Settled): void {
     const finish = (endedAt: number): Promise<void> =>
       new Promise((resolve) =>
         this.finish(execution, end, { ...hints, endedAt }, (applied, error) => {
@@ -73,7 +96,7 @@ export class AttemptSettlement {
           resolve();
         }),
       );
-    this.#followers.before(execution, finish).catch((error: unknown) => {
+    this.#deps.followers.before(execution, finish).catch((error: unknown) => {
       execution.finishing = false;
       settled(false, toLtsError(error));
     });

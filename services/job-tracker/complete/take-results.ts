@@ -4,6 +4,8 @@ import type { TaskResult__Output } from '../../../shared/grpc/generated/lts/v1/T
 import { quoted } from '../../../shared/errors/quoted.js';
 import { isId } from '../../../shared/ids.js';
 import type { Logger } from '../../../shared/log/logger.js';
+import { capResult } from '../../../shared/text/cap-text.js';
+import { cutMark, isTruncated } from '../../../shared/text/truncated.js';
 import type { Worker } from '../dispatch/worker.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { WorkerSession } from '../dispatch/worker-session.js';
@@ -12,10 +14,9 @@ import type { AttemptOutcome } from '../queue/instance-state.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import type { LostAttempts } from '../recover/lost-attempts.js';
 import type { AttemptEnd } from '../queue/queue-store.js';
-import { storable, storableTime } from './storable.js';
+import { storableTime } from './storable.js';
 import type { AttemptSettlement } from './settle-attempt.js';
 
-const longestMessage = 64 * 1024;
 /** What a worker may say. LOST is not for workers; an outcome that this version does not know counts as an exception. */
 const outcomes: ReadonlyMap<unknown, AttemptOutcome> = new Map(
   (['SUCCESS', 'FAILED', 'LATER', 'EXCEPTION', 'CANCELLED', 'INTERRUPTED'] as const).map((outcome) => [
@@ -102,11 +103,18 @@ export class ResultIntake {
     const speaks = this.#workers.speaksFor(worker, execution);
     if (speaks === 'no') return settle('REFUSAL_REASON_UNKNOWN');
     if (speaks === 'later' || execution.finishing) return settle('REFUSAL_REASON_LOADING');
+    let isAnswered = false;
+    // The ack of the whole frame must not wait for the parts of one run.
+    const onDelayed = (): void => {
+      isAnswered = true;
+      settle('REFUSAL_REASON_LOADING');
+    };
     this.#settlement.finish(
       execution,
       endOf(result),
-      { retryAt: this.#workers.clocks.retryAt(worker, result), neverBegan: neverBegan(result) },
+      { retryAt: this.#workers.clocks.retryAt(worker, result), neverBegan: neverBegan(result), onDelayed },
       (applied, error) => {
+        if (isAnswered) return;
         if (error !== undefined)
           settle(error.reason === 'NOT_OWNER' ? 'REFUSAL_REASON_NOT_OWNER' : 'REFUSAL_REASON_LOADING');
         else if (applied) settle();
@@ -154,11 +162,12 @@ function endOf(result: TaskResult__Output): AttemptEnd {
   const outcome = outcomes.get(result.outcome);
   const message =
     outcome === undefined ? joined(`the worker reported ${nameOf(result.outcome)}`, result.message) : result.message;
-  const tooLong = Buffer.byteLength(message) > longestMessage;
+  // Workers in other languages may set the flag alone.
+  const { text, truncated } = capResult(result.truncated && !isTruncated(message) ? message + cutMark : message);
   return {
     outcome: outcome ?? 'EXCEPTION',
-    message: storable(tooLong ? cut(message) : message),
-    truncated: result.truncated || tooLong,
+    message: text,
+    truncated,
     startedAt: storableTime(result.started_at),
   };
 }
@@ -172,11 +181,4 @@ function nameOf(outcome: unknown): string {
 
 function joined(first: string, second: string): string {
   return second === '' ? first : `${first}; ${second}`;
-}
-
-function cut(text: string): string {
-  return `${Buffer.from(text)
-    .subarray(0, longestMessage - 32)
-    .toString('utf8')
-    .replace(/\uFFFD+$/, '')}… [truncated]`;
 }

@@ -20,13 +20,16 @@ export function announceStep(
   directory.touched(session);
 }
 
-/** Reports to the worker that runs a workflow that a person has changed its steps. */
-export function announceChange(directory: Pick<WorkerDirectory, 'find'>, run: Execution): void {
+/** Asks the worker of a run to list its steps or parts: a person has changed them, or the last one may have ended. */
+export function announceChange(directory: Pick<WorkerDirectory, 'find' | 'touched'>, run: Execution | undefined): void {
   const session = sessionOf(run, directory);
-  session?.stepEnded({ parent: run.id });
-  session?.flush();
+  if (run === undefined || session === undefined) return;
+  session.partsChanged(run.id);
+  directory.touched(session);
 }
 
+/** Only workers that run workflows know these reports. */
 function sessionOf(run: Execution | undefined, directory: Pick<WorkerDirectory, 'find'>): WorkerSession | undefined {
-  return run === undefined ? undefined : directory.find(run.worker)?.session;
+  const worker = run && directory.find(run.worker);
+  return worker?.runsWorkflows === true ? worker.session : undefined;
 }

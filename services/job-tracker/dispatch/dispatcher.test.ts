@@ -425,6 +425,7 @@ describe('Dispatcher that sends again', () => {
       attempt: 1,
       finishing: false,
       resending: false,
+      policy: {},
     } as unknown as Execution;
     const worker = {
       identity: { nodeId: 'w', incarnation: 'i' },

@@ -226,7 +226,7 @@ export class Dispatcher {
       partition: execution.partition,
       epoch: this.#groups.partitions.get(execution.partition)?.epoch ?? 0,
       job,
-      scheduled_time: execution.scheduledAt,
+      scheduled_time: execution.policy.rootTime ?? execution.scheduledAt,
       fencing_token: execution.fence,
       retry_times: execution.retryTimes,
     });

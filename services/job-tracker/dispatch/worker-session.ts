@@ -177,6 +177,12 @@ export class WorkerSession {
     this.#endedSteps.push(step);
   }
 
+  /** Reports a change of the parts of a run, once for all that come in a row. */
+  partsChanged(runId: string): void {
+    const last = this.#endedSteps.at(-1);
+    if (last?.parent !== runId || last.instance_id !== undefined) this.#endedSteps.push({ parent: runId });
+  }
+
   /** Whether the tracker has stopped reading from the worker, so that its silence means nothing. */
   get paused(): boolean {
     return this.#paused;

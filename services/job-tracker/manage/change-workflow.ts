@@ -3,10 +3,13 @@ import { quoted } from '../../../shared/errors/quoted.js';
 import type { Reason } from '../../../shared/errors/reasons.js';
 import type { ChangeWorkflowRequest__Output } from '../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.js';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { decodeJob, encodeJob } from '../../../shared/grpc/job-codec.js';
 import { isId } from '../../../shared/ids.js';
 import { groupForm } from '../../../shared/job/check-job.js';
-import { changePart, holdPart, type StoredSteps } from '../../../shared/workflow/changed-steps.js';
+import { decisionPart, holdPart, repeatPart, type StoredSteps } from '../../../shared/workflow/changed-steps.js';
+import { planSteps } from '../../../shared/workflow/plan-steps.js';
+import { proxiedStep } from '../../../shared/workflow/step-elsewhere.js';
 import type { Admission } from '../admit/admission.js';
 import { announceChange } from '../dispatch/announce-step.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
@@ -24,7 +27,7 @@ export interface ChangeParts {
   store: Pick<StatusStore, 'findInstance' | 'listByIds'>;
   admission: Pick<Admission, 'submit'>;
   cancellation: Pick<Cancellation, 'cancel'>;
-  directory: Pick<WorkerDirectory, 'find'>;
+  directory: Pick<WorkerDirectory, 'find' | 'touched' | 'flush'>;
 }
 
 /** The last time that a request can name. */
@@ -48,6 +51,13 @@ export async function changeWorkflow(parts: ChangeParts, request: ChangeWorkflow
       'NOT_CHANGEABLE',
       `run ${id} has ended; run its steps again with lts job retry ${id} --from-step ${request.step || 'STEP'}`,
     );
+  if (row.state === 'WAITING' || row.state === 'CANCELLING')
+    throw new LtsError(
+      'NOT_CHANGEABLE',
+      `run ${id} ${row.state === 'WAITING' ? 'has not begun' : 'is being cancelled'}; only a workflow that runs can be changed`,
+    );
+  if (proxiedStep(job) !== undefined)
+    throw new LtsError('NOT_CHANGEABLE', `run ${id} is a step in another group; change its workflow ${row.parent}`);
   const run = parts.groups.executions.get(id);
   if (run === undefined || run.finishing)
     throw new LtsError('LOADING', `run ${id} has no worker at this moment; repeat the call`);
@@ -60,41 +70,63 @@ export async function changeWorkflow(parts: ChangeParts, request: ChangeWorkflow
   } else {
     if (!job.workflow.steps.some(({ name }) => name === request.step))
       throw new LtsError('INVALID_ARGUMENT', `step is ${quoted(request.step)}; the workflow has no such step`);
-    const part = await partFor(parts, request, steps);
-    if (part !== undefined) await add(parts, run, part);
+    const added =
+      request.change === 'WORKFLOW_CHANGE_RUN_STEP'
+        ? await partsToRun(parts, job.workflow, request.step, steps)
+        : partsToDecide(request, steps);
+    for (const part of added) await add(parts, run, part);
   }
   announceChange(parts.directory, run);
+  parts.directory.flush();
 }
 
-/** The part that stores a change of a step. Undefined if the change has been made before. */
-async function partFor(
+/** The parts that run a step again, or take back a decision about it. None if that has been done before. */
+async function partsToRun(
   { store }: ChangeParts,
-  { change, step }: ChangeWorkflowRequest__Output,
-  { parts, counts, rerun }: StoredSteps<StepPart>,
-): Promise<Job | undefined> {
-  const newest = parts.get(step);
-  const state = newest === undefined ? '' : String(newest.state).replace('INSTANCE_STATE_', '');
-  const hasFailed = newest !== undefined && newest.ended_at > 0 && state !== 'SUCCEEDED';
-  const count = counts.get(step) ?? 0;
-  if (change === 'WORKFLOW_CHANGE_RUN_STEP') {
-    if (newest?.ended_at === 0 && count > 1) return undefined;
-    if (!hasFailed)
-      throw new LtsError('NOT_CHANGEABLE', `step ${step} ${stateText(state)}; only a failed step runs again`);
-    const { job } = (await store.findInstance({ id: newest.id })) ?? {};
-    return { ...decodeJob(job ?? Buffer.alloc(0)), task_id: changePart(step, count + 1), repeats: newest.id };
+  workflow: Workflow,
+  step: string,
+  { newest, begun, rerun, decisionCounts }: StoredSteps<StepPart>,
+): Promise<Job[]> {
+  const { part, count = 0 } = newest.get(step) ?? {};
+  const decisions = decisionCounts.get(step) ?? 0;
+  const isDecided = rerun.succeeded_steps.includes(step) || rerun.skipped_steps.includes(step);
+  const undone = isDecided ? [waiting(decisionPart(step, 'undecided', decisions), never)] : [];
+  if (part !== undefined && hasFailed(part)) {
+    const { job } = (await store.findInstance({ id: part.id })) ?? {};
+    return [...undone, { ...decodeJob(job ?? Buffer.alloc(0)), task_id: repeatPart(step, count), repeats: part.id }];
   }
-  const decision = change === 'WORKFLOW_CHANGE_SKIP_STEP' ? 'skipped' : 'succeeded';
-  if (rerun[`${decision}_steps`].includes(step)) return undefined;
-  if (newest !== undefined && !hasFailed)
+  if (part === undefined ? isDecided || decisions > 0 : part.ended_at === 0 && count > 1) return undone;
+  const error = part === undefined ? planSteps(workflow, begun, rerun).ends.get(step)?.result : undefined;
+  throw new LtsError(
+    'NOT_CHANGEABLE',
+    error === undefined
+      ? `step ${step} ${stateText(part)}; only a failed step runs again`
+      : `step ${step} would fail again: ${error}`,
+  );
+}
+
+/** The part that stores a decision about a step. The last decision counts. None if it has been made before. */
+function partsToDecide(
+  { change, step }: ChangeWorkflowRequest__Output,
+  { parts, rerun, decisionCounts }: StoredSteps<StepPart>,
+): Job[] {
+  const part = parts.get(step);
+  if (part !== undefined && !hasFailed(part))
     throw new LtsError(
       'NOT_CHANGEABLE',
-      `step ${step} ${stateText(state)}; decide about steps that have failed or not begun, or cancel it first`,
+      `step ${step} ${stateText(part)}; decide about steps that have failed or not begun, or cancel it first`,
     );
-  return waiting(changePart(step, decision), never);
+  const decision = change === 'WORKFLOW_CHANGE_SKIP_STEP' ? 'skipped' : 'succeeded';
+  if (rerun[`${decision}_steps`].includes(step)) return [];
+  return [waiting(decisionPart(step, decision, decisionCounts.get(step) ?? 0), never)];
 }
 
-function stateText(state: string): string {
-  return state === '' ? 'has not begun' : `is ${state}`;
+function hasFailed({ state, ended_at: endedAt }: StepPart): boolean {
+  return endedAt > 0 && state !== 'INSTANCE_STATE_SUCCEEDED';
+}
+
+function stateText(part: StepPart | undefined): string {
+  return part === undefined ? 'has not begun' : `is ${String(part.state).replace('INSTANCE_STATE_', '')}`;
 }
 
 /** A part that only waits. If its time comes, any worker that runs workflows ends it at once. */

@@ -37,6 +37,8 @@ export interface CommitListener {
   cancelling(execution: Execution): void;
   /** An instance was cancelled that waited for another attempt. */
   retryCancelled(group: GroupQueue, id: string): void;
+  /** An instance has ended that was not on a worker. */
+  queuedEnded(id: string): void;
   /** A step of a workflow has ended for good. */
   stepEnded(execution: Execution, state: FinalState, message: string): void;
   /** An attempt has ended, and its slot with it. */
@@ -180,6 +182,7 @@ export class FollowCommits {
       if (attempts !== undefined) this.#listener.retryCancelled(group, id);
       if (owedTo !== undefined) this.#listener.resultOwed(owedTo);
       this.#listener.runs.ended(id);
+      this.#listener.queuedEnded(id);
     }
     for (const { id } of outcome.cancelling) {
       const execution = this.#groups.executions.get(id);

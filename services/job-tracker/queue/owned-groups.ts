@@ -2,6 +2,7 @@ import { partitionOf } from '../../../shared/partition.js';
 import type { FurtherSizes } from './further-rows.js';
 import type { ExecutingRow, GroupLimits, HeldEpoch, LoadedPartition } from './queue-store.js';
 import { ReadySet } from './ready-set.js';
+import { RunningParts } from './running-parts.js';
 import { StartGate } from './start-gate.js';
 
 /** The queues of one node group, as its owner keeps them in memory. */
@@ -94,6 +95,7 @@ export class OwnedGroups {
   readonly groups = new Map<string, GroupQueue>();
   /** Attempts on workers, by instance id. */
   readonly executions = new Map<string, Execution>();
+  readonly runningParts = new RunningParts();
   /** Number of partitions of the store. Known once it is open. */
   total = 1;
   readonly #readyInMemory: number;
@@ -167,14 +169,16 @@ export class OwnedGroups {
       waitsForParts: false,
       refused: '',
     };
+    if (!this.executions.has(row.id)) this.runningParts.add(row.policy.parent);
     this.executions.set(row.id, execution);
     this.group(row.nodeGroup, partition).executing++;
     return execution;
   }
 
   /** Removes an attempt that is over or that the store does not have. */
-  end({ id, nodeGroup, partition, waitsForParts }: Execution): void {
+  end({ id, nodeGroup, partition, waitsForParts, policy }: Execution): void {
     if (!this.executions.delete(id)) return;
+    this.runningParts.remove(policy.parent);
     const group = this.group(nodeGroup, partition);
     group.executing--;
     if (waitsForParts) group.waitingForParts--;
@@ -195,7 +199,11 @@ export class OwnedGroups {
       group.gate.close();
       this.groups.delete(name);
     }
-    for (const [id, execution] of this.executions) if (execution.partition === partition) this.executions.delete(id);
+    for (const [id, execution] of this.executions) {
+      if (execution.partition !== partition) continue;
+      this.executions.delete(id);
+      this.runningParts.remove(execution.policy.parent);
+    }
   }
 
   /** Whether this tracker runs the chores of the whole store. */

@@ -9,7 +9,8 @@ const commonLength = 22;
 /** The last run whose common part was needed. */
 let last = { runId: '', common: '' };
 
-function commonOf(runId: string): string {
+/** The beginning that the ids of all parts of a run have in common. */
+export function partPrefixOf(runId: string): string {
   if (last.runId !== runId)
     last = { runId, common: derivedId(`parts of ${runId}`, timeOfId(runId)).slice(0, commonLength) };
   return last.common;
@@ -24,11 +25,16 @@ export function partIdOf(runId: string, name: string): string {
   const rest = numberForm.test(name)
     ? Number(name).toString(16).padStart(13, '0')
     : createHash('sha256').update(`${name} of ${runId}`).digest('hex').slice(0, 13);
-  return Buffer.from(`${commonOf(runId)}${rest.charAt(0)}-${rest.slice(1)}`, 'latin1').toString('latin1');
+  return Buffer.from(`${partPrefixOf(runId)}${rest.charAt(0)}-${rest.slice(1)}`, 'latin1').toString('latin1');
+}
+
+/** The beginning of an id: `partPrefixOf` its run, if it is a part. */
+export function prefixOf(id: string): string {
+  return id.slice(0, commonLength);
 }
 
 /** The range of the ids of all parts of a run. Other runs of the same millisecond may have ids in it. */
 export function partIds(runId: string): IdRange {
-  const common = commonOf(runId);
+  const common = partPrefixOf(runId);
   return { from: `${common}0-000000000000`, before: `${common}f-ffffffffffff` };
 }

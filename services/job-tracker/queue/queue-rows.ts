@@ -39,6 +39,8 @@ export interface RunPolicy {
   parent?: string | undefined;
   /** The part is a step of a workflow, and parts that it adds are its own. */
   step?: true | undefined;
+  /** Scheduled time of its outermost run, which its worker gets in place of its own. */
+  rootTime?: number | undefined;
   /** Tasks of schedules in the group that begin when the run has succeeded. */
   followers?: readonly string[] | undefined;
 }

@@ -81,8 +81,17 @@ export interface Finish {
    * Ends the instance (an outcome LOST counts as one more loss), or lets it run again at `dueAt`: at once if that is
    * now or earlier. An instance that is being cancelled does not run again. Then nothing is applied.
    */
-  next: { state: FinalState } | { dueAt: number; retryTimes: number; lostTimes: number };
+  next: { state: FinalState } | NextAttempt;
   at: number;
+}
+
+/** The next attempt of an instance. */
+export interface NextAttempt {
+  dueAt: number;
+  retryTimes: number;
+  lostTimes: number;
+  /** A suspension of the schedule does not prevent this attempt. It still prevents later ones. */
+  despiteSuspension?: true | undefined;
 }
 
 /** The record of a finished attempt. */

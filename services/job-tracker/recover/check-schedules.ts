@@ -68,7 +68,7 @@ export class ScheduleCheck {
   /** Ended runs never change, so this read needs no order with commits. */
   async #checkHeld(task: GuardedTask): Promise<void> {
     for (const { id, seq, phase } of task.runs) {
-      if (phase === 'held' || seq === undefined) continue;
+      if (phase === 'held' || seq === undefined || this.#groups.runningParts.has(id)) continue;
       const row = await this.#store.findInstance({ id });
       if (row !== undefined && row.endedAt === 0) continue;
       this.#findings.add(`ended ${id}`, () => {

@@ -12,6 +12,7 @@ import type { QueueStore, ScheduleRow, StoreHealth } from '../queue/queue-store.
 import { partsTask } from '../queue/task-key.js';
 import type { InstanceRow, StatusStore } from '../queue/status-store.js';
 import type { Scheduler } from '../schedule/scheduler.js';
+import { explainParts } from './explain-parts.js';
 import { explainWorkflow } from './explain-workflow.js';
 import { explain, holdingLimit, mostCounted } from './explain.js';
 import {
@@ -54,10 +55,16 @@ export async function explainTarget(parts: ExplainParts, request: Target): Promi
   const answer = await explainInstance(store, instance, groups, directory.ofGroup(nodeGroup), unheldRuns, clock);
   const run = groups.executions.get(instance.id);
   const job = instance.job && readGivenFields(instance.job);
-  if (!job?.workflow || run?.waitsForParts !== true || run.stopping !== undefined) return answer;
-  const explainStep = (step: string): Promise<ExplainInstanceResponse> =>
-    explainTarget(parts, { instance_id: step, task_id: '', node_group: nodeGroup });
-  const causes = await explainWorkflow(store, instance, job, run, explainStep);
+  const waits = run?.finishing ? groups.runningParts.has(run.id) : run?.waitsForParts && run.stopping === undefined;
+  if (!job || run === undefined || waits !== true) return answer;
+  const explainPart = (part: string): Promise<ExplainInstanceResponse> =>
+    explainTarget(parts, { instance_id: part, task_id: '', node_group: nodeGroup });
+  const causes = job.workflow
+    ? await explainWorkflow(store, instance, job, run, explainPart)
+    : [
+        ...(answer.causes ?? []),
+        ...(await explainParts(store, instance, job.sharding ? 'shard' : 'part', explainPart)),
+      ];
   return causes.length === 0 ? answer : { ...answer, causes };
 }
 
@@ -127,6 +134,8 @@ export async function explainInstance(
     stopping: (id) => {
       const stop = groups.executions.get(id)?.stopping;
       const monotonic = clock.monotonic();
+      // The code of a run whose end is under way has stopped.
+      if (groups.executions.get(id)?.finishing === true) return undefined;
       return stop && { forMs: monotonic - stop.since, leftMs: Math.max(stop.until - monotonic, 0) };
     },
     now: clock.now(),

@@ -1,8 +1,9 @@
 import type { ExplainInstanceResponse } from '../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { WaitCause } from '../../../shared/grpc/generated/lts/v1/WaitCause.js';
-import { elsewhereId, stepElsewhere } from '../../../shared/workflow/step-elsewhere.js';
+import { elsewhereId } from '../../../shared/workflow/elsewhere-id.js';
 import { planSteps } from '../../../shared/workflow/plan-steps.js';
+import { proxiedStep } from '../../../shared/workflow/step-elsewhere.js';
 import { storedSteps } from '../manage/stored-steps.js';
 import type { Execution } from '../queue/owned-groups.js';
 import type { InstanceRow, StatusStore } from '../queue/status-store.js';
@@ -24,7 +25,7 @@ export async function explainWorkflow(
 ): Promise<WaitCause[]> {
   const { id } = instance;
   const cause = (message: string): WaitCause => ({ reason: 'WAIT_REASON_PARTS', message });
-  const elsewhere = stepElsewhere(job);
+  const elsewhere = proxiedStep(job);
   if (elsewhere !== undefined) {
     const there = elsewhereId(elsewhere.name ?? '', id, run.scheduledAt);
     return [cause(`it runs in group ${elsewhere.job?.node_group} as ${there}; see: lts job explain ${there}`)];

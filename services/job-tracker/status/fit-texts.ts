@@ -1,6 +1,7 @@
+import { capText } from '../../../shared/text/cap-text.js';
+
 /** All texts of one answer together stay below this: a message may have 4 MiB. */
 const answerBytes = 2 * 1024 * 1024;
-const mark = '… [truncated]';
 
 /** Maximum bytes of each text in an answer with this number of texts. */
 export function textLimit(texts: number): number {
@@ -9,7 +10,5 @@ export function textLimit(texts: number): number {
 
 /** Cuts a text that exceeds the limit, and marks the cut. */
 export function fitText(text: string, mostBytes: number): string {
-  if (Buffer.byteLength(text) <= mostBytes) return text;
-  const kept = Buffer.from(text).subarray(0, mostBytes - Buffer.byteLength(mark));
-  return `${kept.toString('utf8').replace(/\uFFFD+$/, '')}${mark}`;
+  return capText(text, mostBytes).text;
 }

@@ -5,6 +5,7 @@ import type { LogLine } from '../../../shared/grpc/generated/lts/v1/LogLine.js';
 import type { Queue } from '../../../shared/grpc/generated/lts/v1/Queue.js';
 import { decodeJob } from '../../../shared/grpc/job-codec.js';
 import { withoutSecrets } from '../../../shared/job/built-in-jobs.js';
+import { isTruncated } from '../../../shared/text/truncated.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { AttemptOutcome } from '../queue/instance-state.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
@@ -39,6 +40,7 @@ export function toInstance(row: InstanceRow, groups: OwnedGroups): Instance {
     progress_text: execution?.progressText ?? '',
     scheduled_time: row.scheduledAt,
     parent: row.parent ?? '',
+    truncated: isTruncated(row.message),
   };
 }
 
@@ -117,6 +119,7 @@ export function toJobResult(row: FeedbackRow): JobResult {
     attempt: row.attempt,
     ended_at: row.endedAt,
     deliveries: row.deliveries,
+    truncated: isTruncated(row.message),
     scheduled_time: row.scheduledAt,
   };
 }

@@ -77,7 +77,7 @@ async function partsOf(
   if (nodeGroup === undefined || !isChosen(nodeGroup, filter.nodeGroup))
     return { rows: [], next: '', tokenOf: () => '' };
   const found =
-    request.cause + request.text === '' && isPartsToken(token)
+    request.cause + request.text === '' && !request.by_arrival && isPartsToken(token)
       ? await listParts(store, parent, { ...filter, nodeGroup }, token)
       : undefined;
   return found ?? search(store, request, { ...filter, nodeGroup });

@@ -1,8 +1,9 @@
 import { isId } from '../../../shared/ids.js';
 import { partIds } from '../queue/part-id.js';
 import type { InstanceState } from '../queue/instance-state.js';
-import type { IdPage, InstanceFilter, InstanceRow, StatusStore } from '../queue/status-store.js';
-import { partKey, partsTask } from '../queue/task-key.js';
+import { partPages } from '../queue/part-pages.js';
+import type { InstanceFilter, InstanceRow, StatusStore } from '../queue/status-store.js';
+import { partKey } from '../queue/task-key.js';
 
 /** A page of instances, and the token of the next one. */
 export interface TokenPage {
@@ -52,19 +53,13 @@ export async function listParts(
   return { rows, next: nextBefore, tokenOf: ({ id }) => id };
 }
 
-/** Whether a run has a part in one of these states. A page without rows may have a next one. */
+/** Whether a run has a part in one of these states. */
 export async function hasParts(
   store: Pick<StatusStore, 'listByIds'>,
-  { id, nodeGroup }: Pick<InstanceRow, 'id' | 'nodeGroup'>,
+  run: Pick<InstanceRow, 'id' | 'nodeGroup'>,
   states: readonly InstanceState[],
 ): Promise<boolean> {
-  const filter = { nodeGroup, taskId: partsTask(id), states: [...states], limit: 1 };
-  const { from, before } = partIds(id);
-  for (let end: string | undefined = before; end !== undefined;) {
-    const page: IdPage = await store.listByIds(filter, { from, before: end });
-    if (page.rows.length > 0) return true;
-    end = page.nextBefore;
-  }
+  for await (const rows of partPages(store, run, states, 1)) if (rows.length > 0) return true;
   return false;
 }
 

@@ -1,12 +1,15 @@
-import { maxTextBytes } from '../report/text.js';
+import { capText, maxTextBytes } from '../../../shared/text/cap-text.js';
+import { cutMark, sizedMark } from '../../../shared/text/truncated.js';
 
 /** Characters that a runner keeps of a longer result: enough to hide a secret that lies across the cut of the report. */
 export const maxKeptCharacters = 2 * maxTextBytes;
 
 /**
- * The beginning of a longer result, as a text that the report cuts and marks as truncated, however much the hiding of
- * secrets or of terminal codes has shortened it.
+ * The beginning of a longer result, marked as truncated however much the hiding of secrets has shortened it.
+ *
+ * @param bytes size of the whole result, if it is known
  */
-export function asCutResult(beginning: string): string {
-  return beginning.padEnd(maxTextBytes + 1);
+export function asCutResult(beginning: string, bytes?: number): string {
+  const mark = bytes === undefined ? cutMark : sizedMark(bytes);
+  return capText(beginning + mark, maxTextBytes, mark).text;
 }

@@ -50,7 +50,9 @@ export function grpcCallRunner(targets: Targets, network: Network, clock: Clock)
     try {
       await connected(client, call, signal, clock);
       const answer = await answerOf(client, call, context, clock);
-      return answer.length > maxKeptCharacters ? asCutResult(hide(answer.slice(0, maxKeptCharacters))) : hide(answer);
+      return answer.length > maxKeptCharacters
+        ? asCutResult(hide(answer.slice(0, maxKeptCharacters)), Buffer.byteLength(answer))
+        : hide(answer);
     } catch (error) {
       return outcomeOf(error, hide);
     } finally {
@@ -95,7 +97,7 @@ async function connected(client: Client, call: GrpcCall__Output, signal: AbortSi
 async function answerOf(
   client: Client,
   call: GrpcCall__Output,
-  { job, instanceId, signal, log }: RunnerContext,
+  { job, instanceId, scheduledTime, signal, log }: RunnerContext,
   clock: Clock,
 ): Promise<string> {
   const deadline = clock.now() + limitOf.response(call);
@@ -107,7 +109,8 @@ async function answerOf(
     : await readSchema(call.method, { client, metadata: ofJob, deadline, signal });
   const request = (await schema?.toRequest(job.text())) ?? job.payload;
   const metadata = ofJob.clone();
-  if (!Object.hasOwn(call.metadata, 'idempotency-key')) metadata.set('idempotency-key', instanceId);
+  const ofRun = { 'idempotency-key': instanceId, 'job-scheduled-time': scheduledTime.toISOString() };
+  for (const [name, value] of Object.entries(ofRun)) if (!Object.hasOwn(call.metadata, name)) metadata.set(name, value);
   const response = await send(client, call.method, request, { metadata, deadline, signal });
   // The server has done its work, so nothing may fail the attempt any more: a retry would repeat the call.
   const text = await schema?.toText(response).catch((error: unknown) => {

@@ -1,10 +1,10 @@
 import { stripVTControlCharacters } from 'node:util';
-import { cutMark } from '../report/text.js';
+import { cutMark } from '../../../shared/text/truncated.js';
 import type { RunnerLog } from '../run/runner.js';
 import { asCutResult, maxKeptCharacters } from './cut-result.js';
 import type { HideSecrets } from './secrets.js';
 
-/** Within what a run may log: see job-context.ts. The rest is for the end of the output. */
+/** Within what a run may log: see run-log.ts. The rest is for the end of the output. */
 const firstLines = 900;
 const firstCharacters = 800 * 1024;
 const lastLines = 90;

@@ -19,6 +19,8 @@ export interface ResponseBody {
   /** All of it, or its beginning. */
   text: string;
   isCut: boolean;
+  /** Size of all of it, unpacked. */
+  bytes: number;
   /** Whether the expected text stands anywhere in it. */
   hasExpected: boolean;
 }
@@ -26,7 +28,7 @@ export interface ResponseBody {
 /** Reads a body to its end, in little memory. Rejects if it breaks off, and with DoNotRetry if it unpacks to too much. */
 export async function readBody(response: IncomingMessage, expected: string): Promise<ResponseBody> {
   const decoder = decoderOf(response.headers['content-type'] ?? '');
-  const body: ResponseBody = { text: '', isCut: false, hasExpected: expected === '' };
+  const body: ResponseBody = { text: '', isCut: false, bytes: 0, hasExpected: expected === '' };
   let tail = '';
   const take = (piece: string): void => {
     const room = maxKeptCharacters - body.text.length;
@@ -37,8 +39,10 @@ export async function readBody(response: IncomingMessage, expected: string): Pro
     body.hasExpected = searched.includes(expected);
     tail = searched.slice(-expected.length);
   };
-  for await (const chunk of unpacked(response))
+  for await (const chunk of unpacked(response)) {
+    body.bytes += chunk.length;
     if (!body.isCut || !body.hasExpected) take(decoder.decode(chunk, { stream: true }));
+  }
   take(decoder.decode());
   return body;
 }

@@ -39,6 +39,7 @@ export function environmentOf(
     ...variablesOf('INPUT', inputs, log),
     JOB_VALUES_FILE: saveValues(context, files),
     JOB_TASK_ID: job.taskId,
+    JOB_ROOT_TASK_ID: context.rootTaskId,
     JOB_GROUP: job.nodeGroup,
     JOB_INSTANCE_ID: instanceId,
     JOB_ATTEMPT: String(attempt),

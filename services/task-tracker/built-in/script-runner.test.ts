@@ -7,7 +7,7 @@ import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { type Clock, systemClock } from '../../../shared/time/clock.js';
 import { eventually } from '../../../test/kit/eventually.js';
 import { contextOf, type TestContext } from '../../../test/kit/runner-context.js';
-import { capText } from '../report/text.js';
+import { capText } from '../../../shared/text/cap-text.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
 import { RunAborted } from '../run/runner.js';
 import type { Allowed } from './allow-settings.js';

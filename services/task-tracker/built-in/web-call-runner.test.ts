@@ -6,7 +6,7 @@ import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { WebCall } from '../../../shared/grpc/generated/lts/v1/WebCall.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { contextOf, type TestContext } from '../../../test/kit/runner-context.js';
-import { capText } from '../report/text.js';
+import { capText } from '../../../shared/text/cap-text.js';
 import { DoNotRetry, Outcome, RetryLater } from '../run/outcome.js';
 import { hostNetwork, type Network } from './network.js';
 import { Targets } from './targets.js';

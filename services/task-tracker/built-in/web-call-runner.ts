@@ -65,7 +65,10 @@ export function webCallRunner(targets: Targets, network: Network, clock: Clock):
   };
 }
 
-function requestOf({ job, instanceId }: RunnerContext, { url, method, headers }: WebCall__Output): Request {
+function requestOf(
+  { job, instanceId, scheduledTime }: RunnerContext,
+  { url, method, headers }: WebCall__Output,
+): Request {
   return {
     url: new URL(url),
     method: method.toUpperCase() || (job.payload.length > 0 ? 'POST' : 'GET'),
@@ -73,6 +76,7 @@ function requestOf({ job, instanceId }: RunnerContext, { url, method, headers }:
       'user-agent': 'lts',
       ...(job.contentType === '' ? {} : { 'content-type': job.contentType }),
       'idempotency-key': instanceId,
+      'job-scheduled-time': scheduledTime.toISOString(),
       ...Object.fromEntries(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value])),
     },
     body: job.payload,
@@ -167,12 +171,12 @@ function isExpected(status: number, { expected_status: expected }: WebCall__Outp
 }
 
 function outcomeOf(
-  { status, text, isCut, hasExpected, retryAfter }: Response,
+  { status, text, isCut, bytes, hasExpected, retryAfter }: Response,
   call: WebCall__Output,
   clock: Clock,
 ): unknown {
   if (isExpected(status, call)) {
-    if (hasExpected) return isCut ? asCutResult(text) : text || `status ${status}`;
+    if (hasExpected) return isCut ? asCutResult(text, bytes) : text || `status ${status}`;
     throw new RunFailed(`the response lacks the expected text\n${text.slice(0, charactersOfFailure)}`);
   }
   const message = `status ${status}\n${text.slice(0, charactersOfFailure)}`.trim();

@@ -16,6 +16,13 @@ export function dependsOnNodes(sharding: Sharding__Output): boolean {
   return sharding.broadcast || sharding.allocation !== 'SHARD_ALLOCATION_UNSPECIFIED' || shardCount(sharding) === 0;
 }
 
+/** The only nodes that may run a job, whether or not they are there. Undefined if the job names no such list. */
+export function namedNodes(placement: Job__Output['placement']): string[] | undefined {
+  return placement?.only_nodes
+    ? [...new Set(placement.nodes)].filter((node) => !placement.not_nodes.includes(node))
+    : undefined;
+}
+
 /** What shards depend on besides their job. */
 export interface ShardSituation {
   /** Workers that may run them. Empty if the shards do not depend on workers. */
@@ -34,7 +41,7 @@ export function planShards(
   { workers, known, earlier, last }: ShardSituation,
 ): PlannedShard[] {
   const { broadcast, parameters, disabled, allocation } = sharding as Sharding__Output;
-  const nodes = workers.map(({ nodeId }) => nodeId).toSorted();
+  const nodes = ((broadcast && namedNodes(placement)) || workers.map(({ nodeId }) => nodeId)).toSorted();
   const count = (known[0] ?? earlier[0])?.count ?? (shardCount(sharding as Sharding__Output) || nodes.length);
   const missing = Array.from({ length: count }, (_, index) => index).filter(
     (index) => !disabled.includes(index) && !known.some((shard) => shard.index === index),

@@ -2,9 +2,11 @@ import { describe, expect, it } from 'vitest';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { decodeJob } from '../../../shared/grpc/job-codec.js';
 import { newId } from '../../../shared/ids.js';
+import { settle, VirtualClock } from '../../../test/kit/virtual-clock.js';
 import { Outcome } from '../run/outcome.js';
 import type { OwnerCalls } from './owner-calls.js';
 import { type PartsOwner, RunParts } from './run-parts.js';
+import { StepNews } from './step-news.js';
 
 const accepted: SubmitResult = { outcome: 'SUBMIT_OUTCOME_ACCEPTED' };
 const refused = (reason: string): SubmitResult => ({ outcome: 'SUBMIT_OUTCOME_REJECTED', reason, message: 'no' });
@@ -20,9 +22,13 @@ function open(answers: SubmitResult[] = [], states: string[] = [], more: Partial
     message: `result ${i + 1}`,
   }));
   const admin = {
-    listInstances: ({ states: asked }: { states: string[] }, _: object, answer: (error: null, page: object) => void) =>
+    listInstances: (
+      { states: asked = [] }: { states?: string[] },
+      _: object,
+      answer: (error: null, page: object) => void,
+    ) =>
       answer(null, {
-        instances: instances.filter(({ state }) => asked.length === 0 || asked.includes(state)),
+        instances: instances.filter(({ state }) => asked.length === 0 || asked.includes(state)).toReversed(),
         next_page_token: '',
       }),
   };
@@ -35,6 +41,7 @@ function open(answers: SubmitResult[] = [], states: string[] = [], more: Partial
   };
   const time = { ms: 0 };
   const calls = {
+    news: new StepNews(),
     clock: { sleep: () => Promise.resolve(), monotonic: () => time.ms },
     call: (_: AbortSignal, call: (clients: object, options: object, answer: unknown) => void) =>
       new Promise((resolve) => call({ job, admin }, {}, (_error: null, response: object) => resolve(response))),
@@ -47,11 +54,13 @@ function open(answers: SubmitResult[] = [], states: string[] = [], more: Partial
     taskId: 'task',
     isPart: false,
     repeats: '',
+    root: { task_id: 'task' },
+    warn: () => undefined,
     signal: new AbortController().signal,
     onWaiting: () => (hasWaited = true),
     ...more,
   };
-  return { parts: new RunParts(owner, calls), sent, time, instanceId, hasWaited: () => hasWaited };
+  return { parts: new RunParts(owner, calls), owner, sent, time, instanceId, hasWaited: () => hasWaited };
 }
 
 const names = (sent: { name: string }[][]): string[][] => sent.map((batch) => batch.map(({ name }) => name));
@@ -120,9 +129,29 @@ describe('RunParts', () => {
     const read = [];
     for await (const part of results()) read.push(part);
     expect(read).toEqual([
-      { name: '1', instanceId: 'i0', succeeded: true, result: 'result 1' },
-      { name: '2', instanceId: 'i1', succeeded: false, result: 'result 2' },
+      { name: '1', instanceId: 'i0', succeeded: true, result: 'result 1', truncated: false },
+      { name: '2', instanceId: 'i1', succeeded: false, result: 'result 2', truncated: false },
     ]);
+  });
+
+  it('lists its parts when the tracker reports on them, and otherwise ever more rarely', async () => {
+    const clock = new VirtualClock();
+    const news = new StepNews();
+    let [lists, isLive] = [0, true];
+    const call = (): Promise<object> => (
+      lists++,
+      Promise.resolve({ instances: isLive ? [{}] : [], next_page_token: '' })
+    );
+    const { owner } = open();
+    let hasEnded = false;
+    void new RunParts(owner, { clock, news, call } as unknown as OwnerCalls).wait().then(() => (hasEnded = true));
+    await settle();
+    await clock.advance(600_000);
+    expect(lists).toBeLessThan(20);
+    isLive = false;
+    news.take([{ parent: owner.instanceId, instance_id: '', state: 'INSTANCE_STATE_UNSPECIFIED', message: '' }]);
+    await settle();
+    expect(hasEnded).toBe(true);
   });
 
   it('waits for a run that returns without waiting, which fails with its parts', async () => {

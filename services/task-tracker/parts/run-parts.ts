@@ -5,11 +5,15 @@ import type { InstanceState } from '../../../shared/grpc/generated/lts/v1/Instan
 import type { ListInstancesRequest } from '../../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
 import type { ListInstancesResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
 import type { ListNodesResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListNodesResponse.js';
+import type { RootRun } from '../../../shared/grpc/generated/lts/v1/RootRun.js';
 import { encodeJob } from '../../../shared/grpc/job-codec.js';
 import { checkJob } from '../../../shared/job/check-job.js';
+import { isTruncated, truncationOf } from '../../../shared/text/truncated.js';
 import { Outcome } from '../run/outcome.js';
 import type { EndedParts, NewPart, PartResult } from '../run/runner.js';
 import type { ShardWorker } from './balance-shards.js';
+import { NewsWatch } from './news-watch.js';
+import { oldestFirst } from './oldest-first.js';
 import type { OwnerCalls } from './owner-calls.js';
 import { type Part, sendParts } from './send-parts.js';
 
@@ -22,6 +26,8 @@ const gatherMs = 200;
 const callsInFlight = 2;
 /** Results on one page. The tracker starts no job while it encodes a page. */
 const resultsPerPage = 100;
+/** Longest pause between two lists of the parts that have not ended, while there is a reason to list them. */
+const busyPauseMs = 1_000;
 
 const live: InstanceState[] = [
   'INSTANCE_STATE_WAITING',
@@ -50,9 +56,21 @@ export interface PartsOwner {
   isPart: boolean;
   /** An earlier run whose succeeded parts do not run again. Empty if there is none. */
   repeats: string;
+  /** The outermost run, which may be this one. */
+  root: RootRun;
   signal: AbortSignal;
   /** The run needs its slot no more. */
   onWaiting(): void;
+  /** Writes a line to the log of the run. */
+  warn(text: string): void;
+}
+
+/** Additions of the worker's own runners to a wait for parts. */
+export interface WaitHooks {
+  /** Called while parts have not ended; it may cancel some. Resolves with whether it wants to be called again soon. */
+  poll?: () => Promise<boolean>;
+  /** Whether a part counts for the failures and the results. */
+  counts?: (part: Instance__Output) => boolean;
 }
 
 /**
@@ -65,8 +83,13 @@ export class RunParts {
   #added = 0;
   /** Calls that are not answered yet. */
   readonly #adding = new Set<Promise<number>>();
-  #isWaitedFor = false;
-  /** The bytes of the field that makes a job a part. Appended, they are the quickest way to set it. */
+  /** Number of the calls that have added parts. */
+  #adds = 0;
+  /** The calls that the last finished wait has covered, and the failures that it has reported. */
+  #waited = { adds: 0, failures: 0 };
+  /** Whether a part has a name of the user, which says nothing about its order. */
+  #hasNames = false;
+  /** The bytes of the fields that make a job a part. Appended, they are the quickest way to set them. */
   #parent: Buffer | undefined;
 
   constructor(owner: PartsOwner, calls: OwnerCalls) {
@@ -75,6 +98,7 @@ export class RunParts {
   }
 
   add(parts: Iterable<NewPart> | AsyncIterable<NewPart>): Promise<number> {
+    this.#adds++;
     const adding: Promise<number> = this.#sendAll(parts, (part) => this.#partOf(part)).finally(() =>
       this.#adding.delete(adding),
     );
@@ -84,11 +108,12 @@ export class RunParts {
 
   /** Adds steps of a workflow. Returns the ids of their runs by name. */
   async addSteps(steps: readonly NewStep[]): Promise<ReadonlyMap<string, string>> {
-    const { instanceId, fencingToken } = this.#owner;
+    const { instanceId, fencingToken, root } = this.#owner;
     const ids = new Map<string, string>();
     const partOf = ({ job, repeats, repeatsParts }: NewStep): Part => {
       const parent = { instance_id: instanceId, fencing_token: fencingToken, step: true, ...(repeats && { repeats }) };
-      return { name: job.task_id ?? '', bytes: encodeJob({ ...checkJob(job), repeats: repeatsParts, parent }) };
+      const bytes = encodeJob({ ...checkJob(job), repeats: repeatsParts, parent, root_run: root });
+      return { name: job.task_id ?? '', bytes };
     };
     await this.#sendAll(steps, partOf, ids);
     return ids;
@@ -96,7 +121,6 @@ export class RunParts {
 
   /** The run needs its slot no more. */
   needsNoSlot(): void {
-    this.#isWaitedFor = true;
     this.#owner.onWaiting();
   }
 
@@ -137,45 +161,64 @@ export class RunParts {
     return count;
   }
 
-  /**
-   * @param look called between looks at the parts that have not ended. It may cancel some before they begin, which then
-   *   do not count
-   */
-  async wait(look?: () => Promise<void>): Promise<EndedParts> {
+  /** Waits until all parts have ended, also those that are still being added. */
+  async wait({ poll, counts = () => true }: WaitHooks = {}): Promise<EndedParts> {
     if (this.#owner.isPart)
       throw new LtsError('INVALID_ARGUMENT', 'a part cannot wait for parts; the run that it belongs to waits for all');
     this.needsNoSlot();
-    // So the end is noticed after a twentieth of the time at most.
-    for (let waitedMs = 0, pauseMs = 0; await this.#hasAny(live); waitedMs += pauseMs) {
-      await look?.();
-      pauseMs = Math.min(Math.max(20, waitedMs / 20), 1_000);
-      await this.#calls.clock.sleep(pauseMs, this.#owner.signal);
-    }
+    const adds = this.#adds;
+    await Promise.all(this.#adding);
+    await this.#untilEnded(poll);
     let failures = 0;
-    const counts = (part: Instance__Output): boolean => look === undefined || !isPassedOver(part);
     for await (const part of this.list(failed)) if (counts(part)) failures++;
+    this.#waited = { adds, failures };
     return { failed: failures, results: () => this.#results(counts) };
   }
 
+  /** The tracker reports when no part is on a worker any more, or one is cancelled. Only then the parts are listed. */
+  async #untilEnded(poll: WaitHooks['poll']): Promise<void> {
+    const { clock } = this.#calls;
+    const watch = new NewsWatch(this.#calls, this.#owner);
+    try {
+      for (const beganAt = clock.monotonic(); await this.#hasAny(live);) {
+        const listedAt = clock.monotonic();
+        await watch.next((await poll?.()) === true ? busyPauseMs : undefined);
+        // With one slot each end is reported. The last one is noticed after a twentieth of the time at most.
+        const restMs = listedAt + Math.min(Math.max(20, (listedAt - beganAt) / 20), busyPauseMs) - clock.monotonic();
+        if (restMs > 0) await clock.sleep(restMs, this.#owner.signal);
+      }
+    } finally {
+      watch.close();
+    }
+  }
+
   /**
-   * Waits for the parts of a run whose runner has returned this without waiting, also for those that are still being added;
-   * undefined if there is nothing to wait for.
+   * Waits for the parts that a runner has added and not waited for when it returns this. Their failures fail the run.
+   * Undefined if there is nothing to wait for.
    */
   finish(returned: unknown): Promise<unknown> | undefined {
     if (this.#adding.size > 0) return Promise.all(this.#adding).then(() => this.finish(returned) ?? returned);
-    if (this.#added === 0 || this.#isWaitedFor || this.#owner.isPart) return undefined;
-    return this.wait().then(({ failed: failures }) =>
-      failures === 0 ? returned : Outcome.failed(`${failures} ${failures === 1 ? 'part' : 'parts'} did not succeed`),
-    );
+    const { adds, failures: seen } = this.#waited;
+    if (this.#adds === adds || this.#owner.isPart) return undefined;
+    return this.wait().then(({ failed: all }) => {
+      const failures = all - seen;
+      return failures <= 0
+        ? returned
+        : Outcome.failed(`${failures} ${failures === 1 ? 'part' : 'parts'} did not succeed`);
+    });
   }
 
   #partOf({ name, ...part }: NewPart): Part {
     this.#added++;
-    const { instanceId, fencingToken, nodeGroup, taskId, isPart, repeats } = this.#owner;
+    this.#hasNames ||= name !== undefined && !('shard' in part);
+    const { instanceId, fencingToken, nodeGroup, taskId, isPart, repeats, root } = this.#owner;
     const unique = name ?? (isPart ? `${taskId}.${this.#added}` : String(this.#added));
     const job = checkJob({ ...part, task_id: unique, node_group: nodeGroup });
     const parent = { instance_id: instanceId, fencing_token: fencingToken };
-    this.#parent ??= encodeJob({ parent: repeats === '' ? parent : { ...parent, repeats } });
+    this.#parent ??= Buffer.concat([
+      encodeJob({ root_run: root }),
+      encodeJob({ parent: repeats === '' ? parent : { ...parent, repeats } }),
+    ]);
     return { name: unique, bytes: Buffer.concat([encodeJob(job), this.#parent]) };
   }
 
@@ -197,15 +240,20 @@ export class RunParts {
   }
 
   async *#results(counts: (part: Instance__Output) => boolean): AsyncIterable<PartResult> {
-    for await (const part of this.list([], { pageSize: resultsPerPage })) {
-      if (!counts(part)) continue;
-      const { instance_id, job, state, message } = part;
-      yield {
-        name: job?.task_id ?? '',
-        instanceId: instance_id,
-        succeeded: state === 'INSTANCE_STATE_SUCCEEDED',
-        result: message,
-      };
+    const { nodeGroup, instanceId: parent } = this.#owner;
+    const request: ListInstancesRequest = { node_group: nodeGroup, parent, page_size: resultsPerPage };
+    // Numbers are in the order of adding, whichever was stored first. Other names, as of the parts of parts, are listed first.
+    const [first] = (await this.#page({ ...request, page_size: 1 })).instances;
+    request.by_arrival = this.#hasNames || !/^\d*$/.test(first?.job?.task_id ?? '');
+    let isWarned = false;
+    for await (const part of oldestFirst(async (token) => {
+      const { instances, next_page_token: next } = await this.#page({ ...request, page_token: token });
+      return { results: instances.filter(counts).map(toResult), next };
+    })) {
+      if (part.truncated && !isWarned)
+        this.#owner.warn(`the result of part ${part.name} ${truncationOf(part.result)}; see its member truncated`);
+      isWarned ||= part.truncated;
+      yield part;
     }
   }
 
@@ -247,7 +295,7 @@ export class RunParts {
     );
   }
 
-  /** Lists the parts in these states, or all, the last one that was added first. */
+  /** Lists the parts in these states, or all. */
   async *list(
     states: InstanceState[],
     { withJobs = false, instanceId = this.#owner.instanceId, worker = '', pageSize = 1_000 } = {},
@@ -273,7 +321,7 @@ export class RunParts {
   }
 }
 
-/** Whether a part was cancelled before it began. */
-export function isPassedOver({ state, attempt }: Instance__Output): boolean {
-  return state === 'INSTANCE_STATE_CANCELLED' && attempt === 0;
+function toResult({ instance_id: instanceId, job, state, message }: Instance__Output): PartResult {
+  const succeeded = state === 'INSTANCE_STATE_SUCCEEDED';
+  return { name: job?.task_id ?? '', instanceId, succeeded, result: message, truncated: isTruncated(message) };
 }

@@ -2,55 +2,89 @@ import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Ins
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { NewPlacement } from '../../../shared/job/new-fields.js';
 import type { Sharding__Output } from '../../../shared/grpc/generated/lts/v1/Sharding.js';
+import { shardCount } from '../../../shared/job/sharding.js';
+import { firstOf, maxErrorCharacters } from '../report/first-of.js';
 import { Outcome } from '../run/outcome.js';
 import type { NewPart, RunnerContext, Shard, ShardSteps } from '../run/runner.js';
-import { dependsOnNodes, planShards, type PlannedShard } from './plan-shards.js';
-import { isPassedOver, type RunParts } from './run-parts.js';
+import { dependsOnNodes, namedNodes, planShards, type PlannedShard } from './plan-shards.js';
+import type { RunParts, WaitHooks } from './run-parts.js';
 
-/** Failed shards that the result names, and characters of each error. */
-const mostNamed = 5;
-const mostCharacters = 200;
+const awayText = 'not run, because the worker is away or may not run the job';
 
 /** Runs a job with shards: adds them as parts, and ends with one result for all of them. */
 export async function runShards(context: CutContext, job: Job__Output, steps: ShardSteps): Promise<unknown> {
   const { parts, attempt } = context;
   const sharding = job.sharding as Sharding__Output;
-  await steps.before?.(context);
-  // What an earlier attempt has added stays as it is, even if there are other workers now.
   const needsWorkers = dependsOnNodes(sharding);
-  const known = needsWorkers && attempt > 1 ? await addedShards(parts) : [];
+  // Where the job alone decides about the shards, one of them says all.
+  const limit = needsWorkers ? Number.POSITIVE_INFINITY : 1;
+  const stored = attempt > 1 ? await addedShards(parts, limit) : [];
+  const earlier = job.repeats === '' ? [] : await addedShards(parts, limit, job.repeats);
+  const takesOver = earlier.some(({ count }) => needsWorkers || count === shardCount(sharding));
+  // Shards that have run do not run again, so a second `before` would undo their work.
+  if (stored.length === 0 && !takesOver) await steps.before?.(context);
+  // Shards of an earlier attempt stay as they are, even if there are other workers now.
+  const known = needsWorkers ? stored : [];
   const workers = needsWorkers ? await parts.fittingWorkers() : [];
   const isBalanced = sharding.allocation === 'SHARD_ALLOCATION_BALANCED';
   const added = planShards(job, {
     workers,
     known,
-    earlier: needsWorkers && job.repeats !== '' ? await addedShards(parts, job.repeats) : [],
+    earlier: needsWorkers ? earlier : [],
     last: isBalanced ? await parts.previousNodes(workers) : new Map(),
   });
   await parts.add(added.map((shard) => partOf(job, shard)));
   const shards = [...known, ...added];
-  const ended = await parts.wait(sharding.broadcast ? () => passOverAbsent(parts, shards) : undefined);
-  return steps.after === undefined ? resultOf(parts, shards, sharding.broadcast) : steps.after(context, ended);
+  const hooks = sharding.broadcast ? await broadcastHooks(parts, job, shards, takesOver) : {};
+  const ended = await parts.wait(hooks);
+  if (steps.after !== undefined && shards.length > 0) return steps.after(context, ended);
+  return resultOf(parts, shards, sharding.broadcast, hooks);
 }
 
 type CutContext = RunnerContext & { readonly parts: RunParts };
 
-/** The shards that a run has. Default: this one, after an earlier attempt has added them. */
-async function addedShards(parts: RunParts, instanceId?: string): Promise<Shard[]> {
+/** The first shards that a run has. Default: this one, after an earlier attempt has added them. */
+async function addedShards(parts: RunParts, limit: number, instanceId?: string): Promise<Shard[]> {
   const shards: Shard[] = [];
-  for await (const { job } of parts.list([], { withJobs: true, ...(instanceId && { instanceId }) }))
-    if (job?.shard) shards.push(job.shard);
+  const options = { withJobs: true, pageSize: Math.min(limit, 1_000), ...(instanceId && { instanceId }) };
+  for await (const { job } of parts.list([], options)) if (job?.shard && shards.push(job.shard) >= limit) break;
   return shards;
 }
 
-/** Cancels shards that wait for a worker which has left, or may not run them any more. */
-async function passOverAbsent(parts: RunParts, shards: readonly Shard[]): Promise<void> {
-  const waiting: { id: string; node: string | undefined }[] = [];
-  for await (const { instance_id: id, job } of parts.list(['INSTANCE_STATE_WAITING', 'INSTANCE_STATE_READY']))
-    waiting.push({ id, node: shards.find(({ index }) => String(index) === job?.task_id)?.parameter });
-  if (waiting.length === 0) return;
-  const nodes = new Set<string | undefined>((await parts.fittingWorkers()).map(({ nodeId }) => nodeId));
-  for (const { id, node } of waiting) if (!nodes.has(node)) await parts.cancel(id);
+/**
+ * A broadcast cancels the shards that wait for a worker which is away. They do not count, unless a person has asked for
+ * these very workers: by their names, or by repeating the run.
+ */
+async function broadcastHooks(
+  parts: RunParts,
+  job: Job__Output,
+  shards: readonly Shard[],
+  isRepeated: boolean,
+): Promise<WaitHooks> {
+  // Any worker can report the result that a shard takes over.
+  const takenOver = new Set<string | undefined>();
+  if (isRepeated)
+    for await (const part of parts.list(['INSTANCE_STATE_SUCCEEDED'], { instanceId: job.repeats }))
+      takenOver.add(part.job?.task_id);
+  const nodes = new Map(shards.map(({ index, parameter }) => [String(index), parameter]));
+  const poll = async (): Promise<boolean> => {
+    const waiting: { id: string; node: string }[] = [];
+    for await (const { instance_id: id, job: part } of parts.list(['INSTANCE_STATE_WAITING', 'INSTANCE_STATE_READY'])) {
+      const node = nodes.get(part?.task_id ?? '');
+      if (node !== undefined && !takenOver.has(part?.task_id)) waiting.push({ id, node });
+    }
+    if (waiting.length === 0) return false;
+    const there = new Set((await parts.fittingWorkers()).map(({ nodeId }) => nodeId));
+    for (const { id, node } of waiting) if (!there.has(node)) await parts.cancel(id);
+    return true;
+  };
+  const needsAll = isRepeated || namedNodes(job.placement) !== undefined;
+  return { poll, counts: (part) => needsAll || !isPassedOver(part) };
+}
+
+/** Whether a shard was cancelled before it began. */
+function isPassedOver({ state, attempt }: Instance__Output): boolean {
+  return state === 'INSTANCE_STATE_CANCELLED' && attempt === 0;
 }
 
 /** What a shard has of its job. The rest is for the run as a whole. */
@@ -77,28 +111,29 @@ function partOf(job: Job__Output, { node, ...shard }: PlannedShard): NewPart & {
   };
 }
 
-/** @param isBroadcast a shard that was cancelled before it began belonged to a worker that had left */
-async function resultOf(parts: RunParts, shards: readonly Shard[], isBroadcast: boolean): Promise<Outcome> {
+async function resultOf(
+  parts: RunParts,
+  shards: readonly Shard[],
+  isBroadcast: boolean,
+  { counts = () => true }: WaitHooks,
+): Promise<Outcome> {
   const failed: string[] = [];
-  let absent = 0;
+  const absent: string[] = [];
   for await (const part of parts.list([])) {
     if (part.state === 'INSTANCE_STATE_SUCCEEDED') continue;
-    if (isBroadcast && isPassedOver(part)) absent++;
-    else failed.unshift(textOf(part, shards));
+    const name = part.job?.task_id ?? '';
+    const parameter = (shards.find(({ index }) => String(index) === name)?.parameter ?? '').slice(
+      0,
+      maxErrorCharacters,
+    );
+    const [line = ''] = isBroadcast && isPassedOver(part) ? [awayText] : part.message.split('\n');
+    if (!counts(part)) absent.unshift(parameter);
+    else failed.unshift(`${name}${parameter === '' ? '' : ` (${parameter})`}: ${line.slice(0, maxErrorCharacters)}`);
   }
-  const count = shards.length - absent;
-  const left = absent === 0 ? '' : `; ${absent} ${absent === 1 ? 'worker' : 'workers'} had left`;
+  const count = shards.length - absent.length;
+  const workers = `${absent.length} ${absent.length === 1 ? 'worker' : 'workers'}`;
+  const left = absent.length === 0 ? '' : `; ${workers} had left: ${firstOf(absent).join(', ')}`;
   if (count === 0) return Outcome.failed(`no connected worker may run the job${left}`);
   if (failed.length === 0) return Outcome.success(`${count} of ${count} shards succeeded${left}`);
-  const more = failed.length > mostNamed ? [`and ${failed.length - mostNamed} more`] : [];
-  return Outcome.failed(
-    [`${failed.length} of ${count} shards failed${left}`, ...failed.slice(0, mostNamed), ...more].join('\n'),
-  );
-}
-
-function textOf({ job, message }: Instance__Output, shards: readonly Shard[]): string {
-  const name = job?.task_id ?? '';
-  const parameter = shards.find(({ index }) => String(index) === name)?.parameter ?? '';
-  const [line = ''] = message.split('\n');
-  return `${name}${parameter === '' ? '' : ` (${parameter.slice(0, mostCharacters)})`}: ${line.slice(0, mostCharacters)}`;
+  return Outcome.failed([`${failed.length} of ${count} shards failed${left}`, ...firstOf(failed)].join('\n'));
 }

@@ -1,27 +1,30 @@
 import type { EndedStep__Output } from '../../../shared/grpc/generated/lts/v1/EndedStep.js';
 
-/** Takes the end of a step. Undefined: ends may have been missed, so look at all steps. */
+/** Takes the end of a step. Undefined: parts have ended or changed, or reports may have been missed, so list them. */
 type Listener = (step: EndedStep__Output | undefined) => void;
 
-/** Passes on to the workflows of this worker that their steps have ended. */
+/** Passes on to the runs of this worker that their steps or parts have ended. */
 export class StepNews {
-  /** By the run of the workflow. */
-  readonly #listeners = new Map<string, Listener>();
+  /** By the run that waits. */
+  readonly #listeners = new Map<string, Set<Listener>>();
 
   /** Calls at each end until the returned function is called. */
   listen(runId: string, listener: Listener): () => void {
-    this.#listeners.set(runId, listener);
+    const listeners = this.#listeners.get(runId) ?? new Set();
+    this.#listeners.set(runId, listeners.add(listener));
     return () => {
-      if (this.#listeners.get(runId) === listener) this.#listeners.delete(runId);
+      if (listeners.delete(listener) && listeners.size === 0) this.#listeners.delete(runId);
     };
   }
 
   take(steps: readonly EndedStep__Output[]): void {
-    for (const step of steps) this.#listeners.get(step.parent)?.(step);
+    for (const step of steps)
+      for (const listener of this.#listeners.get(step.parent) ?? [])
+        listener(step.instance_id === '' ? undefined : step);
   }
 
   /** The stream was lost in between. */
   lookAgain(): void {
-    for (const listener of this.#listeners.values()) listener(undefined);
+    for (const listeners of this.#listeners.values()) for (const listener of listeners) listener(undefined);
   }
 }

@@ -1,17 +1,16 @@
-import type { LogLevel__Output } from '../../../shared/grpc/generated/lts/v1/LogLevel.js';
+import type { RootRun__Output } from '../../../shared/grpc/generated/lts/v1/RootRun.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Mastership } from '../../../shared/master/master-lease.js';
+import { capText } from '../../../shared/text/cap-text.js';
+import { isTruncated } from '../../../shared/text/truncated.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import { RunParts } from '../parts/run-parts.js';
-import { capText } from '../report/text.js';
 import type { Outbox } from '../report/outbox.js';
 import type { Run } from './run.js';
+import { RunLog } from './run-log.js';
 import type { RunnerContext, RunnerJob, RunnerLog, Shard } from './runner.js';
 
-/** Maximum log lines of a run. Further ones are dropped, with a mark. */
-export const maxLines = 1_000;
-export const maxLineBytes = 1024 * 1024;
 const maxProgressBytes = 1_024;
 
 /** What contexts need of their surroundings. */
@@ -27,7 +26,6 @@ export interface ContextPorts {
 export class JobContext implements RunnerContext {
   readonly #run: Run;
   readonly #ports: ContextPorts;
-  #log: RunnerLog | undefined;
 
   constructor(run: Run, ports: ContextPorts) {
     this.#run = run;
@@ -51,11 +49,28 @@ export class JobContext implements RunnerContext {
   }
 
   get scheduledTime(): Date {
-    return new Date(this.#run.facts.scheduledTime);
+    return new Date(this.root.scheduled_time);
   }
 
   get scheduled(): boolean {
-    return this.#run.job.scheduled;
+    return this.root.scheduled;
+  }
+
+  get rootTaskId(): string {
+    return this.root.task_id;
+  }
+
+  /** The outermost run, which may be this one. */
+  get root(): RootRun__Output {
+    const { job, facts } = this.#run;
+    return (
+      job.fields.root_run ?? { task_id: job.taskId, scheduled_time: facts.scheduledTime, scheduled: job.scheduled }
+    );
+  }
+
+  /** For a workflow: the time at which this very run was first due. */
+  get dueAt(): number {
+    return this.#run.facts.scheduledTime;
   }
 
   get fencingToken(): number {
@@ -93,6 +108,10 @@ export class JobContext implements RunnerContext {
     return this.#run.job.inputs;
   }
 
+  get truncatedInputs(): readonly string[] {
+    return Object.keys(this.inputs).filter((name) => isTruncated(this.inputs[name] ?? ''));
+  }
+
   /** The parts of the run, for the worker itself. */
   get parts(): RunParts {
     const { calls, outbox } = this.#ports;
@@ -102,19 +121,29 @@ export class JobContext implements RunnerContext {
     const { handle, instanceId, fencingToken } = run.facts;
     const { nodeGroup, taskId, isPart, repeats } = run.job;
     const onWaiting = (): void => outbox.waits(handle);
+    const { root, signal, log } = this;
     return (run.parts ??= new RunParts(
-      { instanceId, fencingToken, nodeGroup, taskId, isPart, repeats, signal: run.signal, onWaiting },
+      {
+        instanceId,
+        fencingToken,
+        nodeGroup,
+        taskId,
+        isPart,
+        repeats,
+        root,
+        signal,
+        onWaiting,
+        warn: (text) => log.warn(text),
+      },
       calls,
     ));
   }
 
   get log(): RunnerLog {
-    return (this.#log ??= {
-      debug: (text) => this.#write('LOG_LEVEL_DEBUG', text),
-      info: (text) => this.#write('LOG_LEVEL_INFO', text),
-      warn: (text) => this.#write('LOG_LEVEL_WARN', text),
-      error: (text) => this.#write('LOG_LEVEL_ERROR', text),
-    });
+    const run = this.#run;
+    run.log ??= new RunLog(run.facts.handle, this.#ports);
+    if (run.endedAt !== 0) run.log.close();
+    return run.log;
   }
 
   get progress(): (fraction: number, text?: string) => void {
@@ -127,23 +156,5 @@ export class JobContext implements RunnerContext {
         text: capText(String(text), maxProgressBytes).text,
       });
     };
-  }
-
-  #write(level: LogLevel__Output, raw: string): void {
-    const run = this.#run;
-    // What a run leaves behind must not write in its name after its end.
-    if (run.endedAt !== 0 || run.lines > maxLines) return;
-    const { text, truncated } = capText(String(raw));
-    run.lines++;
-    run.lineBytes += text.length;
-    const at = this.#ports.clock.now();
-    const { handle } = run.facts;
-    if (run.lines <= maxLines && run.lineBytes <= maxLineBytes) {
-      this.#ports.outbox.line({ handle, at, level, text, truncated });
-      return;
-    }
-    run.lines = maxLines + 1;
-    const mark = `more lines were dropped: a run may write ${maxLines} lines and ${maxLineBytes / 1024} KiB`;
-    this.#ports.outbox.line({ handle, at, level: 'LOG_LEVEL_WARN', text: mark, truncated: true });
   }
 }

@@ -1,6 +1,7 @@
 import { systemClock } from '../../../shared/time/clock.js';
 import { parseDuration } from '../../../shared/time/duration.js';
 import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
+import { shareClass } from './share-class.js';
 
 /** When a retry should run: a Date, milliseconds from now, or a duration such as "30s". */
 export type RetryWhen = Date | number | string;
@@ -53,6 +54,13 @@ export class Outcome {
     return new Outcome('ATTEMPT_OUTCOME_LATER', message, when === undefined ? 0 : timeOf(when));
   }
 }
+
+shareClass(DoNotRetry, 'DoNotRetry');
+shareClass(RetryLater, 'RetryLater', (value) => value instanceof Error && value.name === 'RetryLater' && 'at' in value);
+shareClass(Outcome, 'Outcome', (value) => {
+  const { outcome, message, retryAt } = value as Partial<Record<keyof Outcome, unknown>>;
+  return typeof retryAt === 'number' && typeof message === 'string' && String(outcome).startsWith('ATTEMPT_OUTCOME_');
+});
 
 /** A longer delay can only be a time. */
 const longestDelayMs = 366 * 86_400_000;

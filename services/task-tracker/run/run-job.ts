@@ -1,5 +1,6 @@
 import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import type { Mastership } from '../../../shared/master/master-lease.js';
+import { truncationOf } from '../../../shared/text/truncated.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import { runShards } from '../parts/run-shards.js';
@@ -41,6 +42,7 @@ export function runJob(run: Run, ports: RunPorts): void {
     }
     startTimeout(run, ports);
     const context = new JobContext(run, ports);
+    if (ports.calls !== undefined) warnOfTruncated(context);
     returned = toCut === undefined ? perform(context, run) : runShards(context, toCut, ports.runners.steps(toCut.type));
   } catch (error) {
     settleThrown(run, error);
@@ -68,6 +70,12 @@ function resolve(run: Run, { runners }: RunPorts): Perform | undefined {
   return undefined;
 }
 
+/** Called on the main thread only, through which the runs of other threads pass too. */
+function warnOfTruncated(context: JobContext): void {
+  for (const name of context.truncatedInputs)
+    context.log.warn(`the result of step ${name} in the inputs ${truncationOf(context.inputs[name] ?? '')}`);
+}
+
 /** The stream thread keeps the limit, so that a run which blocks this thread is bounded too. */
 function startTimeout(run: Run, { outbox }: RunPorts): void {
   const limitMs = run.job.executionTimeoutMs;
@@ -93,6 +101,7 @@ function performLater(run: Run, returned: PromiseLike<unknown>, ports: RunPorts)
 
 function report(run: Run, { clock, outbox, onEnd }: RunPorts): void {
   run.endedAt = clock.now();
+  run.log?.close();
   outbox.ended(run);
   onEnd(run);
 }

@@ -3,6 +3,7 @@ import type { EndDetails } from '../report/ended-batch.js';
 import type { RunParts } from '../parts/run-parts.js';
 import type { AbortReason } from '../stream/messages.js';
 import { DecodedJob } from './decoded-job.js';
+import type { RunLog } from './run-log.js';
 import { RunAborted } from './runner.js';
 
 /** What is known of a task when it arrives. */
@@ -25,9 +26,8 @@ export class Run {
   #controller: AbortController | undefined;
   /** The first reason for which it was asked to stop. */
   aborted: AbortReason | undefined;
-  /** Lines that were written so far; see the cap in job-context.ts. */
-  lines = 0;
-  lineBytes = 0;
+  /** Made when it is first asked for. */
+  log: RunLog | undefined;
   /** Wall time in milliseconds since 1970 UTC; 0 before. */
   startedAt = 0;
   endedAt = 0;

@@ -4,6 +4,7 @@ import type { Script__Output } from '../../../shared/grpc/generated/lts/v1/Scrip
 import type { WebCall__Output } from '../../../shared/grpc/generated/lts/v1/WebCall.js';
 import type { CommonFields, OrUndefined } from '../../../shared/job/new-fields.js';
 import type { AbortReason } from '../stream/messages.js';
+import { shareClass } from './share-class.js';
 
 /** The job that a runner gets, as it was submitted. */
 export interface RunnerJob {
@@ -35,12 +36,15 @@ export interface RunnerJob {
   json<T = unknown>(): T;
 }
 
-/** Lines that a runner writes end up in the scheduler's store, by instance and attempt. Kept to 64 KiB each. */
+/**
+ * Lines that a runner writes end up in the scheduler's store, by instance and attempt. Kept to 64 KiB each. A line is a text,
+ * an object, which becomes JSON, or both in either order.
+ */
 export interface RunnerLog {
-  debug(text: string): void;
-  info(text: string): void;
-  warn(text: string): void;
-  error(text: string): void;
+  debug(line: string | object, more?: unknown): void;
+  info(line: string | object, more?: unknown): void;
+  warn(line: string | object, more?: unknown): void;
+  error(line: string | object, more?: unknown): void;
 }
 
 interface PartMembers extends CommonFields {
@@ -60,13 +64,15 @@ export interface PartResult {
   succeeded: boolean;
   /** What its runner has returned, or the error. */
   result: string;
+  /** Whether `result` is only the beginning of a text above 64 KiB. */
+  truncated: boolean;
 }
 
 /** The parts of a run after the end of the last one. */
 export interface EndedParts {
   /** How many did not succeed. */
   failed: number;
-  /** Reads how each part has ended, the last one that was added first. */
+  /** Reads how each part has ended, in the order of adding. */
   results: () => AsyncIterable<PartResult>;
 }
 
@@ -92,19 +98,26 @@ export interface RunnerContext {
   readonly instanceId: string;
   /** Number of this try, from 1. */
   readonly attempt: number;
-  /** When the run was due at first, retries not counted; of a run of a schedule the time for which it stands. */
+  /**
+   * When the run was due at first, retries not counted; of a run of a schedule the time for which it stands. Steps, shards and
+   * parts have the time of their outermost run.
+   */
   readonly scheduledTime: Date;
   /**
-   * Whether this is a run of a schedule. `taskId` and `scheduledTime` then identify the scheduled time, also if the run was
-   * triggered by hand for it.
+   * Whether this is a run of a schedule, or a step, shard or part of one. `rootTaskId` and `scheduledTime` then identify the
+   * scheduled time, also if the run was triggered by hand for it.
    */
   readonly scheduled: boolean;
+  /** For a step, shard or part, the task id of its outermost run. Otherwise `job.taskId`. */
+  readonly rootTaskId: string;
   /** Grows with every attempt of the same task. Store it with your writes and refuse smaller ones. */
   readonly fencingToken: number;
   /** Retries that were used before this attempt. */
   readonly retryTimes: number;
   /** Results of the steps of a workflow that this one follows, by their names. Errors of those that failed. */
   readonly inputs: Readonly<Record<string, string>>;
+  /** Names of the `inputs` that are only the beginning of a result above 64 KiB. */
+  readonly truncatedInputs: readonly string[];
   /** Which part of the job's work to do. A job without shards is number 0 of 1. */
   readonly shard: Shard;
   /**
@@ -135,7 +148,7 @@ export interface RunnerWithOptions {
    * each such thread. A run that does not stop within 2 s after its abort loses its thread.
    */
   thread?: boolean;
-  /** Runs before the first shard of a job with shards begins. Runs again if its worker is lost. */
+  /** Runs before the first shard of a job with shards begins. Runs again only while no shard exists. */
   before?: Runner;
   /**
    * Runs after the last shard of a job with shards has ended. What it returns or throws is the result of the job, also
@@ -167,3 +180,4 @@ export class RunAborted extends Error {
     this.why = why;
   }
 }
+shareClass(RunAborted, 'RunAborted');

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { AbortReason } from '../stream/messages.js';
 import { DoNotRetry, Outcome, RetryLater } from './outcome.js';
 import { Run } from './run.js';
@@ -122,6 +122,27 @@ describe('the message of what a runner throws', () => {
         }),
       ),
     ).toBe('never\ncaused by: TypeError: no name\n    at greet (file:///app/runners.mjs:3:9)');
+  });
+});
+
+describe('a second copy of the package', () => {
+  it('ends attempts in the same way, also with subclasses of its errors', async () => {
+    vi.resetModules();
+    const copy = await import('./outcome.js');
+    expect(copy.Outcome).not.toBe(Outcome);
+    class Declined extends copy.DoNotRetry {
+      override name = 'Declined';
+    }
+    expect(returned(copy.Outcome.failed('no'))).toBe('FAILED no');
+    expect(thrown(new copy.RetryLater('1s', 'soon'))).toBe('LATER soon');
+    expect(thrown(new Declined('card'))).toBe('FAILED card');
+    expect([new Declined('') instanceof Declined, new DoNotRetry('') instanceof Declined]).toEqual([true, false]);
+  });
+
+  it('does so too if it is older, and marks nothing', () => {
+    expect(returned({ outcome: 'ATTEMPT_OUTCOME_FAILED', message: 'no', retryAt: 0 })).toBe('FAILED no');
+    expect(thrown(Object.assign(new Error('never'), { name: 'DoNotRetry' }))).toBe('FAILED never');
+    expect(returned({ outcome: 'failed', message: 'no' })).toBe('SUCCESS {"outcome":"failed","message":"no"}');
   });
 });
 

@@ -1,5 +1,5 @@
-import { capText } from '../report/text.js';
 import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
+import { capResult } from '../../../shared/text/cap-text.js';
 import { DoNotRetry, Outcome, RetryLater } from './outcome.js';
 import type { Run } from './run.js';
 import { RunAborted } from './runner.js';
@@ -29,11 +29,12 @@ export function settleThrown(run: Run, error: unknown): void {
 }
 
 function settle(run: Run, outcome: AttemptOutcome__Output, message: string, retryAt = 0): void {
-  const { text, truncated } = capText(message);
+  const { text, truncated } = capResult(message);
   run.settle({ outcome, message: text, truncated, retryAt });
 }
 
-function messageOfValue(value: unknown): string {
+/** A text as it is, and any other value as JSON. */
+export function messageOfValue(value: unknown): string {
   if (value === undefined) return '';
   if (typeof value === 'string') return value;
   if (value instanceof Outcome) return value.message;
@@ -49,6 +50,7 @@ function messageOfValue(value: unknown): string {
 function toPlain(_name: string, value: unknown): unknown {
   if (value instanceof Map) return Object.fromEntries(value);
   if (value instanceof Set) return [...value];
+  if (value instanceof Error && Object.keys(value).length === 0) return String(value);
   return typeof value === 'bigint' ? String(value) : value;
 }
 

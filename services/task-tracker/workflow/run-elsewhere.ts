@@ -5,7 +5,8 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import { encodeJob } from '../../../shared/grpc/job-codec.js';
 import { checkJob } from '../../../shared/job/check-job.js';
-import { elsewhereId } from '../../../shared/workflow/step-elsewhere.js';
+import { elsewhereId } from '../../../shared/workflow/elsewhere-id.js';
+import { onlyStepElsewhere, proxiedStep } from '../../../shared/workflow/step-elsewhere.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import { sendParts } from '../parts/send-parts.js';
 import { Outcome } from '../run/outcome.js';
@@ -13,58 +14,115 @@ import type { WorkflowContext } from './run-workflow.js';
 import { withDataOf } from './step-job.js';
 
 const longestPauseMs = 1_000;
-const cancelWithinMs = 10_000;
+/** Time for which a run that is to stop tries to reach the owner of the other group. */
+const ownerTimeoutMs = 60_000;
+
+/** A job in a group. */
+interface Place {
+  instance_id: string;
+  node_group: string;
+}
+
+/** The step that this run submits to another group itself. Undefined if the run has its steps as parts. */
+export async function stepToPassOn(context: WorkflowContext, run: Job__Output): Promise<Step | undefined> {
+  const proxied = proxiedStep(run);
+  const only = onlyStepElsewhere(run);
+  if (proxied !== undefined || only === undefined || context.attempt === 1) return proxied;
+  // Workers before 0.15.0 take every workflow of one such step for a proxy, and one of them may have begun this run.
+  const calls = context.calls.elsewhere();
+  try {
+    return (await find(calls, context.signal, placeOf(context, only))) && only;
+  } finally {
+    await calls.close();
+  }
+}
 
 /**
  * Runs a step in another group, whose owner may be another tracker: submits it there as a job of its own, and waits for its
  * end. The id of that job follows from this run, so an attempt that follows a lost worker finds it.
  */
 export async function runElsewhere(context: WorkflowContext, run: Job__Output, step: Step): Promise<Outcome> {
-  const { instanceId, scheduledTime, signal, log } = context;
-  const given = withDataOf(run, step, undefined);
-  const group = given.node_group ?? '';
-  const id = elsewhereId(step.name ?? '', instanceId, scheduledTime.getTime());
-  const name = `${run.parent?.instance_id || instanceId}/${step.name}`;
+  const { instanceId, attempt, root, signal, log } = context;
+  const place = placeOf(context, step);
   const calls = context.calls.elsewhere();
   try {
-    const job = checkJob({ ...given, task_id: name, instance_id: id, inputs: run.inputs });
-    await sendParts(calls, signal, [{ name: step.name ?? '', bytes: encodeJob(job) }]);
-    log.info(`the step runs in group ${group} as ${id}`);
-    const { state, message } = await endOf(calls, signal, id, group);
-    return state === 'INSTANCE_STATE_SUCCEEDED' ? Outcome.success(message) : Outcome.failed(message);
+    if (attempt === 1 || (await find(calls, signal, place)) === undefined) {
+      const job = checkJob({
+        ...withDataOf(run, step, undefined),
+        ...place,
+        task_id: `${run.parent?.instance_id || instanceId}/${step.name}`,
+        inputs: run.inputs,
+        repeats: await earlierJobOf(context, run, step),
+        root_run: root,
+      });
+      await sendParts(calls, signal, [{ name: step.name ?? '', bytes: encodeJob(job) }]);
+    }
+    log.info(`the step runs in group ${place.node_group} as ${place.instance_id}`);
+    const ended = await endOf(calls, signal, () => find(calls, signal, place));
+    if (ended === undefined) return Outcome.failed(`its job ${place.instance_id} is not kept any more`);
+    return ended.state === 'INSTANCE_STATE_SUCCEEDED' ? Outcome.success(ended.message) : Outcome.failed(ended.message);
   } catch (error) {
     const why = signal.aborted ? (signal.reason as { why?: string }).why : undefined;
     // Another attempt goes on with the job if only this worker stops.
-    if (why === 'cancelled' || why === 'timeout') await cancel(calls, id, group);
+    if (why === 'cancelled' || why === 'timeout') await stop(calls, place);
     throw error;
   } finally {
     await calls.close();
   }
 }
 
-async function endOf(calls: OwnerCalls, signal: AbortSignal, id: string, group: string): Promise<Instance__Output> {
-  const request = { instance_id: id, node_group: group, without_payload: true };
+function placeOf({ instanceId, dueAt }: WorkflowContext, { name = '', job }: Step): Place {
+  return { instance_id: elsewhereId(name, instanceId, dueAt), node_group: job?.node_group ?? '' };
+}
+
+/** Id of the job that the step was in the run that this one repeats. Empty if there is none. */
+async function earlierJobOf(
+  { calls, signal }: WorkflowContext,
+  run: Job__Output,
+  { name = '' }: Step,
+): Promise<string> {
+  if (run.repeats === '') return '';
+  const proxy = await find(calls, signal, { instance_id: run.repeats, node_group: run.node_group });
+  return proxy === undefined ? '' : elsewhereId(name, run.repeats, proxy.due_at);
+}
+
+async function find(calls: OwnerCalls, signal: AbortSignal, place: Place): Promise<Instance__Output | undefined> {
+  const found = await calls
+    .call<GetInstanceResponse__Output>(signal, ({ admin }, options, answer) =>
+      admin.getInstance({ ...place, without_payload: true }, options, answer),
+    )
+    .catch(unlessNotFound);
+  return found?.instance ?? undefined;
+}
+
+function unlessNotFound(error: unknown): undefined {
+  if (toLtsError(error).reason !== 'INSTANCE_NOT_FOUND') throw error;
+}
+
+/** Polls a job until it has ended. Undefined if there is no such job. */
+async function endOf(
+  { clock }: OwnerCalls,
+  signal: AbortSignal | undefined,
+  read: () => Promise<Instance__Output | undefined>,
+): Promise<Instance__Output | undefined> {
   for (let waitedMs = 0, pauseMs = 0; ; waitedMs += pauseMs) {
-    const { instance } = await calls.call<GetInstanceResponse__Output>(signal, ({ admin }, options, answer) =>
-      admin.getInstance(request, options, answer),
-    );
-    if (instance !== null && instance.ended_at > 0) return instance;
+    const instance = await read();
+    if (instance === undefined || instance.ended_at > 0) return instance;
     // So the end is noticed after a twentieth of the time at most.
     pauseMs = Math.min(Math.max(20, waitedMs / 20), longestPauseMs);
-    await calls.clock.sleep(pauseMs, signal);
+    await clock.sleep(pauseMs, signal);
   }
 }
 
-/** Cancels the job, whose end nobody waits for. */
-async function cancel(calls: OwnerCalls, id: string, group: string): Promise<void> {
-  const tooLong = new AbortController();
-  const timer = calls.clock.after(cancelWithinMs, () => tooLong.abort(new Error('the owner of the group is away')));
-  await calls
-    .call(tooLong.signal, ({ job }, options, answer) =>
-      job.cancelJob({ instance_id: id, node_group: group }, options, answer),
-    )
-    .catch((error: unknown) => {
-      if (toLtsError(error).reason !== 'INSTANCE_NOT_FOUND') throw error;
-    })
-    .finally(() => timer.cancel());
+/** Cancels the job and waits until it has stopped, so that the next run of the workflow does not overlap with it. */
+async function stop(calls: OwnerCalls, place: Place): Promise<void> {
+  const inTime = <T>(call: (signal: AbortSignal) => Promise<T>): Promise<T> => {
+    const tooLong = new AbortController();
+    const timer = calls.clock.after(ownerTimeoutMs, () => tooLong.abort(new Error('the owner of the group is away')));
+    return call(tooLong.signal).finally(() => timer.cancel());
+  };
+  await inTime((signal) =>
+    calls.call(signal, ({ job }, options, answer) => job.cancelJob(place, options, answer)),
+  ).catch(unlessNotFound);
+  await endOf(calls, undefined, () => inTime((signal) => find(calls, signal, place)));
 }

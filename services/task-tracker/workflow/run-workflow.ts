@@ -2,26 +2,27 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
+import type { RootRun } from '../../../shared/grpc/generated/lts/v1/RootRun.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import { begunStep, readSteps } from '../../../shared/workflow/changed-steps.js';
 import { type BegunStep, planSteps, type StepPlan } from '../../../shared/workflow/plan-steps.js';
-import { stepElsewhere } from '../../../shared/workflow/step-elsewhere.js';
+import { NewsWatch } from '../parts/news-watch.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import type { RunParts } from '../parts/run-parts.js';
 import type { RunnerContext } from '../run/runner.js';
 import { jobOfStep } from './step-job.js';
-import { runElsewhere } from './run-elsewhere.js';
-import { type EarlierStep, type TakenOver, takenOver } from './steps-again.js';
+import { runElsewhere, stepToPassOn } from './run-elsewhere.js';
+import { type EarlierStep, takenOver } from './steps-again.js';
 import { resultOf } from './workflow-result.js';
-
-/** Pauses between looks at all steps, in milliseconds. They only find what no report has brought. */
-const firstPauseMs = 1_000;
-const longestPauseMs = 60_000;
 
 /** What a workflow has beside the context of any runner. */
 export interface WorkflowContext extends RunnerContext {
   readonly parts: RunParts;
   readonly calls: OwnerCalls;
+  /** The outermost run, which may be this one. */
+  readonly root: RootRun;
+  /** The time at which this very run was first due, in milliseconds since 1970 UTC. */
+  readonly dueAt: number;
 }
 
 /**
@@ -35,81 +36,74 @@ export interface WorkflowContext extends RunnerContext {
  */
 export async function runWorkflow(context: WorkflowContext, job: Job__Output): Promise<unknown> {
   context.parts.needsNoSlot();
-  const elsewhere = stepElsewhere(job);
+  const elsewhere = await stepToPassOn(context, job);
   if (elsewhere !== undefined) return runElsewhere(context, job, elsewhere);
   const steps = new WorkflowSteps(context, job);
   try {
-    return resultOf(await steps.run(), job, steps.begun);
+    return resultOf(await steps.run(), job);
   } finally {
     steps.close();
   }
 }
 
 class WorkflowSteps {
-  readonly begun = new Map<string, BegunStep>();
+  readonly #begun = new Map<string, BegunStep>();
   readonly #context: WorkflowContext;
   readonly #job: Job__Output;
   /** By the run of a step: its name. */
   readonly #names = new Map<string, string>();
   /** Ends that have been reported, by the run of the step. The report can be quicker than the answer that names the run. */
   readonly #ends = new Map<string, BegunStep>();
-  readonly #unlisten: () => void;
+  readonly #watch: NewsWatch;
   /** What people have decided about steps. */
   #decided: Rerun;
   #isHeld = false;
   #mustLook: boolean;
-  #wake: () => void = () => undefined;
-  #isNews = false;
 
   constructor(context: WorkflowContext, job: Job__Output) {
     this.#context = context;
     this.#job = job;
     this.#decided = job.rerun ?? {};
     this.#mustLook = context.attempt > 1;
-    this.#unlisten = context.calls.news.listen(context.instanceId, (step) => {
-      if (step === undefined || step.instance_id === '') this.#mustLook = true;
+    this.#watch = new NewsWatch(context.calls, context, (step) => {
+      if (step === undefined) this.#mustLook = true;
       else this.#ends.set(step.instance_id, begunStep({ ...step, ended_at: 1 }));
-      this.#isNews = true;
-      this.#wake();
     });
   }
 
   close(): void {
-    this.#unlisten();
+    this.#watch.close();
   }
 
   /** Resolves with the last plan. Rejects with the reason of the signal, and with what keeps a step from being added. */
   async run(): Promise<StepPlan> {
     const workflow: Workflow = this.#job.workflow ?? {};
     const steps: readonly Step[] = workflow.steps ?? [];
-    const kept = takenOver(steps, await this.#earlierSteps(), this.#job.rerun?.from_steps ?? []);
-    for (let pauseMs = firstPauseMs; ;) {
+    const earlier = await this.#earlierSteps();
+    for (;;) {
       if (this.#mustLook) await this.#look();
       this.#takeEnds();
-      const plan = planSteps(workflow, this.begun, this.#decided);
-      const next = steps.filter(({ name = '' }) => plan.states.get(name) === 'READY' && !this.begun.has(name));
+      const plan = planSteps(workflow, this.#begun, this.#decided);
+      const next = steps.filter(({ name = '' }) => plan.states.get(name) === 'READY' && !this.#begun.has(name));
       const waitsForPerson = workflow.on_failure === 'FAILURE_ACTION_HOLD' && plan.failures.length > 0;
-      if (next.length > 0 && !this.#isHeld) await this.#begin(next, kept);
+      if (next.length > 0 && !this.#isHeld) await this.#begin(next, plan, earlier);
       else if (plan.over && !waitsForPerson) return plan;
-      else if (await this.#news(pauseMs)) pauseMs = firstPauseMs;
-      else {
-        pauseMs = Math.min(pauseMs * 2, longestPauseMs);
-        this.#mustLook = true;
-      }
+      else if (!(await this.#watch.next())) this.#mustLook = true;
     }
   }
 
-  async #begin(next: readonly Step[], kept: (name: string) => TakenOver): Promise<void> {
+  async #begin(next: readonly Step[], { ends }: StepPlan, earlier: ReadonlyMap<string, EarlierStep>): Promise<void> {
+    const { workflow, rerun, repeats } = this.#job;
+    const kept = takenOver(workflow?.steps ?? [], earlier, rerun?.from_steps ?? [], ends.keys());
     const ids = await this.#context.parts.addSteps(
       next.map((step) => {
         const { result, parts } = kept(step.name ?? '');
-        const job = jobOfStep(this.#job, step, this.begun);
-        return { job, repeats: result ? this.#job.repeats : '', repeatsParts: parts };
+        return { job: jobOfStep(this.#job, step, ends), repeats: result ? repeats : '', repeatsParts: parts };
       }),
     );
     for (const [name, id] of ids) {
       this.#names.set(id, name);
-      this.begun.set(name, { end: undefined, result: '' });
+      this.#begun.set(name, { end: undefined, result: '' });
     }
   }
 
@@ -117,10 +111,10 @@ class WorkflowSteps {
     for (const [id, end] of this.#ends) {
       const name = this.#names.get(id);
       if (name === undefined) continue;
-      this.begun.set(name, end);
+      this.#begun.set(name, end);
       this.#ends.delete(id);
     }
-    const done = [...this.begun.values()].filter(({ end }) => end !== undefined).length;
+    const done = [...this.#begun.values()].filter(({ end }) => end !== undefined).length;
     const all = this.#job.workflow?.steps.length ?? 1;
     const held = this.#isHeld ? '; held' : '';
     this.#context.progress(done / all, `${done} of ${all} steps have ended${held}`);
@@ -132,9 +126,9 @@ class WorkflowSteps {
     const { parts, begun, rerun, isHeld } = readSteps(await this.#partsOf(undefined), this.#job.rerun);
     this.#decided = rerun;
     this.#isHeld = isHeld;
-    this.begun.clear();
+    this.#begun.clear();
     this.#names.clear();
-    for (const [name, step] of begun) this.begun.set(name, step);
+    for (const [name, step] of begun) this.#begun.set(name, step);
     for (const [name, part] of parts) this.#names.set(part.instance_id, name);
   }
 
@@ -154,29 +148,5 @@ class WorkflowSteps {
     for await (const part of this.#context.parts.list([], instanceId === undefined ? {} : { instanceId }))
       parts.push(part);
     return parts;
-  }
-
-  /** Waits for a report. Resolves with false if none comes within the pause. */
-  #news(pauseMs: number): Promise<boolean> {
-    const { calls, signal } = this.#context;
-    return new Promise((resolve, reject) => {
-      const end = (): void => {
-        timer.cancel();
-        signal.removeEventListener('abort', abort);
-        this.#wake = () => undefined;
-        const isNews = this.#isNews;
-        this.#isNews = false;
-        resolve(isNews);
-      };
-      const abort = (): void => {
-        end();
-        reject(signal.reason as Error);
-      };
-      const timer = calls.clock.after(pauseMs, end);
-      this.#wake = end;
-      if (signal.aborted) reject(signal.reason as Error);
-      signal.addEventListener('abort', abort);
-      if (this.#isNews) end();
-    });
   }
 }

@@ -8,26 +8,30 @@ export interface EarlierStep extends BegunStep {
 }
 
 /** What a step takes over from an earlier run: nothing, its result, or the results of its own parts. */
-export type TakenOver = { result: boolean; parts: string };
+type TakenOver = { result: boolean; parts: string };
 
 const nothing: TakenOver = { result: false, parts: '' };
 
 /**
  * Decides what each step takes over. A step runs again if it failed or a person has named it, and so do all that come after
- * it. Of a step that failed by itself, only what failed in it runs again.
+ * a step that runs. Of a step that failed by itself, only what failed in it runs again.
+ *
+ * @param begun the steps that have begun in this run
  */
 export function takenOver(
   steps: readonly Step[],
   earlier: ReadonlyMap<string, EarlierStep>,
   fromSteps: readonly string[],
+  begun: Iterable<string>,
 ): (name: string) => TakenOver {
-  const whole = withFollowers(steps, fromSteps);
+  if (earlier.size === 0) return () => nothing;
   const failed = [...earlier].filter(([, { end }]) => end !== 'SUCCEEDED').map(([name]) => name);
-  const again = withFollowers(steps, [...fromSteps, ...failed]);
+  const again = withFollowers(steps, [...fromSteps, ...failed, ...[...begun].filter((name) => !earlier.has(name))]);
+  const followers = steps.filter(({ after = [] }) => after.some(({ step = '' }) => again.has(step)));
+  const whole = new Set([...fromSteps, ...followers.map(({ name }) => name)]);
   return (name) => {
     const before = earlier.get(name);
     if (before === undefined || whole.has(name)) return nothing;
-    if (!again.has(name)) return { result: true, parts: before.id };
-    return before.end === 'SUCCEEDED' ? nothing : { result: false, parts: before.id };
+    return { result: before.end === 'SUCCEEDED', parts: before.id };
   };
 }

@@ -182,12 +182,14 @@ function finish(tables: Tables, t: Finish): FinishOutcome {
   if (row === undefined || !runs(row) || row.attempts !== t.attempt) return { kind: 'finish', applied: false };
   // An instance that is being cancelled does not run again. Its owner decides again.
   if ('dueAt' in t.next && row.state === 'CANCELLING') return { kind: 'finish', applied: false };
-  if ('dueAt' in t.next && row.last) return { kind: 'finish', applied: false, scheduleStopped: true };
+  if ('dueAt' in t.next && row.last && !(t.next.despiteSuspension && tables.schedules.has(taskKey(row))))
+    return { kind: 'finish', applied: false, scheduleStopped: true };
   const { outcome, message, truncated, startedAt } = t.end;
   row.records.push({ ...attemptOf(row), startedAt, endedAt: t.at, outcome, message, truncated });
   row.message = message;
   if ('dueAt' in t.next) {
-    Object.assign(row, t.next);
+    const { dueAt, retryTimes, lostTimes } = t.next;
+    Object.assign(row, { dueAt, retryTimes, lostTimes });
     if (enqueue(row, t.at) === 'waiting') return { kind: 'finish', applied: true, waitingUntil: row.dueAt };
     return { kind: 'finish', applied: true, ready: newlyReady(row) };
   }

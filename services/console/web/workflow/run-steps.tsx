@@ -1,6 +1,8 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
+import { onlyStepElsewhere } from '../../../../shared/workflow/step-elsewhere.js';
 import { Action, textOf } from '../parts/dialog.js';
 import { Icon } from '../parts/icon.js';
 import { Loaded } from '../parts/loaded.js';
@@ -9,7 +11,7 @@ import { isLive } from '../parts/run-table.js';
 import { badStates, stateOf, StateMark } from '../parts/state.js';
 import { Block } from '../parts/text.js';
 import { addressOf, runAddress } from '../state/address.js';
-import type { Job, Run } from '../state/calls.js';
+import type { Run } from '../state/calls.js';
 import { useWatch, type Watched } from '../state/live.js';
 import { t } from '../texts/texts.js';
 import { askAbout, changeWorkflow, methodFor, type StepChoice } from './ask-about.js';
@@ -22,32 +24,24 @@ const mostPages = 4;
 /** Further failures are in the drawing. */
 const mostFailures = 5;
 
-/** The only step of a job that passes it on to another group. */
-function stepElsewhere({ workflow, node_group: group }: Job): { name: string; group: string } | undefined {
-  const [step, more] = workflow?.steps ?? [];
-  const other = step?.job?.node_group ?? group;
-  return more !== undefined || other === group ? undefined : { name: step?.name ?? '', group: other ?? '' };
-}
-
 /** Watches what is known of the steps. */
 function useKnownSteps(run: Run): { watched: Watched<unknown>; known: KnownSteps; isWhole: boolean } {
   const id = run.instance_id ?? '';
-  const elsewhere = stepElsewhere(run.job ?? {});
-  const request =
-    elsewhere === undefined
-      ? { parent: id, page_size: 1_000 }
-      : { node_group: elsewhere.group, task_id: `${run.parent ?? id}/${elsewhere.name}`, page_size: 1 };
+  const request = { parent: id, page_size: 1_000 };
   const first = useWatch('AdminService/ListInstances', request);
-  const found = [...(first.data?.instances ?? [])];
-  let next = elsewhere === undefined ? first.data?.next_page_token : undefined;
+  const parts = [...(first.data?.instances ?? [])];
+  let next = first.data?.next_page_token;
   for (let page = 1; page < mostPages; page++) {
     const further = useWatch('AdminService/ListInstances', next ? { ...request, page_token: next } : undefined);
-    found.push(...(further.data?.instances ?? []));
+    parts.push(...(further.data?.instances ?? []));
     next = next && further.data?.next_page_token;
   }
-  const parts = found.map((part) =>
-    elsewhere === undefined ? part : { ...part, job: { ...part.job, task_id: elsewhere.name } },
-  );
+  // A proxy has no parts. Its step is a job of another group.
+  const step = first.data && parts.length === 0 ? onlyStepElsewhere((run.job ?? {}) as Job) : undefined;
+  const name = step?.name ?? '';
+  const there = { node_group: step?.job?.node_group ?? '', task_id: `${run.parent ?? id}/${name}`, page_size: 1 };
+  for (const job of useWatch('AdminService/ListInstances', step && there).data?.instances ?? [])
+    parts.push({ ...job, job: { ...job.job, task_id: name } });
   return { watched: first, known: knownSteps(parts, run.job?.rerun), isWhole: !next };
 }
 
@@ -160,11 +154,12 @@ function Tally({ run, known: { runs, isHeld } }: { run: Run; known: KnownSteps }
 }
 
 function Failure({ seen, run, decide }: DecideProps & { seen: SeenStep }): JSX.Element {
-  const { name, run: failed = {} } = seen;
+  const { name, error = '', run: failed = { state: 'INSTANCE_STATE_FAILED', message: error } } = seen;
   return (
     <section class="failed-step result bad">
       <h2>
-        <StateMark run={failed} /> <a href={runAddress(failed.instance_id ?? '')}>{name}</a>
+        <StateMark run={failed} />{' '}
+        {failed.instance_id === undefined ? name : <a href={runAddress(failed.instance_id)}>{name}</a>}
       </h2>
       {(failed.message ?? '') !== '' && <Block text={failed.message ?? ''} />}
       {decide && (

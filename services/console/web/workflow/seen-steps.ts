@@ -20,6 +20,8 @@ export interface SeenStep {
   state?: StepState;
   /** The run of its job, once that has begun. */
   run?: Run;
+  /** The error of a step that has failed without a job. */
+  error?: string;
 }
 
 /** The steps of a definition. Each comes after those that it follows, unless some follow each other in a circle. */
@@ -53,20 +55,18 @@ export function knownSteps(parts: readonly Run[], before: Rerun | undefined): Kn
   return { runs: new Map([...stored.parts].map(([name, { run }]) => [name, run])), begun, rerun, isHeld };
 }
 
-/**
- * The steps of a run with their states, and those whose failure fails it. Lists cut long results, so a condition on one can
- * seem unmet until its step begins.
- */
+/** The steps of a run with their states, and those whose failure fails it. */
 export function runningSteps(
   workflow: Workflow,
   { runs, begun, rerun }: KnownSteps,
   isLive: boolean,
 ): { steps: SeenStep[]; failed: SeenStep[] } {
-  const { states, failures } = planSteps(workflow, begun, rerun);
+  const { states, ends, failures } = planSteps(workflow, begun, rerun);
   const steps = definedSteps(workflow).map((seen): SeenStep => {
     const run = runs.get(seen.name);
     if (run !== undefined) return { ...seen, run, state: stateOf(run) };
     const planned = states.get(seen.name);
+    if (planned === 'FAILED') return { ...seen, state: planned, error: ends.get(seen.name)?.result ?? '' };
     if (planned === 'ASSUMED' || planned === 'SKIPPED') return { ...seen, state: planned };
     return { ...seen, state: isLive ? 'WAITING' : 'SKIPPED' };
   });

@@ -19,10 +19,11 @@ export function policyText(policy: RunPolicy): string {
 }
 
 function textOf(policy: RunPolicy): string {
-  const { placement, parent, step, followers, retry } = policy;
+  const { placement, parent, step, rootTime, followers, retry } = policy;
   if (
     placement === undefined &&
     parent === undefined &&
+    rootTime === undefined &&
     followers === undefined &&
     retry === undefined &&
     policy.maxRetryTimes === 0 &&
@@ -34,14 +35,20 @@ function textOf(policy: RunPolicy): string {
   const head = [policy.maxRetryTimes, policy.timeoutMs, policy.maxLost, policy.failOnLoss ? 1 : 0];
   const more: Further[] = [];
   if (parent !== undefined) more.push(step ? { parent, step } : { parent });
+  if (rootTime !== undefined) more.push({ rootTime });
   if (followers !== undefined) more.push({ followers });
   if (placement !== undefined) more.push(placement.binds ? placement.text : [placement.text]);
   if (more.length > 0) return JSON.stringify([...head, retry ?? null, ...more]);
   return JSON.stringify(retry === undefined ? head : [...head, retry]);
 }
 
-/** What few jobs have: the run to which a part belongs, followers, and a placement, as a list if it does not bind. */
-type Further = { parent: string; step?: true } | { followers: readonly string[] } | string | [string];
+/** What few jobs have: the run to which a part belongs and its time, followers, and a placement, as a list if it does not bind. */
+type Further =
+  | { parent: string; step?: true }
+  | { rootTime: number }
+  | { followers: readonly string[] }
+  | string
+  | [string];
 
 type StoredPolicy = [
   maxRetryTimes: number,
@@ -74,7 +81,7 @@ export function policyOf(text: string | null): RunPolicy {
   return policy;
 }
 
-function furtherOf(stored: Further): Pick<RunPolicy, 'parent' | 'step' | 'followers' | 'placement'> {
+function furtherOf(stored: Further): Pick<RunPolicy, 'parent' | 'step' | 'rootTime' | 'followers' | 'placement'> {
   if (typeof stored === 'object' && !Array.isArray(stored)) return stored;
   return { placement: ruleOf(typeof stored === 'string' ? stored : stored[0]) };
 }

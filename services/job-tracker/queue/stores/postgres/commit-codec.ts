@@ -206,7 +206,7 @@ export class BatchPacker {
     const { outcome, truncated, startedAt, message } = t.end;
     this.#ends.push(ord, t.partition, t.seq, t.attempt, outcomeCodes[outcome], truncated ? 1 : 0, startedAt, t.at);
     if ('state' in t.next) this.#ends.push(stateCodes[t.next.state], 0, 0, 0);
-    else this.#ends.push(0, t.next.dueAt, t.next.retryTimes, t.next.lostTimes);
+    else this.#ends.push(t.next.despiteSuspension ? -1 : 0, t.next.dueAt, t.next.retryTimes, t.next.lostTimes);
     this.#messages.add(message);
     if (message !== '') this.#hasMessages = true;
     this.#round.ends++;

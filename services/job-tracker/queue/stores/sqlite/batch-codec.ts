@@ -86,7 +86,7 @@ export class BatchPacker {
           t.at,
         );
         if ('state' in t.next) this.numbers.push(stateCodes[t.next.state]);
-        else this.numbers.push(0, t.next.dueAt, t.next.retryTimes, t.next.lostTimes);
+        else this.numbers.push(t.next.despiteSuspension ? -1 : 0, t.next.dueAt, t.next.retryTimes, t.next.lostTimes);
         break;
       case 'reassign':
         this.numbers.push(t.seq, t.attempt, ...this.#worker(t.worker), t.at);
@@ -322,8 +322,13 @@ export class BatchReader {
       at,
       end: { outcome: outcomeOf(outcome) ?? 'EXCEPTION', message: this.text(), truncated: truncated === 1, startedAt },
       next:
-        state === 0
-          ? { dueAt: this.number(), retryTimes: this.number(), lostTimes: this.number() }
+        state <= 0
+          ? {
+              dueAt: this.number(),
+              retryTimes: this.number(),
+              lostTimes: this.number(),
+              ...(state < 0 && { despiteSuspension: true }),
+            }
           : { state: finalStateOf(state) },
     };
   }

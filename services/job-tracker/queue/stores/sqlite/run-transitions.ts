@@ -11,6 +11,8 @@ import {
   type Start,
   type StartOutcome,
 } from '../../queue-store.js';
+import { isByHand, isRunKey, taskIdOf } from '../../task-key.js';
+import type { NextAttempt } from '../../transitions.js';
 import { outcomeCodes, stateCodes } from '../codes.js';
 import { noteEnd } from './ended-row.js';
 import type { Facts } from './facts-cache.js';
@@ -101,12 +103,14 @@ export function oweResult(w: WriterState, seq: number, facts: Facts, owed: numbe
   return w.names.clientName(facts.clientId);
 }
 
-function runAgain(
-  w: WriterState,
-  t: Finish,
-  facts: Facts,
-  next: { dueAt: number; retryTimes: number; lostTimes: number },
-): FinishOutcome {
+/** Whether the instance is a run for a scheduled time of a suspended schedule. */
+function isSuspended(w: WriterState, { groupId, taskId: key }: Facts): boolean {
+  return isRunKey(key) && !isByHand(key) && w.schedules.byTask.get(groupId, taskIdOf(key))?.active === 0;
+}
+
+function runAgain(w: WriterState, t: Finish, facts: Facts, next: NextAttempt): FinishOutcome {
+  // The mark of a suspension is in the row of an attempt, so one that began despite it has none yet.
+  if (isSuspended(w, facts)) w.schedules[next.despiteSuspension ? 'unmarkLast' : 'markLast'].run(t.seq);
   const { outcome, message, startedAt, truncated } = t.end;
   const ended = w.sql.endAttempt.run(
     startedAt,

@@ -22,7 +22,8 @@
 --   admits  13: ord, group, client, type, policy, priority, due_at, created_at, flags, job at, job length, fence, worker
 --               flags: 1 the client made the id, 4 replaces, 8 was kept in a FailStore. fence -1: not handed out
 --   hands    8: ord, part, seq, attempt, fence, worker, at, flags (1 wants the job, 2 reassign)
---   ends    12: ord, part, seq, attempt, outcome, truncated, started_at, at, state (0: continues), due_at, retry_times, lost_times
+--   ends    12: ord, part, seq, attempt, outcome, truncated, started_at, at, state, due_at, retry_times, lost_times
+--               state 0: the instance continues, -1: also if its schedule is suspended
 --   alone    6: ord, kind, part, group, a, b; with two texts each
 -- ord is the place in the batch, from 1. group, client, type, policy and worker are places in arrays of names; 0 means none.
 --

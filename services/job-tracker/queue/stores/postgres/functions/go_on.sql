@@ -1,5 +1,5 @@
 -- Ends attempts whose instance continues: it waits for its retry, or is ready at once. An instance that is being
--- cancelled does not continue, nor does a run whose schedule was deleted or suspended.
+-- cancelled does not continue, nor does a run whose schedule was deleted, or suspended unless its end says so.
 CREATE OR REPLACE FUNCTION lts.go_on(p_rows int[], p_ends bigint[], p_messages text[]) RETURNS SETOF lts.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_ords bigint[];
@@ -9,13 +9,17 @@ DECLARE
   v_over bigint[];
 BEGIN
   WITH found AS (
-    SELECT k, (k - 1) * 12 AS o, l.ctid AS at, l.is_last FROM unnest(p_rows) k,
-      LATERAL (SELECT ctid, part, state, attempts, is_last FROM lts.live WHERE seq = p_ends[(k - 1) * 12 + 3] OFFSET 0) l
-    WHERE p_ends[(k - 1) * 12 + 9] = 0 AND l.state = 3 AND l.attempts = p_ends[(k - 1) * 12 + 4] AND l.part = p_ends[(k - 1) * 12 + 2]
+    SELECT k, (k - 1) * 12 AS o, l.ctid AS at,
+      CASE WHEN l.is_last AND p_ends[(k - 1) * 12 + 9] < 0
+        THEN NOT EXISTS (SELECT FROM lts.schedule s WHERE s.group_id = l.group_id AND s.task_id = split_part(substr(l.task_id, 2), '#', 1) OFFSET 0)
+        ELSE l.is_last IS TRUE END AS is_last
+    FROM unnest(p_rows) k,
+      LATERAL (SELECT ctid, part, state, attempts, is_last, group_id, task_id FROM lts.live WHERE seq = p_ends[(k - 1) * 12 + 3] OFFSET 0) l
+    WHERE p_ends[(k - 1) * 12 + 9] <= 0 AND l.state = 3 AND l.attempts = p_ends[(k - 1) * 12 + 4] AND l.part = p_ends[(k - 1) * 12 + 2]
   ), moved AS (
     UPDATE lts.live l SET due_at = p_ends[o + 10], retry_times = p_ends[o + 11], lost_times = p_ends[o + 12],
       state = CASE WHEN p_ends[o + 10] <= p_ends[o + 8] THEN 2 ELSE 1 END
-    FROM found f WHERE l.ctid = f.at AND f.is_last IS NULL
+    FROM found f WHERE l.ctid = f.at AND NOT f.is_last
     RETURNING f.k, f.o, l.seq, l.id, l.due_at, l.state, l.attempts, l.worker_id, l.fence, l.assigned_at
   ), kept AS (
     INSERT INTO lts.attempt (id, attempt, outcome, truncated, worker_id, fence, assigned_at, started_at, ended_at, message)

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { capText, cutMark } from './text.js';
+import { capResult, capText } from './cap-text.js';
+import { cutMark, isTruncated, truncationOf } from './truncated.js';
 
 describe('capText', () => {
   it('leaves a text that fits as it is', () => {
@@ -15,6 +16,13 @@ describe('capText', () => {
       expect(text.endsWith(cutMark)).toBe(true);
       expect(text.slice(0, -cutMark.length).replaceAll(character, '')).toBe('');
     }
+  });
+
+  it('names the size of a truncated result, which stays as it is when it is passed on', () => {
+    const { text } = capResult('€'.repeat(30_000));
+    expect([isTruncated(text), truncationOf(text)]).toEqual([true, 'has 90000 bytes and was truncated at 64 KiB']);
+    expect(capResult(text).text).toBe(text);
+    expect(truncationOf(capText('x'.repeat(70_000)).text)).toBe('was truncated at 64 KiB');
   });
 
   it('replaces NUL and lone surrogates', () => {

@@ -1,8 +1,7 @@
+import { cutMark, isTruncated, sizedMark } from './truncated.js';
+
 /** Longest message of a result and longest log line, in bytes of UTF-8. */
 export const maxTextBytes = 64 * 1024;
-
-/** What a cut text ends in. */
-export const cutMark = '… [truncated]';
 
 /** A text that the contract takes. */
 export interface CappedText {
@@ -17,14 +16,20 @@ const suspicious = /[\0\ud800-\udfff]/;
 const bad = /\0|[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]/g;
 
 /** Removes what the contract refuses and cuts the text to this number of bytes. */
-export function capText(raw: string, maxBytes: number = maxTextBytes): CappedText {
+export function capText(raw: string, maxBytes: number = maxTextBytes, mark: string = cutMark): CappedText {
   const text = suspicious.test(raw) ? raw.replace(bad, '\ufffd') : raw;
   // A character of a string is at most three bytes.
-  if (text.length * 3 <= maxBytes || Buffer.byteLength(text) <= maxBytes) return { text, truncated: false };
-  const room = maxBytes - Buffer.byteLength(cutMark);
+  if (text.length * 3 <= maxBytes || Buffer.byteLength(text) <= maxBytes) return { text, truncated: isTruncated(text) };
+  const room = maxBytes - Buffer.byteLength(mark);
   const bytes = Buffer.from(text.slice(0, room));
   let end = Math.min(room, bytes.length);
   // Moves back to the start of a character: continuation bytes begin with the bits 10.
   while (end > 0 && ((bytes[end] ?? 0) & 0xc0) === 0x80) end--;
-  return { text: bytes.toString('utf8', 0, end) + cutMark, truncated: true };
+  return { text: bytes.toString('utf8', 0, end) + mark, truncated: true };
+}
+
+/** Caps the result or error of an attempt. A truncated one names its size. */
+export function capResult(raw: string): CappedText {
+  const capped = capText(raw);
+  return capped.truncated && !isTruncated(raw) ? capText(raw, maxTextBytes, sizedMark(Buffer.byteLength(raw))) : capped;
 }

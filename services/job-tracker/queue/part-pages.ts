@@ -1,0 +1,20 @@
+import type { InstanceState } from './instance-state.js';
+import { partIds } from './part-id.js';
+import type { IdPage, InstanceRow, StatusStore } from './status-store.js';
+import { partsTask } from './task-key.js';
+
+/** Reads the parts of a run that are in these states, or all. A page without rows may have a next one. */
+export async function* partPages(
+  store: Pick<StatusStore, 'listByIds'>,
+  { id, nodeGroup }: Pick<InstanceRow, 'id' | 'nodeGroup'>,
+  states: readonly InstanceState[] = [],
+  limit = 1_000,
+): AsyncIterable<InstanceRow[]> {
+  const filter = { nodeGroup, taskId: partsTask(id), states, limit };
+  const { from, before } = partIds(id);
+  for (let end: string | undefined = before; end !== undefined;) {
+    const { rows, nextBefore }: IdPage = await store.listByIds(filter, { from, before: end });
+    yield rows;
+    end = nextBefore;
+  }
+}

@@ -1,0 +1,28 @@
+/** Counts the parts of each run that are on workers. */
+export class RunningParts {
+  readonly #counts = new Map<string, number>();
+  readonly #waiting = new Map<string, (() => void)[]>();
+
+  has(runId: string): boolean {
+    return this.#counts.size > 0 && this.#counts.has(runId);
+  }
+
+  add(runId: string | undefined): void {
+    if (runId !== undefined) this.#counts.set(runId, (this.#counts.get(runId) ?? 0) + 1);
+  }
+
+  remove(runId: string | undefined): void {
+    if (runId === undefined) return;
+    const count = (this.#counts.get(runId) ?? 0) - 1;
+    if (count > 0) return void this.#counts.set(runId, count);
+    this.#counts.delete(runId);
+    for (const resolve of this.#waiting.get(runId) ?? []) resolve();
+    this.#waiting.delete(runId);
+  }
+
+  /** Resolves when no part of the run is on a worker, or its partition is not owned any more. */
+  stopped(runId: string): Promise<void> {
+    if (!this.has(runId)) return Promise.resolve();
+    return new Promise((resolve) => this.#waiting.set(runId, [...(this.#waiting.get(runId) ?? []), resolve]));
+  }
+}

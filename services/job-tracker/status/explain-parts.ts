@@ -1,0 +1,32 @@
+import type { ExplainInstanceResponse } from '../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
+import type { WaitCause } from '../../../shared/grpc/generated/lts/v1/WaitCause.js';
+import type { InstanceRow, StatusStore } from '../queue/status-store.js';
+import { partKey } from '../queue/task-key.js';
+
+/** Live parts that one explanation looks at: as many as a job has shards. */
+const maxParts = 1_000;
+
+/**
+ * Why the parts of a run do not run or do not stop. The first part of each state stands for the others.
+ *
+ * @param noun the word for a part of this run
+ * @param explainPart explains one part
+ */
+export async function explainParts(
+  store: Pick<StatusStore, 'listLive'>,
+  { id, nodeGroup }: InstanceRow,
+  noun: 'shard' | 'part',
+  explainPart: (id: string) => Promise<ExplainInstanceResponse>,
+): Promise<WaitCause[]> {
+  const { rows } = await store.listLive(nodeGroup, partKey(id, ''), maxParts);
+  const live = rows.filter(({ parent }) => parent === id).toSorted((a, b) => a.seq - b.seq);
+  const causes: WaitCause[] = [];
+  for (const state of ['READY', 'WAITING', 'CANCELLING'] as const) {
+    const [first, ...others] = live.filter((part) => part.state === state);
+    if (first === undefined) continue;
+    const more = others.length === 0 ? '' : ` and ${live.length === maxParts ? 'at least ' : ''}${others.length} more`;
+    const { causes: own = [] } = await explainPart(first.id);
+    causes.push(...own.map((each) => ({ ...each, message: `${noun} ${first.taskId}${more}: ${each.message}` })));
+  }
+  return causes;
+}

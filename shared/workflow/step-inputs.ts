@@ -1,0 +1,36 @@
+import type { Step } from '../grpc/generated/lts/v1/Step.js';
+import { isTruncated, truncationOf } from '../text/truncated.js';
+import type { BegunStep } from './plan-steps.js';
+
+/** Maximum size of the results that one step gets. */
+export const maxInputBytes = 1024 * 1024;
+
+const advice = 'store large results elsewhere, and return where they are';
+
+/** Results of the steps before one, as far as they have ended. */
+export function inputsOf({ after = [] }: Step, begun: ReadonlyMap<string, BegunStep>): Record<string, string> {
+  return Object.fromEntries(
+    after.flatMap(({ step: before = '' }) => {
+      const known = begun.get(before);
+      return known?.end === undefined ? [] : [[before, known.result]];
+    }),
+  );
+}
+
+/** The error of a step that cannot get its inputs. Undefined if it can. */
+export function inputError(step: Step, begun: ReadonlyMap<string, BegunStep>): string | undefined {
+  const { input = '' } = step;
+  const payload = begun.get(input)?.result ?? '';
+  if (isTruncated(payload)) return truncatedError('its input', input, payload);
+  const results = Object.values(inputsOf(step, begun));
+  // A character of a string has at most three bytes.
+  if (results.reduce((sum, { length }) => sum + 3 * length, 0) <= maxInputBytes) return undefined;
+  const bytes = new TextEncoder().encode(results.join('')).length;
+  if (bytes <= maxInputBytes) return undefined;
+  return `the results of the ${results.length} steps before it have ${bytes} bytes, at most 1 MiB is allowed; ${advice}`;
+}
+
+/** The error of a step that needs all of a truncated result. */
+export function truncatedError(user: string, step: string, result: string): string {
+  return `${user} needs the result of ${step}, which ${truncationOf(result)}; ${advice}`;
+}
