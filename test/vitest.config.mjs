@@ -66,7 +66,7 @@ export default defineConfig({
       suite('conformance', ['test/{conformance,upgrade}/**/*.test.js']),
       suite('simulation', ['test/simulation/**/*.test.js']),
       suite('interop', ['test/{interop,deploy,console}/**/*.test.js']),
-      suite('cluster', ['test/cluster/*.test.js']),
+      suite('cluster', ['test/{cluster,kinds}/*.test.js']),
       // Only with `npm run test:long`.
       suite('long', ['test/**/*.long.test.js', ...growing.map((name) => `test/${name}.test.js`)], {
         exclude: [],

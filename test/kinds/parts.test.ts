@@ -1,0 +1,116 @@
+// System parts: none.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { eventually } from '../kit/eventually.js';
+import { storesFor } from '../kit/sized.js';
+import { stateOf, Suite } from './suite.js';
+
+describe.each(storesFor('sqlite'))('on %s,', (store) => {
+  const suite = new Suite();
+  const { witness } = suite;
+  beforeAll(() => suite.start(store));
+  afterAll(() => suite.stop());
+
+  /** Lets the first visit of a unit fail. */
+  const failsOnce = (task: string, unit: string): void =>
+    witness.on(task, (visit) =>
+      visit.unit === unit && witness.units(task, 'failed').length === 0 ? visit.fail() : visit.succeed(),
+    );
+
+  describe('`before` of a job with shards does not run again', () => {
+    const framed = { type: 'framed', sharding: { count: 2 } };
+
+    it('at a retry after `after` has thrown', async () => {
+      failsOnce('retry', 'after');
+      const run = await suite.run('retry', { ...framed, max_retry_times: 1, retry_policy: { delay: 1 } });
+      expect([stateOf(run), witness.units('retry')]).toEqual(['SUCCEEDED', ['0', '1', 'after', 'after', 'before']]);
+    });
+
+    it('when only what failed runs again', async () => {
+      failsOnce('again', 'after');
+      const run = await suite.retryFailed(await suite.run('again', framed));
+      expect([stateOf(run), witness.units('again')]).toEqual(['SUCCEEDED', ['0', '1', 'after', 'after', 'before']]);
+    });
+
+    it('after a restart of its worker', async () => {
+      await suite.startWorker('r1', { nodeGroup: 'restart' });
+      witness.on('restart', (visit) => visit.unit === '1' || visit.succeed());
+      const id = await suite.submit('restart', { ...framed, node_group: 'restart' });
+      await eventually(() => witness.units('restart').includes('1'));
+      await suite.stopWorkers('r1');
+      witness.on('restart');
+      await suite.startWorker('r1', { nodeGroup: 'restart' });
+      expect(await suite.ended(id)).toMatchObject({ state: 'INSTANCE_STATE_SUCCEEDED', attempt: 2 });
+      expect(witness.units('restart').filter((unit) => unit === 'before')).toHaveLength(1);
+    });
+  });
+
+  describe('a broadcast', () => {
+    const broadcast = { type: 'work', sharding: { broadcast: true } };
+
+    it('that runs again fails while the worker of its failed shard is away, and needs no other', async () => {
+      const node_group = 'machines';
+      for (const nodeId of ['b1', 'b2']) await suite.startWorker(nodeId, { nodeGroup: node_group });
+      failsOnce('machines', '1');
+      let run = await suite.run('machines', { ...broadcast, node_group });
+      await suite.stopWorkers('b2');
+      for (let tries = 0; tries < 2; tries++) {
+        run = await suite.retryFailed(run);
+        expect([stateOf(run), run.message]).toEqual([
+          'FAILED',
+          expect.stringMatching(/^1 of 2 shards failed\n1 \(b2\): not run, because the worker is away/),
+        ]);
+      }
+      await suite.stopWorkers('b1');
+      await suite.startWorker('b2', { nodeGroup: node_group });
+      expect(await suite.retryFailed(run)).toMatchObject({ message: '2 of 2 shards succeeded' });
+      expect(witness.units('machines')).toEqual(['0', '1', '1']);
+    });
+
+    it('fails for a named worker that is away', async () => {
+      const run = await suite.run('named', { ...broadcast, placement: { nodes: ['w1', 'w9'], only_nodes: true } });
+      expect([stateOf(run), run.message]).toEqual([
+        'FAILED',
+        expect.stringMatching(/^1 of 2 shards failed\n1 \(w9\): not run/),
+      ]);
+    });
+  });
+
+  it('a run says why its shards do not begin', async () => {
+    await suite.startWorker('s1', { nodeGroup: 'small', workThreads: 4 });
+    witness.on('full', () => undefined);
+    const id = await suite.submit('full', { type: 'work', node_group: 'small', sharding: { count: 6 } });
+    await eventually(() => witness.visits('full').length === 4);
+    expect(await suite.lts('job', 'explain', id)).toMatch(/shard 4 and 1 more: s1 has no free slot/);
+  });
+
+  it('a run waits for parts that it adds after a wait, and fails with them', async () => {
+    failsOnce('twice', 'second');
+    expect(await suite.run('twice', { type: 'map-twice' })).toMatchObject({
+      state: 'INSTANCE_STATE_FAILED',
+      message: '1 part did not succeed',
+    });
+    // The runner has seen this failure, and has gone on.
+    failsOnce('seen', 'first');
+    expect([stateOf(await suite.run('seen', { type: 'map-twice' })), witness.units('seen')]).toEqual([
+      'SUCCEEDED',
+      ['first', 'second'],
+    ]);
+  });
+
+  it('the failed part of a part runs again with its run', async () => {
+    failsOnce('deep', 'b');
+    const run = await suite.retryFailed(await suite.run('deep', { type: 'map-deep' }));
+    expect([stateOf(run), witness.units('deep')]).toEqual(['SUCCEEDED', ['a', 'b', 'b']]);
+  });
+
+  it.each([
+    ['numbers', Array.from({ length: 260 }, () => null)],
+    [
+      'names',
+      Array.from({ length: 260 }, (_, i) => (i % 3 === 0 ? null : i % 3 === 1 ? `city-${i}` : String(1_000 - i))),
+    ],
+  ])('results come in the order of adding: parts with %s', async (task, names) => {
+    const { message } = await suite.run(task, { type: 'map-names', payload: JSON.stringify(names) });
+    expect(message.split(',')).toEqual(names.map((name, i) => name ?? String(i + 1)));
+  });
+});
