@@ -7,44 +7,60 @@ const recordBytes = 200;
 /** Reads the page of results at a token. The pages and their results come newest first; the last has no next token. */
 export type ReadPage = (token: string) => Promise<{ results: PartResult[]; next: string }>;
 
-interface Page {
+/** The results after a token, down to one part or to the end. */
+interface Segment {
   token: string;
-  count: number;
-  kept: PartResult[] | undefined;
+  lastId: string | undefined;
+  kept?: PartResult[] | undefined;
 }
 
-/** Turns a list of results round. Pages that do not fit into memory are read twice. */
-export async function* oldestFirst(read: ReadPage, keptBytes: number = maxKeptBytes): AsyncIterable<PartResult> {
-  const pages: Page[] = [];
+/**
+ * Turns a list of results round. Down to the newest cursor it is read to find its pages, and those that do not fit into
+ * memory are read twice.
+ *
+ * @param cursors ids of parts, oldest first, that are tokens of the list too. Each is about a page from the next
+ */
+export async function* oldestFirst(
+  read: ReadPage,
+  cursors: readonly string[],
+  keptBytes: number = maxKeptBytes,
+): AsyncIterable<PartResult> {
+  const segments: Segment[] = [];
   let room = keptBytes;
-  let token = '';
-  do {
-    const { results, next } = await read(token);
+  for await (const { token, results } of pagesOf({ token: '', lastId: cursors.at(-1) }, read)) {
     room -= results.reduce((sum, { name, result }) => sum + recordBytes + name.length + result.length, 0);
     // The first page has no token that would hold its place against new parts.
-    pages.push({ token, count: results.length, kept: room >= 0 || token === '' ? results : undefined });
-    token = next;
-  } while (token !== '');
-  const nextPage = (): Promise<PartResult[]> | undefined => {
-    const page = pages.pop();
-    return page && resultsOf(page, read);
+    const kept = room >= 0 || token === '' ? results : undefined;
+    if (results.length > 0) segments.push({ token, lastId: results.at(-1)?.instanceId, kept });
+  }
+  for (const [at, token] of [...cursors.entries()].toReversed()) segments.push({ token, lastId: cursors[at - 1] });
+  const nextSegment = (): Promise<PartResult[]> | undefined => {
+    const segment = segments.pop();
+    return segment && resultsOf(segment, read);
   };
-  for (let asked = nextPage(); asked !== undefined;) {
+  for (let asked = nextSegment(); asked !== undefined;) {
     const results = await asked;
-    // The next page comes while the caller works on this one.
-    asked = nextPage();
+    // The next segment comes while the caller works on this one.
+    asked = nextSegment();
     asked?.catch(() => undefined);
     yield* results.toReversed();
   }
 }
 
-/** A page that is read again may end earlier or later than the first time. */
-async function resultsOf({ token, count, kept }: Page, read: ReadPage): Promise<PartResult[]> {
-  const found = kept ?? [];
-  for (let at = token; found.length < count && at !== '';) {
-    const { results, next } = await read(at);
-    found.push(...results);
-    at = next;
+async function resultsOf(segment: Segment, read: ReadPage): Promise<PartResult[]> {
+  if (segment.kept !== undefined) return segment.kept;
+  const all: PartResult[] = [];
+  for await (const { results } of pagesOf(segment, read)) all.push(...results);
+  return all;
+}
+
+/** The pages of a segment. One that is read again may end earlier or later than the first time. */
+async function* pagesOf(segment: Segment, read: ReadPage): AsyncIterable<{ token: string; results: PartResult[] }> {
+  for (let { token } = segment; ;) {
+    const { results, next } = await read(token);
+    const end = results.findIndex(({ instanceId }) => instanceId === segment.lastId);
+    yield { token, results: end < 0 ? results : results.slice(0, end + 1) };
+    if (end >= 0 || next === '') return;
+    token = next;
   }
-  return found.slice(0, count);
 }

@@ -13,7 +13,7 @@ import { Outcome } from '../run/outcome.js';
 import type { EndedParts, NewPart, PartResult } from '../run/runner.js';
 import type { ShardWorker } from './balance-shards.js';
 import { NewsWatch } from './news-watch.js';
-import { oldestFirst } from './oldest-first.js';
+import { oldestFirst, type ReadPage } from './oldest-first.js';
 import type { OwnerCalls } from './owner-calls.js';
 import { type Part, sendParts } from './send-parts.js';
 
@@ -89,6 +89,8 @@ export class RunParts {
   #waited = { adds: 0, failures: 0 };
   /** Whether a part has a name of the user, which says nothing about its order. */
   #hasNames = false;
+  /** Ids of the parts 100, 200 and so on, from which results are listed. */
+  readonly #cursors: string[] = [];
   /** The bytes of the fields that make a job a part. Appended, they are the quickest way to set them. */
   #parent: Buffer | undefined;
 
@@ -99,7 +101,11 @@ export class RunParts {
 
   add(parts: Iterable<NewPart> | AsyncIterable<NewPart>): Promise<number> {
     this.#adds++;
-    const adding: Promise<number> = this.#sendAll(parts, (part) => this.#partOf(part)).finally(() =>
+    const onStored = (name: string, id: string): void => {
+      const page = Number(name) / resultsPerPage;
+      if (!this.#hasNames && Number.isInteger(page) && page > 0) this.#cursors[page - 1] = id;
+    };
+    const adding: Promise<number> = this.#sendAll(parts, (part) => this.#partOf(part), onStored).finally(() =>
       this.#adding.delete(adding),
     );
     this.#adding.add(adding);
@@ -115,7 +121,7 @@ export class RunParts {
       const bytes = encodeJob({ ...checkJob(job), repeats: repeatsParts, parent, root_run: root });
       return { name: job.task_id ?? '', bytes };
     };
-    await this.#sendAll(steps, partOf, ids);
+    await this.#sendAll(steps, partOf, (name, id) => ids.set(name, id));
     return ids;
   }
 
@@ -127,7 +133,7 @@ export class RunParts {
   async #sendAll<T>(
     parts: Iterable<T> | AsyncIterable<T>,
     partOf: (part: T) => Part,
-    ids?: Map<string, string>,
+    onStored: (name: string, id: string) => void,
   ): Promise<number> {
     const { signal } = this.#owner;
     const { clock } = this.#calls;
@@ -140,7 +146,7 @@ export class RunParts {
       const sent = batch;
       [batch, bytes, sentAt] = [[], 0, clock.monotonic()];
       const call = sendParts(this.#calls, signal, sent).then((stored) =>
-        stored.forEach((id, i) => ids?.set(sent[i]?.name ?? '', id)),
+        stored.forEach((id, i) => onStored(sent[i]?.name ?? '', id)),
       );
       // It may reject before it is awaited.
       call.catch(() => undefined);
@@ -162,7 +168,7 @@ export class RunParts {
   }
 
   /** Waits until all parts have ended, also those that are still being added. */
-  async wait({ poll, counts = () => true }: WaitHooks = {}): Promise<EndedParts> {
+  async wait({ poll, counts }: WaitHooks = {}): Promise<EndedParts> {
     if (this.#owner.isPart)
       throw new LtsError('INVALID_ARGUMENT', 'a part cannot wait for parts; the run that it belongs to waits for all');
     this.needsNoSlot();
@@ -170,7 +176,7 @@ export class RunParts {
     await Promise.all(this.#adding);
     await this.#untilEnded(poll);
     let failures = 0;
-    for await (const part of this.list(failed)) if (counts(part)) failures++;
+    for await (const part of this.list(failed)) if (counts?.(part) ?? true) failures++;
     this.#waited = { adds, failures };
     return { failed: failures, results: () => this.#results(counts) };
   }
@@ -239,17 +245,20 @@ export class RunParts {
     return false;
   }
 
-  async *#results(counts: (part: Instance__Output) => boolean): AsyncIterable<PartResult> {
+  async *#results(counts: WaitHooks['counts']): AsyncIterable<PartResult> {
     const { nodeGroup, instanceId: parent } = this.#owner;
     const request: ListInstancesRequest = { node_group: nodeGroup, parent, page_size: resultsPerPage };
     // Numbers are in the order of adding, whichever was stored first. Other names, as of the parts of parts, are listed first.
     const [first] = (await this.#page({ ...request, page_size: 1 })).instances;
     request.by_arrival = this.#hasNames || !/^\d*$/.test(first?.job?.task_id ?? '');
-    let isWarned = false;
-    for await (const part of oldestFirst(async (token) => {
+    const read: ReadPage = async (token) => {
       const { instances, next_page_token: next } = await this.#page({ ...request, page_token: token });
-      return { results: instances.filter(counts).map(toResult), next };
-    })) {
+      return { results: instances.filter((part) => counts?.(part) ?? true).map(toResult), next };
+    };
+    // A part that does not count cannot mark the end of a page.
+    const cursors = request.by_arrival || counts !== undefined ? [] : this.#cursors.filter(Boolean);
+    let isWarned = false;
+    for await (const part of oldestFirst(read, cursors)) {
       if (part.truncated && !isWarned)
         this.#owner.warn(`the result of part ${part.name} ${truncationOf(part.result)}; see its member truncated`);
       isWarned ||= part.truncated;
