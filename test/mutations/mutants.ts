@@ -205,6 +205,24 @@ export const mutants: readonly Mutant[] = [
     proof: unit('services/job-tracker/complete/run-parts.test.ts', 'left when their run ends'),
   },
   {
+    guard: 'a run ends only when its parts have stopped',
+    file: `dist/${tracker}/complete/settle-attempt.js`,
+    from: 'await runningParts.stopped(id);',
+    to: '',
+    proof: {
+      project: 'built',
+      test: 'dist/test/schedules/runs-with-parts.built.test.js',
+      name: 'after its time limit',
+    },
+  },
+  {
+    guard: 'a join does not run after a branch that a failure has cut off',
+    file: 'shared/workflow/plan-steps.ts',
+    from: 'joined.missing |= before.cutBy;',
+    to: '',
+    proof: unit('shared/workflow/workflow-rules.test.ts', 'run no step downstream of a failure'),
+  },
+  {
     guard: 'parts end with a run that ended under an earlier owner',
     file: `${tracker}/complete/run-parts.ts`,
     from: "if (run?.endedAt === 0 && run.state !== 'CANCELLING') return;",
