@@ -9,13 +9,14 @@ import { type SeenStep, waitsFor } from './seen-steps.js';
 
 /** The job of a step that has no run yet. */
 export function StepDetails(props: { seen: SeenStep; group: string; close: () => void }): JSX.Element {
-  const { name, step } = props.seen;
+  const { name, step, error } = props.seen;
   // As JSON has it.
   const job = { ...(step.job as Job | undefined), node_group: step.job?.node_group ?? props.group };
   const foot = useRef<HTMLDivElement>(null);
   return (
     <Dialog label={name} class="step-details" onClose={props.close}>
       <h2>{name}</h2>
+      {error !== undefined && <p class="result bad">{error}</p>}
       <dl class="facts">
         <Fact name={t.type}>{(job.type ?? '') || t.standardType}</Fact>
         <Fact name={t.group}>{job.node_group}</Fact>
