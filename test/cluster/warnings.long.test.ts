@@ -25,6 +25,8 @@ it('a gateway is not ready while its tracker refuses jobs for a full disk', asyn
   const check = async (): Promise<number> =>
     (await lts(['node', 'check', '--ready', '--target', services.gatewayAddress])).code;
   await eventually(async () => (await check()) === 1, { everyMs: 200, what: 'the gateway is not ready' });
+  const submit = ['job', 'submit', '--task-id', 't', '--group', 'g', '--target', services.gatewayAddress];
+  expect((await lts(submit)).err).toContain('DISK_LOW');
   await services.tracker.stop();
   await start('job-tracker', '--listen', services.trackerAddress).address();
   await services.gateway.says(/stream.connected[^]*stream.connected/);

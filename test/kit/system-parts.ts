@@ -157,6 +157,12 @@ export const systemParts = {
     packages: {},
     otherwise: `${linuxOnly} as root`,
   },
+  setpriv: {
+    title: 'the right to run scripts as another user',
+    findIn: (folder) => (process.getuid?.() === 0 ? file('setpriv')(folder) : undefined),
+    packages: {},
+    otherwise: `${linuxOnly} as root`,
+  },
   proc: {
     title: 'the file system /proc',
     findIn: (folder) => (existsSync(join(folder, 'thread-self/io')) ? folder : undefined),

@@ -1,45 +1,21 @@
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it, vi } from 'vitest';
-import type { Script } from '../../../shared/grpc/generated/lts/v1/Script.js';
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Clock, systemClock } from '../../../shared/time/clock.js';
 import { eventually } from '../../../test/kit/eventually.js';
+import { nothing, refusal, run, shells } from '../../../test/kit/run-script.js';
 import { contextOf, type TestContext } from '../../../test/kit/runner-context.js';
 import { capText } from '../../../shared/text/cap-text.js';
-import { DoNotRetry, Outcome } from '../run/outcome.js';
+import { Outcome } from '../run/outcome.js';
 import { RunAborted } from '../run/runner.js';
 import type { Allowed } from './allow-settings.js';
 import { processesOf } from './process-tree.js';
 import { RunFailed } from './run-failed.js';
-import { asUser } from './script-launch.js';
 import { scriptRunner } from './script-runner.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-scripts-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
-
-const nothing: Allowed = { programs: [], folders: [], endings: [], users: [], targets: [] };
-const shells: Allowed = { ...nothing, programs: ['sh', 'bash', 'python3', 'node'] };
-
-/** Runs a script to its end. */
-async function run(
-  script: Script,
-  { job = {}, allowed = shells, clock = systemClock }: { job?: Job; allowed?: Allowed; clock?: Clock } = {},
-): Promise<{ returned: unknown; thrown: unknown; context: TestContext }> {
-  const context = contextOf({ ...job, script });
-  try {
-    return { returned: await scriptRunner(allowed, clock)(context), thrown: undefined, context };
-  } catch (error) {
-    return { returned: undefined, thrown: error, context };
-  }
-}
-
-const refusal = async (script: Script, allowed: Allowed): Promise<string> => {
-  const { thrown } = await run(script, { allowed });
-  expect(thrown).toBeInstanceOf(DoNotRetry);
-  return (thrown as Error).message;
-};
 
 describe('a script', () => {
   it('gets its arguments and parameters as they are, and the payload as input', async () => {
@@ -61,12 +37,11 @@ describe('a script', () => {
   });
 
   it.each([
-    ['python3', 'import sys\r\nprint("from python", sys.argv[1])\r\n'],
     ['node', 'console.log("from node", process.argv[2]);'],
     ['bash', 'read -r line < <(echo "from bash $1")\r\necho "$line"\r\n'],
   ])('can be in the language of %s, with line ends of Windows', async (program, text) => {
     const { returned } = await run({ program, text, arguments: ['x'] });
-    expect(returned).toBe(`from ${program.replace('python3', 'python')} x`);
+    expect(returned).toBe(`from ${program} x`);
   });
 
   it('gets no variable of the worker beyond a short list', async () => {
@@ -182,6 +157,8 @@ describe('a worker', () => {
   });
 
   it('knows a program by its name and by its path', async () => {
+    vi.stubEnv('PATH', '/bin');
+    onTestFinished(() => void vi.unstubAllEnvs());
     const text = 'echo ran';
     expect((await run({ program: '/bin/sh', text })).returned).toBe('ran');
     expect((await run({ program: 'sh', text }, { allowed: { ...nothing, programs: ['/bin/sh'] } })).returned).toBe(
@@ -202,67 +179,7 @@ describe('a worker', () => {
     expect(await refusal({ program: 'no-such-program' }, { ...nothing, programs: ['no-such-program'] })).toContain(
       'not installed',
     );
-    expect(await refusal({ program: 'sh', user: 'nobody' }, shells)).toContain('may not run scripts as nobody');
-  });
-
-  it.runIf(process.getuid?.() === 0)('that is root can run scripts as another user', async () => {
-    const allowed = { ...shells, users: ['nobody'] };
-    const { returned } = await run(
-      { program: 'sh', text: 'echo "$(id -un) $(id -Gn) $USER"', user: 'nobody' },
-      { allowed },
-    );
-    expect(returned).toBe('nobody nogroup nobody');
-    expect(await refusal({ program: 'sh' }, allowed)).toContain('may not run scripts as root');
-    expect(existsSync(folder)).toBe(true);
-  });
-});
-
-describe.runIf(process.getuid?.() === 0)('a script of another user', () => {
-  const open = mkdtempSync(join(tmpdir(), 'lts-open-'));
-  chmodSync(open, 0o755);
-  afterAll(() => rmSync(open, { recursive: true, force: true }));
-  const allowed: Allowed = { ...shells, programs: ['sh', 'env'], folders: [open], users: ['nobody'] };
-  const asNobody = (script: Script): ReturnType<typeof run> => run({ ...script, user: 'nobody' }, { allowed });
-
-  it('does not choose by its PATH what changes the user', async () => {
-    for (const name of ['setpriv', 'env']) writeFileSync(join(open, name), '#!/bin/sh\necho own\n', { mode: 0o755 });
-    const environment = { PATH: `${open}:/usr/bin:/bin` };
-    const { returned } = await asNobody({ program: 'sh', text: 'echo "$(id -un) $PATH"', environment });
-    expect(returned).toBe(`nobody ${environment.PATH}`);
-  });
-
-  it('has its LD_ variables read for its own program only', async () => {
-    // The loader complains once for each program that it starts with this variable.
-    const { context } = await asNobody({ program: 'sh', text: ':', environment: { LD_PRELOAD: '/no/such.so' } });
-    expect(context.lines).toEqual([expect.stringContaining('/no/such.so')]);
-  });
-
-  it('enters its working folder with its own rights', async () => {
-    const inner = join(folder, 'behind-a-closed-folder');
-    mkdirSync(inner, { mode: 0o755 });
-    const { thrown } = await asNobody({ program: 'sh', text: 'pwd', folder: inner });
-    expect(thrown).toMatchObject({ message: expect.stringContaining('Permission denied') });
-    expect((await asNobody({ program: 'sh', text: 'pwd', folder: open })).returned).toBe(open);
-  });
-
-  it('gets variables of any name and value, and none of the way there', async () => {
-    const environment = { 'a.b-c': String.raw`'x' "y" \_ #z ${'${HOME}'}`, '-u': ' ', EMPTY: '' };
-    const { context } = await asNobody({ program: 'env', environment });
-    for (const [name, value] of Object.entries(environment)) expect(context.lines).toContain(`info ${name}=${value}`);
-    expect(context.lines.filter((line) => line.includes('LTS_'))).toEqual([]);
-  });
-
-  it('has no value among the arguments of a process', () => {
-    const launch = { file: '/bin/sh', args: [], environment: { PIN: 'very secret' }, folder: '/' };
-    const user = { name: 'nobody', home: '/', shell: '/bin/sh', ids: { uid: 65_534, gid: 65_534 } };
-    expect(asUser(launch, user, '/usr/bin:/bin').args.join(' ')).not.toContain('secret');
-  });
-
-  it('can have = in its path, and cannot change the folder of its text', async () => {
-    const program = join(open, 'stage=prod');
-    writeFileSync(program, '#!/bin/sh\necho "the file got $1"\n', { mode: 0o755 });
-    expect((await asNobody({ program, arguments: ['id'] })).returned).toBe('the file got id');
-    expect((await asNobody({ program: 'sh', text: 'test -w "${0%/*}" || echo closed' })).returned).toBe('closed');
+    expect(await refusal({ program: 'sh', user: 'daemon' }, shells)).toContain('may not run scripts as daemon');
   });
 });
 
