@@ -1,18 +1,14 @@
 import type { IncomingMessage } from 'node:http';
 import { pipeline, type Transform } from 'node:stream';
-import { createBrotliDecompress, createUnzip } from 'node:zlib';
+import { createBrotliDecompress, createInflateRaw, createUnzip } from 'node:zlib';
+import { messageOf } from '../../../shared/errors/lts-error.js';
 import { DoNotRetry } from '../run/outcome.js';
 import { maxKeptCharacters } from './cut-result.js';
 
 /** A few kilobytes can unpack to gigabytes, which would keep the worker busy. */
 const maxUnpackedBytes = 256 * 1024 * 1024;
-
-const unpackers = new Map<string, () => Transform>([
-  ['gzip', createUnzip],
-  ['x-gzip', createUnzip],
-  ['deflate', createUnzip],
-  ['br', createBrotliDecompress],
-]);
+/** Codes of zlib and Brotli for data that is wrong, unlike data that breaks off. */
+const wrongData = /^(?:Z_DATA_ERROR|Z_NEED_DICT|ERR__ERROR_FORMAT_)/;
 
 /** The body of a response as text. */
 export interface ResponseBody {
@@ -25,7 +21,7 @@ export interface ResponseBody {
   hasExpected: boolean;
 }
 
-/** Reads a body to its end, in little memory. Rejects if it breaks off, and with DoNotRetry if it unpacks to too much. */
+/** Reads a body to its end, in little memory. Rejects if it breaks off, and with DoNotRetry if it cannot be unpacked. */
 export async function readBody(response: IncomingMessage, expected: string): Promise<ResponseBody> {
   const decoder = decoderOf(response.headers['content-type'] ?? '');
   const body: ResponseBody = { text: '', isCut: false, bytes: 0, hasExpected: expected === '' };
@@ -56,22 +52,40 @@ function decoderOf(contentType: string): InstanceType<typeof TextDecoder> {
 }
 
 async function* unpacked(response: IncomingMessage): AsyncGenerator<Buffer> {
-  const unpacker = unpackers.get(response.headers['content-encoding']?.toLowerCase() ?? '')?.();
-  if (unpacker === undefined) return yield* response as AsyncIterable<Buffer>;
-  let packedBytes = 0;
+  const { statusCode: status = 0, headers } = response;
+  const chunks = response[Symbol.asyncIterator]() as AsyncIterableIterator<Buffer>;
+  const first = await chunks.next();
+  // The response to HEAD names an encoding, and has no body.
+  if (first.done === true) return;
+  const packed = (async function* (): AsyncGenerator<Buffer> {
+    yield first.value;
+    yield* chunks;
+  })();
+  const unpacker = unpackerOf(headers['content-encoding']?.toLowerCase() ?? '', first.value[0] ?? 0);
+  if (unpacker === undefined) return yield* packed;
   let bytes = 0;
   // A fault of either stream ends the loop below.
-  pipeline(response, unpacker, () => undefined);
-  response.on('data', (chunk: Buffer) => (packedBytes += chunk.length));
+  pipeline(packed, unpacker, () => undefined);
   try {
     for await (const chunk of unpacker as AsyncIterable<Buffer>) {
       bytes += chunk.length;
       if (bytes > maxUnpackedBytes)
-        throw new DoNotRetry(`the response (status ${response.statusCode}) unpacks to more than 256 MiB`);
+        throw new DoNotRetry(`the response (status ${status}) unpacks to more than 256 MiB`);
       yield chunk;
     }
   } catch (error) {
-    // The response to HEAD names an encoding, and has no body.
-    if (packedBytes > 0 || !response.complete) throw error;
+    // The server has done its work, which a retry would repeat.
+    if (status < 300 && wrongData.test((error as NodeJS.ErrnoException).code ?? ''))
+      throw new DoNotRetry(`the response (status ${status}) cannot be unpacked: ${messageOf(error)}`);
+    throw error;
   }
+}
+
+/** Undefined if the body is not packed. Some servers claim gzip for plain text, or send deflate without its zlib header. */
+function unpackerOf(encoding: string, firstByte: number): Transform | undefined {
+  const isGzip = firstByte === 0x1f;
+  const isZlib = (firstByte & 0x0f) === 8;
+  if (encoding === 'br') return createBrotliDecompress();
+  if (encoding === 'deflate') return isGzip || isZlib ? createUnzip() : createInflateRaw();
+  return isGzip && (encoding === 'gzip' || encoding === 'x-gzip') ? createUnzip() : undefined;
 }

@@ -1,6 +1,6 @@
 import { createServer, type IncomingHttpHeaders, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { brotliCompressSync, deflateSync, gzipSync } from 'node:zlib';
+import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { WebCall } from '../../../shared/grpc/generated/lts/v1/WebCall.js';
@@ -160,6 +160,24 @@ describe('a web call', () => {
     expect(await packed('gzip', Buffer.concat(Array.from({ length: 5_000 }, () => megabyte)))).toEqual(
       new DoNotRetry('the response (status 200) unpacks to more than 256 MiB'),
     );
+  });
+
+  it.each([
+    // RFC 9110, 8.4.1.2: some servers send deflate without its zlib wrapper.
+    ['deflate', deflateRawSync('paid'), 'paid'],
+    ['gzip', Buffer.from('paid'), 'paid'],
+    ['gzip', Buffer.concat([gzipSync('paid'), Buffer.from('<br>Notice')]), expect.any(DoNotRetry)],
+    ['br', Buffer.from('paid, and not packed'), expect.any(DoNotRetry)],
+  ])('is not repeated for a success whose body is not the %s that it claims (%#)', async (encoding, body, end) => {
+    answer = (response) => response.writeHead(200, { 'content-encoding': encoding }).end(body);
+    expect((await call({ url: here() })).end).toEqual(end);
+  });
+
+  it('ends when the server leaves HTTP', async () => {
+    answer = (response) => response.writeHead(101, { connection: 'upgrade', upgrade: 'websocket' }).end();
+    expect((await call({ url: here() })).end).toMatchObject({ name: 'RunFailed', message: 'status 101' });
+    server.once('connect', (_request, socket) => socket.end('HTTP/1.1 405 Method Not Allowed\r\n\r\n'));
+    expect((await call({ url: here(), method: 'CONNECT' })).end).toEqual(Outcome.failed('status 405'));
   });
 
   it('names the host without a default port', async () => {

@@ -152,7 +152,9 @@ async function exchange(
   let fault = 'has not answered';
   try {
     sent.end(body);
-    const [response] = (await once(sent, 'response')) as [IncomingMessage];
+    // Status 101 and the answer to CONNECT have their own events. Without a listener, not even the signal ends the wait.
+    const heads = ['response', 'upgrade', 'connect'].map((event) => once(sent, event));
+    const [response] = (await Promise.race(heads)) as [IncomingMessage];
     const { statusCode: status = 0, headers: answered } = response;
     fault = `has answered with status ${status} and an incomplete body`;
     const read = await readBody(response, expected);
