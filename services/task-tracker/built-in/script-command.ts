@@ -38,6 +38,12 @@ const interpreters: Readonly<Record<string, Interpreter>> = {
   '.ps1': { program: 'pwsh', before: powerShell },
 };
 
+/** Folders in which systems install programs. Which one has bash or python3 differs from host to host. */
+const systemFolder = /^(?:\/usr|\/usr\/local|\/opt\/homebrew|\/opt\/local)?\/bin$/;
+
+/** The name of a program in a folder of the system. Any other path, as into a virtual environment, stays. */
+const portableName = (program: string): string => (systemFolder.test(dirname(program)) ? basename(program) : program);
+
 /** PowerShell takes only files that end in .ps1, and Node.js decides by the ending what a file is. */
 function endingFor(program: string): string {
   if (isPowerShell(program)) return '.ps1';
@@ -53,7 +59,8 @@ const isPowerShell = (program: string): boolean => /^(pwsh|powershell)/.test(pro
  * @param searchPath folders in which programs are found by their names
  */
 export function commandOf(script: Script__Output, allowed: Allowed, searchPath: string): ScriptCommand {
-  const { program, text, environment, folder } = script;
+  const { text, environment, folder } = script;
+  const program = programOf(script, allowed, searchPath);
   const file = isAbsolute(program) ? program : findProgram(program, searchPath);
   if (isListed(program, file, allowed, searchPath)) {
     if (file === undefined) throw new DoNotRetry(`program ${program} is not installed on this worker`);
@@ -76,6 +83,13 @@ export function commandOf(script: Script__Output, allowed: Allowed, searchPath: 
       `script.environment has ${strange}; for a file of --allow-folders, names must begin with JOB_, because others can change what a program does`,
     );
   return fileCommand(realpathSync(program), searchPath);
+}
+
+/** The program of the job. If that is an unlisted path from the `#!` line, the listed program of its name stands in. */
+function programOf({ program, text }: Script__Output, allowed: Allowed, searchPath: string): string {
+  if (readShebang(text)?.program !== program || isListed(program, program, allowed, searchPath)) return program;
+  const name = portableName(program);
+  return isListed(name, findProgram(name, searchPath), allowed, searchPath) ? name : program;
 }
 
 const shown = (list: readonly string[]): string => (list.length === 0 ? '(none)' : list.join(','));
@@ -140,9 +154,13 @@ function fileCommand(file: string, searchPath: string): ScriptCommand {
   }
   const shebang = readShebang(headOf(file));
   const { program } = shebang ?? byEnding;
-  const found = isAbsolute(program) && isExecutable(program) ? program : findProgram(program, searchPath);
+  const exact = isAbsolute(program) && isExecutable(program) ? program : findProgram(program, searchPath);
+  const name = portableName(program);
+  const found =
+    exact ?? findProgram(name, searchPath) ?? (name === 'python' ? findProgram('python3', searchPath) : undefined);
   if (found === undefined) throw new DoNotRetry(`${program}, which runs ${file}, is not installed on this worker`);
-  const command = { file: found, before: [...byEnding.before, file], ending: '' };
+  const warning = `the #! line names ${program}, but that is not installed, so ${found} runs the file`;
+  const command = { file: found, before: [...byEnding.before, file], ending: '', ...(found !== exact && { warning }) };
   return shebang === undefined ? command : withShebang(command, shebang);
 }
 

@@ -216,6 +216,29 @@ describe('the first line of a script', () => {
     ]);
   });
 
+  it('can name an allowed program by the folder that it has on another system', async () => {
+    const program = '/opt/local/bin/bash';
+    const { thrown, context } = await run({ program, text: `#!${program} -e\nfalse\necho went on\n` });
+    expect(thrown).toMatchObject({ message: 'exit code 1' });
+    expect(context.lines).toEqual([expect.stringContaining(`warn the #! line names ${program}, but`)]);
+    expect(await refusal({ program }, shells)).toContain(`may not run ${program}`);
+    const onlySh = { ...nothing, programs: ['sh'] };
+    expect(await refusal({ program, text: `#!${program}\n` }, onlySh)).toContain(`may not run ${program}`);
+  });
+
+  it('of a file that is not executable can name a program of another system, but no missing environment', async () => {
+    const allowed = { ...nothing, folders: [folder] };
+    const saved = (name: string, text: string): Script => {
+      writeFileSync(join(folder, name), text);
+      return { program: join(folder, name) };
+    };
+    const { thrown, context } = await run(saved('moved.sh', '#!/opt/local/bin/bash -e\nfalse\necho on\n'), { allowed });
+    expect(thrown).toMatchObject({ message: 'exit code 1' });
+    expect(context.lines).toEqual([expect.stringContaining('warn the #! line names /opt/local/bin/bash, but')]);
+    expect((await run(saved('moved.py', '#!/opt/local/bin/python\nprint(1)\n'), { allowed })).returned).toBe('1');
+    expect(await refusal(saved('venv.py', '#!/no/venv/bin/python\n'), allowed)).toContain('is not installed');
+  });
+
   it('counts in a file that is not executable', async () => {
     const program = join(folder, 'strict.sh');
     writeFileSync(program, '#!/bin/bash -e\necho "${BASH:+bash}"\nfalse\necho went on\n');
