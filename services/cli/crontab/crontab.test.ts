@@ -1,4 +1,8 @@
-import { describe, expect, it } from 'vitest';
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { formatInstant } from '../../../shared/schedule/instant.js';
 import { planOf, spreadOf, timetableOf } from '../../../shared/schedule/schedule-plan.js';
 import { warningsOf } from './entry-warnings.js';
@@ -103,6 +107,8 @@ describe('an entry of a crontab', () => {
     ['0 3 * * * deploy cd /srv && make', 'import with --system'],
     ['0 3 * * * tar cf /b/$(date +%F).tar /a', 'the command ends at %'],
     ['0 3 * * * /opt/job > /dev/null 2>&1 &', 'the final & is left out'],
+    ['0 3 * * * /opt/job &> /dev/null', 'in the background'],
+    ['0 3 * * * curl http://shop/bill?day=1&all=1', 'in the background'],
     ['0 3 * * * /opt/job\u00a0--all', 'no-break space'],
     ['MAILTO=ops@example.com\n0 3 * * * /opt/job', 'ops@example.com gets no mail'],
   ])('%j gets a warning', (text, warning) => {
@@ -117,6 +123,7 @@ describe('an entry of a crontab', () => {
       'find . -exec rm {} \\; 2>&1',
       'echo \\&',
       'certbot renew',
+      `curl 'http://shop/?a&b' "http://shop/?a&b" >&2 # this & that`,
     ];
     const text = `MAILTO=""\n${commands.map((command) => `@daily ${command}`).join('\n')}`;
     expect(readCrontab(text, false).entries.map(warningsOf)).toEqual(commands.map(() => []));
@@ -125,6 +132,21 @@ describe('an entry of a crontab', () => {
   it('runs in the foreground', () => {
     const [entry] = readCrontab('@daily /opt/job 2>&1 &', false).entries;
     expect(entry && jobFromEntry(entry, place).script?.arguments).toEqual(['-c', '/opt/job 2>&1']);
+  });
+
+  it.each([
+    ['slow a & true &', 0],
+    ['slow a & exit 3', 3],
+    ['slow a & # nightly', 0],
+    // dash reads this as `slow a &` and an empty command.
+    ['slow a &> /dev/null', 0],
+  ])('%j ends after what it starts in the background', (command, status) => {
+    const cwd = mkdtempSync(join(tmpdir(), 'lts-crontab-'));
+    onTestFinished(() => rmSync(cwd, { recursive: true }));
+    const [entry] = readCrontab(`@daily slow() { sleep 0.2; touch $1; }; ${command}`, false).entries;
+    const { program = '', arguments: args = [] } = (entry && jobFromEntry(entry, place).script) ?? {};
+    expect(spawnSync(program, args, { cwd, stdio: 'ignore' }).status).toBe(status);
+    expect(readdirSync(cwd)).toEqual(['a']);
   });
 
   it.each([

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { cronDefaults, inForeground } from './job-from-entry.js';
+import { cronDefaults, hasBackground, inForeground } from './job-from-entry.js';
 import { type CronEntry, hasNoBreakSpace } from './read-crontab.js';
 
 /** A sixth time field: the weekday of an expression with seconds, or a year. */
@@ -11,7 +11,7 @@ const shellWords = new Set(['cd', 'command', 'eval', 'exec', 'if', 'source', 'ti
 /** The ways in which an entry probably does not do what its writer expects. */
 export function warningsOf({ command, text, user, variables }: CronEntry): string[] {
   const [first = '', second = ''] = command.split(/[ \t]+/);
-  const { PATH: path = cronDefaults.PATH, MAILTO: mailTo = '' } = variables;
+  const { PATH: path = cronDefaults.PATH, SHELL: shell = cronDefaults.SHELL, MAILTO: mailTo = '' } = variables;
   const isCommand = (word: string): boolean =>
     word.startsWith('/') ||
     shellWords.has(word) ||
@@ -27,6 +27,10 @@ export function warningsOf({ command, text, user, variables }: CronEntry): strin
       'the command ends at %, as in cron, and the rest is its input; write \\% for the character',
     ],
     [inForeground(command) !== command, 'the final & is left out, since an agent ends what a command leaves running'],
+    [
+      hasBackground(command, shell),
+      'an & (in sh also &>) starts a command in the background, whose failure is not noticed; the run waits for it, unless it is in ( )',
+    ],
     [hasNoBreakSpace(command), 'the command has a no-break space (U+00A0 or its like), which does not separate words'],
     [mailTo !== '', `${mailTo} gets no mail of its output or failure`],
   ];

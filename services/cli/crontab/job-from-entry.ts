@@ -47,7 +47,7 @@ export function jobFromEntry(entry: CronEntry, place: CrontabPlace): Job {
     ...(input === '' ? {} : { payload: input }),
     script: {
       program: shell,
-      arguments: ['-c', inForeground(command)],
+      arguments: ['-c', `${hasBackground(command, shell) ? 'trap wait EXIT; ' : ''}${inForeground(command)}`],
       environment,
       folder: home,
       user: user || place.user,
@@ -63,6 +63,15 @@ export function jobFromEntry(entry: CronEntry, place: CrontabPlace): Job {
 export function inForeground(command: string): string {
   const trimmed = command.trimEnd();
   return /[^\\&<>|]&$/.test(trimmed.slice(-2)) ? trimmed.slice(0, -1).trimEnd() : command;
+}
+
+/** Whether a POSIX shell starts a part of the command in the background, apart from a final &. dash does so at &>, too. */
+export function hasBackground(command: string, shell: string): boolean {
+  const name = basename(shell);
+  if (!/^(?:|a|ba|da|k|z)sh$/.test(name)) return false;
+  const unquoted = inForeground(command).replaceAll(/\\.|'[^']*'|"(?:\\.|[^"\\])*"|\s#.*/gs, '_');
+  const operators = name === 'bash' || name === 'zsh' ? /&&|[<>|]&|&>/g : /&&|[<>|]&/g;
+  return unquoted.replaceAll(operators, '').includes('&');
 }
 
 /**
