@@ -38,7 +38,7 @@ export const crontabFields: readonly string[] = [
 export function jobFromEntry(entry: CronEntry, place: CrontabPlace): Job {
   const { schedule, user, command, input } = entry;
   const variables: Record<string, string> = { ...cronDefaults, ...entry.variables };
-  const { SHELL: shell, HOME: home = '', CRON_TZ: zone = place.zone } = variables;
+  const { SHELL: shell = cronDefaults.SHELL, HOME: home = '', CRON_TZ: zone = place.zone } = variables;
   const environment = Object.fromEntries(Object.entries(variables).filter(([name]) => !ofUser.has(name)));
   return checkJob({
     task_id: taskIdsOf(entry, place)[0],

@@ -228,14 +228,20 @@ describe('the first line of a script', () => {
 
   it('of a file that is not executable can name a program of another system, but no missing environment', async () => {
     const allowed = { ...nothing, folders: [folder] };
-    const saved = (name: string, text: string): Script => {
+    const saved = (name: string, text: string): { program: string } => {
       writeFileSync(join(folder, name), text);
       return { program: join(folder, name) };
     };
     const { thrown, context } = await run(saved('moved.sh', '#!/opt/local/bin/bash -e\nfalse\necho on\n'), { allowed });
     expect(thrown).toMatchObject({ message: 'exit code 1' });
     expect(context.lines).toEqual([expect.stringContaining('warn the #! line names /opt/local/bin/bash, but')]);
-    expect((await run(saved('moved.py', '#!/opt/local/bin/python\nprint(1)\n'), { allowed })).returned).toBe('1');
+    const bin = mkdtempSync(join(folder, 'bin-'));
+    writeFileSync(join(bin, 'python3'), '#!/bin/sh\necho from python3\n', { mode: 0o755 });
+    vi.stubEnv('PATH', bin);
+    const moved = await run(saved('moved.py', '#!/usr/bin/env python\n'), { allowed }).finally(() =>
+      vi.unstubAllEnvs(),
+    );
+    expect(moved.returned).toBe('from python3');
     expect(await refusal(saved('venv.py', '#!/no/venv/bin/python\n'), allowed)).toContain('is not installed');
   });
 
