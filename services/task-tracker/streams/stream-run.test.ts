@@ -79,6 +79,11 @@ describe('a stream', () => {
     },
   );
 
+  it('fails if items that were just processed fill a whole fetch, since they may hide others', async () => {
+    const { ended } = begin({ fetch: new Table(3).fetch, process: () => undefined, key, fetchSize: 2 });
+    await expect(ended).rejects.toThrow('2 processed, 0 failed; fetch has returned only items that were just');
+  });
+
   it('rests before it takes items again that were just processed, if it waits', async () => {
     const { clock, context, told } = begin({ fetch: new Table(3).fetch, process: () => undefined, key, idle: 'wait' });
     await clock.advance(499);

@@ -18,6 +18,7 @@ interface Failure {
   until: number;
 }
 
+const repeatsText = 'fetch has returned only items that were just processed; process must record that an item is done';
 /** A rest looks at the clock again after this time, since the clock may be set meanwhile. */
 const longestRestMs = 60_000;
 
@@ -156,6 +157,8 @@ export class StreamRun {
       return;
     }
     if (entries.length > 0) this.#warnOfRepeats(entries);
+    // Further items may lie behind a full fetch, so the run must not end as if nothing were left.
+    if (entries.length >= fetchSize && idle === 'end' && wasIdle) throw new Error(`${this.#counts}; ${repeatsText}`);
     // After a rest with nothing in work they are new again: an item may come back with the same key.
     if (!wasIdle) for (const entry of entries) this.#done.add(entry.key);
     if (idle === 'end' && wasIdle) this.#isOver = true;
@@ -163,10 +166,7 @@ export class StreamRun {
   }
 
   #warnOfRepeats(entries: readonly Entry[]): void {
-    if (!this.#hasWarned)
-      this.#context.log.warn(
-        `${namesOf(entries)}fetch has returned only items that were just processed; process must record that an item is done`,
-      );
+    if (!this.#hasWarned) this.#context.log.warn(namesOf(entries) + repeatsText);
     this.#hasWarned = true;
   }
 
