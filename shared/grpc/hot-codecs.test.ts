@@ -86,6 +86,7 @@ const tasks = fc.record({
           scheduled_time: int64,
           fencing_token: int64,
           retry_times: int32,
+          has_parts: fc.boolean(),
         },
         { requiredKeys: [] },
       ),

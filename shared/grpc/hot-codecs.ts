@@ -137,6 +137,7 @@ function writeTask(w: WireWriter, task: Task): void {
   w.int64(6, task.scheduled_time);
   w.int64(7, task.fencing_token);
   w.int32(8, task.retry_times);
+  w.bool(9, task.has_parts);
 }
 
 function readTask(r: WireReader): Record<keyof Task, unknown> {
@@ -149,6 +150,7 @@ function readTask(r: WireReader): Record<keyof Task, unknown> {
     scheduled_time: r.int64(6),
     fencing_token: r.int64(7),
     retry_times: r.int32(8),
+    has_parts: r.bool(9),
   };
 }
 

@@ -97,6 +97,17 @@ describe.each(storesFor('sqlite'))('on %s,', (store) => {
     ]);
   });
 
+  it('a run waits for the parts of its earlier attempt, although it adds none itself', async () => {
+    await suite.startWorker('o1', { nodeGroup: 'once' });
+    witness.on('once', () => undefined);
+    const id = await suite.submit('once', { type: 'map-once', node_group: 'once' });
+    await eventually(() => witness.visits('once').length === 1);
+    await suite.stopWorkers('o1');
+    witness.on('once', (visit) => visit.fail());
+    await suite.startWorker('o1', { nodeGroup: 'once' });
+    expect(await suite.ended(id)).toMatchObject({ attempt: 2, message: '1 part did not succeed' });
+  });
+
   it('the failed part of a part runs again with its run', async () => {
     failsOnce('deep', 'b');
     const run = await suite.retryFailed(await suite.run('deep', { type: 'map-deep' }));

@@ -71,6 +71,8 @@ export const runners: Runners = {
     await context.waitForParts();
     await context.addParts(partsOf(context, ['second']));
   },
+  /** Finds nothing left to add in a later attempt. */
+  'map-once': (context) => (context.attempt === 1 ? context.addParts(partsOf(context, ['a'])) : 'nothing is open'),
   /** Adds a part that adds the parts a and b. */
   'map-deep': (context) => context.addParts(partsOf(context, ['middle'], 'map')),
   /** Adds a part for each name in its payload, or without a name for null. Returns the names of their results. */

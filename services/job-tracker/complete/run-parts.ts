@@ -118,6 +118,12 @@ export class RunParts implements PartitionListener {
     return isCut && (attempt > 1 || !neverBegan);
   }
 
+  /** Whether a live run is known to have parts. After a takeover that shows only when one of them is on a worker. */
+  hasParts(runId: string): boolean {
+    const run = this.#runs.get(runId);
+    return run !== undefined && (run.parts > 0 || run.hasWaited || this.#groups.runningParts.has(runId));
+  }
+
   /** The live run of which an instance may be a part. */
   runOf(id: string): string | undefined {
     return this.#byPrefix.size === 0 ? undefined : this.#byPrefix.get(prefixOf(id));

@@ -28,7 +28,7 @@ const row = (seq: number): ReadyRow => ({
   job: Buffer.alloc(0),
 });
 
-const noParts = { check: () => undefined };
+const noParts = { check: () => undefined, hasParts: () => false };
 const job = { type: 'default', policy: {} };
 
 /** A dispatcher with one worker that always has free slots, on a store that accepts everything. */

@@ -30,7 +30,7 @@ export class Dispatcher {
   readonly #follow: FollowCommits;
   readonly #store: Pick<QueueStore, 'readReady' | 'seekReady' | 'readDemands'>;
   readonly #clock: Clock;
-  readonly #runParts: Pick<RunParts, 'check'>;
+  readonly #runParts: Pick<RunParts, 'check' | 'hasParts'>;
   readonly #resting = new Set<string>();
   #stopped = false;
 
@@ -41,7 +41,7 @@ export class Dispatcher {
     follow: FollowCommits,
     store: Pick<QueueStore, 'readReady' | 'seekReady' | 'readDemands'>,
     clock: Clock,
-    runParts: Pick<RunParts, 'check'>,
+    runParts: Pick<RunParts, 'check' | 'hasParts'>,
   ) {
     this.#groups = groups;
     this.#workers = workers;
@@ -229,6 +229,7 @@ export class Dispatcher {
       scheduled_time: execution.policy.rootTime ?? execution.scheduledAt,
       fencing_token: execution.fence,
       retry_times: execution.retryTimes,
+      ...(execution.attempt > 1 && this.#runParts.hasParts(execution.id) && { has_parts: true }),
     });
     this.#workers.touched(session);
   }

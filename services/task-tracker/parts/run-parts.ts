@@ -112,6 +112,11 @@ export class RunParts {
     return adding;
   }
 
+  /** Counts the parts of earlier attempts as added by this one. */
+  inherit(): void {
+    this.#adds++;
+  }
+
   /** Adds steps of a workflow. Returns the ids of their runs by name. */
   async addSteps(steps: readonly NewStep[]): Promise<ReadonlyMap<string, string>> {
     const { instanceId, fencingToken, root } = this.#owner;

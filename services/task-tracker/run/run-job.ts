@@ -42,7 +42,12 @@ export function runJob(run: Run, ports: RunPorts): void {
     }
     startTimeout(run, ports);
     const context = new JobContext(run, ports);
-    if (ports.calls !== undefined) warnOfTruncated(context);
+    // Runs of other threads have passed through here on the main thread.
+    if (ports.calls !== undefined) {
+      warnOfTruncated(context);
+      // The runner may add nothing this time, as when it has marked its rows as taken. A workflow reads its steps itself.
+      if (run.facts.hasParts && !run.job.fields.workflow) context.parts.inherit();
+    }
     returned = toCut === undefined ? perform(context, run) : runShards(context, toCut, ports.runners.steps(toCut.type));
   } catch (error) {
     settleThrown(run, error);
@@ -70,7 +75,6 @@ function resolve(run: Run, { runners }: RunPorts): Perform | undefined {
   return undefined;
 }
 
-/** Called on the main thread only, through which the runs of other threads pass too. */
 function warnOfTruncated(context: JobContext): void {
   for (const name of context.truncatedInputs)
     context.log.warn(`the result of step ${name} in the inputs ${truncationOf(context.inputs[name] ?? '')}`);

@@ -16,6 +16,8 @@ export interface TaskFacts {
   scheduledTime: number;
   fencingToken: number;
   retryTimes: number;
+  /** Whether an earlier attempt has added parts. */
+  hasParts?: boolean;
 }
 
 /** The record that the steps of runJob fill in: one attempt on this worker, from its arrival to its report. */

@@ -14,13 +14,13 @@ export interface TaskBatch {
   count: number;
   /** Instance ids, separated by idSeparator. */
   ids: string;
-  /** For each task: handle, attempt, scheduled time, fencing token, retry times, and the end of its job in `jobs`. */
+  /** For each task: handle, attempt, scheduled time, fencing token, retry times, whether it has parts, and the end of its job in `jobs`. */
   numbers: Float64Array;
   /** The bytes of the jobs one after the other. */
   jobs: Uint8Array;
 }
 
-const width = 6;
+const width = 7;
 
 /** Gathers the accepted tasks of one frame. */
 export class TaskBatchWriter {
@@ -54,6 +54,7 @@ export class TaskBatchWriter {
       numbers[at++] = task.scheduled_time;
       numbers[at++] = task.fencing_token;
       numbers[at++] = task.retry_times;
+      numbers[at++] = task.has_parts ? 1 : 0;
       numbers[at++] = end;
     }
     return { count: tasks.length, ids: tasks.map((task) => task.instance_id).join(idSeparator), numbers, jobs };
@@ -75,6 +76,7 @@ export function readTasks(batch: TaskBatch, take: (facts: TaskFacts, job: Buffer
       scheduledTime: numbers[at++] as number,
       fencingToken: numbers[at++] as number,
       retryTimes: numbers[at++] as number,
+      hasParts: numbers[at++] === 1,
     };
     const to = numbers[at++] as number;
     take(facts, jobs.subarray(from, to));
