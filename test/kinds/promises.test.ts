@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { Instance } from '../../services/job-client/index.js';
 import { builtInTypes } from '../../shared/job/built-in-jobs.js';
 import { checkJob } from '../../shared/job/check-job.js';
 import { eventually } from '../kit/eventually.js';
@@ -173,6 +174,34 @@ describe.each(storesFor('sqlite'))('every kind of job, on %s,', (store) => {
         return [states, witness.units(cell.task, 'failed'), witness.units(cell.task, 'succeeded')];
       },
       ({ units, last }) => [['FAILED', 'SUCCEEDED'], [last, last], units.toSorted()],
+    );
+  });
+
+  it('does so too after a run in between that was cancelled before it began', async () => {
+    const cells = cellsOf('run again');
+    const failed = await Promise.all(
+      cells.map((cell) => {
+        onLast(cell, (visit) => visit.fail());
+        return suite.run(cell.task, cell.job);
+      }),
+    );
+    await suite.lts('queue', 'pause', group);
+    const cancelled = await Promise.all(
+      failed.map(async (run) => {
+        const id = await suite.startRetry(run);
+        await suite.client.cancel({ instance_id: id, node_group: group });
+        return suite.ended(id);
+      }),
+    );
+    await suite.lts('queue', 'resume', group);
+    await expectOfEach(
+      cells,
+      async (cell) => {
+        witness.on(cell.task);
+        const between = cancelled[cells.indexOf(cell)] as Instance;
+        return [between.attempt, stateOf(await suite.retryFailed(between)), witness.units(cell.task, 'succeeded')];
+      },
+      ({ units }) => [0, 'SUCCEEDED', units.toSorted()],
     );
   });
 

@@ -98,10 +98,14 @@ export class Suite {
     return this.ended(await this.submit(task, work));
   }
 
-  /** Runs what failed in a run again, and returns the new run when it has ended. */
-  async retryFailed({ instance_id, job }: Instance): Promise<Instance> {
+  /** Runs what failed in a run again, and returns the id of the new run. */
+  async startRetry({ instance_id, job }: Instance): Promise<string> {
     const { jobs } = await this.client.retry({ instance_id, node_group: job?.node_group ?? '', only_failed: true });
-    return this.ended(jobs[0]?.new_instance_id ?? '');
+    return jobs[0]?.new_instance_id ?? '';
+  }
+
+  async retryFailed(run: Instance): Promise<Instance> {
+    return this.ended(await this.startRetry(run));
   }
 
   /** Runs the command, and returns all that it prints. */

@@ -123,6 +123,24 @@ describe.each(storesFor('sqlite'))('a workflow on %s', (store) => {
     );
   });
 
+  it('keeps over several runs what has succeeded, but not what a person wants to run again', async () => {
+    failing('chain', 'z');
+    const steps = [step('a'), step('bill', { after: 'a' }), step('z', { after: 'bill' })];
+    const first = await suite.run('chain', { workflow: { steps } });
+    failing('chain', 'a');
+    const { jobs } = await suite.client.retry({ instance_id: first.instance_id, node_group: group, from_steps: ['a'] });
+    const second = await suite.ended(jobs[0]?.new_instance_id ?? '');
+    failing('chain', 'z');
+    const third = await suite.retryFailed(second);
+    await suite.retryFailed(third);
+    expect(
+      witness
+        .visits('chain')
+        .map(({ unit }) => unit)
+        .join(' '),
+    ).toBe('a bill z a a bill z z');
+  });
+
   it('runs all shards of a step again if a step before it runs again', async () => {
     failing('stale', 'a', '1');
     const cut = { type: 'work', sharding: { count: 2 } };

@@ -1,6 +1,5 @@
-import type { RunnerContext } from '../../services/task-tracker/index.js';
 import { RunParts } from '../../services/task-tracker/parts/run-parts.js';
-import { runShards } from '../../services/task-tracker/parts/run-shards.js';
+import { type CutContext, runShards } from '../../services/task-tracker/parts/run-shards.js';
 import type { TaskFacts } from '../../services/task-tracker/run/run.js';
 import type { Job__Output } from '../../shared/grpc/generated/lts/v1/Job.js';
 import type { Sharding } from '../../shared/grpc/generated/lts/v1/Sharding.js';
@@ -28,6 +27,7 @@ export async function runSharded(
 ): Promise<boolean> {
   const { node_group: nodeGroup, task_id: taskId } = job;
   const root = job.root_run ?? { task_id: taskId, scheduled_time: scheduledTime };
+  const calls = ownerCalls(around);
   const parts = new RunParts(
     {
       instanceId,
@@ -41,8 +41,8 @@ export async function runSharded(
       onWaiting,
       warn: () => undefined,
     },
-    ownerCalls(around),
+    calls,
   );
-  const outcome = await runShards({ parts, attempt } as unknown as RunnerContext & { parts: RunParts }, job, {});
+  const outcome = await runShards({ parts, calls, signal, attempt } as unknown as CutContext, job, {});
   return (outcome as { outcome: string }).outcome === 'ATTEMPT_OUTCOME_SUCCESS';
 }

@@ -21,7 +21,7 @@ function resultsOf(parts: readonly Job[], state: InstanceRow['state'] = 'SUCCEED
   const rows = parts.map((earlier) => {
     const addedBy = earlier.parent?.added_by && partIdOf(run, earlier.parent.added_by);
     const job = asPartOf(encodeJob(earlier), { runId: run, repeats: '', addedBy });
-    return { id: partIdOf(run, earlier.task_id ?? ''), state, message: 'done', job } as InstanceRow;
+    return { id: partIdOf(run, earlier.task_id ?? ''), state, attempts: 1, message: 'done', job } as InstanceRow;
   });
   const rowOf = (target: InstanceTarget): InstanceRow | undefined =>
     rows.find(({ id }) => 'id' in target && id === target.id);

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { LRUCache } from 'lru-cache';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { decodeJob, readGivenFields } from '../../../shared/grpc/job-codec.js';
+import { maxRepeats } from '../../../shared/job/repeats.js';
 import { partIdOf } from '../queue/part-id.js';
 import { partPages } from '../queue/part-pages.js';
 import type { InstanceRow, StatusStore } from '../queue/status-store.js';
@@ -16,18 +17,20 @@ const content = [
 /** The reads that known results need. */
 export type KnownResultStore = Pick<StatusStore, 'findInstance' | 'listByIds' | 'findJobs'>;
 
-/** A run that others repeat. */
+/** A run that others repeat. Its members are undefined until they are needed. */
 interface EarlierRun {
-  /** Ids of its parts that have added parts. Undefined until they are needed. */
-  adders: Promise<ReadonlySet<string>> | undefined;
+  /** Id of the run that it repeats in turn, or empty. */
+  repeats?: Promise<string>;
+  /** Ids of its parts that have added parts. */
+  adders?: Promise<ReadonlySet<string>>;
   /** Settles after the newest answer. */
-  answered: Promise<unknown>;
+  answered?: Promise<unknown>;
 }
 
-/** Finds the results that parts had in the run that their run repeats. */
+/** Finds the results that parts had in the run that their run repeats, or in those before it that had got further. */
 export class KnownResults {
   readonly #store: KnownResultStore;
-  readonly #runs = new LRUCache<string, EarlierRun>({ max: 100 });
+  readonly #runs = new LRUCache<string, EarlierRun>({ max: 10 * maxRepeats });
 
   constructor(store: KnownResultStore) {
     this.#store = store;
@@ -39,26 +42,40 @@ export class KnownResults {
    */
   of(job: Job__Output): Promise<string | undefined> {
     const runId = job.parent?.repeats ?? '';
-    const run = this.#runs.get(runId) ?? { adders: undefined, answered: Promise.resolve() };
-    this.#runs.set(runId, run);
-    const found = this.#find(job, runId, run);
+    const run = this.#run(runId);
+    const found = this.#find(job, runId, 1);
     const answer = Promise.allSettled([run.answered, found]).then(() => found);
-    run.answered = answer.catch(() => undefined);
+    // No failed read is kept.
+    run.answered = answer.catch(() => this.#runs.clear());
     return answer;
   }
 
-  async #find(job: Job__Output, runId: string, run: EarlierRun): Promise<string | undefined> {
+  #run(runId: string): EarlierRun {
+    const run = this.#runs.get(runId) ?? {};
+    this.#runs.set(runId, run);
+    return run;
+  }
+
+  async #find(job: Job__Output, runId: string, depth: number): Promise<string | undefined> {
+    const run = this.#run(runId);
+    // The worker of a workflow names the run that has the result, and the parts that a step adds are its own.
+    const isStep = job.parent?.step === true;
     const earlier = await this.#store.findInstance({ id: partIdOf(runId, job.task_id) });
-    if (earlier?.state !== 'SUCCEEDED') return undefined;
-    const stored = decodeJob(earlier.job ?? Buffer.alloc(0));
+    const stored = decodeJob(earlier?.job ?? Buffer.alloc(0));
+    if (earlier?.state !== 'SUCCEEDED') {
+      const hasRun = earlier !== undefined && earlier.attempts > 0 && stored.known_result === undefined;
+      if (hasRun || isStep || depth === maxRepeats) return undefined;
+      const before = await (run.repeats ??= this.#repeatedBy(runId));
+      return before === '' ? undefined : this.#find(job, before, depth + 1);
+    }
     if (!content.every((field) => isDeepStrictEqual(stored[field], job[field]))) return undefined;
-    // The parts that a step adds are its own, and have ended before it.
-    if (job.parent?.step === true) return earlier.message;
-    run.adders ??= this.#addersOf({ id: runId, nodeGroup: earlier.nodeGroup }).catch((error: unknown) => {
-      run.adders = undefined;
-      throw error;
-    });
-    return (await run.adders).has(earlier.id) ? undefined : earlier.message;
+    if (isStep) return earlier.message;
+    const adders = await (run.adders ??= this.#addersOf({ id: runId, nodeGroup: earlier.nodeGroup }));
+    return adders.has(earlier.id) ? undefined : earlier.message;
+  }
+
+  async #repeatedBy(id: string): Promise<string> {
+    return readGivenFields((await this.#store.findInstance({ id }))?.job ?? Buffer.alloc(0)).repeats;
   }
 
   async #addersOf(run: Pick<InstanceRow, 'id' | 'nodeGroup'>): Promise<ReadonlySet<string>> {

@@ -6,6 +6,8 @@ import { shardCount } from '../../../shared/job/sharding.js';
 import { firstOf, maxErrorCharacters } from '../report/first-of.js';
 import { Outcome } from '../run/outcome.js';
 import type { NewPart, RunnerContext, Shard, ShardSteps } from '../run/runner.js';
+import { earlierRuns } from './find-instance.js';
+import type { OwnerCalls } from './owner-calls.js';
 import { dependsOnNodes, namedNodes, planShards, type PlannedShard } from './plan-shards.js';
 import type { RunParts, WaitHooks } from './run-parts.js';
 
@@ -19,7 +21,7 @@ export async function runShards(context: CutContext, job: Job__Output, steps: Sh
   // Where the job alone decides about the shards, one of them says all.
   const limit = needsWorkers ? Number.POSITIVE_INFINITY : 1;
   const stored = attempt > 1 ? await addedShards(parts, limit) : [];
-  const earlier = job.repeats === '' ? [] : await addedShards(parts, limit, job.repeats);
+  const { runId, shards: earlier } = await earlierShards(context, job, limit);
   const takesOver = earlier.some(({ count }) => needsWorkers || count === shardCount(sharding));
   // Shards that have run do not run again, so a second `before` would undo their work.
   if (stored.length === 0 && !takesOver) await steps.before?.(context);
@@ -35,13 +37,27 @@ export async function runShards(context: CutContext, job: Job__Output, steps: Sh
   });
   await parts.add(added.map((shard) => partOf(job, shard)));
   const shards = [...known, ...added];
-  const hooks = sharding.broadcast ? await broadcastHooks(parts, job, shards, takesOver) : {};
+  const hooks = sharding.broadcast ? await broadcastHooks(parts, job, shards, runId) : {};
   const ended = await parts.wait(hooks);
   if (steps.after !== undefined && shards.length > 0) return steps.after(context, ended);
   return resultOf(parts, shards, sharding.broadcast, hooks);
 }
 
-type CutContext = RunnerContext & { readonly parts: RunParts };
+/** The context of a run with shards. */
+export type CutContext = RunnerContext & { readonly parts: RunParts; readonly calls: OwnerCalls };
+
+/** The newest of the runs that this one repeats that has shards, and the first of them. */
+async function earlierShards(
+  context: CutContext,
+  job: Job__Output,
+  limit: number,
+): Promise<{ runId?: string; shards: Shard[] }> {
+  for await (const { instance_id: runId } of earlierRuns(context, job)) {
+    const shards = await addedShards(context.parts, limit, runId);
+    if (shards.length > 0) return { runId, shards };
+  }
+  return { shards: [] };
+}
 
 /** The first shards that a run has. Default: this one, after an earlier attempt has added them. */
 async function addedShards(parts: RunParts, limit: number, instanceId?: string): Promise<Shard[]> {
@@ -59,12 +75,12 @@ async function broadcastHooks(
   parts: RunParts,
   job: Job__Output,
   shards: readonly Shard[],
-  isRepeated: boolean,
+  earlierRun: string | undefined,
 ): Promise<WaitHooks> {
   // Any worker can report the result that a shard takes over.
   const takenOver = new Set<string | undefined>();
-  if (isRepeated)
-    for await (const part of parts.list(['INSTANCE_STATE_SUCCEEDED'], { instanceId: job.repeats }))
+  if (earlierRun !== undefined)
+    for await (const part of parts.list(['INSTANCE_STATE_SUCCEEDED'], { instanceId: earlierRun }))
       takenOver.add(part.job?.task_id);
   const nodes = new Map(shards.map(({ index, parameter }) => [String(index), parameter]));
   const poll = async (): Promise<boolean> => {
@@ -78,7 +94,7 @@ async function broadcastHooks(
     for (const { id, node } of waiting) if (!there.has(node)) await parts.cancel(id);
     return true;
   };
-  const needsAll = isRepeated || namedNodes(job.placement) !== undefined;
+  const needsAll = earlierRun !== undefined || namedNodes(job.placement) !== undefined;
   return { poll, counts: (part) => needsAll || !isPassedOver(part) };
 }
 

@@ -1,5 +1,3 @@
-import { toLtsError } from '../../../shared/errors/lts-error.js';
-import type { GetInstanceResponse__Output } from '../../../shared/grpc/generated/lts/v1/GetInstanceResponse.js';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
@@ -7,6 +5,7 @@ import { encodeJob } from '../../../shared/grpc/job-codec.js';
 import { checkJob } from '../../../shared/job/check-job.js';
 import { elsewhereId } from '../../../shared/workflow/elsewhere-id.js';
 import { onlyStepElsewhere, proxiedStep } from '../../../shared/workflow/step-elsewhere.js';
+import { earlierRuns, findInstance, type Place, unlessNotFound } from '../parts/find-instance.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import { sendParts } from '../parts/send-parts.js';
 import { Outcome } from '../run/outcome.js';
@@ -17,12 +16,6 @@ const longestPauseMs = 1_000;
 /** Time for which a run that is to stop tries to reach the owner of the other group. */
 const ownerTimeoutMs = 60_000;
 
-/** A job in a group. */
-interface Place {
-  instance_id: string;
-  node_group: string;
-}
-
 /** The step that this run submits to another group itself. Undefined if the run has its steps as parts. */
 export async function stepToPassOn(context: WorkflowContext, run: Job__Output): Promise<Step | undefined> {
   const proxied = proxiedStep(run);
@@ -31,7 +24,7 @@ export async function stepToPassOn(context: WorkflowContext, run: Job__Output): 
   // Workers before 0.15.0 take every workflow of one such step for a proxy, and one of them may have begun this run.
   const calls = context.calls.elsewhere();
   try {
-    return (await find(calls, context.signal, placeOf(context, only))) && only;
+    return (await findInstance(calls, context.signal, placeOf(context, only))) && only;
   } finally {
     await calls.close();
   }
@@ -46,19 +39,19 @@ export async function runElsewhere(context: WorkflowContext, run: Job__Output, s
   const place = placeOf(context, step);
   const calls = context.calls.elsewhere();
   try {
-    if (attempt === 1 || (await find(calls, signal, place)) === undefined) {
+    if (attempt === 1 || (await findInstance(calls, signal, place)) === undefined) {
       const job = checkJob({
         ...withDataOf(run, step, undefined),
         ...place,
         task_id: `${run.parent?.instance_id || instanceId}/${step.name}`,
         inputs: run.inputs,
-        repeats: await earlierJobOf(context, run, step),
+        repeats: await earlierJobOf(context, calls, run, step),
         root_run: root,
       });
       await sendParts(calls, signal, [{ name: step.name ?? '', bytes: encodeJob(job) }]);
     }
     log.info(`the step runs in group ${place.node_group} as ${place.instance_id}`);
-    const ended = await endOf(calls, signal, () => find(calls, signal, place));
+    const ended = await endOf(calls, signal, () => findInstance(calls, signal, place));
     if (ended === undefined) return Outcome.failed(`its job ${place.instance_id} is not kept any more`);
     return ended.state === 'INSTANCE_STATE_SUCCEEDED' ? Outcome.success(ended.message) : Outcome.failed(ended.message);
   } catch (error) {
@@ -71,32 +64,25 @@ export async function runElsewhere(context: WorkflowContext, run: Job__Output, s
   }
 }
 
-function placeOf({ instanceId, dueAt }: WorkflowContext, { name = '', job }: Step): Place {
+function placeOf(
+  { instanceId, dueAt }: Pick<WorkflowContext, 'instanceId' | 'dueAt'>,
+  { name = '', job }: Step,
+): Place {
   return { instance_id: elsewhereId(name, instanceId, dueAt), node_group: job?.node_group ?? '' };
 }
 
-/** Id of the job that the step was in the run that this one repeats. Empty if there is none. */
+/** Id of the job that the step was in the runs that this one repeats. Empty if there is none. */
 async function earlierJobOf(
-  { calls, signal }: WorkflowContext,
+  context: WorkflowContext,
+  calls: OwnerCalls,
   run: Job__Output,
-  { name = '' }: Step,
+  step: Step,
 ): Promise<string> {
-  if (run.repeats === '') return '';
-  const proxy = await find(calls, signal, { instance_id: run.repeats, node_group: run.node_group });
-  return proxy === undefined ? '' : elsewhereId(name, run.repeats, proxy.due_at);
-}
-
-async function find(calls: OwnerCalls, signal: AbortSignal, place: Place): Promise<Instance__Output | undefined> {
-  const found = await calls
-    .call<GetInstanceResponse__Output>(signal, ({ admin }, options, answer) =>
-      admin.getInstance({ ...place, without_payload: true }, options, answer),
-    )
-    .catch(unlessNotFound);
-  return found?.instance ?? undefined;
-}
-
-function unlessNotFound(error: unknown): undefined {
-  if (toLtsError(error).reason !== 'INSTANCE_NOT_FOUND') throw error;
+  for await (const { instance_id: instanceId, due_at: dueAt } of earlierRuns(context, run)) {
+    const earlier = await findInstance(calls, context.signal, placeOf({ instanceId, dueAt }, step));
+    if (earlier !== undefined) return earlier.instance_id;
+  }
+  return '';
 }
 
 /** Polls a job until it has ended. Undefined if there is no such job. */
@@ -124,5 +110,5 @@ async function stop(calls: OwnerCalls, place: Place): Promise<void> {
   await inTime((signal) =>
     calls.call(signal, ({ job }, options, answer) => job.cancelJob(place, options, answer)),
   ).catch(unlessNotFound);
-  await endOf(calls, undefined, () => inTime((signal) => find(calls, signal, place)));
+  await endOf(calls, undefined, () => inTime((signal) => findInstance(calls, signal, place)));
 }

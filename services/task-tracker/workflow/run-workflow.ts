@@ -6,13 +6,14 @@ import type { RootRun } from '../../../shared/grpc/generated/lts/v1/RootRun.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import { begunStep, readSteps } from '../../../shared/workflow/changed-steps.js';
 import { type BegunStep, planSteps, type StepPlan } from '../../../shared/workflow/plan-steps.js';
+import { earlierRuns } from '../parts/find-instance.js';
 import { NewsWatch } from '../parts/news-watch.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import type { RunParts } from '../parts/run-parts.js';
 import type { RunnerContext } from '../run/runner.js';
 import { jobOfStep } from './step-job.js';
 import { runElsewhere, stepToPassOn } from './run-elsewhere.js';
-import { type EarlierStep, takenOver } from './steps-again.js';
+import { type EarlierSteps, takenOver, withSteps } from './steps-again.js';
 import { resultOf } from './workflow-result.js';
 
 /** What a workflow has beside the context of any runner. */
@@ -92,14 +93,11 @@ class WorkflowSteps {
     }
   }
 
-  async #begin(next: readonly Step[], { ends }: StepPlan, earlier: ReadonlyMap<string, EarlierStep>): Promise<void> {
-    const { workflow, rerun, repeats } = this.#job;
+  async #begin(next: readonly Step[], { ends }: StepPlan, earlier: EarlierSteps): Promise<void> {
+    const { workflow, rerun } = this.#job;
     const kept = takenOver(workflow?.steps ?? [], earlier, rerun?.from_steps ?? [], ends.keys());
     const ids = await this.#context.parts.addSteps(
-      next.map((step) => {
-        const { result, parts } = kept(step.name ?? '');
-        return { job: jobOfStep(this.#job, step, ends), repeats: result ? repeats : '', repeatsParts: parts };
-      }),
+      next.map((step) => ({ job: jobOfStep(this.#job, step, ends), ...kept(step.name ?? '') })),
     );
     for (const [name, id] of ids) {
       this.#names.set(id, name);
@@ -132,14 +130,15 @@ class WorkflowSteps {
     for (const [name, part] of parts) this.#names.set(part.instance_id, name);
   }
 
-  /** The steps of the run that this one repeats, by name. */
-  async #earlierSteps(): Promise<ReadonlyMap<string, EarlierStep>> {
-    const { repeats } = this.#job;
-    if (repeats === '') return new Map();
-    const { parts, begun } = readSteps(await this.#partsOf(repeats));
-    return new Map(
-      [...begun].map(([name, step]) => [name, { ...step, id: parts.get(name)?.instance_id ?? '' }] as const),
-    );
+  /** The steps of the runs that this one repeats. */
+  async #earlierSteps(): Promise<EarlierSteps> {
+    const runs: { id: string; rerun: Rerun | null | undefined }[] = [];
+    for await (const { instance_id: id, job } of earlierRuns(this.#context, this.#job))
+      runs.unshift({ id, rerun: job?.rerun });
+    let earlier: EarlierSteps = new Map();
+    for (const { id, rerun } of runs)
+      earlier = withSteps(this.#job.workflow?.steps ?? [], earlier, { parts: await this.#partsOf(id), rerun });
+    return earlier;
   }
 
   /** All parts of a run. Undefined: of this one. */
