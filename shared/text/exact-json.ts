@@ -24,14 +24,22 @@ export function isRounded(literal: string): boolean {
   return mayBeRounded.test(literal) && String(Number(literal)) !== literal;
 }
 
-/** JSON.parse, with `keep` of its text in place of each number that would be rounded. Throws SyntaxError. */
-export function parseExactly(json: string, keep = (text: string): unknown => new ExactNumber(text)): unknown {
+/**
+ * JSON.parse, with `keep` of its text in place of each number that would be rounded. Throws SyntaxError.
+ *
+ * @param isKept chooses among the numbers that a double may not hold
+ */
+export function parseExactly(
+  json: string,
+  keep = (text: string): unknown => new ExactNumber(text),
+  isKept = isRounded,
+): unknown {
   const parsed: unknown = JSON.parse(json);
   if (!mayBeRounded.test(json)) return parsed;
   let isInString = false;
   const withMarks = json.replaceAll(escapeQuoteOrNumber, (token) => {
     if (token === '"') isInString = !isInString;
-    return !isInString && isRounded(token) ? `"${marker}${token}"` : token;
+    return !isInString && mayBeRounded.test(token) && isKept(token) ? `"${marker}${token}"` : token;
   });
   if (withMarks.length === json.length) return parsed;
   return JSON.parse(withMarks, (_name, value: unknown) =>

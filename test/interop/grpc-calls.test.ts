@@ -69,12 +69,21 @@ describe('a gRPC call to a Python server', () => {
   it.each([
     ['1', '{"invoiceId":1}'],
     ['2064875200729235458', '{"invoice_id":2064875200729235458}'],
+    // JavaScript prints the nearest double with these digits, but its value ends in 456.
+    ['2064875200729235500', '{"invoice_id":2064875200729235500}'],
     ['2', '{"invoiceId":2,"attachKind":"not imported"}'],
     ['3', '{"invoiceId":3,"extra":{"@type":"type.googleapis.com/google.protobuf.SourceContext","fileName":"g"}}'],
   ])('has the same JSON as Python for invoice %s: %s', async (id, payload) => {
     const result: unknown = JSON.parse(String((await send(payload)).end));
     expect(result).toMatchObject({ invoiceId: id, paymentState: 'paid' });
     expect(result).toEqual(await receiptOf(id));
+  });
+
+  it('leaves a long fraction a number where a field takes any JSON', async () => {
+    const { end } = await send(
+      '{"extra":{"@type":"type.googleapis.com/google.protobuf.Value","value":0.10000000000000001}}',
+    );
+    expect(JSON.parse(String(end))).toMatchObject({ attachment: { value: 0.1 } });
   });
 
   it('succeeds with the bytes of a response that has a type which nobody knows', async () => {

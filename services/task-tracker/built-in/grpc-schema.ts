@@ -1,11 +1,19 @@
 import { fromBinary, fromJson, type JsonValue, type Registry, toBinary, toJson } from '@bufbuild/protobuf';
 import { messageOf } from '../../../shared/errors/lts-error.js';
-import { parseExactly } from '../../../shared/text/exact-json.js';
+import { isRounded, parseExactly } from '../../../shared/text/exact-json.js';
 import { DoNotRetry } from '../run/outcome.js';
 import { type ReflectionDeps, ServerTypes } from './grpc-reflection.js';
 
 /** Maximum number of types in fields of type Any for which the server is asked in one call. */
 const maxAskedTypes = 32;
+
+/**
+ * Whether a number is past 2^53, where an int64 would get the value of the nearest double. That differs also from digits
+ * with which the double is printed: 2064875200729235500 would be sent as …5456.
+ */
+function isLargeInteger(literal: string): boolean {
+  return Math.abs(Number(literal)) > Number.MAX_SAFE_INTEGER && (/^-?\d+$/.test(literal) || isRounded(literal));
+}
 
 /** Converts between JSON and the messages of one method. */
 export interface MethodSchema {
@@ -52,7 +60,9 @@ export async function readSchema(method: string, deps: ReflectionDeps): Promise<
       withTypes((registry) => {
         try {
           // The JSON of protobuf takes any number as a string, which keeps the digits of an int64.
-          const request = fromJson(input, parseExactly(json || '{}', String) as JsonValue, { registry });
+          const request = fromJson(input, parseExactly(json || '{}', String, isLargeInteger) as JsonValue, {
+            registry,
+          });
           return Buffer.from(toBinary(input, request));
         } catch (error) {
           throw new DoNotRetry(`the payload is not a ${input.typeName} as JSON: ${messageOf(error)}`);

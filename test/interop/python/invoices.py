@@ -9,6 +9,7 @@ from concurrent import futures
 import grpc
 import invoices_pb2
 from google.protobuf import descriptor_pool, json_format, source_context_pb2, wrappers_pb2
+from google.protobuf import struct_pb2  # Only to make its types known to the pool.
 
 pool = descriptor_pool.Default()
 
