@@ -18,13 +18,10 @@ export function readShebang(text: string): Shebang | undefined {
   const [, interpreter, rest = ''] = /^\ufeff?#![ \t]*(\S+)(.*)/.exec(text) ?? [];
   if (interpreter === undefined) return undefined;
   if (!/(^|\/)env$/.test(interpreter))
-    return { program: interpreter, options: rest.match(/\S+/g) ?? [], environment: {} };
+    return { program: interpreter, options: beforeComment(rest.match(/\S+/g) ?? []), environment: {} };
   const command = rest.trim().replace(/^(?:-S|--split-string=?)/, '');
-  const quotedWords = command.match(/(?:[^\s'"]|'[^']*'|"[^"]*")+|['"]/g) ?? [];
-  const comment = quotedWords.findIndex((word) => word.startsWith('#'));
-  const words = quotedWords
-    .slice(0, comment === -1 ? undefined : comment)
-    .map((word) => word.replaceAll(/'([^']*)'|"([^"]*)"/g, '$1$2'));
+  const quotedWords = beforeComment(command.match(/(?:[^\s'"]|'[^']*'|"[^"]*")+|['"]/g) ?? []);
+  const words = quotedWords.map((word) => word.replaceAll(/'([^']*)'|"([^"]*)"/g, '$1$2'));
   const programAt = words.findIndex((word) => !word.includes('=') && !word.startsWith('-'));
   const [program = '', ...options] = programAt === -1 ? [] : words.slice(programAt);
   const settings = words.slice(0, programAt === -1 ? undefined : programAt);
@@ -37,6 +34,12 @@ export function readShebang(text: string): Shebang | undefined {
     ...shebang,
     refusal: `the #! line ${fault}; only variables, a program and its options can follow env or env -S`,
   };
+}
+
+/** A comment begins with #, or with the -*- of a mode line for Emacs. */
+function beforeComment(words: string[]): string[] {
+  const comment = words.findIndex((word) => /^(?:#|-\*-)/.test(word));
+  return comment === -1 ? words : words.slice(0, comment);
 }
 
 function splitVariable(word: string): [name: string, value: string] {

@@ -187,6 +187,9 @@ describe('the first line of a script', () => {
   it.each([
     ['/bin/bash', '#!/bin/bash -e'],
     ['bash', '#!/bin/bash -eu'],
+    ['bash', '#!/bin/bash -e # strict'],
+    ['bash', '#!/bin/bash -e -*- mode: sh -*-'],
+    ['bash', "#!/usr/bin/env -S bash -e # don't go on"],
     ['bash', '#!/usr/bin/env -S bash -o errexit # strict\r'],
   ])('gives %s the options of %j', async (program, line) => {
     const allowed = { ...nothing, programs: [program] };
