@@ -16,6 +16,7 @@ it.each([
   ['postgresql://[2001:db8::1234]/database', '2001:db8::1234:5432/database'],
   ['postgresql:///dbname?host=/var/lib/postgresql', '/var/lib/postgresql:5432/dbname'],
   ['postgresql://%2Fvar%2Flib%2Fpostgresql/dbname', '/var/lib/postgresql:5432/dbname'],
+  ['postgresql://host/db?target_session_attrs=prefer-standby', 'host:5432/db'],
   ['postgresql://me@/db?host=a,b&port=7&sslrootcert=system', 'a:7,b:7/db'],
 ])('reads %s', (url, name) => expect(serverName(url)).toBe(name));
 
@@ -44,6 +45,7 @@ it.each([
   ['sslmode=no-verify', " sslmode='require'"],
   ['sslmode=require&uselibpqcompat=true', " sslmode='require'"],
   ['sslrootcert=system', " sslmode='verify-full' sslrootcert='trusted.pem'"],
+  ['sslnegotiation=direct', " sslmode='verify-full' sslnegotiation='direct' sslrootcert='trusted.pem'"],
   ['ssl=true&schema=public&password=hush', " passfile='pgpass' sslmode='verify-full' sslrootcert='trusted.pem'"],
   ["options=-c%20a%3D'b'", String.raw` options='-c a=\'b\''`],
 ])('gives pg_dump the meaning of ?%s', (query, more) => {

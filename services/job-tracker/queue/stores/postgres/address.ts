@@ -22,7 +22,7 @@ const maxHosts = 16;
 /** The modes of TLS that the driver knows. It would replace any other word by its own default. */
 const sslModes = ['disable', 'no-verify', 'prefer', 'require', 'verify-ca', 'verify-full'];
 /** The values of target_session_attrs that a primary meets. */
-const sessionKinds = ['any', 'read-write', 'primary'];
+const sessionKinds = ['any', 'read-write', 'primary', 'prefer-standby'];
 const form = /^postgres(?:ql)?:\/\/(?:([^:/?#]*)(?::([^/?#]*))?@)?([^@/?#]*)(?:\/([^?#]*))?(?:\?([^#]*))?(?:#.*)?$/s;
 
 /** Makes the refusal of an address. It never shows the address, which may have a password. */

@@ -46,6 +46,7 @@ export function connectionInfo({ parameters }: PostgresAddress, target: Target, 
     // All users of this host can see the arguments of a process.
     passfile: password && keep('pgpass', `*:*:*:*:${password.replaceAll(/[\\:]/g, String.raw`\$&`)}\n`),
     sslmode,
+    sslnegotiation: isDirect(parameters) ? 'direct' : undefined,
     sslcert: parameters.get('sslcert'),
     // Unlike the driver, pg_dump refuses a key that others can read, and does not know the authorities of Node.js.
     sslkey: key && keep('client.key', readFileSync(key, 'utf8')),
@@ -57,10 +58,16 @@ export function connectionInfo({ parameters }: PostgresAddress, target: Target, 
     .join(' ');
 }
 
+/** Whether a connection begins with the handshake of TLS. Only that is passed on, since pg_dump before 17 refuses the parameter. */
+const isDirect = (parameters: PostgresAddress['parameters']): boolean => parameters.get('sslnegotiation') === 'direct';
+
 /** Returns the mode of pg_dump that checks as much as the driver does. */
 function sslModeOf(parameters: PostgresAddress['parameters']): string | undefined {
   const hasFiles = ['sslrootcert', 'sslcert', 'sslkey'].some((name) => parameters.has(name));
-  const mode = parameters.get('sslmode') ?? (hasFiles ? 'true' : parameters.get('ssl'));
+  const mode =
+    parameters.get('sslmode') ??
+    (hasFiles ? 'true' : parameters.get('ssl')) ??
+    (isDirect(parameters) ? 'true' : undefined);
   if (mode === undefined) return undefined;
   if (mode === 'disable' || mode === '0' || mode === 'false') return 'disable';
   if (parameters.get('uselibpqcompat') !== 'true') return mode === 'no-verify' ? 'require' : 'verify-full';
