@@ -63,6 +63,15 @@ describe('a file of definitions', () => {
     );
   });
 
+  it('keeps the members of an ordered map in a payload', () => {
+    const [read] = jobsOf(job('payload_json: [!!omap [b: 1, a: 2], !!pairs [a: 1, a: 2]]'));
+    expect(String(read?.payload)).toBe('[[{"b":1},{"a":2}],[{"a":1},{"a":2}]]');
+  });
+
+  it.each(['2026', 'true'])('does not take the payload %s for base64', (value) => {
+    expect(() => jobsOf(job(`payload: ${value}`))).toThrow('give plain text as payload_text');
+  });
+
   it('lets a thousand steps share an anchor', () => {
     const steps = Array.from({ length: 1_000 }, (_, index) => `{name: s${index}, job: *work}`);
     const [read] = jobsOf(`x-work: &work {type: t}\n${job(`workflow: {steps: [${steps.join()}]}`)}`);

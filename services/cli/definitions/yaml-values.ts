@@ -4,9 +4,11 @@ import {
   type Document,
   isAlias,
   isMap,
+  isPair,
   isScalar,
   isSeq,
   type Node,
+  type Pair,
   type Scalar,
   visit,
   type YAMLMap,
@@ -69,9 +71,11 @@ export class YamlValues {
     this.#count(given, isScalar(node) ? (node.source?.length ?? 0) : 0, depth);
     if (isScalar(node)) return scalarOf(node, expected);
     if (isSeq(node)) return node.items.map((item) => this.valueOf(item, expected, depth + 1));
-    if (!isMap(node)) return null;
+    // The items of !!omap and !!pairs are bare pairs.
+    const pairs = isPair(node) ? [node] : isMap(node) ? node.items : undefined;
+    if (pairs === undefined) return null;
     return Object.fromEntries(
-      [...this.#membersOf(node, depth)].map(([name, value]) => [
+      [...this.#membersOf(pairs, depth)].map(([name, value]) => [
         name,
         this.valueOf(value, expectedOf(expected, name), depth + 1),
       ]),
@@ -79,18 +83,21 @@ export class YamlValues {
   }
 
   /** Own members count before merged ones, and those of an earlier merge before those of a later one. */
-  #membersOf(map: YAMLMap, depth: number): Map<string, unknown> {
+  #membersOf(pairs: readonly Pair[], depth: number): Map<string, unknown> {
     const members = new Map<string, unknown>();
     const own = new Set<string>();
-    for (const { key: givenKey, value } of map.items) {
+    for (const { key: givenKey, value } of pairs) {
       const key = this.resolve(givenKey);
       if (!isScalar(key))
-        throw new YamlMistake(givenKey ?? map, 'a name must be a text; put a value that begins with { or [ in quotes');
+        throw new YamlMistake(
+          givenKey ?? value,
+          'a name must be a text; put a value that begins with { or [ in quotes',
+        );
       const name = key.source ?? '';
       this.#count(key, name.length, depth);
       if (name === '<<' && key.type === 'PLAIN') {
         for (const source of this.#mergedMaps(value, key))
-          for (const [other, member] of this.#membersOf(source, depth + 1))
+          for (const [other, member] of this.#membersOf(source.items, depth + 1))
             if (!members.has(other)) members.set(other, member);
         continue;
       }
@@ -125,7 +132,8 @@ function expectedOf(around: Expected, name: string): Expected {
   if (name === 'payload_text') return 'text';
   const field = Object.hasOwn(around.fields, name) ? around.fields[name]?.resolve() : undefined;
   if (field?.resolvedType && 'fields' in field.resolvedType) return field.resolvedType;
-  return field?.type === 'string' || field?.type === 'bytes' ? 'text' : 'any';
+  // Bytes are no text: 2026 and true would pass as base64.
+  return field?.type === 'string' ? 'text' : 'any';
 }
 
 function scalarOf(scalar: Scalar, expected: Expected): unknown {
