@@ -260,8 +260,8 @@ export const mutants: readonly Mutant[] = [
   {
     guard: 'only parts that succeeded with the same content keep their results',
     file: `${tracker}/admit/known-result.ts`,
-    from: "if (earlier?.state !== 'SUCCEEDED') return undefined;",
-    to: 'if (earlier === undefined) return undefined;',
+    from: "if (earlier?.state !== 'SUCCEEDED') {",
+    to: 'if (earlier === undefined) {',
     proof: unit('services/job-tracker/admit/known-result.test.ts', 'succeeded with the same content'),
   },
 ];
