@@ -327,6 +327,20 @@ describe('Ownership', () => {
     expect([a.owned, a.ownership.epochOf(1)]).toEqual([[0, 1, 2, 3], 2]);
   });
 
+  it('takes a partition again that was being loaded when all were to be taken again', async () => {
+    let loaded = (): void => undefined;
+    epochs.loading = new Promise<void>((resolve) => (loaded = resolve));
+    a.ownership.reload([1], new LtsError('STORE_FAILED', 'unknown'));
+    await clock.advance(0);
+    a.ownership.takeAgain();
+    loaded();
+    await clock.advance(1_000);
+    expect([a.owned, epochs.rows.map(({ epoch }) => epoch)]).toEqual([
+      [0, 1, 2, 3],
+      [2, 3, 2, 2],
+    ]);
+  });
+
   it('takes a partition again at most twice a second when that keeps failing', async () => {
     for (let time = 0; time < 100; time++) {
       if (a.groups.partitions.has(1)) a.ownership.reload([1], new LtsError('STORE_FAILED', 'unknown'));

@@ -58,6 +58,8 @@ export class Ownership {
   readonly #attended = new Set<number>();
   /** Monotonic milliseconds of the last commit of unknown outcome. */
   #reloadedAt = Number.NEGATIVE_INFINITY;
+  /** How often all partitions were to be taken again. A takeover that began before the last time does not count. */
+  #round = 0;
   #opened: StoreIdentity | undefined;
   #running = false;
   readonly #taking = new RunningTakeovers();
@@ -189,8 +191,9 @@ export class Ownership {
     this.#takeAgain(partitions);
   }
 
-  /** Takes and loads every owned partition again. */
+  /** Takes and loads every partition again, also those that are being taken now. */
   takeAgain(): void {
+    this.#round++;
     this.#takeAgain([...this.#groups.partitions.keys()]);
   }
 
@@ -344,6 +347,7 @@ export class Ownership {
   async #take(partitions: number[]): Promise<void> {
     this.#log.info('owner.taking', { partitions: formatRanges(partitions) });
     const begun = this.#clock.monotonic();
+    const round = this.#round;
     const held = await this.#store.take(partitions, this.#identity, this.#clock.now());
     for (const { partition, epoch } of held) {
       this.#epochs.set(partition, epoch);
@@ -352,6 +356,7 @@ export class Ownership {
     // The load already contains older commits, so their outcomes must arrive first: applied later, they would count
     // twice.
     const [loaded] = await Promise.all([this.#store.load(partitions), this.#parts.outcomesApplied()]);
+    if (round !== this.#round) return;
     for (const [i, rows] of loaded.entries()) this.#adopt(held[i] as HeldEpoch, rows, begun);
     this.#log.info('owner.taken', {
       partitions: formatRanges(partitions),
