@@ -66,6 +66,25 @@ describe.each(storesFor('sqlite'))('on %s,', (store) => {
       expect(witness.units('machines')).toEqual(['0', '1', '1']);
     });
 
+    it('fails if a person cancels a shard that waits for a slot', async () => {
+      const node_group = 'busy';
+      await suite.startWorker('c1', { nodeGroup: node_group, workThreads: 1 });
+      witness.on('blocker', () => undefined);
+      await suite.submit('blocker', { type: 'work', node_group });
+      await eventually(() => witness.visits('blocker').length === 1);
+      await suite.startWorker('c2', { nodeGroup: node_group });
+      const id = await suite.submit('busy', { ...broadcast, node_group });
+      await eventually(() => witness.units('busy').includes('1'));
+      const { instances } = await suite.client.list({ node_group, parent: id });
+      const { instance_id = '' } = instances.find(({ job }) => job?.task_id === '0') ?? {};
+      await suite.client.cancel({ instance_id, node_group });
+      const run = await suite.ended(id);
+      expect([stateOf(run), run.message]).toEqual([
+        'FAILED',
+        expect.stringMatching(/^1 of 2 shards failed\n0 \(c1\): (?!not run)/),
+      ]);
+    });
+
     it('fails for a named worker that is away', async () => {
       const run = await suite.run('named', { ...broadcast, placement: { nodes: ['w1', 'w9'], only_nodes: true } });
       expect([stateOf(run), run.message]).toEqual([

@@ -37,14 +37,19 @@ export async function runShards(context: CutContext, job: Job__Output, steps: Sh
   });
   await parts.add(added.map((shard) => partOf(job, shard)));
   const shards = [...known, ...added];
-  const hooks = sharding.broadcast ? await broadcastHooks(parts, job, shards, runId) : {};
+  const hooks: ShardHooks = sharding.broadcast ? await broadcastHooks(context, job, shards, runId) : {};
   const ended = await parts.wait(hooks);
   if (steps.after !== undefined && shards.length > 0) return steps.after(context, ended);
-  return resultOf(parts, shards, sharding.broadcast, hooks);
+  return resultOf(parts, shards, hooks);
 }
 
 /** The context of a run with shards. */
 export type CutContext = RunnerContext & { readonly parts: RunParts; readonly calls: OwnerCalls };
+
+interface ShardHooks extends WaitHooks {
+  /** Whether a shard of a broadcast was cancelled because its worker is away. */
+  isPassedOver?: (part: Instance__Output) => boolean;
+}
 
 /** The newest of the runs that this one repeats that has shards, and the first of them. */
 async function earlierShards(
@@ -72,17 +77,18 @@ async function addedShards(parts: RunParts, limit: number, instanceId?: string):
  * these very workers: by their names, or by repeating the run.
  */
 async function broadcastHooks(
-  parts: RunParts,
+  { parts, attempt }: CutContext,
   job: Job__Output,
   shards: readonly Shard[],
   earlierRun: string | undefined,
-): Promise<WaitHooks> {
+): Promise<ShardHooks> {
   // Any worker can report the result that a shard takes over.
   const takenOver = new Set<string | undefined>();
   if (earlierRun !== undefined)
     for await (const part of parts.list(['INSTANCE_STATE_SUCCEEDED'], { instanceId: earlierRun }))
       takenOver.add(part.job?.task_id);
   const nodes = new Map(shards.map(({ index, parameter }) => [String(index), parameter]));
+  const cancelled = new Set<string>();
   const poll = async (): Promise<boolean> => {
     const waiting: { id: string; node: string }[] = [];
     for await (const { instance_id: id, job: part } of parts.list(['INSTANCE_STATE_WAITING', 'INSTANCE_STATE_READY'])) {
@@ -91,16 +97,17 @@ async function broadcastHooks(
     }
     if (waiting.length === 0) return false;
     const there = new Set((await parts.fittingWorkers()).map(({ nodeId }) => nodeId));
-    for (const { id, node } of waiting) if (!there.has(node)) await parts.cancel(id);
+    for (const { id } of waiting.filter(({ node }) => !there.has(node))) {
+      cancelled.add(id);
+      await parts.cancel(id);
+    }
     return true;
   };
   const needsAll = earlierRun !== undefined || namedNodes(job.placement) !== undefined;
-  return { poll, counts: (part) => needsAll || !isPassedOver(part) };
-}
-
-/** Whether a shard was cancelled before it began. */
-function isPassedOver({ state, attempt }: Instance__Output): boolean {
-  return state === 'INSTANCE_STATE_CANCELLED' && attempt === 0;
+  // A later attempt cannot tell the cancels of an earlier one from those of a person.
+  const isPassedOver = (part: Instance__Output): boolean =>
+    part.state === 'INSTANCE_STATE_CANCELLED' && part.attempt === 0 && (attempt > 1 || cancelled.has(part.instance_id));
+  return { poll, isPassedOver, counts: (part) => needsAll || !isPassedOver(part) };
 }
 
 /** What a shard has of its job. The rest is for the run as a whole. */
@@ -130,8 +137,7 @@ function partOf(job: Job__Output, { node, ...shard }: PlannedShard): NewPart & {
 async function resultOf(
   parts: RunParts,
   shards: readonly Shard[],
-  isBroadcast: boolean,
-  { counts = () => true }: WaitHooks,
+  { counts = () => true, isPassedOver }: ShardHooks,
 ): Promise<Outcome> {
   const failed: string[] = [];
   const absent: string[] = [];
@@ -142,7 +148,7 @@ async function resultOf(
       0,
       maxErrorCharacters,
     );
-    const [line = ''] = isBroadcast && isPassedOver(part) ? [awayText] : part.message.split('\n');
+    const [line = ''] = isPassedOver?.(part) ? [awayText] : part.message.split('\n');
     if (!counts(part)) absent.unshift(parameter);
     else failed.unshift(`${name}${parameter === '' ? '' : ` (${parameter})`}: ${line.slice(0, maxErrorCharacters)}`);
   }
