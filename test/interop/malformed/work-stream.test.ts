@@ -330,7 +330,10 @@ describe('results that nobody should send', () => {
     expect(await worker.report(result({ message: '☃'.repeat(1024 * 1024) }))).toEqual([]);
     const [attempt] = await attempts(id);
     expect(Buffer.byteLength(attempt?.message ?? '')).toBeLessThanOrEqual(65_536);
-    expect(attempt).toMatchObject({ truncated: true, message: expect.stringMatching(/^☃+… \[truncated\]$/) });
+    expect(attempt).toMatchObject({
+      truncated: true,
+      message: expect.stringMatching(/^☃+ \(of 3145728 bytes\)… \[truncated\]$/),
+    });
   });
 
   it.each([

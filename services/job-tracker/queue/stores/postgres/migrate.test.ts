@@ -26,6 +26,7 @@ const frozen: Record<string, string> = {
   '0017_users.sql': 'd8998f3915e4c9154341dff80ca77f2bc181f12993351fc8764e154ccfe9a463',
   '0018_ready_types.sql': 'c178762d8ca0afc47cc48a35b27a14f5e178af31eac43433f10cbbf9f1091d63',
   '0019_worker_kinds.sql': '9ba5ac0e94f818245c106f675a46999e6a31b18e900b1064d772f9f778725bde',
+  '0020_replica_identity.sql': '3f96b17b7211013a40817055188a230ceec1d1f7e74394719aebf36662f80d18',
 };
 
 describe('the migrations of PostgreSQL', () => {
