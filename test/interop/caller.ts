@@ -39,6 +39,8 @@ export class Caller {
       ...clientOptions,
       'grpc.use_local_subchannel_pool': 1,
       'grpc.max_send_message_length': -1,
+      // A server closes the connection of a test that computes for seconds. This repeats only calls that it has not read.
+      'grpc.enable_retries': 1,
     });
   }
 
