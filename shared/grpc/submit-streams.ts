@@ -63,8 +63,9 @@ export class SubmitStreams {
       call.end();
     };
     this.#open.add(end);
-    // An error without headers before it then tells the client that no batch was read.
-    call.sendMetadata(new Metadata());
+    // So an error without headers tells the client that no batch was read. Earlier ones would keep a proxy from
+    // answering a first batch that is too large with 413.
+    call.once('data', () => call.sendMetadata(new Metadata()));
     call.on('data', (batch: Batch) => {
       if (++unanswered === mostAtOnce) call.pause();
       const single = {
