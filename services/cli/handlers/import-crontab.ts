@@ -30,7 +30,7 @@ interface ImportedLine {
   /** Next fire in ISO 8601. Empty if there is none. */
   next: string;
   text: string;
-  /** What happens to the schedule of a line that is taken. */
+  /** The change to the schedule of the line. Empty if the line is not taken. */
   change: 'CREATED' | 'CHANGED' | 'UNCHANGED' | '';
   warnings: string[];
 }

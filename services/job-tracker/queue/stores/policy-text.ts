@@ -42,7 +42,7 @@ function textOf(policy: RunPolicy): string {
   return JSON.stringify(retry === undefined ? head : [...head, retry]);
 }
 
-/** What few jobs have: the run to which a part belongs and its time, followers, and a placement, as a list if it does not bind. */
+/** Rare fields: the run to which a part belongs and its time, followers, and a placement, as a list if it does not bind. */
 type Further =
   | { parent: string; step?: true }
   | { rootTime: number }
