@@ -1,7 +1,7 @@
 import { parseAddress } from '../../shared/config/kinds.js';
 import { unknownOptions } from '../../shared/config/unknown-options.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
-import type { Allowed } from './built-in/allow-settings.js';
+import type { Allowed } from './built-in/allowed.js';
 import type { TaskTrackerOptions } from './options.js';
 
 type Defaulted =

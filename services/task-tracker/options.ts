@@ -1,5 +1,5 @@
 import type { Logger, PinoLogger } from '../../shared/log/logger.js';
-import type { Allowed } from './built-in/allow-settings.js';
+import type { Allowed } from './built-in/allowed.js';
 import type { Runners } from './run/runner.js';
 
 /** Settings of a worker. */

@@ -4,7 +4,7 @@ import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
 import { type Clock, systemClock } from '../../shared/time/clock.js';
 import { contextOf, type TestContext } from './runner-context.js';
 import { DoNotRetry } from '../../services/task-tracker/run/outcome.js';
-import type { Allowed } from '../../services/task-tracker/built-in/allow-settings.js';
+import type { Allowed } from '../../services/task-tracker/built-in/allowed.js';
 import { scriptRunner } from '../../services/task-tracker/built-in/script-runner.js';
 
 export const nothing: Allowed = { programs: [], folders: [], endings: [], users: [], targets: [] };

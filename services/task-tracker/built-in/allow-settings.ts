@@ -1,4 +1,5 @@
 import { list, text } from '../../../shared/config/kinds.js';
+import type { Allowed } from './allowed.js';
 
 const hostName = String.raw`\*|(?:\*\.)?[\w-]+(?:\.[\w-]+)*(?:\/\d{1,2})?`;
 const ipv6Address = String.raw`\[[\da-f:.]+\]|[\da-f:.]*:[\da-f.]*:[\da-f:.]*(?:\/\d{1,3})?`;
@@ -40,15 +41,6 @@ export const allowSettings = {
       'Servers that jobs may call by HTTP and gRPC: hosts such as api.example.com, *.example.com or * for all, each with a port if you like. Private addresses are refused unless you name them, such as 10.1.0.0/16 or 127.0.0.1:8080.',
   },
 } as const;
-
-/** The lists of a worker. */
-export interface Allowed {
-  readonly programs: readonly string[];
-  readonly folders: readonly string[];
-  readonly endings: readonly string[];
-  readonly users: readonly string[];
-  readonly targets: readonly string[];
-}
 
 type AllowConfig = { readonly [K in keyof typeof allowSettings]: readonly string[] };
 

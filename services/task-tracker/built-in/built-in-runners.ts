@@ -1,7 +1,7 @@
 import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { Runner } from '../run/runner.js';
-import type { Allowed } from './allow-settings.js';
+import type { Allowed } from './allowed.js';
 import { grpcCallRunner } from './grpc-call-runner.js';
 import { hostNetwork } from './network.js';
 import { scriptRunner } from './script-runner.js';

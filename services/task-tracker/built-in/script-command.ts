@@ -3,7 +3,7 @@ import { basename, delimiter, dirname, extname, isAbsolute, join, sep } from 'no
 import type { Script__Output } from '../../../shared/grpc/generated/lts/v1/Script.js';
 import { readShebang, type Shebang } from '../../../shared/text/shebang.js';
 import { DoNotRetry } from '../run/outcome.js';
-import type { Allowed } from './allow-settings.js';
+import type { Allowed } from './allowed.js';
 import { RunFailed } from './run-failed.js';
 
 /** What to start for a script. */

@@ -9,7 +9,7 @@ import { contextOf, type TestContext } from '../../../test/kit/runner-context.js
 import { capText } from '../../../shared/text/cap-text.js';
 import { Outcome } from '../run/outcome.js';
 import { RunAborted } from '../run/runner.js';
-import type { Allowed } from './allow-settings.js';
+import type { Allowed } from './allowed.js';
 import { processesOf } from './process-tree.js';
 import { RunFailed } from './run-failed.js';
 import { scriptRunner } from './script-runner.js';

@@ -9,7 +9,7 @@ import type { Script__Output } from '../../../shared/grpc/generated/lts/v1/Scrip
 import type { Clock } from '../../../shared/time/clock.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
 import { RunAborted, type Runner, type RunnerContext } from '../run/runner.js';
-import type { Allowed } from './allow-settings.js';
+import type { Allowed } from './allowed.js';
 import { OutputLog, type OutputStream } from './output-log.js';
 import { endProcesses, endWithUs, type ProcessTree } from './process-tree.js';
 import { RunFailed } from './run-failed.js';

@@ -6,7 +6,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import type { Script } from '../../../shared/grpc/generated/lts/v1/Script.js';
 import { refusal, run, shells } from '../../../test/kit/run-script.js';
 import { systemPart } from '../../../test/kit/system-parts.js';
-import type { Allowed } from './allow-settings.js';
+import type { Allowed } from './allowed.js';
 import { asUser } from './script-launch.js';
 
 systemPart('setpriv');

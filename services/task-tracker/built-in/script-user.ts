@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { userInfo } from 'node:os';
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import { DoNotRetry } from '../run/outcome.js';
-import type { Allowed } from './allow-settings.js';
+import type { Allowed } from './allowed.js';
 
 /** A user of this host. */
 export interface HostUser {
