@@ -47,6 +47,7 @@ it.each([
   ['sslrootcert=system', " sslmode='verify-full' sslrootcert='trusted.pem'"],
   ['sslnegotiation=direct', " sslmode='verify-full' sslnegotiation='direct' sslrootcert='trusted.pem'"],
   ['ssl=true&schema=public&password=hush', " passfile='pgpass' sslmode='verify-full' sslrootcert='trusted.pem'"],
+  ['channel_binding=require&connect_timeout=5', " channel_binding='require' connect_timeout='5'"],
   ["options=-c%20a%3D'b'", String.raw` options='-c a=\'b\''`],
 ])('gives pg_dump the meaning of ?%s', (query, more) => {
   const target = { host: 'h', port: 1, user: 'u', dbname: 'd' };
