@@ -115,10 +115,12 @@ async function measure(
       (await watch({ runMs: 0, warmUp: { ms: warmUpMs, runs: share }, watch: { ms: fullMs, runs: share } })).perSecond /
       2;
     const rate = perSecond ?? (await half());
+    const runMs = (slots / rate) * 1_000;
     const record = await watch({
-      runMs: (slots / rate) * 1_000,
+      runMs,
       warmUp: { ms: 2 * warmUpMs, runs: share },
-      watch: { ms: watchMs, runs: 2 * share },
+      // On a slow machine the runs are long, and some must end.
+      watch: { ms: Math.max(watchMs, 2 * runMs), runs: 2 * share },
     });
     return { groups: groupCount, ...record };
   } finally {
