@@ -182,46 +182,41 @@ describe.each<[string, ClusterOptions]>([
     await churn.cluster.stop();
   });
 
-  it(
-    'of 30,000 jobs none is lost, and what survives holds no more than before',
-    async () => {
-      churn = new Churn(await Cluster.start({ trackers: 3, graceMs: 5_000, trackerEnv: () => capped, ...options }));
-      const { cluster, load, survivor } = churn;
-      await churn.begin();
-      await churn.phase(1);
-      const before = {
-        tracker: useOf(survivor.process),
-        worker: useOf(churn.survivingWorker),
-        watches: await churn.watches(),
-      };
+  it('of 30,000 jobs none is lost, and what survives holds no more than before', async () => {
+    churn = new Churn(await Cluster.start({ trackers: 3, graceMs: 5_000, trackerEnv: () => capped, ...options }));
+    const { cluster, load, survivor } = churn;
+    await churn.begin();
+    await churn.phase(1);
+    const before = {
+      tracker: useOf(survivor.process),
+      worker: useOf(churn.survivingWorker),
+      watches: await churn.watches(),
+    };
 
-      const begun = systemClock.monotonic();
-      await churn.phase(2);
-      const tookMs = systemClock.monotonic() - begun;
+    const begun = systemClock.monotonic();
+    await churn.phase(2);
+    const tookMs = systemClock.monotonic() - begun;
 
-      expect(load.failures.slice(0, 3)).toEqual([]);
-      expect(load.acked.length).toBeGreaterThanOrEqual(3 * jobs);
-      const fits = (now: Use, then: Use): boolean =>
-        now.rssMb < then.rssMb + slackMb && now.files <= then.files + peers;
-      const now = (): { tracker: Use; worker: Use } => ({
-        tracker: useOf(survivor.process),
-        worker: useOf(churn.survivingWorker),
-      });
-      await eventually(() => fits(now().tracker, before.tracker) && fits(now().worker, before.worker), {
-        everyMs: 250,
-        what: 'memory and files',
-      }).catch(() => undefined);
-      process.stdout.write(
-        `churn: ${load.acked.length} jobs in ${Math.round(tookMs)} ms; before ${JSON.stringify(before)}, after ${JSON.stringify(now())}\n`,
-      );
-      expect(fits(now().tracker, before.tracker)).toBe(true);
-      expect(fits(now().worker, before.worker)).toBe(true);
-      await eventually(async () => (await churn.watches()) === before.watches, {
-        what: `${before.watches} watches, as before`,
-      });
-      for (const { admin } of cluster.liveTrackers) expect((await admin.cluster()).repairs).toEqual([]);
-      expect(await conclude(cluster, load, { wanted: ({ attempt }) => attempt > 1 })).toEqual([]);
-    },
-    2 * withinMs,
-  );
+    expect(load.failures.slice(0, 3)).toEqual([]);
+    expect(load.acked.length).toBeGreaterThanOrEqual(3 * jobs);
+    const fits = (now: Use, then: Use): boolean => now.rssMb < then.rssMb + slackMb && now.files <= then.files + peers;
+    const now = (): { tracker: Use; worker: Use } => ({
+      tracker: useOf(survivor.process),
+      worker: useOf(churn.survivingWorker),
+    });
+    await eventually(() => fits(now().tracker, before.tracker) && fits(now().worker, before.worker), {
+      everyMs: 250,
+      what: 'memory and files',
+    }).catch(() => undefined);
+    process.stdout.write(
+      `churn: ${load.acked.length} jobs in ${Math.round(tookMs)} ms; before ${JSON.stringify(before)}, after ${JSON.stringify(now())}\n`,
+    );
+    expect(fits(now().tracker, before.tracker)).toBe(true);
+    expect(fits(now().worker, before.worker)).toBe(true);
+    await eventually(async () => (await churn.watches()) === before.watches, {
+      what: `${before.watches} watches, as before`,
+    });
+    for (const { admin } of cluster.liveTrackers) expect((await admin.cluster()).repairs).toEqual([]);
+    expect(await conclude(cluster, load, { wanted: ({ attempt }) => attempt > 1 })).toEqual([]);
+  });
 });

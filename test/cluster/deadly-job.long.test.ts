@@ -24,18 +24,20 @@ describe('a job kills every worker it meets', () => {
     load.receive();
     // Jobs that run on the same worker are lost with it, too.
     load.start(40, () => ({ max_lost: 10 }));
-    const deadly = await load.submitted({ task_id: 'deadly', type: 'crash', priority: 1, max_lost: 3 });
-    const once = await load.submitted({ task_id: 'deadly-once', type: 'crash', priority: 1, on_worker_loss: 'FAIL' });
-
-    // Restarts each worker that has died, like a service manager.
-    await eventually(
-      async () => {
+    /** Restarts each worker that has died, like a service manager. */
+    const ended = async (id: string): Promise<string> => {
+      const look = async (): Promise<boolean> => {
         for (const [name, worker] of workers)
           if (worker.ended !== undefined) workers.set(name, await cluster.startWorker(name));
-        return load.results.has(deadly) && load.results.has(once);
-      },
-      { everyMs: 50, what: 'both deadly jobs have ended' },
-    );
+        return load.results.has(id);
+      };
+      await eventually(look, { everyMs: 50, what: 'the deadly job has ended' });
+      return id;
+    };
+    // One after the other, or one could kill the worker of the other before that has started.
+    const crash = { type: 'crash', priority: 1 };
+    const deadly = await ended(await load.submitted({ ...crash, task_id: 'deadly', max_lost: 3 }));
+    const once = await ended(await load.submitted({ ...crash, task_id: 'deadly-once', on_worker_loss: 'FAIL' }));
     await eventually(() => load.results.size > 100, { what: 'the others go on' });
 
     expect(await conclude(cluster, load)).toEqual([]);
