@@ -35,7 +35,6 @@ beforeAll(async () => {
     job: { task_id: 'known', node_group: 'hostile' },
   });
   known = result?.instance_id ?? '';
-  await new WorkStream(callers.tracker, { nodeId: worker, group: 'drainable' }).join();
 });
 
 afterAll(async () => {
@@ -99,6 +98,12 @@ describe.each(Object.keys(served) as (keyof typeof served)[])('the %s', (kind) =
   const here = Object.entries(requestRpcs).filter(([name]) => served[kind].includes(name.split('/')[0] as string));
 
   describe.each(here)('%s', (rpc: string, { type, valid, code: expected = status.OK, cases, needs }: RequestRpc) => {
+    // Joins just before, since a test that computes for seconds on a busy machine misses the keepalive.
+    if (/drainNode$/i.test(rpc))
+      beforeAll(async () => {
+        const stream = await new WorkStream(callers.tracker, { nodeId: worker, group: 'drainable' }).join();
+        return () => stream.goodbye();
+      });
     beforeEach(() => (needs === undefined ? undefined : callers[kind].call('JobService/SubmitJob', { job: needs })));
 
     it('accepts each case, or refuses it with code, reason and the wrong value', async () => {
