@@ -207,8 +207,9 @@ it('a worker can run all accepted jobs', async () => {
       const isDone = done.size > 1_000 && queues[0]?.executing === 0 && worker.tasks.length === done.size;
       return isDone && (queues[0]?.ready === 0 || (await askForOtherNodes()));
     },
-    { everyMs: 20, what: 'over 1,000 jobs have run, and nothing is ready or runs any more' },
+    { everyMs: 20, what: 'jobs have run, and nothing is ready or runs any more' },
   );
+  expect(done.size).toBeGreaterThan(1_000);
   await worker.goodbye();
 });
 
