@@ -1,5 +1,5 @@
 # The console listens inside its pod only. To open it: kubectl -n lts port-forward deployment/console 7480
-# For people without kubectl, give it an access folder (docs/console.md) and a Service.
+# For people without kubectl, give it an access folder (docs/guides/console.md) and a Service.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

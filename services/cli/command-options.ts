@@ -311,11 +311,11 @@ export const previewOptions = {
   count: { schema: int({ min: 1, max: 10_000 }), default: 10, description: 'Number of fires to show.' },
   gap: {
     schema: text({ word: 'skip|run-before|run-after' }),
-    description: 'Handling of local times that the clock skips. Default: see docs/cron.md.',
+    description: 'Handling of local times that the clock skips. Default: see docs/reference/cron.md.',
   },
   overlap: {
     schema: text({ word: 'first|second|both' }),
-    description: 'Handling of local times that come twice. Default: see docs/cron.md.',
+    description: 'Handling of local times that come twice. Default: see docs/reference/cron.md.',
   },
   spread: {
     schema: text({ max: 256 }),

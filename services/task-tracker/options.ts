@@ -26,9 +26,9 @@ export interface TaskTrackerOptions {
    * that may be called. Default: nothing.
    */
   allow?: Partial<Allowed>;
-  /** Path of a YAML file that gives targets of calls their own authority, client certificate or proxy: see docs/calls.md. */
+  /** Path of a YAML file that gives targets of calls their own authority, client certificate or proxy: see docs/guides/calls.md. */
   connections?: string;
-  /** Path of a YAML file with the secrets to which scripts and calls may refer: see docs/secrets.md. */
+  /** Path of a YAML file with the secrets to which scripts and calls may refer: see docs/guides/secrets.md. */
   secrets?: string;
   /** How many tasks run at once, 1 to 10,000. Default 64. */
   workThreads?: number;

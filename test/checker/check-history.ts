@@ -1,6 +1,6 @@
 import { type Acked, type Event, epochOf, type Stored } from './history.js';
 
-/** A violated guarantee, by its number in docs/guarantees.md. */
+/** A violated guarantee, by its number in docs/reference/guarantees.md. */
 export interface Violation {
   promise: number;
   message: string;

@@ -104,7 +104,7 @@ it('every page says that its tracker was killed, or that there is none, and goes
   ).toEqual([]);
 });
 
-it('the console works below a path of a proxy, as docs/console.md sets it up', async () => {
+it('the console works below a path of a proxy, as docs/guides/console.md sets it up', async () => {
   const port = await lastingPort();
   const suite = start(
     ['standalone', '--data-dir', folder(), '--listen', '127.0.0.1:0', '--tracker-listen', '127.0.0.1:0'].concat(
@@ -113,7 +113,9 @@ it('the console works below a path of a proxy, as docs/console.md sets it up', a
   );
   await suite.says('Ctrl+C');
   const address = /console \(browsers\) +http:\/\/([^/\s]+)\/lts\//.exec(suite.output)?.[1] ?? '';
-  const documented = /^```nginx\n([\s\S]*?)^```/m.exec(readFileSync(join(packageRoot, 'docs/console.md'), 'utf8'))?.[1];
+  const documented = /^```nginx\n([\s\S]*?)^```/m.exec(
+    readFileSync(join(packageRoot, 'docs/guides/console.md'), 'utf8'),
+  )?.[1];
   const here = documented?.replace('127.0.0.1:7480', address) ?? '';
   const proxy = await serveNginx(`server { listen 127.0.0.1:${port}; ${here} }`, `127.0.0.1:${port}`);
   onTestFinished(() => proxy.stop());

@@ -1,4 +1,4 @@
-// Writes the pictures of docs/console.md: node dist/test/console/write-pictures.js
+// Writes the pictures of docs/guides/console.md: node dist/test/console/write-pictures.js
 import { join } from 'node:path';
 import { packageRoot } from '../../shared/package-root.js';
 import { systemClock } from '../../shared/time/clock.js';

@@ -18,7 +18,7 @@ const starters = ['npm start', 'npx lts standalone'];
 const examples = allBlocks.filter(({ notRun, language }) => notRun === undefined && !pictures.includes(language));
 const all = [...new Set(examples.map(({ page }) => page))];
 /** The pages that everybody tries first. The others are for `npm run test:long`. */
-const firstPages = ['README.md', 'docs/getting-started.md', 'docs/jobs.md', 'docs/schedules.md'];
+const firstPages = ['README.md', 'docs/guides/getting-started.md', 'docs/guides/jobs.md', 'docs/guides/schedules.md'];
 const pages = sized(firstPages, all);
 
 const run = promisify(execFile);

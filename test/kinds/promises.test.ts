@@ -14,7 +14,7 @@ import { type Visit, Witness } from './witness.js';
 
 /** By promise: the kinds to which the documentation says that it does not apply. */
 const exceptions = new Map(
-  tableOf('docs/guarantees.md', 'Kinds of job').map(([promise = '', , cell = '']) => [
+  tableOf('docs/reference/guarantees.md', 'Kinds of job').map(([promise = '', , cell = '']) => [
     promise,
     cell === '' ? [] : cell.split('; ').map((each) => each.split(':')[0]),
   ]),

@@ -49,9 +49,11 @@ describe('the pages', () => {
     expect(filesNamedIn(everything).length).toBeGreaterThan(100);
   });
 
-  it('can all be reached from README.md', () => {
-    const links = new Set(linksIn(readPage('README.md')).map((link) => link.split('#')[0]));
-    expect(pageNames.filter((name) => name !== 'README.md' && !links.has(name))).toEqual([]);
+  it('are all listed in docs/README.md, to which README.md leads', () => {
+    const index = 'docs/README.md';
+    const listed = new Set(linksIn(readPage(index)).map((link) => join('docs', link)));
+    expect(pageNames.filter((name) => ![index, 'README.md'].includes(name) && !listed.has(name))).toEqual([]);
+    expect(linksIn(readPage('README.md'))).toContain(index);
   });
 });
 
@@ -109,29 +111,29 @@ it('the schema for the files of lts apply is that of the contract; after a chang
   expect(read(schemaFile)).toBe(definitionsSchema());
 });
 
-describe('the fields of a job in docs/jobs.md', () => {
+describe('the fields of a job in docs/guides/jobs.md', () => {
   it('are those of the contract, in its order', () => {
     const message = /^message Job \{([\s\S]*?)^\}/m.exec(read('proto/lts/v1/job.proto'))?.[1] ?? '';
     const fields = all(message, /^ {2}(?:repeated |optional )?[\w<>, .]+ (\w+) = \d+;/gm);
     expect(fields.length).toBeGreaterThan(15);
-    const section = /^## Fields$([\s\S]*?)^##/m.exec(readPage('docs/jobs.md'))?.[1] ?? '';
+    const section = /^## Fields$([\s\S]*?)^##/m.exec(readPage('docs/guides/jobs.md'))?.[1] ?? '';
     expect(all(section, /^\| `(\w+)` \|/gm)).toEqual(fields);
   });
 });
 
-describe('the states in docs/concepts.md', () => {
+describe('the states in docs/guides/concepts.md', () => {
   it('are those of the code', () => {
-    const section = /^## States of a run$([\s\S]*?)^##/m.exec(readPage('docs/concepts.md'))?.[1] ?? '';
+    const section = /^## States of a run$([\s\S]*?)^##/m.exec(readPage('docs/guides/concepts.md'))?.[1] ?? '';
     expect(all(section, /^\| ([A-Z]+) \|/gm).toSorted()).toEqual(states.toSorted());
   });
 });
 
 describe('the figures in README.md', () => {
-  it('are in docs/benchmarks.md', () => {
+  it('are in docs/reference/benchmarks.md', () => {
     const section = /^## Speed$([\s\S]*?)^##/m.exec(readPage('README.md'))?.[1] ?? '';
     const figures = all(section, /(\d[\d.,]*\d)/g);
     expect(figures.length).toBeGreaterThan(2);
-    expect(figures.filter((figure) => !readPage('docs/benchmarks.md').includes(figure))).toEqual([]);
+    expect(figures.filter((figure) => !readPage('docs/reference/benchmarks.md').includes(figure))).toEqual([]);
   });
 });
 

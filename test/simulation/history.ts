@@ -11,7 +11,7 @@ import type { Tables } from './store/rows.js';
 /** Maximum number of recorded violations in one run. */
 const most = 20;
 
-/** Records the events of a run and finds broken promises. These have the numbers of docs/guarantees.md. */
+/** Records the events of a run and finds broken promises. These have the numbers of docs/reference/guarantees.md. */
 export class History {
   readonly violations: Violation[] = [];
   /** Called at once with each violation. */
