@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
 import type { Schedule__Output } from '../../shared/grpc/generated/lts/v1/Schedule.js';
-import { decodeJob, encodeJob } from '../../shared/grpc/job-codec.js';
+import { decodeJob, encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { checkJob } from '../../shared/job/check-job.js';
 import { formatTime } from './output.js';
 import { describeSchedule } from './describe-schedule.js';

@@ -22,7 +22,7 @@ import { systemClock } from '../../shared/time/clock.js';
 import { eventually } from '../../test/kit/eventually.js';
 import { lastingPort } from '../../test/kit/ports.js';
 import { type RunningJobClient, startJobClient } from './app.js';
-import { FakeTracker } from '../../test/kit/fake-tracker.js';
+import { FakeTracker } from '../../test/kit/fake-tracker-for-clients.js';
 
 const trackers: FakeTracker[] = [];
 const gateways: RunningJobClient[] = [];

@@ -8,7 +8,7 @@ import { idMaker, newId, timeOfId } from '../../shared/ids.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { eventually } from '../../test/kit/eventually.js';
 import { lastingPort } from '../../test/kit/ports.js';
-import { FakeTracker } from '../../test/kit/fake-tracker.js';
+import { FakeTracker } from '../../test/kit/fake-tracker-for-clients.js';
 import { JobClient, type JobClientOptions } from './job-client.js';
 import type { NewJob } from './submit/new-job.js';
 

@@ -24,7 +24,7 @@ import {
 import { requireInsecure } from '../../shared/config/require-insecure.js';
 import { defineSettings, type SettingsOf } from '../../shared/config/settings.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
-import { durabilitySettings } from './queue/durability-settings.js';
+import { durabilitySettings } from './store/durability-settings.js';
 
 /** A host that stands for every address of this one, 0.0.0.0 or ::; nobody elsewhere can call it. */
 const wildcard = /^[0.:]+$/;

@@ -5,7 +5,7 @@ import type { Registry } from '../../shared/registry/registry.js';
 import type { Clock } from '../../shared/time/clock.js';
 import type { JobTrackerConfig } from './config.js';
 import type { FewRows } from './queue/owned-groups.js';
-import type { QueueStore } from './queue/queue-store.js';
+import type { QueueStore } from './store/queue-store.js';
 
 /** Ports and settings of a tracker. */
 export interface TrackerPorts {

@@ -18,7 +18,7 @@ export { DoNotRetry, Outcome, RetryLater, type RetryWhen } from './run/outcome.j
 export { stream } from './streams/stream.js';
 export type { Fetched, FetchRequest, StreamKey, StreamOptions } from './streams/stream-options.js';
 export type { CronStreamWindow, DailyStreamWindow, StreamWindow } from './streams/windows.js';
-export type { AbortReason } from './stream/messages.js';
+export type { AbortReason } from './session/messages.js';
 export type { MasterListener, Mastership } from '../../shared/master/master-lease.js';
 export { LtsError } from '../../shared/errors/lts-error.js';
 export { createLogger, type Logger } from '../../shared/log/logger.js';

@@ -5,7 +5,7 @@ import { openFailStore } from '../../shared/failstore/fail-store.js';
 import { newId } from '../../shared/ids.js';
 import { silentLogger } from '../../shared/log/logger.js';
 import { eventually } from '../../test/kit/eventually.js';
-import { type FakeJobTracker, taskOf } from '../../test/kit/fake-job-tracker.js';
+import { type FakeJobTracker, taskOf } from '../../test/kit/fake-tracker-for-workers.js';
 import { cleanUp, fakeTracker, folder, gate, startWorker } from '../../test/kit/worker.js';
 
 afterEach(cleanUp);

@@ -4,7 +4,7 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { eventually } from '../../test/kit/eventually.js';
-import { type FakeJobTracker, taskOf } from '../../test/kit/fake-job-tracker.js';
+import { type FakeJobTracker, taskOf } from '../../test/kit/fake-tracker-for-workers.js';
 import { cleanUp, fakeTracker, folder, startWorker } from '../../test/kit/worker.js';
 import { TaskTracker } from './index.js';
 

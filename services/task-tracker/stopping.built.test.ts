@@ -7,7 +7,7 @@ import { LtsError } from '../../shared/errors/lts-error.js';
 import { toGrpcStatus } from '../../shared/errors/grpc-status.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { eventually } from '../../test/kit/eventually.js';
-import { taskOf } from '../../test/kit/fake-job-tracker.js';
+import { taskOf } from '../../test/kit/fake-tracker-for-workers.js';
 import { cleanUp, fakeTracker, folder, gate, startWorker } from '../../test/kit/worker.js';
 import { RunAborted, type RunnerContext } from './index.js';
 

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { silentLogger } from '../../shared/log/logger.js';
 import { eventually } from '../../test/kit/eventually.js';
-import { taskOf } from '../../test/kit/fake-job-tracker.js';
+import { taskOf } from '../../test/kit/fake-tracker-for-workers.js';
 import { cleanUp, fakeTracker, gate, startWorker } from '../../test/kit/worker.js';
 import { DoNotRetry, Outcome, RetryLater, type RunnerContext, type Runners } from './index.js';
 

@@ -20,8 +20,8 @@ import type { Runners } from './run/runner.js';
 import { ThreadRunners } from './run/thread-runners.js';
 import { type CheckedOptions, checkOptions } from './check-options.js';
 import type { TaskTrackerOptions } from './options.js';
-import type { ToMain } from './stream/messages.js';
-import { StreamThread } from './stream/stream-thread.js';
+import type { ToMain } from './session/messages.js';
+import { StreamThread } from './session/stream-thread.js';
 
 /**
  * A worker: gets tasks of its group from JobTrackers and runs them.

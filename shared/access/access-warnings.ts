@@ -15,7 +15,7 @@ import {
   pemBlocks,
   readToken,
 } from './access-folder.js';
-import { timeIn, unverifiedClaims } from './claims.js';
+import { timeIn, unverifiedClaims } from './tokens/claims.js';
 import { rereadMs } from './last-good.js';
 
 /** A fault of certificates, tokens or keys that an administrator should mend. */

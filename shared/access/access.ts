@@ -2,7 +2,7 @@ import { type ChannelCredentials, credentials, experimental, Metadata } from '@g
 import { systemClock } from '../time/clock.js';
 import { checkAuthorities, checkCertificate, hasCertificate, type Identity } from './access-folder.js';
 import { certificateFiles } from './certificate-files.js';
-import { OwnToken } from './own-token.js';
+import { OwnToken } from './tokens/own-token.js';
 
 /**
  * Name that the certificates of all servers of a cluster have. Clients check it, not the host, so a server can move.

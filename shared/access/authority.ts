@@ -5,7 +5,7 @@ import { serverName } from './access.js';
 import { pemBlocks } from './access-folder.js';
 import { authorityName } from './access-warnings.js';
 
-export { makeSigningKeys, makeToken, type SigningKeys } from './signing.js';
+export { makeSigningKeys, makeToken, type SigningKeys } from './tokens/signing.js';
 
 /** Elliptic curve keys: every TLS library knows them, and they are made in a moment. */
 const keyKind = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;

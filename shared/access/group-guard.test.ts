@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { methodAt } from '../grpc/contract.js';
 import type { Job } from '../grpc/generated/lts/v1/Job.js';
-import { encodeJob } from '../grpc/job-codec.js';
+import { encodeJob } from '../grpc/codecs/job-codec.js';
 import { newId } from '../ids.js';
 import { noteCaller } from './caller.js';
 import { GroupGuard, requireGroup } from './group-guard.js';

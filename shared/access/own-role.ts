@@ -1,6 +1,6 @@
 import { LtsError } from '../errors/lts-error.js';
 import { readToken } from './access-folder.js';
-import { isFromProvider, textsOf, unverifiedClaims } from './claims.js';
+import { isFromProvider, textsOf, unverifiedClaims } from './tokens/claims.js';
 import { Rights } from './rights.js';
 import type { Role } from './roles.js';
 

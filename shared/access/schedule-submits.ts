@@ -1,6 +1,6 @@
 import type { SubmitResult } from '../grpc/generated/lts/v1/SubmitResult.js';
 import type { IncomingCall } from '../grpc/handlers.js';
-import { decodeJob, firesAgain } from '../grpc/job-codec.js';
+import { decodeJob, firesAgain } from '../grpc/codecs/job-codec.js';
 import { auditValue } from './audit-value.js';
 import { isFromGateway, originOf } from './passed-caller.js';
 

@@ -3,7 +3,7 @@ import { type Clock, systemClock } from '../time/clock.js';
 import { checkAuthorities, checkServerCertificate, type Identity, type KeyUsage } from './access-folder.js';
 import { type AccessWarning, folderWarnings } from './access-warnings.js';
 import { certificateFiles } from './certificate-files.js';
-import { TokenChecks } from './token-checks.js';
+import { TokenChecks } from './tokens/token-checks.js';
 
 /** The means of a server to let only certain callers in. */
 export interface ServerAccess {

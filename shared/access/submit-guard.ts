@@ -1,6 +1,6 @@
 import { LtsError, toLtsError } from '../errors/lts-error.js';
 import type { SubmitResult } from '../grpc/generated/lts/v1/SubmitResult.js';
-import { readGivenFields } from '../grpc/job-codec.js';
+import { readGivenFields } from '../grpc/codecs/job-codec.js';
 import { rejectedResult } from '../grpc/submit-refusal.js';
 import { namedBy, type Reference } from '../job/job-tree.js';
 import { refuseUnknown, unknownField } from '../job/unknown-field.js';

@@ -5,7 +5,7 @@ import type { Type } from 'protobufjs';
 import { LtsError } from '../errors/lts-error.js';
 import { unknownField } from '../job/unknown-field.js';
 import { packageRoot } from '../package-root.js';
-import { type HotCodec, hotCodecs } from './hot-codecs.js';
+import { type HotCodec, hotCodecs } from './codecs/hot-codecs.js';
 import type { Contract, MethodName, ServiceName } from './methods.js';
 
 /** The same options as in deploy/generate.mjs, so that values have the generated types. */

@@ -1,7 +1,7 @@
 import { LtsError } from '../errors/lts-error.js';
 import { mayRepeat, type Reason, reasons } from '../errors/reasons.js';
 import type { SubmitResult, SubmitResult__Output } from './generated/lts/v1/SubmitResult.js';
-import { newSubmitResult } from './hot-codecs.js';
+import { newSubmitResult } from './codecs/hot-codecs.js';
 
 /** Makes the answer REJECTED. */
 export function rejectedResult(

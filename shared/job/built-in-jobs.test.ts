@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Job } from '../grpc/generated/lts/v1/Job.js';
-import { encodeJob } from '../grpc/job-codec.js';
+import { encodeJob } from '../grpc/codecs/job-codec.js';
 import { withoutSecrets } from './built-in-jobs.js';
 import { withSecretsOf } from './kept-values.js';
 import { checkJob } from './check-job.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { LtsError } from '../errors/lts-error.js';
-import { decodeJob, encodeJob } from '../grpc/job-codec.js';
+import { decodeJob, encodeJob } from '../grpc/codecs/job-codec.js';
 import { newId } from '../ids.js';
 import { checkJob } from './check-job.js';
 

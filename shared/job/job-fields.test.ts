@@ -1,6 +1,6 @@
 import protobuf from 'protobufjs';
 import { expect, it } from 'vitest';
-import { decodeJob, encodeJob, jobMessage } from '../grpc/job-codec.js';
+import { decodeJob, encodeJob, jobMessage } from '../grpc/codecs/job-codec.js';
 import { checkJob } from './check-job.js';
 import { mapFields } from './given-fields.js';
 import type { FileForm } from './job-field.js';

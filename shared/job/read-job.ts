@@ -1,5 +1,5 @@
 import type { Job__Output } from '../grpc/generated/lts/v1/Job.js';
-import { readGivenFields } from '../grpc/job-codec.js';
+import { readGivenFields } from '../grpc/codecs/job-codec.js';
 import { checkHeaders } from './check-headers.js';
 import { checkDecodedJob, refuseTimesInSeconds } from './check-job.js';
 import { unreadableJob } from './unknown-field.js';

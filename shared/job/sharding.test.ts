@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { decodeJob, encodeJob } from '../grpc/job-codec.js';
+import { decodeJob, encodeJob } from '../grpc/codecs/job-codec.js';
 import { checkDecodedJob, checkJob } from './check-job.js';
 
 const names = { task_id: 't', node_group: 'g' };

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import protobuf from 'protobufjs';
 import { expect, it } from 'vitest';
-import { asRepeated, decodeJob, encodeJob, jobMessage } from '../grpc/job-codec.js';
+import { asRepeated, decodeJob, encodeJob, jobMessage } from '../grpc/codecs/job-codec.js';
 import { unknownField } from './unknown-field.js';
 
 /** The contract of a later release: each message has two more fields, and each enum one more value. */

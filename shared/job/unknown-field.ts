@@ -1,7 +1,7 @@
 import type protobuf from 'protobufjs';
 import { LtsError } from '../errors/lts-error.js';
-import { jobMessage } from '../grpc/job-codec.js';
-import { readNumber } from '../grpc/wire.js';
+import { jobMessage } from '../grpc/codecs/job-codec.js';
+import { readNumber } from '../grpc/codecs/wire.js';
 
 /** Fields from this number on may be ignored by a release that does not know them. */
 const firstIgnorable = 1_000;

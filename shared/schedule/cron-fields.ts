@@ -1,5 +1,5 @@
 import type { LtsError } from '../errors/lts-error.js';
-import { monthLength, toDayNumber, weekdayOf } from './calendar.js';
+import { monthLength, toDayNumber, weekdayOf } from './civil-date.js';
 import type { NumberSet } from './number-set.js';
 
 /** Makes the error for an expression from the faulty part and a remedy. */

@@ -1,4 +1,4 @@
-import { dayMs } from './calendar.js';
+import { dayMs } from './civil-date.js';
 import type { CronFields } from './cron-fields.js';
 import { nextLocal } from './next-local.js';
 import type { Timetable } from './timetable.js';

@@ -1,5 +1,5 @@
 import { LtsError } from '../errors/lts-error.js';
-import { dayMs, lastYear, toDayNumber, weekdayOf } from './calendar.js';
+import { dayMs, lastYear, toDayNumber, weekdayOf } from './civil-date.js';
 import type { Timetable } from './timetable.js';
 import { type Zone, zoneOf } from './zone.js';
 

@@ -1,4 +1,4 @@
-import { dayMs, lastYear, monthLength, toCivilDate, toDayNumber, weekdayOf } from './calendar.js';
+import { dayMs, lastYear, monthLength, toCivilDate, toDayNumber, weekdayOf } from './civil-date.js';
 import { type CronFields, dayFrom, daysOfMonth, type NearestWeekday, nextTimeOfDay } from './cron-fields.js';
 
 /** Returns the weekday (Monday to Friday) nearest to a day, within its month. */

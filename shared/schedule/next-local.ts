@@ -1,4 +1,4 @@
-import { dayMs, lastYear, toCivilDate, toDayNumber } from './calendar.js';
+import { dayMs, lastYear, toCivilDate, toDayNumber } from './civil-date.js';
 import { type CronFields, dayFrom, daysOfMonth, nextTimeOfDay } from './cron-fields.js';
 import { nextNearest } from './nearest-weekday.js';
 

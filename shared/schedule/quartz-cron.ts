@@ -1,4 +1,4 @@
-import { lastYear } from './calendar.js';
+import { lastYear } from './civil-date.js';
 import {
   type CronFields,
   dayFrom,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { LtsError } from '../errors/lts-error.js';
-import { decodeJob, encodeJob } from '../grpc/job-codec.js';
+import { decodeJob, encodeJob } from '../grpc/codecs/job-codec.js';
 import { checkDecodedJob, checkJob } from '../job/check-job.js';
 import { planFromText, planOf, planToText, timetableOf } from './schedule-plan.js';
 

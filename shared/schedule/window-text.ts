@@ -1,4 +1,4 @@
-import { dayMs } from './calendar.js';
+import { dayMs } from './civil-date.js';
 
 const weekdayNames = ['MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT', 'SUN'];
 

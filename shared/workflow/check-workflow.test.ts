@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Job } from '../grpc/generated/lts/v1/Job.js';
-import { decodeJob, encodeJob } from '../grpc/job-codec.js';
+import { decodeJob, encodeJob } from '../grpc/codecs/job-codec.js';
 import { withoutSecrets } from '../job/built-in-jobs.js';
 import { withSecretsOf } from '../job/kept-values.js';
 import { checkDecodedJob, checkJob } from '../job/check-job.js';

@@ -12,7 +12,7 @@ import { fromGrpcError } from '../../shared/errors/grpc-status.js';
 import type { LtsError } from '../../shared/errors/lts-error.js';
 import { methodNamed } from '../../shared/grpc/contract.js';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
-import { encodeJob } from '../../shared/grpc/job-codec.js';
+import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import type { MethodName, UnaryName } from '../../shared/grpc/methods.js';
 import { newId } from '../../shared/ids.js';
 import { eventually } from '../kit/eventually.js';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Client, Metadata } from '@grpc/grpc-js';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
-import { unverifiedClaims } from '../../shared/access/claims.js';
+import { unverifiedClaims } from '../../shared/access/tokens/claims.js';
 import { toLtsError } from '../../shared/errors/lts-error.js';
 import { fromGrpcError } from '../../shared/errors/grpc-status.js';
 import { openPassingClient } from '../../shared/grpc/channel.js';

@@ -1,8 +1,8 @@
 import Database from 'better-sqlite3';
 import { afterAll, expect, it } from 'vitest';
-import { admit, finish, OpenStore } from './queue-store-bench.js';
-import { SharedPostgres } from './queue-store-postgres-bench.js';
-import { SqliteBench } from './queue-store-sqlite-bench.js';
+import { admit, finish, OpenStore } from './store/fixture.js';
+import { SharedPostgres } from './store/postgres/fixture.js';
+import { SqliteBench } from './store/sqlite/fixture.js';
 
 // A search ends with the first run of the store, however long its history is.
 

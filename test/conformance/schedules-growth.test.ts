@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { eventually } from '../kit/eventually.js';
-import { alter, cancel, enroll, fire, fireRun, OpenStore, t0 } from './queue-store-bench.js';
-import { type PostgresBench, SharedPostgres } from './queue-store-postgres-bench.js';
+import { alter, cancel, enroll, fire, fireRun, OpenStore, t0 } from './store/fixture.js';
+import { type PostgresBench, SharedPostgres } from './store/postgres/fixture.js';
 
 /** Number of schedules in the group. The tests count rows, whose number does not depend on the load of the machine. */
 const schedules = 3_000;

@@ -1,11 +1,11 @@
-import { isChosen } from '../../services/job-tracker/queue/group-choice.js';
+import { isChosen } from '../../services/job-tracker/store/group-choice.js';
 import type {
   CountedRuns,
   CountsFilter,
   SeenRelease,
   StatisticsStore,
   Stretch,
-} from '../../services/job-tracker/queue/statistics-store.js';
+} from '../../services/job-tracker/store/statistics-store.js';
 
 /** Numbers for people, in memory. */
 export class MemoryStatistics implements StatisticsStore {

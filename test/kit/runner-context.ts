@@ -1,7 +1,7 @@
 import type { RunnerContext, RunnerJob } from '../../services/task-tracker/index.js';
 import { DecodedJob } from '../../services/task-tracker/run/decoded-job.js';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
-import { encodeJob } from '../../shared/grpc/job-codec.js';
+import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../shared/ids.js';
 import { checkJob } from '../../shared/job/check-job.js';
 

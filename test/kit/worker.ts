@@ -8,7 +8,7 @@ import {
   type TaskTrackerOptions,
 } from '../../services/task-tracker/index.js';
 import { eventually } from './eventually.js';
-import { FakeJobTracker, type FakeJobTrackerOptions } from './fake-job-tracker.js';
+import { FakeJobTracker, type FakeJobTrackerOptions } from './fake-tracker-for-workers.js';
 
 const trackers: FakeJobTracker[] = [];
 const workers: TaskTracker[] = [];

@@ -13,16 +13,16 @@ export interface Mutant {
 }
 
 const tracker = 'services/job-tracker';
-const sqlite = `dist/${tracker}/queue/stores/sqlite`;
-const postgresFunctions = 'services/job-tracker/queue/stores/postgres/functions';
+const sqlite = `dist/${tracker}/store/sqlite/commit`;
+const postgresFunctions = 'services/job-tracker/store/postgres/functions';
 const onSqlite = (name: string): Mutant['proof'] => ({
   project: 'conformance',
-  test: 'dist/test/conformance/queue-store.test.js',
+  test: 'dist/test/conformance/store/sqlite.test.js',
   name,
 });
 const onPostgres = (name: string): Mutant['proof'] => ({
   project: 'conformance',
-  test: 'dist/test/conformance/queue-store-postgres.test.js',
+  test: 'dist/test/conformance/store/postgres.test.js',
   name,
 });
 const unit = (test: string, name: string): Mutant['proof'] => ({ project: 'unit', test, name });
@@ -37,7 +37,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     guard: 'a commit under an old epoch is refused (PostgreSQL)',
-    file: `${postgresFunctions}/check_epochs.sql`,
+    file: `${postgresFunctions}/commit/check_epochs.sql`,
     from: 'IF v_row.epoch <> p_epochs[v_at] THEN',
     to: 'IF false THEN',
     proof: onPostgres('fences a whole commit whose epoch is not current'),
@@ -72,7 +72,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     guard: 'only the current attempt ends an instance (PostgreSQL)',
-    file: `${postgresFunctions}/finish.sql`,
+    file: `${postgresFunctions}/commit/finish.sql`,
     from: '> 0 AND l.state >= 3 AND l.attempts = p_ends[(k - 1) * 12 + 4]',
     to: '> 0 AND l.state >= 3',
     proof: onPostgres('ends only the current attempt'),
@@ -107,7 +107,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     guard: 'what is being cancelled is not tried again (PostgreSQL)',
-    file: `${postgresFunctions}/go_on.sql`,
+    file: `${postgresFunctions}/commit/go_on.sql`,
     from: '= 0 AND l.state = 3 AND l.attempts',
     to: '= 0 AND l.state >= 3 AND l.attempts',
     proof: onPostgres('does not retry a job that is being cancelled'),

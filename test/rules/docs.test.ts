@@ -3,7 +3,7 @@ import { dirname, join, normalize, relative } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { clientCommands } from '../../services/cli/commands.js';
 import { storeCommands } from '../../services/cli/store-commands.js';
-import { mayFollow, states } from '../../services/job-tracker/queue/instance-state.js';
+import { mayFollow, states } from '../../services/job-tracker/store/instance-state.js';
 import { packageRoot } from '../../shared/package-root.js';
 import { allBlocks, pictures } from './blocks.js';
 import { definitionsSchema, schemaFile } from './definitions-schema.js';

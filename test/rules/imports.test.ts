@@ -17,7 +17,7 @@ const violations: Record<string, [path: string, source: string][]> = {
   ],
   'services do not import tests': [['services/cli/a.ts', "import {\n  x,\n} from '../../test/kit/ports.js';"]],
   'only app.ts, or the wiring of a thread, names an implementation of a port': [
-    ['services/job-tracker/admit/a.ts', "import { x } from '../queue/stores/sqlite/store.js';"],
+    ['services/job-tracker/admit/a.ts', "import { x } from '../store/sqlite/store.js';"],
     ['services/job-tracker/lead/a.ts', "import { x } from '../../../shared/registry/registries/local.js';"],
   ],
   'each outside package stays in the folder that wraps it': [
@@ -61,7 +61,7 @@ describe('the rules of the tree', () => {
     expect(paths).toEqual(
       expect.arrayContaining([
         'services/cli/main.ts',
-        'services/job-tracker/queue/queue-store.ts',
+        'services/job-tracker/store/queue-store.ts',
         'shared/ids.ts',
         'test/rules/rules.ts',
       ]),

@@ -19,7 +19,7 @@ const doors = /^services\/[a-z-]+\/(index|app|config)\.ts$/;
 
 /** Packages that only some folders may import. */
 const packageOwners: Record<string, string[]> = {
-  'better-sqlite3': ['services/job-tracker/queue/stores/sqlite/', 'shared/failstore/'],
+  'better-sqlite3': ['services/job-tracker/store/sqlite/', 'shared/failstore/'],
   'node-zookeeper-client': ['shared/registry/registries/zookeeper/'],
   pino: ['shared/log/'],
   commander: ['services/cli/'],
@@ -34,7 +34,7 @@ const packageOwners: Record<string, string[]> = {
 const zooKeeperLink = 'shared/registry/registries/zookeeper/library-link.ts';
 
 /** The entry of a thread may name implementations, like an app.ts. */
-const threadWirings = ['services/task-tracker/stream/stream-thread-entry.ts'];
+const threadWirings = ['services/task-tracker/session/stream-thread-entry.ts'];
 
 /** These modules run in browsers, where `shared/time/` has nothing to offer. */
 const browserCode = 'services/console/web/';
@@ -53,7 +53,7 @@ const wordOwners: { pattern: RegExp; what: string; owners: string[] }[] = [
   {
     pattern: /\bsetImmediate\b/,
     what: 'setImmediate',
-    owners: ['shared/time/', 'services/job-tracker/queue/stores/', 'shared/registry/registries/local.ts'],
+    owners: ['shared/time/', 'services/job-tracker/store/', 'shared/registry/registries/local.ts'],
   },
   { pattern: /\bperformance\b/, what: 'performance', owners: ['shared/time/'] },
   { pattern: /\bcreateInsecure\b/, what: 'credentials of its own', owners: ['shared/grpc/'] },
@@ -136,7 +136,7 @@ export const rules: Rule[] = [
     name: 'only app.ts, or the wiring of a thread, names an implementation of a port',
     broken: (module) => {
       if (isTest(module.path) || module.path.startsWith('test/')) return [];
-      const implementation = /^(services\/[a-z-]+\/.*|shared\/.*)\/(stores|registries)\/([a-z-]+)/;
+      const implementation = /^services\/job-tracker\/store\/(sqlite|postgres|copy)\/|^shared\/registry\/registries\//;
       const own = implementation.exec(module.path)?.[0];
       if (own !== undefined || threadWirings.includes(module.path) || /^services\/[a-z-]+\/app\.ts$/.test(module.path))
         return [];

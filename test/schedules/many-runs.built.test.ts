@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { encodeJob } from '../../shared/grpc/job-codec.js';
+import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { checkJob } from '../../shared/job/check-job.js';
 import { CommitPipeline } from '../../services/job-tracker/queue/commit-pipeline.js';
-import type { LoadedPartition } from '../../services/job-tracker/queue/queue-store.js';
+import type { LoadedPartition } from '../../services/job-tracker/store/queue-store.js';
 import { ScheduleBench } from './schedule-bench.js';
 
 const slots = 8;

@@ -1,12 +1,12 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { type RetriedPage, retryMany } from '../../services/job-tracker/manage/retry-many.js';
-import type { InstanceRow } from '../../services/job-tracker/queue/status-store.js';
+import type { InstanceRow } from '../../services/job-tracker/store/status-store.js';
 import { contract } from '../../shared/grpc/contract.js';
 import type {
   RetryJobsRequest,
   RetryJobsRequest__Output,
 } from '../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
-import { decodeJob } from '../../shared/grpc/job-codec.js';
+import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { ScheduleBench } from './schedule-bench.js';
 
 let bench: ScheduleBench;

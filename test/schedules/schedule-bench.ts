@@ -4,9 +4,9 @@ import type { WaitCause } from '../../shared/grpc/generated/lts/v1/WaitCause.js'
 import type { Schedule } from '../../shared/grpc/generated/lts/v1/Schedule.js';
 import { idMaker } from '../../shared/ids.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
-import type { Fire, FireRun, ScheduleRow } from '../../services/job-tracker/queue/queue-store.js';
-import type { InstanceRow } from '../../services/job-tracker/queue/status-store.js';
-import { runKey } from '../../services/job-tracker/queue/task-key.js';
+import type { Fire, FireRun, ScheduleRow } from '../../services/job-tracker/store/queue-store.js';
+import type { InstanceRow } from '../../services/job-tracker/store/status-store.js';
+import { runKey } from '../../services/job-tracker/store/task-key.js';
 import { toPastSchedule, toSchedule } from '../../services/job-tracker/status/schedule-views.js';
 import type { ShownSchedule } from '../../services/job-tracker/manage/schedule-control.js';
 import { eventually } from '../kit/eventually.js';

@@ -6,7 +6,7 @@ import { createServer, listen, shutDown } from '../../shared/grpc/listen.js';
 import { silentLogger } from '../../shared/log/logger.js';
 import { RepairBench } from '../repair/repair-bench.js';
 import { jobTrackerSettings } from '../../services/job-tracker/config.js';
-import type { InstanceRow } from '../../services/job-tracker/queue/status-store.js';
+import type { InstanceRow } from '../../services/job-tracker/store/status-store.js';
 import { serve } from '../../services/job-tracker/rpc/serve.js';
 
 const closing: (() => unknown)[] = [];

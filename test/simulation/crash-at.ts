@@ -1,4 +1,4 @@
-import type { CommitBatch, Outcome, Transition } from '../../services/job-tracker/queue/queue-store.js';
+import type { CommitBatch, Outcome, Transition } from '../../services/job-tracker/store/queue-store.js';
 import type { World } from './world.js';
 
 /** Time after which a killed process starts again. */

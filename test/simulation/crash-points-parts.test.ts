@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { partIdOf } from '../../services/job-tracker/queue/part-id.js';
+import { partIdOf } from '../../services/job-tracker/store/part-id.js';
 import type { Workflow } from '../../shared/grpc/generated/lts/v1/Workflow.js';
-import { encodeJob } from '../../shared/grpc/job-codec.js';
+import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import type { Sharding } from '../../shared/grpc/generated/lts/v1/Sharding.js';
 import { sized } from '../kit/sized.js';
 import { crashAt, type Point } from './crash-at.js';

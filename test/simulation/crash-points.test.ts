@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { encodeJob } from '../../shared/grpc/job-codec.js';
+import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { sized } from '../kit/sized.js';
 import { crashAt, type Point, startAgainMs } from './crash-at.js';
 import type { SimSchedule } from './make-schedule.js';

@@ -1,7 +1,7 @@
-import type { AttemptOutcome } from '../../services/job-tracker/queue/instance-state.js';
+import type { AttemptOutcome } from '../../services/job-tracker/store/instance-state.js';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
 import type { Workflow } from '../../shared/grpc/generated/lts/v1/Workflow.js';
-import { encodeJob } from '../../shared/grpc/job-codec.js';
+import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { makeSharding } from './sim-shards.js';
 import { makeWorkflow } from './sim-workflows.js';
 import { makePlacement } from './placements.js';

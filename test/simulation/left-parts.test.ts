@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
-import { encodeJob } from '../../shared/grpc/job-codec.js';
+import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { crashAt } from './crash-at.js';
 import { settingsOf } from './settings.js';
 import { partCount } from './sim-parts.js';

@@ -1,5 +1,5 @@
-import type { CommitBatch, GroupLimits, Outcome } from '../../services/job-tracker/queue/queue-store.js';
-import { decodeJob } from '../../shared/grpc/job-codec.js';
+import type { CommitBatch, GroupLimits, Outcome } from '../../services/job-tracker/store/queue-store.js';
+import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { partCount } from './sim-parts.js';
 import type { Row, Tables } from './store/rows.js';
 

@@ -1,4 +1,4 @@
-import { decodeJob, encodeJob } from '../../shared/grpc/job-codec.js';
+import { decodeJob, encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import type { RunPlan } from './jobs.js';
 import type { Random } from './random.js';
 

@@ -1,5 +1,5 @@
-import type { GroupLimits } from '../../services/job-tracker/queue/queue-store.js';
-import { isGuarded } from '../../services/job-tracker/queue/task-key.js';
+import type { GroupLimits } from '../../services/job-tracker/store/queue-store.js';
+import { isGuarded } from '../../services/job-tracker/store/task-key.js';
 import type { SimTracker } from './sim-tracker.js';
 import type { World } from './world.js';
 

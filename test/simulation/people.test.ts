@@ -3,7 +3,7 @@ import { beforeEach, expect, it } from 'vitest';
 import type { Asker } from '../../shared/access/passed-caller.js';
 import { toLtsError } from '../../shared/errors/lts-error.js';
 import { silentLogger } from '../../shared/log/logger.js';
-import { usersBehind } from '../../services/job-tracker/queue/user-store.js';
+import { usersBehind } from '../../services/job-tracker/store/user-store.js';
 import { LoginKeys } from '../../services/job-tracker/users/login-keys.js';
 import { PasswordCheck } from '../../services/job-tracker/users/password-check.js';
 import { Passwords } from '../../services/job-tracker/users/passwords.js';

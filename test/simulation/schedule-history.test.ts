@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { Fire, Outcome, PassedTime, Transition } from '../../services/job-tracker/queue/queue-store.js';
-import { runKey } from '../../services/job-tracker/queue/task-key.js';
+import type { Fire, Outcome, PassedTime, Transition } from '../../services/job-tracker/store/queue-store.js';
+import { runKey } from '../../services/job-tracker/store/task-key.js';
 import { Random } from './random.js';
 import { ScheduleHistory } from './schedule-history.js';
 import { makeSchedule, type SimSchedule } from './make-schedule.js';

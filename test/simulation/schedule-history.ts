@@ -7,9 +7,9 @@ import type {
   Outcome,
   PassedTime,
   Transition,
-} from '../../services/job-tracker/queue/queue-store.js';
-import { heldUntil } from '../../services/job-tracker/queue/queue-store.js';
-import { isByHand, isGuarded, isRunKey } from '../../services/job-tracker/queue/task-key.js';
+} from '../../services/job-tracker/store/queue-store.js';
+import { heldUntil } from '../../services/job-tracker/store/queue-store.js';
+import { isByHand, isGuarded, isRunKey } from '../../services/job-tracker/store/task-key.js';
 import type { Process } from './scheduler.js';
 import type { SimSchedule } from './make-schedule.js';
 import { type Row, type StoredSchedule, type Tables, taskKey } from './store/rows.js';

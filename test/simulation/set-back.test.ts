@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { decodeJob } from '../../shared/grpc/job-codec.js';
+import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { makeSchedule, type SimSchedule } from './make-schedule.js';
 import { settingsOf } from './settings.js';
 import { World } from './world.js';

@@ -1,8 +1,8 @@
-import { partsTask } from '../../services/job-tracker/queue/task-key.js';
+import { partsTask } from '../../services/job-tracker/store/task-key.js';
 import type { TaskFacts } from '../../services/task-tracker/run/run.js';
 import type { Job__Output } from '../../shared/grpc/generated/lts/v1/Job.js';
 import type { SubmitJobsResponse__Output } from '../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';
-import { encodeJob } from '../../shared/grpc/job-codec.js';
+import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { methods } from './network/methods.js';
 import { Random } from './random.js';
 import type { Process } from './scheduler.js';

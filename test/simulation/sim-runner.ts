@@ -1,7 +1,7 @@
 import { EndedBatchWriter } from '../../services/task-tracker/report/ended-batch.js';
-import type { AbortReason, ToMain, ToStream } from '../../services/task-tracker/stream/messages.js';
-import { readTasks } from '../../services/task-tracker/stream/task-batch.js';
-import { decodeJob } from '../../shared/grpc/job-codec.js';
+import type { AbortReason, ToMain, ToStream } from '../../services/task-tracker/session/messages.js';
+import { readTasks } from '../../services/task-tracker/session/task-batch.js';
+import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import type { TaskFacts } from '../../services/task-tracker/run/run.js';
 import type { NodeClock } from './node-clock.js';
 import type { RunPlan } from './jobs.js';

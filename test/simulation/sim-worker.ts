@@ -1,9 +1,9 @@
 import type { LineStore } from '../../services/task-tracker/report/line-store.js';
 import type { ResultStore } from '../../services/task-tracker/report/result-store.js';
-import { leave } from '../../services/task-tracker/stream/leave.js';
-import type { ToMain, ToStream } from '../../services/task-tracker/stream/messages.js';
-import type { WorkCall } from '../../services/task-tracker/stream/work-call.js';
-import { WorkerNode } from '../../services/task-tracker/stream/worker-node.js';
+import { leave } from '../../services/task-tracker/session/leave.js';
+import type { ToMain, ToStream } from '../../services/task-tracker/session/messages.js';
+import type { WorkCall } from '../../services/task-tracker/session/work-call.js';
+import { WorkerNode } from '../../services/task-tracker/session/worker-node.js';
 import type { TaskResult } from '../../shared/grpc/generated/lts/v1/TaskResult.js';
 import type { Mastership } from '../../shared/master/master-lease.js';
 import { methods } from './network/methods.js';

@@ -4,7 +4,7 @@ import { runWorkflow, type WorkflowContext } from '../../services/task-tracker/w
 import type { Job__Output } from '../../shared/grpc/generated/lts/v1/Job.js';
 import type { Step } from '../../shared/grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../../shared/grpc/generated/lts/v1/Workflow.js';
-import { decodeJob } from '../../shared/grpc/job-codec.js';
+import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { type BegunStep, planSteps } from '../../shared/workflow/plan-steps.js';
 import { proxiedStep } from '../../shared/workflow/step-elsewhere.js';
 import type { RunPlan } from './jobs.js';

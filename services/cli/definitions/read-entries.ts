@@ -1,7 +1,7 @@
 import { type Document, isMap, isNode, isScalar, isSeq, type Node } from 'yaml';
 import { parseYaml, YamlRefusal } from '../../../shared/config/parse-yaml.js';
 import { messageOf } from '../../../shared/errors/lts-error.js';
-import { jobMessage } from '../../../shared/grpc/job-codec.js';
+import { jobMessage } from '../../../shared/grpc/codecs/job-codec.js';
 import { readText } from '../../../shared/text/read-text.js';
 import { maxDepth } from '../job-from-record.js';
 import { readInput } from '../read-input.js';

@@ -16,8 +16,8 @@ import {
   renewAuthority,
   withOtherAuthorities,
 } from '../../../shared/access/authority.js';
-import { unverifiedClaims } from '../../../shared/access/claims.js';
-import { readKeyFile } from '../../../shared/access/key-file.js';
+import { unverifiedClaims } from '../../../shared/access/tokens/claims.js';
+import { readKeyFile } from '../../../shared/access/tokens/key-file.js';
 import type { Role } from '../../../shared/access/roles.js';
 import type { ValuesOf } from '../../../shared/config/settings.js';
 import { messageOf } from '../../../shared/errors/lts-error.js';

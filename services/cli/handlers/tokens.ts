@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { accessFiles } from '../../../shared/access/access-folder.js';
-import { type KeyFile, readKeyFile, trustsAnyIssuer } from '../../../shared/access/key-file.js';
-import { providerIn } from '../../../shared/access/provider-claims.js';
-import { Revocations } from '../../../shared/access/revocations.js';
+import { type KeyFile, readKeyFile, trustsAnyIssuer } from '../../../shared/access/tokens/key-file.js';
+import { providerIn } from '../../../shared/access/tokens/provider-claims.js';
+import { Revocations } from '../../../shared/access/tokens/revocations.js';
 import type { ValuesOf } from '../../../shared/config/settings.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { createTokenOptions, type listTokensOptions, type revokeTokenOptions } from '../access-options.js';

@@ -1,7 +1,13 @@
 import { createHash } from 'node:crypto';
-import { isFromProvider, loginIssuer, textsOf, timeIn, unverifiedClaims } from '../../../shared/access/claims.js';
-import type { Provider } from '../../../shared/access/key-file.js';
-import { grantsOf, nameOf } from '../../../shared/access/provider-claims.js';
+import {
+  isFromProvider,
+  loginIssuer,
+  textsOf,
+  timeIn,
+  unverifiedClaims,
+} from '../../../shared/access/tokens/claims.js';
+import type { Provider } from '../../../shared/access/tokens/key-file.js';
+import { grantsOf, nameOf } from '../../../shared/access/tokens/provider-claims.js';
 import { Rights } from '../../../shared/access/rights.js';
 import type { Role } from '../../../shared/access/roles.js';
 import type { Rpc } from '../../../shared/access/rpc-row.js';

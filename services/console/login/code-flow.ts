@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import * as client from 'openid-client';
-import type { Provider } from '../../../shared/access/key-file.js';
+import type { Provider } from '../../../shared/access/tokens/key-file.js';
 import { messageOf } from '../../../shared/errors/lts-error.js';
 
 const requestTimeoutSeconds = 10;

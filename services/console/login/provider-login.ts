@@ -2,7 +2,7 @@ import { type Context, Hono } from 'hono';
 import { deleteCookie, getCookie, setCookie } from 'hono/cookie';
 import type { CookieOptions } from 'hono/utils/cookie';
 import { z } from 'zod';
-import type { Provider } from '../../../shared/access/key-file.js';
+import type { Provider } from '../../../shared/access/tokens/key-file.js';
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import { LogThrottle } from '../../../shared/log/log-throttle.js';
 import type { Logger } from '../../../shared/log/logger.js';

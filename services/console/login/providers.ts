@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { accessFiles } from '../../../shared/access/access-folder.js';
 import { fileWarning } from '../../../shared/access/access-warnings.js';
-import { type Provider, readKeyFile } from '../../../shared/access/key-file.js';
+import { type Provider, readKeyFile } from '../../../shared/access/tokens/key-file.js';
 import { LastGood } from '../../../shared/access/last-good.js';
 import { LogThrottle } from '../../../shared/log/log-throttle.js';
 import type { Logger } from '../../../shared/log/logger.js';

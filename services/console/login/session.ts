@@ -1,7 +1,7 @@
 import type { JsonValue } from '@bufbuild/protobuf';
 import { type Context, Hono } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
-import { providerIn } from '../../../shared/access/provider-claims.js';
+import { providerIn } from '../../../shared/access/tokens/provider-claims.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { type Gateway, loginPath } from '../rpc/gateway.js';

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Client, Metadata } from '@grpc/grpc-js';
 import { accessFiles } from '../../../shared/access/access-folder.js';
-import { OwnToken } from '../../../shared/access/own-token.js';
+import { OwnToken } from '../../../shared/access/tokens/own-token.js';
 import { nameAddress } from '../../../shared/access/passed-caller.js';
 import { fromGrpcError } from '../../../shared/errors/grpc-status.js';
 import { openPassingClient } from '../../../shared/grpc/channel.js';

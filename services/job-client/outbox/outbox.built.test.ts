@@ -12,7 +12,7 @@ import { silentLogger } from '../../../shared/log/logger.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { eventually } from '../../../test/kit/eventually.js';
 import { lastingPort } from '../../../test/kit/ports.js';
-import { FakeTracker } from '../../../test/kit/fake-tracker.js';
+import { FakeTracker } from '../../../test/kit/fake-tracker-for-clients.js';
 import type { PendingJob } from '../submit/pending-job.js';
 import { Outbox } from './outbox.js';
 

@@ -3,7 +3,7 @@ import type { JobResult } from '../../../shared/grpc/generated/lts/v1/JobResult.
 import { newId } from '../../../shared/ids.js';
 import { eventually } from '../../../test/kit/eventually.js';
 import { lastingPort } from '../../../test/kit/ports.js';
-import { FakeTracker } from '../../../test/kit/fake-tracker.js';
+import { FakeTracker } from '../../../test/kit/fake-tracker-for-clients.js';
 import { JobClient, type JobClientOptions } from '../job-client.js';
 
 const trackers: FakeTracker[] = [];

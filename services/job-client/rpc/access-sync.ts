@@ -2,7 +2,7 @@ import type { JWK } from 'jose';
 import { blankRecord, CallCounts, type CallRecord, endedWith, recordOf } from '../../../shared/access/call-records.js';
 import { rpcAt } from '../../../shared/access/rpc-table.js';
 import type { SubmittedSchedule } from '../../../shared/access/schedule-submits.js';
-import type { TokenChecks } from '../../../shared/access/token-checks.js';
+import type { TokenChecks } from '../../../shared/access/tokens/token-checks.js';
 import { type LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { AuditEntry } from '../../../shared/grpc/generated/lts/v1/AuditEntry.js';
 import type { CallEnd, IncomingCall } from '../../../shared/grpc/handlers.js';

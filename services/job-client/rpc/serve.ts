@@ -3,7 +3,7 @@ import { CallerLimits } from '../../../shared/access/caller-limits.js';
 import { GroupGuard } from '../../../shared/access/group-guard.js';
 import { servedBy } from '../../../shared/access/rpc-table.js';
 import type { GroupOf } from '../../../shared/access/submit-guard.js';
-import type { TokenChecks } from '../../../shared/access/token-checks.js';
+import type { TokenChecks } from '../../../shared/access/tokens/token-checks.js';
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import { contract, rawContract } from '../../../shared/grpc/contract.js';
 import { createHandlers } from '../../../shared/grpc/handlers.js';

@@ -7,7 +7,7 @@ import { newId } from '../../../shared/ids.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { eventually } from '../../../test/kit/eventually.js';
 import { lastingPort } from '../../../test/kit/ports.js';
-import { FakeTracker } from '../../../test/kit/fake-tracker.js';
+import { FakeTracker } from '../../../test/kit/fake-tracker-for-clients.js';
 import { JobClient, type NewJob } from '../index.js';
 
 const name = { task_id: 't', node_group: 'g' };

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { decodeJob, encodeJob } from '../../../shared/grpc/job-codec.js';
+import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import { fromBytes } from './pending-job.js';
 

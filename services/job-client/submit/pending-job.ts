@@ -1,5 +1,5 @@
 import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { encodeJob, withInstanceId } from '../../../shared/grpc/job-codec.js';
+import { encodeJob, withInstanceId } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import { checkJob } from '../../../shared/job/check-job.js';
 import { readJob } from '../../../shared/job/read-job.js';

@@ -2,7 +2,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Reason } from '../../../shared/errors/reasons.js';
 import { rejectedResult } from '../../../shared/grpc/submit-refusal.js';
-import { FakeTracker } from '../../../test/kit/fake-tracker.js';
+import { FakeTracker } from '../../../test/kit/fake-tracker-for-clients.js';
 import { lastingPort } from '../../../test/kit/ports.js';
 import { JobClient } from '../job-client.js';
 

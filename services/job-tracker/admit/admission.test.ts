@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { LtsError } from '../../../shared/errors/lts-error.js';
-import { encodeJob } from '../../../shared/grpc/job-codec.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import { followCommits } from '../../../test/kit/follow-commits.js';
 import { VirtualClock } from '../../../test/kit/virtual-clock.js';

@@ -15,15 +15,15 @@ import type { Backlog } from '../queue/backlog.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { GroupQueue, OwnedGroups } from '../queue/owned-groups.js';
-import type { Admit } from '../queue/queue-store.js';
-import type { StatusStore } from '../queue/status-store.js';
+import type { Admit } from '../store/queue-store.js';
+import type { StatusStore } from '../store/status-store.js';
 import { refusal, toResult } from './answers.js';
 import { checkIdTime } from './check-id.js';
 import type { DiskGuard } from '../queue/disk-guard.js';
 import type { Enrollment } from './enrollment.js';
 import { refuseCircle } from './follower-circle.js';
 import { KnownResults, type KnownResultStore } from './known-result.js';
-import { keepsPartsSince, requireUpdated } from './require-updated.js';
+import { keepsPartsSince, requireUpdated } from '../lead/require-updated.js';
 import { toAdmit } from './to-admit.js';
 import { toPart } from './to-part.js';
 

@@ -14,7 +14,7 @@ import {
 import { unclearZone } from '../../../shared/schedule/zone-names.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
-import type { Admit, Enroll, ScheduleRow } from '../queue/queue-store.js';
+import type { Admit, Enroll, ScheduleRow } from '../store/queue-store.js';
 import { taskName } from '../schedule/guarded-runs.js';
 import type { Scheduler } from '../schedule/scheduler.js';
 import { refusal, toResult } from './answers.js';

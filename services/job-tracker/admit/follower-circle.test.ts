@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { encodeJob } from '../../../shared/grpc/job-codec.js';
-import type { ScheduleRow } from '../queue/queue-store.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import type { ScheduleRow } from '../store/queue-store.js';
 import { refuseCircle } from './follower-circle.js';
 
 const followers: Record<string, string[]> = { b: ['x', 'c'], c: ['a'], x: ['b'] };

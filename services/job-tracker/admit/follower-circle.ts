@@ -1,7 +1,7 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { decodeJob } from '../../../shared/grpc/job-codec.js';
-import type { StatusStore } from '../queue/status-store.js';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import type { StatusStore } from '../store/status-store.js';
 
 /** Followers of followers beyond this number are not looked at. */
 const mostLooked = 1_000;

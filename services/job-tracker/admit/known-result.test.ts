@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { asPartOf, encodeJob } from '../../../shared/grpc/job-codec.js';
+import { asPartOf, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import { readJob } from '../../../shared/job/read-job.js';
-import type { InstanceRow, InstanceTarget } from '../queue/status-store.js';
+import type { InstanceRow, InstanceTarget } from '../store/status-store.js';
 import { KnownResults } from './known-result.js';
-import { partIdOf } from '../queue/part-id.js';
+import { partIdOf } from '../store/part-id.js';
 
 const run = newId();
 const part: Job = {

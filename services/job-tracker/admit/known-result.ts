@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { LRUCache } from 'lru-cache';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { decodeJob, readGivenFields } from '../../../shared/grpc/job-codec.js';
+import { decodeJob, readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import { fieldsWhere } from '../../../shared/job/job-fields.js';
 import { maxRepeats } from '../../../shared/job/repeats.js';
-import { partIdOf } from '../queue/part-id.js';
+import { partIdOf } from '../store/part-id.js';
 import { partPages } from '../queue/part-pages.js';
-import type { InstanceRow, StatusStore } from '../queue/status-store.js';
+import type { InstanceRow, StatusStore } from '../store/status-store.js';
 
 const content = fieldsWhere(({ kind }) => kind === 'content');
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Placement } from '../../../shared/grpc/generated/lts/v1/Placement.js';
-import { decodeJob, encodeJob } from '../../../shared/grpc/job-codec.js';
+import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { placementOf } from './placement-of.js';
 
 const textOf = (placement: Placement | null, more: Job = {}): string | undefined =>

@@ -4,7 +4,7 @@ import type { Placement__Output } from '../../../shared/grpc/generated/lts/v1/Pl
 import { isSchedule } from '../../../shared/job/check-schedule.js';
 import { demandedCapabilities } from '../../../shared/job/job-tree.js';
 import { secretTag } from '../../../shared/secrets/references.js';
-import { hashSlots, type NodeOrder, type PlacementRule, ruleOf, type StoredRule } from '../queue/placement-rule.js';
+import { hashSlots, type NodeOrder, type PlacementRule, ruleOf, type StoredRule } from '../store/placement-rule.js';
 
 /** Orders that count the starts of jobs with the same key. */
 const counting: ReadonlySet<NodeOrder> = new Set(['TURN', 'LEAST_USED', 'LONGEST_UNUSED'] as const);

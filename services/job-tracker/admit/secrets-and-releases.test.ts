@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import type { Job, Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { decodeJob, encodeJob } from '../../../shared/grpc/job-codec.js';
+import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { checkJob } from '../../../shared/job/check-job.js';
 import { placementOf } from './placement-of.js';
-import { requireUpdated } from './require-updated.js';
+import { requireUpdated } from '../lead/require-updated.js';
 
 const paying: Job = { secrets: ['pay'], script: { program: 'sh', environment: { A: '{{secret.pay}}' } } };
 const around = (job: Job): Job => ({ workflow: { steps: [{ name: 'a', job }] } });

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { decodeJob, encodeJob } from '../../../shared/grpc/job-codec.js';
+import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import { readJob } from '../../../shared/job/read-job.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { Admit } from '../queue/queue-store.js';
+import type { Admit } from '../store/queue-store.js';
 import { toPart } from './to-part.js';
 
 const runId = newId();

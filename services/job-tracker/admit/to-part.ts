@@ -1,10 +1,10 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { asPartOf, decodeJob } from '../../../shared/grpc/job-codec.js';
+import { asPartOf, decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { Admit, RunPolicy } from '../queue/queue-store.js';
-import { partKey } from '../queue/task-key.js';
-import { partIdOf } from '../queue/part-id.js';
+import type { Admit, RunPolicy } from '../store/queue-store.js';
+import { partKey } from '../store/task-key.js';
+import { partIdOf } from '../store/part-id.js';
 import { toAdmit } from './to-admit.js';
 
 /** Priorities have 32 bits. */

@@ -4,10 +4,10 @@ import { noteCaller } from '../../../shared/access/caller.js';
 import { passCaller } from '../../../shared/access/passed-caller.js';
 import { Rights } from '../../../shared/access/rights.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
-import { encodeJob } from '../../../shared/grpc/job-codec.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { silentLogger } from '../../../shared/log/logger.js';
 import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import type { AuditRow } from '../queue/audit-store.js';
+import type { AuditRow } from '../store/audit-store.js';
 import { AuditTrail } from './audit-trail.js';
 
 type Row = Omit<AuditRow, 'seq'>;

@@ -6,12 +6,12 @@ import { askerOf } from '../../../shared/access/passed-caller.js';
 import type { Message } from '../../../shared/access/rpc-row.js';
 import type { LtsError } from '../../../shared/errors/lts-error.js';
 import type { CallEnd, IncomingCall } from '../../../shared/grpc/handlers.js';
-import { readGivenFields } from '../../../shared/grpc/job-codec.js';
+import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { AuditRow, AuditStore } from '../queue/audit-store.js';
+import type { AuditRow, AuditStore } from '../store/audit-store.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { ScheduleQueries } from '../queue/queue-store.js';
+import type { ScheduleQueries } from '../store/queue-store.js';
 import { toLimits } from '../status/limit-views.js';
 import { type FormerUsers, formerUser, ofUsers } from './former-user.js';
 

@@ -1,4 +1,4 @@
-import type { UserStore } from '../queue/user-store.js';
+import type { UserStore } from '../store/user-store.js';
 
 /** What is read of people before a change. */
 export type FormerUsers = Pick<UserStore, 'findUser' | 'listSessions'>;

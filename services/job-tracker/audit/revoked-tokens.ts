@@ -1,9 +1,9 @@
-import type { Revocation, Revocations } from '../../../shared/access/revocations.js';
+import type { Revocation, Revocations } from '../../../shared/access/tokens/revocations.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { AuditStore } from '../queue/audit-store.js';
-import type { UserStore } from '../queue/user-store.js';
+import type { AuditStore } from '../store/audit-store.js';
+import type { UserStore } from '../store/user-store.js';
 
 /** Maximum number of revocations. All servers keep them in memory. */
 const mostRevocations = 10_000;

@@ -1,5 +1,5 @@
-import type { AttemptOutcome } from '../queue/instance-state.js';
-import type { Finish, RunPolicy } from '../queue/queue-store.js';
+import type { AttemptOutcome } from '../store/instance-state.js';
+import type { Finish, RunPolicy } from '../store/queue-store.js';
 import { retryDelay } from './retry-delay.js';
 
 /** What the decision looks at. */

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { encodeJob } from '../../../shared/grpc/job-codec.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import { silentLogger } from '../../../shared/log/logger.js';
 import type { Execution } from '../queue/owned-groups.js';
-import type { ScheduleRow } from '../queue/queue-store.js';
-import type { InstanceFilter, InstanceRow } from '../queue/status-store.js';
+import type { ScheduleRow } from '../store/queue-store.js';
+import type { InstanceFilter, InstanceRow } from '../store/status-store.js';
 import { Followers } from './followers.js';
 
 /** A store with the runs of a few schedules, newest last, on which followers begin. */

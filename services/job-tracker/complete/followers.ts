@@ -1,11 +1,11 @@
 import { toLtsError } from '../../../shared/errors/lts-error.js';
-import { decodeJob } from '../../../shared/grpc/job-codec.js';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { derivedId, timeOfId } from '../../../shared/ids.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { ScheduleControl } from '../manage/schedule-control.js';
 import type { Execution } from '../queue/owned-groups.js';
-import type { InstanceRow, StatusStore } from '../queue/status-store.js';
+import type { InstanceRow, StatusStore } from '../store/status-store.js';
 
 /** What followers need. */
 export interface FollowerPorts {

@@ -2,9 +2,9 @@ import { expect, it } from 'vitest';
 import { VirtualClock } from '../../../test/kit/virtual-clock.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { Admit, Cancel } from '../queue/queue-store.js';
+import type { Admit, Cancel } from '../store/queue-store.js';
 import { RunningParts } from '../queue/running-parts.js';
-import type { InstanceRow } from '../queue/status-store.js';
+import type { InstanceRow } from '../store/status-store.js';
 import type { EndingRuns } from '../schedule/ending-runs.js';
 import { RunParts } from './run-parts.js';
 

@@ -3,11 +3,11 @@ import type { Clock } from '../../../shared/time/clock.js';
 import type { PartitionListener } from '../lead/ownership-ports.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { Execution, GroupQueue, OwnedGroups } from '../queue/owned-groups.js';
-import { partPrefixOf, prefixOf } from '../queue/part-id.js';
-import type { Admit, Cancel, RunPolicy } from '../queue/queue-store.js';
-import type { StatusStore } from '../queue/status-store.js';
+import { partPrefixOf, prefixOf } from '../store/part-id.js';
+import type { Admit, Cancel, RunPolicy } from '../store/queue-store.js';
+import type { StatusStore } from '../store/status-store.js';
 import { ownsParts } from '../admit/to-part.js';
-import { partsTask } from '../queue/task-key.js';
+import { partsTask } from '../store/task-key.js';
 import type { EndingRuns } from '../schedule/ending-runs.js';
 
 const retryMs = 1_000;

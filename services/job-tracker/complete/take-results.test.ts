@@ -8,11 +8,11 @@ import { silentLogger } from '../../../shared/log/logger.js';
 import type { Worker } from '../dispatch/worker.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { WorkerSession } from '../dispatch/worker-session.js';
-import { CommitFailed } from '../queue/commit-failed.js';
+import { CommitFailed } from '../store/commit-failed.js';
 import { CommitPipeline } from '../queue/commit-pipeline.js';
 import { OwnedGroups } from '../queue/owned-groups.js';
-import type { Outcome, QueueStore } from '../queue/queue-store.js';
-import type { LostAttempts } from '../recover/lost-attempts.js';
+import type { Outcome, QueueStore } from '../store/queue-store.js';
+import type { LostAttempts } from './lost-attempts.js';
 import type { AttemptSettlement } from './settle-attempt.js';
 import { ResultIntake } from './take-results.js';
 

@@ -10,10 +10,10 @@ import type { Worker } from '../dispatch/worker.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { WorkerSession } from '../dispatch/worker-session.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
-import type { AttemptOutcome } from '../queue/instance-state.js';
+import type { AttemptOutcome } from '../store/instance-state.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { LostAttempts } from '../recover/lost-attempts.js';
-import type { AttemptEnd } from '../queue/queue-store.js';
+import type { LostAttempts } from './lost-attempts.js';
+import type { AttemptEnd } from '../store/queue-store.js';
 import { storableTime } from './storable.js';
 import type { AttemptSettlement } from './settle-attempt.js';
 

@@ -1,4 +1,4 @@
-import type { FinalState } from '../queue/instance-state.js';
+import type { FinalState } from '../store/instance-state.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import type { WorkerDirectory } from './worker-directory.js';
 import type { WorkerSession } from './worker-session.js';

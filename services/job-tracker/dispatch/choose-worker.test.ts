@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { demandOf, readDemand, ruleOf, type StoredRule } from '../queue/placement-rule.js';
+import { demandOf, readDemand, ruleOf, type StoredRule } from '../store/placement-rule.js';
 import { GroupWorkers } from './group-workers.js';
 import type { Worker } from './worker.js';
 

@@ -1,4 +1,4 @@
-import type { NodeOrder, PlacementRule, StoredRule } from '../queue/placement-rule.js';
+import type { NodeOrder, PlacementRule, StoredRule } from '../store/placement-rule.js';
 import type { NodeUsage } from './node-usage.js';
 import type { Worker } from './worker.js';
 

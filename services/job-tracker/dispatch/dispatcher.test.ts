@@ -5,7 +5,7 @@ import { settle, VirtualClock } from '../../../test/kit/virtual-clock.js';
 import { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import { type Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { CommitBatch, GroupLimits, Outcome, QueueStore, ReadyChoice, ReadyRow } from '../queue/queue-store.js';
+import type { CommitBatch, GroupLimits, Outcome, QueueStore, ReadyChoice, ReadyRow } from '../store/queue-store.js';
 import { Dispatcher } from './dispatcher.js';
 import { GroupWorkers } from './group-workers.js';
 import type { Reservation } from './reservation.js';

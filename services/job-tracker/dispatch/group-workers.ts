@@ -1,4 +1,4 @@
-import { type Demanding, type PlacementRule, readDemand } from '../queue/placement-rule.js';
+import { type Demanding, type PlacementRule, readDemand } from '../store/placement-rule.js';
 import { chooseWorker } from './choose-worker.js';
 import { type EndStart, NodeUsage } from './node-usage.js';
 import type { Worker } from './worker.js';

@@ -1,5 +1,5 @@
 import { LRUCache } from 'lru-cache';
-import type { PlacementRule } from '../queue/placement-rule.js';
+import type { PlacementRule } from '../store/placement-rule.js';
 import type { Worker } from './worker.js';
 
 /** Maximum number of remembered keys. */

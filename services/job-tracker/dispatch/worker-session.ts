@@ -8,7 +8,7 @@ import type { Task } from '../../../shared/grpc/generated/lts/v1/Task.js';
 import type { WorkResponse } from '../../../shared/grpc/generated/lts/v1/WorkResponse.js';
 import type { Raw } from '../../../shared/grpc/contract.js';
 import type { StreamWriter } from '../../../shared/grpc/stream-writer.js';
-import type { HeldEpoch } from '../queue/queue-store.js';
+import type { HeldEpoch } from '../store/queue-store.js';
 import { ClockOffset } from './clock-offset.js';
 
 /** A task with its job as bytes. */

@@ -3,7 +3,7 @@ import type { Logger } from '../../../shared/log/logger.js';
 import { backoffMs } from '../../../shared/time/backoff.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { FeedbackRow, FeedbackSettlement, QueueStore } from '../queue/queue-store.js';
+import type { FeedbackRow, FeedbackSettlement, QueueStore } from '../store/queue-store.js';
 import type { Receiver } from './receiver.js';
 
 /** Rows of one group that are read ahead. */

@@ -1,6 +1,6 @@
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { QueueStore } from '../queue/queue-store.js';
+import type { QueueStore } from '../store/queue-store.js';
 import type { FeedbackDelivery } from './feedback-delivery.js';
 
 /** How long a group may be without a receiver before it is reported, in milliseconds. */

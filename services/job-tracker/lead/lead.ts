@@ -14,7 +14,7 @@ import { tzdataDiffers } from '../../../shared/schedule/tzdata.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { type Assignment, type AssignedTracker, assign, newestPerNode, sameAssignment } from './assign.js';
 import { assignable, decodeAssignment, encodeAssignment } from './assignment-codec.js';
-import { minTrackerVersion } from '../admit/require-updated.js';
+import { minTrackerVersion } from './require-updated.js';
 import type { ClusterView } from './cluster-view.js';
 import type { DrainedNodes } from './drained-nodes.js';
 import { isOlder } from './older-releases.js';

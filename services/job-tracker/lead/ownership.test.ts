@@ -4,7 +4,7 @@ import { type Logger, silentLogger } from '../../../shared/log/logger.js';
 import { partitionOf } from '../../../shared/partition.js';
 import { VirtualClock } from '../../../test/kit/virtual-clock.js';
 import { OwnedGroups } from '../queue/owned-groups.js';
-import type { HeldEpoch, LoadedPartition, OwnerIdentity, QueueStore, StoredOwner } from '../queue/queue-store.js';
+import type { HeldEpoch, LoadedPartition, OwnerIdentity, QueueStore, StoredOwner } from '../store/queue-store.js';
 import { Ownership } from './ownership.js';
 
 const displaceAfterMs = 3_000;

@@ -6,7 +6,7 @@ import { backoffMs } from '../../../shared/time/backoff.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { withDeadline } from '../../../shared/time/deadline.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { HeldEpoch, LoadedPartition, OwnerIdentity, QueueStore, StoreIdentity } from '../queue/queue-store.js';
+import type { HeldEpoch, LoadedPartition, OwnerIdentity, QueueStore, StoreIdentity } from '../store/queue-store.js';
 import { Displacement } from './displacement.js';
 import type { OwnershipParts } from './ownership-ports.js';
 import { LogThrottle } from '../../../shared/log/log-throttle.js';

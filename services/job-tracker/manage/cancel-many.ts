@@ -6,8 +6,8 @@ import { refuseSeconds } from '../../../shared/job/field-checks.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { isHoldPart } from '../../../shared/workflow/changed-steps.js';
 import type { Ownership } from '../lead/ownership.js';
-import { heldUntil } from '../queue/queue-store.js';
-import type { InstanceRow, StatusStore } from '../queue/status-store.js';
+import { heldUntil } from '../store/queue-store.js';
+import type { InstanceRow, StatusStore } from '../store/status-store.js';
 import type { Cancellation } from './cancellation.js';
 
 /** Tasks that one call looks at: as many as one commit ends. */

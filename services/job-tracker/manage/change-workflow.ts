@@ -5,7 +5,7 @@ import type { Reason } from '../../../shared/errors/reasons.js';
 import type { ChangeWorkflowRequest__Output } from '../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.js';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
-import { decodeJob, encodeJob } from '../../../shared/grpc/job-codec.js';
+import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { isId } from '../../../shared/ids.js';
 import { groupForm } from '../../../shared/job/job-names.js';
 import {
@@ -21,11 +21,11 @@ import type { Admission } from '../admit/admission.js';
 import { announceChange } from '../dispatch/announce-step.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { Ownership } from '../lead/ownership.js';
-import { isFinal } from '../queue/instance-state.js';
+import { isFinal } from '../store/instance-state.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { StatusStore } from '../queue/status-store.js';
+import type { StatusStore } from '../store/status-store.js';
 import type { Cancellation } from './cancellation.js';
-import { type StepPart, storedSteps } from './stored-steps.js';
+import { type StepPart, storedSteps } from '../status/stored-steps.js';
 
 /** What changes of workflows work with. */
 export interface ChangeParts {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Job, Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { decodeJob, encodeJob } from '../../../shared/grpc/job-codec.js';
+import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { secretsOf, withoutSecrets } from '../../../shared/job/built-in-jobs.js';
 import { changedJob } from './changed-job.js';
 

@@ -8,9 +8,9 @@ import {
   spreadOf,
   timetableOf,
 } from '../../../shared/schedule/schedule-plan.js';
-import type { ScheduleRow } from '../queue/queue-store.js';
+import type { ScheduleRow } from '../store/queue-store.js';
 import type { ChangedJob } from './changed-job.js';
-import { replacedSeries } from '../queue/ran-record.js';
+import { replacedSeries } from '../store/ran-record.js';
 import { RanTimes } from '../schedule/ran-times.js';
 
 /** Fields of which the scheduled times follow, but for the last one. */

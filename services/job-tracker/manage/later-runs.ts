@@ -1,4 +1,4 @@
-import type { InstanceRow, StatusStore } from '../queue/status-store.js';
+import type { InstanceRow, StatusStore } from '../store/status-store.js';
 
 const pageRows = 1_000;
 

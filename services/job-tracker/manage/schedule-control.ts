@@ -2,7 +2,7 @@ import type { StartCheck } from '../../../shared/access/job-rights.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { decodeJob, encodeJob } from '../../../shared/grpc/job-codec.js';
+import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { isId } from '../../../shared/ids.js';
 import { checkJob } from '../../../shared/job/check-job.js';
 import { groupForm, taskIdForm } from '../../../shared/job/job-names.js';
@@ -25,8 +25,8 @@ import {
   type PastSchedule,
   type QueueStore,
   type ScheduleRow,
-} from '../queue/queue-store.js';
-import { newSeries } from '../queue/ran-record.js';
+} from '../store/queue-store.js';
+import { newSeries } from '../store/ran-record.js';
 import type { Searches } from '../status/searches.js';
 import type { GuardedRuns } from '../schedule/guarded-runs.js';
 import { RanTimes } from '../schedule/ran-times.js';

@@ -3,7 +3,13 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { settle } from '../../../test/kit/virtual-clock.js';
 import { CommitPipeline } from './commit-pipeline.js';
-import { type CommitBatch, CommitFailed, type Outcome, type QueueStore, type Transition } from './queue-store.js';
+import {
+  type CommitBatch,
+  CommitFailed,
+  type Outcome,
+  type QueueStore,
+  type Transition,
+} from '../store/queue-store.js';
 
 const promote = (partition: number, limit = 1): Transition => ({ kind: 'promote', partition, now: 0, limit });
 

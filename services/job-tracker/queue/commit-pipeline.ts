@@ -8,7 +8,7 @@ import {
   type OutcomeOf,
   type QueueStore,
   type Transition,
-} from './queue-store.js';
+} from '../store/queue-store.js';
 
 /** Called once, with the outcome or with the error that kept the transition from the store. */
 export type Settle<T extends Transition> = (

@@ -1,7 +1,7 @@
 import { timeOfId } from '../../../shared/ids.js';
 import type { Reservation } from '../dispatch/reservation.js';
 import type { RunCounter } from '../statistics/run-counter.js';
-import type { FinalState } from './instance-state.js';
+import type { FinalState } from '../store/instance-state.js';
 import type { Execution, GroupQueue, OwnedGroups } from './owned-groups.js';
 import type {
   Admit,
@@ -14,7 +14,7 @@ import type {
   Placement,
   PromoteOutcome,
   ReadyRow,
-} from './queue-store.js';
+} from '../store/queue-store.js';
 
 /** Jobs above this size are read from the store again when they start. */
 const smallJobBytes = 4_096;

@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { sized } from '../../../test/kit/sized.js';
 import type { DemandsRead, FurtherSizes, RowsRead, SeekRead } from './further-rows.js';
-import type { ReadyChoice, ReadyKey, ReadyRow } from './queue-store.js';
-import { compareReady, endOfOrder } from './ready-key.js';
+import type { ReadyChoice, ReadyKey, ReadyRow } from '../store/queue-store.js';
+import { compareReady, endOfOrder } from '../store/ready-key.js';
 import { ReadySet } from './ready-set.js';
 
 const row = (seq: number, type: string, priority = 100, dueAt = 0): ReadyRow => ({

@@ -1,6 +1,6 @@
-import { demandOf, readDemand } from './placement-rule.js';
-import type { ReadyChoice, ReadyDemands, ReadyKey, ReadyRow } from './queue-store.js';
-import { compareReady, endOfOrder, justBefore, keyOf, startOfOrder } from './ready-key.js';
+import { demandOf, readDemand } from '../store/placement-rule.js';
+import type { ReadyChoice, ReadyDemands, ReadyKey, ReadyRow } from '../store/queue-store.js';
+import { compareReady, endOfOrder, justBefore, keyOf, startOfOrder } from '../store/ready-key.js';
 import { ReadyStretches, type Stretch } from './ready-stretches.js';
 
 /** Maximum demands whose search position is remembered, besides those of free workers. */

@@ -1,6 +1,6 @@
 import { partitionOf } from '../../../shared/partition.js';
 import type { FurtherSizes } from './further-rows.js';
-import type { ExecutingRow, GroupLimits, HeldEpoch, LoadedPartition } from './queue-store.js';
+import type { ExecutingRow, GroupLimits, HeldEpoch, LoadedPartition } from '../store/queue-store.js';
 import { ReadySet } from './ready-set.js';
 import { RunningParts } from './running-parts.js';
 import { StartGate } from './start-gate.js';

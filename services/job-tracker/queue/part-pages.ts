@@ -1,7 +1,7 @@
-import type { InstanceState } from './instance-state.js';
-import { partIds } from './part-id.js';
-import type { IdPage, InstanceRow, StatusStore } from './status-store.js';
-import { partsTask } from './task-key.js';
+import type { InstanceState } from '../store/instance-state.js';
+import { partIds } from '../store/part-id.js';
+import type { IdPage, InstanceRow, StatusStore } from '../store/status-store.js';
+import { partsTask } from '../store/task-key.js';
 
 /** Reads the parts of a run that are in these states, or all. A page without rows may have a next one. */
 export async function* partPages(

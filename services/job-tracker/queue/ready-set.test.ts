@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { ReadyRow } from './queue-store.js';
-import { compareReady } from './ready-key.js';
+import type { ReadyRow } from '../store/queue-store.js';
+import { compareReady } from '../store/ready-key.js';
 import { ReadySet } from './ready-set.js';
 
 const row = (seq: number, priority = 100, dueAt = 0, type = 'default'): ReadyRow => ({

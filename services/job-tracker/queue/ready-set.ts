@@ -1,7 +1,7 @@
 import { FurtherRows, type FurtherSizes } from './further-rows.js';
-import { demandOf } from './placement-rule.js';
-import type { ReadyKey, ReadyRow } from './queue-store.js';
-import { compareReady } from './ready-key.js';
+import { demandOf } from '../store/placement-rule.js';
+import type { ReadyKey, ReadyRow } from '../store/queue-store.js';
+import { compareReady } from '../store/ready-key.js';
 
 const never = (): boolean => false;
 

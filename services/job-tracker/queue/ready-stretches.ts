@@ -1,5 +1,5 @@
-import type { ReadyDemands, ReadyKey } from './queue-store.js';
-import { compareReady, endOfOrder, justBefore, keyOf, startOfOrder } from './ready-key.js';
+import type { ReadyDemands, ReadyKey } from '../store/queue-store.js';
+import { compareReady, endOfOrder, justBefore, keyOf, startOfOrder } from '../store/ready-key.js';
 
 /** Size of a stretch whose rows are unknown. */
 const unknownRows = Number.POSITIVE_INFINITY;

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '../../../shared/time/clock.js';
-import type { QueueStore, StoreHealth } from './queue-store.js';
+import type { QueueStore, StoreHealth } from '../store/queue-store.js';
 
 /** Difference from which a measurement counts as a jump. */
 const jumpMs = 1_000;

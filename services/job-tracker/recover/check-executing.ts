@@ -1,7 +1,7 @@
 import type { Dispatcher } from '../dispatch/dispatcher.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { QueueStore } from '../queue/queue-store.js';
+import type { QueueStore } from '../store/queue-store.js';
 import type { Repairs } from './repairs.js';
 import { RepeatedFindings } from './repeated-findings.js';
 

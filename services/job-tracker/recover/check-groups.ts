@@ -1,6 +1,6 @@
 import type { Dispatcher } from '../dispatch/dispatcher.js';
 import type { GroupQueue, OwnedGroups } from '../queue/owned-groups.js';
-import type { QueueStore } from '../queue/queue-store.js';
+import type { QueueStore } from '../store/queue-store.js';
 import type { Repairs } from './repairs.js';
 import { RepeatedFindings } from './repeated-findings.js';
 

@@ -1,5 +1,5 @@
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { QueueStore } from '../queue/queue-store.js';
+import type { QueueStore } from '../store/queue-store.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { countUnheld, type GuardedRuns, type GuardedTask } from '../schedule/guarded-runs.js';
 import type { Scheduler } from '../schedule/scheduler.js';

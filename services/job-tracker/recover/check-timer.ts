@@ -1,4 +1,4 @@
-import type { QueueStore } from '../queue/queue-store.js';
+import type { QueueStore } from '../store/queue-store.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import type { DueTimer } from '../queue/due-timer.js';
 import type { Clock } from '../../../shared/time/clock.js';

@@ -1,5 +1,5 @@
 import type { Logger } from '../../../shared/log/logger.js';
-import type { QueueStore } from '../queue/queue-store.js';
+import type { QueueStore } from '../store/queue-store.js';
 import type { StoreClock } from '../queue/store-clock.js';
 
 /** Time between two rounds. Short, because removing much at once would delay commits. */

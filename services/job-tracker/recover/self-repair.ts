@@ -6,7 +6,7 @@ import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { FeedbackDelivery } from '../feedback/feedback-delivery.js';
 import type { UnclaimedFeedback } from '../feedback/unclaimed-feedback.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { QueueStore } from '../queue/queue-store.js';
+import type { QueueStore } from '../store/queue-store.js';
 import type { DueTimer } from '../queue/due-timer.js';
 import type { GuardedRuns } from '../schedule/guarded-runs.js';
 import type { Scheduler } from '../schedule/scheduler.js';

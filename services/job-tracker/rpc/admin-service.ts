@@ -1,6 +1,6 @@
 import type { UntypedHandleCall } from '@grpc/grpc-js';
 import { callerOf } from '../../../shared/access/caller.js';
-import type { Revocation } from '../../../shared/access/revocations.js';
+import type { Revocation } from '../../../shared/access/tokens/revocations.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { ListAttemptsRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListAttemptsRequest.js';
 import type { RevokedTokens as RevokedTokensView } from '../../../shared/grpc/generated/lts/v1/RevokedTokens.js';

@@ -2,7 +2,7 @@ import type { Server } from '@grpc/grpc-js';
 import { CallerLimits } from '../../../shared/access/caller-limits.js';
 import { GroupGuard } from '../../../shared/access/group-guard.js';
 import { servedBy } from '../../../shared/access/rpc-table.js';
-import type { TokenChecks } from '../../../shared/access/token-checks.js';
+import type { TokenChecks } from '../../../shared/access/tokens/token-checks.js';
 import { contract, rawContract } from '../../../shared/grpc/contract.js';
 import { createHandlers } from '../../../shared/grpc/handlers.js';
 import { Health } from '../../../shared/grpc/health.js';

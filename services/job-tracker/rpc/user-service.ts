@@ -15,7 +15,7 @@ import type { Handlers, IncomingCall } from '../../../shared/grpc/handlers.js';
 import type { MethodsOf } from '../../../shared/grpc/methods.js';
 import type { AuditTrail } from '../audit/audit-trail.js';
 import type { Ownership } from '../lead/ownership.js';
-import type { SessionRow, UserRow } from '../queue/user-store.js';
+import type { SessionRow, UserRow } from '../store/user-store.js';
 import type { LoginKeys } from '../users/login-keys.js';
 import type { People } from '../users/people.js';
 import type { ProviderLogins } from '../users/provider-logins.js';

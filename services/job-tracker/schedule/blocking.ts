@@ -1,6 +1,6 @@
 import type { SchedulePlan } from '../../../shared/schedule/schedule-plan.js';
-import type { GuardedRun } from '../queue/queue-store.js';
-import { isByHand } from '../queue/task-key.js';
+import type { GuardedRun } from '../store/queue-store.js';
+import { isByHand } from '../store/task-key.js';
 
 /** A live run of a schedule that limits its simultaneous runs. */
 export interface LiveRun extends Pick<GuardedRun, 'id' | 'taskKey' | 'phase'> {

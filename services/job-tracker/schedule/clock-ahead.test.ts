@@ -1,14 +1,14 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { decodeJob, encodeJob } from '../../../shared/grpc/job-codec.js';
+import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { checkJob, checkJobFields } from '../../../shared/job/check-job.js';
 import { planOf, planToText, type SchedulePlan, timetableOf } from '../../../shared/schedule/schedule-plan.js';
 import type { Timetable } from '../../../shared/schedule/timetable.js';
 import { changedJob } from '../manage/changed-job.js';
 import { changedPlan } from '../manage/changed-plan.js';
-import type { ScheduleRow } from '../queue/queue-store.js';
-import { newSeries, replacedSeries, setBackTo } from '../queue/ran-record.js';
+import type { ScheduleRow } from '../store/queue-store.js';
+import { newSeries, replacedSeries, setBackTo } from '../store/ran-record.js';
 import { decideFire } from './decide-fire.js';
 import { RanTimes } from './ran-times.js';
 import { resumedTime } from './resumed-time.js';

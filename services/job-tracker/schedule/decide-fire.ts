@@ -1,8 +1,8 @@
 import type { SchedulePlan } from '../../../shared/schedule/schedule-plan.js';
 import type { Timetable } from '../../../shared/schedule/timetable.js';
-import type { Fire, FireRun, PassedTime, ScheduleRow } from '../queue/queue-store.js';
-import { oneTime } from '../queue/ran-record.js';
-import { runKey } from '../queue/task-key.js';
+import type { Fire, FireRun, PassedTime, ScheduleRow } from '../store/queue-store.js';
+import { oneTime } from '../store/ran-record.js';
+import { runKey } from '../store/task-key.js';
 import { coveredBy, type GivesWay, type LiveRun, applyBlockingPolicy, type NamedRun } from './blocking.js';
 import { firstToRun } from './misfire.js';
 import { mostCounted, owedTimes } from './owed-times.js';

@@ -2,7 +2,7 @@ import { toLtsError } from '../../../shared/errors/lts-error.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { QueueStore, ScheduleRow } from '../queue/queue-store.js';
+import type { QueueStore, ScheduleRow } from '../store/queue-store.js';
 import { isFiring, type UpcomingFire } from './fire-window.js';
 import type { Firing } from './firing.js';
 import { mostBehind, PartitionFires } from './partition-fires.js';

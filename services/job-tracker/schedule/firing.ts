@@ -7,7 +7,7 @@ import type { Backlog } from '../queue/backlog.js';
 import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { GroupQueue, OwnedGroups, OwnedPartition } from '../queue/owned-groups.js';
-import type { Cancel, Fire, FireOutcome, FireRun, ScheduleRow } from '../queue/queue-store.js';
+import type { Cancel, Fire, FireOutcome, FireRun, ScheduleRow } from '../store/queue-store.js';
 import type { GivesWay } from './blocking.js';
 import { decideFire, type DueSchedule, type FireDecision, isGuardedPlan } from './decide-fire.js';
 import type { FiringRow } from './fire-window.js';

@@ -1,5 +1,5 @@
-import type { GuardedRun } from '../queue/queue-store.js';
-import { isByHand, isGuarded, taskIdOf, type TaskKey } from '../queue/task-key.js';
+import type { GuardedRun } from '../store/queue-store.js';
+import { isByHand, isGuarded, taskIdOf, type TaskKey } from '../store/task-key.js';
 
 /** A live run in the memory of the owner. */
 export interface OwnedRun extends Pick<GuardedRun, 'id' | 'taskKey' | 'phase'> {

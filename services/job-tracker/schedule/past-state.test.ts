@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { encodeJob } from '../../../shared/grpc/job-codec.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import { checkJob } from '../../../shared/job/check-job.js';
 import { pastState } from './past-state.js';

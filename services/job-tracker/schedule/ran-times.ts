@@ -1,7 +1,7 @@
 import { type SchedulePlan, spreadOf, timesWithoutBounds } from '../../../shared/schedule/schedule-plan.js';
 import type { Timetable } from '../../../shared/schedule/timetable.js';
-import type { ScheduleRow } from '../queue/queue-store.js';
-import { type RanRecord, setBackMark } from '../queue/ran-record.js';
+import type { ScheduleRow } from '../store/queue-store.js';
+import { type RanRecord, setBackMark } from '../store/ran-record.js';
 
 /** Successive scheduled times that have run. */
 interface Series {

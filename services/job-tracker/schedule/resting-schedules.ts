@@ -1,8 +1,8 @@
 import type { Clock } from '../../../shared/time/clock.js';
 import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { Alter, Fire, ScheduleRow } from '../queue/queue-store.js';
-import { oneTime } from '../queue/ran-record.js';
+import type { Alter, Fire, ScheduleRow } from '../store/queue-store.js';
+import { oneTime } from '../store/ran-record.js';
 import { type GuardedRuns, hasScheduledRun, taskName } from './guarded-runs.js';
 import type { PlanCache } from './plan-cache.js';
 

@@ -2,7 +2,7 @@ import { toLtsError } from '../../../shared/errors/lts-error.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { OwnedGroups, OwnedPartition } from '../queue/owned-groups.js';
-import type { QueueStore } from '../queue/queue-store.js';
+import type { QueueStore } from '../store/queue-store.js';
 import type { GuardedRuns } from './guarded-runs.js';
 
 /** Maximum number of runs in memory for one task. When they have ended, the next ones are read. */

@@ -1,16 +1,16 @@
 import type { GetRetriesRequest__Output } from '../../../shared/grpc/generated/lts/v1/GetRetriesRequest.js';
 import type { GetRetriesResponse } from '../../../shared/grpc/generated/lts/v1/GetRetriesResponse.js';
-import { retryIdOf } from '../manage/retry-id.js';
-import { endedFilter } from '../manage/ended-filter.js';
-import type { InstanceState } from '../queue/instance-state.js';
+import { retryIdOf } from '../status/retry-id.js';
+import { endedFilter } from '../status/ended-filter.js';
+import type { InstanceState } from '../store/instance-state.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { InstanceRow, StatusStore } from '../queue/status-store.js';
+import type { InstanceRow, StatusStore } from '../store/status-store.js';
 import { chosenGroups } from '../status/chosen-groups.js';
 import { toInstance } from '../status/instance-views.js';
 import { toState } from '../status/list-instances.js';
 import { pageSize } from '../status/paging.js';
 import type { Searches } from '../status/searches.js';
-import { causeOf } from './failure-cause.js';
+import { causeOf } from '../status/failure-cause.js';
 
 /** What retries are read from. */
 export interface RetriesParts {

@@ -1,13 +1,13 @@
 import type { FailureCause } from '../../../shared/grpc/generated/lts/v1/FailureCause.js';
 import type { ListFailuresRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListFailuresRequest.js';
 import type { ListFailuresResponse } from '../../../shared/grpc/generated/lts/v1/ListFailuresResponse.js';
-import { hourMs, type StatisticsStore } from '../queue/statistics-store.js';
-import type { InstanceRow, StatusStore } from '../queue/status-store.js';
+import { hourMs, type StatisticsStore } from '../store/statistics-store.js';
+import type { InstanceRow, StatusStore } from '../store/status-store.js';
 import { chosenGroups } from '../status/chosen-groups.js';
 import { fitText } from '../status/fit-texts.js';
 import { pageSize } from '../status/paging.js';
 import type { Searches } from '../status/searches.js';
-import { causeOf } from './failure-cause.js';
+import { causeOf } from '../status/failure-cause.js';
 import { type Evidence, evidenceOf } from './release-evidence.js';
 import { toRelease } from './series.js';
 import { partAt, partsOfRange, type TimeRange, timeRange } from './time-range.js';

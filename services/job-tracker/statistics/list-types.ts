@@ -1,6 +1,6 @@
 import type { ListTypesRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListTypesRequest.js';
 import type { ListTypesResponse } from '../../../shared/grpc/generated/lts/v1/ListTypesResponse.js';
-import { type CountedRuns, hourMs, minuteMs, type StatisticsStore } from '../queue/statistics-store.js';
+import { type CountedRuns, hourMs, minuteMs, type StatisticsStore } from '../store/statistics-store.js';
 import { chosenGroups } from '../status/chosen-groups.js';
 import { pageSize } from '../status/paging.js';
 import { RunCounts } from './run-counts.js';

@@ -1,5 +1,5 @@
-import { hourMs, minuteMs, type SeenRelease, type StatisticsStore, type Stretch } from '../queue/statistics-store.js';
-import type { StatusStore } from '../queue/status-store.js';
+import { hourMs, minuteMs, type SeenRelease, type StatisticsStore, type Stretch } from '../store/statistics-store.js';
+import type { StatusStore } from '../store/status-store.js';
 import { RunCounts } from './run-counts.js';
 
 /** How long minutes are kept, with some room for clocks that differ. */

@@ -1,7 +1,7 @@
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { storable } from '../complete/storable.js';
-import type { StatisticsStore } from '../queue/statistics-store.js';
+import type { StatisticsStore } from '../store/statistics-store.js';
 
 /** Maximum number of releases that are remembered as noted. */
 const mostKnown = 10_000;

@@ -4,7 +4,7 @@ import { VirtualClock } from '../../../test/kit/virtual-clock.js';
 import type { GetSeriesRequest__Output } from '../../../shared/grpc/generated/lts/v1/GetSeriesRequest.js';
 import { silentLogger } from '../../../shared/log/logger.js';
 import { OwnedGroups } from '../queue/owned-groups.js';
-import { hourMs, minuteMs } from '../queue/statistics-store.js';
+import { hourMs, minuteMs } from '../store/statistics-store.js';
 import { listTypes } from './list-types.js';
 import { RunCounter } from './run-counter.js';
 import { Durations } from './run-counts.js';

@@ -8,7 +8,7 @@ import {
   type StatisticsStore,
   type Stretch,
   typeKey,
-} from '../queue/statistics-store.js';
+} from '../store/statistics-store.js';
 import { type CountName, RunCounts } from './run-counts.js';
 
 /** Numbers are stored this often, so a killed tracker loses no more. */

@@ -10,7 +10,7 @@ import {
   type SeenRelease,
   type StatisticsStore,
   type Stretch,
-} from '../queue/statistics-store.js';
+} from '../store/statistics-store.js';
 import { chosenGroups } from '../status/chosen-groups.js';
 import { minutesKeptMs } from './release-evidence.js';
 import { RunCounts } from './run-counts.js';

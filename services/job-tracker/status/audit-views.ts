@@ -3,7 +3,7 @@ import type { AuditEntry, AuditEntry__Output } from '../../../shared/grpc/genera
 import type { ListAuditRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListAuditRequest.js';
 import type { ListAuditResponse } from '../../../shared/grpc/generated/lts/v1/ListAuditResponse.js';
 import { refuseSeconds } from '../../../shared/job/field-checks.js';
-import type { AuditRow, AuditStore } from '../queue/audit-store.js';
+import type { AuditRow, AuditStore } from '../store/audit-store.js';
 import { chosenGroups } from './chosen-groups.js';
 import { pageSize, pageToken } from './paging.js';
 

@@ -1,7 +1,7 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import { groupForm } from '../../../shared/job/job-names.js';
-import type { GroupChoice } from '../queue/group-choice.js';
+import type { GroupChoice } from '../store/group-choice.js';
 
 const mostGroups = 1_000;
 /** No group has such a name. */

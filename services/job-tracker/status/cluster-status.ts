@@ -11,7 +11,7 @@ import type { NodeDrain } from '../manage/node-drain.js';
 import type { Ownership } from '../lead/ownership.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { QueueStore, StoredOwner, StoreWarning } from '../queue/queue-store.js';
+import type { QueueStore, StoredOwner, StoreWarning } from '../store/queue-store.js';
 import type { Repairs } from '../recover/repairs.js';
 import type { StoreChores } from '../recover/store-chores.js';
 import type { StoreClock } from '../queue/store-clock.js';

@@ -1,8 +1,8 @@
 import { formatSize } from '../../../shared/config/kinds.js';
 import { formatDuration } from '../../../shared/time/duration.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { StoreHealth, StoreWarning } from '../queue/queue-store.js';
-import type { StatusStore } from '../queue/status-store.js';
+import type { StoreHealth, StoreWarning } from '../store/queue-store.js';
+import type { StatusStore } from '../store/status-store.js';
 
 /** The pace is that of the last hour, and known after ten minutes. */
 const sampleEveryMs = 10 * 60_000;

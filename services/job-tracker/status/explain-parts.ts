@@ -1,7 +1,7 @@
 import type { ExplainInstanceResponse } from '../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
 import type { WaitCause } from '../../../shared/grpc/generated/lts/v1/WaitCause.js';
-import type { InstanceRow, StatusStore } from '../queue/status-store.js';
-import { partKey } from '../queue/task-key.js';
+import type { InstanceRow, StatusStore } from '../store/status-store.js';
+import { partKey } from '../store/task-key.js';
 
 /** Live parts that one explanation looks at: as many as a job has shards. */
 const maxParts = 1_000;

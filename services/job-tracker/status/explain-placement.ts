@@ -4,7 +4,7 @@ import { secretOfTag } from '../../../shared/secrets/references.js';
 import { firstNode, isFull, mayRun } from '../dispatch/choose-worker.js';
 import type { GroupWorkers } from '../dispatch/group-workers.js';
 import type { Worker } from '../dispatch/worker.js';
-import type { PlacementRule } from '../queue/placement-rule.js';
+import type { PlacementRule } from '../store/placement-rule.js';
 
 /** Maximum nodes that an explanation names. */
 const mostNamed = 20;

@@ -4,9 +4,9 @@ import type { WaitCause } from '../../../shared/grpc/generated/lts/v1/WaitCause.
 import { elsewhereId } from '../../../shared/workflow/elsewhere-id.js';
 import { planSteps } from '../../../shared/workflow/plan-steps.js';
 import { proxiedStep } from '../../../shared/workflow/step-elsewhere.js';
-import { storedSteps } from '../manage/stored-steps.js';
+import { storedSteps } from './stored-steps.js';
 import type { Execution } from '../queue/owned-groups.js';
-import type { InstanceRow, StatusStore } from '../queue/status-store.js';
+import type { InstanceRow, StatusStore } from '../store/status-store.js';
 
 /** Steps that one explanation looks at. */
 const mostSteps = 5;

@@ -4,11 +4,11 @@ import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import { roughDuration } from '../../../shared/time/duration.js';
 import type { GroupWorkers } from '../dispatch/group-workers.js';
 import type { Worker } from '../dispatch/worker.js';
-import { splitPause } from '../queue/group-limits.js';
+import { splitPause } from '../store/group-limits.js';
 import { busyOf, type GroupQueue } from '../queue/owned-groups.js';
-import type { PlacementRule } from '../queue/placement-rule.js';
-import { heldUntil } from '../queue/schedule-store.js';
-import type { InstanceRow } from '../queue/status-store.js';
+import type { PlacementRule } from '../store/placement-rule.js';
+import { heldUntil } from '../store/schedule-store.js';
+import type { InstanceRow } from '../store/status-store.js';
 import { explainPlacement } from './explain-placement.js';
 
 /** What the answer is drawn from, at one moment. */

@@ -6,11 +6,11 @@ import { isId } from '../../../shared/ids.js';
 import { groupForm, taskIdForm } from '../../../shared/job/job-names.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { Ownership } from '../lead/ownership.js';
-import { retryIdOf } from '../manage/retry-id.js';
-import { isFinal } from '../queue/instance-state.js';
+import { retryIdOf } from './retry-id.js';
+import { isFinal } from '../store/instance-state.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { ScheduleQueries } from '../queue/queue-store.js';
-import type { InstanceRow, StatusStore } from '../queue/status-store.js';
+import type { ScheduleQueries } from '../store/queue-store.js';
+import type { InstanceRow, StatusStore } from '../store/status-store.js';
 import { toInstance } from './instance-views.js';
 import type { Searches } from './searches.js';
 

@@ -6,7 +6,7 @@ import type { SchedulePlan } from '../../../shared/schedule/schedule-plan.js';
 import { isSpread } from '../../../shared/schedule/spread.js';
 import type { Timetable } from '../../../shared/schedule/timetable.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { ScheduleQueries, ScheduleRow } from '../queue/queue-store.js';
+import type { ScheduleQueries, ScheduleRow } from '../store/queue-store.js';
 import type { PlanCache } from '../schedule/plan-cache.js';
 import { RanTimes } from '../schedule/ran-times.js';
 import { chosenGroups } from './chosen-groups.js';

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { encodeJob } from '../../../shared/grpc/job-codec.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { GroupWorkers } from '../dispatch/group-workers.js';
 import { explain } from './explain.js';
 import { OwnedGroups } from '../queue/owned-groups.js';
-import { heldUntil } from '../queue/schedule-store.js';
-import type { InstanceRow } from '../queue/status-store.js';
+import { heldUntil } from '../store/schedule-store.js';
+import type { InstanceRow } from '../store/status-store.js';
 import { toInstance } from './instance-views.js';
 
 const scheduledAt = 1_700_000_000_000;

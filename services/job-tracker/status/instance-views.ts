@@ -3,15 +3,15 @@ import type { Instance } from '../../../shared/grpc/generated/lts/v1/Instance.js
 import type { JobResult } from '../../../shared/grpc/generated/lts/v1/JobResult.js';
 import type { LogLine } from '../../../shared/grpc/generated/lts/v1/LogLine.js';
 import type { Queue } from '../../../shared/grpc/generated/lts/v1/Queue.js';
-import { decodeJob } from '../../../shared/grpc/job-codec.js';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { withoutSecrets } from '../../../shared/job/built-in-jobs.js';
 import { isTruncated } from '../../../shared/text/truncated.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
-import type { AttemptOutcome } from '../queue/instance-state.js';
+import type { AttemptOutcome } from '../store/instance-state.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { FeedbackRow, LogRow } from '../queue/queue-store.js';
-import { heldUntil } from '../queue/schedule-store.js';
-import type { AttemptRow, InstanceRow } from '../queue/status-store.js';
+import type { FeedbackRow, LogRow } from '../store/queue-store.js';
+import { heldUntil } from '../store/schedule-store.js';
+import type { AttemptRow, InstanceRow } from '../store/status-store.js';
 import { fitText } from './fit-texts.js';
 import { toLimits } from './limit-views.js';
 

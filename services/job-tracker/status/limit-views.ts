@@ -4,7 +4,7 @@ import type { GroupLimits as GroupLimitsView } from '../../../shared/grpc/genera
 import type { SetGroupLimitsRequest__Output } from '../../../shared/grpc/generated/lts/v1/SetGroupLimitsRequest.js';
 import { groupForm } from '../../../shared/job/job-names.js';
 import type { LimitChange } from '../manage/limit-setting.js';
-import { type GroupLimits, splitPause } from '../queue/group-limits.js';
+import { type GroupLimits, splitPause } from '../store/group-limits.js';
 
 /** Removes a limit. */
 const remove = -1;

@@ -2,8 +2,8 @@ import type { ListFeedbackRequest__Output } from '../../../shared/grpc/generated
 import type { ListFeedbackResponse } from '../../../shared/grpc/generated/lts/v1/ListFeedbackResponse.js';
 import type { UnclaimedFeedback } from '../feedback/unclaimed-feedback.js';
 import type { Ownership } from '../lead/ownership.js';
-import { isChosen } from '../queue/group-choice.js';
-import type { StatusStore } from '../queue/status-store.js';
+import { isChosen } from '../store/group-choice.js';
+import type { StatusStore } from '../store/status-store.js';
 import { chosenGroups } from './chosen-groups.js';
 import { fitText, textLimit } from './fit-texts.js';
 import { toJobResult } from './instance-views.js';

@@ -1,7 +1,7 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { ListLogsRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListLogsRequest.js';
 import type { ListLogsResponse } from '../../../shared/grpc/generated/lts/v1/ListLogsResponse.js';
-import type { StatusStore } from '../queue/status-store.js';
+import type { StatusStore } from '../store/status-store.js';
 import { findInstance, type FindParts } from './find-instance.js';
 import { toLogLine } from './instance-views.js';
 import { pageSize, pageToken } from './paging.js';

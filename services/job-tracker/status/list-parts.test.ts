@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { newId } from '../../../shared/ids.js';
-import { partIdOf } from '../queue/part-id.js';
-import type { IdPage, IdRange, InstanceRow } from '../queue/status-store.js';
+import { partIdOf } from '../store/part-id.js';
+import type { IdPage, IdRange, InstanceRow } from '../store/status-store.js';
 import { hasParts } from './list-parts.js';
 
 it('finds a failed part behind pages without any', async () => {

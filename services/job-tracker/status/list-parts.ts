@@ -1,9 +1,9 @@
 import { isId } from '../../../shared/ids.js';
-import { partIds } from '../queue/part-id.js';
-import type { InstanceState } from '../queue/instance-state.js';
+import { partIds } from '../store/part-id.js';
+import type { InstanceState } from '../store/instance-state.js';
 import { partPages } from '../queue/part-pages.js';
-import type { InstanceFilter, InstanceRow, StatusStore } from '../queue/status-store.js';
-import { partKey } from '../queue/task-key.js';
+import type { InstanceFilter, InstanceRow, StatusStore } from '../store/status-store.js';
+import { partKey } from '../store/task-key.js';
 
 /** A page of instances, and the token of the next one. */
 export interface TokenPage {

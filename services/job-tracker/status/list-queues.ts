@@ -4,7 +4,7 @@ import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { UnclaimedFeedback } from '../feedback/unclaimed-feedback.js';
 import type { Ownership } from '../lead/ownership.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { StatusStore } from '../queue/status-store.js';
+import type { StatusStore } from '../store/status-store.js';
 import { toQueue } from './instance-views.js';
 
 /** What queues are listed from. */

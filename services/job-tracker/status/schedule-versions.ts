@@ -1,10 +1,10 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { ListScheduleVersionsRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListScheduleVersionsRequest.js';
 import type { ListScheduleVersionsResponse } from '../../../shared/grpc/generated/lts/v1/ListScheduleVersionsResponse.js';
-import { decodeJob } from '../../../shared/grpc/job-codec.js';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { withoutSecrets } from '../../../shared/job/built-in-jobs.js';
-import type { AuditStore } from '../queue/audit-store.js';
-import type { PastDefinition, ScheduleQueries } from '../queue/queue-store.js';
+import type { AuditStore } from '../store/audit-store.js';
+import type { PastDefinition, ScheduleQueries } from '../store/queue-store.js';
 
 /** Records of the audit that are read to find out who made a change. */
 const mostRecords = 1_000;

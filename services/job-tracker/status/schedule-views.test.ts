@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { encodeJob } from '../../../shared/grpc/job-codec.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { planOf, planToText } from '../../../shared/schedule/schedule-plan.js';
-import type { ScheduleRow } from '../queue/schedule-store.js';
+import type { ScheduleRow } from '../store/schedule-store.js';
 import { fromPageToken, toPageToken, toSchedule } from './schedule-views.js';
 
 const now = 1_700_000_000_000;

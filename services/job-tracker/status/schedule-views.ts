@@ -2,11 +2,11 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Schedule } from '../../../shared/grpc/generated/lts/v1/Schedule.js';
-import { decodeJob } from '../../../shared/grpc/job-codec.js';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { withoutSecrets } from '../../../shared/job/built-in-jobs.js';
 import { groupForm, taskIdForm } from '../../../shared/job/job-names.js';
 import { planFromText, type SchedulePlan } from '../../../shared/schedule/schedule-plan.js';
-import type { PastSchedule, ScheduleRow } from '../queue/queue-store.js';
+import type { PastSchedule, ScheduleRow } from '../store/queue-store.js';
 import { pastState } from '../schedule/past-state.js';
 
 /** A stored schedule in the words of the contract; without its job's bytes only what names the job and when it fires. */

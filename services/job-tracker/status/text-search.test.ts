@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { encodeJob } from '../../../shared/grpc/job-codec.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { TextSearch } from './text-search.js';
 
 it.each([

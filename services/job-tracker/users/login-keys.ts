@@ -1,10 +1,10 @@
 import type { JWK } from 'jose';
-import { loginIssuer } from '../../../shared/access/claims.js';
-import type { TokenContent } from '../../../shared/access/signing.js';
-import type { TokenChecks } from '../../../shared/access/token-checks.js';
+import { loginIssuer } from '../../../shared/access/tokens/claims.js';
+import type { TokenContent } from '../../../shared/access/tokens/signing.js';
+import type { TokenChecks } from '../../../shared/access/tokens/token-checks.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Logger } from '../../../shared/log/logger.js';
-import type { UserStore } from '../queue/user-store.js';
+import type { UserStore } from '../store/user-store.js';
 
 /**
  * The key that signs the tokens of people who log in. It is in the store, so that all trackers have the same one, and it
@@ -55,12 +55,12 @@ export class LoginKeys {
     await this.refresh();
     if (this.#secret === undefined)
       throw new LtsError('STORE_FAILED', 'the store does not give the key that signs tokens; try again');
-    const { makeToken } = await import('../../../shared/access/signing.js');
+    const { makeToken } = await import('../../../shared/access/tokens/signing.js');
     return makeToken(this.#secret, { ...content, issuer: loginIssuer });
   }
 
   async #make(): Promise<string> {
-    const { makeSigningKeys } = await import('../../../shared/access/signing.js');
+    const { makeSigningKeys } = await import('../../../shared/access/tokens/signing.js');
     return this.#store.keepKey(JSON.stringify((await makeSigningKeys()).secret));
   }
 }

@@ -2,7 +2,7 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import { LogThrottle } from '../../../shared/log/log-throttle.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { UserRow, UserStore } from '../queue/user-store.js';
+import type { UserRow, UserStore } from '../store/user-store.js';
 import { networkOf } from './addresses.js';
 import { Passwords } from './passwords.js';
 import { TryLimit } from './try-limit.js';

@@ -3,7 +3,7 @@ import type { Asker } from '../../../shared/access/passed-caller.js';
 import { isGrant } from '../../../shared/access/rights.js';
 import { roles as allRoles } from '../../../shared/access/roles.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { UserRow, UserStore } from '../queue/user-store.js';
+import type { UserRow, UserStore } from '../store/user-store.js';
 import { checkPassword } from './passwords.js';
 import type { SessionParts } from './sessions.js';
 

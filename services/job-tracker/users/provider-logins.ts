@@ -1,9 +1,9 @@
 import { createHash, randomBytes } from 'node:crypto';
-import type { TokenChecks } from '../../../shared/access/token-checks.js';
+import type { TokenChecks } from '../../../shared/access/tokens/token-checks.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { LogThrottle } from '../../../shared/log/log-throttle.js';
 import type { Logger } from '../../../shared/log/logger.js';
-import type { UserRow } from '../queue/user-store.js';
+import type { UserRow } from '../store/user-store.js';
 import { networkOf } from './addresses.js';
 import type { LoginOrigin, OpenSession, SessionParts, Sessions } from './sessions.js';
 import { TryLimit } from './try-limit.js';

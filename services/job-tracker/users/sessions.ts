@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import type { Asker } from '../../../shared/access/passed-caller.js';
-import { providerIn } from '../../../shared/access/provider-claims.js';
+import { providerIn } from '../../../shared/access/tokens/provider-claims.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { SessionRow, UserRow, UserStore } from '../queue/user-store.js';
+import type { SessionRow, UserRow, UserStore } from '../store/user-store.js';
 import { hostOf } from './addresses.js';
 import type { LoginKeys } from './login-keys.js';
 import type { PasswordCheck } from './password-check.js';

@@ -1,6 +1,6 @@
 import { afterEach, expect, it } from 'vitest';
 import { eventually } from '../../../test/kit/eventually.js';
-import { taskOf } from '../../../test/kit/fake-job-tracker.js';
+import { taskOf } from '../../../test/kit/fake-tracker-for-workers.js';
 import { loadSettings } from '../../../shared/config/load-settings.js';
 import { silentLogger } from '../../../shared/log/logger.js';
 import { cleanUp, fakeTracker, folder, startWorker } from '../../../test/kit/worker.js';

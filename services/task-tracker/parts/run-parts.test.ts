@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { decodeJob } from '../../../shared/grpc/job-codec.js';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import { settle, VirtualClock } from '../../../test/kit/virtual-clock.js';
 import { Outcome } from '../run/outcome.js';

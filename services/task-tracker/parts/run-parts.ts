@@ -5,12 +5,12 @@ import type { InstanceState } from '../../../shared/grpc/generated/lts/v1/Instan
 import type { ListInstancesRequest } from '../../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
 import type { ListInstancesResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
 import type { RootRun } from '../../../shared/grpc/generated/lts/v1/RootRun.js';
-import { encodeJob } from '../../../shared/grpc/job-codec.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { checkJob } from '../../../shared/job/check-job.js';
 import { isTruncated, truncationOf } from '../../../shared/text/truncated.js';
 import { Outcome } from '../run/outcome.js';
 import type { EndedParts, NewPart, PartResult } from '../run/runner.js';
-import type { ShardWorker } from './balance-shards.js';
+import type { ShardWorker } from '../shards/balance-shards.js';
 import { NewsWatch } from './news-watch.js';
 import { oldestFirst, type ReadPage } from './oldest-first.js';
 import type { OwnerCalls } from './owner-calls.js';

@@ -2,7 +2,7 @@ import type { LogLine } from '../../../shared/grpc/generated/lts/v1/LogLine.js';
 import type { LogsAck__Output } from '../../../shared/grpc/generated/lts/v1/LogsAck.js';
 import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
-import { keyOf } from '../stream/attempts.js';
+import { keyOf } from '../session/attempts.js';
 import type { LineStore } from './line-store.js';
 import type { ResultStream } from './results.js';
 

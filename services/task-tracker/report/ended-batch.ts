@@ -16,7 +16,7 @@ export interface EndedRun extends EndDetails {
   endedAt: number;
 }
 
-/** Runs that have ended, packed like tasks (stream/task-batch.ts). */
+/** Runs that have ended, packed like tasks (session/task-batch.ts). */
 export interface EndedBatch {
   /** Handle, start and end of each run, in order. */
   numbers: Float64Array;

@@ -1,6 +1,6 @@
 import type { Clock } from '../../../shared/time/clock.js';
 import type { Run } from '../run/run.js';
-import type { BegunRun, RunLine, RunProgress, ToStream } from '../stream/messages.js';
+import type { BegunRun, RunLine, RunProgress, ToStream } from '../session/messages.js';
 import { EndedBatchWriter } from './ended-batch.js';
 
 /** Duration of a tick in milliseconds after which its results are sent before it ends. */

@@ -3,7 +3,7 @@ import type { TaskResult } from '../../../shared/grpc/generated/lts/v1/TaskResul
 import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.js';
 import { silentLogger } from '../../../shared/log/logger.js';
 import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { Attempts, keyOf } from '../stream/attempts.js';
+import { Attempts, keyOf } from '../session/attempts.js';
 import { Results } from './results.js';
 
 /** A book whose disk takes results while `room` is true. */

@@ -5,7 +5,7 @@ import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequ
 import type { Logger } from '../../../shared/log/logger.js';
 import { backoffMs } from '../../../shared/time/backoff.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
-import { type Attempt, type Attempts, keyOf } from '../stream/attempts.js';
+import { type Attempt, type Attempts, keyOf } from '../session/attempts.js';
 import type { ResultStore } from './result-store.js';
 
 /** A result that is not acked within this time goes to the FailStore. Milliseconds. */

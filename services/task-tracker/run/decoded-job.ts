@@ -1,4 +1,4 @@
-import { readGivenFields } from '../../../shared/grpc/job-codec.js';
+import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { isSchedule } from '../../../shared/job/check-schedule.js';
 import { readText } from '../../../shared/text/read-text.js';

@@ -3,7 +3,7 @@ import type { Mastership } from '../../../shared/master/master-lease.js';
 import { truncationOf } from '../../../shared/text/truncated.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
-import { runShards } from '../parts/run-shards.js';
+import { runShards } from '../shards/run-shards.js';
 import type { Outbox } from '../report/outbox.js';
 import { JobContext } from './job-context.js';
 import type { Perform, RunnerTable } from './runner-table.js';

@@ -2,7 +2,7 @@ import type { LogLevel__Output } from '../../../shared/grpc/generated/lts/v1/Log
 import { capText } from '../../../shared/text/cap-text.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { Outbox } from '../report/outbox.js';
-import type { RunLine } from '../stream/messages.js';
+import type { RunLine } from '../session/messages.js';
 import type { RunnerLog } from './runner.js';
 import { messageOfError, messageOfValue } from './settle.js';
 

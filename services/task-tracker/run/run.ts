@@ -1,7 +1,7 @@
 import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
 import type { EndDetails } from '../report/ended-batch.js';
 import type { RunParts } from '../parts/run-parts.js';
-import type { AbortReason } from '../stream/messages.js';
+import type { AbortReason } from '../session/messages.js';
 import { DecodedJob } from './decoded-job.js';
 import type { RunLog } from './run-log.js';
 import { RunAborted } from './runner.js';

@@ -3,8 +3,8 @@ import type { Mastership } from '../../../shared/master/master-lease.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import type { Outbox } from '../report/outbox.js';
-import type { AbortReason } from '../stream/messages.js';
-import { readTasks, type TaskBatch } from '../stream/task-batch.js';
+import type { AbortReason } from '../session/messages.js';
+import { readTasks, type TaskBatch } from '../session/task-batch.js';
 import { runJob, type RunPorts } from './run-job.js';
 import type { RunnerTable } from './runner-table.js';
 import { Run } from './run.js';
@@ -22,7 +22,7 @@ export interface PoolPorts {
 }
 
 /**
- * The runs of this worker. Each has a slot: tasks come only as slots are granted (stream/credits.ts), so all that arrive
+ * The runs of this worker. Each has a slot: tasks come only as slots are granted (session/credits.ts), so all that arrive
  * begin at once. The pool owns a run from its arrival to its report.
  */
 export class RunnerPool {

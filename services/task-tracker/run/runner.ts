@@ -3,7 +3,7 @@ import type { GrpcCall__Output } from '../../../shared/grpc/generated/lts/v1/Grp
 import type { Script__Output } from '../../../shared/grpc/generated/lts/v1/Script.js';
 import type { WebCall__Output } from '../../../shared/grpc/generated/lts/v1/WebCall.js';
 import type { CommonFields, OrUndefined } from '../../../shared/job/new-fields.js';
-import type { AbortReason } from '../stream/messages.js';
+import type { AbortReason } from '../session/messages.js';
 import { shareClass } from './share-class.js';
 
 /** The job that a runner gets, as it was submitted. */

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
-import type { AbortReason } from '../stream/messages.js';
+import type { AbortReason } from '../session/messages.js';
 import { DoNotRetry, Outcome, RetryLater } from './outcome.js';
 import { Run } from './run.js';
 import { RunAborted } from './runner.js';

@@ -1,5 +1,5 @@
 import type { Mastership } from '../../../shared/master/master-lease.js';
-import type { AbortReason } from '../stream/messages.js';
+import type { AbortReason } from '../session/messages.js';
 import type { TaskFacts } from './run.js';
 
 /** Messages to a runner's own thread. It answers through the Outbox. */

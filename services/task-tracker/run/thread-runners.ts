@@ -4,7 +4,7 @@ import type { Mastership } from '../../../shared/master/master-lease.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 import { readEnded } from '../report/ended-batch.js';
 import type { Outbox } from '../report/outbox.js';
-import type { ToStream } from '../stream/messages.js';
+import type { ToStream } from '../session/messages.js';
 import type { Perform } from './runner-table.js';
 import type { Run } from './run.js';
 import type { RunnerThreadSettings, ToRunnerThread } from './thread-messages.js';

@@ -1,7 +1,7 @@
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
-import { encodeJob } from '../../../shared/grpc/job-codec.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { checkJob } from '../../../shared/job/check-job.js';
 import { elsewhereId } from '../../../shared/workflow/elsewhere-id.js';
 import { onlyStepElsewhere, proxiedStep } from '../../../shared/workflow/step-elsewhere.js';

@@ -1,5 +1,5 @@
-import { type CountedRuns, hourMs, minuteMs } from '../../../services/job-tracker/queue/statistics-store.js';
-import type { QueueStore } from '../../../services/job-tracker/queue/queue-store.js';
+import { type CountedRuns, hourMs, minuteMs } from '../../../services/job-tracker/store/statistics-store.js';
+import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
 import { RunCounts } from '../../../services/job-tracker/statistics/run-counts.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { history } from '../growth/history.js';

@@ -1,9 +1,9 @@
 import Database from 'better-sqlite3';
 import pg from 'pg';
-import { createPostgresStore } from '../../../services/job-tracker/queue/stores/postgres/postgres-store.js';
-import { createSqliteStore } from '../../../services/job-tracker/queue/stores/sqlite/sqlite-store.js';
-import type { QueueStore } from '../../../services/job-tracker/queue/queue-store.js';
-import { encodeJob } from '../../../shared/grpc/job-codec.js';
+import { createPostgresStore } from '../../../services/job-tracker/store/postgres/postgres-store.js';
+import { createSqliteStore } from '../../../services/job-tracker/store/sqlite/sqlite-store.js';
+import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { systemClock } from '../../../shared/time/clock.js';
 
 /** Number of runs that one statement inserts. */

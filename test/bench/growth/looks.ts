@@ -1,5 +1,5 @@
-import type { QueueStore } from '../../../services/job-tracker/queue/queue-store.js';
-import type { InstanceFilter } from '../../../services/job-tracker/queue/status-store.js';
+import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
+import type { InstanceFilter } from '../../../services/job-tracker/store/status-store.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { history } from './history.js';
 

@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { QueueStore, Transition } from '../../../services/job-tracker/queue/queue-store.js';
+import type { QueueStore, Transition } from '../../../services/job-tracker/store/queue-store.js';
 import { systemClock } from '../../../shared/time/clock.js';
-import { admit, alter, enroll, finish, OpenStore } from '../../conformance/queue-store-bench.js';
+import { admit, alter, enroll, finish, OpenStore } from '../../conformance/store/fixture.js';
 import { startPostgres } from '../../kit/postgres.js';
 import { storeParent } from '../frame/disk.js';
 import { median } from '../frame/statistics.js';

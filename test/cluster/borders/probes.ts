@@ -2,7 +2,7 @@ import protobuf from 'protobufjs';
 import type { Rpc } from '../../../shared/access/rpc-row.js';
 import { typesOf } from '../../../shared/grpc/contract.js';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { jobMessage } from '../../../shared/grpc/job-codec.js';
+import { jobMessage } from '../../../shared/grpc/codecs/job-codec.js';
 import type { MethodName } from '../../../shared/grpc/methods.js';
 import { jobFieldNamed } from '../../../shared/job/job-fields.js';
 import { sized } from '../../kit/sized.js';

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { FinalState } from '../../../services/job-tracker/queue/instance-state.js';
-import type { EndedQueued, NewlyReady } from '../../../services/job-tracker/queue/queue-store.js';
-import { isRunKey } from '../../../services/job-tracker/queue/task-key.js';
-import { decodeJob } from '../../../shared/grpc/job-codec.js';
+import type { FinalState } from '../../../services/job-tracker/store/instance-state.js';
+import type { EndedQueued, NewlyReady } from '../../../services/job-tracker/store/queue-store.js';
+import { isRunKey } from '../../../services/job-tracker/store/task-key.js';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newlyReady, type Row, type Tables, taskKey } from './rows.js';
 
 /*

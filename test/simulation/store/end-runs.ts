@@ -4,8 +4,8 @@ import type {
   EndRuns,
   EndRunsOutcome,
   LeftRuns,
-} from '../../../services/job-tracker/queue/queue-store.js';
-import { isByHand, isRunKey } from '../../../services/job-tracker/queue/task-key.js';
+} from '../../../services/job-tracker/store/queue-store.js';
+import { isByHand, isRunKey } from '../../../services/job-tracker/store/task-key.js';
 import { advance, cancelIdle, runs } from './changes.js';
 import { type Row, type Tables, taskKey } from './rows.js';
 

@@ -1,6 +1,6 @@
-import type { AuditFilter, AuditRow } from '../../../services/job-tracker/queue/audit-store.js';
-import { isChosen } from '../../../services/job-tracker/queue/group-choice.js';
-import type { Revocation } from '../../../shared/access/revocations.js';
+import type { AuditFilter, AuditRow } from '../../../services/job-tracker/store/audit-store.js';
+import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
+import type { Revocation } from '../../../shared/access/tokens/revocations.js';
 
 /** Records of changes and revoked tokens, in memory. */
 export class MemoryAudit {

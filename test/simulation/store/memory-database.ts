@@ -1,6 +1,6 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
-import { isChosen } from '../../../services/job-tracker/queue/group-choice.js';
-import { demandOf } from '../../../services/job-tracker/queue/placement-rule.js';
+import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
+import { demandOf } from '../../../services/job-tracker/store/placement-rule.js';
 import {
   type CommitBatch,
   CommitFailed,
@@ -24,8 +24,8 @@ import {
   type ScheduleQueries,
   type ScheduleRow,
   type Transition,
-} from '../../../services/job-tracker/queue/queue-store.js';
-import { isByHand, isGuarded, isRunKey, namesOf } from '../../../services/job-tracker/queue/task-key.js';
+} from '../../../services/job-tracker/store/queue-store.js';
+import { isByHand, isGuarded, isRunKey, namesOf } from '../../../services/job-tracker/store/task-key.js';
 import { timeOfId } from '../../../shared/ids.js';
 import { runsOf } from './end-runs.js';
 import {

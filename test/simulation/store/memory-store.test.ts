@@ -1,4 +1,4 @@
-import { queueStoreConformance } from '../../conformance/queue-store.js';
+import { queueStoreConformance } from '../../conformance/store/suite.js';
 import { MemoryDatabase } from './memory-database.js';
 import { MemoryStore } from './memory-store.js';
 

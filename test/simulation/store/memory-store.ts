@@ -1,5 +1,5 @@
-import type { AuditFilter, AuditRow, AuditStore } from '../../../services/job-tracker/queue/audit-store.js';
-import type { Revocation } from '../../../shared/access/revocations.js';
+import type { AuditFilter, AuditRow, AuditStore } from '../../../services/job-tracker/store/audit-store.js';
+import type { Revocation } from '../../../shared/access/tokens/revocations.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import {
   type CommitBatch,
@@ -26,7 +26,7 @@ import {
   type StoredOwner,
   type StoreHealth,
   type StoreIdentity,
-} from '../../../services/job-tracker/queue/queue-store.js';
+} from '../../../services/job-tracker/store/queue-store.js';
 import type {
   AttemptRow,
   IdPage,
@@ -36,13 +36,13 @@ import type {
   InstanceTarget,
   KnownState,
   LivePage,
-} from '../../../services/job-tracker/queue/status-store.js';
-import { isChosen } from '../../../services/job-tracker/queue/group-choice.js';
-import { page } from '../../../services/job-tracker/queue/page.js';
-import { type UserStore, usersBehind } from '../../../services/job-tracker/queue/user-store.js';
-import { namesOf } from '../../../services/job-tracker/queue/task-key.js';
-import type { InstanceState } from '../../../services/job-tracker/queue/instance-state.js';
-import type { StatisticsStore } from '../../../services/job-tracker/queue/statistics-store.js';
+} from '../../../services/job-tracker/store/status-store.js';
+import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
+import { page } from '../../../services/job-tracker/store/page.js';
+import { type UserStore, usersBehind } from '../../../services/job-tracker/store/user-store.js';
+import { namesOf } from '../../../services/job-tracker/store/task-key.js';
+import type { InstanceState } from '../../../services/job-tracker/store/instance-state.js';
+import type { StatisticsStore } from '../../../services/job-tracker/store/statistics-store.js';
 import type { MemoryDatabase } from './memory-database.js';
 import { attemptOf, isBefore, type Row, taskKey } from './rows.js';
 

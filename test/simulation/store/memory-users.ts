@@ -4,7 +4,7 @@ import type {
   UsedSession,
   UserRow,
   UserStore,
-} from '../../../services/job-tracker/queue/user-store.js';
+} from '../../../services/job-tracker/store/user-store.js';
 
 type Sync<T> = { [K in keyof T]: T[K] extends (...args: infer A) => Promise<infer R> ? (...args: A) => R : never };
 

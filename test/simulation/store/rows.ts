@@ -1,5 +1,5 @@
 import { timeOfId } from '../../../shared/ids.js';
-import type { AttemptOutcome, FinalState } from '../../../services/job-tracker/queue/instance-state.js';
+import type { AttemptOutcome, FinalState } from '../../../services/job-tracker/store/instance-state.js';
 import type {
   PastDefinition,
   FeedbackRow,
@@ -14,10 +14,10 @@ import type {
   ScheduleRow,
   StoredOwner,
   WorkerIdentity,
-} from '../../../services/job-tracker/queue/queue-store.js';
-import { heldUntil } from '../../../services/job-tracker/queue/queue-store.js';
-import type { AttemptRow } from '../../../services/job-tracker/queue/status-store.js';
-import type { TaskKey } from '../../../services/job-tracker/queue/task-key.js';
+} from '../../../services/job-tracker/store/queue-store.js';
+import { heldUntil } from '../../../services/job-tracker/store/queue-store.js';
+import type { AttemptRow } from '../../../services/job-tracker/store/status-store.js';
+import type { TaskKey } from '../../../services/job-tracker/store/task-key.js';
 
 /** State of a row. BLOCKED waits behind a run of its task. IGNORED is the id of a duplicate and no instance. */
 export type RowState = 'WAITING' | 'BLOCKED' | 'READY' | 'EXECUTING' | 'CANCELLING' | FinalState | 'IGNORED';

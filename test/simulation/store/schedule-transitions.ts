@@ -12,10 +12,10 @@ import type {
   RefusedOutcome,
   Release,
   ReleaseOutcome,
-} from '../../../services/job-tracker/queue/queue-store.js';
-import { heldUntil } from '../../../services/job-tracker/queue/queue-store.js';
-import { newSeries, oneTime, replacedSeries } from '../../../services/job-tracker/queue/ran-record.js';
-import { isGuarded, type TaskKey } from '../../../services/job-tracker/queue/task-key.js';
+} from '../../../services/job-tracker/store/queue-store.js';
+import { heldUntil } from '../../../services/job-tracker/store/queue-store.js';
+import { newSeries, oneTime, replacedSeries } from '../../../services/job-tracker/store/ran-record.js';
+import { isGuarded, type TaskKey } from '../../../services/job-tracker/store/task-key.js';
 import { isId } from '../../../shared/ids.js';
 import { keep, sameJob } from './changes.js';
 import { areTooMany, runsOf, stopRuns } from './end-runs.js';

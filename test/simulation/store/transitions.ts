@@ -16,8 +16,8 @@ import type {
   Start,
   StartOutcome,
   Transition,
-} from '../../../services/job-tracker/queue/queue-store.js';
-import { isPartKey, taskIdOf } from '../../../services/job-tracker/queue/task-key.js';
+} from '../../../services/job-tracker/store/queue-store.js';
+import { isPartKey, taskIdOf } from '../../../services/job-tracker/store/task-key.js';
 import { isId } from '../../../shared/ids.js';
 import { advance, cancelIdle, end, enqueue, keep, runs, sameJob } from './changes.js';
 import { areTooMany, endRuns } from './end-runs.js';

@@ -1,5 +1,5 @@
-import { heldUntil } from '../../../services/job-tracker/queue/queue-store.js';
-import { setBackTo } from '../../../services/job-tracker/queue/ran-record.js';
+import { heldUntil } from '../../../services/job-tracker/store/queue-store.js';
+import { setBackTo } from '../../../services/job-tracker/store/ran-record.js';
 import type { StoredSchedule, Tables } from './rows.js';
 
 /** Corrects what a clock that was ahead of `now` has postponed. */

@@ -1,0 +1,36 @@
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import { jobFieldRows } from '../../../shared/job/job-fields.js';
+import { setFields } from '../../../shared/job/job-tree.js';
+import type { ClusterView } from './cluster-view.js';
+import { isOlder } from './older-releases.js';
+
+/*
+ * Trackers from 0.16.0 on refuse fields that they do not know. Earlier ones would ignore them, and any one that is
+ * registered may take over a group with such a job.
+ */
+
+const versioned = jobFieldRows.filter(([, { since }]) => since !== undefined);
+
+/** First release whose trackers keep the parts of a run that has not ended. */
+export const keepsPartsSince = '0.11.0';
+
+/** Oldest tracker version that supports all job fields and keeps parts. Older ones are in `ClusterView.older`. */
+export const minTrackerVersion = versioned.reduce<string>(
+  (newest, [, { since = '' }]) => (isOlder(newest, since) ? since : newest),
+  keepsPartsSince,
+);
+
+/** Refuses a job with a field, also in a step, that a registered tracker does not know. Throws OLDER_TRACKER. */
+export function requireUpdated(job: Job__Output, older: ClusterView['older']): void {
+  if (older.length === 0) return;
+  for (const { name, row } of setFields(job, versioned)) {
+    const unable = older.filter(({ version }) => isOlder(version, row.since ?? ''));
+    if (unable.length === 0) continue;
+    const names = unable.map(({ nodeId, version }) => `${nodeId} (${version})`).join(', ');
+    throw new LtsError(
+      'OLDER_TRACKER',
+      `${name} needs all JobTrackers on version ${row.since} or newer; update ${names}, or stop them`,
+    );
+  }
+}

@@ -1,0 +1,20 @@
+import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
+import { type PartState, readSteps, type StoredSteps } from '../../../shared/workflow/changed-steps.js';
+import { partPages } from '../queue/part-pages.js';
+import type { InstanceRow, StatusStore } from '../store/status-store.js';
+
+/** A part of a workflow. */
+export type StepPart = PartState & { id: string };
+
+/** Reads the steps of a workflow, with what people have decided about them. */
+export async function storedSteps(
+  store: Pick<StatusStore, 'listByIds'>,
+  run: Pick<InstanceRow, 'id' | 'nodeGroup'>,
+  rerun: Rerun | null,
+): Promise<StoredSteps<StepPart>> {
+  const found: StepPart[] = [];
+  for await (const rows of partPages(store, run))
+    for (const { id, state, message, endedAt, taskId } of rows)
+      found.push({ id, state: `INSTANCE_STATE_${state}`, message, ended_at: endedAt, job: { task_id: taskId } });
+  return readSteps(found, rerun);
+}

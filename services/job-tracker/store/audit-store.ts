@@ -1,0 +1,46 @@
+import type { CallRecord } from '../../../shared/access/call-records.js';
+import type { Revocation } from '../../../shared/access/tokens/revocations.js';
+import type { GroupChoice } from './group-choice.js';
+import type { UserStore } from './user-store.js';
+
+/** A change that somebody made, or tried to make. */
+export interface AuditRow extends CallRecord {
+  /** Order of the records. */
+  seq: number;
+  /** A JSON text. Empty if unknown. */
+  oldValue: string;
+}
+
+/** Selects records. Empty texts and 0 select all. */
+export interface AuditFilter {
+  caller: string;
+  method: string;
+  nodeGroup: GroupChoice;
+  target: string;
+  /** Start of the time range, inclusive, and its end, exclusive. */
+  from: number;
+  until: number;
+  /** Lists only records before this one. */
+  before: number | undefined;
+  limit: number;
+}
+
+/** Records of changes, the revoked tokens, and people who log in. All calls run beside the commits. */
+export interface AuditStore {
+  readonly users: UserStore;
+  /** Appends records. They never change. */
+  appendAudit(rows: readonly Omit<AuditRow, 'seq'>[]): Promise<void>;
+  /** Lists records, newest first. A page may be short although there is a next one, because it looks at few records. */
+  listAudit(filter: AuditFilter): Promise<{ rows: AuditRow[]; nextBefore: number | undefined }>;
+  /** Deletes some of the records that are older than `before`, or have `keep` newer ones. Returns their number. */
+  forgetAudit(before: number, keep: number): Promise<number>;
+  /** Stores that tokens are revoked. */
+  revoke(revocation: Revocation): Promise<void>;
+  /** Returns all revocations, the newest first. */
+  listRevocations(): Promise<Revocation[]>;
+}
+
+/** Records that one page looks at. */
+export const auditLooked = 20_000;
+/** Records that are deleted at once. */
+export const auditStep = 1_000;

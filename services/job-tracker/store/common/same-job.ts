@@ -1,0 +1,21 @@
+import { isDeepStrictEqual } from 'node:util';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
+
+/** Whether the bytes are equal or encode equal jobs. Maps have no order on the wire. */
+export function sameJob(stored: Buffer, sent: Buffer): boolean {
+  if (stored.equals(sent)) return true;
+  try {
+    return isDeepStrictEqual(contentOf(stored), contentOf(sent));
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * A job without the fields in which the same part may differ: its known result depends on whether the earlier run is still
+ * there, several parts may add it, and workers before 0.15.0 name no root run.
+ */
+function contentOf(bytes: Buffer): object {
+  const { known_result: _result, root_run: _root, parent, ...content } = decodeJob(bytes);
+  return { ...content, parent: parent && { ...parent, added_by: '' } };
+}

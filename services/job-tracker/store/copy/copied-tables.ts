@@ -1,0 +1,346 @@
+import { heldUntil } from '../queue-store.js';
+
+/**
+ * A column of a PostgreSQL table: the type in which it is sent, and the stored expression if it differs from the value.
+ */
+export type Column = readonly [name: string, type: string, stored?: string];
+
+/** One PostgreSQL table and the query for its rows in an SQLite store. */
+export interface CopiedTable {
+  name: string;
+  columns: readonly Column[];
+  /** Selects the columns in their order. `uuid` and `part_of` are functions of copy-store.ts. */
+  select: string;
+}
+
+const ofGroup = 'JOIN node_group g ON g.group_id = i.group_id';
+/** PostgreSQL keeps the submission of a live schedule outside the table of instances. */
+const isLiveSchedule = 'i.answer >= 3 AND NOT EXISTS (SELECT 1 FROM ended e WHERE e.seq = i.seq)';
+
+const notesForSearches = ['block', 'block_kind', 'block_task', 'block_worker', 'chapter_task', 'ended_late'];
+
+/** Tables and columns of PostgreSQL that get no rows of the source, by the reason. A test compares both schemas. */
+export const notFilled: Record<string, readonly string[]> = {
+  'the tracker indexes the runs again': [...notesForSearches, 'arrivals'],
+  'opening the store fills it, and `setNumbers` carries over the id and the epochs': [
+    'meta',
+    'ownership',
+    'migration',
+    'function_texts',
+  ],
+  'a store with unfinished cancels is refused': ['left_runs'],
+  'it is numbered again': ['audit.seq'],
+  'only runs that are with a worker have it': ['live.is_last'],
+};
+
+/** Tables of SQLite that no query of `copiedTables` reads, by the reason. */
+export const notRead: Record<string, readonly string[]> = {
+  'the tracker indexes the runs again': [...notesForSearches, 'block_worker_kinds', 'kind'],
+  '`setNumbers` carries over the id, the numbers and the epochs': ['meta', 'counter', 'ownership'],
+  'a store with running jobs or unfinished cancels is refused': ['executing', 'left_runs'],
+  'it follows from other columns': ['ready.job_type', 'schedule.part'],
+  'it only helps the retention of SQLite': ['outlived'],
+};
+
+/** The tables that are copied, in this order. */
+export const copiedTables: readonly CopiedTable[] = [
+  {
+    name: 'node_group',
+    columns: [
+      ['group_id', 'int'],
+      ['name', 'text'],
+      ['part', 'int'],
+      ['backlog', 'bigint'],
+      ['max_running', 'bigint'],
+      ['starts_per_second', 'double precision'],
+    ],
+    select: 'SELECT group_id, name, part_of(name), backlog, max_running, starts_per_second FROM node_group',
+  },
+  {
+    name: 'client_group',
+    columns: [
+      ['client_id', 'int'],
+      ['name', 'text'],
+    ],
+    select: 'SELECT client_id, name FROM client_group',
+  },
+  {
+    name: 'worker',
+    columns: [
+      ['worker_id', 'int'],
+      ['node_id', 'text'],
+      ['incarnation', 'text'],
+      ['used_at', 'bigint'],
+    ],
+    select: 'SELECT worker_id, node_id, incarnation, used_at FROM worker',
+  },
+  {
+    name: 'instance',
+    columns: [
+      ['seq', 'bigint'],
+      ['created_at', 'bigint'],
+      ['due_at', 'bigint'],
+      ['id', 'uuid'],
+      ['group_id', 'int'],
+      ['priority', 'int'],
+      ['client_id', 'int'],
+      ['answer', 'smallint'],
+      ['related_id', 'uuid'],
+      ['task_id', 'text'],
+      ['type', 'text'],
+      ['policy', 'text'],
+      ['job', 'bytea'],
+    ],
+    select: `SELECT seq, created_at, due_at, uuid(id), group_id, priority, client_id, answer, uuid(related_id), task_id, type, policy, job
+      FROM instance i WHERE NOT (${isLiveSchedule})`,
+  },
+  {
+    name: 'ended',
+    columns: [
+      ['seq', 'bigint'],
+      ['ended_at', 'bigint'],
+      ['id', 'uuid'],
+      ['state', 'smallint'],
+      ['outcome', 'smallint'],
+      ['truncated', 'int', 'truncated <> 0'],
+      ['late_outcome', 'smallint'],
+      ['attempts', 'int'],
+      ['retry_times', 'int'],
+      ['lost_times', 'int'],
+      ['worker_id', 'int'],
+      ['fence', 'bigint'],
+      ['assigned_at', 'bigint'],
+      ['started_at', 'bigint'],
+      ['owed', 'bigint'],
+      ['message', 'text'],
+      ['late_message', 'text'],
+    ],
+    select: `SELECT e.seq, e.ended_at, uuid(i.id), e.state, e.outcome, e.truncated, e.late_outcome, e.attempts, e.retry_times, e.lost_times,
+        e.worker_id, e.fence, e.assigned_at, e.started_at, e.owed, e.message, e.late_message
+      FROM ended e JOIN instance i ON i.seq = e.seq`,
+  },
+  {
+    name: 'attempt',
+    columns: [
+      ['id', 'uuid'],
+      ['attempt', 'int'],
+      ['outcome', 'smallint'],
+      ['late_outcome', 'smallint'],
+      ['truncated', 'int', 'truncated <> 0'],
+      ['worker_id', 'int'],
+      ['fence', 'bigint'],
+      ['assigned_at', 'bigint'],
+      ['started_at', 'bigint'],
+      ['ended_at', 'bigint'],
+      ['message', 'text'],
+      ['late_message', 'text'],
+    ],
+    select: `SELECT uuid(i.id), a.attempt, a.outcome, a.late_outcome, a.truncated, a.worker_id, a.fence, a.assigned_at, a.started_at, a.ended_at, a.message, a.late_message
+      FROM attempt a JOIN instance i ON i.seq = a.seq`,
+  },
+  {
+    name: 'log',
+    columns: [
+      ['id', 'uuid'],
+      ['line', 'int'],
+      ['attempt', 'int'],
+      ['at', 'bigint'],
+      ['level', 'smallint'],
+      ['truncated', 'int', 'truncated <> 0'],
+      ['text', 'text'],
+    ],
+    select: `SELECT uuid(i.id), l.line, l.attempt, l.at, l.level, l.truncated, l.text FROM log l JOIN instance i ON i.seq = l.seq`,
+  },
+  {
+    // The current instance of each task, and the next one, which is blocked behind it.
+    name: 'live',
+    columns: [
+      ['seq', 'bigint'],
+      ['due_at', 'bigint'],
+      ['id', 'uuid'],
+      ['part', 'int'],
+      ['group_id', 'int'],
+      ['priority', 'int'],
+      ['client_id', 'int'],
+      ['state', 'smallint'],
+      ['attempts', 'int'],
+      ['retry_times', 'int'],
+      ['lost_times', 'int'],
+      ['worker_id', 'int'],
+      ['fence', 'bigint'],
+      ['assigned_at', 'bigint'],
+      ['task_id', 'text'],
+      ['job_type', 'text'],
+    ],
+    select: `SELECT i.seq, CASE WHEN i.seq = t.seq THEN t.due_at ELSE i.due_at END, uuid(i.id), part_of(g.name), i.group_id, i.priority, i.client_id,
+        CASE WHEN i.seq <> t.seq THEN 0 WHEN r.seq IS NOT NULL THEN 2 ELSE 1 END,
+        coalesce(r.attempts, w.attempts, 0), coalesce(r.retry_times, w.retry_times, 0), coalesce(r.lost_times, w.lost_times, 0),
+        a.worker_id, a.fence, a.assigned_at, i.task_id, i.type
+      FROM task t JOIN instance i ON i.seq IN (t.seq, t.next_seq) ${ofGroup}
+      LEFT JOIN ready r ON r.group_id = t.group_id AND r.priority = i.priority AND r.due_at = t.due_at AND r.seq = i.seq
+      LEFT JOIN waiting w ON w.part = g.part AND w.due_at = t.due_at AND w.seq = i.seq
+      LEFT JOIN attempt a ON a.seq = i.seq AND a.attempt = (SELECT max(attempt) FROM attempt WHERE seq = i.seq)`,
+  },
+  {
+    name: 'schedule',
+    columns: [
+      ['sched', 'bigint'],
+      ['version', 'bigint'],
+      ['created_at', 'bigint'],
+      ['updated_at', 'bigint'],
+      ['id', 'uuid'],
+      ['related_id', 'uuid'],
+      ['part', 'int'],
+      ['group_id', 'int'],
+      ['priority', 'int'],
+      ['client_id', 'int'],
+      ['needs_feedback', 'int', 'needs_feedback <> 0'],
+      ['state', 'smallint'],
+      ['task_id', 'text'],
+      ['type', 'text'],
+      ['policy', 'text'],
+      ['plan', 'text'],
+      ['job', 'bytea'],
+    ],
+    select: `SELECT s.sched, s.version, i.created_at, s.updated_at, uuid(i.id), uuid(i.related_id), part_of(g.name), s.group_id, i.priority, s.submit_id,
+        i.client_id IS NOT NULL, 2 - s.active, s.task_id, i.type, i.policy, s.plan, i.job
+      FROM schedule s JOIN instance i ON i.seq = s.seq ${ofGroup}`,
+  },
+  {
+    name: 'schedule_next',
+    columns: [
+      ['sched', 'bigint'],
+      ['next_at', 'bigint'],
+      ['last_at', 'bigint'],
+      ['fires', 'bigint'],
+      ['part', 'int'],
+      ['ran', 'text'],
+      ['moved_at', 'bigint'],
+    ],
+    select: `SELECT s.sched, CASE WHEN s.active = 1 THEN coalesce(s.next_at, ${heldUntil}) END, s.last_at, s.fires, part_of(i.name), s.ran, s.moved_at
+      FROM schedule s JOIN node_group i ON i.group_id = s.group_id`,
+  },
+  {
+    name: 'schedule_version',
+    columns: [
+      ['group_id', 'int'],
+      ['task_id', 'text'],
+      ['version', 'bigint'],
+      ['id', 'uuid'],
+      ['created_at', 'bigint'],
+      ['job', 'bytea'],
+    ],
+    select: 'SELECT group_id, task_id, version, uuid(id), created_at, job FROM schedule_version',
+  },
+  {
+    name: 'counted',
+    columns: [
+      ['counted_id', 'int'],
+      ['node_group', 'text'],
+      ['type', 'text'],
+      ['used_at', 'bigint'],
+    ],
+    select: 'SELECT counted_id, node_group, type, used_at FROM counted',
+  },
+  {
+    name: 'run_count',
+    columns: [
+      ['counted_id', 'int'],
+      ['stretch', 'int'],
+      ['at', 'bigint'],
+      ['process', 'bigint'],
+      ['counts', 'text'],
+    ],
+    select: 'SELECT counted_id, stretch, at, process, counts FROM run_count',
+  },
+  {
+    name: 'release',
+    columns: [
+      ['node_group', 'text'],
+      ['name', 'text'],
+      ['first_at', 'bigint'],
+    ],
+    select: 'SELECT node_group, name, first_at FROM release',
+  },
+  {
+    name: 'feedback',
+    columns: [
+      ['owed', 'bigint'],
+      ['next_at', 'bigint'],
+      ['id', 'uuid'],
+      ['client_id', 'int'],
+      ['part', 'int'],
+      ['deliveries', 'int'],
+      ['dead', 'int', 'dead <> 0'],
+      ['last_error', 'text'],
+    ],
+    select: `SELECT f.owed, f.next_at, uuid(i.id), f.client_id, part_of(g.name), f.deliveries, f.dead, f.last_error
+      FROM feedback f JOIN instance i ON i.seq = f.seq ${ofGroup}`,
+  },
+  {
+    // The records are numbered again, in their order.
+    name: 'audit',
+    columns: [
+      ['at', 'bigint'],
+      ['jobs', 'bigint'],
+      ...(
+        [
+          'caller',
+          'via',
+          'address',
+          'method',
+          'node_group',
+          'target',
+          'old_value',
+          'new_value',
+          'reason',
+          'message',
+        ] as const
+      ).map((name) => [name, 'text'] as const),
+    ],
+    select: `SELECT at, jobs, caller, via, address, method, node_group, target, old_value, new_value, reason, message FROM audit ORDER BY seq`,
+  },
+  {
+    name: 'revoked',
+    columns: [
+      ['name', 'text'],
+      ['token_id', 'text'],
+      ['revoked_at', 'bigint'],
+    ],
+    select: 'SELECT name, token_id, revoked_at FROM revoked',
+  },
+  {
+    name: 'login_user',
+    columns: [
+      ['name', 'text'],
+      ['password', 'text'],
+      ['roles', 'text'],
+      ['stamp', 'text'],
+      ['created_at', 'bigint'],
+      ['changed_at', 'bigint'],
+    ],
+    select: 'SELECT name, password, roles, stamp, created_at, changed_at FROM login_user',
+  },
+  {
+    name: 'login_session',
+    columns: [
+      ['id', 'text'],
+      ['name', 'text'],
+      ['address', 'text'],
+      ['device', 'text'],
+      ['stamp', 'text'],
+      ['created_at', 'bigint'],
+      ['used_at', 'bigint'],
+      ['ends_at', 'bigint'],
+    ],
+    select: 'SELECT id, name, address, device, stamp, created_at, used_at, ends_at FROM login_session',
+  },
+  {
+    name: 'login_key',
+    columns: [
+      ['id', 'int'],
+      ['key', 'text'],
+    ],
+    select: 'SELECT id, key FROM login_key',
+  },
+];

@@ -1,0 +1,247 @@
+import { Socket } from 'node:net';
+import pg from 'pg';
+import { messageOf } from '../../../../../shared/errors/lts-error.js';
+import type { Clock } from '../../../../../shared/time/clock.js';
+import { driverAddress, invalidAddress, type PostgresHost, readAddress } from './address.js';
+import { failureOf, PgFailure } from '../pg-errors.js';
+
+/** Options of a connection. */
+export interface ConnectionOptions {
+  /** Address of the server, postgres://user:password@host:port/database?sslmode=…. Never logged or shown. */
+  url: string;
+  /** Purpose of the connection, shown in pg_stat_activity as lts/<what>/<who>. */
+  what: string;
+  who: string;
+  /** Whether a pooler in transaction mode stands in between, which refuses options of the session. */
+  pooled: boolean;
+  /** Time after which the server gives up a statement. 0 means never. */
+  statementTimeoutMs: number;
+}
+
+/** The server and the role of a connection, with the defaults of the driver, by the names of libpq. */
+export interface Target {
+  host: string;
+  port: number;
+  user: string | undefined;
+  dbname: string | undefined;
+}
+
+type Check = (connection: Connection) => Promise<void>;
+
+/** By the name of a store with several hosts: the index of the host that accepted writes last. It is tried first. */
+const lastPrimary = new Map<string, number>();
+
+/** Maximum time to connect to one host. */
+const connectWithinMs = 5_000;
+const goodByeWithinMs = 1_000;
+/** Time within which the server notices that the client is gone, also during a statement. */
+const goneAfterMs = 10_000;
+const checkEveryMs = 2_000;
+const idleInTransactionMs = 10_000;
+/** The function of PostgreSQL in which a commit waits for its synchronous stand-by. */
+const standbyWait = 'SyncRepWaitForLSN';
+
+/** Reads bigints as numbers: those of the schema are times, sequences and counts, which fit. */
+const types = new pg.TypeOverrides();
+types.setTypeParser(20, Number);
+types.setTypeParser(1016, (text: string) => text.slice(1, -1).split(',').filter(Boolean).map(Number));
+
+/** An established connection, which may be lost later. */
+export class Connection {
+  readonly #client: pg.Client;
+  readonly #socket = new Socket();
+  readonly #clock: Clock;
+  readonly #server: string;
+  /** Called when the connection is lost, for each call without an answer. */
+  readonly #waiting = new Set<(error: unknown) => void>();
+  #why: unknown;
+  #isLost = false;
+
+  private constructor(options: ConnectionOptions, host: PostgresHost, clock: Clock) {
+    this.#clock = clock;
+    this.#server = serverName(options.url);
+    this.#client = makeClient(options, host, this.#socket);
+    this.#client.on('error', (error) => this.#end(error));
+    this.#client.on('end', () => this.#end(undefined));
+    this.#client.on('notice', (notice) => this.#hear(notice));
+  }
+
+  /**
+   * Connects and runs `check` within the time limit. Of several hosts, it takes the one that accepts writes. Rejects with
+   * the error of the server, the network or the check.
+   */
+  static async make(options: ConnectionOptions, clock: Clock, check?: Check): Promise<Connection> {
+    const { hosts } = readAddress(options.url);
+    const server = serverName(options.url);
+    const first = lastPrimary.get(server) ?? 0;
+    const errors: unknown[] = [];
+    for (const [at, host] of [...hosts.entries()].toSorted(([a], [b]) => Number(b === first) - Number(a === first))) {
+      try {
+        const connection = await Connection.#connect(
+          options,
+          host,
+          clock,
+          check ?? (hosts.length > 1 ? requireWritable : undefined),
+        );
+        if (hosts.length > 1) lastPrimary.set(server, at);
+        return connection;
+      } catch (error) {
+        errors.push(error);
+      }
+    }
+    throw errors.find((error) => failureOf(server, error, false).kind === 'denied') ?? errors[0];
+  }
+
+  static async #connect(
+    options: ConnectionOptions,
+    host: PostgresHost,
+    clock: Clock,
+    check?: Check,
+  ): Promise<Connection> {
+    const connection = new Connection(options, host, clock);
+    const timer = clock.after(
+      connectWithinMs,
+      () => connection.destroy(new Error(`no connection within ${connectWithinMs} ms`)),
+      { unref: true },
+    );
+    try {
+      await connection.#unlessLost(connection.#client.connect());
+      await check?.(connection);
+    } catch (error) {
+      connection.destroy(error);
+      throw connection.#why ?? error;
+    } finally {
+      timer.cancel();
+    }
+    return connection;
+  }
+
+  get target(): Target {
+    const { host, port, user, database } = this.#client;
+    return { host, port, user, dbname: database };
+  }
+
+  get isLost(): boolean {
+    return this.#isLost;
+  }
+
+  /** Sends one statement, or several without values, without waiting for earlier answers. */
+  query<R extends pg.QueryResultRow>(text: string, values: readonly unknown[] | undefined): Promise<pg.QueryResult<R>> {
+    if (this.#isLost) return Promise.reject(this.#why ?? new Error('the connection was lost'));
+    return this.#unlessLost(this.#client.query<R>(text, values as unknown[] | undefined));
+  }
+
+  /**
+   * Whether a pooler stands in between. Then the session is not the one that was greeted, and its settings would stay
+   * for the next client.
+   */
+  async isPooled(): Promise<boolean> {
+    const { rows } = await this.query<{ pid: number }>('SELECT pg_backend_pid() AS pid', undefined);
+    return rows[0]?.pid !== (this.#client as { processID?: number | null }).processID;
+  }
+
+  /** Ends the connection at once, whatever runs on it. */
+  destroy(why: unknown): void {
+    this.#end(why);
+    this.#socket.destroy();
+  }
+
+  /** Ends the session, without waiting for a server that no longer answers. */
+  async close(): Promise<void> {
+    this.#isLost = true;
+    const timer = this.#clock.after(goodByeWithinMs, () => this.#socket.destroy());
+    await this.#client.end().catch(() => undefined);
+    timer.cancel();
+  }
+
+  #end(why: unknown): void {
+    if (!this.#isLost) this.#why = why;
+    this.#isLost = true;
+    for (const reject of this.#waiting) reject(this.#why ?? new Error('the server closed the connection'));
+    this.#waiting.clear();
+  }
+
+  /** Rejects when the connection is lost, since the driver does not settle every call of a destroyed socket. */
+  #unlessLost<T>(answer: Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.#waiting.add(reject);
+      const settle = (then: () => void): void => {
+        this.#waiting.delete(reject);
+        then();
+      };
+      answer.then(
+        (value) => settle(() => resolve(value)),
+        (error: unknown) => settle(() => reject(error)),
+      );
+    });
+  }
+
+  /**
+   * Recognises the warning of a commit whose wait for the stand-by was ended: it is stored on this server alone, and
+   * the server reports success. The warning has no code of its own and a translated text, so only the name of its
+   * function identifies it.
+   */
+  #hear({ routine, message = '' }: { routine?: string | undefined; message?: string | undefined }): void {
+    if (routine !== standbyWait) return;
+    const text = `store ${this.#server}: ${message}; what was committed may be missing on the stand-by, so it is not confirmed`;
+    this.destroy(new PgFailure('STORE_FAILED', text, { rolledBack: false, kind: 'away' }));
+  }
+}
+
+const probe = `SELECT pg_is_in_recovery() AS standby, current_setting('default_transaction_read_only') = 'on' AS "readOnly"`;
+
+/** Throws the error of a write when the server accepts none. */
+export async function requireWritable(connection: Connection): Promise<void> {
+  const { rows } = await connection.query<{ standby: boolean; readOnly: boolean }>(probe, undefined);
+  if (rows[0]?.standby !== true && rows[0]?.readOnly !== true) return;
+  const why = rows[0].standby ? 'the server is a stand-by' : 'default_transaction_read_only is on';
+  throw Object.assign(new Error(why), { code: '25006', severity: 'ERROR' });
+}
+
+function makeClient(
+  { url, what, who, pooled, statementTimeoutMs }: ConnectionOptions,
+  host: PostgresHost,
+  socket: Socket,
+): pg.Client {
+  const address = readAddress(url);
+  const [name, given] = ['application_name', 'options'].map((each) => address.parameters.get(each));
+  const settings = {
+    tcp_user_timeout: goneAfterMs,
+    client_connection_check_interval: checkEveryMs,
+    idle_in_transaction_session_timeout: idleInTransactionMs,
+    statement_timeout: statementTimeoutMs,
+    // Parallel workers take longer to start than our reads take.
+    max_parallel_workers_per_gather: 0,
+    jit: 'off',
+    // A warning is the only sign that a commit did not wait for its stand-by.
+    client_min_messages: 'warning',
+  };
+  const config: pg.ClientConfig = {
+    connectionString: driverAddress(address, host),
+    // Only sessions whose names begin with lts/ are ended when their owner is paused.
+    application_name: `lts/${what}/${who}${name === undefined ? '' : `/${name}`}`.slice(0, 63),
+    keepAlive: true,
+    keepAliveInitialDelayMillis: goneAfterMs,
+    stream: () => socket,
+    // Sends statements without waiting for earlier answers.
+    pipeline: true,
+    types,
+  };
+  const ours = pooled ? [] : Object.entries(settings).map(([setting, value]) => `-c ${setting}=${value}`);
+  // The last value of a setting counts, so those of the address win.
+  const all = [...ours, ...(given === undefined ? [] : [given])];
+  if (all.length > 0) config.options = all.join(' ');
+  try {
+    return new pg.Client(config);
+  } catch (error) {
+    const isFile = (error as { syscall?: unknown }).syscall !== undefined;
+    throw invalidAddress(`: ${messageOf(error)}${isFile ? '; correct sslrootcert, sslcert or sslkey' : ''}`);
+  }
+}
+
+/** host:port/database, for people; without user and password. Several hosts have commas between them. */
+export function serverName(url: string): string {
+  const options = { url, what: '', who: '', pooled: true, statementTimeoutMs: 0 };
+  const clients = readAddress(url).hosts.map((host) => makeClient(options, host, new Socket()));
+  return `${clients.map(({ host, port }) => `${host}:${port}`).join()}/${clients[0]?.database ?? ''}`;
+}

@@ -1,0 +1,84 @@
+import type pg from 'pg';
+import type { Clock } from '../../../../../shared/time/clock.js';
+import { Lane, type LaneOptions } from './lane.js';
+import type { PgFailure } from '../pg-errors.js';
+
+/** Address of the server, and options of the calls. */
+export interface LanesOptions {
+  url: string;
+  pooled: boolean;
+  /** Id of the node or the process, shown in application_name. */
+  who: string;
+  clock: Clock;
+  /** Every call is answered, or given up, within this time. */
+  answerWithinMs: number;
+}
+
+/** Maximum time of a read. Its caller does not wait longer. */
+const readWithinMs = 8_000;
+/** Number of simultaneous reads for people. */
+const readers = 3;
+/**
+ * Part of the deadline after which the server gives up a statement. As it does so before the client, the client learns
+ * that nothing is stored.
+ */
+const serverPart = 0.8;
+
+/**
+ * The connections of one store: one for commits and calls of the owner, in their order; a few for reads, so that they
+ * never delay commits; one for the lower lane.
+ */
+export class Lanes {
+  readonly commits: Lane;
+  readonly low: Lane;
+  readonly #reads: Lane[];
+
+  constructor(options: LanesOptions) {
+    const lane = (what: string, isPatient: boolean, mostMs = Infinity): Lane => {
+      const answerWithinMs = Math.min(options.answerWithinMs, mostMs);
+      return new Lane({
+        ...options,
+        what,
+        answerWithinMs,
+        isPatient,
+        statementTimeoutMs: Math.round(answerWithinMs * serverPart),
+        onReadOnly: () => this.#renew(),
+      } satisfies LaneOptions);
+    };
+    this.commits = lane('commit', true);
+    this.low = lane('low', true);
+    this.#reads = Array.from({ length: readers }, () => lane('read', false, readWithinMs));
+  }
+
+  get server(): string {
+    return this.commits.server;
+  }
+
+  /** Why the server cannot be used now, or undefined. */
+  get away(): PgFailure | undefined {
+    return this.#all.find((lane) => lane.away !== undefined)?.away;
+  }
+
+  /** Runs a read beside the commits, on the connection with the fewest calls. */
+  read<R extends pg.QueryResultRow>(
+    text: string,
+    values?: readonly unknown[],
+    withinMs?: number,
+  ): Promise<pg.QueryResult<R>> {
+    const least = this.#reads.reduce((a, b) => (b.depth < a.depth ? b : a));
+    return least.query<R>(text, values, withinMs);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.#all.map((lane) => lane.close()));
+  }
+
+  get #all(): Lane[] {
+    return [this.commits, this.low, ...this.#reads];
+  }
+
+  /** Replaces every connection, because after a failover all of them lead to the old server. */
+  #renew(): void {
+    for (const lane of this.#all) lane.renew();
+  }
+}

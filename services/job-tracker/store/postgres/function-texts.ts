@@ -1,0 +1,53 @@
+import { createHash } from 'node:crypto';
+import { readdirSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { packageRoot, version } from '../../../../shared/package-root.js';
+import type { Connection } from './connections/connection.js';
+
+/** The functions of one release, which run in the server. */
+export interface FunctionTexts {
+  release: string;
+  /** One statement for each function, which creates or replaces it. */
+  sql: string;
+}
+
+const folder = join(packageRoot, 'services/job-tracker/store/postgres/functions');
+
+/** Paths of the SQL files, one for each function, sorted by the function's name. */
+export const functionFiles: readonly string[] = readdirSync(folder, { recursive: true, encoding: 'utf8' })
+  .filter((name) => name.endsWith('.sql'))
+  .toSorted((a, b) => (basename(a) < basename(b) ? -1 : 1))
+  .map((name) => join(folder, name));
+
+/** The functions of this release. */
+export const functionTexts: FunctionTexts = {
+  release: version,
+  sql: functionFiles.map((file) => readFileSync(file, 'utf8')).join('\n'),
+};
+
+/**
+ * Replaces the functions of the store, unless it has these or newer ones. Running trackers of the former release then
+ * use the new functions, and keep them when they restart. Runs inside `alone`, since two sessions cannot replace a
+ * function at the same time.
+ */
+export async function replaceFunctions(connection: Connection, { release, sql }: FunctionTexts): Promise<void> {
+  const hash = createHash('sha256').update(sql).digest('hex');
+  const { rows } = await connection.query<{ release: string; hash: string }>(
+    'SELECT release, hash FROM lts.function_texts',
+    undefined,
+  );
+  const stored = rows[0];
+  if (stored !== undefined && (stored.hash === hash || isBefore(release, stored.release))) return;
+  // Functions may call others that are created after them.
+  await connection.query(`SET LOCAL check_function_bodies = off; ${sql}`, undefined);
+  await connection.query(
+    'INSERT INTO lts.function_texts (release, hash) VALUES ($1, $2) ON CONFLICT (one) DO UPDATE SET release = excluded.release, hash = excluded.hash',
+    [release, hash],
+  );
+}
+
+/** Compares only the numbers, so a release replaces its own previews. */
+function isBefore(release: string, other: string): boolean {
+  const [numbers = '', others = ''] = [release, other].map((each) => each.replace(/[-+].*/, ''));
+  return numbers.localeCompare(others, 'en', { numeric: true }) < 0;
+}

@@ -1,0 +1,58 @@
+import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { basename } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { functionFiles } from './function-texts.js';
+import { migrations } from './migrate.js';
+
+/** Released files never change, because a store runs each file only once. */
+const frozen: Record<string, string> = {
+  '0001_initial.sql': '61765bbbb91ad03cdaf59ac0b0fb432b15ee12c2a51b7c560f325d426f721acb',
+  '0002_transitions.sql': 'cf26fbbfab1d2ac8e5e0dd3fc94cdb14a4f021fac3fb368c17f6b379c6852e2f',
+  '0003_schedules.sql': 'fbac89687e3fa79920bd29e70ae64a31d084124c05eb9f374d0e00c4358015fa',
+  '0004_bounded_alter.sql': 'c77b211fd5c00e79b00ab2e10badb991f8baa4d54cfc4440679d08c7e02d4147',
+  '0005_enrolled.sql': '62c78e7dd323015cb77e2028b943d315f30b89135182e4fb4744a8327575d4f7',
+  '0006_clock_set_back.sql': '116567d5b7a6fd7beb832d54303f4154813001bb69453c0b9b659411c202ac05',
+  '0007_stretches.sql': '2d36fba02a8653bf4c718677a5a9f87e82be503a578b34834621957b044954c4',
+  '0008_known_since.sql': 'bbbd4c5b7bac1e4c630ad6060e4372266c46bfc9c1cd3f1fea813799475c41e3',
+  '0009_blocks.sql': 'a915c9ba0e4c20b02b6b79550c532721ce80d831ce99b2cba11713b914855afc',
+  '0010_chapters.sql': '1e60a43f5b8a6af7edac97d635f9d9b74ee2cbb27be13027bf5f8c54c5d5caf6',
+  '0011_functions.sql': '8a11f9108986a2a1cc6aa37048a3b4e26203bfe9b5c6bffb2b4891cbdd34c6b6',
+  '0012_placement.sql': 'e2db3df256c05b79776ad4556bcc60b87fc26ef408dcf07ab0f413ee22265382',
+  '0013_audit.sql': '192494a7ab8038a6383453406eaf0d0b09be630c195a75a274a3087add215c12',
+  '0014_several_groups.sql': '1058c85a613196e95382fc6437e3d437d1dea87155e10881e517b967476ddd8b',
+  '0015_statistics.sql': 'c0c3c9f91a5da9437a11069c868fd9deae99ea12a799d6041be48319e71428e2',
+  '0016_schedule_versions.sql': 'aab5d57a4f4d4b3699d8ff61f07d3104424f3e5035e56fd925bddcf2c88bb277',
+  '0017_users.sql': 'd8998f3915e4c9154341dff80ca77f2bc181f12993351fc8764e154ccfe9a463',
+  '0018_ready_types.sql': 'c178762d8ca0afc47cc48a35b27a14f5e178af31eac43433f10cbbf9f1091d63',
+  '0019_worker_kinds.sql': '9ba5ac0e94f818245c106f675a46999e6a31b18e900b1064d772f9f778725bde',
+  '0020_replica_identity.sql': '3f96b17b7211013a40817055188a230ceec1d1f7e74394719aebf36662f80d18',
+};
+
+describe('the migrations of PostgreSQL', () => {
+  it('are numbered without a gap, and released ones never change', () => {
+    expect(migrations.map(({ version }) => version)).toEqual(migrations.map((_, i) => i + 1));
+    const hashes = Object.fromEntries(
+      migrations.map(({ name, sql }) => [name, createHash('sha256').update(sql).digest('hex')]),
+    );
+    expect(hashes).toEqual(frozen);
+  });
+});
+
+describe('the functions of PostgreSQL', () => {
+  const made = (sql: string): string[] =>
+    [...sql.matchAll(/^ *CREATE( OR REPLACE)? FUNCTION (\S+?)\(/gm)].map(
+      ([, replace = '', name = '']) => name + replace,
+    );
+
+  it('have a file each, which makes or replaces the one of its name', () => {
+    expect(functionFiles.length).toBeGreaterThan(50);
+    expect(functionFiles.map((file) => [file, made(readFileSync(file, 'utf8'))])).toEqual(
+      functionFiles.map((file) => [file, [`lts.${basename(file, '.sql')} OR REPLACE`]]),
+    );
+  });
+
+  it('have no text in a migration, but for those that a trigger needs at once', () => {
+    expect(migrations.flatMap(({ sql }) => made(sql))).toEqual(['lts.note_late', 'lts.keep_version']);
+  });
+});

@@ -1,0 +1,102 @@
+import { existsSync, renameSync, rmSync } from 'node:fs';
+import { LtsError } from '../../../../shared/errors/lts-error.js';
+import type { Clock } from '../../../../shared/time/clock.js';
+import type { StoreIdentity } from '../queue-store.js';
+import { restoredEpochs, type StoreReport, type StoreTools } from '../store-tools.js';
+import { readAddress } from './connections/address.js';
+import type { Connection, Target } from './connections/connection.js';
+import { dump } from './dump.js';
+import { findProblems } from './invariants.js';
+import { migrations, presentVersions } from './migrate.js';
+import { onConnection, openStore, type Wanted } from './open.js';
+
+/** Maximum time of a check, a backup or a contracting migration. */
+const withinMs = 3_600_000;
+
+/** Tools on the schema lts of one database. */
+export class PostgresTools implements StoreTools {
+  readonly #url: string;
+  readonly #pooled: boolean;
+  readonly #wanted: Wanted;
+  readonly #clock: Clock;
+
+  constructor(url: string, pooled: boolean, wanted: Wanted, clock: Clock) {
+    this.#url = url;
+    this.#pooled = pooled;
+    this.#wanted = wanted;
+    this.#clock = clock;
+  }
+
+  check(): Promise<StoreReport> {
+    return this.#connected('check', async (connection, server) => {
+      const present = await presentVersions(connection, server, migrations);
+      if (present === undefined) throw new LtsError('NOT_FOUND', `${server} has no store; check postgresUrl`);
+      const { rows } = await connection.query<StoreIdentity & Record<string, unknown>>(
+        'SELECT store_id AS "storeId", cluster, partitions FROM lts.meta',
+        undefined,
+      );
+      const identity = rows[0];
+      if (identity === undefined)
+        throw new LtsError('STORE_DAMAGED', `store ${server}: lts.meta is empty; restore it from a backup`);
+      const problems = migrations
+        .filter(({ version }) => !present.has(version))
+        .map(({ name }) => `migration ${name} has not run; see lts store migrate`);
+      if (identity.cluster !== this.#wanted.cluster)
+        problems.push(`the store belongs to cluster "${identity.cluster}", but --cluster is "${this.#wanted.cluster}"`);
+      problems.push(...(await findProblems(connection)));
+      return { store: server, identity, schema: Math.max(0, ...present), problems };
+    });
+  }
+
+  migrate(): Promise<string[]> {
+    return this.#connected(
+      'migrate',
+      async (connection, server) =>
+        (await openStore(connection, server, { ...this.#wanted, contract: true })).migrated.ran,
+    );
+  }
+
+  /** Raises all epochs. Locks the rows in the same order as commits. */
+  raiseEpochs(): Promise<void> {
+    return this.#connected('adopt', async (connection) => {
+      await connection.query(
+        `WITH locked AS (SELECT part FROM lts.ownership ORDER BY part FOR UPDATE) UPDATE lts.ownership o SET epoch = epoch + $1 FROM locked WHERE o.part = locked.part`,
+        [restoredEpochs],
+      );
+    });
+  }
+
+  async backup(file: string): Promise<void> {
+    if (file === '-') return dump(readAddress(this.#url), await this.#findServer(), undefined);
+    if (existsSync(file)) throw new LtsError('INVALID_ARGUMENT', `${file} exists; name a new file`);
+    const unfinished = `${file}.unfinished`;
+    try {
+      await dump(readAddress(this.#url), await this.#findServer(), unfinished);
+      renameSync(unfinished, file);
+    } finally {
+      rmSync(unfinished, { force: true });
+    }
+  }
+
+  /**
+   * Finds the server for pg_dump. Refuses a pooler: pg_dump leaves an empty search_path in its session, with which the
+   * queries of the next client would fail.
+   */
+  #findServer(): Promise<Target> {
+    const options = { url: this.#url, what: 'backup', who: String(process.pid), pooled: true };
+    return onConnection(options, this.#clock, async (connection, server) => {
+      if (!(await connection.isPooled())) return connection.target;
+      const what = `${server} is the address of a pooler, and pg_dump would disturb others who share its sessions`;
+      throw new LtsError('CONFIG_INVALID', `${what}; give the address of the server itself with --postgres-url`);
+    });
+  }
+
+  #connected<T>(what: string, work: (connection: Connection, server: string) => Promise<T>): Promise<T> {
+    return onConnection(
+      { url: this.#url, what, who: String(process.pid), pooled: this.#pooled },
+      this.#clock,
+      work,
+      withinMs,
+    );
+  }
+}

@@ -1,0 +1,99 @@
+import type { LogRow, ReadyDemands, ReadyKey } from '../../queue-store.js';
+import { startOfOrder } from '../../ready-key.js';
+import { levelOf } from '../../common/codes.js';
+import { page } from '../../page.js';
+import { demandSql } from './demand-sql.js';
+import type { RunStatement } from '../connections/ordered-calls.js';
+import { byteLimited } from './page-bytes.js';
+
+interface LogData extends Omit<LogRow, 'level'> {
+  line: number;
+  level: number;
+}
+
+const logSelect = byteLimited(
+  'SELECT l.id, l.line, l.attempt, l.at, l.level, l.text, l.truncated FROM lts.log l WHERE l.id = $1 AND l.line > $2::bigint AND ($3 = 0 OR l.attempt = $3) AND l.line <= $5::bigint ORDER BY l.line LIMIT $4',
+  'text',
+  'line',
+);
+
+const beforeSelect = `SELECT count(*) AS rows FROM (
+  SELECT 1 FROM lts.live WHERE state = 2 AND group_id = (SELECT group_id FROM lts.node_group WHERE name = $1) AND (priority, due_at, seq) < ($2, $3, $4) LIMIT $5) r`;
+
+/**
+ * Looking up each job would cost most of the time. The jobs of a backlog are neighbours, and mostly all arrivals
+ * between the first and the last one have one demand, which then holds for all of them.
+ */
+const demandsSelect = `WITH l AS MATERIALIZED (
+  SELECT id, priority, due_at, seq, group_id FROM lts.live
+  WHERE state = 2 AND group_id = (SELECT group_id FROM lts.node_group WHERE name = $1) AND (priority, due_at, seq) > ($2, $3, $4)
+  ORDER BY priority, due_at, seq LIMIT $5
+), s AS MATERIALIZED (
+  SELECT count(*) AS rows, min(group_id) AS group_id, min(seq) AS first, CASE WHEN max(seq) - min(seq) < 2 * $5 THEN max(seq) END AS last FROM l
+), near AS MATERIALIZED (
+  SELECT ARRAY(SELECT DISTINCT ${demandSql} FROM lts.instance i
+    WHERE seq >= (SELECT first FROM s) AND seq <= (SELECT last FROM s) AND group_id = (SELECT group_id FROM s)) AS demands
+)
+SELECT CASE WHEN cardinality(near.demands) = 1 THEN near.demands
+    ELSE ARRAY(SELECT DISTINCT ${demandSql} FROM l, LATERAL (SELECT type, policy FROM lts.instance WHERE id = l.id OFFSET 0) i) END AS demands,
+  s.rows = $5 AS more, e.priority, e.due_at AS "dueAt", e.seq
+FROM near, s, (SELECT priority, due_at, seq FROM l ORDER BY priority DESC, due_at DESC, seq DESC LIMIT 1) e`;
+
+/** Reads log lines, queue positions, and the types that ready rows need. */
+export class QueueReads {
+  readonly #read: RunStatement;
+
+  constructor(read: RunStatement) {
+    this.#read = read;
+  }
+
+  async logs(
+    id: string,
+    attempt: number,
+    afterLine: number,
+    limit: number,
+    lastLine = 2 ** 31 - 1,
+  ): Promise<{ rows: LogRow[]; nextAfter: number | undefined }> {
+    const { rows } = await this.#read<LogData>(logSelect, [id, afterLine, attempt, limit, lastLine]);
+    const { rows: found, full } = page(rows, limit, ({ text }) => text);
+    const lines = found.map(({ attempt: of, at, level, text, truncated }) => ({
+      id,
+      attempt: of,
+      at,
+      level: levelOf(level),
+      text,
+      truncated,
+    }));
+    return { rows: lines, nextAfter: full ? found.at(-1)?.line : undefined };
+  }
+
+  async lastLog(id: string, attempt: number, skipped: number, lastLine = 2 ** 31 - 1): Promise<number> {
+    const text =
+      'SELECT line FROM lts.log WHERE id = $1 AND line <= $4::bigint AND ($2 = 0 OR attempt = $2) ORDER BY line DESC LIMIT 1 OFFSET $3';
+    return (await this.#read<{ line: number }>(text, [id, attempt, skipped, lastLine])).rows[0]?.line ?? 0;
+  }
+
+  async countBefore(nodeGroup: string, key: ReadyKey, most: number): Promise<number> {
+    const { rows } = await this.#read<{ rows: number }>(beforeSelect, [
+      nodeGroup,
+      key.priority,
+      key.dueAt,
+      key.seq,
+      most,
+    ]);
+    return rows[0]?.rows ?? 0;
+  }
+
+  async demands(nodeGroup: string, after: ReadyKey = startOfOrder, count: number): Promise<ReadyDemands> {
+    const { rows } = await this.#read<{ demands: string[]; more: boolean } & ReadyKey>(demandsSelect, [
+      nodeGroup,
+      after.priority,
+      after.dueAt,
+      after.seq,
+      count,
+    ]);
+    if (rows[0] === undefined) return { demands: [], last: undefined, more: false };
+    const { demands, more, ...last } = rows[0];
+    return { demands, last, more };
+  }
+}

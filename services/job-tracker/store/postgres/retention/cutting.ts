@@ -1,0 +1,44 @@
+import type { Clock } from '../../../../../shared/time/clock.js';
+import type { RunStatement } from '../connections/ordered-calls.js';
+import { type Keeps, makeStretches, readSizes } from './time-partitions.js';
+
+/**
+ * Maximum time between two creations of stretches. With a limit by size they are more frequent, since the pace may
+ * change.
+ */
+const mostBetweenMs = 10 * 60_000;
+const mostBetweenWithLimitMs = 60_000;
+
+/** Creates the stretches of the histories before jobs arrive for them. */
+export class Cutting {
+  readonly #low: RunStatement;
+  readonly #clock: Clock;
+  readonly #keeps: Keeps;
+  #nextAt = -Infinity;
+  /** Size of all stretches at the last check. */
+  #seen: { bytes: number; at: number } | undefined;
+
+  constructor(low: RunStatement, clock: Clock, keeps: Keeps) {
+    this.#low = low;
+    this.#clock = clock;
+    this.#keeps = keeps;
+  }
+
+  /** Called every few seconds by the tracker that does the retention. */
+  async ahead(): Promise<void> {
+    if (this.#clock.monotonic() < this.#nextAt) return;
+    const hasLimit = this.#keeps.maxBytes !== undefined;
+    const length = await makeStretches(this.#low, this.#keeps, hasLimit ? await this.#growth() : 0);
+    const most = hasLimit ? mostBetweenWithLimitMs : mostBetweenMs;
+    this.#nextAt = this.#clock.monotonic() + Math.min(most, length);
+  }
+
+  /** Bytes per millisecond since the last check. The average of a long stretch would hide a sudden rise. */
+  async #growth(): Promise<number> {
+    const sizes = await readSizes(this.#low);
+    const now = { bytes: sizes.reduce((sum, { bytes }) => sum + bytes, 0), at: this.#clock.monotonic() };
+    const before = this.#seen ?? now;
+    this.#seen = now;
+    return now.at > before.at ? Math.max(0, now.bytes - before.bytes) / (now.at - before.at) : 0;
+  }
+}

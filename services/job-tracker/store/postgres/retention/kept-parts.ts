@@ -1,0 +1,71 @@
+import { partIds } from '../../part-id.js';
+import type { RunStatement } from '../connections/ordered-calls.js';
+
+/** Ids that were made from one time up to another, in tables of their own. */
+interface Stretch {
+  name: string;
+  from: number;
+  to: number;
+}
+
+/**
+ * The rows of ended instances of a stretch that stay: those that ended at `before` or later or, without a time, those that owe
+ * a result.
+ */
+export function stayIn({ name, from, to }: Stretch, before: number | undefined): string {
+  return before === undefined
+    ? `lts.feedback WHERE id >= lts.least_id(${from}) AND id < lts.least_id(${to})`
+    : `lts.ended_${name} WHERE ended_at >= ${before}`;
+}
+
+/**
+ * Finds the ended parts of runs of a stretch that have begun and live, or stay, and the parts of these: at most one more than
+ * `most`. With more runs than that it finds none, since the stretch is kept anyway.
+ */
+export async function partsOf(
+  run: RunStatement,
+  stretch: Stretch,
+  before: number | undefined,
+  most: number,
+): Promise<string[]> {
+  const { name, from, to } = stretch;
+  const idsOf = async (text: string, values: unknown[]): Promise<string[]> =>
+    (await run<{ id: string }>(text, values)).rows.map(({ id }) => id);
+  let level = await idsOf(
+    `SELECT id FROM lts.live WHERE id >= lts.least_id(${from}) AND id < lts.least_id(${to}) AND attempts > 0
+       UNION ALL SELECT id FROM ${stayIn(stretch, before)} LIMIT $1`,
+    [most + 1],
+  );
+  if (level.length > most) return [];
+  const found = new Set<string>();
+  while (level.length > 0 && found.size <= most) {
+    const ranges = level.map(partIds);
+    const parts = await idsOf(
+      `SELECT e.id FROM unnest($1::uuid[], $2::uuid[]) r (first, last),
+         LATERAL (SELECT id FROM lts.ended_${name} WHERE id BETWEEN r.first AND r.last LIMIT $3) e LIMIT $3`,
+      [ranges.map((range) => range.from), ranges.map((range) => range.before), most + 1],
+    );
+    level = parts.filter((id) => !found.has(id));
+    for (const id of level) found.add(id);
+  }
+  return [...found];
+}
+
+const keptSql = `WITH parts AS MATERIALIZED
+    (SELECT id, substr(task_id, 3, 36)::uuid AS run FROM lts.instance WHERE id = ANY ($1::uuid[]) AND starts_with(task_id, '$%')),
+  runs AS MATERIALIZED (SELECT run FROM (SELECT DISTINCT run FROM parts) r WHERE lts.end_above(run) >= $2)
+  SELECT id, run FROM parts JOIN runs USING (run)`;
+
+/**
+ * Finds the parts among ended instances that must stay, because a run to which they belong lives, or ended at `before` or
+ * later. Returns the run of each.
+ */
+export async function keptParts(
+  run: RunStatement,
+  ended: readonly { id: string }[],
+  before: number,
+): Promise<Map<string, string>> {
+  if (ended.length === 0) return new Map();
+  const { rows } = await run<{ id: string; run: string }>(keptSql, [ended.map(({ id }) => id), before]);
+  return new Map(rows.map((part) => [part.id, part.run]));
+}

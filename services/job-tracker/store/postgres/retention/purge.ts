@@ -1,0 +1,122 @@
+import type { Clock } from '../../../../../shared/time/clock.js';
+import { partIds } from '../../part-id.js';
+import type { Connection } from '../connections/connection.js';
+import type { RunStatement } from '../connections/ordered-calls.js';
+import type { Cutting } from './cutting.js';
+import { keptParts } from './kept-parts.js';
+import { renewStretch } from './renew-time-partition.js';
+import { dayMs, dropStretch, readStretches } from './time-partitions.js';
+
+/** Maximum number of instances that one statement deletes. */
+const stepInstances = 500;
+/** Additional time before the name of an unused worker is deleted, so that no kept record still needs it. */
+const workerGraceMs = 2 * dayMs;
+/** Interval between checks of a stretch that still has many live runs. */
+export const lookAgainMs = 10 * 60_000;
+
+/** Finds ended instances in one partition of the tables. Stretches that can be dropped as a whole are not searched. */
+const findIn = (name: string): string =>
+  `SELECT id FROM lts.ended_${name} WHERE id > $1 AND id < lts.least_id($2) AND ended_at < $2 ORDER BY id LIMIT $3`;
+/** Name of the default partitions, for runs that outlive their stretch and for ids outside all stretches. */
+const others = 'other';
+const leastId = '00000000-0000-0000-0000-000000000000';
+
+/** Ended rows no longer change, so the tables can be cleaned one after the other. */
+export const deleteSql = `WITH feedback AS (DELETE FROM lts.feedback WHERE id = ANY ($1::uuid[])), log AS (DELETE FROM lts.log WHERE id = ANY ($1::uuid[])),
+    attempt AS (DELETE FROM lts.attempt WHERE id = ANY ($1::uuid[])), instance AS (DELETE FROM lts.instance WHERE id = ANY ($1::uuid[])),
+    ended AS (DELETE FROM lts.ended WHERE id = ANY ($1::uuid[]) RETURNING 1)
+  SELECT count(*) AS gone FROM ended`;
+
+/** Runs long work on a connection of its own, so that the lower lane does not wait for it. */
+export type OnConnection = <T>(work: (connection: Connection) => Promise<T>) => Promise<T>;
+
+/** Dependencies of a purge. */
+export interface PurgeOptions {
+  low: RunStatement;
+  onConnection: OnConnection;
+  clock: Clock;
+  cutting: Cutting;
+}
+
+/**
+ * Deletes instances that ended before a time. Ids contain their time, so a stretch that is over by then is dropped as a
+ * whole, after the instances that are live or ended later, and the parts of these, have moved to the default partitions.
+ * There, and in stretches with very many such instances, rows are deleted one by one.
+ */
+export class Purge {
+  readonly #low: RunStatement;
+  readonly #onConnection: OnConnection;
+  readonly #clock: Clock;
+  readonly #cutting: Cutting;
+  /** Stretches with very many live instances, and when they were checked. */
+  readonly #kept = new Map<string, number>();
+
+  constructor({ low, onConnection, clock, cutting }: PurgeOptions) {
+    this.#low = low;
+    this.#onConnection = onConnection;
+    this.#clock = clock;
+    this.#cutting = cutting;
+  }
+
+  /** Returns the number of deleted instances: those of whole stretches, or up to `limit` rows. */
+  async run(before: number, limit: number): Promise<number> {
+    await this.#cutting.ahead();
+    const dropped = await this.#dropStretches(before);
+    let deleted = dropped;
+    for (const name of [others, ...this.#kept.keys()])
+      if (deleted < limit) deleted += await this.#deleteRows(name, before, limit - deleted);
+    if (dropped > 0 || (deleted > 0 && deleted < limit)) await this.#forgetWorkers(before);
+    return deleted;
+  }
+
+  async #dropStretches(before: number): Promise<number> {
+    const now = this.#clock.monotonic();
+    const all = await readStretches(this.#low);
+    // Another tracker may have dropped the stretch.
+    for (const name of this.#kept.keys()) if (!all.some((stretch) => stretch.name === name)) this.#kept.delete(name);
+    const over = all.filter(({ name, to }) => to <= before && now - (this.#kept.get(name) ?? -Infinity) > lookAgainMs);
+    let dropped = 0;
+    for (const stretch of over) {
+      const gone = await this.#onConnection(async (connection) => {
+        const dropped = await dropStretch(connection, stretch, before);
+        return dropped === 'alive' ? renewStretch(connection, stretch, before) : dropped;
+      });
+      if (gone === 'alive') this.#kept.set(stretch.name, now);
+      else this.#kept.delete(stretch.name);
+      if (typeof gone === 'number') dropped += gone;
+    }
+    return dropped;
+  }
+
+  async #deleteRows(name: string, before: number, limit: number): Promise<number> {
+    let deleted = 0;
+    let after = leastId;
+    while (deleted < limit) {
+      const step = Math.min(stepInstances, limit - deleted);
+      const { rows } = await this.#low<{ id: string }>(findIn(name), [after, before, step]);
+      const last = rows.at(-1);
+      if (last === undefined) break;
+      const kept = await keptParts(this.#low, rows, before);
+      const old = rows.filter(({ id }) => !kept.has(id)).map(({ id }) => id);
+      if (old.length > 0) deleted += (await this.#low<{ gone: number }>(deleteSql, [old])).rows[0]?.gone ?? 0;
+      if (rows.length < step) break;
+      // Continues after the deleted rows, and after all parts of a run that keeps them.
+      const run = kept.get(last.id);
+      after = run === undefined ? last.id : partIds(run).before;
+    }
+    return deleted;
+  }
+
+  /**
+   * Deletes the names of unused workers. Those with a running attempt count as used now, so that their names are kept
+   * as long as the record of that attempt.
+   */
+  async #forgetWorkers(before: number): Promise<void> {
+    const now = this.#clock.now();
+    await this.#low(
+      'UPDATE lts.worker SET used_at = $1 WHERE used_at < $1 - $2::bigint AND worker_id = ANY (ARRAY(SELECT worker_id FROM lts.live WHERE state >= 3))',
+      [now, dayMs],
+    );
+    await this.#low('DELETE FROM lts.worker WHERE used_at < $1', [before - workerGraceMs]);
+  }
+}

@@ -1,0 +1,73 @@
+import type { Database } from 'better-sqlite3';
+import type { Revocation } from '../../../../shared/access/tokens/revocations.js';
+import { type AuditFilter, auditLooked, type AuditRow, auditStep } from '../audit-store.js';
+import type { UserStore } from '../user-store.js';
+import { hasChosen, patternsOf } from './reads/chosen-groups.js';
+import type { LowerLaneWork } from './background-writes.js';
+import { userCall } from './users.js';
+import type { Writer } from './threads/writer.js';
+
+const columns = `at, jobs, caller, via, address, method, node_group AS nodeGroup, target, old_value AS oldValue, new_value AS newValue,
+  reason, message`;
+const addText = `INSERT INTO audit (at, jobs, caller, via, address, method, node_group, target, old_value, new_value, reason, message)
+  VALUES (@at, @jobs, @caller, @via, @address, @method, @nodeGroup, @target, @oldValue, @newValue, @reason, @message)`;
+
+/** The calls that write, for the lower lane. */
+export function auditCalls(writer: Writer) {
+  return {
+    appendAudit: (rows: readonly Omit<AuditRow, 'seq'>[]): LowerLaneWork<void> => appendAudit(writer, rows),
+    forgetAudit: (before: number, keep: number): LowerLaneWork<number> => forgetAudit(writer, before, keep),
+    revoke: (revocation: Revocation): LowerLaneWork<void> => revoke(writer, revocation),
+    userCall: (name: keyof UserStore, args: readonly unknown[]): LowerLaneWork<unknown> => userCall(writer, name, args),
+  };
+}
+
+function* appendAudit(writer: Writer, rows: readonly Omit<AuditRow, 'seq'>[]): LowerLaneWork<void> {
+  for (let from = 0; from < rows.length; from += auditStep) {
+    writer.transact(({ db }) => {
+      const add = db.prepare(addText);
+      for (const row of rows.slice(from, from + auditStep)) add.run(row);
+    });
+    yield;
+  }
+}
+
+function* forgetAudit(writer: Writer, before: number, keep: number): LowerLaneWork<number> {
+  const text = `DELETE FROM audit WHERE seq IN (SELECT seq FROM audit ORDER BY seq LIMIT ${auditStep})
+    AND (at < ? OR seq <= (SELECT max(seq) FROM audit) - ?)`;
+  const forgotten = writer.transact(({ db }) => db.prepare(text).run(before, keep).changes);
+  yield;
+  return forgotten;
+}
+
+function* revoke(writer: Writer, { name, tokenId, revokedAt }: Revocation): LowerLaneWork<void> {
+  const text = 'INSERT OR REPLACE INTO revoked (name, token_id, revoked_at) VALUES (?, ?, ?)';
+  writer.transact(({ db }) => db.prepare(text).run(name, tokenId, revokedAt));
+  yield;
+}
+
+export function listAudit(
+  db: Database,
+  { before = Number.MAX_SAFE_INTEGER, ...filter }: AuditFilter,
+): { rows: AuditRow[]; nextBefore: number | undefined } {
+  const first = db
+    .prepare<[number, number], number>('SELECT seq FROM audit WHERE seq < ? ORDER BY seq DESC LIMIT 1 OFFSET ?')
+    .pluck()
+    .get(before, auditLooked - 1);
+  const rows = db
+    .prepare<[object], AuditRow>(
+      `SELECT seq, ${columns} FROM audit WHERE seq < @before AND seq >= @first AND (@caller = '' OR caller = @caller)
+         AND (@method = '' OR method = @method) AND ${hasChosen('node_group')} AND (@target = '' OR target = @target)
+         AND at >= @from AND (@until = 0 OR at < @until) ORDER BY seq DESC LIMIT @limit`,
+    )
+    .all({ ...filter, groups: patternsOf(filter.nodeGroup), before, first: first ?? 0 });
+  return { rows, nextBefore: rows.length === filter.limit ? rows.at(-1)?.seq : first };
+}
+
+export function listRevocations(db: Database): Revocation[] {
+  return db
+    .prepare<[], Revocation>(
+      'SELECT name, token_id AS tokenId, revoked_at AS revokedAt FROM revoked ORDER BY revoked_at DESC, name, token_id',
+    )
+    .all();
+}

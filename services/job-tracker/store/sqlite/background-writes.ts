@@ -1,0 +1,116 @@
+import type { FeedbackSettlement, LogRow } from '../queue-store.js';
+import { levelCodes } from '../common/codes.js';
+import type { Writer } from './threads/writer.js';
+
+/** Maximum number of rows in one transaction of the lower lane. Small, because a commit may have to wait for it. */
+const stepRows = 200;
+/**
+ * Maximum number of settled results in one transaction. They are cheaper than log lines, and every result needs one.
+ */
+const stepSettlements = 500;
+const stepBytes = 256 * 1024;
+
+/** Work of the lower lane. Every step is one small transaction, and commits may run between two steps. */
+export type LowerLaneWork<T> = Generator<void, T>;
+
+/** Appends log lines. Lines of unknown instances, and of other groups, are dropped. */
+export function* appendLogs(writer: Writer, nodeGroup: string, lines: readonly LogRow[]): LowerLaneWork<void> {
+  let from = 0;
+  while (from < lines.length) {
+    const to = stepEnd(lines, from);
+    const step = lines.slice(from, to);
+    writer.transact(({ db, sql }) => {
+      const last = db.prepare<[number], number>('SELECT coalesce(max(line), 0) FROM log WHERE seq = ?').pluck();
+      const add = db.prepare(
+        'INSERT INTO log (seq, line, attempt, at, level, text, truncated) VALUES (?, ?, ?, ?, ?, ?, ?)',
+      );
+      const groupId = db
+        .prepare<[string], number>('SELECT group_id FROM node_group WHERE name = ?')
+        .pluck()
+        .get(nodeGroup);
+      const places = new Map<string, { seq: number; line: number } | undefined>();
+      for (const row of step) {
+        if (!places.has(row.id)) {
+          const found = sql.seqById.get(row.id);
+          const isOurs = found !== undefined && found.groupId === groupId;
+          places.set(row.id, isOurs ? { seq: found.seq, line: last.get(found.seq) ?? 0 } : undefined);
+        }
+        const place = places.get(row.id);
+        if (place !== undefined)
+          add.run(place.seq, ++place.line, row.attempt, row.at, levelCodes[row.level], row.text, row.truncated ? 1 : 0);
+      }
+    });
+    from = to;
+    yield;
+  }
+}
+
+function stepEnd(lines: readonly LogRow[], from: number): number {
+  let bytes = 0;
+  let to = from;
+  while (to < lines.length && to - from < stepRows && bytes < stepBytes) bytes += (lines[to++] as LogRow).text.length;
+  return to;
+}
+
+/** Removes delivered results and notes failed deliveries. */
+export function* settleFeedback(writer: Writer, settled: FeedbackSettlement): LowerLaneWork<void> {
+  for (let from = 0; from < settled.taken.length; from += stepSettlements) {
+    const step = settled.taken.slice(from, from + stepSettlements);
+    writer.transact(({ db }) => {
+      const take = db.prepare(`DELETE FROM feedback WHERE (client_id, dead, owed) IN (${owedKeys})`);
+      for (const id of step) take.run(id);
+    });
+    yield;
+  }
+  for (let from = 0; from < settled.failed.length; from += stepSettlements) {
+    const step = settled.failed.slice(from, from + stepSettlements);
+    writer.transact(({ db }) => {
+      const fail = db.prepare(
+        `UPDATE feedback SET deliveries = deliveries + 1, last_error = ?, next_at = ?, dead = ? WHERE (client_id, dead, owed) IN (${owedKeys})`,
+      );
+      for (const { id, message, nextAt, dead } of step) fail.run(message, nextAt, dead ? 1 : 0, id);
+    });
+    yield;
+  }
+}
+
+/** The two possible keys of the result that an instance owes, for a live and a dead one. */
+const owedKeys = `SELECT i.client_id, d.dead, e.owed FROM instance i CROSS JOIN ended e ON e.seq = i.seq CROSS JOIN (SELECT 0 AS dead UNION ALL SELECT 1) d
+  WHERE i.id = unhex(?, '-') AND e.owed IS NOT NULL`;
+
+/** Makes dead results deliverable again and returns their number. */
+export function* resendFeedback(
+  writer: Writer,
+  ids: readonly string[],
+  submitNodeGroup: string,
+  now: number,
+): LowerLaneWork<number> {
+  const again = 'UPDATE feedback SET dead = 0, deliveries = 0, next_at = ?';
+  if (ids.length === 0) {
+    let total = 0;
+    for (;;) {
+      const changed = writer.transact(
+        ({ db }) =>
+          db
+            .prepare(
+              `${again} WHERE (client_id, dead, owed) IN
+               (SELECT f.client_id, f.dead, f.owed FROM client_group c CROSS JOIN feedback f ON f.client_id = c.client_id AND f.dead = 1 WHERE c.name = ? LIMIT ?)`,
+            )
+            .run(now, submitNodeGroup, stepRows).changes,
+      );
+      total += changed;
+      if (changed < stepRows) return total;
+      yield;
+    }
+  }
+  let total = 0;
+  for (let from = 0; from < ids.length; from += stepRows) {
+    const step = ids.slice(from, from + stepRows);
+    total += writer.transact(({ db }) => {
+      const resend = db.prepare(`${again} WHERE (client_id, dead, owed) IN (${owedKeys}) AND dead = 1`);
+      return step.reduce((sum, id) => sum + resend.run(now, id).changes, 0);
+    });
+    yield;
+  }
+  return total;
+}

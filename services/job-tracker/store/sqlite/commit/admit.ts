@@ -1,0 +1,133 @@
+import { idToBytes } from '../../../../../shared/ids.js';
+import type { Admit, AdmitOutcome, Placement } from '../../queue-store.js';
+import { isPartKey } from '../../task-key.js';
+import { stateCodes } from '../../common/codes.js';
+import { policyText } from '../../common/policy-text.js';
+import { endWaiting } from './ended-row.js';
+import type { Facts } from './facts-cache.js';
+import { answerAgain, answers, ignore, isForgotten, storedId } from './known-ids.js';
+import { scheduleOf } from './live-schedules.js';
+import { countsOf, leaveQueue } from './queued.js';
+import type { TaskRow } from './writer-sql.js';
+import { enqueue, factsOf, noCounts, type WriterState } from './writer-state.js';
+
+/**
+ * Accepts a job (step 1). A known id gets its first answer again. A task has at most one current and one next instance,
+ * and none beside a live schedule.
+ */
+export function admit(w: WriterState, t: Admit): AdmitOutcome {
+  if (isForgottenJob(w, t)) return { kind: 'admit', result: 'forgotten' };
+  const facts = factsOfAdmit(w, t);
+  const { groupId, clientId } = facts;
+  const seq = w.lastSeq + 1;
+  const policy = policyText(t.policy);
+  const added = w.sql.addInstance.run(
+    seq,
+    t.id,
+    groupId,
+    t.taskId,
+    t.type,
+    t.priority,
+    t.dueAt,
+    t.createdAt,
+    clientId === 0 ? null : clientId,
+    policy === '' ? null : policy,
+    t.job,
+  );
+  if (added.changes === 0) return { kind: 'admit', ...answerAgain(w, t) };
+  w.lastSeq = seq;
+  const schedule = scheduleOf(w, groupId, t.taskId);
+  if (schedule !== undefined) return duplicate(w, t, seq, storedId(w, schedule.seq));
+  w.facts.set(seq, facts);
+  if (w.sql.addTask.run(groupId, t.taskId, seq, t.dueAt).changes > 0) {
+    return { kind: 'admit', result: 'accepted', seq, placement: place(w, t, seq, facts) };
+  }
+  const task = w.sql.task.get(groupId, t.taskId);
+  if (task === undefined) throw new Error(`task ${t.taskId} conflicts but is not stored`);
+  return admitBeside(w, t, seq, facts, task);
+}
+
+/** Whether the job may have been stored and deleted. A run keeps its parts, so an unknown part is new. */
+export function isForgottenJob(w: WriterState, t: Admit): boolean {
+  return !isPartKey(t.taskId) && isForgotten(w, t.id);
+}
+
+/** Returns the facts of a new instance, and stores the names of its groups. */
+export function factsOfAdmit(w: WriterState, t: Admit): Facts {
+  return {
+    partition: t.partition,
+    groupId: w.names.group(t.nodeGroup, t.partition),
+    taskId: t.taskId,
+    priority: t.priority,
+    dueAt: t.dueAt,
+    clientId: t.needFeedback ? w.names.client(t.submitNodeGroup) : 0,
+  };
+}
+
+const replacedBy = (t: Admit) => ({
+  state: stateCodes.REPLACED,
+  at: t.createdAt,
+  message: `replaced by ${t.id}`,
+  owed: null,
+});
+
+/** Accepts a job whose task has a current instance. */
+function admitBeside(w: WriterState, t: Admit, seq: number, facts: Facts, task: TaskRow): AdmitOutcome {
+  if (task.nextSeq === null && w.sql.executing.get(task.seq) !== undefined) {
+    w.sql.setNext.run(seq, facts.groupId, t.taskId);
+    return { kind: 'admit', result: 'accepted', seq, placement: 'blocked' };
+  }
+  const existing = task.nextSeq ?? task.seq;
+  const existingId = storedId(w, existing);
+  // A job from a FailStore comes late, so it does not replace a later submission.
+  if (!t.replaceOnExist || (t.fromFailStore && t.id < existingId)) return duplicate(w, t, seq, existingId);
+  w.sql.answered.run(answers.replaced, idToBytes(existingId), seq);
+  if (task.nextSeq !== null) {
+    endWaiting(w, existing, { ...replacedBy(t), ...noCounts });
+    w.facts.delete(existing);
+    w.sql.setNext.run(seq, facts.groupId, t.taskId);
+    return {
+      kind: 'admit',
+      result: 'replaced',
+      seq,
+      placement: 'blocked',
+      existingId,
+      existingSeq: existing,
+      existingPlacement: 'blocked',
+    };
+  }
+  return replaceCurrent(w, t, seq, facts, task, existingId);
+}
+
+function replaceCurrent(
+  w: WriterState,
+  t: Admit,
+  seq: number,
+  facts: Facts,
+  task: TaskRow,
+  existingId: string,
+): AdmitOutcome {
+  const old = factsOf(w, task.seq, t.partition);
+  if (old === undefined) throw new Error(`instance ${task.seq} is current but not stored in partition ${t.partition}`);
+  const where = { ...old, dueAt: task.dueAt };
+  const counts = countsOf(w, task.seq, where);
+  const existingPlacement = leaveQueue(w, task.seq, where);
+  endWaiting(w, task.seq, { ...replacedBy(t), ...counts });
+  w.facts.delete(task.seq);
+  w.sql.setCurrent.run(seq, t.dueAt, null, facts.groupId, t.taskId);
+  const placement = place(w, t, seq, facts);
+  return { kind: 'admit', result: 'replaced', seq, placement, existingId, existingSeq: task.seq, existingPlacement };
+}
+
+/** Puts a new current instance into its queue, or starts it if a slot is reserved. */
+function place(w: WriterState, t: Admit, seq: number, facts: Facts): Placement {
+  if (t.start === undefined || t.dueAt > t.createdAt) return enqueue(w, seq, facts, t.createdAt, noCounts);
+  w.sql.addExecuting.run(seq, t.start.fence, w.names.worker(t.start.worker, t.createdAt), t.createdAt);
+  return 'started';
+}
+
+function duplicate(w: WriterState, t: Admit, seq: number, existingId: string): AdmitOutcome {
+  w.facts.delete(seq);
+  ignore(w, t, seq, existingId);
+  return { kind: 'admit', result: 'duplicate', existingId };
+}

@@ -1,0 +1,122 @@
+import type { Admit, Finish, Outcome, Placement, Start, Transition } from '../../queue-store.js';
+import { outcomeCodes, stateCodes } from '../../common/codes.js';
+import { policyText } from '../../common/policy-text.js';
+import { factsOfAdmit, isForgottenJob } from './admit.js';
+import { noteEnd } from './ended-row.js';
+import type { Facts } from './facts-cache.js';
+import { scheduleOf } from './live-schedules.js';
+import { oweResult } from './run-transitions.js';
+import { factsOf, type WriterState } from './writer-state.js';
+
+/*
+ * Applies admits, starts or ends that follow each other with one statement per table, because a call into SQLite costs
+ * more than a row. This covers the usual case only: new ids, free tasks, current attempts. If a statement changes fewer
+ * rows than expected, all is undone, and the caller applies the transitions one by one.
+ */
+
+/** Minimum number of transitions for which the savepoint pays. */
+export const fewestInBulk = 8;
+/** Maximum number of transitions at once. Each number has statements of its own. */
+const mostInBulk = 64;
+
+/** Counts the transitions from this place on that can be applied together. */
+export function bulkLength(transitions: readonly Transition[], from: number): number {
+  const kind = transitions[from]?.kind;
+  const most = Math.min(transitions.length, from + mostInBulk);
+  let to = from;
+  while (to < most && transitions[to]?.kind === kind && isUsual(transitions[to] as Transition)) to++;
+  return to - from;
+}
+
+function isUsual(t: Transition): boolean {
+  if (t.kind === 'finish') return 'state' in t.next && t.end.outcome !== 'LOST' && !t.end.truncated;
+  return t.kind === 'admit' || t.kind === 'start';
+}
+
+/** Applies transitions that `bulkLength` has counted. Returns undefined if none of them was applied. */
+export function applyBulk(w: WriterState, transitions: readonly Transition[]): Outcome[] | undefined {
+  const kind = transitions[0]?.kind;
+  w.bulk.begin.run();
+  let outcomes: Outcome[] | undefined;
+  if (kind === 'admit') outcomes = admitAll(w, transitions as Admit[]);
+  else if (kind === 'start') outcomes = startAll(w, transitions as Start[]);
+  else outcomes = endAll(w, transitions as Finish[]);
+  if (outcomes === undefined) {
+    w.bulk.undo.run();
+    w.names.clear();
+  }
+  w.bulk.end.run();
+  return outcomes;
+}
+
+function admitAll(w: WriterState, admits: readonly Admit[]): Outcome[] | undefined {
+  const instances: unknown[] = [];
+  const executing: number[] = [];
+  const ready: unknown[] = [];
+  const waiting: number[] = [];
+  const known: Facts[] = [];
+  const outcomes: Outcome[] = [];
+  for (const t of admits) {
+    const facts = factsOfAdmit(w, t);
+    const { groupId, clientId, taskId, priority, dueAt } = facts;
+    if (isForgottenJob(w, t) || scheduleOf(w, groupId, taskId) !== undefined) return undefined;
+    const seq = w.lastSeq + known.push(facts);
+    const policy = policyText(t.policy) || null;
+    instances.push(seq, t.id, groupId, taskId, t.type, priority, dueAt, t.createdAt, clientId || null, policy, t.job);
+    const placement: Placement = dueAt > t.createdAt ? 'waiting' : t.start === undefined ? 'ready' : 'started';
+    if (placement === 'waiting') waiting.push(t.partition, dueAt, seq, groupId);
+    else if (t.start === undefined) ready.push(groupId, priority, dueAt, seq, t.type);
+    else executing.push(seq, t.start.fence, w.names.worker(t.start.worker, t.createdAt), t.createdAt);
+    outcomes.push({ kind: 'admit', result: 'accepted', seq, placement });
+  }
+  const isStored =
+    w.bulk.addInstances.changesAll(instances) &&
+    w.bulk.addTasks.run(w.lastSeq).changes === admits.length &&
+    w.bulk.addExecuting.changesAll(executing) &&
+    w.bulk.addReady.changesAll(ready) &&
+    w.bulk.addWaiting.changesAll(waiting);
+  if (!isStored) return undefined;
+  for (const facts of known) w.facts.set(++w.lastSeq, facts);
+  return outcomes;
+}
+
+function startAll(w: WriterState, starts: readonly Start[]): Outcome[] | undefined {
+  const attempts: number[] = [];
+  const keys: number[] = [];
+  for (const t of starts) {
+    const facts = factsOf(w, t.seq, t.partition);
+    if (facts === undefined) return undefined;
+    const { groupId, priority, dueAt } = facts;
+    attempts.push(groupId, priority, dueAt, t.seq, t.attempt, t.fence, w.names.worker(t.worker, t.at), t.at);
+    keys.push(groupId, priority, dueAt, t.seq);
+  }
+  if (!w.bulk.execute.changesAll(attempts) || !w.bulk.removeReady.changesAll(keys)) return undefined;
+  return starts.map((t) => ({ kind: 'start', started: true, job: t.wantJob ? w.sql.job.get(t.seq) : undefined }));
+}
+
+function endAll(w: WriterState, ends: readonly Finish[]): Outcome[] | undefined {
+  const ended: unknown[] = [];
+  const tasks: unknown[] = [];
+  const known: Facts[] = [];
+  let { lastOwed } = w;
+  for (const { seq, partition, attempt, at, end, next } of ends) {
+    const facts = factsOf(w, seq, partition);
+    if (facts === undefined || !('state' in next)) return undefined;
+    const owed = facts.clientId === 0 ? null : ++lastOwed;
+    ended.push(seq, attempt, stateCodes[next.state], at, end.message, owed, end.startedAt, outcomeCodes[end.outcome]);
+    tasks.push(facts.groupId, facts.taskId);
+    known.push(facts);
+  }
+  const isStored =
+    w.bulk.endTasks.changesAll(tasks) &&
+    w.bulk.endRuns.changesAll(ended) &&
+    w.bulk.removeExecuting.changesAll(ends.map(({ seq }) => seq));
+  if (!isStored) return undefined;
+  return ends.map(({ seq, at }, index) => {
+    const facts = known[index] as Facts;
+    noteEnd(w, seq, at);
+    w.facts.delete(seq);
+    const owedTo = oweResult(w, seq, facts, facts.clientId === 0 ? null : w.lastOwed + 1);
+    return { kind: 'finish', applied: true, owedTo };
+  });
+}

@@ -1,0 +1,57 @@
+import type { FinalState } from '../../instance-state.js';
+import type { EndedQueued } from '../../queue-store.js';
+import { stateCodes } from '../../common/codes.js';
+import { endWaiting } from './ended-row.js';
+import type { Facts } from './facts-cache.js';
+import { storedId } from './known-ids.js';
+import { countsOf, leaveQueue } from './queued.js';
+import { oweResult } from './run-transitions.js';
+import { type Counts, type TaskRow } from './writer-sql.js';
+import { noCounts, type WriterState } from './writer-state.js';
+
+/** The end of a queued instance. Without a message, the message of a cancelled instance depends on its attempts. */
+export interface QueuedEnd {
+  state: Extract<FinalState, 'CANCELLED' | 'FAILED' | 'DISCARDED'>;
+  message?: string | undefined;
+  at: number;
+}
+
+/** Ends the current instance of a task, which is in a queue. The caller advances the task. */
+export function endCurrent(
+  w: WriterState,
+  { seq, dueAt }: Pick<TaskRow, 'seq' | 'dueAt'>,
+  facts: Facts,
+  end: QueuedEnd,
+): EndedQueued<'ready' | 'waiting'> {
+  const where = { ...facts, dueAt };
+  const counts = countsOf(w, seq, where);
+  return record(w, seq, facts, leaveQueue(w, seq, where), counts, end);
+}
+
+/** Ends the next instance of a task. */
+export function endNext(w: WriterState, seq: number, facts: Facts, end: QueuedEnd): EndedQueued<'blocked'> {
+  w.sql.setNext.run(null, facts.groupId, facts.taskId);
+  return record(w, seq, facts, 'blocked', noCounts, end);
+}
+
+function record<P>(
+  w: WriterState,
+  seq: number,
+  facts: Facts,
+  placement: P,
+  counts: Counts,
+  end: QueuedEnd,
+): EndedQueued<P> {
+  const owed = facts.clientId === 0 ? null : w.lastOwed + 1;
+  const message = end.message ?? (counts.attempts === 0 ? 'cancelled before it ran' : 'cancelled before its retry');
+  endWaiting(w, seq, { ...counts, state: stateCodes[end.state], at: end.at, message, owed });
+  const owedTo = oweResult(w, seq, facts, owed);
+  w.facts.delete(seq);
+  return {
+    id: storedId(w, seq),
+    seq,
+    placement,
+    ...(counts.attempts === 0 ? {} : { attempts: counts.attempts }),
+    ...(owedTo === undefined ? {} : { owedTo }),
+  };
+}

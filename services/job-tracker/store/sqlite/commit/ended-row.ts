@@ -1,0 +1,31 @@
+import { blockOf } from '../search/blocks.js';
+import type { Counts } from './writer-sql.js';
+import type { WriterState } from './writer-state.js';
+
+/** The end of an instance that was not running. */
+interface WaitingEnd extends Counts {
+  /** See codes.ts. */
+  state: number;
+  at: number;
+  message: string;
+  /** Number of the owed result. null means that none is owed. */
+  owed: number | null;
+}
+
+/** Ends an instance that was not running. */
+export function endWaiting(w: WriterState, seq: number, end: WaitingEnd): void {
+  w.sql.endWaiting.run(seq, end.state, end.at, end.attempts, end.retryTimes, end.lostTimes, end.message, end.owed);
+  noteEnd(w, seq, end.at);
+}
+
+/**
+ * Notes an end for later deletes and searches. Call this at each end. Retention deletes runs that outlived their range
+ * by the time of their end, and searches find ends after the note of their block separately.
+ */
+export function noteEnd(w: WriterState, seq: number, endedAt: number): void {
+  if (seq <= w.purgedSeq) w.sql.outlive.run(endedAt, seq);
+  const block = blockOf(seq);
+  if (block >= w.nextBlock && block !== w.noting) return;
+  w.sql.endLate.run(seq);
+  w.late.add(block);
+}

@@ -1,0 +1,44 @@
+import { createHash } from 'node:crypto';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { packageRoot } from '../../../../shared/package-root.js';
+
+const folder = join(packageRoot, 'services/job-tracker/store/sqlite/migrations');
+
+/** Hashes of released files, which must never change, because a store runs each file only once. */
+const frozen: Record<string, string> = {
+  '0001_initial.sql': 'ca823836905322a3b1db404aa8224fd2b38581baa2c5d2bf3c8b891b8f673d93',
+  '0002_group_limits.sql': '41c807dd4ec1afa9eba29cdbb3e9a1a9175cbf1cb664bea821b4936fd5bd223b',
+  '0003_schedules.sql': 'df073944f4994a28fafd22ea2c755441710d67627c37d85b27e1cb3c79ac7bb5',
+  '0004_left_runs.sql': '3c827c4980045ff59e915eb671065065b1bb2e36386de4d10c34d95f76d0aac2',
+  '0005_clock_set_back.sql': '568c49921949edd58ae4d6df3a51e843e022c6cbe6ba3ab076d4f567b4791258',
+  '0006_purged_ranges.sql': '875b132844ebbfd528197c008e7ca4f0e440266b625427c44476d03f58efb49c',
+  '0007_known_since.sql': '161c5bc3d08ae15bf2b752875f7411deab89aecdbfe54384b76973a93f7aeed1',
+  '0008_blocks.sql': '6c1a581bdbee704c3155f6485f34ffa75acb61fd85f7d83a8b0897e54dcd2e49',
+  '0009_chapters.sql': '88e007eedf35495c2559a59f61926c8d0f9226381ce1a79c5d39f90fa5d4fcaa',
+  '0010_copied.sql': '472e143c4448d62f0591b5f88a7cf7ed9e6557bb70d333e53204e64a0fe40243',
+  '0011_placement.sql': 'e2db3df256c05b79776ad4556bcc60b87fc26ef408dcf07ab0f413ee22265382',
+  '0012_audit.sql': '4769fe3d3858ffff9226325f12f88e99aef64d1fc111b295924bc0ba93235457',
+  '0013_statistics.sql': 'b465e06a399600e043417bbcb0ec72f60c633a97b0f66cb5dee54cf747bc6f70',
+  '0014_schedule_versions.sql': '8d4dcae50c8638887519a2f7a386279ddbeba96f0b7ee58915edbaed50239cc2',
+  '0015_users.sql': '8aa972f3ea8ebf011cbc5c9e4efcf5679fb0bbe7574d9c8891f04c7a01447059',
+  '0016_ready_types.sql': 'cee0785facfa68b6d7ca29df083d2ce9fdbd03bc1f8d2818bfcbe9e8e7a80e11',
+  '0017_worker_kinds.sql': '3cf9df81ded4d55451c9101398e37b675aa40c3a79f6890305ab3cd92f65086f',
+};
+
+describe('the migrations', () => {
+  it('are numbered without a gap, and released ones never change', () => {
+    const names = readdirSync(folder).toSorted();
+    expect(names.map((name) => name.slice(0, 5))).toEqual(names.map((_, i) => `${String(i + 1).padStart(4, '0')}_`));
+    const hashes = Object.fromEntries(
+      names.map((name) => [
+        name,
+        createHash('sha256')
+          .update(readFileSync(join(folder, name)))
+          .digest('hex'),
+      ]),
+    );
+    expect(hashes).toEqual(frozen);
+  });
+});

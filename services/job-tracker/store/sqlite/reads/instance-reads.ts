@@ -1,0 +1,283 @@
+import type { Database, Statement } from 'better-sqlite3';
+import { idFromBytes, idToBytes } from '../../../../../shared/ids.js';
+import type {
+  AttemptRow,
+  IdPage,
+  IdRange,
+  InstanceFilter,
+  InstanceRow,
+  KnownState,
+  LivePage,
+} from '../../status-store.js';
+import { outcomeOf, stateCodes, stateOf } from '../../common/codes.js';
+import { isOpen, page, pageByTask } from '../../page.js';
+import { namesOf } from '../../task-key.js';
+import { ChosenGroups } from './chosen-groups.js';
+import { answers } from '../commit/known-ids.js';
+import { isOfTask } from './of-task.js';
+import { mostNotes, RunSearch } from '../search/run-search.js';
+
+/** Approximate maximum number of instances that one page of a list looks at. */
+const mostLooked = 10_000;
+/** Number of rows that one page of all instances looks at. Not all rows are instances. */
+const scanRows = 5_000;
+/** Maximum number of instances that a search requests at once. It requests more and more while few of them match. */
+const mostWanted = 2_000;
+
+interface InstanceData extends Omit<InstanceRow, 'id' | 'state' | 'blocked' | 'worker' | 'message' | 'job'> {
+  id: Buffer;
+  state: number;
+  blocked: number;
+  worker: string | null;
+  message: string | null;
+  job: Buffer | null;
+}
+
+interface AttemptData extends Omit<AttemptRow, 'outcome' | 'truncated' | 'lateOutcome'> {
+  outcome: number | null;
+  truncated: number;
+  lateOutcome: number | null;
+}
+
+/** The table that names an instance determines its state. See the first migration. */
+const stateColumn = `CASE WHEN e.seq IS NOT NULL THEN e.state WHEN x.seq IS NOT NULL THEN ${stateCodes.EXECUTING} + (x.cancelling = 1)
+  WHEN r.seq IS NOT NULL THEN ${stateCodes.READY} ELSE ${stateCodes.WAITING} END`;
+
+const columns = `i.seq, i.id, g.name AS nodeGroup, i.task_id AS taskId, i.type, i.priority, i.created_at AS createdAt,
+  coalesce(t.due_at, i.due_at) AS dueAt, i.due_at AS scheduledAt, coalesce(e.ended_at, 0) AS endedAt, ${stateColumn} AS state,
+  e.seq IS NULL AND t.seq IS NULL AS blocked,
+  coalesce(e.attempts, x.attempt, r.attempts, w.attempts, 0) AS attempts,
+  coalesce(e.retry_times, x.retry_times, r.retry_times, w.retry_times, 0) AS retryTimes,
+  coalesce(e.lost_times, x.lost_times, r.lost_times, w.lost_times, 0) AS lostTimes,
+  k.node_id AS worker,
+  coalesce(e.message, (SELECT a.message FROM attempt a WHERE a.seq = i.seq ORDER BY a.attempt DESC LIMIT 1)) AS message`;
+
+const joins = `JOIN node_group g ON g.group_id = i.group_id
+  LEFT JOIN ended e ON e.seq = i.seq
+  LEFT JOIN executing x ON x.seq = i.seq
+  LEFT JOIN task t ON e.seq IS NULL AND t.group_id = i.group_id AND t.task_id = i.task_id AND t.seq = i.seq
+  LEFT JOIN ready r ON r.group_id = i.group_id AND r.priority = i.priority AND r.due_at = t.due_at AND r.seq = i.seq
+  LEFT JOIN waiting w ON w.part = g.part AND w.due_at = t.due_at AND w.seq = i.seq
+  LEFT JOIN worker k ON k.worker_id = x.worker_id`;
+
+/** Rows with a higher answer are ignored duplicates and schedules, not instances. */
+const isInstance = `i.answer < ${answers.duplicate}`;
+
+const allSelect = `SELECT ${columns}, NULL AS job FROM instance i ${joins} WHERE i.seq >= ? AND i.seq < ? AND ${isInstance} ORDER BY i.seq DESC LIMIT ?`;
+
+const isFitting = `${isInstance} AND (@groups = '' OR i.group_id IN (SELECT value FROM json_each(@groups))) AND (@taskId = '' OR ${isOfTask}) AND (@type = '' OR i.type = @type)
+    AND (@states = '[]' OR ${stateColumn} IN (SELECT value FROM json_each(@states)))
+    AND (@worker = '' OR @worker = (SELECT node_id FROM worker WHERE worker_id = coalesce(e.worker_id, x.worker_id)))
+    AND coalesce(e.ended_at, t.due_at, i.due_at) >= @from AND coalesce(e.ended_at, t.due_at, i.due_at) < @until`;
+
+/** Selects the matching rows among some arrivals, in order. */
+const fittingSelect = `SELECT ${columns}, NULL AS job FROM json_each(@seqs) v CROSS JOIN instance i ON i.seq = v.value ${joins}
+  WHERE ${isFitting} LIMIT @limit`;
+
+/** Selects the matching rows of a range of ids. */
+const byIdsSelect = `SELECT ${columns}, NULL AS job FROM (SELECT seq FROM instance WHERE id >= @first AND id < @last ORDER BY id DESC) v
+  CROSS JOIN instance i ON i.seq = v.seq ${joins} WHERE ${isFitting} ORDER BY i.id DESC LIMIT @limit`;
+
+const statesSelect = `SELECT i.id, i.created_at AS createdAt, ${stateColumn} AS state
+  FROM json_each(?) v CROSS JOIN instance i ON i.id = unhex(v.value, '-') ${joins} WHERE ${isInstance}`;
+
+const jobsSelect = `SELECT coalesce(i.job, x'') FROM json_each(?) v LEFT JOIN instance i ON i.id = unhex(v.value, '-')`;
+
+/** Selects the current and the next instance of each task, in the order of the tasks of a group. */
+const liveSelect = `SELECT ${columns}, NULL AS job, v.task_id AS taskKey
+  FROM (SELECT task_id, seq, next_seq FROM task WHERE group_id = (SELECT group_id FROM node_group WHERE name = @nodeGroup) AND task_id > @after
+    ORDER BY task_id LIMIT @limit) v CROSS JOIN instance i ON i.seq IN (v.seq, v.next_seq) ${joins} ORDER BY v.task_id, i.seq`;
+
+const attemptColumns = `coalesce(k.node_id, '') AS worker, coalesce(k.incarnation, '') AS incarnation, a.fence, a.assigned_at AS assignedAt`;
+
+const attemptSelect = `SELECT a.attempt, ${attemptColumns}, a.started_at AS startedAt, a.ended_at AS endedAt, a.outcome, a.message, a.truncated,
+      a.late_outcome AS lateOutcome, coalesce(a.late_message, '') AS lateMessage
+    FROM attempt a LEFT JOIN worker k USING (worker_id) WHERE a.seq = @seq
+  UNION ALL SELECT a.attempts, ${attemptColumns}, a.started_at, a.ended_at, a.outcome, a.message, a.truncated, a.late_outcome, coalesce(a.late_message, '')
+    FROM ended a LEFT JOIN worker k USING (worker_id) WHERE a.seq = @seq AND a.worker_id IS NOT NULL
+  UNION ALL SELECT a.attempt, ${attemptColumns}, 0, 0, NULL, '', 0, NULL, ''
+    FROM executing a LEFT JOIN worker k USING (worker_id) WHERE a.seq = @seq
+  ORDER BY 1`;
+
+/** Reads of instances and their attempts. */
+export class InstanceReads {
+  readonly #byId: Statement<[string], InstanceData>;
+  readonly #bySeq: Statement<[number], InstanceData>;
+  readonly #liveTask: Statement<[{ nodeGroup: string; taskId: string }], number | null>;
+  readonly #all: Statement<[number, number, number], InstanceData>;
+  readonly #scanEnd: Statement<[number, number], number>;
+  readonly #fitting: Statement<[object], InstanceData>;
+  readonly #byIds: Statement<[object], InstanceData>;
+  readonly #states: Statement<[string], Pick<InstanceData, 'id' | 'createdAt' | 'state'>>;
+  readonly #jobs: Statement<[string], Buffer>;
+  readonly #rangeEnd: Statement<[Buffer, Buffer, number], Buffer>;
+  readonly #search: RunSearch;
+  readonly #groups: ChosenGroups;
+  readonly #atOnce: (read: () => unknown) => unknown;
+  readonly #attempts: Statement<[{ seq: number }], AttemptData>;
+  readonly #seqById: Statement<[string], number>;
+  readonly #oldest: Statement<[], number>;
+  readonly #live: Statement<[{ nodeGroup: string; after: string; limit: number }], InstanceData & { taskKey: string }>;
+
+  constructor(db: Database) {
+    this.#byId = db.prepare(
+      `SELECT ${columns}, i.job FROM instance i ${joins} WHERE i.id = unhex(?, '-') AND ${isInstance}`,
+    );
+    this.#bySeq = db.prepare(`SELECT ${columns}, i.job FROM instance i ${joins} WHERE i.seq = ?`);
+    const live = (where: string) =>
+      `SELECT coalesce(next_seq, seq) AS live FROM node_group JOIN task USING (group_id) WHERE name = @nodeGroup AND ${where}`;
+    const runs = (mark: string) =>
+      live(`task_id >= '${mark}' || @taskId || '#' AND task_id < '${mark}' || @taskId || '$'`);
+    this.#liveTask = db
+      .prepare<[{ nodeGroup: string; taskId: string }], number | null>(
+        `SELECT max(live) FROM (${live('task_id = @taskId')} UNION ALL ${runs('#')} UNION ALL ${runs('$')})`,
+      )
+      .pluck();
+    this.#all = db.prepare(allSelect);
+    this.#scanEnd = db
+      .prepare<[number, number], number>('SELECT seq FROM instance WHERE seq < ? ORDER BY seq DESC LIMIT 1 OFFSET ?')
+      .pluck();
+    this.#fitting = db.prepare(fittingSelect);
+    this.#byIds = db.prepare(byIdsSelect);
+    this.#states = db.prepare(statesSelect);
+    this.#jobs = db.prepare<[string], Buffer>(jobsSelect).pluck();
+    this.#rangeEnd = db
+      .prepare<[Buffer, Buffer, number], Buffer>(
+        'SELECT id FROM instance WHERE id >= ? AND id < ? ORDER BY id DESC LIMIT 1 OFFSET ?',
+      )
+      .pluck();
+    this.#search = new RunSearch(db);
+    this.#groups = new ChosenGroups(db);
+    this.#atOnce = db.transaction((read: () => unknown) => read());
+    this.#attempts = db.prepare(attemptSelect);
+    this.#live = db.prepare(liveSelect);
+    this.#oldest = db
+      .prepare<[], number>(
+        'SELECT created_at FROM instance WHERE seq > (SELECT purged_seq FROM counter) ORDER BY seq LIMIT 1',
+      )
+      .pluck();
+    this.#seqById = db.prepare<[string], number>("SELECT seq FROM instance WHERE id = unhex(?, '-')").pluck();
+  }
+
+  byId(id: string): InstanceRow | undefined {
+    return instanceRow(this.#byId.get(id));
+  }
+
+  /** Finds the newest live instance of a task. */
+  liveOfTask(nodeGroup: string, taskId: string): InstanceRow | undefined {
+    const seq = this.#liveTask.get({ nodeGroup, taskId });
+    return seq === undefined || seq === null ? undefined : instanceRow(this.#bySeq.get(seq));
+  }
+
+  /** Makes one step of the search for the newest run of a task. `nextBefore` is where the next step continues. */
+  searchTask(
+    nodeGroup: string,
+    taskId: string,
+    before: number,
+  ): { row: InstanceRow | undefined; nextBefore: number | undefined } {
+    const { rows, nextBefore } = this.list({ nodeGroup, taskId, states: [], before, limit: 1 });
+    return { row: rows[0] && instanceRow(this.#bySeq.get(rows[0].seq)), nextBefore };
+  }
+
+  /** Lists instances in one transaction. Otherwise a run that moves between tables could appear in neither. */
+  list(filter: InstanceFilter): { rows: InstanceRow[]; nextBefore: number | undefined } {
+    return this.#atOnce(() => this.#list(filter)) as ReturnType<InstanceReads['list']>;
+  }
+
+  #list(filter: InstanceFilter): { rows: InstanceRow[]; nextBefore: number | undefined } {
+    const { before = Number.MAX_SAFE_INTEGER, limit } = filter;
+    const place = { reached: before };
+    const found = isOpen(filter) ? this.#allBefore(place, limit) : this.#fittingOf(filter, place);
+    const { rows, full } = page(found, limit, ({ message }) => message);
+    return {
+      rows: rows.map((row) => instanceRow(row)),
+      nextBefore: full ? rows.at(-1)?.seq : place.reached || undefined,
+    };
+  }
+
+  *#allBefore(place: { reached: number }, limit: number): Generator<InstanceData> {
+    const before = place.reached;
+    place.reached = this.#scanEnd.get(before, scanRows - 1) ?? 0;
+    yield* this.#all.iterate(place.reached, before, limit);
+  }
+
+  /** Looks at a bounded number of rows and returns the matching ones. `place` says how far it got. */
+  *#fittingOf(filter: InstanceFilter, place: { reached: number }): Generator<InstanceData> {
+    const { nodeGroup, taskId, type = '', worker = '', from = -Infinity, until = Infinity, limit } = filter;
+    const groups = this.#groups.ids(nodeGroup);
+    const values = { groups, taskId, type, worker, from, until, limit, states: statesOf(filter) };
+    const lastNote = this.#search.notesRead + mostNotes;
+    let want = limit;
+    for (let looked = 0; looked < mostLooked && place.reached > 0; looked += want) {
+      const { seqs, reached } = this.#search.next(filter, { before: place.reached, want });
+      if (seqs.length > 0) yield* this.#fitting.all({ ...values, seqs: JSON.stringify(seqs) });
+      place.reached = reached;
+      if (this.#search.notesRead >= lastNote) return;
+      want = Math.min(4 * want, mostWanted);
+    }
+  }
+
+  /** Lists the instances of a range of ids, of which it looks at a bounded number. */
+  byIds(filter: Omit<InstanceFilter, 'before'>, range: IdRange): IdPage {
+    const { nodeGroup, taskId, type = '', worker = '', from = -Infinity, until = Infinity, limit } = filter;
+    const last = idToBytes(range.before);
+    // All rows in the range are joined before the page is cut off.
+    const looked = filter.states.length === 0 && worker === '' ? limit : mostLooked;
+    const end = this.#rangeEnd.get(idToBytes(range.from), last, looked - 1);
+    const groups = this.#groups.ids(nodeGroup);
+    const values = { groups, taskId, type, worker, from, until, limit, states: statesOf(filter) };
+    const found = this.#byIds.iterate({ ...values, first: end ?? idToBytes(range.from), last });
+    const { rows, full } = page(found, limit, ({ message }) => message);
+    const next = full ? rows.at(-1)?.id : end;
+    return { rows: rows.map((row) => instanceRow(row)), nextBefore: next && idFromBytes(next) };
+  }
+
+  states(ids: readonly string[]): KnownState[] {
+    const found = this.#states.all(JSON.stringify(ids));
+    return found.map(({ id, createdAt, state }) => ({ id: idFromBytes(id), createdAt, state: stateOf(state) }));
+  }
+
+  jobs(ids: readonly string[]): Buffer[] {
+    return page(this.#jobs.iterate(JSON.stringify(ids)), ids.length, (job) => job).rows;
+  }
+
+  live(nodeGroup: string, after: string, limit: number): LivePage {
+    return pageByTask(this.#live.all({ nodeGroup, after, limit }), limit, (row) => instanceRow(row));
+  }
+
+  /** Ignores long-lived runs that a purge has passed. */
+  oldestArrival(): number | undefined {
+    return this.#oldest.get();
+  }
+
+  attempts(id: string): AttemptRow[] {
+    const seq = this.#seqById.get(id);
+    if (seq === undefined) return [];
+    return this.#attempts.all({ seq }).map((row) => ({
+      ...row,
+      outcome: outcomeOf(row.outcome),
+      truncated: row.truncated === 1,
+      lateOutcome: outcomeOf(row.lateOutcome),
+    }));
+  }
+}
+
+function statesOf({ states }: Pick<InstanceFilter, 'states'>): string {
+  return JSON.stringify(states.map((state) => stateCodes[state]));
+}
+
+function instanceRow(row: InstanceData): InstanceRow;
+function instanceRow(row: InstanceData | undefined): InstanceRow | undefined;
+function instanceRow(row: InstanceData | undefined): InstanceRow | undefined {
+  if (row === undefined) return undefined;
+  return {
+    ...row,
+    id: idFromBytes(row.id),
+    ...namesOf(row.taskId, row.scheduledAt),
+    state: stateOf(row.state),
+    blocked: row.blocked === 1,
+    worker: row.worker ?? '',
+    message: row.message ?? '',
+    job: row.job ?? undefined,
+  };
+}

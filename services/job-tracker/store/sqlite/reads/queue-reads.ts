@@ -1,0 +1,114 @@
+import type { Database, Statement } from 'better-sqlite3';
+import type { HeldEpoch, LogRow, ReadyDemands, ReadyKey, StoredOwner } from '../../queue-store.js';
+import { startOfOrder } from '../../ready-key.js';
+import { levelOf } from '../../common/codes.js';
+import { page } from '../../page.js';
+import { demandSql } from './demand-sql.js';
+
+interface LogData extends Omit<LogRow, 'level' | 'truncated' | 'id'> {
+  line: number;
+  level: number;
+  truncated: number;
+}
+
+type Key = [number, number, number];
+
+/** Short reads: log lines, queue positions, epochs, and the demands of ready rows. */
+export class QueueReads {
+  readonly #logs: Statement<[string, number, number, { attempt: number }, number], LogData>;
+  readonly #lastLog: Statement<[object], number>;
+  readonly #before: Statement<[string, number, number, number, number], number>;
+  readonly #group: Statement<[string], number>;
+  readonly #key: Statement<[number, ...Key, number], ReadyKey>;
+  readonly #last: Statement<[number, ...Key], ReadyKey>;
+  readonly #demands: Statement<[number, ...Key, ...Key], string>;
+  readonly #epoch: Statement<[number], number>;
+  readonly #owners: Statement<[], StoredOwner>;
+
+  constructor(db: Database) {
+    this.#logs = db.prepare(
+      `SELECT l.line, l.attempt, l.at, l.level, l.text, l.truncated FROM instance i CROSS JOIN log l ON l.seq = i.seq
+       WHERE i.id = unhex(?, '-') AND l.line > ? AND l.line <= ? AND (@attempt = 0 OR l.attempt = @attempt) ORDER BY l.line LIMIT ?`,
+    );
+    this.#lastLog = db
+      .prepare<[object], number>(
+        `SELECT l.line FROM instance i CROSS JOIN log l ON l.seq = i.seq
+         WHERE i.id = unhex(@id, '-') AND l.line <= @lastLine AND (@attempt = 0 OR l.attempt = @attempt) ORDER BY l.line DESC LIMIT 1 OFFSET @skipped`,
+      )
+      .pluck();
+    this.#before = db
+      .prepare<[string, number, number, number, number], number>(
+        `SELECT count(*) FROM (SELECT 1 FROM node_group g CROSS JOIN ready r ON r.group_id = g.group_id
+         WHERE g.name = ? AND (r.priority, r.due_at, r.seq) < (?, ?, ?) LIMIT ?)`,
+      )
+      .pluck();
+    this.#group = db.prepare<[string], number>('SELECT group_id FROM node_group WHERE name = ?').pluck();
+    const behind = 'FROM ready r WHERE r.group_id = ? AND (r.priority, r.due_at, r.seq) > (?, ?, ?)';
+    const key = `SELECT r.priority, r.due_at AS dueAt, r.seq ${behind}`;
+    this.#key = db.prepare(`${key} ORDER BY r.priority, r.due_at, r.seq LIMIT 1 OFFSET ?`);
+    this.#last = db.prepare(`${key} ORDER BY r.priority DESC, r.due_at DESC, r.seq DESC LIMIT 1`);
+    this.#demands = db
+      .prepare<[number, ...Key, ...Key], string>(
+        `SELECT DISTINCT ${demandSql} FROM (SELECT r.seq ${behind} AND (r.priority, r.due_at, r.seq) <= (?, ?, ?)) r
+         CROSS JOIN instance i ON i.seq = r.seq`,
+      )
+      .pluck();
+    this.#epoch = db.prepare<[number], number>('SELECT epoch FROM ownership WHERE part = ?').pluck();
+    this.#owners = db.prepare(
+      "SELECT part AS partition, epoch, coalesce(node_id, '') AS nodeId, coalesce(incarnation, '') AS incarnation FROM ownership ORDER BY part",
+    );
+  }
+
+  logs(
+    id: string,
+    attempt: number,
+    afterLine: number,
+    limit: number,
+    lastLine = Number.MAX_SAFE_INTEGER,
+  ): { rows: LogRow[]; nextAfter: number | undefined } {
+    const { rows: found, full } = page(
+      this.#logs.iterate(id, afterLine, lastLine, { attempt }, limit),
+      limit,
+      ({ text }) => text,
+    );
+    const rows = found.map(({ line: _line, ...row }) => ({
+      ...row,
+      id,
+      level: levelOf(row.level),
+      truncated: row.truncated === 1,
+    }));
+    return { rows, nextAfter: full ? found.at(-1)?.line : undefined };
+  }
+
+  lastLog(id: string, attempt: number, skipped: number, lastLine = Number.MAX_SAFE_INTEGER): number {
+    return this.#lastLog.get({ id, attempt, skipped, lastLine }) ?? 0;
+  }
+
+  countBefore(nodeGroup: string, key: ReadyKey, most: number): number {
+    return this.#before.get(nodeGroup, key.priority, key.dueAt, key.seq, most) ?? 0;
+  }
+
+  /**
+   * Finds the last key first and reads up to it. Rows that are committed in between are therefore included or come
+   * later.
+   */
+  demands(nodeGroup: string, after: ReadyKey = startOfOrder, rows: number): ReadyDemands {
+    const group = this.#group.get(nodeGroup);
+    if (group === undefined) return { demands: [], last: undefined, more: false };
+    const from: Key = [after.priority, after.dueAt, after.seq];
+    const full = this.#key.get(group, ...from, rows - 1);
+    const last = full ?? this.#last.get(group, ...from);
+    const demands = last === undefined ? [] : this.#demands.all(group, ...from, last.priority, last.dueAt, last.seq);
+    return { demands, last, more: full !== undefined };
+  }
+
+  owners(): StoredOwner[] {
+    return this.#owners.all();
+  }
+
+  fenced(held: readonly HeldEpoch[]): number[] {
+    return held
+      .filter(({ partition, epoch }) => this.#epoch.get(partition) !== epoch)
+      .map(({ partition }) => partition);
+  }
+}

@@ -1,0 +1,126 @@
+import type Database from 'better-sqlite3';
+import { closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { Worker } from 'node:worker_threads';
+import { recogniseFullDisk } from '../../../../shared/disk/why-full.js';
+import { LtsError } from '../../../../shared/errors/lts-error.js';
+import type { StoreIdentity } from '../queue-store.js';
+import { restoredEpochs, type StoreReport, type StoreTools } from '../store-tools.js';
+import { openForReading, openForWriting, type Wanted } from './database.js';
+import { LockWait } from './lock-wait.js';
+import { latestVersion, schemaVersion } from './migrate.js';
+import { describeFailure, reasonOfDriver } from './sqlite-errors.js';
+
+/** Maximum number of problems that are listed. */
+const mostProblems = 20;
+
+/** Tools on one SQLite file. */
+export class SqliteTools implements StoreTools {
+  readonly #wanted: Wanted;
+  readonly #lockWaitMs: number;
+
+  constructor(wanted: Wanted, lockWaitMs: number) {
+    this.#wanted = wanted;
+    this.#lockWaitMs = lockWaitMs;
+  }
+
+  async check(): Promise<StoreReport> {
+    return this.#reading((db) => {
+      const found = db.pragma(`integrity_check(${mostProblems})`) as { integrity_check: string }[];
+      const problems = found.map((row) => row.integrity_check).filter((text) => text !== 'ok');
+      const schema = schemaVersion(db);
+      const latest = latestVersion();
+      if (schema > latest)
+        throw new LtsError(
+          'STORE_NEWER',
+          `store ${this.#wanted.file} has schema ${schema}, but this release supports only schemas up to ${latest}; run the newer release`,
+        );
+      if (schema < latest)
+        problems.push(`the schema is ${schema}; this release updates it to ${latest} at its next start`);
+      const identity = db.prepare<[], StoreIdentity>('SELECT store_id AS storeId, cluster, partitions FROM meta').get();
+      if (identity === undefined)
+        throw new LtsError('STORE_FOREIGN', `${this.#wanted.file} is not a store of LTS; name another file`);
+      if (identity.cluster !== this.#wanted.cluster)
+        problems.push(`the store belongs to cluster "${identity.cluster}", but --cluster is "${this.#wanted.cluster}"`);
+      const copiedTo =
+        schema < latest ? null : db.prepare<[], string | null>('SELECT copied_to FROM meta').pluck().get();
+      if (copiedTo) problems.push(`the store was copied to ${copiedTo}, so no tracker opens it; see lts store adopt`);
+      return { store: this.#wanted.file, identity, schema, problems };
+    });
+  }
+
+  /** Copies the store with VACUUM INTO, which sees one read transaction and leaves out deleted data. */
+  async backup(file: string): Promise<void> {
+    if (existsSync(file)) throw new LtsError('INVALID_ARGUMENT', `${file} exists; name a new file`);
+    const unfinished = `${file}.unfinished`;
+    rmSync(unfinished, { force: true });
+    return this.#reading((db) => {
+      const syncing = new Worker(new URL('./threads/sync-thread.js', import.meta.url), {
+        workerData: { file: unfinished },
+      });
+      try {
+        db.prepare('VACUUM INTO ?').run(unfinished);
+        sync(unfinished);
+        renameSync(unfinished, file);
+        sync(dirname(file));
+      } catch (thrown) {
+        const error = recogniseFullDisk(unfinished, thrown);
+        throw new LtsError(reasonOfDriver(error), describeFailure(file, error), { cause: error });
+      } finally {
+        void syncing.terminate();
+        rmSync(unfinished, { force: true });
+      }
+    });
+  }
+
+  async migrate(): Promise<string[]> {
+    const before = existsSync(this.#wanted.file) ? this.#schema() : 0;
+    const db = this.#openForWriting(this.#wanted);
+    const after = schemaVersion(db);
+    db.close();
+    return Array.from({ length: after - before }, (_, i) => `schema ${before + i + 1}`);
+  }
+
+  async raiseEpochs(): Promise<void> {
+    const partitions = this.#reading((db) => db.prepare<[], number>('SELECT partitions FROM meta').pluck().get());
+    const wanted = { ...this.#wanted, partitions: partitions ?? this.#wanted.partitions, evenCopied: true };
+    const db = this.#openForWriting(wanted);
+    db.prepare('UPDATE ownership SET epoch = epoch + ?').run(restoredEpochs);
+    // Allows trackers to use a store that was copied.
+    db.prepare('UPDATE meta SET copied_to = NULL').run();
+    db.close();
+  }
+
+  #openForWriting(wanted: Wanted): Database.Database {
+    return openForWriting(wanted, new LockWait(wanted.file, this.#lockWaitMs, () => undefined)).db;
+  }
+
+  #schema(): number {
+    const db = openForReading(this.#wanted.file);
+    const version = schemaVersion(db);
+    db.close();
+    return version;
+  }
+
+  #reading<T>(work: (db: Database.Database) => T): T {
+    const { file } = this.#wanted;
+    if (!existsSync(file)) throw new LtsError('NOT_FOUND', `there is no store ${file}; check --data-dir`);
+    let db: Database.Database | undefined;
+    try {
+      db = openForReading(file);
+      return work(db);
+    } catch (error) {
+      throw error instanceof LtsError
+        ? error
+        : new LtsError(reasonOfDriver(error), describeFailure(file, error), { cause: error });
+    } finally {
+      db?.close();
+    }
+  }
+}
+
+function sync(path: string): void {
+  const handle = openSync(path, 'r');
+  fsyncSync(handle);
+  closeSync(handle);
+}

@@ -1,0 +1,148 @@
+import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
+import { systemClock } from '../../../../../shared/time/clock.js';
+import { transferList } from '../../../../../shared/transfer.js';
+import type { FeedbackSettlement, HeldEpoch, LogRow, OwnerIdentity } from '../../queue-store.js';
+import { type PackedBatch, unpackBatch } from './batch-codec.js';
+import { packOutcomes } from './outcome-codec.js';
+import { auditCalls } from '../audit.js';
+import { appendLogs, type LowerLaneWork, resendFeedback, settleFeedback } from '../background-writes.js';
+import { noteBlocks } from '../search/index-blocks.js';
+import { purge } from '../retention/purge.js';
+import { answer, servedBy } from './serve-calls.js';
+import { Shrinking } from '../retention/shrink.js';
+import { statisticsCalls } from '../statistics.js';
+import type { CallMessage } from './store-thread.js';
+import { type PackedRows, packRows } from './packed-jobs.js';
+import { Writer, type WriterOptions } from './writer.js';
+
+/** Time without a call that counts as idle. */
+const idleMs = 50;
+/** Longest time that the lower lane gets between two commits. */
+const longestShareMs = 20;
+
+const port = parentPort as MessagePort;
+const writer = new Writer(workerData as WriterOptions, (notice) => port.postMessage({ notice }));
+const shrinking = new Shrinking(writer);
+
+/** Calls that are answered at once, in their order. */
+const served = {
+  open: () => writer.open(),
+  take: (partitions: readonly number[], owner: OwnerIdentity, now: number) => writer.take(partitions, owner, now),
+  release: (held: readonly HeldEpoch[]) => writer.release(held),
+  load: (partition: number) => writer.load(partition),
+  readReady: (...which: Parameters<Writer['readReady']>) => packRows(writer.readReady(...which)),
+  seekReady: (...which: Parameters<Writer['seekReady']>) => writer.seekReady(...which),
+  readSchedules: (...which: Parameters<Writer['readSchedules']>) => packRows(writer.readSchedules(...which)),
+  readSchedule: (group: string, taskId: string) => writer.readSchedule(group, taskId),
+  readUnguardedRuns: (group: string, taskId: string, limit: number) => writer.readUnguardedRuns(group, taskId, limit),
+  readExecuting: (partition: number, afterSeq: number, limit: number) =>
+    writer.readExecuting(partition, afterSeq, limit),
+  recount: (group: string, most: number) => writer.recount(group, most),
+  nextDue: (partition: number) => writer.nextDue(partition),
+  commit: (packed: PackedBatch) => packOutcomes(writer.commit(unpackBatch(packed))),
+  expire: (before: number, waitMs: number) => writer.expire(before, waitMs),
+  close: () => {
+    while (lane.length > 0) runStep();
+    writer.close();
+  },
+};
+
+/** Calls of the lower lane. It runs step by step, between the other calls. */
+const lower = {
+  appendLogs: (nodeGroup: string, lines: readonly LogRow[]) => appendLogs(writer, nodeGroup, lines),
+  settleFeedback: (settled: FeedbackSettlement) => settleFeedback(writer, settled),
+  resendFeedback: (ids: readonly string[], group: string, now: number) => resendFeedback(writer, ids, group, now),
+  purge: (before: number, limit: number, waitMs: number) => purge(writer, before, limit, waitMs),
+  noteArrivals: () => noteBlocks(writer),
+  ...auditCalls(writer),
+  ...statisticsCalls(writer),
+  shrink: (maxBytes: number, until: number, limit: number) => shrinking.run(maxBytes, until, limit),
+};
+
+type Results<L extends Record<string, (...args: never[]) => LowerLaneWork<unknown>>> = {
+  [K in keyof L]: (...args: Parameters<L[K]>) => ReturnType<L[K]> extends LowerLaneWork<infer T> ? T : never;
+};
+
+/** The calls that this thread serves. */
+export type WriterCalls = typeof served & Results<typeof lower>;
+
+const lane: { call: number; work: LowerLaneWork<unknown> }[] = [];
+let stepping = false;
+
+/** Runs one step of the lower lane per turn of the event loop, so that arriving calls come first. */
+function turn(): void {
+  if (lane.length === 0) {
+    stepping = false;
+    return;
+  }
+  setImmediate(turn);
+  runStep();
+}
+
+/**
+ * Gives the lower lane as much time as a commit has taken, and at least one step. The event loop has no turn while
+ * commits follow each other without a pause, so nothing would be deleted, noted or logged under full load.
+ */
+function shareWithLane(commitMs: number): void {
+  const until = systemClock.monotonic() + Math.min(commitMs, longestShareMs);
+  do runStep();
+  while (lane.length > 0 && systemClock.monotonic() < until);
+}
+
+function runStep(): void {
+  const [first] = lane;
+  if (first === undefined) return;
+  try {
+    const { done, value } = first.work.next();
+    if (done !== true) return;
+    lane.shift();
+    answer(port, first.call, () => value);
+  } catch (error) {
+    lane.shift();
+    answer(port, first.call, () => {
+      throw error;
+    });
+  }
+}
+
+function wake(): void {
+  if (stepping) return;
+  stepping = true;
+  setImmediate(turn);
+}
+
+let calls = 0;
+let watching = false;
+
+/** Moves the log into the file when no call has come for a while, so that nobody has to wait for it. */
+function watchIdle(): void {
+  if (watching) return;
+  watching = true;
+  const seen = calls;
+  systemClock.after(idleMs, () => {
+    watching = false;
+    if (calls === seen) writer.checkpoint(true);
+    else watchIdle();
+  });
+}
+
+function transferOf(value: unknown): ArrayBuffer[] {
+  const packed = value as Partial<PackedRows<unknown>> | undefined;
+  return packed?.jobs === undefined ? [] : transferList(packed.jobs);
+}
+
+port.on('message', (message: CallMessage) => {
+  calls++;
+  if (message.name in lower) {
+    lane.push({ call: message.call, work: servedBy(lower, message)() as LowerLaneWork<unknown> });
+    wake();
+  } else {
+    const from = systemClock.monotonic();
+    answer(port, message.call, servedBy(served, message), transferOf);
+    if (message.name === 'commit') {
+      writer.checkpoint(false);
+      shareWithLane(systemClock.monotonic() - from);
+    }
+  }
+  if (message.name !== 'close') watchIdle();
+});

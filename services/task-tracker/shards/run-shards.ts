@@ -1,0 +1,160 @@
+import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import { fieldsWhere } from '../../../shared/job/job-fields.js';
+import type { NewPlacement } from '../../../shared/job/new-fields.js';
+import type { Sharding__Output } from '../../../shared/grpc/generated/lts/v1/Sharding.js';
+import { shardCount } from '../../../shared/job/sharding.js';
+import { firstOf, maxErrorCharacters } from '../report/first-of.js';
+import { Outcome } from '../run/outcome.js';
+import type { NewPart, RunnerContext, Shard, ShardSteps } from '../run/runner.js';
+import { earlierRuns } from '../parts/find-instance.js';
+import type { OwnerCalls } from '../parts/owner-calls.js';
+import { dependsOnNodes, namedNodes, planShards, type PlannedShard } from './plan-shards.js';
+import type { RunParts, WaitHooks } from '../parts/run-parts.js';
+
+const awayText = 'not run, because the worker is away or may not run the job';
+
+/** Runs a job with shards: adds them as parts, and ends with one result for all of them. */
+export async function runShards(context: CutContext, job: Job__Output, steps: ShardSteps): Promise<unknown> {
+  const { parts, attempt } = context;
+  const sharding = job.sharding as Sharding__Output;
+  const needsWorkers = dependsOnNodes(sharding);
+  // Where the job alone decides about the shards, one of them says all.
+  const limit = needsWorkers ? Number.POSITIVE_INFINITY : 1;
+  const stored = attempt > 1 ? await addedShards(parts, limit) : [];
+  const { runId, shards: earlier } = await earlierShards(context, job, limit);
+  const takesOver = earlier.some(({ count }) => needsWorkers || count === shardCount(sharding));
+  // Shards that have run do not run again, so a second `before` would undo their work.
+  if (stored.length === 0 && !takesOver) await steps.before?.(context);
+  // Shards of an earlier attempt stay as they are, even if there are other workers now.
+  const known = needsWorkers ? stored : [];
+  const workers = needsWorkers ? await parts.fittingWorkers() : [];
+  const isBalanced = sharding.allocation === 'SHARD_ALLOCATION_BALANCED';
+  const added = planShards(job, {
+    workers,
+    known,
+    earlier: needsWorkers ? earlier : [],
+    last: isBalanced ? await parts.previousNodes(workers) : new Map(),
+  });
+  await parts.add(added.map((shard) => partOf(job, shard)));
+  const shards = [...known, ...added];
+  const hooks: ShardHooks = sharding.broadcast ? await broadcastHooks(context, job, shards, runId) : {};
+  const ended = await parts.wait(hooks);
+  if (steps.after !== undefined && shards.length > 0) return steps.after(context, ended);
+  return resultOf(parts, shards, hooks);
+}
+
+/** The context of a run with shards. */
+export type CutContext = RunnerContext & { readonly parts: RunParts; readonly calls: OwnerCalls };
+
+interface ShardHooks extends WaitHooks {
+  /** Whether a shard of a broadcast was cancelled because its worker is away. */
+  isPassedOver?: (part: Instance__Output) => boolean;
+}
+
+/** The newest of the runs that this one repeats that has shards, and the first of them. */
+async function earlierShards(
+  context: CutContext,
+  job: Job__Output,
+  limit: number,
+): Promise<{ runId?: string; shards: Shard[] }> {
+  for await (const { instance_id: runId } of earlierRuns(context, job)) {
+    const shards = await addedShards(context.parts, limit, runId);
+    if (shards.length > 0) return { runId, shards };
+  }
+  return { shards: [] };
+}
+
+/** The first shards that a run has. Default: this one, after an earlier attempt has added them. */
+async function addedShards(parts: RunParts, limit: number, instanceId?: string): Promise<Shard[]> {
+  const shards: Shard[] = [];
+  const options = { withJobs: true, pageSize: Math.min(limit, 1_000), ...(instanceId && { instanceId }) };
+  for await (const { job } of parts.list([], options)) if (job?.shard && shards.push(job.shard) >= limit) break;
+  return shards;
+}
+
+/**
+ * A broadcast cancels the shards that wait for a worker which is away. They do not count, unless a person has asked for
+ * these very workers: by their names, or by repeating the run.
+ */
+async function broadcastHooks(
+  { parts, attempt }: CutContext,
+  job: Job__Output,
+  shards: readonly Shard[],
+  earlierRun: string | undefined,
+): Promise<ShardHooks> {
+  // Any worker can report the result that a shard takes over.
+  const takenOver = new Set<string | undefined>();
+  if (earlierRun !== undefined)
+    for await (const part of parts.list(['INSTANCE_STATE_SUCCEEDED'], { instanceId: earlierRun }))
+      takenOver.add(part.job?.task_id);
+  const nodes = new Map(shards.map(({ index, parameter }) => [String(index), parameter]));
+  const cancelled = new Set<string>();
+  const poll = async (): Promise<boolean> => {
+    const waiting: { id: string; node: string }[] = [];
+    for await (const { instance_id: id, job: part } of parts.list(['INSTANCE_STATE_WAITING', 'INSTANCE_STATE_READY'])) {
+      const node = nodes.get(part?.task_id ?? '');
+      if (node !== undefined && !takenOver.has(part?.task_id)) waiting.push({ id, node });
+    }
+    if (waiting.length === 0) return false;
+    const there = new Set((await parts.fittingWorkers()).map(({ nodeId }) => nodeId));
+    for (const { id } of waiting.filter(({ node }) => !there.has(node))) {
+      cancelled.add(id);
+      await parts.cancel(id);
+    }
+    return true;
+  };
+  const needsAll = earlierRun !== undefined || namedNodes(job.placement) !== undefined;
+  // A later attempt cannot tell the cancels of an earlier one from those of a person.
+  const isPassedOver = (part: Instance__Output): boolean =>
+    part.state === 'INSTANCE_STATE_CANCELLED' && part.attempt === 0 && (attempt > 1 || cancelled.has(part.instance_id));
+  return { poll, isPassedOver, counts: (part) => needsAll || !isPassedOver(part) };
+}
+
+/** Fields that a shard has of its job. The rest is for the run as a whole. */
+const inherited = fieldsWhere(({ inShards }) => inShards);
+
+function partOf(job: Job__Output, { node, ...shard }: PlannedShard): NewPart & { shard: Shard } {
+  const { placement, sharding } = job;
+  const isBound = sharding?.broadcast === true;
+  // The node is chosen already, so an order has no say any more.
+  const onNode = (nodeId: string): NewPlacement => ({
+    ...placement,
+    order: 'NODE_ORDER_UNSPECIFIED',
+    nodes: [nodeId],
+    only_nodes: isBound,
+    wait: !isBound,
+  });
+  return {
+    ...Object.fromEntries(inherited.map((name) => [name, job[name]])),
+    placement: node === undefined ? placement : onNode(node),
+    name: String(shard.index),
+    shard,
+  };
+}
+
+async function resultOf(
+  parts: RunParts,
+  shards: readonly Shard[],
+  { counts = () => true, isPassedOver }: ShardHooks,
+): Promise<Outcome> {
+  const failed: string[] = [];
+  const absent: string[] = [];
+  for await (const part of parts.list([])) {
+    if (part.state === 'INSTANCE_STATE_SUCCEEDED') continue;
+    const name = part.job?.task_id ?? '';
+    const parameter = (shards.find(({ index }) => String(index) === name)?.parameter ?? '').slice(
+      0,
+      maxErrorCharacters,
+    );
+    const [line = ''] = isPassedOver?.(part) ? [awayText] : part.message.split('\n');
+    if (!counts(part)) absent.unshift(parameter);
+    else failed.unshift(`${name}${parameter === '' ? '' : ` (${parameter})`}: ${line.slice(0, maxErrorCharacters)}`);
+  }
+  const count = shards.length - absent.length;
+  const workers = `${absent.length} ${absent.length === 1 ? 'worker' : 'workers'}`;
+  const left = absent.length === 0 ? '' : `; ${workers} had left: ${firstOf(absent).join(', ')}`;
+  if (count === 0) return Outcome.failed(`no connected worker may run the job${left}`);
+  if (failed.length === 0) return Outcome.success(`${count} of ${count} shards succeeded${left}`);
+  return Outcome.failed([`${failed.length} of ${count} shards failed${left}`, ...firstOf(failed)].join('\n'));
+}

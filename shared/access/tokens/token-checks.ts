@@ -1,0 +1,134 @@
+import type { JSONWebKeySet } from 'jose';
+import { LtsError } from '../../errors/lts-error.js';
+import type { IncomingCall } from '../../grpc/handlers.js';
+import type { Clock } from '../../time/clock.js';
+import { type AccessWarning, expiryWarning, warnBeforeMs } from '../access-warnings.js';
+import { type Caller, noteCaller } from '../caller.js';
+import { textsOf, timeIn } from './claims.js';
+import { Revocations } from './revocations.js';
+import { Rights } from '../rights.js';
+import { rpcAt } from '../rpc-table.js';
+import { TokenKeys, type VerifiedToken } from './token-keys.js';
+
+/** Time after which a known token is checked again, with the keys that the file has then. */
+const knownMs = 30_000;
+/** Maximum number of known tokens. */
+const mostKnown = 10_000;
+/** Time after its last check for which a token that expires soon is warned of. */
+const inUseMs = 120_000;
+const maxExpiryWarnings = 10;
+
+/** What a valid token says. */
+interface Token extends Caller {
+  tokenId: string;
+  /** Milliseconds since 1970 UTC. 0 means unknown. */
+  issuedAt: number;
+  /** When it is checked again, by the monotonic clock. */
+  until: number;
+  whyNoRoles: string | undefined;
+}
+
+/** Checks the tokens of incoming calls against the keys of an access folder. It asks no other node, so it works while others are away. */
+export class TokenChecks {
+  readonly revocations = new Revocations();
+  readonly #keys: TokenKeys;
+  readonly #clock: Clock;
+  readonly #known = new Map<string, Token>();
+  /** Tokens of callers that expire soon, by their warning, with the monotonic time of their last check. */
+  readonly #expiring = new Map<string, { warning: AccessWarning; checkedAt: number }>();
+
+  /** Throws CONFIG_INVALID if the folder has no keys. */
+  constructor(folder: string, clock: Clock) {
+    this.#keys = new TokenKeys(folder, clock);
+    this.#clock = clock;
+  }
+
+  /** Also accepts tokens that were signed with these keys, which the cluster keeps in its store. */
+  learnKeys(keys: JSONWebKeySet['keys']): void {
+    this.#keys.learn(keys);
+  }
+
+  /** Verifies the ID token of a login. Rejects with LOGIN_FAILED or PROVIDER_UNAVAILABLE. */
+  verifyIdToken(text: string): Promise<VerifiedToken> {
+    return this.#keys.verifyIdToken(text);
+  }
+
+  /** Returns the warnings about keys, providers and the tokens that callers use. */
+  warnings(): AccessWarning[] {
+    for (const [message, { checkedAt }] of this.#expiring)
+      if (this.#clock.monotonic() - checkedAt > inUseMs) this.#expiring.delete(message);
+    return [...this.#keys.warnings(), ...Array.from(this.#expiring.values(), ({ warning }) => warning)];
+  }
+
+  /**
+   * Returns the caller, or undefined if the call needs no token and has none. Throws, or rejects with, TOKEN_INVALID,
+   * NOT_PERMITTED, or a passing reason while the keys for the token cannot be had.
+   */
+  readonly authorize = (call: Pick<IncomingCall, 'metadata' | 'getPath'>): Caller | undefined | Promise<Caller> => {
+    const hasToken = call.metadata.get('authorization').length > 0;
+    if (!hasToken && rpcAt(call.getPath())?.needsNoToken === true) return undefined;
+    const text = tokenIn(call);
+    const known = this.#known.get(text);
+    if (known !== undefined && known.until > this.#clock.monotonic()) return this.#admit(known, call);
+    return this.#check(text).then((token) => this.#admit(token, call));
+  };
+
+  #admit(token: Token, call: Pick<IncomingCall, 'getPath'>): Caller {
+    if (this.revocations.has(token))
+      throw new LtsError(
+        'TOKEN_INVALID',
+        `the token of ${token.name} has been revoked; make a new one, or log in again`,
+      );
+    // The audit names the caller of a refused call, too.
+    noteCaller(call, token);
+    requireRole(token, call.getPath());
+    return token;
+  }
+
+  async #check(text: string): Promise<Token> {
+    const now = this.#clock.monotonic();
+    const verified = await this.#keys.verify(text);
+    const { name, grants, claims, endsAt, whyNoRoles } = verified;
+    const token = {
+      name,
+      rights: new Rights(grants),
+      tokenId: textsOf(claims['jti'])[0] ?? '',
+      issuedAt: timeIn(claims, 'iat'),
+      until: now + Math.min(knownMs, endsAt - this.#clock.now()),
+      whyNoRoles,
+    };
+    if (!this.revocations.has(token)) this.#noteExpiry(verified);
+    if (this.#known.size >= mostKnown) this.#known.clear();
+    this.#known.set(text, token);
+    return token;
+  }
+
+  /** A token that was made for less than the time of warning is meant to end, and one with an issuer is replaced anyway. */
+  #noteExpiry({ name, claims, endsAt }: VerifiedToken): void {
+    const isLasting = claims['iss'] === undefined && endsAt - timeIn(claims, 'iat') > warnBeforeMs;
+    if (!isLasting || endsAt - this.#clock.now() >= warnBeforeMs) return;
+    const warning = expiryWarning(`the token with which ${name} calls`, endsAt);
+    if (this.#expiring.size < maxExpiryWarnings || this.#expiring.has(warning.message))
+      this.#expiring.set(warning.message, { warning, checkedAt: this.#clock.monotonic() });
+  }
+}
+
+function tokenIn({ metadata }: Pick<IncomingCall, 'metadata'>): string {
+  const given = metadata.get('authorization');
+  const [, token] = given.length === 1 ? (/^Bearer +([\w.-]+)$/i.exec(String(given[0])) ?? []) : [];
+  if (token !== undefined) return token;
+  throw new LtsError(
+    'TOKEN_INVALID',
+    given.length === 0
+      ? 'the call has no token; send it as metadata: authorization: Bearer TOKEN'
+      : 'the metadata authorization is not "Bearer TOKEN"',
+  );
+}
+
+function requireRole({ name, rights, whyNoRoles }: Token, path: string): void {
+  const permission = rpcAt(path);
+  if (permission?.roles === 'everyone') return;
+  if (permission !== undefined && !rights.groupsOf(permission.roles).isEmpty) return;
+  const needed = permission === undefined ? 'nobody may call it' : `it needs the role ${permission.roles.join(' or ')}`;
+  throw new LtsError('NOT_PERMITTED', `${name} may not call ${path}: ${needed}${whyNoRoles ? `; ${whyNoRoles}` : ''}`);
+}

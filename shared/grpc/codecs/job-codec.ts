@@ -1,0 +1,185 @@
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import type protobuf from 'protobufjs';
+import { packageRoot } from '../../package-root.js';
+import { afterNumber, readNumber, writeNumber } from './wire.js';
+import { decodePlainJob, encodePlainJob } from './hot-codecs.js';
+import type { Job, Job__Output } from '../generated/lts/v1/Job.js';
+
+const given: protobuf.IConversionOptions = { longs: Number, enums: String };
+const output: protobuf.IConversionOptions = { ...given, defaults: true };
+
+/** What is known of a job's message. */
+interface JobType {
+  type: protobuf.Type;
+  /** The fields that are messages. */
+  parts: string[];
+  /** A job of which nothing is given. */
+  blank: Job__Output;
+}
+
+let made: JobType | undefined;
+
+/** Read when it is first needed: that takes a tenth of a second, and most commands and threads need it not at all. */
+function jobType(): JobType {
+  if (made !== undefined) return made;
+  const { Root, Type } = createRequire(import.meta.url)('protobufjs') as typeof protobuf;
+  const root = new Root();
+  root.loadSync(join(packageRoot, 'proto/lts/v1/job.proto'), { keepCase: true });
+  const type = root.lookupType('lts.v1.Job');
+  const parts = type.fieldsArray.filter(({ resolvedType }) => resolvedType instanceof Type).map(({ name }) => name);
+  made = { type, parts, blank: type.toObject(type.create(), output) as Job__Output };
+  return made;
+}
+
+/** The message Job, for readers that convert values by the types of their fields. */
+export function jobMessage(): protobuf.Type {
+  return jobType().type;
+}
+
+/** The bytes of a job. Values are coerced silently: check them first. */
+export function encodeJob(job: Job): Buffer {
+  return encodePlainJob(job) ?? encodeSlowly(job);
+}
+
+/** The same by protobufjs, which knows every field. */
+export function encodeSlowly(job: Job): Buffer {
+  const { type } = jobType();
+  return type.encode(type.fromObject(job)).finish() as Buffer;
+}
+
+/** The job of its bytes; throws on bytes that are none. */
+export function decodeJob(bytes: Uint8Array): Job__Output {
+  const { type } = jobType();
+  return type.toObject(type.decode(bytes), output) as Job__Output;
+}
+
+/**
+ * Decodes a job on its way through, where most fields are never read. Only given fields are its own; the others come
+ * from a shared blank job. Read it, but do not list, compare or change it.
+ */
+export function readGivenFields(bytes: Uint8Array): Job__Output {
+  if (!Buffer.isBuffer(bytes)) return readSlowly(bytes);
+  return decodePlainJob(bytes, Object.create(jobType().blank) as Job__Output) ?? readSlowly(bytes);
+}
+
+/** The same by protobufjs, which knows every field. */
+export function readSlowly(bytes: Uint8Array): Job__Output {
+  const { type, parts, blank } = jobType();
+  const message = type.decode(bytes);
+  // Parts have defaults of their own.
+  if (parts.some((part) => Object.hasOwn(message, part))) return type.toObject(message, output) as Job__Output;
+  return Object.assign(Object.create(blank) as Job__Output, type.toObject(message, given));
+}
+
+/** Field 17, length-delimited, 36 bytes: appending a field to a message sets it. */
+const instanceIdTag = Buffer.from([0x8a, 0x01, 36]);
+
+/** The bytes of the same job under this instance_id, with all fields that this version does not know. */
+export function withInstanceId(bytes: Buffer, instanceId: string): Buffer {
+  return Buffer.concat([bytes, instanceIdTag, Buffer.from(instanceId, 'latin1')]);
+}
+
+/** The bytes of a message without some of its fields. */
+function withoutFields(bytes: Buffer, fields: readonly number[]): Buffer[] {
+  const kept: Buffer[] = [];
+  let from = 0;
+  for (let at = 0; at < bytes.length;) {
+    const start = at;
+    const tag = readNumber(bytes, at);
+    at = afterField(bytes, tag % 8, afterNumber());
+    if (tag < 0 || at < 0 || at > bytes.length) throw new RangeError('the job is cut off');
+    if (!fields.includes(Math.floor(tag / 8))) continue;
+    kept.push(bytes.subarray(from, start));
+    from = at;
+  }
+  kept.push(bytes.subarray(from));
+  return kept;
+}
+
+/** Whether the job fires again and again. Reads only which fields it has. */
+export function firesAgain(bytes: Buffer): boolean {
+  for (let at = 0; at < bytes.length && at >= 0;) {
+    const tag = readNumber(bytes, at);
+    if (tag < 0 || scheduleMarks.has(Math.floor(tag / 8))) return tag >= 0;
+    at = afterField(bytes, tag % 8, afterNumber());
+  }
+  return false;
+}
+
+/** Where the value of a field ends that begins here; -1 if it cannot be read. */
+function afterField(bytes: Buffer, wireType: number, at: number): number {
+  if (wireType === 1) return at + 8;
+  if (wireType === 5) return at + 4;
+  if (wireType === 0) {
+    let end = at;
+    while ((bytes[end] ?? 0) >= 0x80) end++;
+    return end + 1;
+  }
+  const size = wireType === 2 ? readNumber(bytes, at) : -1;
+  return size < 0 ? -1 : afterNumber() + size;
+}
+
+const instanceIdField = 17;
+/** cron_expression and repeat_interval. */
+const scheduleMarks: ReadonlySet<number> = new Set([18, 23]);
+const parentField = 33;
+const repeatsField = 36;
+const knownResultField = 37;
+const rerunField = 39;
+
+/** Field 33 with its field 1, a text of 36 bytes, and nothing else. Nearly all parts have this form. */
+const parentTag = Buffer.from([0x8a, 0x02, 38, 0x0a, 36]);
+/** Fields of the parent: 3 and 5, texts of 36 bytes, and 4, set. */
+const parentRepeatsTag = Buffer.from([0x1a, 36]);
+const parentStep = Buffer.from([0x20, 1]);
+const parentAddedByTag = Buffer.from([0x2a, 36]);
+/** Field 36, a text of 36 bytes. */
+const repeatsTag = Buffer.from([0xa2, 0x02, 36]);
+
+/** The run of a part, and what follows from it for the part. */
+export interface PartOrigin {
+  runId: string;
+  /** The run that the run of the part repeats. Empty if there is none. */
+  repeats: string;
+  /** The result that the part had in that run. */
+  knownResult?: string | undefined;
+  /** Whether the part is a step of a workflow. */
+  isStep?: boolean;
+  /** The part that adds this one. Undefined if the run itself does. */
+  addedBy?: string | undefined;
+}
+
+/** The bytes of a part as they are stored: the same in every attempt that adds it. */
+export function asPartOf(bytes: Buffer, { runId, repeats, knownResult, isStep, addedBy }: PartOrigin): Buffer {
+  // A step repeats parts of its own.
+  const ofRun = isStep ? [] : [repeatsField];
+  const kept = withoutFields(bytes, [instanceIdField, parentField, knownResultField, ...ofRun]);
+  const more = [
+    ...(repeats === '' ? [] : [parentRepeatsTag, Buffer.from(repeats, 'latin1')]),
+    ...(isStep ? [parentStep] : []),
+    ...(addedBy === undefined ? [] : [parentAddedByTag, Buffer.from(addedBy, 'latin1')]),
+  ];
+  const parent = [parentTag, Buffer.from(runId, 'latin1'), ...more];
+  if (more.length > 0) {
+    const tag = Buffer.from(parentTag);
+    tag[2] = more.reduce((sum, { length }) => sum + length, 38);
+    parent[0] = tag;
+  }
+  return Buffer.concat([...kept, ...parent, ...(knownResult === undefined ? [] : knownResultOf(knownResult))]);
+}
+
+function knownResultOf(result: string): Buffer[] {
+  const text = Buffer.from(result);
+  const tag = Buffer.alloc(8);
+  const end = writeNumber(tag, writeNumber(tag, 0, knownResultField * 8 + 2), text.length);
+  return [tag.subarray(0, end), text];
+}
+
+/** The bytes of a job that runs again. `repeats`: the run whose succeeded parts do not run again; empty: all run. */
+export function asRepeated(bytes: Buffer, { repeats, rerun }: Pick<Job__Output, 'repeats' | 'rerun'>): Buffer {
+  const kept = withoutFields(bytes, [parentField, repeatsField, knownResultField, rerunField]);
+  if (repeats !== '') kept.push(repeatsTag, Buffer.from(repeats, 'latin1'));
+  if (rerun) kept.push(encodeSlowly({ rerun }));
+  return Buffer.concat(kept);
+}

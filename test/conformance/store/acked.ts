@@ -1,0 +1,46 @@
+import Database from 'better-sqlite3';
+import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
+import type { InstanceRow } from '../../../services/job-tracker/store/status-store.js';
+import { allPartitions, OpenStore } from './fixture.js';
+import type { StoreProcess } from './process.js';
+import type { SqliteBench } from './sqlite/fixture.js';
+
+async function allInstances(store: QueueStore): Promise<InstanceRow[]> {
+  const all: InstanceRow[] = [];
+  for (let before: number | undefined = Number.MAX_SAFE_INTEGER; before !== undefined;) {
+    const page: Awaited<ReturnType<QueueStore['listInstances']>> = await store.listInstances({
+      nodeGroup: '',
+      taskId: '',
+      states: [],
+      before,
+      limit: 1_000,
+    });
+    all.push(...page.rows);
+    before = page.nextBefore;
+  }
+  return all;
+}
+
+/** Checks that the file is sound, and returns acked data that are missing. */
+export async function missing(
+  bench: SqliteBench,
+  acked: StoreProcess['acked'],
+): Promise<{ lost: string[]; unfinished: string[]; unowed: string[] }> {
+  const open = await OpenStore.of(bench.connect());
+  const rows = await allInstances(open.store);
+  const states = new Map(rows.map((row) => [row.id, row.state]));
+  const lost = acked.flatMap(({ admitted }) => admitted).filter((id) => !states.has(id));
+  const unfinished = acked.flatMap(({ finished }) => finished).filter((id) => states.get(id) !== 'SUCCEEDED');
+  const owed = new Set(
+    (await open.store.readFeedback('clients', allPartitions, 0, Number.MAX_SAFE_INTEGER, 1_000_000)).map(
+      ({ id }) => id,
+    ),
+  );
+  const unowed = rows.filter(({ id, state }) => (state === 'SUCCEEDED') !== owed.has(id)).map(({ id }) => id);
+  await open.store.close();
+  const raw = new Database(bench.file);
+  const sound = raw.pragma('integrity_check', { simple: true });
+  raw.close();
+  if (sound !== 'ok') throw new Error(`integrity_check: ${String(sound)}`);
+  return { lost, unfinished, unowed };
+}

@@ -1,0 +1,251 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import Database from 'better-sqlite3';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { partitionOf } from '../../../shared/partition.js';
+import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
+import { copiedTables, notFilled, notRead } from '../../../services/job-tracker/store/copy/copied-tables.js';
+import { createSqliteStore } from '../../../services/job-tracker/store/sqlite/sqlite-store.js';
+import { eventually } from '../../kit/eventually.js';
+import { type Ended, lts as runLts } from '../../kit/lts.js';
+import { ServiceProcess } from '../../kit/service-process.js';
+import { unpack } from '../../upgrade/fixtures.js';
+import { admit, alter, enroll, finish, fireRun, limit, OpenStore, owner, retry, start, t0 } from './fixture.js';
+import { type PostgresBench, SharedPostgres } from './postgres/fixture.js';
+
+const root = mkdtempSync(join(tmpdir(), 'lts-copy-'));
+const postgres = new SharedPostgres();
+afterAll(async () => {
+  rmSync(root, { recursive: true, force: true });
+  await postgres.stop();
+});
+
+/** Number of partitions that a tracker gives to a new PostgreSQL store. */
+const partitions = 64;
+let count = 0;
+
+/** An SQLite store in a folder of its own, as a tracker has it. */
+function source(): { dataDir: string; connect: () => QueueStore } {
+  const dataDir = join(root, `${count++}`);
+  return {
+    dataDir,
+    connect: () => createSqliteStore({ file: join(dataDir, 'queue.db'), cluster: 'test', partitions: 1 }),
+  };
+}
+
+const copyOf = (dataDir: string, bench: PostgresBench): string[] => [
+  ...['store', 'copy', '--cluster', 'test', '--data-dir', dataDir],
+  ...['--store', 'postgres', '--postgres-url', bench.url],
+];
+const copy = (dataDir: string, bench: PostgresBench): Promise<Ended> =>
+  runLts([...copyOf(dataDir, bench), '-o', 'json']);
+const copied = (ended: Ended): Record<string, number> =>
+  (JSON.parse(ended.out) as { copied: Record<string, number> }).copied;
+
+/** Reads everything that people and trackers can read from a store. */
+async function contentOf(store: QueueStore): Promise<unknown> {
+  const { rows } = await store.listInstances({
+    nodeGroup: '',
+    taskId: '',
+    states: [],
+    before: undefined,
+    limit: 1_000,
+  });
+  const loaded = await store.load(Array.from({ length: (await store.open()).partitions }, (_, partition) => partition));
+  return {
+    // Ignores sizes, which only the store uses.
+    rows: rows.map((row) => ({ ...row, bytes: undefined })),
+    jobs: await Promise.all(rows.map(({ id }) => store.findInstance({ id }))),
+    attempts: await Promise.all(rows.map(({ id }) => store.listAttempts(id))),
+    logs: await Promise.all(rows.map(({ id }) => store.listLogs(id, 0, 0, 100))),
+    schedules: await store.listSchedules({ nodeGroup: '', state: undefined, after: undefined, limit: 100 }),
+    feedback: [await store.listFeedback('clients', false, 100), await store.listFeedback('clients', true, 100)],
+    groups: loaded.flatMap(({ groups }) => groups).toSorted((a, b) => (a.nodeGroup < b.nodeGroup ? -1 : 1)),
+  };
+}
+
+it('the copy has schedules, waiting jobs, owed results, limits and ended jobs', async () => {
+  const { dataDir, connect } = source();
+  const open = await OpenStore.of(connect());
+  const owing = { needFeedback: true, submitNodeGroup: 'clients' };
+  const done = admit({ taskId: 'done', ...owing });
+  await open.one(finish(await open.running(done)));
+  await open.store.appendLogs('group', [
+    { id: done.id, attempt: 1, at: t0, level: 'INFO', text: 'a line', truncated: false },
+  ]);
+  const dead = admit({ taskId: 'dead', ...owing });
+  await open.one(finish(await open.running(dead), { next: { state: 'FAILED' } }));
+  await open.store.settleFeedback({ taken: [], failed: [{ id: dead.id, nextAt: t0 + 7, dead: true, message: 'no' }] });
+  // One job waits for its retry, and the next one of its task waits behind it.
+  const again = await open.running({ taskId: 'again' });
+  await open.admitted({ taskId: 'again' });
+  await open.one(retry(again, t0 + 5_000));
+  await open.admitted({ taskId: 'later', nodeGroup: 'other', dueAt: t0 + 9_000, priority: 7 });
+  await open.admitted({ taskId: 'ready', type: 'mail' });
+  const ignored = admit({ taskId: 'ready' });
+  expect(await open.one(ignored)).toMatchObject({ result: 'duplicate' });
+  const fires = await open.enrolled({ taskId: 'fires', ...owing });
+  await open.made(fires, [fireRun(t0 + 1_000, { taskKey: '#fires#1700000001000' })]);
+  await open.enrolled({ taskId: 'rests' });
+  await open.one(alter('suspend', { taskId: 'rests' }));
+  const past = enroll({ taskId: 'past' });
+  await open.one(past);
+  await open.one(alter('delete', { taskId: 'past' }));
+  await open.one(limit({ backlog: 5_000, maxRunning: 3, startsPerSecond: 0.5 }));
+  const before = await contentOf(open.store);
+  const { storeId } = await open.store.open();
+  const held = open.held[0]?.epoch ?? 0;
+  await open.store.close();
+
+  const bench = await postgres.bench();
+  const ended = await copy(dataDir, bench);
+  expect(ended).toMatchObject({ code: 0, err: '' });
+  expect(copied(ended)).toMatchObject({ schedule: 2, live: 5, feedback: 2, node_group: 2 });
+
+  const target = await OpenStore.of(bench.connect({ partitions }));
+  expect(await contentOf(target.store)).toEqual(before);
+  // The cluster and its workers continue with the copy.
+  expect((await target.store.open()).storeId).toBe(storeId);
+  expect(Math.min(...target.held.map(({ epoch }) => epoch))).toBeGreaterThan(held);
+  const at = { partition: partitionOf('group', partitions) };
+  // Earlier submissions do not run again, and new ones get higher numbers.
+  for (const known of [done, dead, { ...ignored }, past])
+    expect(await target.one({ ...known, ...at } as typeof done)).toMatchObject({ result: 'again' });
+  expect(await target.admitted({ taskId: 'new', ...at })).toBeGreaterThan(again);
+  // A second copy has nothing to do. Trackers refuse the old store until it is adopted again.
+  expect(await copy(dataDir, bench)).toMatchObject({ code: 0 });
+  await expect(connect().open()).rejects.toThrow(/was copied to .*; use that one with --store postgres/);
+  expect(await runLts(['store', 'adopt', '--cluster', 'test', '--data-dir', dataDir])).toMatchObject({ code: 0 });
+  const back = connect();
+  expect((await back.open()).storeId).toBe(storeId);
+  await back.close();
+  await bench.destroy();
+});
+
+it('each table and column of both schemas is copied or named as left out', async () => {
+  const { dataDir, connect } = source();
+  const store = connect();
+  await store.open();
+  await store.close();
+  const db = new Database(join(dataDir, 'queue.db'), { readonly: true });
+  onTestFinished(() => void db.close());
+  const tables = db
+    .prepare<[], string>("SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite%'")
+    .pluck()
+    .all();
+  const queriesOf = (table: string): string =>
+    copiedTables
+      .map(({ select }) => select)
+      .filter((select) => new RegExp(`(FROM|JOIN) ${table}\\b`).test(select))
+      .join(' ');
+  const unread = tables.flatMap((table) => {
+    const columns = (db.pragma(`table_info(${table})`) as { name: string }[]).map(({ name }) => name);
+    if (queriesOf(table) === '') return [table];
+    return columns
+      .filter((name) => !new RegExp(`\\b${name}\\b`).test(queriesOf(table)))
+      .map((name) => `${table}.${name}`);
+  });
+  expect(unread.toSorted()).toEqual(Object.values(notRead).flat().toSorted());
+
+  const bench = await postgres.prepared();
+  onTestFinished(() => bench.destroy());
+  const columns = await bench.sql<{ table: string; column: string }>(
+    `SELECT relname AS table, attname AS column FROM pg_class c JOIN pg_attribute ON attrelid = c.oid
+     WHERE relnamespace = 'lts'::regnamespace AND relkind IN ('r', 'p') AND NOT relispartition AND attnum > 0 AND NOT attisdropped`,
+  );
+  const unfilled = columns.flatMap(({ table, column }) => {
+    const filled = copiedTables.find(({ name }) => name === table)?.columns;
+    if (filled === undefined) return [table];
+    return filled.some(([name]) => name === column) ? [] : [`${table}.${column}`];
+  });
+  expect([...new Set(unfilled)].toSorted()).toEqual(Object.values(notFilled).flat().toSorted());
+});
+
+it('the copy has every row of versions, statistics, releases, users and the audit of a real store', async () => {
+  const { folder } = unpack('7087944e', 'features-sqlite');
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const db = new Database(join(folder, 'queue.db'));
+  onTestFinished(() => void db.close());
+  // Stands for a drain: the copy refuses runs that are with workers.
+  db.exec(
+    'DELETE FROM task WHERE seq IN (SELECT seq FROM executing); DELETE FROM instance WHERE seq IN (SELECT seq FROM executing); DELETE FROM executing',
+  );
+  const bench = await postgres.bench();
+  onTestFinished(() => bench.destroy());
+  const words = copyOf(folder, bench).map((word) => (word === 'test' ? 'default' : word));
+  expect(await runLts(words)).toMatchObject({ code: 0, err: '' });
+  const plain = (rows: unknown[]): string[] =>
+    (rows as Record<string, Buffer | string | number>[])
+      .map((row) =>
+        Object.entries(row).map(
+          ([name, value]) =>
+            `${name}=${Buffer.isBuffer(value) ? value.toString('hex') : name === 'id' ? String(value).replaceAll('-', '') : value}`,
+        ),
+      )
+      .map((cells) => cells.toSorted().join())
+      .toSorted();
+  for (const table of ['schedule_version', 'counted', 'run_count', 'release', 'login_user', 'revoked', 'audit']) {
+    const rows = plain(db.prepare(`SELECT * FROM ${table}`).all());
+    expect({ table, isEmpty: rows.length === 0, rows: plain(await bench.sql(`SELECT * FROM lts.${table}`)) }).toEqual({
+      table,
+      isEmpty: false,
+      rows,
+    });
+  }
+  await bench.sql(`INSERT INTO lts.counted (node_group, type, used_at) VALUES ('new', '', 0)`);
+});
+
+it('the copy is complete when it is repeated after a kill, and until then no tracker opens either store', async () => {
+  const { dataDir, connect } = source();
+  const open = await OpenStore.of(connect());
+  const jobs = 20_000;
+  for (let first = 0; first < jobs; first += 1_000)
+    await open.commit(
+      Array.from({ length: 1_000 }, (_, i) => admit({ taskId: `t${first + i}`, job: Buffer.alloc(500) })),
+    );
+  await open.store.close();
+  const bench = await postgres.bench();
+  const killed = new ServiceProcess(copyOf(dataDir, bench));
+  const mark = (): unknown => {
+    const db = new Database(join(dataDir, 'queue.db'), { readonly: true });
+    const to =
+      Number(db.pragma('user_version', { simple: true })) >= 10 &&
+      db.prepare('SELECT copied_to FROM meta').pluck().get();
+    db.close();
+    return to;
+  };
+  await eventually(() => Boolean(mark()));
+  killed.kill();
+  await killed.exited();
+  await expect(connect().open()).rejects.toThrow('was copied to');
+  const ended = await copy(dataDir, bench);
+  expect(ended).toMatchObject({ code: 0, err: '' });
+  expect(copied(ended)).toMatchObject({ live: jobs, instance: jobs });
+  await bench.destroy();
+});
+
+it('the copy is refused while a job runs, a tracker is running, or the target has jobs', async () => {
+  const { dataDir, connect } = source();
+  const open = await OpenStore.of(connect(), { ...owner, nodeId: 'tracker' });
+  const seq = await open.admitted({ taskId: 'runs' });
+  await open.one(start(seq));
+  const bench = await postgres.bench();
+  const refused = async (): Promise<string> => {
+    const { code, err } = await copy(dataDir, bench);
+    expect(code).not.toBe(0);
+    return err;
+  };
+  expect(await refused()).toContain('1 job of');
+  await open.one(finish(seq));
+  const target = await OpenStore.of(bench.connect({ partitions }));
+  expect(await refused()).toContain('stop it before the copy begins');
+  await target.admitted();
+  await target.store.release(target.held);
+  expect(await refused()).toContain('has jobs of its own');
+  await open.store.close();
+  const back = connect();
+  await back.open();
+  await back.close();
+  await bench.destroy();
+});

@@ -1,0 +1,24 @@
+import { afterAll } from 'vitest';
+import { type PgBouncer, startPgBouncer } from '../../../kit/pgbouncer.js';
+import { startPostgres } from '../../../kit/postgres.js';
+import { queueStoreConformance } from '../suite.js';
+import { makeTemplate, PostgresBench } from './fixture.js';
+
+const server = startPostgres();
+let started: Promise<PgBouncer> | undefined;
+let template: Promise<string> | undefined;
+const pooler = async (): Promise<PgBouncer> => (started ??= startPgBouncer(await server));
+afterAll(async () => {
+  await (await started)?.stop();
+  await (await server).stop();
+});
+
+queueStoreConformance('PostgreSQL behind a pooler in transaction mode', async () => {
+  const bench = await PostgresBench.make(await server, await (template ??= makeTemplate(await server)));
+  const { urlOf } = await pooler();
+  return {
+    connect: (options) => bench.connect({ url: urlOf(bench.url), pooled: true, ...options }),
+    expect: (from, until) => bench.expect(from, until),
+    destroy: () => bench.destroy(),
+  };
+});

@@ -1,0 +1,49 @@
+import pg from 'pg';
+import { afterAll, expect, it } from 'vitest';
+import { type PgBouncer, startPgBouncer } from '../../../kit/pgbouncer.js';
+import { startPostgres } from '../../../kit/postgres.js';
+import { finish, OpenStore } from '../fixture.js';
+import { PostgresBench } from './fixture.js';
+
+const server = startPostgres();
+let started: Promise<PgBouncer> | undefined;
+const pooler = async (): Promise<PgBouncer> => (started ??= startPgBouncer(await server));
+afterAll(async () => {
+  await (await started)?.stop();
+  await (await server).stop();
+});
+
+it('a pooler needs its setting: without it, the pooler refuses the options of the session', async () => {
+  const bench = await PostgresBench.make(await server);
+  const { urlOf } = await pooler();
+  await expect(bench.connect({ url: urlOf(bench.url) }).open()).rejects.toMatchObject({
+    message: expect.stringContaining('options'),
+  });
+  await bench.destroy();
+});
+
+it('leaves nothing in the sessions that others use next', async () => {
+  const bench = await PostgresBench.make(await server);
+  const url = (await pooler()).urlOf(bench.url);
+  const store = bench.connect({ url, pooled: true });
+  const open = await OpenStore.of(store);
+  const seq = await open.running();
+  await open.one(finish(seq));
+  await store.appendLogs('group', []);
+  await store.purge(Date.now() + 86_400_000, 1_000);
+  const other = new pg.Client({ connectionString: url });
+  await other.connect();
+  // What PgBouncer itself sets for each client.
+  const tracked = ['application_name', 'client_encoding', 'DateStyle', 'TimeZone', 'standard_conforming_strings'];
+  const { rows } = await other.query(
+    `SELECT name FROM pg_settings WHERE source = 'session' AND name <> ALL ($1)
+     UNION ALL SELECT 'statement ' || name FROM pg_prepared_statements
+     UNION ALL SELECT 'lock ' || objid FROM pg_locks WHERE locktype = 'advisory'
+     UNION ALL SELECT 'channel ' || channel FROM pg_listening_channels() AS channel
+     UNION ALL SELECT 'table ' || relname FROM pg_class WHERE relpersistence = 't'`,
+    [tracked],
+  );
+  await other.end();
+  expect(rows).toEqual([]);
+  await bench.destroy();
+});

@@ -1,0 +1,202 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import pg from 'pg';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { newId } from '../../../../shared/ids.js';
+import { packageRoot, version } from '../../../../shared/package-root.js';
+import { systemClock } from '../../../../shared/time/clock.js';
+import { type FunctionTexts, functionTexts } from '../../../../services/job-tracker/store/postgres/function-texts.js';
+import { type Migration, migrations, readMigrations } from '../../../../services/job-tracker/store/postgres/migrate.js';
+import { PostgresTools } from '../../../../services/job-tracker/store/postgres/postgres-tools.js';
+import { eventually } from '../../../kit/eventually.js';
+import { releases, storeOf } from '../../../upgrade/fixtures.js';
+import { functionsOf, schemaOf } from './schema.js';
+import { admit, enroll, OpenStore, owner } from '../fixture.js';
+import { SharedPostgres } from './fixture.js';
+import { StoreProcess } from '../process.js';
+
+const server = new SharedPostgres();
+afterAll(() => server.stop());
+
+/** Migrations of a next release, which adds a column and an index, and will drop a column later. */
+function nextRelease(): Migration[] {
+  const folder = mkdtempSync(join(tmpdir(), 'lts-migrations-'));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const number = (ahead: number): string => String((migrations.at(-1)?.version ?? 0) + ahead).padStart(4, '0');
+  writeFileSync(
+    join(folder, `${number(1)}_add.sql`),
+    'ALTER TABLE lts.live ADD COLUMN extra int;\nALTER TABLE lts.instance ADD COLUMN extra int;\nCREATE INDEX live_extra ON lts.live (extra) WHERE extra IS NOT NULL;\n',
+  );
+  writeFileSync(
+    join(folder, `${number(2)}_drop.sql`),
+    '-- contracting: only the release before last reads it\nALTER TABLE lts.worker DROP COLUMN used_at;\n',
+  );
+  return [...migrations, ...readMigrations(folder)];
+}
+
+/** Identity of the stores in the fixtures. */
+const ofRelease = { cluster: 'default', partitions: 64, requireSyncReplica: false };
+
+/** The next release changes a function, too. */
+const nextFunctions: FunctionTexts = {
+  release: '1000.0.0',
+  sql: functionTexts.sql.replace("'cancelled before it ran'", "'cancelled before it began'"),
+};
+
+it('changes to the next schema while a tracker of this release works: nothing fails, nothing is lost', async () => {
+  const bench = await server.bench();
+  onTestFinished(() => bench.destroy());
+  const list = nextRelease();
+  const columns = (table: string): Promise<{ name: string }[]> =>
+    bench.sql(
+      'SELECT column_name AS name FROM information_schema.columns WHERE table_schema = $1 AND table_name = $2',
+      ['lts', table],
+    );
+
+  const old = new StoreProcess('loop', bench.url);
+  onTestFinished(() => old.kill());
+  await old.said(20);
+  const next = bench.connect({ migrations: list, functions: nextFunctions });
+  await next.open();
+  expect((await columns('live')).map(({ name }) => name)).toContain('extra');
+  const atRoll = old.acked.length;
+  await old.said(atRoll + 20);
+  expect(old.ended).toBe(false);
+  // The contracting migration waits, however often the new release starts.
+  expect((await columns('worker')).map(({ name }) => name)).toContain('used_at');
+
+  // The old tracker shuts down, and the new one has all its data.
+  await old.kill();
+  const stored = new Set((await bench.sql<{ id: string }>('SELECT id FROM lts.instance')).map(({ id }) => id));
+  const acked = old.acked.flatMap(({ admitted }) => admitted);
+  expect(acked.length).toBeGreaterThan(0);
+  expect(acked.filter((id) => !stored.has(id))).toEqual([]);
+  const open = await OpenStore.of(next, { ...owner, nodeId: 'next' });
+  expect(await open.one(admit({ taskId: 'after the roll' }))).toMatchObject({ result: 'accepted' });
+
+  // An older release refuses to start on the unknown schema.
+  await expect(bench.connect().open()).rejects.toMatchObject({ reason: 'STORE_NEWER' });
+
+  const wanted = { cluster: 'test', partitions: 4, requireSyncReplica: false, migrations: list };
+  expect(await new PostgresTools(bench.url, false, wanted, systemClock).migrate()).toEqual([list.at(-1)?.name]);
+  expect((await columns('worker')).map(({ name }) => name)).not.toContain('used_at');
+});
+
+it('repeats a change of the schema after a deadlock with a commit', async () => {
+  const bench = await server.bench();
+  onTestFinished(() => bench.destroy());
+  await bench.connect().open();
+  const commit = new pg.Client({ connectionString: bench.url });
+  await commit.connect();
+  await commit.query('BEGIN; LOCK TABLE lts.instance IN ROW EXCLUSIVE MODE');
+  const opened = bench.connect({ migrations: nextRelease() }).open();
+  const waits = async (): Promise<boolean> =>
+    (await bench.sql("SELECT 1 FROM pg_locks WHERE relation = 'lts.instance'::regclass AND NOT granted")).length > 0;
+  await eventually(waits, { what: 'the new release waits for a table' });
+  // The migration has waited longer, so the server ends it in the deadlock.
+  await commit.query('LOCK TABLE lts.live IN ROW EXCLUSIVE MODE');
+  await commit.query('COMMIT');
+  expect(await opened).toMatchObject({ cluster: 'test', partitions: 4 });
+  await commit.end();
+});
+
+it('can delete from every table under a publication of all tables', async () => {
+  const bench = await server.prepared();
+  onTestFinished(() => bench.destroy());
+  await bench.expect(Date.now(), Date.now() + 60_000);
+  await bench.sql('CREATE PUBLICATION capture FOR ALL TABLES');
+  const tables = await bench.sql<{ name: string }>(`SELECT tablename AS name FROM pg_tables WHERE schemaname = 'lts'`);
+  expect(tables.length).toBeGreaterThan(30);
+  await bench.sql(tables.map(({ name }) => `DELETE FROM lts.${name} WHERE ctid = '(0,0)';`).join('\n'));
+});
+
+it('has the schema of schema.txt in a new store and in those of former releases', async () => {
+  const fresh = await server.prepared();
+  onTestFinished(() => fresh.destroy());
+  const schema = await schemaOf(fresh);
+  await expect(schema).toMatchFileSnapshot(join(packageRoot, 'services/job-tracker/store/postgres/schema.txt'));
+  for (const release of releases) {
+    const upgraded = await server.bench();
+    onTestFinished(() => upgraded.destroy());
+    await upgraded.sql(storeOf(release));
+    // Runs the contracting migrations, too.
+    await new PostgresTools(upgraded.url, false, ofRelease, systemClock).migrate();
+    expect(await schemaOf(upgraded)).toBe(schema);
+    expect(await functionsOf(upgraded)).toEqual(await functionsOf(fresh));
+  }
+  // With all functions present, the server checks the names in each of them.
+  await fresh.sql(functionTexts.sql);
+});
+
+it('keeps the functions of the newest release when an older tracker restarts', async () => {
+  const bench = await server.bench();
+  onTestFinished(() => bench.destroy());
+  const open = async (functions = functionTexts): Promise<unknown> => {
+    await bench.connect({ functions }).open();
+    const [stored] = await bench.sql<{ of: string }>(
+      "SELECT release AS of, prosrc LIKE '%before it began%' AS changed, t.xmin::text FROM lts.function_texts t, pg_proc WHERE proname = 'cancel_waiting'",
+    );
+    return stored;
+  };
+  const first = await open();
+  expect(first).toMatchObject({ of: version, changed: false });
+  expect(await open()).toEqual(first);
+  // Two trackers start at the same time.
+  await Promise.all([bench.connect({ functions: nextFunctions }).open(), open(nextFunctions)]);
+  const changed = await open();
+  expect(changed).toMatchObject({ of: nextFunctions.release, changed: true });
+  // A release replaces the functions of its preview.
+  const preview = { ...functionTexts, release: `${nextFunctions.release}-rc.1` };
+  expect(await open(preview)).toMatchObject({ of: preview.release, changed: false });
+  expect(await open(nextFunctions)).toMatchObject({ of: nextFunctions.release, changed: true });
+});
+
+it('upgrades the schema of version 0.1: its data stays, and its trackers can still admit jobs', async () => {
+  const bench = await server.bench();
+  onTestFinished(() => bench.destroy());
+  await bench.sql(storeOf('6971c1c'));
+  // Takes a partition like that release.
+  const [held] = await bench.sql<{ epoch: string }>("SELECT epoch FROM lts.take('{0}', 'former', 'former', 1, 1)");
+  /** Sends an admit like that release. */
+  const formerAdmit = (id: string): Promise<{ what: number }[]> =>
+    bench.sql(
+      `SELECT what FROM lts.commit('{0}', ARRAY[$2::bigint], '{g}', '{0}', '{}', '{}', 0, '{default}', '{1,0,0}', '{1,1,0,1,0,100,1,1,1,1,1,-1,0}', ARRAY[$1::text::uuid],
+         ARRAY[$1::text], 'x', '{}', '{}', '{}', '{}', '{}', false)`,
+      [id, held?.epoch],
+    );
+  const [old, during] = [newId(), newId()];
+  expect(await formerAdmit(old)).toMatchObject([{ what: 1 }]);
+
+  const next = bench.connect(ofRelease);
+  await next.open();
+  expect(await formerAdmit(during)).toMatchObject([{ what: 1 }]);
+  expect(await bench.sql('SELECT lts.make_partitions(0, 0) AS made')).toEqual([{ made: 4 }]);
+  const open = await OpenStore.of(next, { ...owner, nodeId: 'next' });
+  for (const id of [old, during])
+    expect(await next.findInstance({ id })).toMatchObject({ state: 'READY', nodeGroup: 'g' });
+  expect(await open.one(admit({ taskId: 'after the roll' }))).toMatchObject({ result: 'accepted' });
+  expect(await open.one(enroll({ taskId: 'a schedule' }))).toMatchObject({ result: 'accepted' });
+});
+
+it('changes the schema once when several trackers start together, and not at all when a file fails', async () => {
+  const bench = await server.bench();
+  onTestFinished(() => bench.destroy());
+  const list = nextRelease().slice(0, -1);
+  const ids = await Promise.all([1, 2, 3].map(() => bench.connect({ migrations: list }).open()));
+  expect(new Set(ids.map(({ storeId }) => storeId)).size).toBe(1);
+  const broken: Migration[] = [
+    ...list,
+    {
+      version: list.length + 1,
+      name: 'broken.sql',
+      sql: 'CREATE TABLE lts.half (a int); SELECT 1 / 0;',
+      contracting: false,
+    },
+  ];
+  await expect(bench.connect({ migrations: broken }).open()).rejects.toMatchObject({
+    message: expect.stringContaining('division by zero'),
+  });
+  expect(await bench.sql("SELECT to_regclass('lts.half') AS half")).toEqual([{ half: null }]);
+  expect(await bench.connect({ migrations: list }).open()).toEqual(ids[0]);
+});

@@ -1,0 +1,54 @@
+import Database from 'better-sqlite3';
+import pg from 'pg';
+import { expect, it, onTestFinished } from 'vitest';
+import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
+import { startOfOrder } from '../../../services/job-tracker/store/ready-key.js';
+import { seekReady } from '../../../services/job-tracker/store/postgres/reads/owner-reads.js';
+import { createPostgresStore } from '../../../services/job-tracker/store/postgres/postgres-store.js';
+import { startPostgres } from '../../kit/postgres.js';
+import { admit, OpenStore } from './fixture.js';
+import { SqliteBench } from './sqlite/fixture.js';
+
+/** Stores a backlog and one job of another type behind it. Returns the arrival of that job. */
+async function mailBehind(store: QueueStore, thousands: number): Promise<number> {
+  const open = await OpenStore.of(store);
+  for (let from = 0; from < thousands; from++)
+    await open.commit(Array.from({ length: 1_000 }, (_, i) => admit({ taskId: `${from} ${i}`, type: 'slow' })));
+  return open.admitted({ type: 'mail' });
+}
+
+it('SQLite does not skip a ready job of a former release, whose type it has not noted', async () => {
+  const bench = new SqliteBench();
+  onTestFinished(() => bench.destroy());
+  const store = bench.connect();
+  const seq = await mailBehind(store, 1);
+  new Database(bench.file).exec(`UPDATE ready SET job_type = '' WHERE seq = ${seq}`).close();
+  expect(await store.seekReady('group', startOfOrder, ['mail'])).toMatchObject({ seq });
+});
+
+it('PostgreSQL seeks a type with a few pages whatever its statistics say, and skips no job of a former release', async () => {
+  const server = await startPostgres();
+  const store = createPostgresStore({ url: server.url, cluster: 'test', partitions: 1 });
+  const client = new pg.Client({ connectionString: server.url });
+  onTestFinished(async () => {
+    await client.end();
+    await store.close();
+    await server.stop();
+  });
+  await client.connect();
+  const seq = await mailBehind(store, 20);
+  const pages = async (): Promise<number> => {
+    const explained = await seekReady(
+      (text, values) => client.query(`EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) ${text}`, values as unknown[]),
+      'group',
+      startOfOrder,
+      ['mail', 'scan'],
+    );
+    return Number(/"Shared Hit Blocks":(\d+)/.exec(JSON.stringify(explained))?.[1]);
+  };
+  expect(await pages()).toBeLessThan(40);
+  await client.query('ANALYZE lts.live');
+  expect(await pages()).toBeLessThan(40);
+  await client.query('UPDATE lts.live SET job_type = DEFAULT WHERE seq = $1', [seq]);
+  expect(await store.seekReady('group', startOfOrder, ['mail'])).toMatchObject({ seq });
+});

@@ -1,0 +1,78 @@
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { eventually } from '../../../kit/eventually.js';
+import { missing } from '../acked.js';
+import { admit, OpenStore, owner, t0 } from '../fixture.js';
+import { SqliteBench } from './fixture.js';
+import { StoreProcess } from '../process.js';
+
+describe('processes on one SQLite file', () => {
+  let bench: SqliteBench;
+  beforeEach(() => {
+    bench = new SqliteBench();
+  });
+  afterEach(() => bench.destroy());
+
+  function spawned(mode: 'loop' | 'hold'): StoreProcess {
+    const child = new StoreProcess(mode, bench.file, []);
+    onTestFinished(() => child.kill());
+    return child;
+  }
+
+  it('a killed process loses nothing that it has acked', async () => {
+    const acked: StoreProcess['acked'] = [];
+    for (const batches of [1, 7, 23, 40]) {
+      const child = spawned('loop');
+      await child.said(batches);
+      await child.kill();
+      acked.push(...child.acked);
+    }
+    expect(await missing(bench, acked)).toEqual({ lost: [], unfinished: [], unowed: [] });
+  });
+
+  it('a paused process keeps the lock and is named, and the next one continues after it was killed', async () => {
+    const open = await OpenStore.of(bench.connect({ lockWaitMs: 400 }));
+    const holder = spawned('hold');
+    await holder.said(1);
+    await eventually(
+      () =>
+        open.store.release([]).then(
+          () => false,
+          () => true,
+        ),
+      { what: 'the lock is held' },
+    );
+    holder.signal('SIGSTOP');
+    const locked = { reason: 'STORE_LOCKED', message: expect.stringContaining(`process ${holder.pid} `) };
+    await expect(open.store.take([0], owner, t0)).rejects.toMatchObject(locked);
+    await expect(
+      open.store.commit({ epochs: [{ partition: 0, epoch: 3 }], transitions: [admit()] }),
+    ).rejects.toMatchObject({ ...locked, rolledBack: true });
+    const waiting = open.store.take([0], owner, t0).catch((error: unknown) => error);
+    await eventually(async () => (await open.store.health()).state === 'LOCKED', { everyMs: 5 });
+    expect((await open.store.health()).message).toContain(`process ${holder.pid} `);
+    expect(await waiting).toMatchObject(locked);
+    await expect(bench.connect({ lockWaitMs: 200 }).open()).rejects.toMatchObject(locked);
+    await holder.kill();
+    expect(await open.store.take([0], owner, t0)).toMatchObject([{ partition: 0 }]);
+    expect(await open.store.health()).toMatchObject({ state: 'OK', message: '' });
+  });
+
+  it('a take waits for a lock that is released in time', async () => {
+    const open = await OpenStore.of(bench.connect({ lockWaitMs: 20_000 }));
+    const holder = spawned('hold');
+    await holder.said(1);
+    const probe = bench.connect({ lockWaitMs: 100 });
+    await eventually(
+      () =>
+        probe.open().then(
+          () => false,
+          () => true,
+        ),
+      { what: 'the lock is held' },
+    );
+    const taking = open.store.take([0], owner, t0);
+    await eventually(async () => (await open.store.health()).state === 'LOCKED');
+    await holder.kill();
+    expect(await taking).toMatchObject([{ partition: 0 }]);
+  });
+});

@@ -1,0 +1,110 @@
+import { afterEach, beforeEach, describe } from 'vitest';
+import type { MakeBench, StoreBench } from './fixture.js';
+import { admission } from './admission.js';
+import { alters } from './alters.js';
+import { audit } from './audit.js';
+import { batches } from './batches.js';
+import { users } from './users.js';
+import { cancelling } from './cancelling.js';
+import { demands } from './demands.js';
+import { failures } from './failures.js';
+import { fires } from './fires.js';
+import { leftRuns } from './left.js';
+import { limits } from './limits.js';
+import { model } from './model.js';
+import { ownership } from './ownership.js';
+import { purging } from './purge.js';
+import { queries } from './queries.js';
+import { results } from './results.js';
+import { runs } from './runs.js';
+import { schedules } from './schedules.js';
+import { textSearches } from './texts.js';
+import { searches } from './searches.js';
+import { shrinking } from './shrink.js';
+import { statistics } from './statistics.js';
+import { setBack } from './set-back.js';
+
+/** Tests for every implementation of QueueStore. */
+export function queueStoreConformance(name: string, make: MakeBench): void {
+  describe(`QueueStore on ${name}`, () => {
+    let bench: StoreBench | undefined;
+    beforeEach(async () => {
+      bench = await make();
+    });
+    afterEach(async () => {
+      await bench?.destroy();
+      bench = undefined;
+    });
+    const current = (): StoreBench => {
+      if (bench === undefined) throw new Error('no bench');
+      return bench;
+    };
+    describe('ownership', () => {
+      ownership(current);
+    });
+    describe('admission', () => {
+      admission(current);
+    });
+    describe('runs', () => {
+      runs(current);
+    });
+    describe('long batches', () => {
+      batches(current);
+    });
+    describe('demands', () => {
+      demands(current);
+    });
+    describe('cancel', () => {
+      cancelling(current);
+    });
+    describe('results and logs', () => {
+      results(current);
+    });
+    describe('retention', () => {
+      purging(current);
+    });
+    describe('statistics', () => {
+      statistics(current);
+    });
+    describe('failures and what became of them', () => {
+      failures(current);
+    });
+    describe('searches', () => {
+      searches(current);
+      textSearches(current);
+    });
+    describe('retention by size', () => {
+      shrinking(current);
+    });
+    describe('limits', () => {
+      limits(current);
+    });
+    describe('schedules', () => {
+      schedules(current);
+    });
+    describe('fires of schedules', () => {
+      fires(current);
+    });
+    describe('changes of schedules', () => {
+      alters(current);
+    });
+    describe('many runs that end', () => {
+      leftRuns(current);
+    });
+    describe('audit', () => {
+      audit(current);
+    });
+    describe('people who log in', () => {
+      users(current);
+    });
+    describe('a clock that was ahead', () => {
+      setBack(current);
+    });
+    describe('queries', () => {
+      queries(current);
+    });
+    describe('model', () => {
+      model(current);
+    });
+  });
+}

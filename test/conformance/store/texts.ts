@@ -1,0 +1,100 @@
+import { expect, it } from 'vitest';
+import type { OwnedGroups } from '../../../services/job-tracker/queue/owned-groups.js';
+import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
+import { listInstances } from '../../../services/job-tracker/status/list-instances.js';
+import { listSchedules } from '../../../services/job-tracker/status/list-schedules.js';
+import { methodAt } from '../../../shared/grpc/contract.js';
+import type { ListInstancesRequest } from '../../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
+import type { ListInstancesResponse } from '../../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
+import type { ListSchedulesRequest } from '../../../shared/grpc/generated/lts/v1/ListSchedulesRequest.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import { newId } from '../../../shared/ids.js';
+import { planOf, planToText, type SchedulePlan } from '../../../shared/schedule/schedule-plan.js';
+import { admit, alter, enroll, OpenStore, type StoreBench, t0 } from './fixture.js';
+
+/** A request as a server gets it, with all defaults. */
+function received(method: string, request: object): never {
+  const definition = methodAt(`/lts.v1.${method}`);
+  return definition?.requestDeserialize(definition.requestSerialize(request)) as never;
+}
+
+async function pagesOfRuns(store: QueueStore, request: ListInstancesRequest): Promise<ListInstancesResponse[]> {
+  const parts = {
+    store,
+    ownership: { requireAccepting: () => undefined },
+    groups: { executions: new Map() } as OwnedGroups,
+  };
+  const pages: ListInstancesResponse[] = [];
+  do {
+    const token = pages.at(-1)?.next_page_token ?? '';
+    pages.push(await listInstances(parts, received('AdminService/ListInstances', { ...request, page_token: token })));
+  } while (pages.at(-1)?.next_page_token);
+  return pages;
+}
+
+/** The task ids of all pages, 100 s after the beginning of time. */
+async function schedulesOf(store: QueueStore, request: ListSchedulesRequest): Promise<string> {
+  const names: unknown[] = [];
+  let token = '';
+  do {
+    const page = await listSchedules(
+      store,
+      received('ScheduleService/ListSchedules', { ...request, page_token: token }),
+      t0 + 100_000,
+    );
+    names.push(...(page.schedules ?? []).map(({ job }) => job?.task_id));
+    token = page.next_page_token ?? '';
+  } while (token !== '');
+  return names.join(' ');
+}
+
+/** Searches that no index answers, and the order of schedules by time. */
+export function textSearches(bench: () => StoreBench): void {
+  it('returns jobs in the order of their ids, with a place for those that are gone', async () => {
+    const open = await OpenStore.of(bench().connect());
+    const [a, b] = [admit({ taskId: 'a' }), admit({ taskId: 'b' })];
+    await open.commit([a, b]);
+    expect(await open.store.findJobs([b.id, newId(), a.id])).toEqual([b.job, Buffer.alloc(0), a.job]);
+    expect(await open.store.findJobs([])).toEqual([]);
+  });
+
+  it('searches large payloads in steps that say how far they got, and skips none', async () => {
+    const open = await OpenStore.of(bench().connect());
+    for (let i = 0; i < 44; i++) {
+      const payload = Buffer.alloc(2 ** 20, '.');
+      if (i % 3 === 0) payload.write('Needle', 2 ** 20 - 6);
+      await open.one(admit({ taskId: `t${i}`, createdAt: t0 + i, job: encodeJob({ payload }) }));
+    }
+    const pages = await pagesOfRuns(open.store, { text: 'needle', in_payloads: true });
+    expect(pages.map(({ searched_after: at }) => at)).toEqual([t0 + 3, 0]);
+    expect(pages.flatMap(({ instances = [] }) => instances.map(({ job }) => job?.task_id))).toEqual(
+      Array.from({ length: 15 }, (_, i) => `t${42 - 3 * i}`),
+    );
+    expect(await pagesOfRuns(open.store, { text: 'needle' })).toMatchObject([{ instances: [], filtered: true }]);
+  });
+
+  it.each([1, 2, 100])('finds schedules by text and by their next time, in pages of %i', async (size) => {
+    const open = await OpenStore.of(bench().connect());
+    const plan = planToText(planOf({ cron_expression: '0 3 * * *' }, t0) as SchedulePlan);
+    await open.commit([
+      enroll({ plan, taskId: 'acme/a', nextAt: t0 + 90_000 }),
+      enroll({ plan, taskId: 'b', nextAt: t0 + 2_000, nodeGroup: 'second', partition: 1, type: 'for-ACME' }),
+      enroll({ plan, taskId: 'c', nextAt: t0 + 1_000, nodeGroup: 'third' }),
+      enroll({ plan, taskId: 'acme/suspended' }),
+    ]);
+    await open.commit([
+      enroll({ plan, taskId: 'd', nextAt: t0 + 2_000 }),
+      alter('suspend', { taskId: 'acme/suspended' }),
+    ]);
+    const found = (request: ListSchedulesRequest): Promise<string> =>
+      schedulesOf(open.store, { ...request, page_size: size });
+    expect(await found({ text: 'Acme' })).toBe('acme/a acme/suspended b');
+    expect(await found({ text: '%' })).toBe('');
+    expect(await found({ by_next_time: true })).toBe('c b d acme/a');
+    expect(await found({ by_next_time: true, node_group: 'group' })).toBe('d acme/a');
+    expect(await found({ by_next_time: true, node_groups: ['sec*', 'third'] })).toBe('c b');
+    expect(await found({ overdue: true })).toBe('c b d');
+    expect(await found({ overdue: true, text: 'acme' })).toBe('b');
+    expect(await found({ overdue: true, state: 'SCHEDULE_STATE_SUSPENDED' })).toBe('');
+  });
+}
