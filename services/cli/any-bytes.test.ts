@@ -5,11 +5,11 @@ import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { UnknownEncoding } from '../../shared/text/read-text.js';
-import { warningsOf } from './crontab/entry-warnings.js';
-import { jobFromEntry } from './crontab/job-from-entry.js';
-import { crontabText, readCrontab } from './crontab/read-crontab.js';
-import { readDefinitions } from './definitions/read-definitions.js';
-import { checkFile } from './job-file.js';
+import { warningsOf } from './commands/crontab/entry-warnings.js';
+import { jobFromEntry } from './commands/crontab/job-from-entry.js';
+import { crontabText, readCrontab } from './commands/crontab/read-crontab.js';
+import { readDefinitions } from './commands/definitions/read-definitions.js';
+import { checkFile } from './job-input/job-file.js';
 import { UsageError } from './usage-error.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-bytes-'));

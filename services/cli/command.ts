@@ -1,6 +1,6 @@
 import type { SettingFields, ValuesOf } from '../../shared/config/settings.js';
 import type { ExitName } from './exit-codes.js';
-import type { Output } from './output.js';
+import type { Output } from './output/output.js';
 import type { Target } from './target.js';
 
 /** A positional argument. */

@@ -6,13 +6,13 @@ import { type AnySettings, defineSettings, type SettingFields, type Settings } f
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { systemClock } from '../../shared/time/clock.js';
 import type { ClientCommand } from './command.js';
-import { clientSettings } from './client-settings.js';
+import { clientSettings } from './options/client-settings.js';
 import { exitCodes, type ExitName, exitOfError } from './exit-codes.js';
-import { Output } from './output.js';
-import { processSettings } from './process-settings.js';
-import { watchRepeats } from './repeated-flags.js';
-import type { ServiceCommand } from './service-command.js';
-import { outputSettings, type StoreCommand, storeSettings, trackerSettings } from './store-commands.js';
+import { Output } from './output/output.js';
+import { processSettings } from './options/process-settings.js';
+import { watchRepeats } from './options/repeated-flags.js';
+import type { ServiceCommand } from './commands/service/service-command.js';
+import { outputSettings, type StoreCommand, storeSettings, trackerSettings } from './commands/store/commands.js';
 import { UsageError } from './usage-error.js';
 
 /** What the program is made of. */
@@ -224,7 +224,7 @@ function addService(program: Command, service: ServiceCommand, otherKeys: readon
   );
   made.action(async () => {
     const { config, ...flags } = made.opts<{ config?: string }>();
-    const { failStart, serve } = await import('./serve.js');
+    const { failStart, serve } = await import('./commands/service/serve.js');
     try {
       await serve(service, { flags, file: config, otherKeys });
     } catch (error) {
@@ -261,7 +261,7 @@ function addConfig(
     );
   parent.action(async (name: string | undefined) => {
     const { config, output } = parent.opts<{ config?: string; output: 'table' | 'json' }>();
-    const { showConfig } = await import('./handlers/show-config.js');
+    const { showConfig } = await import('./commands/service/show-config.js');
     end(
       exitCodes[
         showConfig(name, services, { flags: {}, file: config, otherKeys, allowMissing: true }, new Output(output))

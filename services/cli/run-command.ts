@@ -1,11 +1,11 @@
 import { CommanderError } from 'commander';
 import { messageOf } from '../../shared/errors/lts-error.js';
 import { version } from '../../shared/package-root.js';
-import { clientCommands, nouns } from './commands.js';
+import { clientCommands, nouns } from './commands/client-commands.js';
 import { exitCodes } from './exit-codes.js';
 import { createProgram } from './program.js';
-import { serviceCommands } from './service-commands.js';
-import { storeCommands } from './store-commands.js';
+import { serviceCommands } from './commands/service/commands.js';
+import { storeCommands } from './commands/store/commands.js';
 import { UsageError } from './usage-error.js';
 
 /** Runs `lts` with these words. Calls `end` when the command has ended, but not for running services. */

@@ -3,7 +3,7 @@ import { parseAddress } from '../../shared/config/kinds.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { rejectedResult } from '../../shared/grpc/submit-refusal.js';
 import { FakeTracker } from '../../test/kit/fake-tracker-for-clients.js';
-import { createSchedules } from './crontab/store-entries.js';
+import { createSchedules } from './commands/crontab/store-entries.js';
 import { Target } from './target.js';
 
 async function start(): Promise<[FakeTracker, Target]> {

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { expect, it } from 'vitest';
-import { serviceCommands } from './service-commands.js';
+import { serviceCommands } from './commands/service/commands.js';
 import { trackerCommands, trackerFlags } from './tune-v8.js';
 
 it('names only commands that exist', () => {

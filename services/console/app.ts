@@ -11,7 +11,7 @@ import type { Logger } from '../../shared/log/logger.js';
 import { type Clock, systemClock, type Timer } from '../../shared/time/clock.js';
 import { every } from '../../shared/time/every.js';
 import type { ConsoleConfig } from './config.js';
-import { Looks } from './live/looks.js';
+import { Looks } from './live/polls.js';
 import { createRoutes } from './routes.js';
 import { Gateway } from './rpc/gateway.js';
 

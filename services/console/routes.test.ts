@@ -9,7 +9,7 @@ import { silentLogger } from '../../shared/log/logger.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { eventually } from '../../test/kit/eventually.js';
 import { consoleSettings } from './config.js';
-import { Looks } from './live/looks.js';
+import { Looks } from './live/polls.js';
 import { createRoutes } from './routes.js';
 import { Gateway } from './rpc/gateway.js';
 

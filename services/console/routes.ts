@@ -8,7 +8,7 @@ import type { ConsoleConfig } from './config.js';
 import { refuseForeign } from './guard.js';
 import { sendEvents } from './live/events.js';
 import { FirstAnswers } from './live/first-answers.js';
-import type { Looks } from './live/looks.js';
+import type { Looks } from './live/polls.js';
 import { Callers } from './login/callers.js';
 import { providerLogin } from './login/provider-login.js';
 import { providersOf } from './login/providers.js';

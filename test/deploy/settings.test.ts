@@ -1,8 +1,8 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { serviceCommands } from '../../services/cli/service-commands.js';
-import { settingsOf } from '../../services/cli/serve.js';
+import { serviceCommands } from '../../services/cli/commands/service/commands.js';
+import { settingsOf } from '../../services/cli/commands/service/serve.js';
 import { loadSettings } from '../../shared/config/load-settings.js';
 import type { Settings } from '../../shared/config/settings.js';
 import { packageRoot } from '../../shared/package-root.js';

@@ -1,10 +1,10 @@
 import { status } from '@grpc/grpc-js';
-import { clientSettings } from '../../services/cli/client-settings.js';
-import { clientCommands } from '../../services/cli/commands.js';
+import { clientSettings } from '../../services/cli/options/client-settings.js';
+import { clientCommands } from '../../services/cli/commands/client-commands.js';
 import { exitCodes } from '../../services/cli/exit-codes.js';
-import { processSettings } from '../../services/cli/process-settings.js';
-import { serviceCommands } from '../../services/cli/service-commands.js';
-import { storeCommands } from '../../services/cli/store-commands.js';
+import { processSettings } from '../../services/cli/options/process-settings.js';
+import { serviceCommands } from '../../services/cli/commands/service/commands.js';
+import { storeCommands } from '../../services/cli/commands/store/commands.js';
 import { describeSettings, type SettingDescription } from '../../shared/config/describe-settings.js';
 import type { AnySettings, SettingFields } from '../../shared/config/settings.js';
 import { reasons } from '../../shared/errors/reasons.js';

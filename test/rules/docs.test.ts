@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize, relative } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { clientCommands } from '../../services/cli/commands.js';
-import { storeCommands } from '../../services/cli/store-commands.js';
+import { clientCommands } from '../../services/cli/commands/client-commands.js';
+import { storeCommands } from '../../services/cli/commands/store/commands.js';
 import { mayFollow, states } from '../../services/job-tracker/store/instance-state.js';
 import { packageRoot } from '../../shared/package-root.js';
 import { allBlocks, pictures } from './blocks.js';

@@ -24,7 +24,7 @@ const packageOwners: Record<string, string[]> = {
   pino: ['shared/log/'],
   commander: ['services/cli/'],
   'string-width': ['services/cli/'],
-  yaml: ['shared/config/', 'services/cli/definitions/'],
+  yaml: ['shared/config/', 'services/cli/job-input/yaml/', 'services/cli/commands/definitions/'],
   hono: ['services/console/'],
   'openid-client': ['services/console/login/'],
   preact: ['services/console/web/'],

@@ -6,7 +6,7 @@ import { every } from '../../../shared/time/every.js';
 import type { Caller, Callers } from '../login/callers.js';
 import { type Answer, gzipHead, storedBlock } from './answer.js';
 import type { FirstAnswers } from './first-answers.js';
-import type { Looks } from './looks.js';
+import type { Looks } from './polls.js';
 import { readWatched } from './watched.js';
 
 /** Proxies end connections on which nothing is sent. */

@@ -1,7 +1,7 @@
 import type { Clock } from '../../../shared/time/clock.js';
 import type { Caller } from '../login/callers.js';
 import type { Answer } from './answer.js';
-import type { Looks } from './looks.js';
+import type { Looks } from './polls.js';
 import type { Watched } from './watched.js';
 
 /** Pages that are remembered. */

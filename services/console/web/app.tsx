@@ -1,12 +1,12 @@
 import { useSignalEffect } from '@preact/signals';
 import type { JSX } from 'preact';
 import { visible } from './format.js';
-import { Frame } from './parts/frame.js';
-import { Jump } from './parts/jump.js';
-import { KeyHelp } from './parts/keys.js';
-import { Notices } from './parts/notice.js';
-import { WithJobForms, WithSettings } from './parts/on-demand.js';
-import { Questions } from './parts/dialog.js';
+import { Frame } from './components/frame.js';
+import { Jump } from './components/jump.js';
+import { KeyHelp } from './components/keys.js';
+import { Notices } from './components/notice.js';
+import { WithJobForms, WithSettings } from './components/on-demand.js';
+import { Questions } from './components/dialog.js';
 import { Audit } from './pages/audit.js';
 import { Failures } from './pages/failures.js';
 import { Groups } from './pages/groups.js';

@@ -1,7 +1,7 @@
 import { options, render } from 'preact';
 import { App } from './app.js';
 import { visible } from './format.js';
-import { listenToKeys } from './parts/keys.js';
+import { listenToKeys } from './components/keys.js';
 import { followLinks } from './state/address.js';
 import { send } from './state/call.js';
 import { takeFirst } from './state/live.js';

@@ -1,10 +1,10 @@
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { shortened } from '../format.js';
-import { Loaded } from '../parts/loaded.js';
-import { type CsvColumn, csvTime, saveCsv } from '../parts/save-csv.js';
-import { Field, Span, timesOf } from '../parts/run-filters.js';
-import { Time } from '../parts/text.js';
+import { Loaded } from '../components/loaded.js';
+import { type CsvColumn, csvTime, saveCsv } from '../save-csv.js';
+import { Field, Span, timesOf } from '../components/run-filters.js';
+import { Time } from '../components/text.js';
 import { addressOf, place, runAddress, scheduleAddress, setQuery } from '../state/address.js';
 import { num, type Request, type Response } from '../state/calls.js';
 import { useWatch } from '../state/live.js';

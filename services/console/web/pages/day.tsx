@@ -1,9 +1,9 @@
 import type { JSX } from 'preact';
 import { formatCount, formatTime } from '../format.js';
-import { Bars } from '../parts/bars.js';
-import { Loaded } from '../parts/loaded.js';
-import { type Column, Table } from '../parts/table.js';
-import { Time } from '../parts/text.js';
+import { Bars } from '../components/bars.js';
+import { Loaded } from '../components/loaded.js';
+import { type Column, Table } from '../components/table.js';
+import { Time } from '../components/text.js';
 import { addressOf, place, scheduleAddress } from '../state/address.js';
 import { num, type Response } from '../state/calls.js';
 import { useWatch } from '../state/live.js';

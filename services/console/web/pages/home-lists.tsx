@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { Ago, Lasted, Time } from '../parts/text.js';
+import { Ago, Lasted, Time } from '../components/text.js';
 import { addressOf, runAddress, scheduleAddress } from '../state/address.js';
 import { num, type Response } from '../state/calls.js';
 import { useWatch } from '../state/live.js';

@@ -1,8 +1,8 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { textOf } from '../parts/dialog.js';
-import { PasswordField } from '../parts/password-field.js';
-import { Command } from '../parts/text.js';
+import { textOf } from '../components/dialog.js';
+import { PasswordField } from '../components/password-field.js';
+import { Command } from '../components/text.js';
 import { addressOf, place } from '../state/address.js';
 import { call, send } from '../state/call.js';
 import { type Session, session, whyNot } from '../state/session.js';

@@ -1,9 +1,9 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { changesOf, type Draft, draftOf, emptyDraft, jobOf } from '../draft.js';
-import { JobForm } from '../parts/job-form.js';
-import { Loaded } from '../parts/loaded.js';
-import { notify } from '../parts/notice.js';
+import { JobForm } from '../components/job-form.js';
+import { Loaded } from '../components/loaded.js';
+import { notify } from '../components/notice.js';
 import { go, place, runAddress, scheduleAddress } from '../state/address.js';
 import { call } from '../state/call.js';
 import type { Job, Schedule } from '../state/calls.js';

@@ -1,11 +1,11 @@
 import type { JSX } from 'preact';
 import { formatDuration, formatShare, shortened } from '../format.js';
-import { Action, ask } from '../parts/dialog.js';
-import { Icon } from '../parts/icon.js';
-import { Loaded } from '../parts/loaded.js';
-import { Missing } from '../parts/missing.js';
-import { type Column, Table } from '../parts/table.js';
-import { Command, Time } from '../parts/text.js';
+import { Action, ask } from '../components/dialog.js';
+import { Icon } from '../components/icon.js';
+import { Loaded } from '../components/loaded.js';
+import { Missing } from '../components/missing.js';
+import { type Column, Table } from '../components/table.js';
+import { Command, Time } from '../components/text.js';
 import { addressOf, place, setQuery } from '../state/address.js';
 import { call } from '../state/call.js';
 import { type Node, num } from '../state/calls.js';

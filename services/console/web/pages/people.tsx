@@ -1,8 +1,8 @@
 import type { JSX } from 'preact';
-import { Action, ask } from '../parts/dialog.js';
-import { Loaded } from '../parts/loaded.js';
-import { type Column, Table } from '../parts/table.js';
-import { Time } from '../parts/text.js';
+import { Action, ask } from '../components/dialog.js';
+import { Loaded } from '../components/loaded.js';
+import { type Column, Table } from '../components/table.js';
+import { Time } from '../components/text.js';
 import { toChoice } from '../rights.js';
 import { call } from '../state/call.js';
 import { num } from '../state/calls.js';

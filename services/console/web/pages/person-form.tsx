@@ -1,8 +1,8 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { ask } from '../parts/dialog.js';
-import { TextField } from '../parts/field.js';
-import { PasswordField } from '../parts/password-field.js';
+import { ask } from '../components/dialog.js';
+import { TextField } from '../components/field.js';
+import { PasswordField } from '../components/password-field.js';
 import { type ChosenRights, toChoice, toRoles } from '../rights.js';
 import { call } from '../state/call.js';
 import type { Response } from '../state/calls.js';

@@ -1,6 +1,6 @@
 import { formatCount, formatDuration } from '../format.js';
 import { waitOf, stuckMs } from './groups.js';
-import { isHeld } from '../parts/run-table.js';
+import { isHeld } from '../components/run-table.js';
 import { isOverdue } from './schedules.js';
 import { isSick } from './nodes.js';
 import { addressOf } from '../state/address.js';

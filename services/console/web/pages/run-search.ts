@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { filterOf } from '../parts/run-filters.js';
+import { filterOf } from '../components/run-filters.js';
 import { place } from '../state/address.js';
 import { call } from '../state/call.js';
 import { num, type Run } from '../state/calls.js';

@@ -1,6 +1,6 @@
-import { filterOf } from '../parts/run-filters.js';
-import { type CsvColumn, csvTime, saveCsv } from '../parts/save-csv.js';
-import { stateOf } from '../parts/state.js';
+import { filterOf } from '../components/run-filters.js';
+import { type CsvColumn, csvTime, saveCsv } from '../save-csv.js';
+import { stateOf } from '../components/state.js';
 import { place } from '../state/address.js';
 import { num, type Run } from '../state/calls.js';
 import { requireSearched } from '../state/find-all.js';

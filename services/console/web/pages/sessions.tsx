@@ -1,10 +1,10 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { Action, ask } from '../parts/dialog.js';
-import { Loaded } from '../parts/loaded.js';
-import { notify } from '../parts/notice.js';
-import { type Column, Table } from '../parts/table.js';
-import { Ago, Time } from '../parts/text.js';
+import { Action, ask } from '../components/dialog.js';
+import { Loaded } from '../components/loaded.js';
+import { notify } from '../components/notice.js';
+import { type Column, Table } from '../components/table.js';
+import { Ago, Time } from '../components/text.js';
 import { call } from '../state/call.js';
 import { num, type Response } from '../state/calls.js';
 import { useWatch } from '../state/live.js';

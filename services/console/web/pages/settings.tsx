@@ -1,10 +1,10 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { ask } from '../parts/dialog.js';
-import { notify } from '../parts/notice.js';
-import { PasswordField } from '../parts/password-field.js';
-import { PreferenceFields } from '../parts/preference-fields.js';
-import { Command } from '../parts/text.js';
+import { ask } from '../components/dialog.js';
+import { notify } from '../components/notice.js';
+import { PasswordField } from '../components/password-field.js';
+import { PreferenceFields } from '../components/preference-fields.js';
+import { Command } from '../components/text.js';
 import { call } from '../state/call.js';
 import { session } from '../state/session.js';
 import { t } from '../texts/texts.js';

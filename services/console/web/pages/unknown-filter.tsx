@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { choiceNames, spans, timeOf } from '../parts/run-filters.js';
+import { choiceNames, spans, timeOf } from '../components/run-filters.js';
 import { addressOf, type Place, place } from '../state/address.js';
 import { t } from '../texts/texts.js';
 import { scheduleChoices } from './schedules.js';

@@ -1,8 +1,8 @@
 import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
-import { ask } from '../parts/dialog.js';
-import type { Notice } from '../parts/notice.js';
-import { runAgain } from '../parts/run-actions.js';
-import { isLive } from '../parts/run-table.js';
+import { ask } from '../components/dialog.js';
+import type { Notice } from '../components/notice.js';
+import { runAgain } from '../components/run-actions.js';
+import { isLive } from '../components/run-table.js';
 import { call } from '../state/call.js';
 import type { Request, Run } from '../state/calls.js';
 import { t } from '../texts/texts.js';

@@ -5,7 +5,7 @@ import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow
 import { readSteps } from '../../../../shared/workflow/changed-steps.js';
 import { orderSteps } from '../../../../shared/workflow/order-steps.js';
 import { type BegunStep, planSteps } from '../../../../shared/workflow/plan-steps.js';
-import { badStates, stateOf, type StateName } from '../parts/state.js';
+import { badStates, stateOf, type StateName } from '../components/state.js';
 import { num, type Run } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 

@@ -1,8 +1,8 @@
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
-import { Dialog } from '../parts/dialog.js';
-import { Fact } from '../parts/fact.js';
-import { JobDetails } from '../parts/job-details.js';
+import { Dialog } from '../components/dialog.js';
+import { Fact } from '../components/fact.js';
+import { JobDetails } from '../components/job-details.js';
 import type { Job } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 import { type SeenStep, waitsFor } from './seen-steps.js';

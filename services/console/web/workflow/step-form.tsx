@@ -1,8 +1,8 @@
 import type { JSX } from 'preact';
 import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
-import { TextField } from '../parts/field.js';
-import { Icon } from '../parts/icon.js';
-import { PayloadField } from '../parts/payload.js';
+import { TextField } from '../components/field.js';
+import { Icon } from '../components/icon.js';
+import { PayloadField } from '../components/payload.js';
 import { fromBase64, textOfBytes, toBase64 } from '../payload.js';
 import { t } from '../texts/texts.js';
 import { edgeWords } from './seen-steps.js';

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
 import type { Draft } from '../draft.js';
-import { Icon } from '../parts/icon.js';
+import { Icon } from '../components/icon.js';
 import { t } from '../texts/texts.js';
 import { circleOf, problemOf, withNewStep, withoutStep } from './step-drafts.js';
 import { StepForm } from './step-form.js';

@@ -1,0 +1,90 @@
+import { duration, int, list, name, path, text } from '../../../../shared/config/kinds.js';
+import { roles } from '../../../../shared/access/roles.js';
+import { groupsOption } from '../../options/group-filter.js';
+
+const roleForm = new RegExp(`^(${roles.join('|')})(:([\\w.:-]{1,64}|[\\w.:-]{0,63}\\*))?$`);
+
+export const initAccessOptions = {
+  dir: { schema: path('folder'), default: 'access', description: 'Folder with all access folders.' },
+  host: {
+    schema: list(text({ max: 253, word: 'host' })),
+    description:
+      'Names and addresses of the servers, for clients in other languages that check them. Those of this host are included.',
+  },
+  expires: {
+    schema: duration({ min: 60_000 }),
+    default: '1825d',
+    description: 'Time for which the certificates and tokens of the nodes are valid.',
+  },
+} as const;
+
+export const createTokenOptions = {
+  authority: {
+    schema: path('folder'),
+    default: 'access/authority',
+    description: 'Folder with the signing keys, which `lts access init` has made.',
+  },
+  name: { schema: name(128, '._:-'), required: true, description: 'Who calls with the token, such as billing.' },
+  role: {
+    schema: list(
+      text({
+        pattern: roleForm,
+        form: `${roles.join(', ')}; or with a group, such as submit:billing or read:etl-*`,
+        word: 'role',
+      }),
+    ),
+    required: true,
+    description:
+      'What the token allows, in all groups, or as role:group in one, or as role:prefix* in those that begin so. Can be repeated.',
+  },
+  expires: { schema: duration({ min: 60_000 }), default: '365d', description: 'Time for which the token is valid.' },
+  out: {
+    schema: path('folder'),
+    description:
+      'Access folder to make for the caller, with the token and a certificate. In an existing one, both are replaced. Default: the token is printed.',
+  },
+} as const;
+
+const authority = createTokenOptions.authority;
+
+export const listTokensOptions = { authority } as const;
+
+export const revokeTokenOptions = {
+  authority: {
+    ...authority,
+    description:
+      'Folder with the signing keys. If it is here, a name or id that neither they nor a provider can have made is refused.',
+  },
+  name: {
+    schema: text({ max: 256, word: 'name' }),
+    description:
+      'Revokes all tokens and sessions of this name that were made until now. Those of a provider have names such as okta/anna@example.com.',
+  },
+  id: { schema: text({ max: 256, word: 'id' }), description: 'Revokes one token, by its id in `lts token list`.' },
+} as const;
+
+const time = { schema: text({ word: 'time' }) };
+
+export const exportAuditOptions = {
+  caller: {
+    schema: text({ max: 256, word: 'name' }),
+    description: 'Only what this caller did: the name in its token.',
+  },
+  call: { schema: text({ max: 64, word: 'rpc' }), description: 'Only calls of this RPC, such as DeleteSchedule.' },
+  group: groupsOption,
+  id: { schema: text({ max: 128, word: 'id' }), description: 'Only changes of this task, instance or node.' },
+  from: {
+    ...time,
+    description: 'Only changes at this time or later: 2026-12-31T23:00:00Z, -12h, now, or milliseconds since 1970.',
+  },
+  before: { ...time, description: 'Only changes before this time.' },
+} as const;
+
+export const listAuditOptions = {
+  ...exportAuditOptions,
+  limit: {
+    schema: int({ min: 1, max: 100_000 }),
+    default: 50,
+    description: 'Maximum number of changes, newest first.',
+  },
+} as const;

@@ -1,0 +1,73 @@
+import { rpcs } from '../../../../shared/access/rpc-table.js';
+import type { ValuesOf } from '../../../../shared/config/settings.js';
+import type { AuditEntry__Output } from '../../../../shared/grpc/generated/lts/v1/AuditEntry.js';
+import type { ListAuditRequest } from '../../../../shared/grpc/generated/lts/v1/ListAuditRequest.js';
+import type { ListAuditResponse__Output } from '../../../../shared/grpc/generated/lts/v1/ListAuditResponse.js';
+import { systemClock } from '../../../../shared/time/clock.js';
+import type { exportAuditOptions, listAuditOptions } from '../access/options.js';
+import type { Column } from '../../output/columns.js';
+import type { ClientHandler } from '../../command.js';
+import { counted } from '../../output/counted.js';
+import { groupFilter } from '../../options/group-filter.js';
+import { formatTime } from '../../output/output.js';
+import { parsePeriod } from '../../options/parse-time.js';
+import { printPages } from '../../output/print-pages.js';
+import type { Target } from '../../target.js';
+import { toJson } from '../../output/to-json.js';
+
+const columns: readonly Column<AuditEntry__Output>[] = [
+  ['time', ({ at }) => formatTime(at)],
+  ['caller', ({ caller, address }) => caller || address],
+  ['call', ({ method }) => method],
+  ['group', ({ node_group: group }) => group],
+  [
+    'target',
+    ({ target, jobs, method }) => target || (jobs === 0 ? '' : counted(jobs, method === 'SubmitJobs' ? 'job' : 'call')),
+  ],
+  ['result', ({ reason }) => reason || 'OK'],
+  ['change', ({ new_value: value }) => value, 'rare'],
+  ['before', ({ old_value: value }) => value, 'rare'],
+];
+
+/** Finds a method in any case. An unknown name is passed on, because the server may be newer. */
+function methodNamed(name = ''): string {
+  return rpcs.find(({ method }) => method.toLowerCase() === name.toLowerCase())?.method ?? name;
+}
+
+function filterOf({ caller, call, group, id, from, before }: ValuesOf<typeof exportAuditOptions>): ListAuditRequest {
+  const now = systemClock.now();
+  return {
+    caller: caller ?? '',
+    method: methodNamed(call),
+    ...groupFilter(group),
+    target: id ?? '',
+    ...parsePeriod(from, before, now),
+  };
+}
+
+function readPage(target: Target, request: ListAuditRequest): Promise<ListAuditResponse__Output> {
+  return target.call('AdminService/ListAudit', request);
+}
+
+/** lts audit list: who changed what, newest first. */
+export const listAudit: ClientHandler<ValuesOf<typeof listAuditOptions>> = async ({ options, target, output }) => {
+  const filter = filterOf(options);
+  await printPages(output, { columns, limit: options.limit }, async (place) => {
+    const { entries: items, next_page_token } = await readPage(target, { ...filter, ...place });
+    return { items, next_page_token };
+  });
+  return 'ok';
+};
+
+/** lts audit export: all matching entries, one JSON object a line. */
+export const exportAudit: ClientHandler<ValuesOf<typeof exportAuditOptions>> = async ({ options, target }) => {
+  const filter = filterOf(options);
+  for (let token: string | undefined = ''; token !== undefined;) {
+    const page: ListAuditResponse__Output = await readPage(target, { ...filter, page_size: 1_000, page_token: token });
+    const text = page.entries.map((entry) => `${toJson(entry)}\n`).join('');
+    if (text !== '' && !process.stdout.write(text))
+      await new Promise((resolve) => process.stdout.once('drain', resolve));
+    token = page.next_page_token || undefined;
+  }
+  return 'ok';
+};

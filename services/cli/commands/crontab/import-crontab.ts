@@ -1,0 +1,197 @@
+import { execFileSync } from 'node:child_process';
+import type { ValuesOf } from '../../../../shared/config/settings.js';
+import { LtsError, messageOf } from '../../../../shared/errors/lts-error.js';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
+import { formatInstant } from '../../../../shared/schedule/instant.js';
+import { planOf, spreadOf, timetableOf } from '../../../../shared/schedule/schedule-plan.js';
+import { systemClock } from '../../../../shared/time/clock.js';
+import type { ClientHandler } from '../../command.js';
+import { warningsOf } from './entry-warnings.js';
+import type { importCrontabOptions } from './options.js';
+import { type Match, matchEntries } from './imported-schedules.js';
+import { type CrontabPlace, jobFromEntry, taskIdPrefix } from './job-from-entry.js';
+import { type CronEntry, type Crontab, crontabText, readCrontab } from './read-crontab.js';
+import { changeSchedule, createSchedules, withCrontabFields } from './store-entries.js';
+import { allSchedules } from '../schedule/all-schedules.js';
+import type { Output } from '../../output/output.js';
+import { readInput } from '../../options/read-input.js';
+import { scheduleChanges } from '../schedule/schedule-changes.js';
+import type { Target } from '../../target.js';
+import { UsageError } from '../../usage-error.js';
+
+type ImportOptions = ValuesOf<typeof importCrontabOptions>;
+
+/** What became of a line. */
+interface ImportedLine {
+  line: number;
+  outcome: 'TAKEN' | 'WOULD_TAKE' | 'NOT_TAKEN' | 'NO_EFFECT';
+  task_id: string;
+  /** Next fire in ISO 8601. Empty if there is none. */
+  next: string;
+  text: string;
+  /** The change to the schedule of the line. Empty if the line is not taken. */
+  change: 'CREATED' | 'CHANGED' | 'UNCHANGED' | '';
+  warnings: string[];
+}
+
+/** The line of an entry, with what is sent for it. */
+interface PlannedLine extends ImportedLine {
+  job?: Job;
+  known?: Schedule__Output | undefined;
+}
+
+/** Jobs that one call may carry. */
+const maxJobsInCall = 100;
+
+/** lts import crontab: makes a schedule of each entry, and says what became of each line. */
+export const importCrontab: ClientHandler<ImportOptions> = async ({ args: [file], options, target, output }) => {
+  const isSystem = options.system || /^\/etc\/(crontab$|cron\.d\/)/.test(file ?? '');
+  const crontab = readCrontab(textOf(file, options.user), isSystem);
+  refuseMissingSystem(crontab, isSystem);
+  const { group, user = '', node, dryRun } = options;
+  const place = { group, user, node, isSystem, zone: options.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone };
+  const { matches, left } = matchEntries(crontab.entries, place, await schedulesOf(options, target, output));
+  const planned: PlannedLine[] = [];
+  for (const [entry, match] of matches) planned.push(await plan(entry, match, place, target));
+  if (!dryRun) await store(planned, target);
+  const lines = [...planned.map(({ job: _job, known: _known, ...line }) => line), ...otherLines(crontab)];
+  lines.sort((a, b) => a.line - b.line);
+  output.data(lines, () => ({
+    head: ['line', 'outcome', 'task id', 'next time', 'entry or reason', 'change'],
+    rows: lines.map((each) => [String(each.line), each.outcome, each.task_id, each.next, each.text, each.change]),
+  }));
+  if (lines.length === 0) output.message('the crontab has no entries');
+  for (const { line, warnings } of lines) for (const warning of warnings) output.message(`line ${line}: ${warning}`);
+  for (const taskId of left)
+    output.message(
+      `${taskId} is not in this crontab and stays; if it has left it: lts schedule delete --task-id ${taskId} --group ${group}`,
+    );
+  const taken = lines.filter(({ outcome }) => outcome === 'TAKEN').length;
+  if (taken > 0)
+    output.message(
+      `${taken} ${taken === 1 ? 'entry is a schedule' : 'entries are schedules'} now; remove ${taken === 1 ? 'it' : 'them'} from the crontab, or they run twice. Agents of group ${group} need --allow-programs ${shellsOf(planned)}`,
+    );
+  return lines.some(({ outcome }) => outcome === 'NOT_TAKEN') ? 'failed' : 'ok';
+};
+
+function textOf(file: string | undefined, user: string | undefined): string {
+  const bytes = file === undefined ? ownCrontab(user) : readInput(file, 1, 'that is no crontab');
+  try {
+    return crontabText(bytes);
+  } catch (error) {
+    throw new UsageError(`cannot read ${file ?? 'the crontab'}: ${messageOf(error)}`);
+  }
+}
+
+function ownCrontab(user: string | undefined): Buffer {
+  try {
+    return execFileSync('crontab', ['-l', ...(user === undefined ? [] : ['-u', user])]);
+  } catch (error) {
+    throw new UsageError(`crontab -l failed, so give the file of the crontab: ${messageOf(error)}`);
+  }
+}
+
+/** Without --system, the user would be taken for the command. */
+function refuseMissingSystem({ entries }: Crontab, isSystem: boolean): void {
+  const entry = entries.find(({ command }) => /^root\s/.test(command));
+  if (!isSystem && entry !== undefined)
+    throw new UsageError(`line ${entry.line} has root before its command, as system crontabs have; add --system`);
+}
+
+/** The schedules that earlier imports may have made. A dry run also works without a server. */
+async function schedulesOf(
+  { group, dryRun }: ImportOptions,
+  target: Target,
+  output: Output,
+): Promise<Schedule__Output[]> {
+  const schedules: Schedule__Output[] = [];
+  try {
+    for await (const schedule of allSchedules(target, { node_group: group, text: taskIdPrefix, with_jobs: true }))
+      schedules.push(schedule);
+  } catch (error) {
+    if (!dryRun || !(error instanceof LtsError)) throw error;
+    output.message(`this shows a first import, since the schedules cannot be read: ${error.message}`);
+  }
+  return schedules;
+}
+
+async function plan(
+  entry: CronEntry,
+  { taskId, known, twin }: Match,
+  place: CrontabPlace,
+  target: Target,
+): Promise<PlannedLine> {
+  const warnings = warningsOf(entry);
+  let own: Job;
+  try {
+    own = { ...jobFromEntry(entry, place), task_id: taskId };
+  } catch (error) {
+    if (!(error instanceof LtsError)) throw error;
+    return { ...notTaken(entry.line, error.message), warnings };
+  }
+  if (twin !== undefined) warnings.push(`${twin} has the same command, so it may run twice on one node`);
+  const job = known === undefined ? own : withCrontabFields(known, own);
+  const isSame = known !== undefined && (await scheduleChanges(known, job, target)) === '';
+  const change = known === undefined ? 'CREATED' : isSame ? 'UNCHANGED' : 'CHANGED';
+  const next = known?.state === 'SCHEDULE_STATE_SUSPENDED' ? '' : nextOf(job);
+  return {
+    line: entry.line,
+    outcome: 'WOULD_TAKE',
+    task_id: taskId,
+    next,
+    text: entry.command,
+    change,
+    warnings,
+    job,
+    known,
+  };
+}
+
+function notTaken(line: number, text: string): ImportedLine {
+  return { line, outcome: 'NOT_TAKEN', task_id: '', next: '', text, change: '', warnings: [] };
+}
+
+function otherLines({ unread, idle }: Crontab): ImportedLine[] {
+  const shown = ({ line, text, reason }: Crontab['unread'][number]): ImportedLine =>
+    notTaken(line, `${text.slice(0, 60)}: ${reason}`);
+  return [...unread.map(shown), ...idle.map((each): ImportedLine => ({ ...shown(each), outcome: 'NO_EFFECT' }))];
+}
+
+function nextOf(job: Job): string {
+  const now = systemClock.now();
+  const plan = planOf(job, now);
+  const next = plan && timetableOf(plan, spreadOf(job.node_group ?? '', job.task_id ?? '')).next(now);
+  return next === undefined ? '' : (formatInstant(next) ?? '');
+}
+
+/** Makes and changes the schedules, and notes the outcome in each line. */
+async function store(lines: readonly PlannedLine[], target: Target): Promise<void> {
+  const note = (line: PlannedLine, refusal?: LtsError): void => {
+    if (refusal === undefined) line.outcome = 'TAKEN';
+    else Object.assign(line, { outcome: 'NOT_TAKEN', change: '', text: `${refusal.reason}: ${refusal.message}` });
+  };
+  const created = lines.filter(({ change }) => change === 'CREATED');
+  for (let at = 0; at < created.length; at += maxJobsInCall) {
+    const batch = created.slice(at, at + maxJobsInCall);
+    const refusals = await createSchedules(
+      batch.map(({ job = {} }) => job),
+      target,
+    );
+    batch.forEach((line, index) => note(line, refusals[index]));
+  }
+  for (const line of lines) {
+    if (line.known === undefined || line.job === undefined) continue;
+    try {
+      if (line.change === 'CHANGED') await changeSchedule(line.known, line.job, target);
+      note(line);
+    } catch (error) {
+      if (!(error instanceof LtsError)) throw error;
+      note(line, error);
+    }
+  }
+}
+
+function shellsOf(lines: readonly PlannedLine[]): string {
+  return [...new Set(lines.flatMap(({ job }) => job?.script?.program ?? []))].join(',');
+}

@@ -1,0 +1,68 @@
+import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
+import { type CrontabPlace, taskIdPrefix, taskIdsOf } from './job-from-entry.js';
+import type { CronEntry } from './read-crontab.js';
+
+/** The task of an entry, with its schedule if an earlier import has made one. */
+export interface Match {
+  taskId: string;
+  known?: Schedule__Output;
+  /** Task that runs the same command on nodes that may be the same. */
+  twin?: string;
+}
+
+const idOf = ({ job }: Schedule__Output): string => job?.task_id ?? '';
+/** The same command at several times has the ids …, …-2, …-3. */
+const firstIdOf = (taskId: string): string => taskId.replace(/(-[0-9a-f]{6})-\d{1,5}$/, '$1');
+const nodesOf = ({ job }: Schedule__Output): string[] =>
+  job?.placement?.only_nodes === true ? job.placement.nodes : [];
+
+/**
+ * Finds the schedule of each entry among those of the group. `left` has the imported ones of the same node and user that no
+ * entry has any more.
+ */
+export function matchEntries(
+  entries: readonly CronEntry[],
+  place: CrontabPlace & { isSystem: boolean },
+  schedules: readonly Schedule__Output[],
+): { matches: Map<CronEntry, Match>; left: string[] } {
+  const imported = schedules.filter((schedule) => idOf(schedule).startsWith(taskIdPrefix));
+  const isHere = (schedule: Schedule__Output): boolean =>
+    place.node === undefined ? nodesOf(schedule).length === 0 : nodesOf(schedule).includes(place.node);
+  const families = new Map<string, Schedule__Output[]>();
+  for (const schedule of imported) {
+    const first = firstIdOf(idOf(schedule));
+    families.set(first, [...(families.get(first) ?? []), schedule]);
+  }
+  const relatives = (entry: CronEntry): Schedule__Output[] =>
+    taskIdsOf(entry, place).flatMap((id) => families.get(id) ?? []);
+  const free = new Set(imported.filter(isHere));
+  const matches = new Map<CronEntry, Match>();
+  // Those with the same time first, so that an entry keeps its schedule when another with its command goes.
+  for (const needsSameTime of [true, false])
+    for (const entry of entries.filter((each) => !matches.has(each))) {
+      const known = relatives(entry).find(
+        (each) => free.has(each) && (!needsSameTime || each.job?.cron_expression === entry.schedule),
+      );
+      if (known === undefined) continue;
+      free.delete(known);
+      matches.set(entry, { taskId: idOf(known), known });
+    }
+  const taken = new Set(imported.map(idOf));
+  const counts = new Map<string, number>();
+  for (const entry of entries.filter((each) => !matches.has(each))) {
+    const [first = ''] = taskIdsOf(entry, place);
+    let count = counts.get(first) ?? 1;
+    const numbered = (): string => (count === 1 ? first : `${first}-${count}`);
+    while (taken.has(numbered())) count++;
+    counts.set(first, count);
+    taken.add(numbered());
+    const twin = relatives(entry).find(
+      (each) => !isHere(each) && (place.node === undefined || nodesOf(each).length === 0),
+    );
+    matches.set(entry, { taskId: numbered(), ...(twin && { twin: idOf(twin) }) });
+  }
+  const left = [...free].filter(({ job }) =>
+    place.isSystem ? job?.script?.user !== '' : job?.script?.user === place.user,
+  );
+  return { matches, left: left.map(idOf) };
+}

@@ -1,0 +1,98 @@
+import { createHash } from 'node:crypto';
+import { basename } from 'node:path';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import { newId } from '../../../../shared/ids.js';
+import { checkJob } from '../../../../shared/job/check-job.js';
+import type { CronEntry } from './read-crontab.js';
+
+/** What a crontab does not say. */
+export interface CrontabPlace {
+  group: string;
+  zone: string;
+  /** User of a crontab without a column for it. Empty: the user of the worker. */
+  user: string;
+  /** Node that runs the jobs. Undefined: any of the group. */
+  node: string | undefined;
+}
+
+/** The variables that cron sets if the crontab does not. */
+export const cronDefaults = { PATH: '/usr/bin:/bin:/usr/sbin:/sbin', SHELL: '/bin/sh' } as const;
+/** Cron sets these from the user, whatever the crontab says. */
+const ofUser = new Set(['LOGNAME', 'USER']);
+export const taskIdPrefix = 'cron:';
+
+/** The fields that a crontab decides. People may set all others on the schedule. */
+export const crontabFields: readonly string[] = [
+  'payload',
+  'cron_expression',
+  'cron_dialect',
+  'time_zone',
+  'script.program',
+  'script.arguments',
+  'script.environment',
+  'script.folder',
+  'script.user',
+];
+
+/** The schedule that runs an entry in its shell, with its environment. Throws INVALID_ARGUMENT and CRON_INVALID. */
+export function jobFromEntry(entry: CronEntry, place: CrontabPlace): Job {
+  const { schedule, user, command, input } = entry;
+  const variables: Record<string, string> = { ...cronDefaults, ...entry.variables };
+  const { SHELL: shell = cronDefaults.SHELL, HOME: home = '', CRON_TZ: zone = place.zone } = variables;
+  const environment = Object.fromEntries(Object.entries(variables).filter(([name]) => !ofUser.has(name)));
+  return checkJob({
+    task_id: taskIdsOf(entry, place)[0],
+    node_group: place.group,
+    instance_id: newId(),
+    ...(input === '' ? {} : { payload: input }),
+    script: {
+      program: shell,
+      arguments: ['-c', `${hasBackground(command, shell) ? 'trap wait EXIT; ' : ''}${inForeground(command)}`],
+      environment,
+      folder: home,
+      user: user || place.user,
+    },
+    cron_expression: schedule,
+    cron_dialect: 'UNIX',
+    time_zone: zone,
+    ...(place.node === undefined ? {} : { placement: { nodes: [place.node], only_nodes: true } }),
+  });
+}
+
+/** The command without a final &. Cron lets it go on in the background; an agent would end it, and report a success. */
+export function inForeground(command: string): string {
+  const trimmed = command.trimEnd();
+  return /[^\\&<>|]&$/.test(trimmed.slice(-2)) ? trimmed.slice(0, -1).trimEnd() : command;
+}
+
+/** Whether a POSIX shell starts a part of the command in the background, apart from a final &. dash does so at &>, too. */
+export function hasBackground(command: string, shell: string): boolean {
+  const name = basename(shell);
+  if (!/^(?:|a|ba|da|k|z)sh$/.test(name)) return false;
+  const unquoted = inForeground(command).replaceAll(/\\.|'[^']*'|"(?:\\.|[^"\\])*"|\s#.*/gs, '_');
+  const operators = name === 'bash' || name === 'zsh' ? /&&|[<>|]&|&>/g : /&&|[<>|]&/g;
+  return unquoted.replaceAll(operators, '').includes('&');
+}
+
+/**
+ * The task ids that an entry can have, such as cron:backup.sh-1f9a03 for /opt/backup.sh --full; a new schedule takes the
+ * first. They follow from user and command, so a changed crontab can be imported again. Up to release 0.14 the
+ * node had no part in them.
+ */
+export function taskIdsOf({ user, text }: CronEntry, place: CrontabPlace): string[] {
+  // Not quite how cron splits the text, but how the ids of existing schedules were made.
+  const [command = '', ...lines] = text.split(/(?<!\\)%/).map((part) => part.replaceAll('\\%', '%'));
+  const input = lines.map((line) => `${line}\n`).join('');
+  const first = command.split(/\s+/).find((word) => word !== '' && !word.includes('=')) ?? '';
+  const name =
+    basename(first)
+      .replaceAll(/[^A-Za-z0-9._-]/g, '')
+      .slice(0, 60) || 'command';
+  const idOf = (...more: string[]): string => {
+    const hash = createHash('sha256')
+      .update([user || place.user, command, input, ...more].join('\0'))
+      .digest('hex');
+    return `${taskIdPrefix}${name}-${hash.slice(0, 6)}`;
+  };
+  return place.node === undefined ? [idOf()] : [idOf(place.node), idOf()];
+}

@@ -1,0 +1,134 @@
+import { isUtf8 } from 'node:buffer';
+import { readText } from '../../../../shared/text/read-text.js';
+import { readSchedule } from './cron-schedule.js';
+
+/*
+ * Reads a crontab as crontab(5) of cronie describes it. A setting of a variable applies to the entries below it.
+ */
+
+/** An entry that can run. */
+export interface CronEntry {
+  /** Number of its line, from 1. */
+  line: number;
+  /** Cron expression in the dialect UNIX. */
+  schedule: string;
+  /** Only in system crontabs. */
+  user: string;
+  /** All that follows time and user, as it is written. */
+  text: string;
+  command: string;
+  /** Standard input: what follows the first % of the line. */
+  input: string;
+  /** Variables that the crontab has set above. */
+  variables: Readonly<Record<string, string>>;
+}
+
+/** A line that cannot be taken over. */
+export interface UnreadLine {
+  line: number;
+  text: string;
+  reason: string;
+}
+
+/** A crontab in the order of its lines. */
+export interface Crontab {
+  entries: CronEntry[];
+  unread: UnreadLine[];
+  /** Variables that have no effect outside of cron, with the lines that set them. */
+  idle: UnreadLine[];
+}
+
+/** Variables for cron itself. */
+const idleVariables: Readonly<Record<string, string>> = {
+  MAILTO: 'no mail is sent; lts job logs shows the output',
+  MAILFROM: 'no mail is sent',
+  RANDOM_DELAY: 'jobs start without a random delay',
+  MLS_LEVEL: 'jobs run in the security context of the agent',
+};
+
+/** More variables than a job can have. Further ones are not kept, since the entries below them are refused anyway. */
+const maxVariables = 100;
+const noBreakSpace = /[\u00a0\u2007\u202f]/;
+
+/** Whether a text has a space that looks like a blank, as copied from a web page, and is none for cron and shells. */
+export const hasNoBreakSpace = (text: string): boolean => noBreakSpace.test(text);
+
+/** The text of a crontab, whose comments may have any encoding. Throws UnknownEncoding. */
+export function crontabText(bytes: Buffer): string {
+  // UTF-16 has NUL bytes.
+  if (isUtf8(bytes) || bytes.includes(0)) return readText(bytes);
+  const withoutComments = bytes.toString('latin1').replaceAll(/^(?:\xef\xbb\xbf)?[ \t]*#.*/gm, '');
+  return readText(Buffer.from(withoutComments, 'latin1'));
+}
+
+/** @param isSystem whether a user stands before each command, as in /etc/crontab and /etc/cron.d */
+export function readCrontab(text: string, isSystem: boolean): Crontab {
+  const crontab: Crontab = { entries: [], unread: [], idle: [] };
+  let variables: Record<string, string> = {};
+  text.split(/\r\n?|\n/).forEach((raw, index) => {
+    const line = index + 1;
+    const content = raw.trim();
+    if (content === '' || content.startsWith('#')) return;
+    const variable = readVariable(content);
+    if (variable !== undefined) {
+      const [name, value] = variable;
+      if (Object.keys(variables).length < maxVariables) variables = { ...variables, [name]: value };
+      const why = Object.hasOwn(idleVariables, name) ? idleVariables[name] : undefined;
+      if (why !== undefined && value !== '') crontab.idle.push({ line, text: content, reason: why });
+      return;
+    }
+    const read = readEntry(content, isSystem);
+    if (typeof read !== 'string') return void crontab.entries.push({ line, ...read, variables });
+    const reason = hasNoBreakSpace(content)
+      ? 'it has a no-break space (U+00A0 or its like); type a space in its place'
+      : read;
+    crontab.unread.push({ line, text: content, reason });
+  });
+  return crontab;
+}
+
+const quoted = String.raw`"[^"]*"|'[^']*'`;
+const settingForm = new RegExp(String.raw`^(${quoted}|[^\s='"][^\s=]*)\s*=\s*(?:(${quoted})\s*|([^\s'"].*|))$`);
+
+/** NAME=value, in which either may be in quotes. Undefined: the line is something else. */
+function readVariable(content: string): [name: string, value: string] | undefined {
+  const [, name = '', inQuotes, plain = ''] = settingForm.exec(content) ?? [];
+  if (name === '') return undefined;
+  return [withoutQuotes(name), inQuotes === undefined ? plain.trimEnd() : withoutQuotes(inQuotes)];
+}
+
+const withoutQuotes = (text: string): string => (/^["']/.test(text) ? text.slice(1, -1) : text);
+
+type EntryContent = Pick<CronEntry, 'schedule' | 'user' | 'text' | 'command' | 'input'>;
+
+/** Returns the reason if the entry cannot be taken over. */
+function readEntry(content: string, isSystem: boolean): EntryContent | string {
+  // A minus in front only keeps cron from logging.
+  const entry = content.replace(/^-[ \t]*/, '');
+  const fields = entry.startsWith('@') ? 1 : 5;
+  const words = new RegExp(String.raw`^((?:\S+[ \t]+){${fields}})(.*)$`, 's').exec(entry);
+  if (words === null) return `it has no command after its ${fields === 1 ? 'time' : 'five time fields'}`;
+  const [, times = '', rest = ''] = words;
+  const schedule = readSchedule(times.trim().split(/[ \t]+/));
+  if (typeof schedule !== 'string') return schedule.reason;
+  const [, user = '', afterUser = ''] = isSystem ? (/^(\S+)[ \t]+(.*)$/.exec(rest) ?? []) : ['', '', rest];
+  if (isSystem && user === '') return 'it has no command after its user';
+  // The only option of cron here is -n: mail only after a failure.
+  const text = afterUser.replace(/^(?:-n[ \t]+)/, '');
+  const { command, input } = splitInput(text);
+  if (command.trim() === '') return 'it has no command';
+  return { schedule, user, text, command, input };
+}
+
+/**
+ * A % that no backslash escapes ends the command; each further one is a new line of its input, which ends in one. In the
+ * command, a backslash also escapes a backslash, and both stay: `a \\%b` is the command `a \\`.
+ */
+function splitInput(text: string): { command: string; input: string } {
+  const end = [...text.matchAll(/\\.|%/gs)].find(([found]) => found === '%')?.index ?? text.length;
+  const input = text.slice(end + 1).replaceAll(/\\?%/g, (found) => (found === '%' ? '\n' : '%'));
+  return {
+    command: text.slice(0, end).replaceAll('\\%', '%'),
+    input: input === '' || input.endsWith('\n') ? input : `${input}\n`,
+  };
+}

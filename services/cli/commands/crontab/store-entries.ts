@@ -1,0 +1,33 @@
+import { LtsError } from '../../../../shared/errors/lts-error.js';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
+import { errorOf } from '../../../../shared/grpc/submit-refusal.js';
+import type { Target } from '../../target.js';
+import { crontabFields } from './job-from-entry.js';
+
+/** The job of a schedule with the fields that the crontab decides taken from the job of its entry. */
+export function withCrontabFields({ job: stored }: Schedule__Output, job: Job): Job {
+  const { placement: _placement, ...own } = job;
+  return { ...(stored as Job), payload: Buffer.alloc(0), ...own, script: { ...stored?.script, ...job.script } };
+}
+
+/** Makes schedules. Returns the refusal of each job, if any. */
+export async function createSchedules(jobs: Job[], target: Target): Promise<(LtsError | undefined)[]> {
+  const replacing = jobs.map((job) => ({ ...job, replace_on_exist: true }));
+  return (await target.submit(replacing)).map((result) => errorOf(result));
+}
+
+/** Gives a schedule the job of `withCrontabFields`. It keeps its suspension. Rejects with an LtsError. */
+export async function changeSchedule(known: Schedule__Output, job: Job, target: Target): Promise<void> {
+  const { node_group = '', task_id = '', instance_id = '' } = job;
+  const request = { node_group, task_id, instance_id, job, fields: [...crontabFields], version: known.version };
+  try {
+    await target.call('ScheduleService/UpdateSchedule', request);
+  } catch (error) {
+    // The role submit can only replace a schedule, which would resume it.
+    if (!(error instanceof LtsError) || error.reason !== 'NOT_PERMITTED' || known.state !== 'SCHEDULE_STATE_ACTIVE')
+      throw error;
+    const [refusal] = await createSchedules([job], target);
+    if (refusal !== undefined) throw refusal;
+  }
+}

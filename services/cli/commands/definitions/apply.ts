@@ -1,0 +1,63 @@
+import type { ValuesOf } from '../../../../shared/config/settings.js';
+import { LtsError } from '../../../../shared/errors/lts-error.js';
+import type { ClientHandler } from '../../command.js';
+import { type applyOptions } from './commands.js';
+import { groupSteps } from './group-steps.js';
+import { jobStep, pruneSteps } from './job-steps.js';
+import { readDefinitions } from './read-definitions.js';
+import type { Step } from './step.js';
+import { UsageError } from '../../usage-error.js';
+
+/** Number of calls at the same time. */
+const atOnce = 20;
+
+/** lts apply: makes what is there equal to the files, and goes on after a failure. */
+export const apply: ClientHandler<ValuesOf<typeof applyOptions>> = async ({ args, options, target, output }) => {
+  const files = [...options.file, ...args.filter((file) => file !== undefined)];
+  if (files.length === 0) throw new UsageError('name the files, such as: lts apply nightly.yaml');
+  const definitions = readDefinitions(files);
+  const steps: Step[] = [
+    ...(await groupSteps(definitions, target)),
+    ...(await inTurns(definitions.jobs, (job) => jobStep(job, target))),
+  ];
+  const unwanted = options.prune ? await pruneSteps(definitions, target) : [];
+  const take = async ({ run, ...step }: Step): Promise<Step> => {
+    if (options.dryRun || run === undefined) return step;
+    try {
+      await run();
+      return step;
+    } catch (error) {
+      if (!(error instanceof LtsError)) throw error;
+      return { ...step, outcome: 'FAILED', changes: `${error.reason}: ${error.message}` };
+    }
+  };
+  const done = await inTurns(steps, take);
+  // A schedule that is in no file may be the predecessor of one that could not be made.
+  const hasFailed = done.some(({ outcome }) => outcome === 'FAILED');
+  if (!hasFailed) done.push(...(await inTurns(unwanted, take)));
+  const shown = output.isJson ? done : done.filter(({ outcome }) => outcome !== 'UNCHANGED');
+  const rows = shown.map(({ outcome, what, node_group: group, name, changes }) => [
+    outcome,
+    what,
+    group,
+    name,
+    changes,
+  ]);
+  output.data(shown, () => (rows.length === 0 ? '' : { head: ['outcome', 'what', 'group', 'name', 'changes'], rows }));
+  const count = done.length - shown.length;
+  if (count > 0) output.message(`${count} ${count === 1 ? 'entry is' : 'entries are'} as the files say`);
+  if (hasFailed && unwanted.length > 0)
+    output.message(
+      `--prune deletes nothing after a failure; these stay: ${unwanted.map(({ node_group: group, name }) => `${group}/${name}`).join(', ')}`,
+    );
+  if (options.dryRun && rows.length > 0) output.message('nothing was changed; run it again without --dry-run');
+  return done.some(({ outcome }) => outcome === 'FAILED') ? 'failed' : 'ok';
+};
+
+/** Maps a list, several entries at a time. */
+async function inTurns<T, R>(list: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
+  const results: R[] = [];
+  for (let from = 0; from < list.length; from += atOnce)
+    results.push(...(await Promise.all(list.slice(from, from + atOnce).map(work))));
+  return results;
+}

@@ -1,0 +1,69 @@
+import { LtsError } from '../../../../shared/errors/lts-error.js';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import type { SubmitResult } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.js';
+import { requireAccepted } from '../../../../shared/grpc/submit-refusal.js';
+import { newId } from '../../../../shared/ids.js';
+import { secretsOf } from '../../../../shared/job/built-in-jobs.js';
+import { changeableFields } from '../../../../shared/job/job-fields.js';
+import { givenFields } from '../../../../shared/job/given-fields.js';
+import { hiddenValue } from '../../../../shared/job/hidden-value.js';
+import { liveSchedule, scheduleChanges } from '../schedule/schedule-changes.js';
+import type { Target } from '../../target.js';
+import { allSchedules } from '../schedule/all-schedules.js';
+import type { Definitions } from './read-definitions.js';
+import type { Step } from './step.js';
+
+/** Compares a schedule with its definition in a file. */
+export async function jobStep(job: Job, target: Target): Promise<Step> {
+  const name = { node_group: job.node_group ?? '', task_id: job.task_id ?? '' };
+  const step = { what: 'schedule', node_group: name.node_group, name: name.task_id } as const;
+  const known = await liveSchedule(name, target);
+  const stored = secretsOf(known?.job ?? {});
+  const [lacking] = [...secretsOf(job)].find(([path, value]) => value === hiddenValue && !stored.has(path)) ?? [];
+  if (lacking !== undefined) {
+    const changes = `INVALID_ARGUMENT: ${lacking} is ${hiddenValue}, and there is no stored value to keep; give the real one`;
+    return { ...step, outcome: 'FAILED', changes };
+  }
+  if (known === undefined) return { ...step, outcome: 'CREATED', changes: '', run: () => create(job, target) };
+  const changes = await scheduleChanges(known, job, target);
+  if (changes === '') return { ...step, outcome: 'UNCHANGED', changes };
+  // Everything that the file does not say gets its default, but the schedule keeps its count and its suspension.
+  // Fields that neither has are not named, because an older tracker may not know them.
+  const set = givenFields(known.job ?? {});
+  const fields = changeableFields.filter((field) => field in job || field in set);
+  const request = { ...name, instance_id: newId(), job, fields, version: known.version };
+  return {
+    ...step,
+    outcome: 'CHANGED',
+    changes,
+    run: () => target.call('ScheduleService/UpdateSchedule', request),
+  };
+}
+
+/** Deletes schedules in the groups of the files that these do not have. */
+export async function pruneSteps({ groups, jobs }: Definitions, target: Target): Promise<Step[]> {
+  const names = new Set([...groups.map(({ name }) => name), ...jobs.map(({ node_group: group = '' }) => group)]);
+  const wanted = new Set(jobs.map(({ node_group: group, task_id: task }) => `${group}\n${task}`));
+  const steps: Step[] = [];
+  for (const group of names)
+    for await (const { job } of allSchedules(target, { node_group: group })) {
+      const task = job?.task_id ?? '';
+      if (wanted.has(`${group}\n${task}`)) continue;
+      steps.push({
+        outcome: 'DELETED',
+        what: 'schedule',
+        node_group: group,
+        name: task,
+        changes: '',
+        run: () => target.call('ScheduleService/DeleteSchedule', { node_group: group, task_id: task }),
+      });
+    }
+  return steps;
+}
+
+async function create(job: Job, target: Target): Promise<void> {
+  const [result] = (await target.submit([job])) as [SubmitResult];
+  const { outcome, existing_instance_id: existing } = requireAccepted(result);
+  if (outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED')
+    throw new LtsError('INVALID_ARGUMENT', `a single job of this task waits or runs (${existing}); cancel it first`);
+}

@@ -1,0 +1,69 @@
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import { groupForm } from '../../../../shared/job/job-names.js';
+import { isSchedule } from '../../../../shared/job/check-schedule.js';
+import { jobFromRecord } from '../../job-input/job-from-record.js';
+import { UsageError } from '../../usage-error.js';
+import { entriesOf, type Entry } from '../../job-input/yaml/read-entries.js';
+
+/** Limits that a group can have. */
+export const limitNames = ['max_running', 'starts_per_second', 'backlog'] as const;
+type Limits = Partial<Record<(typeof limitNames)[number], number>>;
+
+/** What files want to be there. */
+export interface Definitions {
+  groups: { name: string; limits: Limits }[];
+  jobs: Job[];
+}
+
+const mostProblems = 20;
+
+/** Reads YAML or JSON files. Throws UsageError, which names up to 20 problems with their lines. */
+export function readDefinitions(paths: readonly string[]): Definitions {
+  const found: Definitions = { groups: [], jobs: [] };
+  const places = new Map<string, string>();
+  const problems: string[] = [];
+  for (const path of paths)
+    for (const entry of entriesOf(path))
+      try {
+        const name = take(entry, found);
+        const before = places.get(name);
+        if (before !== undefined) throw new UsageError(`${entry.place} defines the same as ${before}`);
+        places.set(name, entry.place);
+      } catch (error) {
+        if (!(error instanceof UsageError)) throw error;
+        problems.push(error.message);
+      }
+  const more = problems.length - mostProblems;
+  if (problems.length > 0)
+    throw new UsageError([...problems.slice(0, mostProblems), ...(more > 0 ? [`and ${more} more`] : [])].join('\n'));
+  return found;
+}
+
+/** Adds an entry to what was found, and returns a name that no other one may have. Throws UsageError. */
+function take({ list, place, value, placeOf }: Entry, { groups, jobs }: Definitions): string {
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    throw new UsageError(`${place} is no entry with fields, such as node_group: etl`);
+  if (list === 'groups') {
+    const { node_group: name, ...limits } = value as Record<string, unknown>;
+    if (typeof name !== 'string' || !groupForm.test(name))
+      throw new UsageError(`${place} has no node_group of up to 64 letters, digits and ._:-`);
+    groups.push({ name, limits: checkedLimits(limits, place) });
+    return `group ${name}`;
+  }
+  const job = jobFromRecord({ place, read: () => value, placeOf }, { keepsHidden: true });
+  if (!isSchedule(job))
+    throw new UsageError(
+      `${place} has neither cron_expression nor repeat_interval, so it would run each time; send single jobs with lts job submit`,
+    );
+  jobs.push(job);
+  return `job ${job.node_group}/${job.task_id}`;
+}
+
+function checkedLimits(limits: Record<string, unknown>, place: string): Limits {
+  for (const [name, value] of Object.entries(limits)) {
+    if (!limitNames.some((each) => each === name))
+      throw new UsageError(`${place} has ${name}; a group has ${limitNames.join(', ')}`);
+    if (typeof value !== 'number' || !(value >= 0)) throw new UsageError(`${place}: ${name} is not a number from 0`);
+  }
+  return limits;
+}

@@ -1,0 +1,56 @@
+import type { ValuesOf } from '../../../../shared/config/settings.js';
+import { LtsError } from '../../../../shared/errors/lts-error.js';
+import type { CancelJobResponse__Output } from '../../../../shared/grpc/generated/lts/v1/CancelJobResponse.js';
+import type { ClientHandler } from '../../command.js';
+import type { cancelOptions } from './options.js';
+import type { ExitName } from '../../exit-codes.js';
+import { hasEnded, type InstanceName, instanceName, readInstance, stateOf } from '../../runs/instances.js';
+import { cancelFitting, hasFilter } from './cancel-matching.js';
+import { type Output, shortName } from '../../output/output.js';
+import type { Target } from '../../target.js';
+
+/** lts job cancel: ends waiting jobs at once and asks the workers of running ones to stop. */
+export const cancelJob: ClientHandler<ValuesOf<typeof cancelOptions>> = async (call) => {
+  const { args, options, target, output } = call;
+  if (hasFilter(options)) return cancelFitting(call);
+  const name = instanceName(args[0], options);
+  // The group names the owner, so a cancel by id alone asks for it first.
+  if (name.node_group === '') name.node_group = (await readInstance(target, name)).job?.node_group ?? '';
+  const request = name.instance_id === '' ? name : { ...name, task_id: '' };
+  let answer: CancelJobResponse__Output;
+  try {
+    answer = await target.call('JobService/CancelJob', request);
+  } catch (error) {
+    if (!(error instanceof LtsError) || error.reason !== 'INSTANCE_NOT_FOUND') throw error;
+    return endedAlready(name, target, output);
+  }
+  const outcome = shortName(answer.outcome, 'CANCEL_OUTCOME');
+  output.data(answer, () => ({
+    head: ['instance id', 'outcome'],
+    rows: answer.instance_ids.map((id) => [id, outcome]),
+  }));
+  const further = Number(answer.instance_count) - answer.instance_ids.length;
+  if (further > 0) output.message(`and ${further} further instances`);
+  if (answer.more)
+    output.message('very many runs were waiting: the others are being cancelled now, and none of them will start');
+  if (answer.schedule_id !== '') output.message(`task ${name.task_id} was a schedule; it no longer fires`);
+  if (answer.instance_ids.length === 0) output.message(outcome);
+  return 'ok';
+};
+
+/** Explains a cancel by task that found nothing alive, by the newest instance. Throws INSTANCE_NOT_FOUND. */
+async function endedAlready(name: InstanceName, target: Target, output: Output): Promise<ExitName> {
+  const instance = await readInstance(target, name);
+  if (!hasEnded(instance))
+    throw new LtsError(
+      'INSTANCE_NOT_FOUND',
+      `task ${instance.job?.task_id ?? name.task_id} was submitted again in the meantime; repeat the command to cancel the new run`,
+    );
+  const answer = { outcome: 'CANCEL_OUTCOME_ALREADY_ENDED', instance_ids: [instance.instance_id] };
+  output.data(answer, () => ({
+    head: ['instance id', 'outcome'],
+    rows: answer.instance_ids.map((id) => [id, 'ALREADY_ENDED']),
+  }));
+  output.message(`task ${instance.job?.task_id ?? name.task_id} has already ended as ${stateOf(instance)}`);
+  return 'ok';
+}

@@ -1,0 +1,73 @@
+import type { ValuesOf } from '../../../../shared/config/settings.js';
+import type { CancelJobsRequest } from '../../../../shared/grpc/generated/lts/v1/CancelJobsRequest.js';
+import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
+import type { InstanceState } from '../../../../shared/grpc/generated/lts/v1/InstanceState.js';
+import { systemClock } from '../../../../shared/time/clock.js';
+import type { Column } from '../../output/columns.js';
+import type { ClientCall } from '../../command.js';
+import type { cancelOptions } from './options.js';
+import { counted } from '../../output/counted.js';
+import type { ExitName } from '../../exit-codes.js';
+import { refuseNoState, stateOf, withJobNamed } from '../../runs/instances.js';
+import { formatTime } from '../../output/output.js';
+import { parsePeriod } from '../../options/parse-time.js';
+import { printPages } from '../../output/print-pages.js';
+import { refuseRepeats } from '../../options/repeated-flags.js';
+import { UsageError } from '../../usage-error.js';
+
+type CancelOptions = ValuesOf<typeof cancelOptions>;
+
+const columns: readonly Column<Instance__Output>[] = [
+  ['instance id', ({ instance_id: id }) => id],
+  ['task id', ({ job }) => job?.task_id ?? ''],
+  ['type', ({ job }) => job?.type ?? ''],
+  ['state', stateOf],
+  ['due', ({ due_at: at }) => formatTime(at)],
+];
+
+/** Whether the jobs are named by what they are. */
+export function hasFilter({ type, state, dueFrom, dueBefore, all, limit, dryRun }: CancelOptions): boolean {
+  return all || dryRun || [type, state, dueFrom, dueBefore, limit].some((value) => value !== undefined);
+}
+
+/** lts job cancel with a filter: prints the cancelled jobs page by page. */
+export async function cancelFitting({
+  args,
+  options,
+  repeated,
+  target,
+  output,
+}: ClientCall<CancelOptions>): Promise<ExitName> {
+  const { group, type, state, dueFrom, dueBefore, all, limit = Infinity, dryRun } = options;
+  if (args[0] !== undefined || options.taskId !== undefined)
+    throw new UsageError('an instance id or --task-id selects the job already; leave out the filters');
+  if (group === undefined) throw new UsageError('name the group of the jobs: --group');
+  if (!all && [type, state, dueFrom, dueBefore].every((value) => value === undefined))
+    throw new UsageError('say which jobs: --type, --state, --due-from, --due-before, or --all');
+  refuseNoState(options);
+  refuseRepeats(repeated);
+  const period = parsePeriod(dueFrom, dueBefore, systemClock.now(), '--due-');
+  const request: CancelJobsRequest = {
+    node_group: group,
+    type: type ?? '',
+    states: (state ?? []).map((name): InstanceState => `INSTANCE_STATE_${name}`),
+    due_from: period.time_from,
+    due_before: period.time_before,
+    dry_run: dryRun,
+  };
+  if (!dryRun) output.finishUnread();
+  const count = await printPages(output, { columns, limit, toData: withJobNamed }, async (place) => {
+    const page = await target.call('JobService/CancelJobs', { ...request, ...place });
+    return { items: page.instances, next_page_token: page.next_page_token };
+  });
+  output.message(
+    dryRun
+      ? `${counted(count, 'job matches', 'jobs match')}, none was changed`
+      : counted(
+          count,
+          'job was cancelled, or its worker was asked to stop it',
+          'jobs were cancelled, or their workers were asked to stop them',
+        ),
+  );
+  return 'ok';
+}

@@ -1,0 +1,57 @@
+import type { ValuesOf } from '../../../../shared/config/settings.js';
+import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
+import type { ClientHandler } from '../../command.js';
+import type { whichOptions } from './options.js';
+import { hasEnded, instanceName, readInstance, stateOf } from '../../runs/instances.js';
+import { formatRows } from '../../output/columns.js';
+import { formatTime, shortName } from '../../output/output.js';
+import type { Target } from '../../target.js';
+
+/** lts job explain: why it does not run. */
+export const explainJob: ClientHandler<ValuesOf<typeof whichOptions>> = async ({ args, options, target, output }) => {
+  const name = instanceName(args[0], options);
+  const answer = await target.call('AdminService/ExplainInstance', name);
+  const state = shortName(answer.state, 'INSTANCE_STATE');
+  const free =
+    answer.causes.length === 0
+      ? await whereItStands(
+          target,
+          await readInstance(target, { instance_id: answer.instance_id, task_id: '', node_group: '' }),
+        )
+      : '';
+  output.data(answer, () => {
+    if (answer.causes.length === 0) return free;
+    const rows = answer.causes.map((cause) => [
+      shortName(cause.reason, 'WAIT_REASON'),
+      cause.message,
+      formatTime(cause.until),
+    ]);
+    // The store is away, or the tracker has nothing to read it from yet.
+    const name = answer.instance_id || `of task ${options.taskId ?? ''}`;
+    const about =
+      state === 'UNSPECIFIED'
+        ? `the tracker cannot say whether there is a job ${name} until this is solved:`
+        : `${answer.instance_id} is ${state}`;
+    return `${about}\n\n${formatRows({ head: ['cause', 'message', 'until'], rows })}`;
+  });
+  return 'ok';
+};
+
+async function whereItStands(target: Target, instance: Instance__Output): Promise<string> {
+  const { instance_id: id, task_tracker: worker } = instance;
+  const message = instance.message.split('\n')[0] ?? '';
+  if (hasEnded(instance)) return `${id} has ended as ${stateOf(instance)}${message === '' ? '' : `: ${message}`}`;
+  if (worker !== '')
+    return `${id} is ${stateOf(instance)} on worker ${worker}${await troubleOf(target, instance)}${message === '' ? '' : `: ${message}`}`;
+  return `${id} is ${stateOf(instance)}: nothing holds it back`;
+}
+
+/** Why its worker may not get on with it. */
+async function troubleOf(target: Target, { task_tracker: worker, job }: Instance__Output): Promise<string> {
+  const { nodes } = await target.call('AdminService/ListNodes', {});
+  const state = nodes.find((node) => node.node_id === worker && node.node_group === job?.node_group)?.state;
+  if (state === 'NODE_STATE_LOST')
+    return ', which is not connected; unless it comes back within the grace time this attempt is lost';
+  if (state === 'NODE_STATE_BLOCKED') return ', where a runner blocks the thread of all runners';
+  return '';
+}

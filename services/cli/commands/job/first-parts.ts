@@ -1,0 +1,35 @@
+import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
+import type { InstanceState } from '../../../../shared/grpc/generated/lts/v1/InstanceState.js';
+import type { ListInstancesResponse__Output } from '../../../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
+import { formatRows } from '../../output/columns.js';
+import { readAttempts, stateOf } from '../../runs/instances.js';
+import type { Target } from '../../target.js';
+
+/** Parts that are shown of a run. */
+const mostShown = 20;
+
+const failed: InstanceState[] = ['INSTANCE_STATE_FAILED', 'INSTANCE_STATE_LOST', 'INSTANCE_STATE_CANCELLED'];
+const running: InstanceState[] = ['INSTANCE_STATE_EXECUTING', 'INSTANCE_STATE_CANCELLING'];
+
+/** The first parts of a run, failed and running ones before the others; undefined if it has none. */
+export async function firstParts(target: Target, parent: string): Promise<string | undefined> {
+  const read = async (states: InstanceState[]): Promise<ListInstancesResponse__Output> =>
+    target.call('AdminService/ListInstances', { parent, states, page_size: mostShown });
+  const newest = await read([]);
+  if (newest.instances.length === 0) return undefined;
+  const all = [...(await read(failed)).instances, ...(await read(running)).instances, ...newest.instances];
+  const shown = [...new Map(all.map((part) => [part.instance_id, part])).values()].slice(0, mostShown);
+  const rest =
+    newest.next_page_token === '' && shown.length < mostShown ? '' : `\nall: lts job list --parent ${parent}`;
+  const rows: (string | number)[][] = [];
+  for (const part of shown)
+    rows.push([part.job?.task_id ?? '', stateOf(part), part.attempt, await workerOf(target, part), part.message]);
+  return `${formatRows({ head: ['part', 'state', 'attempts', 'worker', 'message'], rows })}${rest}`;
+}
+
+/** Lists name only the workers of running parts. For the others it is in their last attempt. */
+async function workerOf(target: Target, part: Instance__Output): Promise<string> {
+  if (part.task_tracker !== '' || part.attempt === 0) return part.task_tracker;
+  const attempts = await readAttempts(target, part.instance_id);
+  return attempts.at(-1)?.task_tracker ?? '';
+}

@@ -1,0 +1,84 @@
+import type { ValuesOf } from '../../../../shared/config/settings.js';
+import type { Attempt__Output } from '../../../../shared/grpc/generated/lts/v1/Attempt.js';
+import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
+import type { ClientHandler } from '../../command.js';
+import type { whichOptions } from './options.js';
+import { describeWork } from '../../output/describe-work.js';
+import { firstParts } from './first-parts.js';
+import { instanceName, readAttempts, readInstance, stateOf } from '../../runs/instances.js';
+import { formatRows } from '../../output/columns.js';
+import { formatSteps, type ShownStep, stepsOf } from './workflow-steps.js';
+import { formatParams, formatRecord, formatTime, shortName } from '../../output/output.js';
+
+/** lts job get: one instance with its job and its attempts. */
+export const getJob: ClientHandler<ValuesOf<typeof whichOptions>> = async ({ args, options, target, output }) => {
+  const instance = await readInstance(target, instanceName(args[0], options));
+  const attempts = await readAttempts(target, instance.instance_id);
+  const steps = await stepsOf(target, instance);
+  const hasParts = steps.length === 0 && !output.isJson;
+  const parts = hasParts ? await firstParts(target, instance.instance_id) : undefined;
+  output.data({ instance, attempts, ...(steps.length > 0 && { steps: steps.map(withoutDepth) }) }, () =>
+    [
+      describe(instance),
+      attempts.length === 0 ? undefined : formatRows(attemptRows(attempts)),
+      steps.length === 0 ? parts : formatSteps(steps),
+    ]
+      .filter((section) => section !== undefined)
+      .join('\n\n'),
+  );
+  return 'ok';
+};
+
+function withoutDepth({ depth: _depth, ...step }: ShownStep): Omit<ShownStep, 'depth'> {
+  return step;
+}
+
+function describe(instance: Instance__Output): string {
+  const { job } = instance;
+  return formatRecord([
+    ['instance id', instance.instance_id],
+    ['task id', job?.task_id ?? ''],
+    ['part of run', instance.parent],
+    ['runs again what failed in', job?.repeats ?? ''],
+    ['group', job?.node_group ?? ''],
+    ['type', job?.type ?? ''],
+    ['does', job === null ? '' : describeWork(job)],
+    ['state', stateOf(instance)],
+    ['message', instance.message],
+    ['priority', job?.priority ?? 100],
+    ['params', formatParams(job?.ext_params)],
+    [
+      'payload',
+      job === null ? '' : `${job.payload.length} bytes${job.content_type === '' ? '' : `, ${job.content_type}`}`,
+    ],
+    ['created', formatTime(instance.created_at)],
+    ['scheduled', formatTime(instance.scheduled_time)],
+    ['due', formatTime(instance.due_at)],
+    ['ended', formatTime(instance.ended_at)],
+    ['attempts', instance.attempt],
+    ['retries', `${instance.retry_times} of ${job?.max_retry_times ?? 0}`],
+    ['lost', instance.lost_times === 0 ? '' : instance.lost_times],
+    ['run again as', instance.retried_as],
+    ['worker', instance.task_tracker],
+    [
+      'progress',
+      instance.progress === 0 && instance.progress_text === ''
+        ? ''
+        : `${Math.round(instance.progress * 100)} % ${instance.progress_text}`.trim(),
+    ],
+  ]);
+}
+
+function attemptRows(attempts: Attempt__Output[]): { head: string[]; rows: (string | number)[][] } {
+  return {
+    head: ['attempt', 'worker', 'assigned', 'ended', 'outcome', 'message'],
+    rows: attempts.map((attempt) => [
+      attempt.attempt,
+      attempt.task_tracker,
+      formatTime(attempt.assigned_at),
+      formatTime(attempt.ended_at),
+      attempt.ended_at === 0 ? 'running' : shortName(attempt.outcome, 'ATTEMPT_OUTCOME'),
+      attempt.message,
+    ]),
+  };
+}

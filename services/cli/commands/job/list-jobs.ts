@@ -1,0 +1,73 @@
+import type { ValuesOf } from '../../../../shared/config/settings.js';
+import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
+import type { InstanceState } from '../../../../shared/grpc/generated/lts/v1/InstanceState.js';
+import type { ListInstancesRequest } from '../../../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
+import { requireFiltered } from '../../../../shared/job/require-filtered.js';
+import { systemClock } from '../../../../shared/time/clock.js';
+import type { Column } from '../../output/columns.js';
+import type { ClientHandler } from '../../command.js';
+import type { listJobsOptions } from './options.js';
+import { stateOf } from '../../runs/instances.js';
+import { groupFilter } from '../../options/group-filter.js';
+import { formatTime } from '../../output/output.js';
+import { parsePeriod } from '../../options/parse-time.js';
+import { printPages } from '../../output/print-pages.js';
+import { UsageError } from '../../usage-error.js';
+
+const mostOfMessage = 60;
+
+const columns: readonly Column<Instance__Output>[] = [
+  ['instance id', ({ instance_id: id }) => id],
+  ['task id', ({ job }) => job?.task_id ?? ''],
+  ['group', ({ job }) => job?.node_group ?? ''],
+  ['type', ({ job }) => job?.type ?? ''],
+  ['state', stateOf],
+  ['attempts', ({ attempt }) => attempt],
+  ['scheduled', ({ scheduled_time: at }) => formatTime(at), 'rare'],
+  ['created', ({ created_at: at }) => formatTime(at)],
+  ['message', ({ message }) => shortened(message)],
+];
+
+/** lts job list: instances, newest first. */
+export const listJobs: ClientHandler<ValuesOf<typeof listJobsOptions>> = async ({ options, target, output }) => {
+  const now = systemClock.now();
+  const { from, before } = options;
+  if (options.payloads && options.text === undefined)
+    throw new UsageError('--payloads goes with --text; to print payloads, use -o json');
+  const filter: ListInstancesRequest = {
+    ...groupFilter(options.group),
+    task_id: options.taskId ?? '',
+    states: (options.state ?? []).map((state): InstanceState => `INSTANCE_STATE_${state}`),
+    type: options.type ?? '',
+    task_tracker: options.worker ?? '',
+    parent: options.parent ?? '',
+    cause: options.cause ?? '',
+    text: options.text ?? '',
+    in_payloads: options.payloads,
+    with_parts: options.parts,
+    ...parsePeriod(from, before, now),
+    with_jobs: output.isJson,
+  };
+  let searchedAfter = 0;
+  try {
+    const count = await printPages(output, { columns, limit: options.limit }, async (place) => {
+      const page = await target.call('AdminService/ListInstances', { ...filter, ...place });
+      searchedAfter = page.searched_after;
+      return { items: requireFiltered(filter, page).instances, next_page_token: page.next_page_token };
+    });
+    if (count === 0 && options.text !== undefined)
+      output.message(
+        `no job has this text in its task id, type or message${options.payloads ? ', payload or parameters' : '; --payloads looks further'}. Quotes and * are searched for as they are`,
+      );
+  } catch (error) {
+    if (searchedAfter > 0)
+      output.message(`only jobs that were accepted after ${formatTime(searchedAfter)} were searched`);
+    throw error;
+  }
+  return 'ok';
+};
+
+function shortened(message: string): string {
+  // Programs get the whole message.
+  return process.stdout.isTTY && message.length > mostOfMessage ? `${message.slice(0, mostOfMessage)}…` : message;
+}

@@ -1,0 +1,158 @@
+import type { ValuesOf } from '../../../../shared/config/settings.js';
+import type { InstanceState } from '../../../../shared/grpc/generated/lts/v1/InstanceState.js';
+import type { RetriedJob__Output } from '../../../../shared/grpc/generated/lts/v1/RetriedJob.js';
+import type { RetryJobsRequest } from '../../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
+import type { RetryJobsResponse__Output } from '../../../../shared/grpc/generated/lts/v1/RetryJobsResponse.js';
+import { LtsError } from '../../../../shared/errors/lts-error.js';
+import { systemClock } from '../../../../shared/time/clock.js';
+import type { Column } from '../../output/columns.js';
+import type { ClientCall, ClientHandler } from '../../command.js';
+import type { retryOptions } from './options.js';
+import { counted } from '../../output/counted.js';
+import type { ExitName } from '../../exit-codes.js';
+import { readInstance, refuseNoState, stateOf, withJobNamed } from '../../runs/instances.js';
+import { readPayload } from '../../options/read-input.js';
+import { shortName } from '../../output/output.js';
+import { parsePeriod } from '../../options/parse-time.js';
+import { printPages } from '../../output/print-pages.js';
+import { refuseRepeats } from '../../options/repeated-flags.js';
+import type { Target } from '../../target.js';
+import { UsageError } from '../../usage-error.js';
+import { waitForRuns } from '../../runs/wait-for-results.js';
+
+type RetryOptions = ValuesOf<typeof retryOptions>;
+
+const columns: readonly Column<RetriedJob__Output>[] = [
+  ['task id', ({ instance }) => instance?.job?.task_id ?? ''],
+  ['ended run', ({ instance }) => instance?.instance_id ?? ''],
+  ['state', ({ instance }) => (instance === null ? '' : stateOf(instance))],
+  ['outcome', (job) => (job.outcome === 'RETRY_OUTCOME_UNSPECIFIED' ? '' : outcomeOf(job)), 'rare'],
+  ['new run', ({ new_instance_id: id }) => id, 'rare'],
+  ['message', messageOf, 'rare'],
+];
+
+function toData(job: RetriedJob__Output): object {
+  return { ...job, instance: job.instance && withJobNamed(job.instance) };
+}
+
+/** lts job retry: runs one ended job again, or all that fit. */
+export const retryJobs: ClientHandler<RetryOptions> = async (call) => {
+  const [id] = call.args;
+  if (id === undefined) return retryFitting(call);
+  // Without an id the server would repeat every failed job of the group.
+  if (id === '') throw new UsageError('the instance id is empty; does a variable of the shell have no value?');
+  if (hasFilter(call.options)) throw new UsageError('the instance id selects the job already; leave out the filters');
+  return retryOne(id, call);
+};
+
+async function retryOne(id: string, { options, target, output }: ClientCall<RetryOptions>): Promise<ExitName> {
+  // The group names the owner.
+  const group =
+    options.group ??
+    (await readInstance(target, { instance_id: id, task_id: '', node_group: '' })).job?.node_group ??
+    '';
+  const { jobs } = await retryStep(target, {
+    ...{ node_group: group, instance_id: id, dry_run: options.dryRun, only_failed: options.onlyFailed },
+    ...{ from_steps: options.fromStep ?? [], succeeded_steps: options.succeededStep ?? [] },
+    skipped_steps: options.skipStep ?? [],
+    ...payloadOf(options),
+  });
+  const [retried] = jobs;
+  if (retried === undefined) throw new LtsError('INTERNAL', 'the answer holds no job');
+  const isDuplicate = retried.outcome === 'RETRY_OUTCOME_DUPLICATE_IGNORED';
+  const waits = options.wait && !options.dryRun && !isDuplicate;
+  if (!waits)
+    output.data(toData(retried), () => ({
+      head: columns.map(([heading]) => heading),
+      rows: [columns.map(([, cell]) => cell(retried))],
+    }));
+  if (options.dryRun) output.message('nothing was changed');
+  if (retried.outcome === 'RETRY_OUTCOME_ALREADY_RETRIED')
+    output.message(`it was already run again; to run it once more: lts job retry ${retried.new_instance_id}`);
+  if (retried.outcome === 'RETRY_OUTCOME_ALREADY_RETRIED' && payloadOf(options).payload !== undefined) {
+    output.message('the given payload was not used');
+    return 'refused';
+  }
+  if (waits) return waitForRuns([retried.new_instance_id], options.waitTimeout, target, output);
+  return isDuplicate ? 'refused' : 'ok';
+}
+
+function hasFilter({ taskId, type, state, cause, worker, endedFrom, endedBefore, limit, all }: RetryOptions): boolean {
+  return (
+    all || [taskId, type, state, cause, worker, endedFrom, endedBefore, limit].some((value) => value !== undefined)
+  );
+}
+
+async function retryFitting({ options, repeated, target, output }: ClientCall<RetryOptions>): Promise<ExitName> {
+  const { group, taskId, type, state, worker, endedFrom, endedBefore, limit = Infinity, dryRun, wait } = options;
+  if (group === undefined) throw new UsageError('name the job by its instance id, or the group of the jobs: --group');
+  if (wait) throw new UsageError('--wait goes with an instance id');
+  if (options.fromStep ?? options.succeededStep ?? options.skipStep)
+    throw new UsageError('--from-step, --succeeded-step and --skip-step go with an instance id');
+  if (!hasFilter({ ...options, limit: undefined }))
+    throw new UsageError(
+      'say which jobs: --task-id, --type, --state, --cause, --worker, --ended-from, --ended-before, or --all',
+    );
+  refuseNoState(options);
+  refuseRepeats(repeated);
+  const period = parsePeriod(endedFrom, endedBefore, systemClock.now(), '--ended-');
+  const request: RetryJobsRequest = {
+    node_group: group,
+    task_id: taskId ?? '',
+    type: type ?? '',
+    states: (state ?? (['FAILED', 'LOST'] as const)).map((name): InstanceState => `INSTANCE_STATE_${name}`),
+    cause: options.cause ?? '',
+    task_tracker: worker ?? '',
+    ended_from: period.time_from,
+    ended_before: period.time_before,
+    dry_run: dryRun,
+    only_failed: options.onlyFailed,
+    ...payloadOf(options),
+  };
+  let [skipped, accepted] = [0, 0];
+  if (!dryRun) output.finishUnread();
+  const count = await printPages(output, { columns, limit, toData }, async (place) => {
+    const page = await retryStep(target, { ...request, ...place });
+    skipped += page.skipped;
+    accepted += page.jobs.filter(({ outcome }) => outcome === 'RETRY_OUTCOME_ACCEPTED').length;
+    const refused = page.jobs.filter(({ outcome }) => outcome === 'RETRY_OUTCOME_REJECTED');
+    // More of them would only be refused as well.
+    const isFull = refused.some(({ reason }) => ['BACKLOG_FULL', 'DISK_LOW', 'TOO_MANY_CALLS'].includes(reason));
+    return { items: page.jobs, next_page_token: isFull ? '' : page.next_page_token };
+  });
+  output.message(
+    dryRun
+      ? `${counted(count, 'job')} would run again, none was changed`
+      : `${counted(accepted, 'job runs', 'jobs run')} again`,
+  );
+  if (skipped > 0) output.message(`${counted(skipped, 'was skipped: its', 'were skipped: their')} task has run since`);
+  if (!dryRun && count > accepted) {
+    output.message(`${count - accepted} could not be run again; repeat the command later: it runs no job twice`);
+    return 'refused';
+  }
+  if (count > 0 || skipped > 0) return 'ok';
+  output.message(
+    `group ${group} has no matching job that ended as ${(state ?? ['FAILED', 'LOST']).join(' or ')}; check the group, and see: lts job list --group ${group}`,
+  );
+  return taskId === undefined ? 'ok' : 'notFound';
+}
+
+function retryStep(target: Target, request: RetryJobsRequest): Promise<RetryJobsResponse__Output> {
+  return target.call('JobService/RetryJobs', request);
+}
+
+function payloadOf({ payload, payloadFile }: RetryOptions): Pick<RetryJobsRequest, 'payload'> {
+  if (payload !== undefined && payloadFile !== undefined)
+    throw new UsageError('give only one of --payload, --payload-file');
+  if (payload !== undefined) return { payload: Buffer.from(payload) };
+  return payloadFile === undefined ? {} : { payload: readPayload(payloadFile) };
+}
+
+function outcomeOf({ outcome }: RetriedJob__Output): string {
+  return shortName(outcome, 'RETRY_OUTCOME');
+}
+
+function messageOf({ reason, message, existing_instance_id: existing }: RetriedJob__Output): string {
+  if (reason !== '') return `${reason}: ${message}`;
+  return existing === '' ? '' : `in place: ${existing}`;
+}

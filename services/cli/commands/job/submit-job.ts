@@ -1,0 +1,40 @@
+import { LtsError } from '../../../../shared/errors/lts-error.js';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import type { SubmitResult__Output } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.js';
+import { isSchedule } from '../../../../shared/job/check-schedule.js';
+import { systemClock } from '../../../../shared/time/clock.js';
+import type { ClientHandler } from '../../command.js';
+import { jobFromOptions, type SubmitOptions } from '../../job-input/job-from-options.js';
+import type { Output } from '../../output/output.js';
+import { exitOfResults, printSubmitted } from './submit-results.js';
+import type { Target } from '../../target.js';
+import { explainDuplicate } from './explain-duplicate.js';
+import { refuseSchedule, waitForResults } from '../../runs/wait-for-results.js';
+import { submitFile } from './submit-file.js';
+
+/** lts job submit: submits a job from options, or the jobs of a file. */
+export const submitJob: ClientHandler<SubmitOptions> = async (call) => {
+  const { options, target, output } = call;
+  if (options.file !== undefined) return submitFile(options.file, call);
+  const job = jobFromOptions(options, systemClock.now());
+  if (options.wait) refuseSchedule(isSchedule(job) ? job : undefined);
+  const result = await submitOne(job, target);
+  const exit = exitOfResults([result], options.failOnDuplicate);
+  const waits = options.wait && exit === 'ok';
+  if (!waits) await printSubmitted([{ job, result }], output);
+  await hint(job, result, target, output);
+  return waits ? waitForResults([result], options.waitTimeout, target, output) : exit;
+};
+
+async function hint(job: Job, result: SubmitResult__Output, target: Target, output: Output): Promise<void> {
+  if (result.outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED')
+    output.message(await explainDuplicate(job, result.existing_instance_id, target));
+  else if (isSchedule(job))
+    output.message(`a schedule; see: lts schedule get --task-id ${job.task_id} --group ${job.node_group}`);
+}
+
+async function submitOne(job: Job, target: Target): Promise<SubmitResult__Output> {
+  const { result } = await target.call('JobService/SubmitJob', { job });
+  if (result === null) throw new LtsError('INTERNAL', 'the answer holds no result');
+  return result;
+}

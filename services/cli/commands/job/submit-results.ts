@@ -1,0 +1,63 @@
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import type { SubmitResult__Output } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.js';
+import type { Column } from '../../output/columns.js';
+import type { ExitName } from '../../exit-codes.js';
+import { type Output, shortName } from '../../output/output.js';
+
+/** What became of a job. */
+export interface Submitted {
+  job: Job;
+  result: SubmitResult__Output;
+}
+
+const columns: readonly Column<Submitted>[] = [
+  ['task id', ({ job }) => job.task_id ?? ''],
+  ['instance id', ({ result }) => result.instance_id],
+  ['outcome', ({ result }) => shortName(result.outcome, 'SUBMIT_OUTCOME')],
+  ['message', ({ result }) => messageOf(result)],
+];
+
+/** Prints what became of jobs while they are submitted. */
+export function listSubmitted(
+  output: Output,
+  submit: (add: (submitted: readonly Submitted[]) => Promise<void>) => Promise<void>,
+): Promise<void> {
+  return output.list(columns, submit, ({ result }) => result);
+}
+
+/** Prints what became of these; as JSON, of one alone without a list around it. */
+export async function printSubmitted(submitted: readonly Submitted[], output: Output): Promise<void> {
+  const [first] = submitted;
+  if (submitted.length !== 1 || first === undefined) return listSubmitted(output, (add) => add(submitted));
+  output.data(first.result, () => ({
+    head: columns.map(([heading]) => heading),
+    rows: [columns.map(([, cell]) => cell(first))],
+  }));
+}
+
+function messageOf(result: SubmitResult__Output): string {
+  if (result.may_be_stored)
+    return `${result.reason}: ${result.message}; it may be stored: submit it again only with this instance id`;
+  if (result.reason !== '') return `${result.reason}: ${result.message}`;
+  return result.existing_instance_id === '' ? result.message : `in place: ${result.existing_instance_id}`;
+}
+
+const exits: readonly ExitName[] = ['ok', 'unavailable', 'refused', 'timeout'];
+
+/**
+ * How a command ends that has submitted these: by the worst.
+ *
+ * @param failOnDuplicate an ignored duplicate is as bad as a refusal
+ */
+export function exitOfResults(
+  results: readonly SubmitResult__Output[],
+  failOnDuplicate: boolean,
+  before: ExitName = 'ok',
+): ExitName {
+  const severity = results.map(({ outcome, may_be_stored: mayBeStored }) => {
+    if (mayBeStored) return 3;
+    if (outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED') return failOnDuplicate ? 2 : 0;
+    return outcome === 'SUBMIT_OUTCOME_REJECTED' ? 2 : outcome === 'SUBMIT_OUTCOME_NOT_OWNER' ? 1 : 0;
+  });
+  return exits[severity.reduce<number>((worst, one) => Math.max(worst, one), exits.indexOf(before))] ?? before;
+}

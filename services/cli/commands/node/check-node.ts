@@ -1,0 +1,178 @@
+import { formatAddress, parseAddress } from '../../../../shared/config/kinds.js';
+import { loadSettings } from '../../../../shared/config/load-settings.js';
+import type { SettingFields } from '../../../../shared/config/settings.js';
+import { connectionText } from '../../../../shared/errors/connection-text.js';
+import { LtsError } from '../../../../shared/errors/lts-error.js';
+import { readyService } from '../../../../shared/grpc/health.js';
+import { checkHealth } from '../../../../shared/grpc/health-client.js';
+import { type AskedProcess, askProcesses } from '../../../../shared/health-socket/ask-processes.js';
+import { socketFolder } from '../../../../shared/health-socket/socket-path.js';
+import { systemClock } from '../../../../shared/time/clock.js';
+import type { ClientHandler } from '../../command.js';
+import { processSettings } from '../../options/process-settings.js';
+import { serviceCommands } from '../service/commands.js';
+import { UsageError } from '../../usage-error.js';
+
+interface CheckOptions {
+  self: boolean;
+  ready: boolean;
+  dataDir: string | undefined;
+  config: string | undefined;
+}
+
+/** A node, and what is wrong with it. '' means nothing. */
+interface Finding {
+  service: string;
+  node: string;
+  pid: number | '';
+  address: string;
+  problem: string;
+}
+
+/** What is asked for, and until when (wall time). */
+interface Question {
+  ready: boolean;
+  deadline: number;
+  timeoutMs: number;
+  /** Access folder for a node with TLS. */
+  access: string | undefined;
+}
+
+/**
+ * lts node check. A node lives when it answers, whatever it waits for: only then would a restart help. It is ready when
+ * it takes work now, or was drained by hand. One that leaves lives, and is not ready.
+ */
+export const checkNode: ClientHandler<CheckOptions> = async ({ options, target, timeoutMs, output }) => {
+  const question = {
+    ready: options.ready,
+    deadline: systemClock.now() + timeoutMs,
+    timeoutMs,
+    access: target.access,
+  };
+  const findings = options.self
+    ? await checkSelf(options, question)
+    : [await checkServer({ service: '', node: '', pid: '' }, target.address, question)];
+  output.data(findings, () => ({
+    head: ['service', 'node', 'pid', 'address', options.ready ? 'ready' : 'lives', 'why not'],
+    rows: findings.map(({ service, node, pid, address, problem }) => [
+      service,
+      node,
+      pid,
+      address,
+      problem === '' ? 'yes' : 'NO',
+      problem,
+    ]),
+  }));
+  return findings.every(({ problem }) => problem === '') ? 'ok' : 'failed';
+};
+
+async function checkSelf(options: CheckOptions, question: Question): Promise<Finding[]> {
+  const { dataDir, folder } = placeOf(options);
+  const asked = await askProcesses(folder, question.timeoutMs);
+  if (asked.length > 0) return Promise.all(asked.map((process) => judge(process, question)));
+  return [
+    {
+      service: '',
+      node: '',
+      pid: '',
+      address: '',
+      problem: `no service on this host uses the data folder ${dataDir}; start one, or name its folder with --data-dir or LTS_DATA_DIR`,
+    },
+  ];
+}
+
+async function judge({ service, pid, answer }: AskedProcess, question: Question): Promise<Finding> {
+  const finding = { service, node: '', pid, address: '' };
+  switch (answer.kind) {
+    case 'silent':
+      return {
+        ...finding,
+        problem: `no answer within ${question.timeoutMs} ms: the process is paused, or its main thread is blocked`,
+      };
+    case 'dead':
+      return { ...finding, problem: 'the process ended without shutting down' };
+    case 'failed':
+      return { ...finding, problem: answer.why };
+    case 'gone':
+      return { ...finding, problem: 'it has shut down' };
+    case 'state': {
+      const { nodeId: node, address, leaving, unready } = answer.state;
+      const known = { ...finding, node, address };
+      // A server that leaves closes its port before it ends.
+      if (leaving) return { ...known, problem: question.ready ? 'it is shutting down' : '' };
+      return address === ''
+        ? { ...known, problem: question.ready ? unready : '' }
+        : checkServer(known, address, { ...question, access: answer.state.access ?? question.access });
+    }
+  }
+}
+
+/**
+ * Checks whether the node accepts work, or was asked not to. Nodes of earlier releases report only the first, as
+ * JobService.
+ */
+function checkReady(address: string, deadline: number, access?: string): Promise<string> {
+  return checkHealth(address, readyService, deadline, access).catch((error: unknown) => {
+    if (error instanceof LtsError && error.reason === 'NOT_FOUND')
+      return checkHealth(address, 'lts.v1.JobService', deadline, access);
+    throw error;
+  });
+}
+
+const checkLife = (address: string, deadline: number, access?: string): Promise<string> =>
+  checkHealth(address, '', deadline, access);
+
+/** Asks the node's port. The service "" answers for the whole process. */
+async function checkServer(
+  known: Omit<Finding, 'problem' | 'address'>,
+  address: string,
+  { ready, deadline, timeoutMs, access }: Question,
+): Promise<Finding> {
+  try {
+    const check = ready ? checkReady : checkLife;
+    const status = await check(reachable(address), deadline, access);
+    return {
+      ...known,
+      address,
+      problem:
+        status === 'SERVING'
+          ? ''
+          : `its health is ${status}: the node is on stand-by, takes over partitions or shuts down, or its disk is full; see lts cluster`,
+    };
+  } catch (error) {
+    if (!(error instanceof LtsError)) throw error;
+    const why =
+      error.reason === 'DEADLINE_PASSED'
+        ? `its port does not answer within ${timeoutMs} ms`
+        : `its port does not answer: ${connectionText(error.message)}`;
+    return { ...known, address, problem: why };
+  }
+}
+
+/** A node that listens on all addresses is called on loopback. */
+function reachable(address: string): string {
+  const parsed = parseAddress(address);
+  const loopback = { '0.0.0.0': '127.0.0.1', '::': '::1' }[parsed?.host ?? ''];
+  return parsed === undefined || loopback === undefined
+    ? address
+    : formatAddress({ host: loopback, port: parsed.port });
+}
+
+/** The data folder as the services read it, whichever service it is, and the folder of the sockets in it. */
+function placeOf(options: CheckOptions): { dataDir: string; folder: string } {
+  const fields = Object.assign(
+    {},
+    processSettings.fields,
+    ...serviceCommands.map((service) => service.settings.fields),
+  ) as SettingFields;
+  try {
+    const { values } = loadSettings(
+      { fields, checks: [] },
+      { flags: { dataDir: options.dataDir }, file: options.config, allowMissing: true },
+    );
+    const dataDir = values['dataDir'] as string;
+    return { dataDir, folder: socketFolder(dataDir) };
+  } catch (error) {
+    throw error instanceof LtsError ? new UsageError(error.message) : error;
+  }
+}

@@ -1,0 +1,69 @@
+import type { ValuesOf } from '../../../../shared/config/settings.js';
+import { LtsError } from '../../../../shared/errors/lts-error.js';
+import type { GroupLimits, GroupLimits__Output } from '../../../../shared/grpc/generated/lts/v1/GroupLimits.js';
+import type { ClientHandler } from '../../command.js';
+import type { queueLimitOptions } from '../job/options.js';
+import { formatRecord, type Output } from '../../output/output.js';
+import type { Target } from '../../target.js';
+
+/** lts queue limit: sets or removes limits of a group. Without options it shows the present ones. */
+export const limitQueue: ClientHandler<ValuesOf<typeof queueLimitOptions>> = async ({
+  args,
+  options,
+  target,
+  output,
+}) => {
+  const { backlog, maxRunning, startsPerSecond } = options;
+  const group = args[0] ?? '';
+  const limits = {
+    ...field('backlog', backlog),
+    ...field('max_running', maxRunning),
+    ...field('starts_per_second', startsPerSecond),
+  };
+  const held = Object.keys(limits).length === 0 ? await read(target, group) : await set(target, group, limits);
+  printLimits(output, group, held);
+  return 'ok';
+};
+
+/** lts queue pause and lts queue resume: the limits of the group stay as they are. */
+export function pauseQueue(paused: boolean): ClientHandler<object> {
+  return async ({ args, target, output }) => {
+    const group = args[0] ?? '';
+    printLimits(output, group, await set(target, group, { paused }));
+    return 'ok';
+  };
+}
+
+function printLimits(output: Output, group: string, held: GroupLimits__Output | null): void {
+  output.data(held ?? {}, () =>
+    formatRecord([
+      ['group', group],
+      ['paused', held?.paused === true ? 'yes' : ''],
+      ['backlog', held?.backlog ?? 'none'],
+      ['max running', held?.max_running ?? 'none'],
+      ['starts per second', held?.starts_per_second ?? 'none'],
+    ]),
+  );
+}
+
+async function set(target: Target, group: string, limits: GroupLimits): Promise<GroupLimits__Output | null> {
+  const answer = await target.call('AdminService/SetGroupLimits', { node_group: group, limits });
+  return answer.limits;
+}
+
+async function read(target: Target, group: string): Promise<GroupLimits__Output | null> {
+  const { queues, missing } = await target.call('AdminService/ListQueues', { node_group: group });
+  const found = queues.find(({ node_group: name }) => name === group);
+  // The one that does not answer may be its owner.
+  if (found === undefined && missing.length > 0)
+    throw new LtsError(
+      'NO_TRACKER',
+      `this server does not know the limits of group ${group}, and ${missing.join(', ')} did not answer; try again, or ask a gateway`,
+    );
+  return found?.limits ?? null;
+}
+
+/** The contract removes a limit with -1. */
+function field(name: keyof GroupLimits, given: number | 'none' | undefined): GroupLimits {
+  return given === undefined ? {} : { [name]: given === 'none' ? -1 : given };
+}

@@ -1,0 +1,16 @@
+import type { ListSchedulesRequest } from '../../../../shared/grpc/generated/lts/v1/ListSchedulesRequest.js';
+import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
+import type { Target } from '../../target.js';
+
+const perPage = 1_000;
+
+/** All schedules that a filter selects, from all pages. */
+export async function* allSchedules(target: Target, filter: ListSchedulesRequest): AsyncGenerator<Schedule__Output> {
+  let token = '';
+  do {
+    const request = { ...filter, page_size: perPage, page_token: token };
+    const page = await target.call('ScheduleService/ListSchedules', request);
+    yield* page.schedules;
+    token = page.next_page_token;
+  } while (token !== '');
+}

@@ -1,0 +1,23 @@
+import type { ValuesOf } from '../../../../shared/config/settings.js';
+import type { ClientHandler } from '../../command.js';
+import type { whichOptions } from '../job/options.js';
+import { scheduleName } from './schedule-call.js';
+
+/** lts schedule delete: nothing fires any more; shows what became of its runs. */
+export const deleteSchedule: ClientHandler<ValuesOf<typeof whichOptions>> = async ({ options, target, output }) => {
+  const name = scheduleName(options);
+  const answer = await target.call('ScheduleService/DeleteSchedule', name);
+  const { running_instance_ids: running, cancelled_instance_ids: cancelled } = answer;
+  const rows = [...running.map((id) => [id, 'continues']), ...cancelled.map((id) => [id, 'CANCELLED'])];
+  output.data(answer, () =>
+    rows.length === 0 ? 'no run was waiting or running' : { head: ['instance id', 'run'], rows },
+  );
+  const further = Number(answer.running_count) + Number(answer.cancelled_count) - running.length - cancelled.length;
+  if (further > 0) output.message(`and ${further} further runs`);
+  if (answer.more)
+    output.message('very many runs were waiting: the others are being cancelled now, and none of them will start');
+  output.message(
+    `the schedule of task ${name.task_id} is deleted${running.length === 0 ? '' : '; to stop a running job: lts job cancel <instance-id>'}`,
+  );
+  return 'ok';
+};

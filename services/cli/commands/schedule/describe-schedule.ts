@@ -1,0 +1,81 @@
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
+import { formatInstant, formatLocal } from '../../../../shared/schedule/instant.js';
+import { planOf, type SchedulePlan } from '../../../../shared/schedule/schedule-plan.js';
+import { formatWeekdays } from '../../../../shared/schedule/window-text.js';
+import { zoneOf } from '../../../../shared/schedule/zone.js';
+import { formatDuration } from '../../../../shared/time/duration.js';
+import { describeWork } from '../../output/describe-work.js';
+import { formatParams, formatRecord, formatTime, shortName } from '../../output/output.js';
+
+/** Describes a schedule for people, including defaults that its job leaves out. */
+export function describeSchedule(schedule: Schedule__Output): string {
+  const { job } = schedule;
+  const plan = job === null ? undefined : planOf(job, 0);
+  const zone = job?.time_zone ?? '';
+  return formatRecord([
+    ['task id', job?.task_id ?? ''],
+    ['group', job?.node_group ?? ''],
+    ['type', job?.type ?? ''],
+    ['does', job === null ? '' : describeWork(job)],
+    ['state', scheduleState(schedule)],
+    ['params', formatParams(job?.ext_params)],
+    ['fires', firesAt(job)],
+    ['followers', job?.followers.join(', ') ?? ''],
+    ['follows all of', job?.follows_all.join(', ') ?? ''],
+    [
+      'clocks',
+      plan?.times.kind === 'cron' && zone !== '' ? `gap ${plan.times.gap}, overlap ${plan.times.overlap}` : '',
+    ],
+    ['rely on previous', job?.rely_on_prev_cycle === false ? 'no, runs may overlap' : 'yes, never two runs at once'],
+    ['misfire', plan === undefined ? '' : misfireText(plan.misfire)],
+    ['blocking', plan === undefined ? '' : blockingText(plan.blocking)],
+    ['start', formatTime(job?.start_time ?? 0)],
+    ['end', formatTime(job?.end_time ?? 0)],
+    ['runs', schedule.ended_at === 0 ? schedule.fire_count : ''],
+    ['last fire', fireTime(schedule.last_fire_time, zone)],
+    ...schedule.next_fire_times.map((time, n): [string, string] => [n === 0 ? 'next fires' : '', fireTime(time, zone)]),
+    ['created', formatTime(schedule.created_at)],
+    ['updated', formatTime(schedule.updated_at)],
+    ['ended', formatTime(schedule.ended_at)],
+    ['schedule id', schedule.schedule_id],
+  ]);
+}
+
+/** Formats a time in the zone of the schedule and in UTC. */
+function fireTime(at: number, zone: string): string {
+  if (at === 0 || zone === '') return formatTime(at);
+  return `${formatLocal(at, zoneOf(zone).at(at).offset)}  ${formatInstant(at) ?? ''}`;
+}
+
+function misfireText({ action, threshold, newest, window }: SchedulePlan['misfire']): string {
+  const which =
+    action === 'FIRE_ALL'
+      ? `, the newest ${newest}${window === 0 ? '' : ` that are no older than ${formatDuration(window)}`}`
+      : '';
+  return `${action}${which}, when late by more than ${formatDuration(threshold)}`;
+}
+
+function blockingText({ strategy, limit, queue }: SchedulePlan['blocking']): string {
+  if (strategy === 'SERIAL') return `SERIAL, ${queue} may wait`;
+  if (strategy === 'CONCURRENT') return `CONCURRENT, ${limit === 0 ? 'any number' : `at most ${limit}`} at once`;
+  return strategy;
+}
+
+/** State of a schedule, such as ACTIVE. */
+export function scheduleState({ state }: Schedule__Output): string {
+  return shortName(state, 'SCHEDULE_STATE');
+}
+
+/** Says in one line when a schedule fires. */
+export function firesAt(job: Job__Output | null): string {
+  if (job === null) return '';
+  const zone = job.time_zone === '' ? '' : ` ${job.time_zone}`;
+  if (job.cron_expression !== '') return `${job.cron_expression}${zone}`;
+  const every = `every ${formatDuration(job.repeat_interval)}`;
+  const { daily_window: window } = job;
+  if (window !== null)
+    return `${every}, ${window.from}-${window.to}${window.weekdays.length === 0 ? '' : ` on ${formatWeekdays(window.weekdays)}`}${zone}`;
+  const after = job.repeat_mode === 'REPEAT_MODE_FIXED_DELAY' ? ' after its end' : '';
+  return `${every}${after}${job.repeat_count > 0 ? `, ${job.repeat_count} times` : ''}`;
+}

@@ -1,0 +1,41 @@
+import type { ValuesOf } from '../../../../shared/config/settings.js';
+import type { ClientHandler } from '../../command.js';
+import type { whichOptions } from '../job/options.js';
+import { describeSchedule } from './describe-schedule.js';
+import { scheduleIn, scheduleName } from './schedule-call.js';
+
+type Which = ValuesOf<typeof whichOptions>;
+
+/** lts schedule get: one schedule with the times to come. */
+export const getSchedule: ClientHandler<Which> = async ({ options, target, output }) => {
+  const name = scheduleName(options);
+  const schedule = scheduleIn(await target.call('ScheduleService/GetSchedule', name));
+  output.data(schedule, () => describeSchedule(schedule));
+  return 'ok';
+};
+
+/** lts schedule suspend: it fires no more until it is resumed. */
+export const suspendSchedule: ClientHandler<Which> = async ({ options, target, output }) => {
+  const name = scheduleName(options);
+  const answer = await target.call('ScheduleService/SuspendSchedule', name);
+  output.data(answer, () => describeSchedule(scheduleIn(answer)));
+  if (!answer.changed) output.message('it was already suspended');
+  if (answer.running_count > 0)
+    output.message(
+      `runs that continue, but are not retried: ${answer.running_count}; to stop one: lts job cancel ${answer.running_instance_ids[0]}`,
+    );
+  if (answer.cancelled_count > 0)
+    output.message(
+      `waiting runs that were cancelled: ${answer.cancelled_count}${answer.more ? '; the others are being cancelled now' : ''}`,
+    );
+  return 'ok';
+};
+
+/** lts schedule resume: it fires again from now on. */
+export const resumeSchedule: ClientHandler<Which> = async ({ options, target, output }) => {
+  const name = scheduleName(options);
+  const answer = await target.call('ScheduleService/ResumeSchedule', name);
+  output.data(answer, () => describeSchedule(scheduleIn(answer)));
+  if (!answer.changed) output.message('it was already active');
+  return 'ok';
+};

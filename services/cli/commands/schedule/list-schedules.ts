@@ -1,0 +1,43 @@
+import type { ValuesOf } from '../../../../shared/config/settings.js';
+import type { ListSchedulesRequest } from '../../../../shared/grpc/generated/lts/v1/ListSchedulesRequest.js';
+import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
+import { requireFiltered } from '../../../../shared/job/require-filtered.js';
+import type { Column } from '../../output/columns.js';
+import type { ClientHandler } from '../../command.js';
+import type { listSchedulesOptions } from '../job/options.js';
+import { groupFilter } from '../../options/group-filter.js';
+import { formatTime } from '../../output/output.js';
+import { printPages } from '../../output/print-pages.js';
+import { firesAt, scheduleState } from './describe-schedule.js';
+
+const columns: readonly Column<Schedule__Output>[] = [
+  ['task id', ({ job }) => job?.task_id ?? ''],
+  ['group', ({ job }) => job?.node_group ?? ''],
+  ['type', ({ job }) => job?.type ?? ''],
+  ['state', scheduleState],
+  ['fires', ({ job }) => firesAt(job)],
+  ['next', ({ next_fire_time: at }) => formatTime(at)],
+  ['last', ({ last_fire_time: at }) => formatTime(at)],
+  ['runs', ({ fire_count: count }) => count],
+];
+
+/** lts schedule list: by group and task. */
+export const listSchedules: ClientHandler<ValuesOf<typeof listSchedulesOptions>> = async ({
+  options,
+  target,
+  output,
+}) => {
+  const filter: ListSchedulesRequest = {
+    ...groupFilter(options.group),
+    state: options.state === undefined ? 'SCHEDULE_STATE_UNSPECIFIED' : `SCHEDULE_STATE_${options.state}`,
+    text: options.text ?? '',
+    by_next_time: options.next,
+    overdue: options.overdue,
+    with_jobs: output.isJson,
+  };
+  await printPages(output, { columns, limit: options.limit }, async (place) => {
+    const page = await target.call('ScheduleService/ListSchedules', { ...filter, ...place });
+    return { items: requireFiltered(filter, page).schedules, next_page_token: page.next_page_token };
+  });
+  return 'ok';
+};

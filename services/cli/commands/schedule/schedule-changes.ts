@@ -1,0 +1,63 @@
+import { LtsError } from '../../../../shared/errors/lts-error.js';
+import { contract } from '../../../../shared/grpc/contract.js';
+import type { Job, Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
+import { secretsOf, withoutSecrets } from '../../../../shared/job/built-in-jobs.js';
+import { changedFields } from '../../../../shared/job/changed-fields.js';
+import { changeableFields } from '../../../../shared/job/job-fields.js';
+import { hiddenValue } from '../../../../shared/job/hidden-value.js';
+import { withoutInspected } from '../../../../shared/job/job-tree.js';
+import { isBareReference } from '../../../../shared/secrets/references.js';
+import { withoutStandard } from '../../output/plain-fields.js';
+import { describeChanges } from '../../output/describe-changes.js';
+import type { Target } from '../../target.js';
+
+const notShown = 'values that are not shown';
+
+/** The live schedule of a task; undefined if there is none. */
+export async function liveSchedule(
+  { node_group = '', task_id = '' }: Job,
+  target: Target,
+): Promise<Schedule__Output | undefined> {
+  try {
+    const { schedule } = await target.call('ScheduleService/GetSchedule', { node_group, task_id, live_only: true });
+    return schedule ?? undefined;
+  } catch (error) {
+    if (error instanceof LtsError && error.reason === 'NOT_FOUND') return undefined;
+    throw error;
+  }
+}
+
+/** Says what would change if a schedule got this job; empty if nothing would. */
+export async function scheduleChanges(schedule: Schedule__Output, job: Job, target: Target): Promise<string> {
+  const { job: before, payloads_hidden: lacksPayloads } = schedule;
+  const wanted = withoutSecrets(decoded(lacksPayloads ? withoutInspected(job) : job));
+  const shown = changedFields(withoutStandard(before ?? {}), withoutStandard(wanted)).filter(({ name }) =>
+    changeableFields.includes(name.split('.')[0] ?? ''),
+  );
+  const hidden = lacksPayloads ? [notShown] : await hiddenChanges(job, target);
+  return [describeChanges(shown), ...hidden].filter(Boolean).join(', ');
+}
+
+/** Only the tracker can compare the values of variables and headers. If it does not, they count as changed. */
+async function hiddenChanges(job: Job, target: Target): Promise<string[]> {
+  if ([...secretsOf(job).values()].every((value) => value === hiddenValue || isBareReference(value))) return [];
+  const { node_group = '', task_id = '' } = job;
+  try {
+    const { changed_values: paths } = await target.call('ScheduleService/CompareSchedule', {
+      node_group,
+      task_id,
+      job,
+    });
+    return paths.map((path) => `the value of ${path}`);
+  } catch (error) {
+    if (error instanceof LtsError && ['NOT_PERMITTED', 'UNSUPPORTED'].includes(error.reason)) return [notShown];
+    throw error;
+  }
+}
+
+/** The job as a server reads it, with all fields. */
+function decoded(job: Job): Job__Output {
+  const { requestSerialize: encode, requestDeserialize: decode } = contract.JobService.service.SubmitJob;
+  return decode(encode({ job })).job as Job__Output;
+}

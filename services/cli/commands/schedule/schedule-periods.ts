@@ -1,0 +1,97 @@
+import type { ValuesOf } from '../../../../shared/config/settings.js';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import { changedFields } from '../../../../shared/job/changed-fields.js';
+import { systemClock } from '../../../../shared/time/clock.js';
+import type { ClientHandler } from '../../command.js';
+import { counted } from '../../output/counted.js';
+import { describeChanges } from '../../output/describe-changes.js';
+import { groupFilter } from '../../options/group-filter.js';
+import { formatTime } from '../../output/output.js';
+import { parsePeriod } from '../../options/parse-time.js';
+import { scheduleName } from './schedule-call.js';
+import type { backfillOptions, forecastOptions, historyOptions } from './commands.js';
+import { UsageError } from '../../usage-error.js';
+
+/** lts schedule backfill: runs past times. */
+export const backfillSchedule: ClientHandler<ValuesOf<typeof backfillOptions>> = async ({
+  options,
+  target,
+  output,
+}) => {
+  const name = scheduleName(options);
+  const { from, before, dryRun } = options;
+  if (from === undefined) throw new UsageError('say since when: --from, such as --from -7d');
+  const now = systemClock.now();
+  const period = parsePeriod(from, before, now);
+  if (period.time_from >= now)
+    throw new UsageError(`--from ${from} is not in the past; write a week ago as --from -7d`);
+  const request = {
+    ...name,
+    ...period,
+    at_once: options.atOnce,
+    again: options.again,
+    dry_run: dryRun,
+  };
+  const {
+    scheduled_times: times,
+    instance_ids: ids,
+    skipped,
+  } = await target.call('ScheduleService/BackfillSchedule', request);
+  output.data(
+    times.map((time, i) => ({ scheduled_time: time, instance_id: ids[i] ?? '' })),
+    () => ({ head: ['scheduled', 'instance id'], rows: times.map((time, i) => [formatTime(time), ids[i] ?? '']) }),
+  );
+  output.message(
+    dryRun
+      ? `${counted(times.length, 'time')} would run, nothing was changed`
+      : `${counted(times.length, 'time runs', 'times run')} now`,
+  );
+  if (skipped > 0) output.message(`${skipped} have run already; --again runs them once more`);
+  return 'ok';
+};
+
+/** lts schedule history: the versions of a schedule. */
+export const showHistory: ClientHandler<ValuesOf<typeof historyOptions>> = async ({ options, target, output }) => {
+  const name = scheduleName(options);
+  const { versions } = await target.call('ScheduleService/ListScheduleVersions', name);
+  output.data(versions, () => ({
+    head: ['version', 'since', 'by', 'change'],
+    rows: versions.map(({ version, created_at: at, caller, job }, i) => [
+      version,
+      formatTime(at),
+      caller,
+      describeChange(versions[i + 1]?.job, job),
+    ]),
+  }));
+  return 'ok';
+};
+
+function describeChange(before: Job__Output | null | undefined, after: Job__Output | null): string {
+  if (!before || after === null) return '';
+  return describeChanges(changedFields(before, after));
+}
+
+/** lts schedule forecast: what will fire. */
+export const forecast: ClientHandler<ValuesOf<typeof forecastOptions>> = async ({ options, target, output }) => {
+  const now = systemClock.now();
+  const { group, from, before, limit } = options;
+  const request = {
+    ...groupFilter(group),
+    ...parsePeriod(from, before, now),
+    page_size: limit,
+  };
+  const found = await target.call('ScheduleService/ForecastSchedules', request);
+  output.data(found, () => ({
+    head: ['task id', 'group', 'type', 'first', 'fires'],
+    rows: found.schedules.map(({ task_id: task, node_group: nodeGroup, type, first_at: first, fires }) => [
+      task,
+      nodeGroup,
+      type,
+      formatTime(first),
+      fires.reduce((all, each) => all + each, 0),
+    ]),
+  }));
+  if (found.more > 0) output.message(`${found.more} more schedules fire; raise --limit`);
+  if (found.partial) output.message('there are too many schedules to read all; choose a group, or a shorter time');
+  return 'ok';
+};

@@ -1,0 +1,140 @@
+import { once } from 'node:events';
+import type { ValuesOf } from '../../../../shared/config/settings.js';
+import { LtsError } from '../../../../shared/errors/lts-error.js';
+import { cron } from '../../../../shared/schedule/cron.js';
+import { dailyWindow } from '../../../../shared/schedule/daily-window.js';
+import { formatInstant, formatLocal } from '../../../../shared/schedule/instant.js';
+import {
+  preview,
+  type PreviewedFire,
+  previewFires,
+  readPreviewRequest,
+  toAnswer,
+} from '../../../../shared/schedule/preview.js';
+import { isSpread } from '../../../../shared/schedule/spread.js';
+import type { Timetable } from '../../../../shared/schedule/timetable.js';
+import { parseTimeOfDay, parseWeekdays } from '../../../../shared/schedule/window-text.js';
+import { systemClock } from '../../../../shared/time/clock.js';
+import type { ClientHandler } from '../../command.js';
+import type { Rows } from '../../output/columns.js';
+import type { previewOptions } from '../job/options.js';
+import { Output } from '../../output/output.js';
+import { parseTime } from '../../options/parse-time.js';
+import { UsageError } from '../../usage-error.js';
+
+type PreviewOptions = ValuesOf<typeof previewOptions>;
+
+/** lts schedule preview: when a schedule fires; computed here, no server is called. */
+export const previewSchedule: ClientHandler<PreviewOptions> = async ({ options, output }) => {
+  if ([options.cron !== undefined, options.window !== undefined, options.stdin].filter(Boolean).length !== 1)
+    throw new UsageError('give one of --cron, --window, --stdin');
+  if (options.stdin) {
+    const beside = (['dialect', 'zone', 'from', 'gap', 'overlap', 'spread'] as const).find(
+      (name) => options[name] !== undefined,
+    );
+    if (beside !== undefined)
+      throw new UsageError(
+        `--${beside} does not go with --stdin; give it in each line, such as {"cron":"0 12 * * *","${beside}":"${options[beside]}"}`,
+      );
+    await answerLines(process.stdin);
+    return 'ok';
+  }
+  try {
+    const fires = options.window === undefined ? previewCron(options) : previewWindow(options);
+    if (options.json) new Output('json').item(toAnswer(fires), () => '');
+    else output.data(toAnswer(fires), () => (fires.length === 0 ? 'It never fires again.' : toRows(fires)));
+    if (options.cron !== undefined && options.spread === undefined && isSpread(options.cron)) {
+      output.message(
+        'the times of H and @every differ from task to task; to see those of a task, add --spread group/task, such as --spread demo/report',
+      );
+    }
+    return 'ok';
+  } catch (error) {
+    if (!(error instanceof LtsError || error instanceof UsageError)) throw error;
+    if (options.json) new Output('json').item({ error: error.message }, () => '');
+    throw new UsageError(error.message);
+  }
+};
+
+function toRows(fires: readonly PreviewedFire[]): Rows {
+  return {
+    head: ['local time', 'UTC', 'clocks'],
+    rows: fires.map(({ at, offset, note }) => [formatLocal(at, offset), formatInstant(at) ?? '', note]),
+  };
+}
+
+/** Where --from is; a line of --stdin may say it in further ways. */
+function startOf({ from }: PreviewOptions, now: number): number {
+  return from === undefined ? now : parseTime('--from', from, now);
+}
+
+function previewCron(options: PreviewOptions): PreviewedFire[] {
+  const { cron: expression, dialect, zone, count, gap, overlap, spread } = options;
+  const now = systemClock.now();
+  const request = readPreviewRequest(
+    { cron: expression, dialect, zone, from: startOf(options, now), count, gap, overlap, spread },
+    now,
+  );
+  return previewFires(cron(request.spec), request.spec.zone, request.from, request.count);
+}
+
+function previewWindow(options: PreviewOptions): PreviewedFire[] {
+  // Place, start and count have the same meaning as for an expression.
+  const now = systemClock.now();
+  const { spec, from, count } = readPreviewRequest(
+    { cron: '', zone: options.zone, from: startOf(options, now), count: options.count },
+    now,
+  );
+  return previewFires(windowOf(options), spec.zone, from, count);
+}
+
+function windowOf({ window = '', every, weekdays = [], zone = '' }: PreviewOptions): Timetable {
+  const [begin = '', end = '', ...more] = window.split('-');
+  const [from, to] = [parseTimeOfDay(begin), parseTimeOfDay(end)];
+  if (from === undefined || to === undefined || more.length > 0)
+    throw new UsageError(`--window ${window} is not a part of the day such as 09:00-17:00`);
+  if (every === undefined) throw new UsageError('--window needs --every, such as --every 15m');
+  const numbers = parseWeekdays(weekdays);
+  if (numbers === undefined)
+    throw new UsageError(`--weekdays ${weekdays.join(',')} are not weekdays such as MON-FRI,SUN`);
+  return dailyWindow({ from, to, every, weekdays: numbers, zone });
+}
+
+/** The longest line that is read, and how much is answered before it is written; in characters. */
+const longestLine = 65_536;
+
+/** Answers line by line, in order. Reading waits until the answers have been read. */
+async function answerLines(input: NodeJS.ReadStream): Promise<void> {
+  input.setEncoding('utf8');
+  let rest = '';
+  let answers = '';
+  const flush = async (): Promise<void> => {
+    if (answers === '') return;
+    const taken = process.stdout.write(answers);
+    answers = '';
+    if (!taken) await once(process.stdout, 'drain');
+  };
+  for await (const chunk of input) {
+    const lines = (rest + String(chunk)).split('\n');
+    // Keeps only as much of an overlong line as shows that it is too long.
+    rest = (lines.pop() ?? '').slice(0, longestLine + 1);
+    for (const line of lines) {
+      answers += `${JSON.stringify(answerLine(line))}\n`;
+      if (answers.length > longestLine) await flush();
+    }
+    await flush();
+  }
+  if (rest !== '') answers += `${JSON.stringify(answerLine(rest))}\n`;
+  await flush();
+}
+
+function answerLine(line: string): ReturnType<typeof preview> {
+  if (line.length > longestLine) return { error: `a line has at most ${longestLine} characters` };
+  let request: unknown;
+  try {
+    request = JSON.parse(line);
+  } catch {
+    return { error: `not JSON: ${line.slice(0, 80)}` };
+  }
+  return preview(request, systemClock.now());
+}

@@ -1,0 +1,30 @@
+import type { ValuesOf } from '../../../../shared/config/settings.js';
+import { newId } from '../../../../shared/ids.js';
+import { systemClock } from '../../../../shared/time/clock.js';
+import type { ClientHandler } from '../../command.js';
+import type { triggerOptions } from '../job/options.js';
+import { definedFields } from '../../job-input/defined-fields.js';
+import { paramsOf } from '../../job-input/job-from-options.js';
+import { parseTime } from '../../options/parse-time.js';
+import { scheduleName } from './schedule-call.js';
+import { waitForRuns } from '../../runs/wait-for-results.js';
+
+/** lts schedule trigger: starts a run beside the scheduled ones. */
+export const triggerSchedule: ClientHandler<ValuesOf<typeof triggerOptions>> = async ({ options, target, output }) => {
+  const { param, payload, at } = options;
+  const request = definedFields({
+    ...scheduleName(options),
+    // Followed to another owner, the call must not start a second run.
+    instance_id: newId(),
+    ext_params: param === undefined ? undefined : paramsOf(param),
+    payload: payload === undefined ? undefined : Buffer.from(payload),
+    scheduled_time: at === undefined ? undefined : parseTime('--at', at, systemClock.now()),
+  });
+  const answer = await target.call('ScheduleService/TriggerSchedule', request);
+  if (options.wait) return waitForRuns([answer.instance_id], options.waitTimeout, target, output);
+  output.data(answer, () => ({
+    head: ['instance id', 'run'],
+    rows: [[answer.instance_id, answer.waits ? 'waits for the run that is still going' : 'begins']],
+  }));
+  return 'ok';
+};

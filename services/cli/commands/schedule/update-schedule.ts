@@ -1,0 +1,63 @@
+import type { ValuesOf } from '../../../../shared/config/settings.js';
+import { LtsError } from '../../../../shared/errors/lts-error.js';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import { newId } from '../../../../shared/ids.js';
+import { systemClock } from '../../../../shared/time/clock.js';
+import type { ClientHandler } from '../../command.js';
+import { clearable, type updateOptions } from '../job/options.js';
+import { describeSchedule } from './describe-schedule.js';
+import { jobFromOptions } from '../../job-input/job-from-options.js';
+import { droppedValues, mergesValues, withMergedValues } from './named-values.js';
+import { scheduleIn, scheduleName } from './schedule-call.js';
+import { liveSchedule } from './schedule-changes.js';
+import { UsageError } from '../../usage-error.js';
+
+type UpdateOptions = ValuesOf<typeof updateOptions>;
+
+/** lts schedule update: changes what is named. */
+export const updateSchedule: ClientHandler<UpdateOptions> = async ({ options, target, output }) => {
+  const name = scheduleName(options);
+  const change = changeOf(options);
+  const merges = mergesValues(options);
+  const replaces = [options.env, options.header, options.param].some((given) => given !== undefined);
+  const stored = merges || replaces ? await liveSchedule(name, target) : undefined;
+  const job = stored?.job ? withMergedValues(change, stored.job, options) : change;
+  if (merges && stored === undefined)
+    throw new LtsError('NOT_FOUND', `group ${name.node_group} has no live schedule ${name.task_id}`);
+  const cleared = (options.clear ?? []).map(clearedField);
+  const fields = [...Object.entries(job).flatMap(([field, value]) => pathsOf(field, value, options)), ...cleared];
+  if (fields.length === 0) throw new UsageError('say what changes, such as --cron "30 7 * * *"');
+  // Followed to another owner, the call must not undo what others have changed since.
+  const version = options.ifVersion ?? (merges && stored ? stored.version : 0);
+  const request = { ...name, instance_id: newId(), job, fields, version };
+  const answer = await target.call('ScheduleService/UpdateSchedule', request);
+  output.data(answer, () => describeSchedule(scheduleIn(answer)));
+  for (const dropped of droppedValues(change, stored?.job ?? {})) output.message(dropped);
+  return 'ok';
+};
+
+/** The field that an option stands for. Throws UsageError. */
+function clearedField(option: string): string {
+  const name = option.replace(/^--/, '');
+  if (Object.hasOwn(clearable, name)) return clearable[name as keyof typeof clearable];
+  throw new UsageError(`--clear ${option} is not possible; use ${Object.keys(clearable).join(', ')}`);
+}
+
+/** Only what is named, without what `lts job submit` adds to it. */
+function changeOf(options: UpdateOptions): Job {
+  const all = { replace: undefined, instanceId: undefined, file: undefined, wait: false, waitTimeout: 0, ...options };
+  const { task_id: _task, node_group: _group, instance_id: _id, ...job } = jobFromOptions(all, systemClock.now());
+  if (options.repeatCount === undefined) delete job.repeat_count;
+  if (options.json === undefined && options.contentType === undefined) delete job.content_type;
+  return job;
+}
+
+/** Messages of which an option sets one part. */
+const inParts = new Set(['misfire_policy', 'blocking_policy', 'daily_window', 'script', 'web_call', 'grpc_call']);
+
+/** Names only the given parts of these messages. */
+function pathsOf(field: string, value: unknown, { weekdays }: UpdateOptions): string[] {
+  if (!inParts.has(field)) return [field];
+  const parts = Object.keys(value as object).filter((part) => part !== 'weekdays' || weekdays !== undefined);
+  return parts.map((part) => `${field}.${part}`);
+}

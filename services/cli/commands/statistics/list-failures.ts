@@ -1,0 +1,46 @@
+import type { ValuesOf } from '../../../../shared/config/settings.js';
+import { systemClock } from '../../../../shared/time/clock.js';
+import type { ClientHandler } from '../../command.js';
+import { groupFilter } from '../../options/group-filter.js';
+import { formatTime } from '../../output/output.js';
+import { parsePeriod } from '../../options/parse-time.js';
+import type { listFailuresOptions } from './options.js';
+
+/** lts failure list: why jobs failed. */
+export const listFailures: ClientHandler<ValuesOf<typeof listFailuresOptions>> = async ({
+  options: { group, type, worker, from, before, limit },
+  target,
+  output,
+}) => {
+  const now = systemClock.now();
+  const request = {
+    ...groupFilter(group),
+    type: type ?? '',
+    task_tracker: worker ?? '',
+    ...parsePeriod(from, before, now),
+    page_size: limit,
+  };
+  const found = await target.call('StatisticsService/ListFailures', request);
+  output.data(found.causes, () => ({
+    head: ['cause', 'jobs', 'first', 'last', 'group', 'type', 'release', 'message'],
+    rows: found.causes.map(({ cause, count, first_at: first, last_at: last, types, release, message }) => [
+      cause,
+      count,
+      formatTime(first),
+      formatTime(last),
+      andMore([...new Set(types.map(({ node_group: nodeGroup }) => nodeGroup))]),
+      andMore([...new Set(types.map((each) => each.type))]),
+      release?.name ?? '',
+      message,
+    ]),
+  }));
+  if (found.more > 0) output.message(`${found.more} more causes; raise --limit, or choose a shorter time`);
+  if (found.searched_after > 0)
+    output.message(`only jobs that were accepted after ${formatTime(found.searched_after)} were read; choose less`);
+  return 'ok';
+};
+
+/** The first name, and how many follow. */
+function andMore([first = '', ...others]: readonly string[]): string {
+  return others.length === 0 ? first : `${first} +${others.length}`;
+}

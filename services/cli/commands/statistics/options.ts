@@ -1,0 +1,31 @@
+import { int, text } from '../../../../shared/config/kinds.js';
+import { groupsOption } from '../../options/group-filter.js';
+
+const time = { schema: text({ word: 'time' }) };
+const range = {
+  from: {
+    ...time,
+    description:
+      'Start of the time range: 2026-12-31T23:00:00Z, -12h, now, or milliseconds since 1970. Default: a day ago.',
+  },
+  before: { ...time, description: 'End of the time range. Default: now.' },
+};
+
+export const listFailuresOptions = {
+  group: groupsOption,
+  type: { schema: text({ max: 255 }), description: 'Only jobs of this type.' },
+  worker: { schema: text({ word: 'id' }), description: 'Only jobs that ended on this TaskTracker.' },
+  ...range,
+  limit: { schema: int({ min: 1, max: 500 }), default: 50, description: 'Maximum number of causes.' },
+} as const;
+
+export const listTypesOptions = {
+  group: groupsOption,
+  ...range,
+  limit: { schema: int({ min: 1, max: 1_000 }), default: 100, description: 'Maximum number of types.' },
+} as const;
+
+export const causeOption = {
+  schema: text({ pattern: /^[0-9a-f]{16}$/, form: 'an id that `lts failure list` prints', word: 'cause' }),
+  description: 'Only jobs that failed for this cause, as `lts failure list` names it.',
+} as const;

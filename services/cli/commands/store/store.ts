@@ -1,0 +1,68 @@
+import type { ValuesOf } from '../../../../shared/config/settings.js';
+import { LtsError } from '../../../../shared/errors/lts-error.js';
+import { createLogger } from '../../../../shared/log/logger.js';
+import { adoptStoreOf, copyStoreOf, migrateStore, openStoreTools } from '../../../job-tracker/app.js';
+import { formatRecord } from '../../output/output.js';
+import type { adoptOptions, backupOptions, StoreHandler } from './commands.js';
+
+const log = createLogger('store', 'warn');
+
+/** lts store check: ends with 1 when something is wrong. */
+export const checkStore: StoreHandler<object> = async ({ config, output }) => {
+  const report = await openStoreTools(config).check();
+  const { store, identity, schema, problems } = report;
+  output.data(report, () =>
+    formatRecord([
+      ['store', store],
+      ['store id', identity.storeId],
+      ['cluster', identity.cluster],
+      ['partitions', identity.partitions],
+      ['schema', schema],
+      ['state', problems.length === 0 ? 'OK' : 'problems found'],
+      ...problems.map((problem): [string, string] => ['problem', problem]),
+    ]),
+  );
+  return problems.length === 0 ? 'ok' : 'failed';
+};
+
+/** lts store backup: a copy in one file. */
+export const backupStore: StoreHandler<ValuesOf<typeof backupOptions>> = async ({ config, options, output }) => {
+  const isStreamed = options.file === '-';
+  if (isStreamed && config.store !== 'postgres')
+    throw new LtsError('INVALID_ARGUMENT', '--file - is for PostgreSQL; name a file for the copy of an SQLite store');
+  await openStoreTools(config).backup(options.file);
+  if (!isStreamed) output.data({ file: options.file }, () => `the store is copied to ${options.file}`);
+  return 'ok';
+};
+
+/** lts store migrate: brings the schema up to this version, whole. */
+export const migrateTheStore: StoreHandler<object> = async ({ config, output }) => {
+  const ran = await migrateStore(config, log);
+  output.data({ ran }, () => (ran.length === 0 ? 'the schema is up to date' : `ran ${ran.join(', ')}`));
+  return 'ok';
+};
+
+/** lts store copy: from then on trackers work with PostgreSQL. */
+export const copyTheStore: StoreHandler<object> = async ({ config, output }) => {
+  const copied = await copyStoreOf(config, log);
+  output.data({ copied }, () =>
+    [
+      `the store is copied: ${copied['schedule']} schedules, ${copied['live']} jobs that wait, ${copied['feedback']} owed results, ${copied['ended']} ended jobs`,
+      'start the trackers with --store postgres from now on; the SQLite store stays as it is, and no tracker opens it',
+    ].join('\n'),
+  );
+  return 'ok';
+};
+
+/** lts store adopt: the cluster's trackers stand on this store from now on, and its workers follow. */
+export const adoptTheStore: StoreHandler<ValuesOf<typeof adoptOptions>> = async ({ config, options, output }) => {
+  const { storeId, before } = await adoptStoreOf(config, options.force, log);
+  const was =
+    before === undefined ? 'it had none before' : before === storeId ? 'it did already' : `before, it used ${before}`;
+  const said =
+    config.zookeeper === undefined
+      ? 'no ZooKeeper is configured, so nothing else had to change'
+      : `cluster ${config.cluster} uses this store from now on; ${was}`;
+  output.data({ store_id: storeId, before: before ?? null }, () => `the epochs of ${storeId} are raised; ${said}`);
+  return 'ok';
+};

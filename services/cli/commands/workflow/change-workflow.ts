@@ -1,0 +1,38 @@
+import type { ValuesOf } from '../../../../shared/config/settings.js';
+import type { ChangeWorkflowRequest } from '../../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.js';
+import type { WorkflowChange } from '../../../../shared/grpc/generated/lts/v1/WorkflowChange.js';
+import { systemClock } from '../../../../shared/time/clock.js';
+import type { ClientCall, ClientHandler } from '../../command.js';
+import type { ExitName } from '../../exit-codes.js';
+import { readInstance } from '../../runs/instances.js';
+import { shortName } from '../../output/output.js';
+import { parseTime } from '../../options/parse-time.js';
+import type { holdOptions } from './commands.js';
+
+/** lts workflow hold */
+export const holdWorkflow: ClientHandler<ValuesOf<typeof holdOptions>> = (call) => {
+  const { until } = call.options;
+  const time = until === undefined ? 0 : parseTime('--until', until, systemClock.now());
+  return change(call, { change: 'WORKFLOW_CHANGE_HOLD', until: time });
+};
+
+/** lts workflow release, lts step … */
+export function changeWorkflow(what: WorkflowChange): ClientHandler<object> {
+  return (call) => change(call, { change: what, step: call.args[1] ?? '' });
+}
+
+async function change(
+  { args: [id = ''], target, output }: ClientCall<unknown>,
+  request: ChangeWorkflowRequest,
+): Promise<ExitName> {
+  // The group names the owner.
+  const { job } = await readInstance(target, { instance_id: id, task_id: '', node_group: '' });
+  const whole = { ...request, instance_id: id, node_group: job?.node_group ?? '' };
+  await target.call('JobService/ChangeWorkflow', whole);
+  const outcome = shortName(String(request.change), 'WORKFLOW_CHANGE');
+  output.data({ instance_id: id, change: request.change, step: request.step ?? '' }, () => ({
+    head: ['instance id', 'step', 'change'],
+    rows: [[id, request.step ?? '', outcome]],
+  }));
+  return 'ok';
+}

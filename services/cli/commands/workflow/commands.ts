@@ -1,0 +1,57 @@
+import { text } from '../../../../shared/config/kinds.js';
+import type { WorkflowChange } from '../../../../shared/grpc/generated/lts/v1/WorkflowChange.js';
+import { type ArgumentSpec, type ClientCommand, command } from '../../command.js';
+
+const run: ArgumentSpec = { name: 'instance-id', description: 'Id of the run of the workflow.', required: true };
+const step: ArgumentSpec = { name: 'step', description: 'Name of the step.', required: true };
+const id = '01a22c97-41e6-7000-9f81-ecd9429bf152';
+
+export const holdOptions = {
+  until: {
+    schema: text({ word: 'time' }),
+    description: 'Time at which the run goes on by itself: 2026-12-31T23:00:00Z, +2h, or milliseconds since 1970.',
+  },
+} as const;
+
+const ofSteps: readonly (readonly [word: string, change: WorkflowChange, description: string])[] = [
+  ['retry', 'WORKFLOW_CHANGE_RUN_STEP', 'Runs a failed step of a workflow again, while the workflow goes on.'],
+  ['succeed', 'WORKFLOW_CHANGE_STEP_SUCCEEDED', 'Lets a step count as succeeded that has failed or not begun.'],
+  [
+    'skip',
+    'WORKFLOW_CHANGE_SKIP_STEP',
+    'Leaves out a step that has failed or not begun, and what waits for its success.',
+  ],
+];
+
+/** Commands that change a workflow while it goes on. */
+export const workflowCommands: readonly ClientCommand[] = [
+  command({
+    path: ['workflow', 'hold'],
+    description: 'Lets no further step of a workflow begin. Steps that run go on.',
+    arguments: [run],
+    options: holdOptions,
+    examples: [`lts workflow hold ${id} --until +2h`],
+    exits: ['notFound'],
+    handler: async () => (await import('./change-workflow.js')).holdWorkflow,
+  }),
+  command({
+    path: ['workflow', 'release'],
+    description: 'Lets the steps of a held workflow begin again.',
+    arguments: [run],
+    options: {},
+    examples: [`lts workflow release ${id}`],
+    exits: ['notFound'],
+    handler: async () => (await import('./change-workflow.js')).changeWorkflow('WORKFLOW_CHANGE_RELEASE'),
+  }),
+  ...ofSteps.map(([word, change, description]) =>
+    command({
+      path: ['step', word],
+      description,
+      arguments: [run, step],
+      options: {},
+      examples: [`lts step ${word} ${id} check`],
+      exits: ['notFound'],
+      handler: async () => (await import('./change-workflow.js')).changeWorkflow(change),
+    }),
+  ),
+];

@@ -1,0 +1,129 @@
+import { extname } from 'node:path';
+import { flagOf, type ValuesOf } from '../../../shared/config/settings.js';
+import { LtsError, messageOf } from '../../../shared/errors/lts-error.js';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import type { Script } from '../../../shared/grpc/generated/lts/v1/Script.js';
+import { builtInFields, builtInTypes } from '../../../shared/job/built-in-jobs.js';
+import { checkHeaders, repeatedHeader, repeatedHeaderRule } from '../../../shared/job/check-headers.js';
+import { readText } from '../../../shared/text/read-text.js';
+import { readShebang } from '../../../shared/text/shebang.js';
+import type { builtInOptions } from './built-in-options.js';
+import { definedFields } from './defined-fields.js';
+import { readInput } from '../options/read-input.js';
+import { UsageError } from '../usage-error.js';
+
+type BuiltInOptions = ValuesOf<typeof builtInOptions>;
+type Option = keyof BuiltInOptions;
+
+/** Options of each kind, by its field. */
+const ofScript: readonly Option[] = ['program', 'script', 'arg', 'env', 'folder', 'runAs', 'outputEncoding'];
+const ofCalls: readonly Option[] = ['method', 'header', 'connectTimeout', 'responseTimeout'];
+const ofWebCall: readonly Option[] = ['url', 'expectStatus', 'expectText', 'maxRedirects', ...ofCalls];
+const ofGrpcCall: readonly Option[] = ['grpc', 'plainText', ...ofCalls];
+
+/** What runs a script, by the ending of its file. */
+const programs: Readonly<Record<string, string>> = {
+  '.sh': 'sh',
+  '.bash': 'bash',
+  '.py': 'python3',
+  '.js': 'node',
+  '.mjs': 'node',
+  '.cjs': 'node',
+  '.php': 'php',
+  '.ps1': 'pwsh',
+  '.rb': 'ruby',
+  '.pl': 'perl',
+};
+
+/** The fields of a job that needs no runner of the user; none if the options name no such thing. Throws UsageError. */
+export function builtInFromOptions(options: BuiltInOptions): Job {
+  if (options.program !== undefined || options.script !== undefined)
+    return jobWith('script', scriptOf(options), options, ofScript);
+  const { connectTimeout: connect_timeout, responseTimeout: response_timeout } = options;
+  const headers = options.header === undefined ? undefined : headersOf(options.header, options.url === undefined);
+  if (options.url !== undefined) {
+    const { url, method, expectStatus: expected_status, expectText: expected_text } = options;
+    const expected = { expected_status, expected_text, max_redirects: options.maxRedirects };
+    const call = { url, method, headers, ...expected, connect_timeout, response_timeout };
+    return jobWith('web_call', call, options, ofWebCall);
+  }
+  if (options.grpc !== undefined) {
+    const { grpc: address, method, plainText: plain_text } = options;
+    if (method === undefined) throw new UsageError('--grpc needs --method, such as billing.v1.Invoices/Send');
+    const call = { address, method, metadata: headers, plain_text, connect_timeout, response_timeout };
+    return jobWith('grpc_call', call, options, ofGrpcCall);
+  }
+  return jobWith(undefined, {}, options, []);
+}
+
+/** Checks the field here, so that a mistake is found before anything is sent. */
+function jobWith(
+  field: keyof typeof builtInFields | undefined,
+  value: object,
+  options: BuiltInOptions,
+  ofKind: readonly Option[],
+): Job {
+  const others = [...ofScript, ...ofWebCall, ...ofGrpcCall].filter(
+    (name) => !ofKind.includes(name) && options[name] !== undefined,
+  );
+  if (others[0] !== undefined)
+    throw new UsageError(
+      field === undefined
+        ? `${flagOf(others[0])} needs --program, --script, --url or --grpc`
+        : `${flagOf(others[0])} has no meaning for a job with ${field}`,
+    );
+  if (field === undefined) return {};
+  try {
+    const job: Job = { type: builtInTypes[field], [field]: builtInFields[field](definedFields(value), field) };
+    checkHeaders(job);
+    return job;
+  } catch (error) {
+    throw error instanceof LtsError ? new UsageError(error.message) : error;
+  }
+}
+
+function scriptOf(options: BuiltInOptions): Script {
+  const text = options.script === undefined ? undefined : readScript(options.script);
+  return definedFields({
+    program: options.program ?? programOf(options.script ?? '', text ?? ''),
+    text,
+    arguments: options.arg,
+    environment: options.env === undefined ? undefined : variablesOf(options.env),
+    folder: options.folder,
+    user: options.runAs,
+    encoding: options.outputEncoding,
+  });
+}
+
+function readScript(file: string): string {
+  try {
+    return readText(readInput(file, 1, 'a script has at most 256 KiB'));
+  } catch (error) {
+    throw error instanceof UsageError ? error : new UsageError(`cannot read the script ${file}: ${messageOf(error)}`);
+  }
+}
+
+/** The program in the first line of a script, such as #!/usr/bin/env python3, or that for its ending. The worker adds the options. */
+function programOf(file: string, text: string): string {
+  const shebang = readShebang(text);
+  if (shebang?.refusal !== undefined) throw new UsageError(`${file}: ${shebang.refusal}`);
+  return shebang?.program ?? programs[extname(file).toLowerCase()] ?? 'sh';
+}
+
+/** Variables from NAME=value. As in a shell, the last value of a name counts. */
+export function variablesOf(entries: readonly string[]): Record<string, string> {
+  return Object.fromEntries(entries.map((entry) => splitAt('=', entry)));
+}
+
+/** Headers from `Name: value`; names of gRPC metadata are in lower case. Throws UsageError. */
+export function headersOf(entries: readonly string[], isMetadata: boolean): Record<string, string> {
+  const pairs = entries.map((entry) => splitAt(':', entry));
+  const twice = repeatedHeader(pairs.map(([name]) => name));
+  if (twice !== undefined) throw new UsageError(`the header ${twice} is given twice; ${repeatedHeaderRule}`);
+  return Object.fromEntries(pairs.map(([name, value]) => [isMetadata ? name.toLowerCase() : name, value.trim()]));
+}
+
+function splitAt(mark: string, entry: string): [name: string, value: string] {
+  const at = entry.indexOf(mark);
+  return [entry.slice(0, at), entry.slice(at + 1)];
+}

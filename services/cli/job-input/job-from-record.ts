@@ -1,0 +1,147 @@
+import { randomUUID } from 'node:crypto';
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import { newId } from '../../../shared/ids.js';
+import { mapSecrets } from '../../../shared/job/built-in-jobs.js';
+import { checkJob } from '../../../shared/job/check-job.js';
+import { hiddenValue } from '../../../shared/job/hidden-value.js';
+import { fieldsWhere } from '../../../shared/job/job-fields.js';
+import { parseInstant } from '../../../shared/schedule/instant.js';
+import { ExactNumber, stringifyExactly } from '../../../shared/text/exact-json.js';
+import type { JobRecord } from './job-records.js';
+import { UsageError } from '../usage-error.js';
+
+const timeFields = fieldsWhere(({ form }) => form === 'time');
+const base64Form = /^[A-Za-z0-9+/]*={0,2}$/;
+/** Maximum number of lists and objects in each other. Much deeper ones overflow the stack of JSON.stringify. */
+export const maxDepth = 500;
+export const tooDeep = `has more than ${maxDepth} lists and objects in each other`;
+/** Takes the place of (hidden) while a job is checked, since the check refuses that. */
+const keptValue = hiddenValue + randomUUID();
+
+/**
+ * Makes a job from the fields of lts.v1.Job. payload (base64) may be replaced by payload_text or payload_json. Throws
+ * UsageError with the line. With `keepsHidden`, variables and headers may have the value (hidden).
+ */
+export function jobFromRecord({ place, read, placeOf }: JobRecord, { keepsHidden = false } = {}): Job {
+  const raw = read();
+  refuseListed(raw, place);
+  try {
+    prepare(raw, { name: '', depth: 0, isPayload: false, keepsHidden });
+    const checked = checkJob(
+      typeof raw === 'object' && raw !== null && !Array.isArray(raw) ? withPayload(withTimes(raw)) : raw,
+    );
+    const job = keepsHidden ? mapSecrets(checked, (value) => (value === keptValue ? hiddenValue : value)) : checked;
+    return { ...job, instance_id: job.instance_id || newId() };
+  } catch (error) {
+    if (!(error instanceof LtsError)) throw error;
+    const exactly = placeOf?.(error.message) ?? place;
+    throw new UsageError(
+      exactly === place ? `${place} is not a job: ${error.message}` : `${exactly}: ${error.message}`,
+    );
+  }
+}
+
+interface Position {
+  /** Name of the field that has the value. */
+  name: string;
+  depth: number;
+  isPayload: boolean;
+  keepsHidden: boolean;
+}
+
+/** Readies the values of a record for the check, in place. Only payloads and conditions keep all digits of a number. */
+function prepare(value: unknown, { name, depth, isPayload, keepsHidden }: Position): void {
+  if (typeof value !== 'object' || value === null) return;
+  if (depth > maxDepth) throw new LtsError('INVALID_ARGUMENT', `it ${tooDeep}`);
+  const members = value as Record<string, unknown>;
+  const hasSecrets = keepsHidden && !isPayload && ['environment', 'headers', 'metadata'].includes(name);
+  for (const key in members) {
+    const member = members[key];
+    const isInPayload = isPayload || key === 'payload_json';
+    if (member instanceof ExactNumber && !isInPayload)
+      members[key] = key === 'equals' ? member.text : Number(member.text);
+    else if (hasSecrets && member === hiddenValue) members[key] = keptValue;
+    else if (typeof member === 'object')
+      prepare(member, { name: key, depth: depth + 1, isPayload: isInPayload, keepsHidden });
+  }
+}
+
+/** An error that concerns the whole file and is printed once. */
+export class NoFileOfJobs extends UsageError {}
+
+/** Throws NoFileOfJobs for an item of `lts job list -o json` or `lts schedule list -o json`. */
+function refuseListed(raw: unknown, place: string): void {
+  if (typeof raw !== 'object' || raw === null || !('job' in raw) || !('state' in raw)) return;
+  const [shown, advice] =
+    'schedule_id' in raw
+      ? [
+          'a schedule',
+          `lts schedule list --state ACTIVE -o json | jq '[.[].job]'. A suspended schedule would fire again`,
+        ]
+      : [
+          'a run',
+          `lts job list --state WAITING,READY -o json | jq '[.[].job] | reverse'. Ended jobs would run again, and the job of a scheduled run is the whole schedule`,
+        ];
+  throw new NoFileOfJobs(`${place} is ${shown}, as a list prints it; submit only its job: ${advice}`);
+}
+
+/** Converts times in ISO 8601 to milliseconds. Throws INVALID_ARGUMENT for a date that is no exact moment. */
+function withTimes(job: object): object {
+  let converted = job as Record<string, unknown>;
+  for (const field of timeFields) {
+    const value = converted[field];
+    if (typeof value !== 'string' || !/^\d{4}-/.test(value)) continue;
+    const time = /T/i.test(value) ? parseInstant(value) : undefined;
+    if (time === undefined)
+      throw new LtsError(
+        'INVALID_ARGUMENT',
+        `${field} is not an exact moment; give the time and its zone, such as 2026-12-31T23:00:00Z`,
+      );
+    converted = { ...converted, [field]: time };
+  }
+  return converted;
+}
+
+interface PayloadForms {
+  payload?: unknown;
+  payload_text?: unknown;
+  payload_json?: unknown;
+  content_type?: unknown;
+}
+
+/** Anything that is no workflow stays as it is, for the check that refuses it. */
+function withPayloadsOfSteps(fields: Omit<PayloadForms, 'payload'>): Omit<PayloadForms, 'payload'> {
+  const { workflow } = fields as { workflow?: { steps?: unknown } };
+  if (!Array.isArray(workflow?.steps)) return fields;
+  const steps = workflow.steps.map((step: { job?: unknown } | undefined) =>
+    typeof step?.job === 'object' && step.job !== null ? { ...step, job: withPayload(step.job) } : step,
+  );
+  return { ...fields, workflow: { ...workflow, steps } } as Omit<PayloadForms, 'payload'>;
+}
+
+/** Converts the given form of the payload to bytes, also in the steps of a workflow. Throws INVALID_ARGUMENT. */
+function withPayload({ payload: base64, payload_text: plain, payload_json: json, ...given }: PayloadForms): object {
+  // As for all other fields, null leaves them out; but it is a value of JSON.
+  const [payload, text] = [base64 ?? undefined, plain ?? undefined];
+  const fields = withPayloadsOfSteps(given);
+  if ([payload, text, json].filter((value) => value !== undefined).length > 1)
+    throw new LtsError(
+      'INVALID_ARGUMENT',
+      'it has more than one payload; give one of payload, payload_text, payload_json',
+    );
+  if (json !== undefined)
+    return { ...fields, payload: stringifyExactly(json), content_type: fields.content_type ?? 'application/json' };
+  if (text !== undefined) {
+    if (typeof text !== 'string')
+      throw new LtsError('INVALID_ARGUMENT', 'payload_text is not a text; give JSON as payload_json');
+    return { ...fields, payload: text, content_type: fields.content_type ?? 'text/plain' };
+  }
+  if (payload === undefined) return fields;
+  if (typeof payload !== 'string' || payload.length % 4 !== 0 || !base64Form.test(payload))
+    throw new LtsError(
+      'INVALID_ARGUMENT',
+      'payload is not base64; give plain text as payload_text, and an object as payload_json',
+    );
+  return { ...fields, payload: Buffer.from(payload, 'base64') };
+}

@@ -1,0 +1,84 @@
+import { messageOf } from '../../../shared/errors/lts-error.js';
+import { parseExactly } from '../../../shared/text/exact-json.js';
+import { csvForm, csvRecords } from './csv-jobs.js';
+import { tooDeep } from './job-from-record.js';
+import { type Line, linesOf, piecesOf } from './lines.js';
+import { UsageError } from '../usage-error.js';
+import { ValueSplitter } from './value-splitter.js';
+
+/** A job as it stands in a file. */
+export interface JobRecord {
+  /** Where it begins, for messages. */
+  place: string;
+  /** Returns the fields. Throws UsageError if they are unreadable. */
+  read: () => unknown;
+  /** Where the mistake is that a message is about, if that is known. */
+  placeOf?: (message: string) => string;
+}
+
+/**
+ * The jobs of a file, one after the other, however many there are: one on each line as JSON; a list of JSON objects, or
+ * objects over several lines; the rows of a CSV file; or the list of a YAML file for `lts apply`. Throws UsageError.
+ */
+export async function* recordsOf(path: string): AsyncGenerator<JobRecord> {
+  const first = await firstLine(path);
+  if (first === undefined) return;
+  const csv = csvForm(first.text);
+  if (csv !== undefined) yield* csvRecords(path, csv);
+  else if (/^\s*\[/.test(first.text) || goesOn(first.text)) yield* objectsOf(path);
+  else if (/^\s*\{/.test(first.text))
+    for await (const { text, number } of linesOf(path)) yield record(text, `line ${number}`);
+  else if (/^\s*(#|---|%YAML|x-[\w-]+:|jobs:|groups:)/.test(first.text)) yield* yamlRecords(path);
+  else
+    throw new UsageError(
+      `line ${first.number} is not JSON: ${short(first.text)}; a CSV file begins with the names of its fields, such as task_id,node_group`,
+    );
+}
+
+/** Whether an object begins here that ends on another line. */
+function goesOn(line: string): boolean {
+  if (!/^\s*\{/.test(line)) return false;
+  const splitter = new ValueSplitter();
+  for (const _whole of splitter.add(line)) return false;
+  return splitter.isWithinValue;
+}
+
+async function* yamlRecords(path: string): AsyncGenerator<JobRecord> {
+  const { entriesOf } = await import('./yaml/read-entries.js');
+  const asLine = (place: string): string => `line ${place.slice(place.lastIndexOf(':') + 1)}`;
+  for (const { list, place, value, placeOf } of entriesOf(path)) {
+    const line = asLine(place);
+    if (list !== 'jobs') throw new UsageError(`${line} is a group; lts apply sets the limits of groups`);
+    yield { place: line, read: () => value, placeOf: (message) => asLine(placeOf(message)) };
+  }
+}
+
+async function firstLine(path: string): Promise<Line | undefined> {
+  for await (const line of linesOf(path)) return line;
+  return undefined;
+}
+
+function record(text: string, place: string): JobRecord {
+  const read = (): unknown => {
+    try {
+      return parseExactly(text);
+    } catch (error) {
+      if (error instanceof RangeError) throw new UsageError(`${place} ${tooDeep}`);
+      // The fault may lie far behind what is shown of a long line.
+      const at = Number(/at position (\d+)/.exec(messageOf(error))?.[1] ?? 0);
+      const rest = at === 0 ? '' : short(text.slice(at));
+      throw new UsageError(`${place} is not JSON: ${short(text)}${rest === '' ? '' : `; wrong from here on: ${rest}`}`);
+    }
+  };
+  return { place, read };
+}
+
+const short = (text: string): string => text.trim().replaceAll(/\s+/g, ' ').slice(0, 80);
+
+/** A list of objects, or objects that follow each other, each over as many lines as it likes. */
+async function* objectsOf(path: string): AsyncGenerator<JobRecord> {
+  const splitter = new ValueSplitter();
+  for await (const piece of piecesOf(path))
+    for (const { text, line } of splitter.add(piece)) yield record(text, `line ${line}`);
+  splitter.end();
+}

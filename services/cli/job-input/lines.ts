@@ -1,0 +1,102 @@
+import { createReadStream, createWriteStream, mkdtempSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { messageOf } from '../../../shared/errors/lts-error.js';
+import { readLine, UnknownEncoding, withoutMark } from '../../../shared/text/read-text.js';
+import { exitCodes } from '../exit-codes.js';
+import { UsageError } from '../usage-error.js';
+
+/** No job that can be sent has a longer line. */
+export const maxRecordBytes = 16 * 1024 * 1024;
+const newline = 0x0a;
+
+/** A line of a file, counted from 1. */
+export interface Line {
+  number: number;
+  text: string;
+}
+
+/** The lines of a file that are not empty, one after the other, however large the file is. Throws UsageError. */
+export async function* linesOf(path: string): AsyncGenerator<Line> {
+  for await (const line of allLinesOf(path)) if (line.text.trim() !== '') yield line;
+}
+
+/** All of them. */
+export async function* allLinesOf(path: string): AsyncGenerator<Line> {
+  let number = 1;
+  let begun: Buffer[] = [];
+  let bytes = 0;
+  const take = (end: Buffer): Line => {
+    const text = readOrRefuse(Buffer.concat([...begun, end]), number);
+    begun = [];
+    bytes = 0;
+    return { number: number++, text };
+  };
+  for await (const chunk of readable(path)) {
+    let from = 0;
+    for (let to = chunk.indexOf(newline); to !== -1; to = chunk.indexOf(newline, from)) {
+      yield take(chunk.subarray(from, to));
+      from = to + 1;
+    }
+    begun.push(chunk.subarray(from));
+    bytes += chunk.length - from;
+    if (bytes > maxRecordBytes)
+      throw new UsageError(`line ${number} is longer than ${maxRecordBytes / 1024 / 1024} MiB`);
+  }
+  if (bytes > 0) yield take(Buffer.alloc(0));
+}
+
+/** The text of a file piece by piece, for what does not go by lines. Throws UsageError. */
+export async function* piecesOf(path: string): AsyncGenerator<string> {
+  const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+  try {
+    for await (const chunk of readable(path)) yield decoder.decode(chunk, { stream: true });
+    yield decoder.decode();
+  } catch (error) {
+    if (!(error instanceof TypeError)) throw error;
+    // This check names the line of the error.
+    for await (const line of allLinesOf(path)) void line;
+    throw new UsageError(`${path} is not UTF-8; save it as UTF-8`);
+  }
+}
+
+function readOrRefuse(bytes: Buffer, number: number): string {
+  try {
+    return readLine(bytes, number);
+  } catch (error) {
+    throw error instanceof UnknownEncoding ? new UsageError(error.message) : error;
+  }
+}
+
+async function* readable(path: string): AsyncGenerator<Buffer> {
+  try {
+    yield* withoutMark(createReadStream(path) as AsyncIterable<Buffer>);
+  } catch (error) {
+    throw new UsageError(`cannot read ${path}: ${messageOf(error)}`);
+  }
+}
+
+/** A file that can be read twice: a copy of what comes from a pipe, such as standard input (`-`). Throws UsageError. */
+export async function rereadable(file: string): Promise<{ path: string; remove: () => void }> {
+  if (file !== '-' && statSync(file, { throwIfNoEntry: false })?.isFIFO() !== true)
+    return { path: file, remove: () => undefined };
+  const folder = mkdtempSync(join(tmpdir(), 'lts-input-'));
+  // Ctrl+C must not leave the jobs behind; who handles it otherwise removes the copy in its own time.
+  const interrupt = (): void => {
+    if (process.listenerCount('SIGINT') === 1) process.exit(exitCodes.interrupted.code);
+  };
+  const remove = (): void => {
+    rmSync(folder, { recursive: true, force: true });
+    process.off('SIGINT', interrupt).off('exit', remove);
+  };
+  process.on('SIGINT', interrupt).on('exit', remove);
+  const path = join(folder, 'input');
+  try {
+    await pipeline(file === '-' ? process.stdin : createReadStream(file), createWriteStream(path, { mode: 0o600 }));
+    return { path, remove };
+  } catch (error) {
+    remove();
+    throw new UsageError(`cannot read ${file === '-' ? 'standard input' : file}: ${messageOf(error)}`);
+  }
+}

@@ -1,0 +1,28 @@
+import type { ValuesOf } from '../../../shared/config/settings.js';
+import type { NodeOrder } from '../../../shared/grpc/generated/lts/v1/NodeOrder.js';
+import type { Placement } from '../../../shared/grpc/generated/lts/v1/Placement.js';
+import type { placementOptions } from './submit-options.js';
+import { definedFields } from './defined-fields.js';
+import { UsageError } from '../usage-error.js';
+
+/** The placement that the options describe; undefined if they choose no nodes. Throws UsageError. */
+export function placementFromOptions(options: ValuesOf<typeof placementOptions>): Placement | undefined {
+  const { node, preferNode, notNode, tag, nodeOrder, nodeKey, waitForNode, maxPerNode } = options;
+  if (node !== undefined && preferNode !== undefined)
+    throw new UsageError('give --node or --prefer-node, not both: with --node no other node may run the job');
+  const placement = definedFields({
+    order: nodeOrder === undefined ? undefined : orderOf(nodeOrder),
+    key: nodeKey,
+    wait: waitForNode,
+    nodes: node ?? preferNode,
+    only_nodes: node === undefined ? undefined : true,
+    not_nodes: notNode,
+    tags: tag,
+    max_per_node: maxPerNode,
+  });
+  return Object.keys(placement).length === 0 ? undefined : placement;
+}
+
+function orderOf(name: string): keyof typeof NodeOrder {
+  return `NODE_ORDER_${name.toUpperCase().replaceAll('-', '_')}` as keyof typeof NodeOrder;
+}

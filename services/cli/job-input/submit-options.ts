@@ -1,0 +1,236 @@
+import { builtInOptions } from './built-in-options.js';
+import { bool, choice, duration, int, list, path, text, verbatim } from '../../../shared/config/kinds.js';
+
+/** The task of a job. */
+export const taskId = { schema: text({ word: 'id' }), description: 'task_id of the job.' };
+/** The group of a job. */
+export const group = { schema: text(), description: 'node_group of the job.' };
+
+/** Entries of ext_params. */
+export const param = {
+  schema: list(verbatim({ pattern: /^[^=]+=/, form: 'name=value', word: 'name=value', max: 8_400 }), { commas: false }),
+  description: 'Entry of ext_params. Can be repeated.',
+};
+
+/** What makes a job a schedule. */
+export const firingOptions = {
+  cron: {
+    schema: text({ max: 256, word: 'expression' }),
+    description: 'Cron expression by which the job fires, such as "0 3 * * *", "0 0 3 ? * MON-FRI" or @daily.',
+  },
+  dialect: {
+    schema: choice(['auto', 'unix', 'quartz']),
+    description:
+      'Dialect of --cron: unix has 5 fields, quartz 6 or 7 with seconds first, auto decides by the form. Default: auto.',
+  },
+  zone: {
+    schema: text({ max: 64, word: 'zone' }),
+    description: 'Time zone of --cron and --window, such as Europe/Berlin. Default: UTC.',
+  },
+  gap: {
+    schema: choice(['skip', 'run-before', 'run-after']),
+    description: 'Handling of a time of --cron that the clock skips. Default: fires once a day, after the gap.',
+  },
+  overlap: {
+    schema: choice(['first', 'second', 'both']),
+    description: 'Handling of a time of --cron that comes twice. Default: fires once a day, at the first one.',
+  },
+  repeatEvery: {
+    schema: duration({ min: 1 }),
+    description: 'Interval between fires, from --trigger-time or now on, or within --window.',
+  },
+  repeatCount: {
+    schema: int({ min: -1, max: 2_147_483_647 }),
+    description: 'Total number of runs with --repeat-every. -1 means no end. Default: no end.',
+  },
+  fixedDelay: {
+    schema: bool(),
+    description: 'Counts --repeat-every from the end of a run to the next fire, not from fire to fire.',
+  },
+  rely: {
+    schema: choice(['true', 'false']),
+    description:
+      'true: runs never overlap. false: every scheduled time gets its own run, and runs may overlap (rely_on_prev_cycle). Default: true.',
+  },
+  misfire: {
+    schema: choice(['skip', 'fire-once', 'fire-all']),
+    description:
+      'Selects the scheduled times that run afterwards if no JobTracker could fire at them. Default: fire-once, only the newest.',
+  },
+  misfireThreshold: {
+    schema: duration(),
+    description: 'Maximum delay of a fire that does not count as missed. Default: 60s.',
+  },
+  misfireNewest: {
+    schema: int({ min: 1, max: 1_000 }),
+    description: 'Maximum number of missed times that run with --misfire fire-all, newest first. Default: 100.',
+  },
+  misfireWindow: {
+    schema: duration(),
+    description: 'Maximum age of missed times that run with --misfire fire-all. Default: any age.',
+  },
+  blocking: {
+    schema: choice(['serial', 'discard-later', 'cover-early', 'concurrent']),
+    description:
+      'Handling of a fire that finds a run still going. concurrent runs both at the same time and needs --rely false. Default: discard-later.',
+  },
+  blockingLimit: {
+    schema: int({ min: 0, max: 1_000 }),
+    description:
+      'Maximum number of waiting runs with --blocking serial, or of simultaneous runs with concurrent. Default: 1 with serial, no limit with concurrent.',
+  },
+  start: {
+    schema: text({ word: 'time' }),
+    description: 'First instant at which the schedule may fire, written like --trigger-time.',
+  },
+  end: {
+    schema: text({ word: 'time' }),
+    description: 'Last instant at which the schedule may fire, written like --trigger-time.',
+  },
+  window: {
+    schema: text({ word: 'from-to' }),
+    description:
+      'Part of each day in which the job fires, such as 09:00-17:00: at its start and then every --repeat-every.',
+  },
+  weekdays: {
+    schema: list(text({ word: 'days' })),
+    description: 'Days on which a --window starts, such as MON-FRI. Default: all days.',
+  },
+} as const;
+
+/** What chooses the nodes of a job. */
+export const placementOptions = {
+  node: {
+    schema: list(text({ word: 'id' })),
+    description: 'Node that may run the job, and no other. Can be repeated.',
+  },
+  preferNode: {
+    schema: list(text({ word: 'id' })),
+    description: 'Node that runs the job if it can. Can be repeated.',
+  },
+  notNode: { schema: list(text({ word: 'id' })), description: 'Node that must not run the job. Can be repeated.' },
+  tag: {
+    schema: list(text({ word: 'tag' })),
+    description: 'Tag that the worker must have (its --tags). Can be repeated: it must have all.',
+  },
+  nodeOrder: {
+    schema: choice(['first', 'last', 'turn', 'random', 'hash', 'least-used', 'longest-unused', 'least-loaded']),
+    description: 'Node that comes first among those that may run the job. Default: the next free one.',
+  },
+  nodeKey: {
+    schema: text({ word: 'key' }),
+    description:
+      'Text that jobs have in common: --node-order hash runs them on the same node, other orders and --max-per-node count them together.',
+  },
+  waitForNode: {
+    schema: bool(),
+    description: 'Waits for the node that comes first while it is busy. Default: the job goes to the next one.',
+  },
+  maxPerNode: {
+    schema: int({ min: 1, max: 10_000 }),
+    description: 'Maximum number of jobs with the same --node-key that run on one node at the same time.',
+  },
+} as const;
+
+/** What cuts a job into shards. */
+export const shardingOptions = {
+  shards: {
+    schema: list(verbatim({ word: 'shards', max: 8_200 })),
+    description:
+      'Cuts the job into shards: their number, such as 8, their parameters, such as 0=Beijing,1=Shanghai, or auto for as many as there are workers.',
+  },
+  disabledShards: {
+    schema: list(int({ min: 0, max: 999 })),
+    description: 'Shards that do not run, by their number from 0.',
+  },
+  allocation: {
+    schema: choice(['average', 'odd-even', 'rotated', 'contiguous', 'balanced']),
+    description: 'Decides which worker runs which shard. Default: the next free worker runs the next shard.',
+  },
+  broadcast: {
+    schema: bool(),
+    description: 'Runs the job once on every worker that may run it. The parameter of each shard is the node id.',
+  },
+} as const;
+
+/** What begins after the job. */
+const followerOptions = {
+  followers: {
+    schema: list(text({ word: 'task' })),
+    description: 'Schedules of the group that begin when the job has succeeded, by their task_id.',
+  },
+  followsAll: {
+    schema: list(text({ word: 'task' })),
+    description:
+      'Lets the schedule begin as a follower only when all of these tasks have succeeded since its last run.',
+  },
+} as const;
+
+/** The options of `lts job submit`. */
+export const submitOptions = {
+  taskId,
+  group,
+  type: { schema: text(), description: 'Runner within the TaskTracker. Default: the one named default.' },
+  payload: { schema: verbatim({ max: 1_048_576 }), description: 'Payload as text (content type text/plain).' },
+  payloadFile: { schema: path('file'), description: 'File with the payload. Use - for standard input.' },
+  json: {
+    schema: verbatim({ max: 1_048_576, word: 'json' }),
+    description: 'Payload as JSON (content type application/json). The command checks that it is valid.',
+  },
+  contentType: { schema: text(), description: 'Media type of the payload.' },
+  param,
+  priority: {
+    schema: int({ min: -2_147_483_648, max: 2_147_483_647 }),
+    description: 'Priority of the job. Smaller numbers run first. Default: 100.',
+  },
+  triggerTime: {
+    schema: text({ word: 'time' }),
+    description: 'Earliest start: 2026-12-31T23:00:00Z, +5s, now, or milliseconds since 1970.',
+  },
+  maxRetryTimes: {
+    schema: int({ min: 0, max: 1_000 }),
+    description: 'Maximum number of retries after LATER or EXCEPTION. Default: 0.',
+  },
+  retryDelay: {
+    schema: list(duration()),
+    description: 'Delay before a retry, or several with commas: one per retry. Default: 30s.',
+  },
+  retryMaxDelay: {
+    schema: duration(),
+    description: 'Maximum delay before a retry. With it, --retry-delay doubles each time up to this maximum.',
+  },
+  needFeedback: { schema: bool(), description: 'Delivers the result to the --submit-group.' },
+  submitGroup: { schema: text(), description: 'JobClient group that receives the result.' },
+  replace: { schema: bool(), description: 'Replaces a waiting job of the same task and group.' },
+  failOnDuplicate: {
+    schema: bool(),
+    default: false,
+    description: 'Exits with 4 if a job was ignored because another job of its task already waits.',
+  },
+  timeoutRun: { schema: duration(), description: 'Maximum duration of one attempt. Default: no limit.' },
+  onWorkerLoss: {
+    schema: choice(['requeue', 'fail']),
+    description:
+      'Handling of a run whose worker is lost: requeue runs it again, fail ends it as LOST. Default: requeue.',
+  },
+  maxLost: {
+    schema: int({ min: 1 }),
+    description: 'Number of lost workers after which the job ends as LOST. Default: 3.',
+  },
+  ...placementOptions,
+  ...shardingOptions,
+  ...followerOptions,
+  ...firingOptions,
+  ...builtInOptions,
+  instanceId: {
+    schema: text({ word: 'id' }),
+    description: 'UUIDv7 of the submission. Use the same one to send the submission again safely. Default: a new one.',
+  },
+  file: {
+    schema: path('file'),
+    description:
+      'File with a batch of jobs: one JSON object per line, a JSON list, CSV with a header, or YAML with a list jobs. Fields have the snake_case names of lts.v1.Job; the payload is base64, or use payload_text or payload_json. Use - for standard input.',
+  },
+  wait: { schema: bool(), default: false, description: 'Waits until the jobs have ended.' },
+  waitTimeout: { schema: duration(), default: '10m', description: 'Maximum time that --wait waits.' },
+} as const;

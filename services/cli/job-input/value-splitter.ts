@@ -1,0 +1,93 @@
+import { UsageError } from '../usage-error.js';
+
+/** No job that can be sent has a longer text. */
+const mostCharacters = 16 * 1024 * 1024;
+
+/** The text of one value, and the line in which it begins. */
+interface Value {
+  text: string;
+  line: number;
+}
+
+/**
+ * Splits incoming JSON into its values: those of a list, or values that follow each other. So a list may exceed the
+ * memory, and errors can name a line. It does not validate the values.
+ */
+export class ValueSplitter {
+  /** How deep the values lie: 1 in a list. */
+  #base: 0 | 1 = 0;
+  #depth = 0;
+  #line = 1;
+  /** The list has ended. */
+  #isOver = false;
+  #inText = false;
+  #isEscaped = false;
+  /** The value that has begun; its text is that of the pieces before this one. */
+  #begun: Value | undefined;
+
+  /** Whether a value has started that the next line may continue. Strings cannot span lines. */
+  get isWithinValue(): boolean {
+    return this.#begun !== undefined && !this.#inText;
+  }
+
+  /** The values that end in this piece. Throws UsageError. */
+  *add(piece: string): Generator<Value> {
+    let from = 0;
+    for (let i = 0; i < piece.length; i++) {
+      const character = piece[i] as string;
+      if (character === '\n') this.#line++;
+      if (this.#inText) {
+        if (this.#isEscaped) this.#isEscaped = false;
+        else if (character === '\\') this.#isEscaped = true;
+        else if (character === '"') this.#inText = false;
+        continue;
+      }
+      if (/\s/.test(character)) continue;
+      if (this.#isOver)
+        throw new UsageError(`line ${this.#line} follows the end of the list: ${piece.slice(i, i + 80)}`);
+      if (this.#depth === this.#base) {
+        if (character === '[' && this.#base === 0 && this.#begun === undefined) {
+          this.#base = this.#depth = 1;
+          continue;
+        }
+        if (character === ',' || character === ']') {
+          if (this.#begun !== undefined) yield this.#end(piece.slice(from, i));
+          this.#isOver = character === ']';
+          continue;
+        }
+      }
+      if (this.#begun === undefined) {
+        this.#begun = { text: '', line: this.#line };
+        from = i;
+      }
+      if (character === '"') this.#inText = true;
+      else if (character === '{' || character === '[') this.#depth++;
+      else if (character === '}' || character === ']') {
+        this.#depth = Math.max(this.#base, this.#depth - 1);
+        if (this.#depth === this.#base) yield this.#end(piece.slice(from, i + 1));
+      }
+    }
+    if (this.#begun === undefined) return;
+    this.#begun.text += piece.slice(from);
+    if (this.#begun.text.length > mostCharacters)
+      throw new UsageError(
+        `the job that begins in line ${this.#begun.line} is longer than ${mostCharacters / 1024 / 1024} MiB`,
+      );
+  }
+
+  /** Call this after the last piece. Throws UsageError if something is missing. */
+  end(): void {
+    if (this.#begun !== undefined)
+      throw new UsageError(
+        `the job that begins in line ${this.#begun.line} does not end: the file may have been cut off`,
+      );
+    if (this.#base === 1 && !this.#isOver)
+      throw new UsageError(`the list does not end in line ${this.#line}: the file may have been cut off`);
+  }
+
+  #end(rest: string): Value {
+    const { text = '', line = this.#line } = this.#begun ?? {};
+    this.#begun = undefined;
+    return { text: text + rest, line };
+  }
+}

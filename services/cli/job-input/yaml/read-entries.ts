@@ -1,0 +1,77 @@
+import { type Document, isMap, isNode, isScalar, isSeq, type Node } from 'yaml';
+import { parseYaml, YamlRefusal } from '../../../../shared/config/parse-yaml.js';
+import { messageOf } from '../../../../shared/errors/lts-error.js';
+import { jobMessage } from '../../../../shared/grpc/codecs/job-codec.js';
+import { readText } from '../../../../shared/text/read-text.js';
+import { maxDepth } from '../job-from-record.js';
+import { readInput } from '../../options/read-input.js';
+import { UsageError } from '../../usage-error.js';
+import { placeOfMistake } from './place-of-mistake.js';
+import { YamlMistake, YamlValues } from './yaml-values.js';
+
+/** One entry of a list in a file. */
+export interface Entry {
+  list: 'groups' | 'jobs';
+  /** Such as nightly.yaml:12. */
+  place: string;
+  value: unknown;
+  /** Where the mistake is that a message is about. */
+  placeOf: (message: string) => string;
+}
+
+/** The entries of all documents of a file. Throws UsageError. */
+export function entriesOf(path: string): Entry[] {
+  const { documents, lineAt } = documentsOf(path);
+  const placeOf = (node: unknown): string => `${path}:${lineAt((isNode(node) ? node.range?.[0] : 0) ?? 0)}`;
+  const values = new YamlValues();
+  try {
+    return documents.flatMap((document) => {
+      values.add(document);
+      return entriesIn(document, values, placeOf);
+    });
+  } catch (error) {
+    throw error instanceof YamlMistake ? new UsageError(`${placeOf(error.node)}: ${error.message}`) : error;
+  }
+}
+
+function entriesIn({ contents }: Document, values: YamlValues, placeOf: (node: unknown) => string): Entry[] {
+  if (isEmpty(contents)) return [];
+  if (!isMap(contents))
+    throw new UsageError(`${placeOf(contents)} has no list jobs: or groups:; that is how a file begins`);
+  const seen = new Set<string>();
+  return contents.items.flatMap(({ key, value }) => {
+    const list = isScalar(key) ? (key.source ?? '') : '';
+    // Anchors for what several entries share can stand there.
+    if (list.startsWith('x-')) return [];
+    if (list !== 'jobs' && list !== 'groups')
+      throw new UsageError(`${placeOf(key)} has ${list.slice(0, 80)}:; a file has the lists jobs and groups`);
+    if (seen.has(list)) throw new YamlMistake(key, `${list} is given twice; join the lists, or put --- between them`);
+    seen.add(list);
+    const items = values.resolve(value);
+    if (isEmpty(items)) return [];
+    if (!isSeq<Node>(items)) throw new YamlMistake(key, `${list} is no list`);
+    return items.items.map((item): Entry => ({
+      list,
+      place: placeOf(item),
+      // Of the fields of a group, only node_group is a text, as in a job.
+      value: values.valueOf(item, jobMessage()),
+      placeOf: (message) => placeOf(placeOfMistake(item, message)),
+    }));
+  });
+}
+
+const isEmpty = (node: unknown): boolean => node === null || (isScalar(node) && node.value === null);
+
+function documentsOf(path: string): ReturnType<typeof parseYaml> {
+  const bytes = readInput(path, 4, 'make several files of it, which can be applied together');
+  try {
+    // YamlValues finds names that stand twice; the parser would compare each name with all others.
+    return parseYaml(readText(bytes), { maxTokens: 1_000_000, maxDepth }, { intAsBigInt: true, uniqueKeys: false });
+  } catch (error) {
+    throw new UsageError(
+      error instanceof YamlRefusal
+        ? `${path}:${error.line}: ${error.message}`
+        : `cannot read ${path}: ${messageOf(error)}`,
+    );
+  }
+}

@@ -1,0 +1,158 @@
+import type { Type } from 'protobufjs';
+import {
+  type Alias,
+  type Document,
+  isAlias,
+  isMap,
+  isPair,
+  isScalar,
+  isSeq,
+  type Node,
+  type Pair,
+  type Scalar,
+  visit,
+  type YAMLMap,
+} from 'yaml';
+import { ExactNumber, isRounded } from '../../../../shared/text/exact-json.js';
+import { maxDepth, tooDeep } from '../job-from-record.js';
+
+/** Maximum size of a file with its aliases written out, in characters. */
+const maxExpandedSize = 64 * 1024 * 1024;
+/** Each value counts as this many characters more, for the memory that it takes. */
+const sizeOfValue = 16;
+
+/** A mistake at a node of a file. */
+export class YamlMistake extends Error {
+  readonly node: unknown;
+
+  constructor(node: unknown, message: string) {
+    super(message);
+    this.node = node;
+  }
+}
+
+/** The kind of value that a field takes: a message of the contract, texts, the JSON of a payload, or whatever YAML reads. */
+export type Expected = Type | 'text' | 'json' | 'any';
+
+/**
+ * Converts the nodes of one file to values, by the fields that they are for: where a text is expected, 007, 1.10 and true
+ * stay as they were written, and numbers in payloads keep their digits. Resolves aliases and merges (<<).
+ */
+export class YamlValues {
+  readonly #targets = new Map<Alias, Node>();
+  #size = 0;
+
+  /** Notes the anchors of a document. Throws YamlMistake. */
+  add(document: Document): void {
+    const anchors = new Map<string, Node>();
+    visit(document, {
+      Node: (_key, node) => {
+        if (!isAlias(node)) return void (node.anchor && anchors.set(node.anchor, node));
+        const target = anchors.get(node.source);
+        if (target === undefined)
+          throw new YamlMistake(
+            node,
+            `*${node.source} names no anchor &${node.source} above it; put a text that begins with * in quotes`,
+          );
+        this.#targets.set(node, target);
+        return undefined;
+      },
+    });
+  }
+
+  /** The node, or the one that an alias stands for. */
+  resolve(node: unknown): unknown {
+    return isAlias(node) ? this.#targets.get(node) : node;
+  }
+
+  /** Throws YamlMistake. */
+  valueOf(given: unknown, expected: Expected, depth = 0): unknown {
+    const node = this.resolve(given);
+    this.#count(given, isScalar(node) ? (node.source?.length ?? 0) : 0, depth);
+    if (isScalar(node)) return scalarOf(node, expected);
+    if (isSeq(node)) return node.items.map((item) => this.valueOf(item, expected, depth + 1));
+    // The items of !!omap and !!pairs are bare pairs.
+    const pairs = isPair(node) ? [node] : isMap(node) ? node.items : undefined;
+    if (pairs === undefined) return null;
+    return Object.fromEntries(
+      [...this.#membersOf(pairs, depth)].map(([name, value]) => [
+        name,
+        this.valueOf(value, expectedOf(expected, name), depth + 1),
+      ]),
+    );
+  }
+
+  /** Own members count before merged ones, and those of an earlier merge before those of a later one. */
+  #membersOf(pairs: readonly Pair[], depth: number): Map<string, unknown> {
+    const members = new Map<string, unknown>();
+    const own = new Set<string>();
+    for (const { key: givenKey, value } of pairs) {
+      const key = this.resolve(givenKey);
+      if (!isScalar(key))
+        throw new YamlMistake(
+          givenKey ?? value,
+          'a name must be a text; put a value that begins with { or [ in quotes',
+        );
+      const name = key.source ?? '';
+      this.#count(key, name.length, depth);
+      if (name === '<<' && key.type === 'PLAIN') {
+        for (const source of this.#mergedMaps(value, key))
+          for (const [other, member] of this.#membersOf(source.items, depth + 1))
+            if (!members.has(other)) members.set(other, member);
+        continue;
+      }
+      if (own.has(name)) throw new YamlMistake(key, `${name.slice(0, 80)} is given twice`);
+      own.add(name);
+      members.set(name, value);
+    }
+    return members;
+  }
+
+  #mergedMaps(value: unknown, key: Scalar): YAMLMap[] {
+    const merged = this.resolve(value);
+    return (isSeq(merged) ? merged.items : [merged]).map((item) => {
+      const map = this.resolve(item);
+      this.#count(key, 0, 0);
+      if (!isMap(map)) throw new YamlMistake(key, '<< takes fields, such as <<: *defaults');
+      return map;
+    });
+  }
+
+  #count(node: unknown, characters: number, depth: number): void {
+    if (depth > maxDepth) throw new YamlMistake(node, `the entry ${tooDeep}, or an alias in its own anchor`);
+    this.#size += sizeOfValue + characters;
+    if (this.#size > maxExpandedSize)
+      throw new YamlMistake(node, 'with its aliases written out, the file has more than 64 MiB');
+  }
+}
+
+function expectedOf(around: Expected, name: string): Expected {
+  if (typeof around === 'string') return around;
+  if (name === 'payload_json') return 'json';
+  if (name === 'payload_text') return 'text';
+  const field = Object.hasOwn(around.fields, name) ? around.fields[name]?.resolve() : undefined;
+  if (field?.resolvedType && 'fields' in field.resolvedType) return field.resolvedType;
+  // Bytes are no text: 2026 and true would pass as base64.
+  return field?.type === 'string' ? 'text' : 'any';
+}
+
+function scalarOf(scalar: Scalar, expected: Expected): unknown {
+  const { value, source = '' } = scalar;
+  if (value === null || typeof value === 'string') return value;
+  const isNumber = typeof value === 'number' || typeof value === 'bigint';
+  // Where a message is expected, a scalar can only be the bare name of a step.
+  if ((expected !== 'json' && expected !== 'any') || !(isNumber || typeof value === 'boolean')) return source;
+  if (!isNumber) return value;
+  if (expected === 'any') return Number(value);
+  const digits = typeof value === 'bigint' ? String(value) : asJsonNumber(source);
+  if (digits !== undefined && isRounded(digits)) return new ExactNumber(digits);
+  if (!Number.isFinite(Number(value))) throw new YamlMistake(scalar, `JSON has no number ${source}; put it in quotes`);
+  return Number(value);
+}
+
+/** YAML also has +1.5, .5, 5. and 01.5. */
+function asJsonNumber(source: string): string | undefined {
+  const [, sign, whole, fraction, exponent = ''] = /^(?:\+|(-))?(\d*)(?:\.(\d*))?([eE][+-]?\d+)?$/.exec(source) ?? [];
+  if (whole === undefined) return undefined;
+  return `${sign ?? ''}${whole.replace(/^0+/, '') || '0'}${fraction ? `.${fraction}` : ''}${exponent}`;
+}

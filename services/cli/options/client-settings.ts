@@ -1,0 +1,18 @@
+import { accessSetting } from '../../../shared/access/access-setting.js';
+import { address, choice, duration } from '../../../shared/config/kinds.js';
+import { defineSettings, type SettingsOf } from '../../../shared/config/settings.js';
+import { outputForms } from '../output/output.js';
+
+/** What every command that calls a server takes, by option or environment. */
+export const clientSettings = defineSettings({
+  target: { schema: address(), default: '127.0.0.1:7400', description: 'Address of the gateway or of a JobTracker.' },
+  access: {
+    ...accessSetting,
+    description: 'Folder with the certificates and the token of the caller, such as access/admin of `lts access init`.',
+  },
+  timeout: { schema: duration({ min: 1 }), default: '10s', description: 'Maximum time for one call.' },
+  output: { schema: choice(outputForms), default: 'table', description: 'Format in which data is printed.' },
+});
+
+/** The values of these. */
+export type ClientConfig = SettingsOf<typeof clientSettings>;

@@ -1,0 +1,11 @@
+import { choice } from '../../../shared/config/kinds.js';
+import { defineSettings } from '../../../shared/config/settings.js';
+
+/** Settings that every service process has. */
+export const processSettings = defineSettings({
+  logLevel: {
+    schema: choice(['silent', 'error', 'warn', 'info', 'debug']),
+    default: 'info',
+    description: 'Minimum level of the log, which is written as JSON lines to standard error.',
+  },
+});

@@ -1,0 +1,25 @@
+import type { Command } from 'commander';
+import { UsageError } from '../usage-error.js';
+
+/**
+ * Warns when an option with one value gets several: some commands take several groups or states, so people expect it of the
+ * others. Returns a set that has the flags of these options once the command line is parsed.
+ */
+export function watchRepeats(command: Command): ReadonlySet<string> {
+  const repeated = new Set<string>();
+  for (const option of command.options) {
+    if (!option.required || option.parseArg !== undefined) continue;
+    option.argParser<string | undefined>((value, before) => {
+      if (before === undefined || before === value) return value;
+      repeated.add(`--${option.name()}`);
+      process.stderr.write(`lts: --${option.name()} takes one value here; the last one replaces the others\n`);
+      return value;
+    });
+  }
+  return repeated;
+}
+
+/** For commands that change many jobs, where a warning would come too late. Throws UsageError. */
+export function refuseRepeats(repeated: ReadonlySet<string>): void {
+  if (repeated.size > 0) throw new UsageError(`nothing was changed; give ${[...repeated].join(' and ')} once`);
+}

@@ -1,0 +1,13 @@
+import type { ChangedField } from '../../../shared/job/changed-fields.js';
+
+const mostCharacters = 60;
+
+/** What changes, for people: cron_expression 0 2 * * * → 0 3 * * *. */
+export function describeChanges(changes: readonly ChangedField[]): string {
+  return changes.map(({ name, from, to }) => `${name} ${short(from)} → ${short(to)}`).join(', ');
+}
+
+function short(text: string): string {
+  const line = text.replaceAll(/\s+/g, ' ');
+  return line === '' ? '(none)' : line.length > mostCharacters ? `${line.slice(0, mostCharacters)}…` : line;
+}

@@ -1,0 +1,77 @@
+import type { ValuesOf } from '../../../shared/config/settings.js';
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
+import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
+import type { whichOptions } from '../commands/job/options.js';
+import { shortName } from '../output/output.js';
+import type { Target } from '../target.js';
+import { UsageError } from '../usage-error.js';
+
+/** Names one instance: by id, or the newest one of a task. */
+export interface InstanceName {
+  instance_id: string;
+  task_id: string;
+  node_group: string;
+}
+
+/** What the command line names. Throws UsageError when it names nothing. */
+export function instanceName(id: string | undefined, options: ValuesOf<typeof whichOptions>): InstanceName {
+  if (id === undefined && (options.taskId === undefined || options.group === undefined)) {
+    throw new UsageError('name the job: its instance id, or --task-id and --group');
+  }
+  return { instance_id: id ?? '', task_id: options.taskId ?? '', node_group: options.group ?? '' };
+}
+
+/** Reads one instance. Throws INSTANCE_NOT_FOUND. */
+export async function readInstance(target: Target, name: InstanceName): Promise<Instance__Output> {
+  const { instance } = await target.call('AdminService/GetInstance', name);
+  if (instance === null)
+    throw new LtsError('INSTANCE_NOT_FOUND', `the answer for ${name.instance_id || name.task_id} holds no instance`);
+  return instance;
+}
+
+/**
+ * What is printed as JSON where the server only names the job: with the defaults of all other fields it would look as if it
+ * had no payload.
+ */
+export function withJobNamed(instance: Instance__Output): object {
+  const { job } = instance;
+  if (job === null) return instance;
+  const { task_id, node_group, type, priority } = job;
+  return { ...instance, job: { task_id, node_group, type, priority } };
+}
+
+const finalStates = [
+  'INSTANCE_STATE_SUCCEEDED',
+  'INSTANCE_STATE_FAILED',
+  'INSTANCE_STATE_CANCELLED',
+  'INSTANCE_STATE_REPLACED',
+  'INSTANCE_STATE_LOST',
+  'INSTANCE_STATE_MISSED',
+  'INSTANCE_STATE_DISCARDED',
+];
+
+/** Whether the instance never changes any more. */
+export function hasEnded(instance: Instance__Output): boolean {
+  return finalStates.includes(instance.state);
+}
+
+/** EXECUTING and the like. */
+export function stateOf(instance: Instance__Output): string {
+  return shortName(instance.state, 'INSTANCE_STATE');
+}
+
+/**
+ * Refuses an empty --state for commands that change all matching jobs, because it would mean every state. Throws
+ * UsageError.
+ */
+export function refuseNoState({ all, state }: { all: boolean; state: readonly string[] | undefined }): void {
+  if (!all && state?.length === 0)
+    throw new UsageError('--state is empty; does a variable of the shell have no value? For all jobs there is --all');
+}
+
+/** Reads the attempts of an instance, oldest first. */
+export async function readAttempts(target: Target, id: string): Promise<Attempt__Output[]> {
+  const { attempts } = await target.call('AdminService/ListAttempts', { instance_id: id });
+  return attempts;
+}

@@ -1,0 +1,59 @@
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
+import { exitCodes, type ExitName } from '../exit-codes.js';
+import type { Output } from '../output/output.js';
+import type { Target } from '../target.js';
+import { UsageError } from '../usage-error.js';
+import { waitForEnd } from './wait-for-end.js';
+
+/** Throws UsageError when `job` is a schedule, which has no end to wait for. */
+export function refuseSchedule(job: Job | undefined): void {
+  if (job !== undefined)
+    throw new UsageError(
+      `--wait waits for the end of one run, but task ${job.task_id} is a schedule with many runs; leave out --wait`,
+    );
+}
+
+/** Waits for what was submitted. An interrupt ends the wait, not the jobs. */
+export function waitForResults(
+  results: readonly SubmitResult__Output[],
+  withinMs: number,
+  target: Target,
+  output: Output,
+): Promise<ExitName> {
+  const stored = results.filter(({ outcome }) => outcome === 'SUBMIT_OUTCOME_STORED_LOCALLY');
+  return waitForRuns(
+    results.map(idToWaitFor),
+    withinMs,
+    target,
+    output,
+    new Set(stored.map(({ instance_id: id }) => id)),
+  );
+}
+
+/** Waits for these runs. An interrupt ends the wait, not the runs. */
+export function waitForRuns(
+  ids: readonly string[],
+  withinMs: number,
+  target: Target,
+  output: Output,
+  stored?: ReadonlySet<string>,
+): Promise<ExitName> {
+  // Ends the process at once: a call may be under way, and nothing is lost with it.
+  process.once('SIGINT', () => {
+    output.message(
+      ids.length === 1
+        ? `the job continues; see: lts job get ${ids[0]}`
+        : `the jobs continue; see: lts job get ${ids[0]}, lts job list`,
+    );
+    process.exit(exitCodes.interrupted.code);
+  });
+  // Only now, because a script may send its signal as soon as it reads this.
+  output.message(`waiting for ${ids.length === 1 ? ids[0] : `${ids.length} jobs, ${ids[0]} first`} …`);
+  return waitForEnd(ids, withinMs, target, output, stored);
+}
+
+/** A duplicate that was ignored stands for the instance that waits already. */
+function idToWaitFor(result: SubmitResult__Output): string {
+  return result.outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED' ? result.existing_instance_id : result.instance_id;
+}

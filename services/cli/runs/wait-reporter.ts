@@ -1,0 +1,64 @@
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import type { Clock } from '../../../shared/time/clock.js';
+import { type Output, shortName } from '../output/output.js';
+import type { Target } from '../target.js';
+
+/** What begins within this needs no word. */
+const firstAfterMs = 2_000;
+const everyMs = 5_000;
+
+/** No tracker knows the job yet, and it is not lost. */
+export const storedMessage = 'the gateway keeps it on its disk and sends it as soon as a tracker answers';
+
+/** Whether an error about a locally stored job only means that no tracker has it yet. */
+export function isOnItsWay(error: unknown): boolean {
+  return error instanceof LtsError && (error.reason === 'INSTANCE_NOT_FOUND' || error.reason === 'NO_TRACKER');
+}
+
+/** Says on standard error why jobs that somebody waits for do not run: a line per cause and group, and never the same one again. */
+export class WaitReporter {
+  readonly #target: Target;
+  readonly #output: Output;
+  readonly #clock: Clock;
+  readonly #reported = new Set<string>();
+  readonly #stored: ReadonlySet<string>;
+  #nextAt: number;
+
+  /** @param stored jobs that the gateway has kept on its disk */
+  constructor(target: Target, output: Output, clock: Clock, stored: ReadonlySet<string> = new Set()) {
+    this.#stored = stored;
+    this.#target = target;
+    this.#output = output;
+    this.#clock = clock;
+    this.#nextAt = clock.monotonic() + firstAfterMs;
+  }
+
+  /** Call this while the instance waits. It asks the tracker from time to time. Never rejects. */
+  async look(id: string, group: string, attempts = 0): Promise<void> {
+    if (this.#clock.monotonic() < this.#nextAt) return;
+    try {
+      const name = { instance_id: id, task_id: '', node_group: '' };
+      const { causes } = await this.#target.call('AdminService/ExplainInstance', name);
+      for (const { reason, message } of causes)
+        this.#report(
+          attempts === 0 ? `${id} has not begun` : `${id} waits for its next attempt`,
+          group,
+          shortName(reason, 'WAIT_REASON'),
+          message,
+        );
+    } catch (error) {
+      if (isOnItsWay(error) && this.#stored.has(id))
+        this.#report(`${id} has not begun`, group, 'STORED_LOCALLY', storedMessage);
+      else if (error instanceof LtsError)
+        this.#report(`cannot find out why ${id} waits`, group, error.reason, error.message);
+    }
+    this.#nextAt = this.#clock.monotonic() + everyMs;
+  }
+
+  #report(what: string, group: string, reason: string, message: string): void {
+    const key = `${reason} ${group}`;
+    if (this.#reported.has(key)) return;
+    this.#reported.add(key);
+    this.#output.message(`${what}: ${reason}: ${message}`);
+  }
+}

@@ -1,0 +1,213 @@
+import type { JSX } from 'preact';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { formatCount, formatExactly, formatLogTime } from '../format.js';
+import { place, setQuery } from '../state/address.js';
+import { type LogLine, num } from '../state/calls.js';
+import { t } from '../texts/texts.js';
+import { textOf } from './dialog.js';
+import { useFollowEnd } from '../state/follow-end.js';
+import { colouredParts } from '../log-colours.js';
+import { earlierLines, type LogOf, useLogPages, wholeLog } from '../state/log-pages.js';
+
+/** Pages that stay while a log grows: when it is followed, when it is also filtered, and when somebody reads further up. */
+const keptPages = { followed: 2, filtered: 5, read: 100 };
+/** Lines that the browser lays out together. */
+const blockSize = 200;
+
+const levels = ['DEBUG', 'INFO', 'WARN', 'ERROR'] as const;
+type Level = (typeof levels)[number];
+
+function levelOf({ level }: LogLine): Level {
+  const name = (level ?? '').replace('LOG_LEVEL_', '') as Level;
+  return levels.includes(name) ? name : 'INFO';
+}
+
+/** What the runner logged, while it logs. */
+export function Log({ id, attempts, isLive }: { id: string; attempts: number; isLive: boolean }): JSX.Element {
+  const { query } = place.value;
+  const attempt = Number(query.get('attempt') ?? 0);
+  const level = levels.indexOf((query.get('level') ?? 'DEBUG') as Level);
+  const find = (query.get('find') ?? '').toLowerCase();
+  const { isFollowing, content } = useFollowEnd();
+  const isFiltered = level > 0 || find !== '';
+  const log = { instance_id: id, attempt };
+  const kept = keptPages[!isFollowing ? 'read' : isFiltered ? 'filtered' : 'followed'];
+  const { pages, isLoaded, failure, earlier } = useLogPages(log, kept);
+  const fits = (line: LogLine): boolean =>
+    levels.indexOf(levelOf(line)) >= level && (find === '' || (line.text ?? '').toLowerCase().includes(find));
+  const blocks = pages.flatMap(({ token, lines }) => blocksOf(token, lines.filter(fits)));
+  const [loaded, shown] = [countOf(pages), countOf(blocks)];
+  const box = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    if (isFiltered && loaded < earlierLines) earlier?.();
+  }, [isFiltered, earlier === undefined]);
+  const showEarlier = (): void => {
+    // The browser keeps the place when lines come above it, unless the box is at its very top.
+    box.current?.scrollTo(0, 1);
+    earlier?.();
+  };
+  return (
+    <section class="log">
+      <div class="section-head">
+        <h2>{t.log}</h2>
+        <Tools attempts={attempts} save={() => download(log, fits)} isEmpty={loaded === 0} />
+      </div>
+      {failure !== '' && <p class="failure">{failure}</p>}
+      {earlier && (
+        <button type="button" class="quiet" onClick={showEarlier}>
+          {t.moreLines}
+        </button>
+      )}
+      {loaded === 0 ? (
+        <p class="hint">{!isLoaded ? t.loading : isLive ? t.noLineYet : t.noLines}</p>
+      ) : (
+        <div
+          ref={box}
+          class={`lines ${query.get('wrap') === '0' ? '' : 'wrap'}`}
+          tabIndex={0}
+          role="log"
+          aria-label={t.log}
+        >
+          <div ref={content}>
+            {blocks.map(({ key, lines }) => (
+              <Block key={key} lines={lines} hasAttempt={attempts > 1 && attempt === 0} />
+            ))}
+          </div>
+        </div>
+      )}
+      <p class="hint">{t.lines(formatCount(shown), formatCount(loaded))}</p>
+    </section>
+  );
+}
+
+function countOf(parts: readonly { lines: readonly LogLine[] }[]): number {
+  return parts.reduce((sum, { lines }) => sum + lines.length, 0);
+}
+
+function blocksOf(token: string, lines: readonly LogLine[]): { key: string; lines: LogLine[] }[] {
+  return Array.from({ length: Math.ceil(lines.length / blockSize) }, (_, index) => ({
+    key: `${token} ${index}`,
+    lines: lines.slice(index * blockSize, (index + 1) * blockSize),
+  }));
+}
+
+/** Lines that are drawn again only when one of them changes. */
+function Block({ lines, hasAttempt }: { lines: readonly LogLine[]; hasAttempt: boolean }): JSX.Element {
+  return useMemo(
+    () => (
+      <div class="lines-block">
+        {lines.map((line, at) => (
+          <Line key={at} line={line} hasAttempt={hasAttempt} />
+        ))}
+      </div>
+    ),
+    [hasAttempt, lines.length, ...lines],
+  );
+}
+
+function Line({ line, hasAttempt }: { line: LogLine; hasAttempt: boolean }): JSX.Element {
+  const level = levelOf(line);
+  return (
+    <div class={`line level-${level.toLowerCase()}`}>
+      <time title={formatExactly(num(line.at))}>{formatLogTime(num(line.at))}</time>
+      {hasAttempt && <span class="number">{line.attempt}</span>}
+      <span class="level">{level}</span>
+      <span class="text">
+        {colouredParts(line.text ?? '').map(({ text, colour }, index) =>
+          colour === '' ? (
+            text
+          ) : (
+            <span key={index} class={colour}>
+              {text}
+            </span>
+          ),
+        )}
+        {line.truncated && <em> {t.cutLine}</em>}
+      </span>
+    </div>
+  );
+}
+
+/** Saves all lines that fit the filter, also those that the page has not loaded. */
+async function download(log: LogOf, fits: (line: LogLine) => boolean): Promise<void> {
+  const texts: string[] = [];
+  for await (const lines of wholeLog(log))
+    for (const line of lines.filter(fits))
+      texts.push(`${new Date(num(line.at)).toISOString()} ${line.attempt} ${levelOf(line)} ${line.text ?? ''}\n`);
+  const url = URL.createObjectURL(new Blob([texts.join('')], { type: 'text/plain' }));
+  Object.assign(document.createElement('a'), { href: url, download: `${log.instance_id}.log` }).click();
+  URL.revokeObjectURL(url);
+}
+
+function Tools({
+  attempts,
+  isEmpty,
+  save,
+}: {
+  attempts: number;
+  isEmpty: boolean;
+  save: () => Promise<void>;
+}): JSX.Element {
+  const { query } = place.value;
+  const [saving, setSaving] = useState<{ isBusy?: boolean; failure?: string }>({});
+  const onSave = (): void => {
+    setSaving({ isBusy: true });
+    save().then(
+      () => setSaving({}),
+      (error: unknown) => setSaving({ failure: textOf(error) }),
+    );
+  };
+  return (
+    <div class="fields">
+      {attempts > 1 && (
+        <label>
+          <span>{t.attempt}</span>
+          <select
+            value={query.get('attempt') ?? ''}
+            onChange={(event) => setQuery({ attempt: event.currentTarget.value })}
+          >
+            <option value="">{t.all}</option>
+            {Array.from({ length: Math.min(attempts, 50) }, (_, index) => attempts - index).map((number) => (
+              <option key={number} value={number}>
+                {number}
+              </option>
+            ))}
+          </select>
+        </label>
+      )}
+      <label>
+        <span>{t.level}</span>
+        <select
+          value={query.get('level') ?? 'DEBUG'}
+          onChange={(event) => setQuery({ level: event.currentTarget.value })}
+        >
+          {levels.map((level) => (
+            <option key={level} value={level}>
+              {level === 'DEBUG' ? t.all : `≥ ${level}`}
+            </option>
+          ))}
+        </select>
+      </label>
+      <label>
+        <span>{t.find}</span>
+        <input
+          value={query.get('find') ?? ''}
+          data-search
+          onInput={(event) => setQuery({ find: event.currentTarget.value })}
+        />
+      </label>
+      <label class="check">
+        <input
+          type="checkbox"
+          checked={query.get('wrap') !== '0'}
+          onChange={(event) => setQuery({ wrap: event.currentTarget.checked ? undefined : '0' })}
+        />
+        <span>{t.wrap}</span>
+      </label>
+      <button type="button" class="quiet" disabled={isEmpty || saving.isBusy} onClick={onSave}>
+        {t.download}
+      </button>
+      {saving.failure !== undefined && <p class="failure">{saving.failure}</p>}
+    </div>
+  );
+}

@@ -1,0 +1,52 @@
+import { csvLine } from '../../../shared/text/csv.js';
+import { type Method, type Request, type Response } from './state/calls.js';
+import { call } from './state/call.js';
+import { t } from './texts/texts.js';
+import { textOf } from './components/dialog.js';
+import { notify } from './components/notice.js';
+
+/** Maximum number of rows in a file. */
+const mostRows = 100_000;
+const pageRows = 1_000;
+
+/** One column: its heading, and the cell of an item. */
+export type CsvColumn<T> = readonly [heading: string, cell: (item: T) => string | number | undefined];
+
+interface List<M extends Method, T> {
+  /** Name of the file, without its ending. */
+  name: string;
+  method: M;
+  request: Request<M>;
+  itemsOf: (page: Response<M>) => readonly T[] | undefined;
+  columns: readonly CsvColumn<T>[];
+}
+
+/** Reads a whole list from its newest entry on and saves it as a file for spreadsheets. Says how that went. */
+export function saveCsv<M extends Method, T>(list: List<M, T>): void {
+  save(list).catch((error: unknown) => notify({ text: textOf(error), isBad: true }));
+}
+
+async function save<M extends Method, T>({ name, method, request, itemsOf, columns }: List<M, T>): Promise<void> {
+  notify({ text: t.readsForCsv });
+  const lines = [csvLine(columns.map(([heading]) => heading))];
+  let token = '';
+  do {
+    const page = await call(method, { ...request, page_size: pageRows, page_token: token });
+    for (const item of itemsOf(page) ?? []) lines.push(csvLine(columns.map(([, cell]) => cell(item) ?? '')));
+    token = (page as { next_page_token?: string }).next_page_token ?? '';
+  } while (token !== '' && lines.length <= mostRows);
+  // Without the mark in front, Excel reads other characters than were written.
+  const file = new Blob(['\uFEFF', ...lines.slice(0, mostRows + 1)], { type: 'text/csv' });
+  const link = document.createElement('a');
+  link.href = URL.createObjectURL(file);
+  link.download = `${name}.csv`;
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+  notify({ text: t.savedCsv(Math.min(lines.length - 1, mostRows), token !== '' || lines.length > mostRows + 1) });
+}
+
+/** A time as spreadsheets read it, in UTC. Empty for 0. */
+export function csvTime(ms: unknown): string {
+  const at = Number(ms ?? 0);
+  return at === 0 ? '' : new Date(at).toISOString().replace('T', ' ').replace('Z', '');
+}
