@@ -45,6 +45,13 @@ export interface ClientCommand {
   handler: () => Promise<ClientHandler<never>>;
 }
 
+/** The commands of one folder of commands/. */
+export interface CommandSet {
+  /** Help text of each first word that has subcommands, such as job. */
+  nouns: Readonly<Record<string, string>>;
+  commands: readonly ClientCommand[];
+}
+
 /** Ties the options of a command to the handler that reads them. */
 export function command<const F extends SettingFields>(
   row: Omit<ClientCommand, 'handler' | 'options'> & {

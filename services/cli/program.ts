@@ -12,7 +12,8 @@ import { Output } from './output/output.js';
 import { processSettings } from './options/process-settings.js';
 import { watchRepeats } from './options/repeated-flags.js';
 import type { ServiceCommand } from './commands/service/service-command.js';
-import { outputSettings, type StoreCommand, storeSettings, trackerSettings } from './commands/store/commands.js';
+import { outputSettings, storeSettings, trackerSettings } from './commands/store/options.js';
+import { type StoreCommand } from './commands/store/store-command.js';
 import { UsageError } from './usage-error.js';
 
 /** What the program is made of. */

@@ -1,10 +1,6 @@
 import { builtInOptions } from './built-in-options.js';
 import { bool, choice, duration, int, list, path, text, verbatim } from '../../../shared/config/kinds.js';
-
-/** The task of a job. */
-export const taskId = { schema: text({ word: 'id' }), description: 'task_id of the job.' };
-/** The group of a job. */
-export const group = { schema: text(), description: 'node_group of the job.' };
+import { group, taskId } from '../options/common-options.js';
 
 /** Entries of ext_params. */
 export const param = {

@@ -2,7 +2,7 @@ import type { ValuesOf } from '../../../shared/config/settings.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import type { whichOptions } from '../commands/job/options.js';
+import type { whichOptions } from '../options/common-options.js';
 import { shortName } from '../output/output.js';
 import type { Target } from '../target.js';
 import { UsageError } from '../usage-error.js';

@@ -1,6 +1,5 @@
-import { duration, int, list, name, path, text } from '../../../../shared/config/kinds.js';
 import { roles } from '../../../../shared/access/roles.js';
-import { groupsOption } from '../../options/group-filter.js';
+import { duration, list, name, path, text } from '../../../../shared/config/kinds.js';
 
 const roleForm = new RegExp(`^(${roles.join('|')})(:([\\w.:-]{1,64}|[\\w.:-]{0,63}\\*))?$`);
 
@@ -61,30 +60,4 @@ export const revokeTokenOptions = {
       'Revokes all tokens and sessions of this name that were made until now. Those of a provider have names such as okta/anna@example.com.',
   },
   id: { schema: text({ max: 256, word: 'id' }), description: 'Revokes one token, by its id in `lts token list`.' },
-} as const;
-
-const time = { schema: text({ word: 'time' }) };
-
-export const exportAuditOptions = {
-  caller: {
-    schema: text({ max: 256, word: 'name' }),
-    description: 'Only what this caller did: the name in its token.',
-  },
-  call: { schema: text({ max: 64, word: 'rpc' }), description: 'Only calls of this RPC, such as DeleteSchedule.' },
-  group: groupsOption,
-  id: { schema: text({ max: 128, word: 'id' }), description: 'Only changes of this task, instance or node.' },
-  from: {
-    ...time,
-    description: 'Only changes at this time or later: 2026-12-31T23:00:00Z, -12h, now, or milliseconds since 1970.',
-  },
-  before: { ...time, description: 'Only changes before this time.' },
-} as const;
-
-export const listAuditOptions = {
-  ...exportAuditOptions,
-  limit: {
-    schema: int({ min: 1, max: 100_000 }),
-    default: 50,
-    description: 'Maximum number of changes, newest first.',
-  },
 } as const;

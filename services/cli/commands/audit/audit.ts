@@ -4,7 +4,7 @@ import type { AuditEntry__Output } from '../../../../shared/grpc/generated/lts/v
 import type { ListAuditRequest } from '../../../../shared/grpc/generated/lts/v1/ListAuditRequest.js';
 import type { ListAuditResponse__Output } from '../../../../shared/grpc/generated/lts/v1/ListAuditResponse.js';
 import { systemClock } from '../../../../shared/time/clock.js';
-import type { exportAuditOptions, listAuditOptions } from '../access/options.js';
+import type { exportAuditOptions, listAuditOptions } from './options.js';
 import type { Column } from '../../output/columns.js';
 import type { ClientHandler } from '../../command.js';
 import { counted } from '../../output/counted.js';

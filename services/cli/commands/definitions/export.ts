@@ -7,7 +7,7 @@ import type { ClientHandler } from '../../command.js';
 import { groupFilter } from '../../options/group-filter.js';
 import { reportMissing } from '../../output/report-missing.js';
 import { allSchedules } from '../schedule/all-schedules.js';
-import type { exportOptions } from './commands.js';
+import type { exportOptions } from './options.js';
 import { plainJob } from '../../output/plain-fields.js';
 
 /** lts export: what `lts apply` reads. */

@@ -1,7 +1,7 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { ClientHandler } from '../../command.js';
-import type { whichOptions } from './options.js';
+import type { whichOptions } from '../../options/common-options.js';
 import { hasEnded, instanceName, readInstance, stateOf } from '../../runs/instances.js';
 import { formatRows } from '../../output/columns.js';
 import { formatTime, shortName } from '../../output/output.js';

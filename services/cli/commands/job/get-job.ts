@@ -2,7 +2,7 @@ import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { Attempt__Output } from '../../../../shared/grpc/generated/lts/v1/Attempt.js';
 import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { ClientHandler } from '../../command.js';
-import type { whichOptions } from './options.js';
+import type { whichOptions } from '../../options/common-options.js';
 import { describeWork } from '../../output/describe-work.js';
 import { firstParts } from './first-parts.js';
 import { instanceName, readAttempts, readInstance, stateOf } from '../../runs/instances.js';

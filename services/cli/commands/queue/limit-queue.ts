@@ -2,7 +2,7 @@ import type { ValuesOf } from '../../../../shared/config/settings.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import type { GroupLimits, GroupLimits__Output } from '../../../../shared/grpc/generated/lts/v1/GroupLimits.js';
 import type { ClientHandler } from '../../command.js';
-import type { queueLimitOptions } from '../job/options.js';
+import type { queueLimitOptions } from './options.js';
 import { formatRecord, type Output } from '../../output/output.js';
 import type { Target } from '../../target.js';
 

@@ -1,7 +1,7 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { GroupLimits__Output } from '../../../../shared/grpc/generated/lts/v1/GroupLimits.js';
 import type { ClientHandler } from '../../command.js';
-import type { queueOptions } from '../job/options.js';
+import type { queueOptions } from './options.js';
 import { reportMissing } from '../../output/report-missing.js';
 import { formatTime } from '../../output/output.js';
 

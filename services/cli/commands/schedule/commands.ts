@@ -1,61 +1,131 @@
-import { bool, int, text } from '../../../../shared/config/kinds.js';
-import { type ClientCommand, command } from '../../command.js';
-import { groupsOption } from '../../options/group-filter.js';
-import { group, taskId } from '../../job-input/submit-options.js';
+import { command, type CommandSet } from '../../command.js';
+import { whichOptions } from '../../options/common-options.js';
+import {
+  backfillOptions,
+  forecastOptions,
+  listSchedulesOptions,
+  previewOptions,
+  triggerOptions,
+  updateOptions,
+} from './options.js';
 
-const time = { schema: text({ word: 'time' }) };
-
-export const backfillOptions = {
-  taskId,
-  group,
-  from: { ...time, description: 'Start of the period: 2026-12-01T00:00:00Z, -30d, or milliseconds since 1970.' },
-  before: { ...time, description: 'End of the period. Default: now.' },
-  atOnce: {
-    schema: int({ min: 1, max: 1_000 }),
-    default: 1,
-    description: 'Maximum number of these runs at the same time, if the schedule lets its runs overlap.',
+/** `lts schedule`: commands on schedules and their fire times. */
+export const scheduleCommands: CommandSet = {
+  nouns: {
+    schedule: 'Schedules: list, get, update, suspend, resume, delete, trigger, preview, backfill, history, forecast.',
   },
-  again: { schema: bool(), default: false, description: 'Also runs times again that have succeeded.' },
-  dryRun: { schema: bool(), default: false, description: 'Shows which times would run, and changes nothing.' },
-} as const;
-
-export const historyOptions = { taskId, group } as const;
-
-export const forecastOptions = {
-  group: groupsOption,
-  from: { ...time, description: 'Start of the time range, such as +1d. Default: now.' },
-  before: { ...time, description: 'End of the time range. Default: a day after its start.' },
-  limit: { schema: int({ min: 1, max: 1_000 }), default: 100, description: 'Maximum number of schedules.' },
-} as const;
-
-/** Commands about the past and the future of schedules. */
-export const periodCommands: readonly ClientCommand[] = [
-  command({
-    path: ['schedule', 'backfill'],
-    description:
-      'Runs the scheduled times of a past period that have not run, also those from before the schedule was made.',
-    arguments: [],
-    options: backfillOptions,
-    examples: ['lts schedule backfill --task-id report --group demo --from -7d --dry-run'],
-    exits: ['notFound'],
-    handler: async () => (await import('./schedule-periods.js')).backfillSchedule,
-  }),
-  command({
-    path: ['schedule', 'history'],
-    description: 'Shows what a schedule is and was, with who changed it when.',
-    arguments: [],
-    options: historyOptions,
-    examples: ['lts schedule history --task-id report --group demo'],
-    exits: ['notFound'],
-    handler: async () => (await import('./schedule-periods.js')).showHistory,
-  }),
-  command({
-    path: ['schedule', 'forecast'],
-    description: 'Shows which schedules will fire how often.',
-    arguments: [],
-    options: forecastOptions,
-    examples: ["lts schedule forecast --group 'etl-*' --from +1h --before +9h"],
-    exits: [],
-    handler: async () => (await import('./schedule-periods.js')).forecast,
-  }),
-];
+  commands: [
+    command({
+      path: ['schedule', 'list'],
+      description: 'Lists schedules with their next fire time.',
+      arguments: [],
+      options: listSchedulesOptions,
+      examples: ['lts schedule list --group demo --state SUSPENDED'],
+      exits: [],
+      handler: async () => (await import('./list-schedules.js')).listSchedules,
+    }),
+    command({
+      path: ['schedule', 'get'],
+      description: 'Shows one schedule with its next fire times, or how and when it ended.',
+      arguments: [],
+      options: whichOptions,
+      examples: ['lts schedule get --task-id report --group demo'],
+      exits: ['notFound'],
+      handler: async () => (await import('./get-schedule.js')).getSchedule,
+    }),
+    command({
+      path: ['schedule', 'update'],
+      description:
+        'Changes the given options of a schedule and keeps the others. A suspended schedule stays suspended.',
+      arguments: [],
+      options: updateOptions,
+      examples: [
+        'lts schedule update --task-id report --group demo --cron "30 7 * * *"',
+        'lts schedule update --task-id report --group demo --max-retry-times 3 --clear zone,param',
+      ],
+      exits: ['notFound'],
+      handler: async () => (await import('./update-schedule.js')).updateSchedule,
+    }),
+    command({
+      path: ['schedule', 'suspend'],
+      description:
+        'Stops a schedule until it is resumed. Waiting runs are cancelled; running attempts continue and are not retried.',
+      arguments: [],
+      options: whichOptions,
+      examples: ['lts schedule suspend --task-id report --group demo'],
+      exits: ['notFound'],
+      handler: async () => (await import('./get-schedule.js')).suspendSchedule,
+    }),
+    command({
+      path: ['schedule', 'resume'],
+      description: 'Lets a suspended schedule fire again from now on.',
+      arguments: [],
+      options: whichOptions,
+      examples: ['lts schedule resume --task-id report --group demo'],
+      exits: ['notFound'],
+      handler: async () => (await import('./get-schedule.js')).resumeSchedule,
+    }),
+    command({
+      path: ['schedule', 'delete'],
+      description: 'Ends a schedule. Waiting runs are cancelled; running attempts continue and are not retried.',
+      arguments: [],
+      options: whichOptions,
+      examples: ['lts schedule delete --task-id report --group demo'],
+      exits: ['notFound'],
+      handler: async () => (await import('./delete-schedule.js')).deleteSchedule,
+    }),
+    command({
+      path: ['schedule', 'trigger'],
+      description: 'Makes one run of a schedule now, also if the schedule is suspended.',
+      arguments: [],
+      options: triggerOptions,
+      examples: [
+        'lts schedule trigger --task-id report --group demo',
+        'lts schedule trigger --task-id report --group demo --param day=monday --at 2026-06-01T03:00:00Z',
+      ],
+      exits: ['notFound'],
+      handler: async () => (await import('./trigger-schedule.js')).triggerSchedule,
+    }),
+    command({
+      path: ['schedule', 'backfill'],
+      description:
+        'Runs the scheduled times of a past period that have not run, also those from before the schedule was made.',
+      arguments: [],
+      options: backfillOptions,
+      examples: ['lts schedule backfill --task-id report --group demo --from -7d --dry-run'],
+      exits: ['notFound'],
+      handler: async () => (await import('./schedule-periods.js')).backfillSchedule,
+    }),
+    command({
+      path: ['schedule', 'history'],
+      description: 'Shows what a schedule is and was, with who changed it when.',
+      arguments: [],
+      options: whichOptions,
+      examples: ['lts schedule history --task-id report --group demo'],
+      exits: ['notFound'],
+      handler: async () => (await import('./schedule-periods.js')).showHistory,
+    }),
+    command({
+      path: ['schedule', 'forecast'],
+      description: 'Shows which schedules will fire how often.',
+      arguments: [],
+      options: forecastOptions,
+      examples: ["lts schedule forecast --group 'etl-*' --from +1h --before +9h"],
+      exits: [],
+      handler: async () => (await import('./schedule-periods.js')).forecast,
+    }),
+    command({
+      path: ['schedule', 'preview'],
+      description: 'Shows when a cron expression or a daily window fires. Works without a server.',
+      arguments: [],
+      options: previewOptions,
+      examples: [
+        'lts schedule preview --cron "0 30 2 * * ?" --zone Europe/Berlin --from 2026-03-28T00:00:00Z --count 3',
+        'lts schedule preview --window 09:00-17:00 --every 15m --weekdays MON-FRI --zone America/New_York',
+        'lts schedule preview --stdin < requests.jsonl',
+      ],
+      exits: [],
+      handler: async () => (await import('./schedule-preview.js')).previewSchedule,
+    }),
+  ],
+};

@@ -1,6 +1,6 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { ClientHandler } from '../../command.js';
-import type { whichOptions } from '../job/options.js';
+import type { whichOptions } from '../../options/common-options.js';
 import { describeSchedule } from './describe-schedule.js';
 import { scheduleIn, scheduleName } from './schedule-call.js';
 

@@ -4,7 +4,7 @@ import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/
 import { requireFiltered } from '../../../../shared/job/require-filtered.js';
 import type { Column } from '../../output/columns.js';
 import type { ClientHandler } from '../../command.js';
-import type { listSchedulesOptions } from '../job/options.js';
+import type { listSchedulesOptions } from './options.js';
 import { groupFilter } from '../../options/group-filter.js';
 import { formatTime } from '../../output/output.js';
 import { printPages } from '../../output/print-pages.js';

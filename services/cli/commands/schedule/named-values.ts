@@ -1,7 +1,7 @@
 import { flagOf, type ValuesOf } from '../../../../shared/config/settings.js';
 import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import { headersOf, variablesOf } from '../../job-input/built-in-from-options.js';
-import type { updateOptions } from '../job/options.js';
+import type { updateOptions } from './options.js';
 import { UsageError } from '../../usage-error.js';
 
 /*

@@ -1,7 +1,7 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { whichOptions } from '../job/options.js';
+import type { whichOptions } from '../../options/common-options.js';
 import { UsageError } from '../../usage-error.js';
 
 /** Name of the schedule in the options. Throws UsageError. */

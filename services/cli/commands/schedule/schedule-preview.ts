@@ -17,7 +17,7 @@ import { parseTimeOfDay, parseWeekdays } from '../../../../shared/schedule/windo
 import { systemClock } from '../../../../shared/time/clock.js';
 import type { ClientHandler } from '../../command.js';
 import type { Rows } from '../../output/columns.js';
-import type { previewOptions } from '../job/options.js';
+import type { previewOptions } from './options.js';
 import { Output } from '../../output/output.js';
 import { parseTime } from '../../options/parse-time.js';
 import { UsageError } from '../../usage-error.js';

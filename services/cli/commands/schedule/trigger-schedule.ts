@@ -2,7 +2,7 @@ import type { ValuesOf } from '../../../../shared/config/settings.js';
 import { newId } from '../../../../shared/ids.js';
 import { systemClock } from '../../../../shared/time/clock.js';
 import type { ClientHandler } from '../../command.js';
-import type { triggerOptions } from '../job/options.js';
+import type { triggerOptions } from './options.js';
 import { definedFields } from '../../job-input/defined-fields.js';
 import { paramsOf } from '../../job-input/job-from-options.js';
 import { parseTime } from '../../options/parse-time.js';

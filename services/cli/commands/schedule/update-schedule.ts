@@ -4,7 +4,7 @@ import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import { newId } from '../../../../shared/ids.js';
 import { systemClock } from '../../../../shared/time/clock.js';
 import type { ClientHandler } from '../../command.js';
-import { clearable, type updateOptions } from '../job/options.js';
+import { clearable, type updateOptions } from './options.js';
 import { describeSchedule } from './describe-schedule.js';
 import { jobFromOptions } from '../../job-input/job-from-options.js';
 import { droppedValues, mergesValues, withMergedValues } from './named-values.js';

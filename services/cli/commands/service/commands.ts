@@ -2,8 +2,7 @@ import { consoleSettings } from '../../../console/config.js';
 import { jobClientSettings } from '../../../job-client/config.js';
 import { jobTrackerSettings } from '../../../job-tracker/config.js';
 import { standaloneSettings } from '../../../standalone/config.js';
-import { taskTrackerSettings } from '../../../task-tracker/config.js';
-import { agentService } from '../crontab/commands.js';
+import { agentSettings, taskTrackerSettings } from '../../../task-tracker/config.js';
 import { service, type ServiceCommand } from './service-command.js';
 
 /** The services that `lts` runs. An app is loaded only when it is started. */
@@ -35,7 +34,13 @@ export const serviceCommands: readonly ServiceCommand[] = [
     verb: 'works as',
     load: async () => (await import('../../../task-tracker/app.js')).startTaskTracker,
   }),
-  agentService,
+  service({
+    name: 'agent',
+    description: 'Runs scripts, calls and workflows for the jobs of one group, without a module of runners.',
+    settings: agentSettings,
+    verb: 'works as',
+    load: async () => (await import('../../../task-tracker/app.js')).startAgent,
+  }),
   service({
     name: 'console',
     description: 'Runs the console, the web pages that show and change what happens in a cluster.',

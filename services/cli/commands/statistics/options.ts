@@ -1,7 +1,7 @@
 import { int, text } from '../../../../shared/config/kinds.js';
+import { time } from '../../options/common-options.js';
 import { groupsOption } from '../../options/group-filter.js';
 
-const time = { schema: text({ word: 'time' }) };
 const range = {
   from: {
     ...time,
@@ -23,9 +23,4 @@ export const listTypesOptions = {
   group: groupsOption,
   ...range,
   limit: { schema: int({ min: 1, max: 1_000 }), default: 100, description: 'Maximum number of types.' },
-} as const;
-
-export const causeOption = {
-  schema: text({ pattern: /^[0-9a-f]{16}$/, form: 'an id that `lts failure list` prints', word: 'cause' }),
-  description: 'Only jobs that failed for this cause, as `lts failure list` names it.',
 } as const;

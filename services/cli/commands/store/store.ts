@@ -3,7 +3,8 @@ import { LtsError } from '../../../../shared/errors/lts-error.js';
 import { createLogger } from '../../../../shared/log/logger.js';
 import { adoptStoreOf, copyStoreOf, migrateStore, openStoreTools } from '../../../job-tracker/app.js';
 import { formatRecord } from '../../output/output.js';
-import type { adoptOptions, backupOptions, StoreHandler } from './commands.js';
+import type { adoptOptions, backupOptions } from './options.js';
+import type { StoreHandler } from './store-command.js';
 
 const log = createLogger('store', 'warn');
 

@@ -1,6 +1,6 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { ClientHandler } from '../../command.js';
-import type { failStoreListOptions } from '../job/options.js';
+import type { failStoreListOptions } from './options.js';
 import { formatTime } from '../../output/output.js';
 import { exitOfResend } from './resend.js';
 

@@ -1,6 +1,6 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { ClientHandler } from '../../command.js';
-import type { feedbackListOptions, feedbackResendOptions } from '../job/options.js';
+import type { feedbackListOptions, feedbackResendOptions } from './options.js';
 import { counted } from '../../output/counted.js';
 import { formatTime, shortName } from '../../output/output.js';
 import { exitOfResend } from './resend.js';

@@ -1,85 +1,69 @@
-import { path, text } from '../../../../shared/config/kinds.js';
-import { createTokenOptions } from '../access/options.js';
-import { type ArgumentSpec, type ClientCommand, command } from '../../command.js';
+import { type ArgumentSpec, command, type CommandSet } from '../../command.js';
+import { loginOptions, userRoleOptions } from './options.js';
 
 const name: ArgumentSpec = { name: 'name', required: true, description: 'Name of the person.' };
 
-export const userRoleOptions = {
-  role: {
-    ...createTokenOptions.role,
-    description:
-      'What the person may do, in all groups, or as role:group in one, or as role:prefix* in those that begin so. Can be repeated.',
+/** `lts user` and `lts login`. Passwords are read from the terminal or standard input. */
+export const userCommands: CommandSet = {
+  nouns: {
+    user: 'People who log in with a password: add, list, roles, password, remove.',
   },
-} as const;
-
-export const loginOptions = {
-  name: {
-    schema: text({ max: 256, word: 'name' }),
-    required: true,
-    description: 'Name of the person.',
-  },
-  out: {
-    schema: path('folder'),
-    required: true,
-    description: 'Access folder of the person. It has `ca.crt` of the cluster, and gets the token.',
-  },
-} as const;
-
-/** Commands for people who log in with a password. All read it from the terminal or standard input. */
-export const userCommands: readonly ClientCommand[] = [
-  command({
-    path: ['user', 'add'],
-    description: 'Makes a person who can log in with a password, which is read from the terminal or standard input.',
-    arguments: [name],
-    options: userRoleOptions,
-    examples: ['lts user add anna --role administer --access access/admin'],
-    exits: [],
-    handler: async () => (await import('./users.js')).addUser,
-  }),
-  command({
-    path: ['user', 'list'],
-    description: 'Lists the people who can log in with a password.',
-    arguments: [],
-    options: {},
-    examples: [],
-    exits: [],
-    handler: async () => (await import('./users.js')).listUsers,
-  }),
-  command({
-    path: ['user', 'roles'],
-    description: 'Replaces the roles of a person, whose sessions then end.',
-    arguments: [name],
-    options: userRoleOptions,
-    examples: ['lts user roles anna --role read --role operate:shop --access access/admin'],
-    exits: [],
-    handler: async () => (await import('./users.js')).setRoles,
-  }),
-  command({
-    path: ['user', 'password'],
-    description: 'Sets the password of a person, or without a name your own. Other sessions of the person end.',
-    arguments: [{ ...name, required: false }],
-    options: {},
-    examples: ['lts user password anna --access access/admin'],
-    exits: [],
-    handler: async () => (await import('./users.js')).setPassword,
-  }),
-  command({
-    path: ['user', 'remove'],
-    description: 'Deletes a person and ends all sessions of this person.',
-    arguments: [name],
-    options: {},
-    examples: [],
-    exits: ['notFound'],
-    handler: async () => (await import('./users.js')).removeUser,
-  }),
-  command({
-    path: ['login'],
-    description: 'Logs a person in with a password, and keeps the token in an access folder. It is valid for 12 hours.',
-    arguments: [],
-    options: loginOptions,
-    examples: ['lts login --name anna --out access/anna', 'lts job list --access access/anna'],
-    timeout: '30s',
-    exits: [],
-    handler: async () => (await import('./login.js')).logIn,
-  }),
-];
+  commands: [
+    command({
+      path: ['user', 'add'],
+      description: 'Makes a person who can log in with a password, which is read from the terminal or standard input.',
+      arguments: [name],
+      options: userRoleOptions,
+      examples: ['lts user add anna --role administer --access access/admin'],
+      exits: [],
+      handler: async () => (await import('./users.js')).addUser,
+    }),
+    command({
+      path: ['user', 'list'],
+      description: 'Lists the people who can log in with a password.',
+      arguments: [],
+      options: {},
+      examples: [],
+      exits: [],
+      handler: async () => (await import('./users.js')).listUsers,
+    }),
+    command({
+      path: ['user', 'roles'],
+      description: 'Replaces the roles of a person, whose sessions then end.',
+      arguments: [name],
+      options: userRoleOptions,
+      examples: ['lts user roles anna --role read --role operate:shop --access access/admin'],
+      exits: [],
+      handler: async () => (await import('./users.js')).setRoles,
+    }),
+    command({
+      path: ['user', 'password'],
+      description: 'Sets the password of a person, or without a name your own. Other sessions of the person end.',
+      arguments: [{ ...name, required: false }],
+      options: {},
+      examples: ['lts user password anna --access access/admin'],
+      exits: [],
+      handler: async () => (await import('./users.js')).setPassword,
+    }),
+    command({
+      path: ['user', 'remove'],
+      description: 'Deletes a person and ends all sessions of this person.',
+      arguments: [name],
+      options: {},
+      examples: [],
+      exits: ['notFound'],
+      handler: async () => (await import('./users.js')).removeUser,
+    }),
+    command({
+      path: ['login'],
+      description:
+        'Logs a person in with a password, and keeps the token in an access folder. It is valid for 12 hours.',
+      arguments: [],
+      options: loginOptions,
+      examples: ['lts login --name anna --out access/anna', 'lts job list --access access/anna'],
+      timeout: '30s',
+      exits: [],
+      handler: async () => (await import('./login.js')).logIn,
+    }),
+  ],
+};

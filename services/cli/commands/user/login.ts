@@ -9,7 +9,7 @@ import type { ClientHandler } from '../../command.js';
 import { formatTime } from '../../output/output.js';
 import { readPasswords } from './read-passwords.js';
 import { UsageError } from '../../usage-error.js';
-import type { loginOptions } from './commands.js';
+import type { loginOptions } from './options.js';
 
 /** lts login: gets a token for a password. */
 export const logIn: ClientHandler<ValuesOf<typeof loginOptions>> = async ({ options, target, output }) => {

@@ -5,7 +5,7 @@ import type { ClientHandler } from '../../command.js';
 import { formatTime } from '../../output/output.js';
 import { readPasswords } from './read-passwords.js';
 import type { Target } from '../../target.js';
-import type { userRoleOptions } from './commands.js';
+import type { userRoleOptions } from './options.js';
 
 type Roles = ValuesOf<typeof userRoleOptions>;
 

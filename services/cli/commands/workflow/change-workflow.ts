@@ -7,7 +7,7 @@ import type { ExitName } from '../../exit-codes.js';
 import { readInstance } from '../../runs/instances.js';
 import { shortName } from '../../output/output.js';
 import { parseTime } from '../../options/parse-time.js';
-import type { holdOptions } from './commands.js';
+import type { holdOptions } from './options.js';
 
 /** lts workflow hold */
 export const holdWorkflow: ClientHandler<ValuesOf<typeof holdOptions>> = (call) => {

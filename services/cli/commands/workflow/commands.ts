@@ -1,17 +1,10 @@
-import { text } from '../../../../shared/config/kinds.js';
 import type { WorkflowChange } from '../../../../shared/grpc/generated/lts/v1/WorkflowChange.js';
-import { type ArgumentSpec, type ClientCommand, command } from '../../command.js';
+import { type ArgumentSpec, command, type CommandSet } from '../../command.js';
+import { holdOptions } from './options.js';
 
 const run: ArgumentSpec = { name: 'instance-id', description: 'Id of the run of the workflow.', required: true };
 const step: ArgumentSpec = { name: 'step', description: 'Name of the step.', required: true };
 const id = '01a22c97-41e6-7000-9f81-ecd9429bf152';
-
-export const holdOptions = {
-  until: {
-    schema: text({ word: 'time' }),
-    description: 'Time at which the run goes on by itself: 2026-12-31T23:00:00Z, +2h, or milliseconds since 1970.',
-  },
-} as const;
 
 const ofSteps: readonly (readonly [word: string, change: WorkflowChange, description: string])[] = [
   ['retry', 'WORKFLOW_CHANGE_RUN_STEP', 'Runs a failed step of a workflow again, while the workflow goes on.'],
@@ -23,35 +16,41 @@ const ofSteps: readonly (readonly [word: string, change: WorkflowChange, descrip
   ],
 ];
 
-/** Commands that change a workflow while it goes on. */
-export const workflowCommands: readonly ClientCommand[] = [
-  command({
-    path: ['workflow', 'hold'],
-    description: 'Lets no further step of a workflow begin. Steps that run go on.',
-    arguments: [run],
-    options: holdOptions,
-    examples: [`lts workflow hold ${id} --until +2h`],
-    exits: ['notFound'],
-    handler: async () => (await import('./change-workflow.js')).holdWorkflow,
-  }),
-  command({
-    path: ['workflow', 'release'],
-    description: 'Lets the steps of a held workflow begin again.',
-    arguments: [run],
-    options: {},
-    examples: [`lts workflow release ${id}`],
-    exits: ['notFound'],
-    handler: async () => (await import('./change-workflow.js')).changeWorkflow('WORKFLOW_CHANGE_RELEASE'),
-  }),
-  ...ofSteps.map(([word, change, description]) =>
+/** `lts workflow` and `lts step`: commands that change a running workflow. */
+export const workflowCommands: CommandSet = {
+  nouns: {
+    workflow: 'Workflows that go on: hold, release.',
+    step: 'Steps of workflows that go on: retry, succeed, skip.',
+  },
+  commands: [
     command({
-      path: ['step', word],
-      description,
-      arguments: [run, step],
-      options: {},
-      examples: [`lts step ${word} ${id} check`],
+      path: ['workflow', 'hold'],
+      description: 'Lets no further step of a workflow begin. Steps that run go on.',
+      arguments: [run],
+      options: holdOptions,
+      examples: [`lts workflow hold ${id} --until +2h`],
       exits: ['notFound'],
-      handler: async () => (await import('./change-workflow.js')).changeWorkflow(change),
+      handler: async () => (await import('./change-workflow.js')).holdWorkflow,
     }),
-  ),
-];
+    command({
+      path: ['workflow', 'release'],
+      description: 'Lets the steps of a held workflow begin again.',
+      arguments: [run],
+      options: {},
+      examples: [`lts workflow release ${id}`],
+      exits: ['notFound'],
+      handler: async () => (await import('./change-workflow.js')).changeWorkflow('WORKFLOW_CHANGE_RELEASE'),
+    }),
+    ...ofSteps.map(([word, change, description]) =>
+      command({
+        path: ['step', word],
+        description,
+        arguments: [run, step],
+        options: {},
+        examples: [`lts step ${word} ${id} check`],
+        exits: ['notFound'],
+        handler: async () => (await import('./change-workflow.js')).changeWorkflow(change),
+      }),
+    ),
+  ],
+};

@@ -1,0 +1,58 @@
+import { command, type CommandSet } from '../../command.js';
+import { createTokenOptions, initAccessOptions, listTokensOptions, revokeTokenOptions } from './options.js';
+
+/** `lts access` and `lts token`: commands on certificates and tokens. */
+export const accessCommands: CommandSet = {
+  nouns: {
+    access: 'Access to a cluster with TLS and tokens: init, renew.',
+    token: 'Tokens of applications and people: create, list, revoke.',
+  },
+  commands: [
+    command({
+      path: ['access', 'init'],
+      description: 'Makes certificates and tokens for a cluster, with a folder for each kind of node. Calls no server.',
+      arguments: [],
+      options: initAccessOptions,
+      examples: ['lts access init --host scheduler.example.com'],
+      exits: [],
+      handler: async () => (await import('./access.js')).initAccess,
+    }),
+    command({
+      path: ['access', 'renew'],
+      description:
+        'Extends the authority, and replaces the certificates and tokens of the nodes by new ones of it. Providers, further keys and roles stay. Calls no server.',
+      arguments: [],
+      options: initAccessOptions,
+      examples: ['lts access renew --host scheduler.example.com'],
+      exits: [],
+      handler: async () => (await import('./access.js')).renewAccess,
+    }),
+    command({
+      path: ['token', 'create'],
+      description: 'Makes a token for an application or a person. Calls no server.',
+      arguments: [],
+      options: createTokenOptions,
+      examples: ['lts token create --name billing --role submit --out access/billing'],
+      exits: [],
+      handler: async () => (await import('./access.js')).createToken,
+    }),
+    command({
+      path: ['token', 'list'],
+      description: 'Lists the tokens that were made with a signing key, and whether they are valid.',
+      arguments: [],
+      options: listTokensOptions,
+      examples: ['lts token list --access access/admin'],
+      exits: [],
+      handler: async () => (await import('./tokens.js')).listTokens,
+    }),
+    command({
+      path: ['token', 'revoke'],
+      description: 'Ends tokens before they expire.',
+      arguments: [],
+      options: revokeTokenOptions,
+      examples: ['lts token revoke --name billing --access access/admin'],
+      exits: [],
+      handler: async () => (await import('./tokens.js')).revokeToken,
+    }),
+  ],
+};

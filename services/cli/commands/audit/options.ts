@@ -1,0 +1,27 @@
+import { int, text } from '../../../../shared/config/kinds.js';
+import { time } from '../../options/common-options.js';
+import { groupsOption } from '../../options/group-filter.js';
+
+export const exportAuditOptions = {
+  caller: {
+    schema: text({ max: 256, word: 'name' }),
+    description: 'Only what this caller did: the name in its token.',
+  },
+  call: { schema: text({ max: 64, word: 'rpc' }), description: 'Only calls of this RPC, such as DeleteSchedule.' },
+  group: groupsOption,
+  id: { schema: text({ max: 128, word: 'id' }), description: 'Only changes of this task, instance or node.' },
+  from: {
+    ...time,
+    description: 'Only changes at this time or later: 2026-12-31T23:00:00Z, -12h, now, or milliseconds since 1970.',
+  },
+  before: { ...time, description: 'Only changes before this time.' },
+} as const;
+
+export const listAuditOptions = {
+  ...exportAuditOptions,
+  limit: {
+    schema: int({ min: 1, max: 100_000 }),
+    default: 50,
+    description: 'Maximum number of changes, newest first.',
+  },
+} as const;

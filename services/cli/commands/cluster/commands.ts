@@ -1,0 +1,17 @@
+import { command, type CommandSet } from '../../command.js';
+
+/** `lts cluster`: the overview of the cluster. */
+export const clusterCommands: CommandSet = {
+  nouns: {},
+  commands: [
+    command({
+      path: ['cluster'],
+      description: 'Shows the trackers, the owners of partitions, the registry and the store.',
+      arguments: [],
+      options: {},
+      examples: [],
+      exits: [],
+      handler: async () => (await import('./show-cluster.js')).showCluster,
+    }),
+  ],
+};

@@ -1,0 +1,95 @@
+import { type ArgumentSpec, command, type CommandSet } from '../../command.js';
+import { submitOptions } from '../../job-input/submit-options.js';
+import { whichOptions } from '../../options/common-options.js';
+import { cancelOptions, listJobsOptions, logsOptions, retryOptions } from './options.js';
+
+const instanceId: ArgumentSpec = {
+  name: 'instance-id',
+  required: false,
+  description: 'Id that submit printed. Or give --task-id and --group for the newest instance.',
+};
+
+/** `lts job`: commands on single jobs and their runs. */
+export const jobCommands: CommandSet = {
+  nouns: {
+    job: 'Jobs: submit, get, list, cancel, retry, logs, explain.',
+  },
+  commands: [
+    command({
+      path: ['job', 'submit'],
+      description: 'Submits a job or a schedule, or a batch from a file.',
+      arguments: [],
+      options: submitOptions,
+      examples: [
+        'lts job submit --task-id hello --group demo --type echo --payload world --wait',
+        'lts job submit --task-id report --group demo --json \'{"day":"monday"}\' --trigger-time +5s --max-retry-times 3 --retry-delay 1s,10s,1m',
+        'lts job submit --task-id report --group demo --cron "0 3 * * *" --zone Europe/Berlin',
+        'lts job submit --file jobs.jsonl -o json',
+      ],
+      exits: ['interrupted'],
+      handler: async () => (await import('./submit-job.js')).submitJob,
+    }),
+    command({
+      path: ['job', 'get'],
+      description: 'Shows one job with its attempts.',
+      arguments: [instanceId],
+      options: whichOptions,
+      examples: ['lts job get --task-id hello --group demo'],
+      exits: ['notFound'],
+      handler: async () => (await import('./get-job.js')).getJob,
+    }),
+    command({
+      path: ['job', 'list'],
+      description: 'Lists jobs, newest first.',
+      arguments: [],
+      options: listJobsOptions,
+      examples: ['lts job list --group demo --state READY,EXECUTING'],
+      exits: [],
+      handler: async () => (await import('./list-jobs.js')).listJobs,
+    }),
+    command({
+      path: ['job', 'cancel'],
+      description:
+        'Cancels a waiting job, or asks the worker of a running job to stop it. With filters, cancels all matching jobs of a group.',
+      arguments: [instanceId],
+      options: cancelOptions,
+      examples: [
+        'lts job cancel --task-id hello --group demo',
+        'lts job cancel --group demo --type report --state WAITING,READY --dry-run',
+      ],
+      exits: ['notFound'],
+      handler: async () => (await import('./cancel-job.js')).cancelJob,
+    }),
+    command({
+      path: ['job', 'retry'],
+      description:
+        'Runs an ended job again, or all failed jobs of a group that match the filters. Each ended run is run again at most once.',
+      arguments: [{ ...instanceId, description: 'Id of the ended run. Or give filters for several runs.' }],
+      options: retryOptions,
+      examples: [
+        'lts job retry 01a22c97-41e6-7000-9f81-ecd9429bf152',
+        'lts job retry --group demo --type report --ended-from -12h --dry-run',
+      ],
+      exits: ['notFound', 'interrupted'],
+      handler: async () => (await import('./retry-jobs.js')).retryJobs,
+    }),
+    command({
+      path: ['job', 'logs'],
+      description: 'Prints the lines that the runner of a job logged.',
+      arguments: [instanceId],
+      options: logsOptions,
+      examples: ['lts job logs --task-id hello --group demo --follow'],
+      exits: ['notFound'],
+      handler: async () => (await import('./show-logs.js')).showLogs,
+    }),
+    command({
+      path: ['job', 'explain'],
+      description: 'Shows why a job does not run.',
+      arguments: [instanceId],
+      options: whichOptions,
+      examples: ['lts job explain --task-id hello --group demo'],
+      exits: ['notFound'],
+      handler: async () => (await import('./explain-job.js')).explainJob,
+    }),
+  ],
+};

@@ -1,0 +1,54 @@
+import { command, type CommandSet } from '../../command.js';
+import { checkOptions } from './options.js';
+
+/** `lts node`: commands on trackers and workers. */
+export const nodeCommands: CommandSet = {
+  nouns: {
+    node: 'Nodes of the cluster: list, drain, undrain, check.',
+  },
+  commands: [
+    command({
+      path: ['node', 'list'],
+      description: 'Lists trackers, workers and receivers of results.',
+      arguments: [],
+      options: {},
+      examples: [],
+      exits: [],
+      handler: async () => (await import('./list-nodes.js')).listNodes,
+    }),
+    command({
+      path: ['node', 'drain'],
+      description:
+        'Gives a tracker or worker no more work until it is undrained. Its partitions move to other trackers; what runs ends normally.',
+      arguments: [{ name: 'node-id', required: true, description: 'Id of the node, as lts node list shows it.' }],
+      options: {},
+      examples: ['lts node drain tracker-2'],
+      exits: ['notFound'],
+      handler: async () => (await import('./drain-node.js')).drainNode,
+    }),
+    command({
+      path: ['node', 'undrain'],
+      description: 'Ends the drain of a tracker or worker, so that it gets work again.',
+      arguments: [{ name: 'node-id', required: true, description: 'Id of the node, as lts node list shows it.' }],
+      options: {},
+      examples: [],
+      exits: ['notFound'],
+      handler: async () => (await import('./drain-node.js')).undrainNode,
+    }),
+    command({
+      path: ['node', 'check'],
+      description:
+        'Checks whether a node is healthy: the one at --target, or with --self those of this host and data folder.',
+      arguments: [],
+      options: checkOptions,
+      examples: [
+        'lts node check --self',
+        'lts node check --self --ready --data-dir /var/lib/lts',
+        'lts node check --target 10.0.0.7:7401',
+      ],
+      timeout: '2s',
+      exits: [],
+      handler: async () => (await import('./check-node.js')).checkNode,
+    }),
+  ],
+};

@@ -1,0 +1,23 @@
+import { bool, path } from '../../../../shared/config/kinds.js';
+
+export const checkOptions = {
+  self: {
+    schema: bool(),
+    default: false,
+    description:
+      'Checks the services on this host that use this data folder. Works for workers too, which open no port.',
+  },
+  ready: {
+    schema: bool(),
+    default: false,
+    description: 'Checks whether the node accepts work now. Without it, checks only whether the node is alive.',
+  },
+  dataDir: {
+    schema: path('folder'),
+    description: 'Data folder for --self. Default: that of the settings (LTS_DATA_DIR, --config, ./data).',
+  },
+  config: {
+    schema: path('file'),
+    description: 'File with the settings of the service, for --self. Default: the file in LTS_CONFIG.',
+  },
+} as const;

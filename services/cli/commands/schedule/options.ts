@@ -1,0 +1,213 @@
+import { bool, choice, duration, int, list, text, verbatim } from '../../../../shared/config/kinds.js';
+import { param, submitOptions } from '../../job-input/submit-options.js';
+import { group, taskId, time, whichOptions } from '../../options/common-options.js';
+import { groupsOption } from '../../options/group-filter.js';
+
+export const listSchedulesOptions = {
+  group: groupsOption,
+  state: { schema: choice(['ACTIVE', 'SUSPENDED']), description: 'Only schedules in this state.' },
+  text: {
+    schema: text({ max: 128 }),
+    description: 'Only schedules whose task id, type or group contains this text, in any case.',
+  },
+  next: { schema: bool(), default: false, description: 'Only schedules that have a next time, the earliest first.' },
+  overdue: {
+    schema: bool(),
+    default: false,
+    description: 'Only schedules that should have fired more than a minute ago.',
+  },
+  limit: {
+    schema: int({ min: 1, max: 100_000 }),
+    default: 100,
+    description: 'Maximum number of schedules, sorted by group and task.',
+  },
+} as const;
+
+/** Names of what `lts schedule update --clear` takes, and the fields of the job that they stand for. */
+export const clearable = {
+  type: 'type',
+  payload: 'payload',
+  'content-type': 'content_type',
+  param: 'ext_params',
+  priority: 'priority',
+  'trigger-time': 'trigger_time',
+  'max-retry-times': 'max_retry_times',
+  'retry-delay': 'retry_policy',
+  'need-feedback': 'need_feedback',
+  'timeout-run': 'execution_timeout',
+  'on-worker-loss': 'on_worker_loss',
+  'max-lost': 'max_lost',
+  placement: 'placement',
+  shards: 'sharding',
+  followers: 'followers',
+  'follows-all': 'follows_all',
+  dialect: 'cron_dialect',
+  zone: 'time_zone',
+  gap: 'dst_gap',
+  overlap: 'dst_overlap',
+  'fixed-delay': 'repeat_mode',
+  rely: 'rely_on_prev_cycle',
+  misfire: 'misfire_policy',
+  blocking: 'blocking_policy',
+  start: 'start_time',
+  end: 'end_time',
+  window: 'daily_window',
+  weekdays: 'daily_window.weekdays',
+  secret: 'secrets',
+  arg: 'script.arguments',
+  env: 'script.environment',
+  folder: 'script.folder',
+  'run-as': 'script.user',
+  header: 'web_call.headers',
+  'expect-status': 'web_call.expected_status',
+  'expect-text': 'web_call.expected_text',
+} as const;
+
+const {
+  replace: _replace,
+  instanceId: _id,
+  file: _file,
+  wait: _wait,
+  waitTimeout: _within,
+  ...ofSchedule
+} = submitOptions;
+
+export const updateOptions = {
+  ...withoutDefaults(ofSchedule),
+  param: {
+    ...param,
+    description: 'Entry of ext_params. Can be repeated. Replaces all entries that the schedule had.',
+  },
+  env: {
+    ...ofSchedule.env,
+    description: 'Environment variable of --program. Can be repeated. Replaces all variables that the schedule had.',
+  },
+  setEnv: { ...ofSchedule.env, description: 'Sets an environment variable and keeps the others. Can be repeated.' },
+  unsetEnv: {
+    schema: list(text({ word: 'name' })),
+    description: 'Removes an environment variable and keeps the others. Can be repeated.',
+  },
+  header: {
+    ...ofSchedule.header,
+    description: 'Header of --url, or metadata of --grpc. Can be repeated. Replaces all that the schedule had.',
+  },
+  secret: {
+    ...ofSchedule.secret,
+    description: 'Secret of the worker to which the job refers. Can be repeated. Replaces all that the schedule had.',
+  },
+  setHeader: {
+    ...ofSchedule.header,
+    description: 'Sets a header, or metadata, and keeps the others. Can be repeated.',
+  },
+  unsetHeader: {
+    schema: list(text({ word: 'name' })),
+    description: 'Removes a header, or metadata, and keeps the others. Can be repeated.',
+  },
+  clear: {
+    schema: list(text({ word: 'option' })),
+    description:
+      'Options whose defaults are restored, by their names without dashes in front, such as zone,param. Can be repeated.',
+  },
+  ifVersion: {
+    schema: int({ min: 1 }),
+    description: 'Updates the schedule only if it has this version, as "lts schedule get -o json" shows it.',
+  },
+} as const;
+
+/** What is not named stays as it is. */
+function withoutDefaults<T extends Record<string, { description: string }>>(options: T): T {
+  return Object.fromEntries(
+    Object.entries(options).map(([name, option]) => [
+      name,
+      { ...option, description: option.description.replace(/ Default: .*$/, '') },
+    ]),
+  ) as T;
+}
+
+export const triggerOptions = {
+  ...whichOptions,
+  param: {
+    ...param,
+    description: 'Entry of ext_params. Can be repeated. Replaces all entries of the job for this run.',
+  },
+  payload: { schema: verbatim({ max: 1_048_576 }), description: 'Payload for this run, in place of that of the job.' },
+  at: {
+    schema: text({ word: 'time' }),
+    description:
+      'Scheduled time for which the run stands, such as a missed one: 2026-12-31T23:00:00Z, or milliseconds since 1970. Cannot be in the future. Default: now.',
+  },
+  wait: { schema: bool(), default: false, description: 'Waits until the run has ended.' },
+  waitTimeout: { schema: duration(), default: '10m', description: 'Maximum time that --wait waits.' },
+} as const;
+
+export const backfillOptions = {
+  taskId,
+  group,
+  from: { ...time, description: 'Start of the period: 2026-12-01T00:00:00Z, -30d, or milliseconds since 1970.' },
+  before: { ...time, description: 'End of the period. Default: now.' },
+  atOnce: {
+    schema: int({ min: 1, max: 1_000 }),
+    default: 1,
+    description: 'Maximum number of these runs at the same time, if the schedule lets its runs overlap.',
+  },
+  again: { schema: bool(), default: false, description: 'Also runs times again that have succeeded.' },
+  dryRun: { schema: bool(), default: false, description: 'Shows which times would run, and changes nothing.' },
+} as const;
+
+export const forecastOptions = {
+  group: groupsOption,
+  from: { ...time, description: 'Start of the time range, such as +1d. Default: now.' },
+  before: { ...time, description: 'End of the time range. Default: a day after its start.' },
+  limit: { schema: int({ min: 1, max: 1_000 }), default: 100, description: 'Maximum number of schedules.' },
+} as const;
+
+export const previewOptions = {
+  cron: { schema: text({ word: 'expression' }), description: 'Cron expression, such as "0 12 * * MON-FRI".' },
+  dialect: {
+    schema: text({ word: 'auto|unix|quartz' }),
+    description: 'Dialect of the expression. Default: auto, which refuses an expression that can be read in two ways.',
+  },
+  zone: { schema: text(), description: 'IANA name of the time zone, such as Europe/Berlin. Default: UTC.' },
+  from: {
+    schema: text({ word: 'time' }),
+    description:
+      'First instant that may be shown: 2026-12-31T23:00:00Z or with another offset, +5s, or milliseconds since 1970. --zone does not apply here, because a local time may come twice or never. Default: now.',
+  },
+  count: { schema: int({ min: 1, max: 10_000 }), default: 10, description: 'Number of fires to show.' },
+  gap: {
+    schema: text({ word: 'skip|run-before|run-after' }),
+    description: 'Handling of local times that the clock skips. Default: see docs/reference/cron.md.',
+  },
+  overlap: {
+    schema: text({ word: 'first|second|both' }),
+    description: 'Handling of local times that come twice. Default: see docs/reference/cron.md.',
+  },
+  spread: {
+    schema: text({ max: 256 }),
+    description: 'Job by which the times of H and @every are spread, as group/task. Default: not spread.',
+  },
+  window: {
+    schema: text({ word: 'from-to' }),
+    description:
+      'Part of each day, such as 09:00-17:00, in place of --cron. Goes past midnight if the start is later than the end.',
+  },
+  every: {
+    schema: duration({ min: 1_000 }),
+    description: 'Interval between fires within --window, from its start on.',
+  },
+  weekdays: {
+    schema: list(text({ word: 'days' })),
+    description: 'Days on which a --window starts, such as MON-FRI. Default: all days.',
+  },
+  stdin: {
+    schema: bool(),
+    default: false,
+    description:
+      'Reads requests from standard input, in place of --cron: one JSON object per line, {"cron","dialect","zone","from","count"}, of which only cron is required. Prints one answer per line, in the same order.',
+  },
+  json: {
+    schema: bool(),
+    default: false,
+    description: 'Prints {"fires":[…]} or {"error":"…"} on one line, as --stdin does.',
+  },
+} as const;

@@ -1,0 +1,46 @@
+import { bool, choice, path } from '../../../../shared/config/kinds.js';
+import { defineSettings, type SettingFields, type Settings } from '../../../../shared/config/settings.js';
+import { jobTrackerSettings } from '../../../job-tracker/config.js';
+import { processSettings } from '../../options/process-settings.js';
+
+/** How data is printed; of every one of them. */
+export const outputSettings = defineSettings({
+  output: { schema: choice(['table', 'json']), default: 'table', description: 'Format in which data is printed.' },
+});
+
+const { cluster, zookeeper, zookeeperTls, store, dataDir, postgresUrl, postgresPooled, requireSyncReplica, lockWait } =
+  jobTrackerSettings.fields;
+
+/** All settings of a tracker's process: its file may hold any of them. */
+export const trackerSettings = {
+  fields: { ...jobTrackerSettings.fields, ...processSettings.fields },
+  checks: jobTrackerSettings.checks,
+};
+
+/** The tracker's settings that identify the store. Others are accepted and ignored. */
+export const storeSettings: Settings = {
+  fields: {
+    cluster,
+    zookeeper,
+    zookeeperTls,
+    store,
+    dataDir,
+    postgresUrl,
+    postgresPooled,
+    requireSyncReplica,
+    lockWait,
+  },
+  checks: [],
+};
+
+export const backupOptions = {
+  file: {
+    schema: path('file'),
+    required: true,
+    description: 'File for the copy. It must not exist yet. With PostgreSQL, - is standard output.',
+  },
+} as const satisfies SettingFields;
+
+export const adoptOptions = {
+  force: { schema: bool(), default: false, description: 'Adopts the store even if trackers are registered.' },
+} as const satisfies SettingFields;

@@ -1,0 +1,31 @@
+import type { SettingFields, ValuesOf } from '../../../../shared/config/settings.js';
+import type { JobTrackerConfig } from '../../../job-tracker/config.js';
+import type { ExitName } from '../../exit-codes.js';
+import type { Output } from '../../output/output.js';
+
+/** What a handler of a command that works on a store gets. */
+export interface StoreCall<Options> {
+  /** Settings of the tracker, from the same places as the tracker's. */
+  config: JobTrackerConfig;
+  options: Options;
+  output: Output;
+}
+
+/** Runs the command and returns how it ended. Throws LtsError. */
+export type StoreHandler<Options> = (call: StoreCall<Options>) => Promise<ExitName>;
+
+/** A command that works on a store without a server: `lts store <name>`. */
+export interface StoreCommand {
+  name: string;
+  description: string;
+  options: SettingFields;
+  examples: readonly string[];
+  handler: () => Promise<StoreHandler<never>>;
+}
+
+/** Ties the options of a store command to the handler that reads them. */
+export function storeCommand<const F extends SettingFields>(
+  row: Omit<StoreCommand, 'handler' | 'options'> & { options: F; handler: () => Promise<StoreHandler<ValuesOf<F>>> },
+): StoreCommand {
+  return row;
+}

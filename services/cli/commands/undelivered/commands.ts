@@ -1,0 +1,62 @@
+import { command, type CommandSet } from '../../command.js';
+import { failStoreListOptions, feedbackListOptions, feedbackResendOptions } from './options.js';
+
+/** `lts failstore` and `lts feedback`: commands on jobs and results that await delivery. */
+export const undeliveredCommands: CommandSet = {
+  nouns: {
+    failstore: 'Jobs and cancels that the gateway keeps on its disk: list, resend.',
+    feedback: 'Results that are not delivered yet to JobClients: list, resend.',
+  },
+  commands: [
+    command({
+      path: ['failstore', 'list'],
+      description: 'Lists what the gateway keeps on its disk because no tracker accepted it.',
+      arguments: [],
+      options: failStoreListOptions,
+      examples: [],
+      exits: [],
+      handler: async () => (await import('./fail-store.js')).listFailStore,
+    }),
+    command({
+      path: ['failstore', 'resend'],
+      description: 'Sends dead entries again: those that were refused for good.',
+      arguments: [
+        {
+          name: 'entry-id',
+          required: false,
+          variadic: true,
+          description: 'Entries to send again. Default: all dead ones.',
+        },
+      ],
+      options: {},
+      examples: [],
+      exits: ['notFound'],
+      handler: async () => (await import('./fail-store.js')).resendFailStore,
+    }),
+    command({
+      path: ['feedback', 'list'],
+      description: 'Lists results that are not delivered yet to JobClients.',
+      arguments: [],
+      options: feedbackListOptions,
+      examples: ['lts feedback list --dead'],
+      exits: [],
+      handler: async () => (await import('./feedback.js')).listFeedback,
+    }),
+    command({
+      path: ['feedback', 'resend'],
+      description: 'Delivers dead results again: those whose delivery failed 20 times.',
+      arguments: [
+        {
+          name: 'feedback-id',
+          required: false,
+          variadic: true,
+          description: 'Results to deliver again. Or give --submit-group for all dead ones of a group.',
+        },
+      ],
+      options: feedbackResendOptions,
+      examples: [],
+      exits: ['notFound'],
+      handler: async () => (await import('./feedback.js')).resendFeedback,
+    }),
+  ],
+};

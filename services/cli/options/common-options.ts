@@ -1,0 +1,18 @@
+import { text } from '../../../shared/config/kinds.js';
+
+// Options that several commands share. The flag (--kebab-case) follows from the key. Options of a command are read only
+// from its command line, never from the environment or a file.
+
+export const taskId = { schema: text({ word: 'id' }), description: 'task_id of the job.' };
+export const group = { schema: text(), description: 'node_group of the job.' };
+
+/** Names one instance when no instance id is given. */
+export const whichOptions = { taskId, group };
+
+/** Base of an option whose value parse-time.ts reads. */
+export const time = { schema: text({ word: 'time' }) };
+
+export const causeOption = {
+  schema: text({ pattern: /^[0-9a-f]{16}$/, form: 'an id that `lts failure list` prints', word: 'cause' }),
+  description: 'Only jobs that failed for this cause, as `lts failure list` names it.',
+} as const;
