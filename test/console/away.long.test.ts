@@ -36,7 +36,10 @@ async function open(url: string): Promise<WatchedPage> {
 it('a page keeps what it shows while the cluster or the console is away, says so, and goes on by itself', async () => {
   const [gateway, tracker, pages] = [await lastingPort(), await lastingPort(), await lastingPort()];
   const suite = ['standalone', '--console-listen', 'none', '--data-dir', folder()].concat(
-    ...['--listen', `127.0.0.1:${gateway}`, '--tracker-listen', `127.0.0.1:${tracker}`],
+    '--listen',
+    `127.0.0.1:${gateway}`,
+    '--tracker-listen',
+    `127.0.0.1:${tracker}`,
   );
   const console = ['console', '--target', `127.0.0.1:${gateway}`, '--listen', `127.0.0.1:${pages}`];
   let cluster = start(suite);
@@ -108,7 +111,12 @@ it('the console works below a path of a proxy, as docs/guides/console.md sets it
   const port = await lastingPort();
   const suite = start(
     ['standalone', '--data-dir', folder(), '--listen', '127.0.0.1:0', '--tracker-listen', '127.0.0.1:0'].concat(
-      ...['--console-listen', '127.0.0.1:0', '--base-path', '/lts/', '--allowed-hosts', 'ops.example.com'],
+      '--console-listen',
+      '127.0.0.1:0',
+      '--base-path',
+      '/lts/',
+      '--allowed-hosts',
+      'ops.example.com',
     ),
   );
   await suite.says('Ctrl+C');

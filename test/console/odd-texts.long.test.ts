@@ -86,7 +86,10 @@ beforeAll(async () => {
     ...listPages,
     ...['runs?state', 'runs?from', 'schedules?view=day&day', 'again?before'].map((path) => `${path}=${text}`),
     ...runs.map(({ instance_id: id }) => `runs/${id}`),
-    ...[schedule, `${schedule}/edit`, `types/${group}/=${text}`, `runs?text=${text}&payloads=1`],
+    schedule,
+    `${schedule}/edit`,
+    `types/${group}/=${text}`,
+    `runs?text=${text}&payloads=1`,
     ...[
       `runs/${text}`,
       `schedules/${text}/${text}`,

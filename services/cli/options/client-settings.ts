@@ -1,6 +1,6 @@
 import { accessSetting } from '../../../shared/access/access-setting.js';
 import { address, choice, duration } from '../../../shared/config/kinds.js';
-import { defineSettings, type SettingsOf } from '../../../shared/config/settings.js';
+import { defineSettings } from '../../../shared/config/settings.js';
 import { outputForms } from '../output/output.js';
 
 /** What every command that calls a server takes, by option or environment. */
@@ -13,6 +13,3 @@ export const clientSettings = defineSettings({
   timeout: { schema: duration({ min: 1 }), default: '10s', description: 'Maximum time for one call.' },
   output: { schema: choice(outputForms), default: 'table', description: 'Format in which data is printed.' },
 });
-
-/** The values of these. */
-export type ClientConfig = SettingsOf<typeof clientSettings>;

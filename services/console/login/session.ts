@@ -7,7 +7,6 @@ import type { Clock } from '../../../shared/time/clock.js';
 import { type Gateway, loginPath } from '../rpc/gateway.js';
 import { unaryMethods } from '../rpc/methods.js';
 import { type Caller, type Callers, limitsOf } from './callers.js';
-import { deviceOf } from './device.js';
 import type { Proxies } from './proxies.js';
 import { TokenCookie } from './token-cookie.js';
 
@@ -149,4 +148,27 @@ function tokenIn(answer: JsonValue | undefined): string {
 
 function refuseLarge(): never {
   throw new LtsError('INVALID_ARGUMENT', `a login has at most ${maxLoginBytes.toLocaleString('en-US')} bytes`);
+}
+
+/** Browsers also name those that they imitate, so the most exact name comes first. */
+const browsers = [
+  ['Edge', /\bEdg/],
+  ['Opera', /\bOPR\//],
+  ['Firefox', /\b(Firefox|FxiOS)\//],
+  ['Chrome', /(Chrome|CriOS)\//],
+  ['Safari', /\bSafari\//],
+] as const;
+const systems = [
+  ['Android', /Android/],
+  ['iOS', /iPhone|iPad/],
+  ['Windows', /Windows/],
+  ['macOS', /Mac OS X/],
+  ['Linux', /Linux/],
+] as const;
+
+/** Returns what a person uses, such as "Firefox, Linux", so that people recognise their sessions. */
+function deviceOf(context: Context): string {
+  const agent = context.req.header('user-agent') ?? '';
+  const found = [browsers, systems].map((names) => names.find(([, pattern]) => pattern.test(agent))?.[0]);
+  return found.filter((name) => name !== undefined).join(', ');
 }

@@ -28,8 +28,12 @@ export const listTokens: ClientHandler<ValuesOf<typeof listTokensOptions>> = asy
   output.data(tokens, () => ({
     head: ['name', 'state', 'roles', 'made', 'expires', 'token id'],
     rows: tokens.map(({ name, state, roles, made_at: madeAt, expires_at: expiresAt, token_id: id }) => [
-      ...[name, state, roles.join(', ')],
-      ...[formatTime(madeAt), formatTime(expiresAt), id],
+      name,
+      state,
+      roles.join(', '),
+      formatTime(madeAt),
+      formatTime(expiresAt),
+      id,
     ]),
   }));
   return 'ok';

@@ -41,12 +41,19 @@ describe('a crontab', () => {
     expect(readCrontab(text.replaceAll('\n', '\r\n'), true)).toEqual<Crontab>({
       entries: [
         {
-          ...{ line: 6, schedule: '5 0 * * *', user: 'root', command: 'echo "$GREETING" # no comment', input: '' },
+          line: 6,
+          schedule: '5 0 * * *',
+          user: 'root',
+          command: 'echo "$GREETING" # no comment',
+          input: '',
           text: 'echo "$GREETING" # no comment',
           variables: { SHELL: '/bin/bash', GREETING: '  hello ', PLAIN: 'a "b" c' },
         },
         {
-          ...{ line: 8, schedule: '0 22 * * 1-5', user: 'joe', command: 'mail -s "10% off" joe' },
+          line: 8,
+          schedule: '0 22 * * 1-5',
+          user: 'joe',
+          command: 'mail -s "10% off" joe',
           text: 'mail -s "10\\% off" joe%Joe,%%Where?%',
           input: 'Joe,\n\nWhere?\n',
           variables: { SHELL: '/bin/bash', GREETING: '', PLAIN: 'a "b" c' },
@@ -183,7 +190,11 @@ describe('an entry of a crontab', () => {
       script: { program: '/bin/sh', arguments: ['-c', 'A=2 /opt/backup.sh --full'], folder: '/srv', user: 'joe' },
     });
     expect(job?.script?.environment).toEqual({
-      ...{ PATH: '/usr/bin:/bin:/usr/sbin:/sbin', SHELL: '/bin/sh', CRON_TZ: 'Japan', HOME: '/srv', A: '1' },
+      PATH: '/usr/bin:/bin:/usr/sbin:/sbin',
+      SHELL: '/bin/sh',
+      CRON_TZ: 'Japan',
+      HOME: '/srv',
+      A: '1',
     });
     expect(
       entry && jobFromEntry({ ...entry, schedule: '0 4 * * *' }, { ...place, user: 'joe', node: 'web-1' }).task_id,

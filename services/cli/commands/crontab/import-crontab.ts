@@ -19,6 +19,7 @@ import { readInput } from '../../options/read-input.js';
 import { scheduleChanges } from '../schedule/schedule-changes.js';
 import type { Target } from '../../target.js';
 import { UsageError } from '../../usage-error.js';
+import { counted } from '../../output/counted.js';
 
 type ImportOptions = ValuesOf<typeof importCrontabOptions>;
 
@@ -70,7 +71,7 @@ export const importCrontab: ClientHandler<ImportOptions> = async ({ args: [file]
   const taken = lines.filter(({ outcome }) => outcome === 'TAKEN').length;
   if (taken > 0)
     output.message(
-      `${taken} ${taken === 1 ? 'entry is a schedule' : 'entries are schedules'} now; remove ${taken === 1 ? 'it' : 'them'} from the crontab, or they run twice. Agents of group ${group} need --allow-programs ${shellsOf(planned)}`,
+      `${counted(taken, 'entry is a schedule', 'entries are schedules')} now; remove ${taken === 1 ? 'it' : 'them'} from the crontab, or they run twice. Agents of group ${group} need --allow-programs ${shellsOf(planned)}`,
     );
   return lines.some(({ outcome }) => outcome === 'NOT_TAKEN') ? 'failed' : 'ok';
 };

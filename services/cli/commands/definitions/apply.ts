@@ -1,6 +1,7 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import type { ClientHandler } from '../../command.js';
+import { counted } from '../../output/counted.js';
 import type { applyOptions } from './options.js';
 import { groupSteps } from './group-steps.js';
 import { jobStep, pruneSteps } from './job-steps.js';
@@ -45,7 +46,7 @@ export const apply: ClientHandler<ValuesOf<typeof applyOptions>> = async ({ args
   ]);
   output.data(shown, () => (rows.length === 0 ? '' : { head: ['outcome', 'what', 'group', 'name', 'changes'], rows }));
   const count = done.length - shown.length;
-  if (count > 0) output.message(`${count} ${count === 1 ? 'entry is' : 'entries are'} as the files say`);
+  if (count > 0) output.message(`${counted(count, 'entry is', 'entries are')} as the files say`);
   if (hasFailed && unwanted.length > 0)
     output.message(
       `--prune deletes nothing after a failure; these stay: ${unwanted.map(({ node_group: group, name }) => `${group}/${name}`).join(', ')}`,

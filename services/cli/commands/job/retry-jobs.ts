@@ -52,8 +52,12 @@ async function retryOne(id: string, { options, target, output }: ClientCall<Retr
     (await readInstance(target, { instance_id: id, task_id: '', node_group: '' })).job?.node_group ??
     '';
   const { jobs } = await retryStep(target, {
-    ...{ node_group: group, instance_id: id, dry_run: options.dryRun, only_failed: options.onlyFailed },
-    ...{ from_steps: options.fromStep ?? [], succeeded_steps: options.succeededStep ?? [] },
+    node_group: group,
+    instance_id: id,
+    dry_run: options.dryRun,
+    only_failed: options.onlyFailed,
+    from_steps: options.fromStep ?? [],
+    succeeded_steps: options.succeededStep ?? [],
     skipped_steps: options.skipStep ?? [],
     ...payloadOf(options),
   });

@@ -29,8 +29,10 @@ export const listUsers: ClientHandler<object> = async ({ target, output }) => {
   output.data(users, () => ({
     head: ['name', 'roles', 'made', 'changed'],
     rows: users.map(({ name, roles, created_at: madeAt, changed_at: changedAt }) => [
-      ...[name, roles.join(', ')],
-      ...[formatTime(madeAt), formatTime(changedAt)],
+      name,
+      roles.join(', '),
+      formatTime(madeAt),
+      formatTime(changedAt),
     ]),
   }));
   return 'ok';

@@ -1,5 +1,5 @@
 import type { ComponentChildren, JSX } from 'preact';
-import { place } from '../state/address.js';
+import { mainPages, place } from '../state/address.js';
 import { send } from '../state/call.js';
 import { connection, pause } from '../state/live.js';
 import { loggedOut, session } from '../state/session.js';
@@ -9,17 +9,6 @@ import { openJump } from './jump.js';
 import { openKeyHelp } from './keys.js';
 import { PreferenceFields } from './preference-fields.js';
 import { Time } from './text.js';
-
-const pages = [
-  ['home', ''],
-  ['runs', 'runs'],
-  ['failures', 'failures'],
-  ['types', 'types'],
-  ['schedules', 'schedules'],
-  ['groups', 'groups'],
-  ['nodes', 'nodes'],
-  ['audit', 'audit'],
-] as const;
 
 const icons = {
   home: 'home',
@@ -36,7 +25,7 @@ function Navigation(): JSX.Element {
   const here = place.value.path.split('/')[0];
   return (
     <nav class="pages" aria-label={t.pagesLabel}>
-      {pages.map(([name, path]) => (
+      {mainPages.map(([name, path]) => (
         <a key={name} href={path === '' ? './' : path} aria-current={here === path ? 'page' : undefined}>
           <Icon name={icons[name]} />
           <span>{t.pages[name]}</span>

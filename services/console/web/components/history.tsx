@@ -39,7 +39,8 @@ function seriesOf(range: Range, which: { group?: string | undefined; type?: stri
   return {
     ...(which.group === undefined ? {} : { node_group: which.group }),
     ...(which.type === undefined ? {} : { type: which.type }),
-    ...{ time_from: from, step },
+    time_from: from,
+    step,
   };
 }
 

@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { addressOf, go, runAddress, scheduleAddress } from '../state/address.js';
+import { addressOf, go, mainPages, runAddress, scheduleAddress } from '../state/address.js';
 import { call } from '../state/call.js';
 import { t } from '../texts/texts.js';
 import { Dialog } from './dialog.js';
@@ -34,20 +34,13 @@ export function Jump(): JSX.Element | null {
 }
 
 const pageGoals = (): Goal[] =>
-  (
-    [
-      ['home', ''],
-      ['runs', 'runs'],
-      ['failures', 'failures'],
-      ['types', 'types'],
-      ['schedules', 'schedules'],
-      ['groups', 'groups'],
-      ['nodes', 'nodes'],
-      ['audit', 'audit'],
-      ['settings', 'settings'],
-      ['new', 'new'],
-    ] as const
-  ).map(([name, path]) => ({ icon: 'right', text: t.pages[name], kind: t.page, href: addressOf(path), rank: 0 }));
+  ([...mainPages, ['settings', 'settings'], ['new', 'new']] as const).map(([name, path]) => ({
+    icon: 'right',
+    text: t.pages[name],
+    kind: t.page,
+    href: addressOf(path),
+    rank: 0,
+  }));
 
 async function loadSchedules(): Promise<Goal[]> {
   const goals: Goal[] = [];

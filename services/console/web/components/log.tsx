@@ -6,7 +6,6 @@ import { type LogLine, num } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 import { textOf } from './dialog.js';
 import { useFollowEnd } from '../state/follow-end.js';
-import { colouredParts } from '../log-colours.js';
 import { earlierLines, type LogOf, useLogPages, wholeLog } from '../state/log-pages.js';
 
 /** Pages that stay while a log grows: when it is followed, when it is also filtered, and when somebody reads further up. */
@@ -210,4 +209,27 @@ function Tools({
       {saving.failure !== undefined && <p class="failure">{saving.failure}</p>}
     </div>
   );
+}
+
+/** A control character that a terminal understands: ESC, then [, numbers and a letter. */
+const escape = /\p{Cc}\[([\d;]*)([A-Za-z])/gu;
+const colours = ['black', 'red', 'green', 'yellow', 'blue', 'magenta', 'cyan', 'white'];
+
+/** Cuts a line with the colours of a terminal into parts, each with the class of its colour. Other codes are left out. */
+function colouredParts(line: string): { text: string; colour: string }[] {
+  const parts: { text: string; colour: string }[] = [];
+  let colour = '';
+  let at = 0;
+  for (const match of line.matchAll(escape)) {
+    if (match.index > at) parts.push({ text: line.slice(at, match.index), colour });
+    at = match.index + match[0].length;
+    if (match[2] !== 'm') continue;
+    for (const code of (match[1] ?? '').split(';').map(Number)) {
+      const name = colours[(code >= 90 ? code - 90 : code - 30) as number];
+      if (code === 0 || code === 39) colour = '';
+      else if (name !== undefined && (code < 38 || code >= 90)) colour = `ansi-${name}`;
+    }
+  }
+  if (at < line.length) parts.push({ text: line.slice(at), colour });
+  return parts;
 }

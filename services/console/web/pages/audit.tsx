@@ -28,8 +28,15 @@ function filterOf(query: URLSearchParams): Request<'AdminService/ListAudit'> {
 
 /** Fields that a saved file has as they are. */
 const texts = [
-  ...(['caller', 'address', 'method', 'node_group', 'target'] as const),
-  ...(['old_value', 'new_value', 'reason', 'message'] as const),
+  'caller',
+  'address',
+  'method',
+  'node_group',
+  'target',
+  'old_value',
+  'new_value',
+  'reason',
+  'message',
 ] as const;
 
 /** Fields of a value, which a long one has behind a click. */

@@ -55,8 +55,12 @@ export function Reruns(): JSX.Element {
   const rerun = useMemo(() => readRerun(query), [query.toString()]);
   const show = query.get('state') as Choice | null;
   const found = useWatch('StatisticsService/GetRetries', {
-    ...{ ...rerun.filter, node_groups: [...rerun.groups], states: [...failedStates] },
-    ...{ ended_from: rerun.endedFrom, ended_before: rerun.endedBefore, retried_from: rerun.since },
+    ...rerun.filter,
+    node_groups: [...rerun.groups],
+    states: [...failedStates],
+    ended_from: rerun.endedFrom,
+    ended_before: rerun.endedBefore,
+    retried_from: rerun.since,
     listed_states: show === null ? [] : (choices[show] ?? []).map((state) => `INSTANCE_STATE_${state}` as const),
     page_size: 100,
   });
@@ -99,7 +103,12 @@ function oldRuns({ groups, filter, endedFrom, endedBefore }: Rerun): string {
     to: endedBefore === 0 ? '' : minuteText(endedBefore + 60_000),
   };
   return addressOf('runs', {
-    ...{ state: 'failed', task, type, worker, cause, ...times },
+    state: 'failed',
+    task,
+    type,
+    worker,
+    cause,
+    ...times,
     group: groups.length === 1 ? groups[0] : '',
   });
 }

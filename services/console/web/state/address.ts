@@ -7,6 +7,18 @@ export interface Place {
   query: URLSearchParams;
 }
 
+/** The pages of the navigation bar: key of the title, and path. */
+export const mainPages = [
+  ['home', ''],
+  ['runs', 'runs'],
+  ['failures', 'failures'],
+  ['types', 'types'],
+  ['schedules', 'schedules'],
+  ['groups', 'groups'],
+  ['nodes', 'nodes'],
+  ['audit', 'audit'],
+] as const;
+
 const base = new URL(document.baseURI);
 
 function read(): Place {

@@ -38,8 +38,11 @@ export function requestOf(
   group: string,
 ): Request<'JobService/RetryJobs'> {
   return {
-    ...{ ...filter, node_group: group, states: [...failedStates] },
-    ...{ ended_from: endedFrom, ended_before: endedBefore },
+    ...filter,
+    node_group: group,
+    states: [...failedStates],
+    ended_from: endedFrom,
+    ended_before: endedBefore,
   };
 }
 

@@ -1,3 +1,5 @@
+import { counted } from './en-counted.js';
+
 /** Whom and what a change was about. */
 export interface Changed {
   target: string;
@@ -54,7 +56,7 @@ export const enAudit = {
   } as Readonly<Record<string, Words>>,
   submitted: 'Submit jobs',
   didSubmit: (count: number, group: string): string =>
-    `submitted ${count.toLocaleString('en')} job${count === 1 ? '' : 's'}${ofGroup(group).replace(' of', ' to')}`,
+    `submitted ${counted(count, 'job')}${ofGroup(group).replace(' of', ' to')}`,
   didCall: (count: number, method: string): string => `called ${method} ${timesOf(count)}`,
   wasRefused: (count: number, method: string): string => `was refused ${method} ${timesOf(count)}`,
   before: 'Before',

@@ -1,3 +1,5 @@
+import { counted } from './en-counted.js';
+
 /** English, for the past and the future of schedules. */
 export const enPeriods = {
   versions: 'Versions',
@@ -7,8 +9,7 @@ export const enPeriods = {
   backfill: 'Run a period…',
   backfillTitle: (task: string): string => `Run past times of ${task}`,
   runThem: 'Run them',
-  backfilled: (count: number): string =>
-    count === 1 ? '1 time runs now.' : `${count.toLocaleString('en')} times run now.`,
+  backfilled: (count: number): string => `${counted(count, 'time runs', 'times run')} now.`,
   wouldRun: (count: number, first: string, last: string, skipped: string): string =>
     `${count === 0 ? 'No time would run.' : `${count.toLocaleString('en')} would run: ${first}${count === 1 ? '' : ` to ${last}`}.`}${skipped === '0' ? '' : ` ${skipped} have run already.`}`,
   atOnce: 'Runs at the same time',

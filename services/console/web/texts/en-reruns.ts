@@ -1,4 +1,4 @@
-const some = (count: number, one: string): string => `${count.toLocaleString('en')} ${one}${count === 1 ? '' : 's'}`;
+import { counted } from './en-counted.js';
 
 /** English, for many runs that are run again or cancelled at once. */
 export const enReruns = {
@@ -14,7 +14,7 @@ export const enReruns = {
     left: (left: string): string =>
       `${left} are not started. If this number stays, whoever began has closed the page, or something refuses them.`,
     goOn: 'Start the rest',
-    refused: (count: number): string => `${some(count, 'job')} not run again:`,
+    refused: (count: number): string => `${counted(count, 'job')} not run again:`,
     whyRefused: {
       TASK_WAITS: 'another job of the same task waits already',
       BACKLOG_FULL: 'the group has as many waiting jobs as its limit allows',

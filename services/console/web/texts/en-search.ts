@@ -1,4 +1,4 @@
-const schedules = (count: number): string => `${count.toLocaleString('en')} schedule${count === 1 ? '' : 's'}`;
+import { counted } from './en-counted.js';
 
 /** English, for searches by text and for what is done with all that they find. */
 export const enSearch = {
@@ -36,18 +36,18 @@ export const enSearch = {
   changeAll: {
     suspend: {
       button: 'Suspend all',
-      title: (count: number): string => `Suspend ${schedules(count)}?`,
+      title: (count: number): string => `Suspend ${counted(count, 'schedule')}?`,
       help: 'They do not fire until they are resumed. Their waiting runs are cancelled; running ones continue.',
       none: 'No active schedule fits.',
-      done: (count: number): string => `${schedules(count)} suspended.`,
+      done: (count: number): string => `${counted(count, 'schedule')} suspended.`,
     },
     resume: {
       button: 'Resume all',
-      title: (count: number): string => `Resume ${schedules(count)}?`,
+      title: (count: number): string => `Resume ${counted(count, 'schedule')}?`,
       help: 'They fire again, whoever has suspended them.',
       none: 'No suspended schedule fits.',
-      done: (count: number): string => `${schedules(count)} resumed.`,
+      done: (count: number): string => `${counted(count, 'schedule')} resumed.`,
     },
-    left: (count: number): string => `${schedules(count)} left:`,
+    left: (count: number): string => `${counted(count, 'schedule')} left:`,
   },
 };

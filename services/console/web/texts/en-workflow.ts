@@ -1,14 +1,15 @@
+import { counted } from './en-counted.js';
+
 const all = new Intl.ListFormat('en');
 const number = new Intl.NumberFormat('en');
 const any = new Intl.ListFormat('en', { type: 'disjunction' });
-const steps = (count: number): string => (count === 1 ? '1 step' : `${number.format(count)} steps`);
 
 /** English, for jobs that consist of steps. */
 export const enWorkflow = {
   workflow: {
     steps: 'Steps',
     views: { drawing: 'Drawing', list: 'List' },
-    tooMany: (count: number): string => `${steps(count)} are too many for a drawing.`,
+    tooMany: (count: number): string => `${counted(count, 'step')} are too many for a drawing.`,
     states: { SKIPPED: 'Does not run', ASSUMED: 'Counts as succeeded' },
     result: 'result',
     failure: 'failure',
@@ -30,7 +31,7 @@ export const enWorkflow = {
     assumeTitle: (step: string): string => `Mark ${step} as succeeded?`,
     passOverTitle: (step: string): string => `Pass over ${step}?`,
     willRun: (count: number): string =>
-      `${count === 1 ? 'This step runs' : `These ${steps(count)} run`}, if all goes well:`,
+      `${count === 1 ? 'This step runs' : `These ${counted(count, 'step')} run`}, if all goes well:`,
     nothingRuns: 'No step runs then.',
     keepsResults: 'The others keep their results.',
     changed: 'The run is changed.',

@@ -1,4 +1,5 @@
 import { enAudit } from './en-audit.js';
+import { counted } from './en-counted.js';
 import { enFrame } from './en-frame.js';
 import { enPeriods } from './en-periods.js';
 import { enReruns } from './en-reruns.js';
@@ -7,9 +8,6 @@ import { enStatistics } from './en-statistics.js';
 import { enPeople } from './en-people.js';
 import { enWorkflow } from './en-workflow.js';
 
-/** One or several: "1 run", "2 runs". */
-const some = (count: number, one: string, many = `${one}s`): string =>
-  `${count.toLocaleString('en')} ${count === 1 ? one : many}`;
 const list = new Intl.ListFormat('en');
 const weekdays = ['Sundays', 'Mondays', 'Tuesdays', 'Wednesdays', 'Thursdays', 'Fridays', 'Saturdays'];
 const isWorkweek = (days: readonly number[]): boolean => days.length === 5 && !days.includes(0) && !days.includes(6);
@@ -86,7 +84,7 @@ export const en = {
   changedWhat: 'What',
   insteadOf: 'instead of',
   noChanges: 'No change fits',
-  submittedJobs: (count: number): string => some(count, 'job'),
+  submittedJobs: (count: number): string => counted(count, 'job'),
   group: 'Group',
   worker: 'Worker',
   workers: 'Workers',
@@ -104,7 +102,7 @@ export const en = {
   spans: { '1h': 'Last hour', '24h': 'Last 24 hours', '7d': 'Last 7 days' },
   find: 'Find',
   pick: (task: string): string => `Select ${task}`,
-  picked: (count: number): string => `${some(count, 'run')} selected`,
+  picked: (count: number): string => `${counted(count, 'run')} selected`,
   clearPicks: 'Select none',
   pickAll: 'Select all shown',
   clearFilter: 'Clear filter',
@@ -120,7 +118,7 @@ export const en = {
   zone: 'Time zone',
   fires: {
     everyMinute: 'every minute',
-    everyMinutes: (minutes: number): string => `every ${some(minutes, 'minute')}`,
+    everyMinutes: (minutes: number): string => `every ${counted(minutes, 'minute')}`,
     hourly: (minute: string): string => (minute === '00' ? 'every hour' : `every hour at :${minute}`),
     daily: (times: string): string => `every day at ${times}`,
     weekly: (days: readonly number[], times: string): string =>
@@ -168,7 +166,7 @@ export const en = {
   problems: 'What is wrong now',
   storeIs: 'The store is',
   registryIs: 'The registry is',
-  unowned: (count: number): string => `${some(count, 'partition')} without an owner: nothing of them runs`,
+  unowned: (count: number): string => `${counted(count, 'partition')} without an owner: nothing of them runs`,
   drainIgnored: 'All trackers are drained, so they keep their work',
   differentRules: (versions: string): string => `Trackers have different time zone rules: ${versions}`,
   groupWaits: (group: string, ready: string): string => `${group}: ${ready} ready, but not started`,
@@ -190,7 +188,7 @@ export const en = {
   firesNext: 'Fires next',
   noSchedules: 'There are no schedules.',
   overdueSchedules: (count: number, isAll: boolean): string =>
-    `${isAll ? '' : 'At least '}${some(count, 'schedule')} should have fired already`,
+    `${isAll ? '' : 'At least '}${counted(count, 'schedule')} should have fired already`,
   hostLoad: (share: string): string => `host load ${share}`,
   runsRelease: (name: string): string => `release ${name}`,
   trackers: 'Trackers',
@@ -224,7 +222,7 @@ export const en = {
   otherRuns: 'Other runs',
   sameTask: 'of this task',
   attempts: (count: number): string => (count === 1 ? '1 attempt' : `${count} attempts`),
-  olderAttempts: (count: number): string => `Show ${some(count, 'older attempt')}`,
+  olderAttempts: (count: number): string => `Show ${counted(count, 'older attempt')}`,
   attempt: 'Attempt',
   waited: (duration: string): string => `waited ${duration},`,
   ran: (duration: string): string => `ran ${duration}`,
@@ -233,13 +231,13 @@ export const en = {
   parts: 'Parts',
   allParts: 'All parts',
   cancel: 'Cancel',
-  cancelTitle: (count: number): string => `Cancel ${some(count, 'run')}?`,
+  cancelTitle: (count: number): string => `Cancel ${counted(count, 'run')}?`,
   cancelRuns: (count: number): string => (count === 1 ? 'Cancel the run' : `Cancel ${count} runs`),
   cancelHelp: 'What runs is asked to stop. What waits never starts.',
   cancelled: (count: number, ended: number): string =>
-    `${some(count, 'run')} cancelled.${ended === 0 ? '' : ` ${ended} had already ended.`}`,
+    `${counted(count, 'run')} cancelled.${ended === 0 ? '' : ` ${ended} had already ended.`}`,
   runAgain: 'Run again',
-  againTitle: (count: number): string => `Run ${some(count, 'job')} again?`,
+  againTitle: (count: number): string => `Run ${counted(count, 'job')} again?`,
   inGroups: (groups: readonly string[]): string =>
     `In ${groups.length === 1 ? 'group' : 'groups'} ${list.format(groups)}`,
   runsAgain: (count: number): string =>
