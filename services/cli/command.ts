@@ -7,40 +7,40 @@ import type { Target } from './target.js';
 export interface ArgumentSpec {
   name: string;
   required: boolean;
-  /** Takes all that follow; only the last one may. */
+  /** Whether the argument takes all remaining values. Only the last argument may. */
   variadic?: boolean;
   description: string;
 }
 
-/** What a handler of a command that calls a server gets. */
+/** Input of the handler of a client command. */
 export interface ClientCall<Options> {
   /** Arguments by position. Undefined if an optional one is missing. */
   args: readonly (string | undefined)[];
   options: Options;
-  /** Flags that take one value and were given several. */
+  /** Single-value flags that were given more than once. */
   repeated: ReadonlySet<string>;
   target: Target;
-  /** Longest time for one call, in milliseconds. */
+  /** Timeout of one call, in milliseconds. */
   timeoutMs: number;
   output: Output;
 }
 
-/** Runs the command and returns how it ended. Throws LtsError. */
+/** Runs the command and returns the name of its exit code. Throws LtsError. */
 export type ClientHandler<Options> = (call: ClientCall<Options>) => Promise<ExitName>;
 
 /** A command that calls a server. Help and docs are generated from these rows. */
 export interface ClientCommand {
-  /** The words: job submit. */
+  /** Words of the command, such as job submit. */
   path: readonly [string] | readonly [string, string];
   description: string;
   arguments: readonly ArgumentSpec[];
   options: SettingFields;
-  /** One-letter flags of these, by key. */
+  /** One-letter flags, by the key of their option. */
   short?: Readonly<Record<string, string>>;
   examples: readonly string[];
-  /** Default of --timeout, where it is another than that of every command. */
+  /** Default of --timeout, if it differs from the general one. */
   timeout?: string;
-  /** Ways to end, besides those of every command (ok, failed, usage, refused, unavailable, timeout). */
+  /** Exit codes besides those of every command (ok, failed, usage, refused, unavailable, timeout). */
   exits: readonly ExitName[];
   handler: () => Promise<ClientHandler<never>>;
 }

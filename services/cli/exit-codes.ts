@@ -2,7 +2,7 @@ import { status } from '@grpc/grpc-js';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { type Reason, reasons } from '../../shared/errors/reasons.js';
 
-/** How the command ends, for scripts. Help and docs/reference/cli.md print this table. */
+/** Exit codes of the command. Help and docs/reference/cli.md print this table. */
 export const exitCodes = {
   ok: { code: 0, meaning: 'The command succeeded. With --wait: the job succeeded, too.' },
   failed: {
@@ -26,10 +26,10 @@ export const exitCodes = {
   interrupted: { code: 130, meaning: 'Ctrl+C ended --wait; the job continues.' },
 } as const;
 
-/** The name of a way to end. */
+/** Name of an exit code. */
 export type ExitName = keyof typeof exitCodes;
 
-/** All others are refusals. */
+/** Exit code for each gRPC status. All other statuses are refusals. */
 const exitOfStatus: { [code in status]?: ExitName } = {
   [status.NOT_FOUND]: 'notFound',
   [status.UNAVAILABLE]: 'unavailable',
@@ -39,12 +39,12 @@ const exitOfStatus: { [code in status]?: ExitName } = {
   [status.DATA_LOSS]: 'failed',
 };
 
-/** The end that an error of this reason leads to. */
+/** Returns the exit code for an error reason. */
 export function exitOfReason(reason: Reason): ExitName {
   return exitOfStatus[reasons[reason].code] ?? 'refused';
 }
 
-/** The end that any thrown value leads to. */
+/** Returns the exit code for any thrown value. */
 export function exitOfError(error: unknown): ExitName {
   return error instanceof LtsError ? exitOfReason(error.reason) : 'failed';
 }

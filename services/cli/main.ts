@@ -10,7 +10,7 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) =>
   process.exit(error.code === 'EPIPE' ? exitCodes.ok.code : exitCodes.failed.code),
 );
 
-// The code is set, not exited with: what was written is then flushed first.
+// Set the exit code instead of exiting, so that the output is flushed.
 await runCommand(process.argv.slice(2), (code) => {
   process.exitCode = code;
 });

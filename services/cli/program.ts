@@ -16,7 +16,6 @@ import { outputSettings, storeSettings, trackerSettings } from './commands/store
 import { type StoreCommand } from './commands/store/store-command.js';
 import { UsageError } from './usage-error.js';
 
-/** What the program is made of. */
 export interface ProgramParts {
   version: string;
   clientCommands: readonly ClientCommand[];
@@ -85,7 +84,7 @@ function addClientCommand(
   made.action(async () => end(exitCodes[await runClient(row, made, otherKeys, repeated)].code));
 }
 
-/** What every command that calls a server takes, with this one's default of the time and forms of output. */
+/** Returns the common client settings, with this command's default timeout and output formats. */
 function commonOf({ path, timeout = clientSettings.fields.timeout.default }: ClientCommand): typeof clientSettings {
   const { fields, checks } = clientSettings;
   const output = path.at(-1) === 'list' ? fields.output : { ...fields.output, schema: choice(['table', 'json']) };
@@ -102,7 +101,7 @@ interface OptionForm {
   switchValues?: boolean;
 }
 
-/** The options of a command from its settings: flags, the word for the value, defaults. */
+/** Adds an option for each setting, with its flag, value placeholder and default. */
 function addOptions(made: Command, settings: AnySettings, { short = {}, switchValues = false }: OptionForm = {}): void {
   for (const setting of describeSettings(settings)) {
     const value = !setting.isSwitch ? ` <${setting.word}>` : switchValues ? ` [${setting.word}]` : '';
@@ -114,7 +113,7 @@ function addOptions(made: Command, settings: AnySettings, { short = {}, switchVa
   }
 }
 
-/** The flags that were given for these settings, by key. */
+/** Picks the given flags that belong to these settings, by key. */
 function flagsFor(settings: AnySettings, given: Readonly<Record<string, unknown>>): Record<string, unknown> {
   return Object.fromEntries(Object.keys(settings.fields).map((key) => [key, given[key]]));
 }
@@ -191,7 +190,7 @@ function addStoreCommand(
   });
 }
 
-/** How the work ended; what it failed with is printed. */
+/** Runs the work and returns its exit code. Prints an LtsError instead of throwing it. */
 async function endOf(work: () => Promise<ExitName>): Promise<ExitName> {
   try {
     return await work();
@@ -229,7 +228,7 @@ function addService(program: Command, service: ServiceCommand, otherKeys: readon
     try {
       await serve(service, { flags, file: config, otherKeys });
     } catch (error) {
-      // What had been started by then must not keep the process.
+      // Exit explicitly: components that have already started would keep the process alive.
       process.exit(failStart(service, error));
     }
   });

@@ -12,18 +12,18 @@ import { rejectedResult } from '../../shared/grpc/submit-refusal.js';
 import { answerOf, startCall } from '../../shared/grpc/unary-call.js';
 import { type Clock, systemClock } from '../../shared/time/clock.js';
 
-/** Maximum number of tries of one call that follow an answer NOT_OWNER to the owner it names. */
+/** Maximum tries of one call that follow NOT_OWNER to the named owner. */
 const maxHops = 3;
 /** Maximum wait for a tracker that has just started, or takes over. */
 const ownerTimeoutMs = 5_000;
 const ownerPollMs = 100;
 
-/** Whether a tracker has done nothing, because it does not serve the group, or not yet. */
+/** Whether the reason means that the tracker did nothing, because it does not serve the group, or not yet. */
 const lacksOwner = (reason: string): boolean => reason === 'NOT_OWNER' || reason === 'LOADING';
 
-/** The server that the command talks to: deadlines, owners that are elsewhere, errors that say what to do. */
+/** Client for the target server. Sets deadlines, follows redirects to owners, and adds advice to errors. */
 export class Target {
-  /** host:port that is called first. */
+  /** Address that is called first, as host:port. */
   readonly address: string;
   readonly #timeoutMs: number;
   readonly access: string | undefined;
@@ -39,9 +39,9 @@ export class Target {
   }
 
   /**
-   * Calls, follows an answer NOT_OWNER, and waits a moment for a group without an owner. Fails with an LtsError.
+   * Calls an RPC. Follows NOT_OWNER, and waits briefly for a group without an owner. Rejects with an LtsError.
    *
-   * @param own a client with other credentials, which makes all tries
+   * @param own a client with other credentials, used for all tries
    */
   call<Name extends UnaryName>(name: Name, request: RequestOf<Name>, own?: Client): Promise<ResponseOf<Name>> {
     return this.#callFrom(this.address, name, request, own);

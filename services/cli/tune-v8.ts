@@ -3,10 +3,10 @@ import { setFlagsFromString } from 'node:v8';
 /** The commands that run a JobTracker. */
 export const trackerCommands: readonly string[] = ['job-tracker', 'standalone'];
 
-/** Settings of V8 for a JobTracker. */
+/** V8 flags for a JobTracker. */
 export const trackerFlags: readonly string[] = [
-  // The objects of a job live through two commits. V8 takes that for a long life, makes them in its old generation from
-  // then on, and needs up to three times as long to collect them.
+  // The objects of a job survive two commits. V8 would treat them as long-lived, allocate them in its old generation,
+  // and take up to three times as long to collect them.
   '--no-allocation-site-pretenuring',
   // Eight seconds after the start, V8 would collect the whole heap of each thread up to three times. That frees 8 MB,
   // and delays the jobs of that second.

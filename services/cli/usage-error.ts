@@ -1,4 +1,4 @@
-/** The command line is wrong: nothing was sent, exit code 2. */
+/** Error for a wrong command line. Nothing was sent, and the exit code is 2. */
 export class UsageError extends Error {
   constructor(message: string) {
     super(message);

@@ -17,23 +17,23 @@ import { Gateway } from './rpc/gateway.js';
 
 /** A running console. */
 export interface RunningConsole {
-  /** host:port that it serves on. */
+  /** Listen address, as host:port. */
   readonly address: string;
-  /** Address for browsers. */
+  /** URL for browsers. */
   readonly url: string;
   readonly lines: readonly string[];
-  /** Ends open pages' streams and closes. Never rejects. */
+  /** Ends the event streams of open pages and closes the server. Never rejects. */
   drain(): Promise<void>;
 }
 
 const certificatePollMs = 1_000;
 /**
- * A balancer answers 502 if it sends a request while the console closes the connection, so the balancer must be the one to
- * close. Google's keep idle connections for 600 s, the longest of the common ones.
+ * Keep-alive timeout. A load balancer answers 502 if it sends a request while the console closes the connection, so it
+ * must close first. Google's keep idle connections for 600 s, the longest of the common ones.
  */
 const idleTimeoutMs = 620_000;
 
-/** Starts the console. The gateway need not be there. Rejects with CONFIG_INVALID. */
+/** Starts the console, even if the gateway is down. Rejects with CONFIG_INVALID. */
 export async function startConsole(
   config: ConsoleConfig,
   { log, clock = systemClock }: { log: Logger; clock?: Clock },

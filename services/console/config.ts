@@ -53,5 +53,5 @@ export const consoleSettings = defineSettings(
   ({ listen, insecure, access }) => requireInsecure(listen, insecure, access),
 );
 
-/** The values of the settings. */
+/** Parsed settings of the console. */
 export type ConsoleConfig = SettingsOf<typeof consoleSettings>;

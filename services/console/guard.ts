@@ -3,8 +3,8 @@ import type { MiddlewareHandler } from 'hono';
 import { LtsError } from '../../shared/errors/lts-error.js';
 
 /**
- * Refuses requests that pages of other sites cause. Without a login, the name under which the console is called must be
- * known as well: another site can let a name of its own lead here (DNS rebinding), but neither localhost nor an address.
+ * Refuses cross-site requests. Without a login, the Host header must be an allowed name as well, against DNS rebinding.
+ * Localhost and IP addresses are always allowed, because another site cannot rebind them.
  */
 export function refuseForeign(allowedHosts: readonly string[], needsToken: boolean): MiddlewareHandler {
   const names = new Set(['localhost', ...allowedHosts.map((name) => name.toLowerCase())]);
@@ -25,7 +25,7 @@ export function refuseForeign(allowedHosts: readonly string[], needsToken: boole
   };
 }
 
-/** Proxies may add the default port to the host, which browsers leave out of an origin. */
+/** Whether the origin matches the Host header. Proxies may add the default port, which browsers omit from an origin. */
 function isOwn(origin: string, host: string): boolean {
   if (!URL.canParse(origin)) return false;
   const { protocol, host: named } = new URL(origin);

@@ -37,18 +37,18 @@ export function pages(basePath: string, answersFor: (context: Context) => Promis
   return app;
 }
 
-/** Sends a document at once up to its end, so that the browser can load its scripts while the answers come. */
+/** Sends all of a document but its end at once, so that the browser loads its scripts while the answers are pending. */
 function sendDocument(context: Context, document: string, answers: Promise<string>): Response {
   const isPacked = /\bgzip\b/.test(context.req.header('accept-encoding') ?? '');
   const gzip = isPacked ? createGzip() : undefined;
   const body = gzip ?? new PassThrough();
-  // The browser has gone.
+  // An error only means that the browser has disconnected.
   body.on('error', () => undefined);
   const end = document.lastIndexOf('</body>');
   body.write(document.slice(0, end));
   gzip?.flush();
   void answers.then((json) => {
-    // No text of a user can end the element.
+    // Escape <, so that user text cannot close the script element.
     const safe = json.replaceAll('<', String.raw`\u003c`);
     body.end(`<script type="application/json" id="first">${safe}</script>${document.slice(end)}`);
   });
@@ -58,8 +58,8 @@ function sendDocument(context: Context, document: string, answers: Promise<strin
 }
 
 /**
- * The document for a browser that prefers a language. It names what its script will ask for first, so that the browser does
- * not wait for the script before it asks.
+ * Builds the document for a language. It has preload links for the first requests of its script, so that the browser
+ * need not wait for the script.
  */
 function documentIn(language: string, basePath: string): string {
   const texts = readdirSync(join(folder, 'assets')).find(

@@ -16,7 +16,7 @@ import { Gateway } from './rpc/gateway.js';
 type Call = ServerUnaryCall<Record<string, unknown>, object>;
 type Answer = (call: Call) => object;
 
-/** What the gateway was asked, and how it answers: each test sets its own. */
+/** Calls that the gateway received, and its answers. Each test sets its own. */
 const asked: Call[] = [];
 const answers: Record<string, Answer> = {};
 const server = new Server();

@@ -19,7 +19,6 @@ import { bridge } from './rpc/bridge.js';
 import { toFailure } from './rpc/failure.js';
 import type { Gateway } from './rpc/gateway.js';
 
-/** What the routes use. */
 export interface RouteParts {
   gateway: Gateway;
   looks: Looks;
@@ -42,12 +41,12 @@ const headers = secureHeaders({
     requireTrustedTypesFor: ["'script'"],
     trustedTypes: ["'none'"],
   },
-  // Whoever ends TLS decides about this one, for all that lies under its name.
+  // HSTS is left to the server that terminates TLS, because it applies to the whole host name.
   strictTransportSecurity: false,
   xFrameOptions: 'DENY',
 });
 
-/** All that the console serves. */
+/** Creates all routes of the console. */
 export function createRoutes(config: ConsoleConfig, { gateway, looks, log, clock }: RouteParts): Hono {
   const needsToken = config.access !== undefined;
   const providers = providersOf(config.access, log, clock);
@@ -78,7 +77,7 @@ export function createRoutes(config: ConsoleConfig, { gateway, looks, log, clock
     const { pathname, search } = new URL(context.req.url);
     return first.of(await sessions.callerOf(context), pathname + search);
   };
-  // Whoever is not logged in gets none.
+  // A caller who is not logged in gets no prefetched answers.
   inner.route(
     '/',
     pages(config.basePath, (context) => answersFor(context).catch(() => '{}')),

@@ -22,7 +22,7 @@ export const listPages = [
   'audit',
 ];
 
-/** How a page is looked at. */
+/** Browser settings under which a page is shown. */
 export interface View {
   width: number;
   theme: 'light' | 'dark';

@@ -90,12 +90,10 @@ beforeAll(async () => {
     `${schedule}/edit`,
     `types/${group}/=${text}`,
     `runs?text=${text}&payloads=1`,
-    ...[
-      `runs/${text}`,
-      `schedules/${text}/${text}`,
-      `types/${text}/=${text}`,
-      `runs/${runs[0]?.instance_id}?${filters('find level attempt')}`,
-    ],
+    `runs/${text}`,
+    `schedules/${text}/${text}`,
+    `types/${text}/=${text}`,
+    `runs/${runs[0]?.instance_id}?${filters('find level attempt')}`,
     ...[...listPages, 'again', 'new', 'settings'].map((path) => `${path}${path.includes('?') ? '&' : '?'}${all}`),
   ];
 });

@@ -7,7 +7,7 @@ import { eventually } from '../kit/eventually.js';
 import { openPage, startBrowser, type WatchedPage } from './browser.js';
 import { type SampleCluster, startSampleCluster } from './sample-cluster.js';
 
-/** What a page may load at first, compressed. */
+/** Maximum compressed size of a page's first load. */
 const mostBytes = 60 * 1024;
 
 let cluster: SampleCluster;

@@ -13,7 +13,7 @@ import { systemClock } from '../../shared/time/clock.js';
 import { eventually } from '../kit/eventually.js';
 import { runners } from './sample-runners.js';
 
-/** A small cluster with the history of a shop, to look at in a browser. */
+/** A small cluster with the history of a shop, for use in a browser. */
 export interface SampleCluster {
   suite: RunningStandalone;
   client: JobClient;

@@ -15,13 +15,13 @@ import { UsageError } from '../usage-error.js';
 type BuiltInOptions = ValuesOf<typeof builtInOptions>;
 type Option = keyof BuiltInOptions;
 
-/** Options of each kind, by its field. */
+/** Options of each kind of built-in job. */
 const ofScript: readonly Option[] = ['program', 'script', 'arg', 'env', 'folder', 'runAs', 'outputEncoding'];
 const ofCalls: readonly Option[] = ['method', 'header', 'connectTimeout', 'responseTimeout'];
 const ofWebCall: readonly Option[] = ['url', 'expectStatus', 'expectText', 'maxRedirects', ...ofCalls];
 const ofGrpcCall: readonly Option[] = ['grpc', 'plainText', ...ofCalls];
 
-/** What runs a script, by the ending of its file. */
+/** Interpreter for each file extension. */
 const programs: Readonly<Record<string, string>> = {
   '.sh': 'sh',
   '.bash': 'bash',
@@ -35,7 +35,7 @@ const programs: Readonly<Record<string, string>> = {
   '.pl': 'perl',
 };
 
-/** The fields of a job that needs no runner of the user; none if the options name no such thing. Throws UsageError. */
+/** Builds the fields of a built-in job, or none if the options describe no such job. Throws UsageError. */
 export function builtInFromOptions(options: BuiltInOptions): Job {
   if (options.program !== undefined || options.script !== undefined)
     return jobWith('script', scriptOf(options), options, ofScript);
@@ -56,7 +56,7 @@ export function builtInFromOptions(options: BuiltInOptions): Job {
   return jobWith(undefined, {}, options, []);
 }
 
-/** Checks the field here, so that a mistake is found before anything is sent. */
+/** Builds a job with one built-in field and validates it, so that mistakes are found before anything is sent. */
 function jobWith(
   field: keyof typeof builtInFields | undefined,
   value: object,
@@ -103,19 +103,22 @@ function readScript(file: string): string {
   }
 }
 
-/** The program in the first line of a script, such as #!/usr/bin/env python3, or that for its ending. The worker adds the options. */
+/**
+ * Returns the interpreter from the shebang line, such as #!/usr/bin/env python3, or from the file extension. The worker
+ * adds the options.
+ */
 function programOf(file: string, text: string): string {
   const shebang = readShebang(text);
   if (shebang?.refusal !== undefined) throw new UsageError(`${file}: ${shebang.refusal}`);
   return shebang?.program ?? programs[extname(file).toLowerCase()] ?? 'sh';
 }
 
-/** Variables from NAME=value. As in a shell, the last value of a name counts. */
+/** Parses NAME=value entries. As in a shell, the last value of a name wins. */
 export function variablesOf(entries: readonly string[]): Record<string, string> {
   return Object.fromEntries(entries.map((entry) => splitAt('=', entry)));
 }
 
-/** Headers from `Name: value`; names of gRPC metadata are in lower case. Throws UsageError. */
+/** Parses `Name: value` entries. Names of gRPC metadata become lower case. Throws UsageError. */
 export function headersOf(entries: readonly string[], isMetadata: boolean): Record<string, string> {
   const pairs = entries.map((entry) => splitAt(':', entry));
   const twice = repeatedHeader(pairs.map(([name]) => name));

@@ -5,7 +5,7 @@ const named = list(verbatim({ pattern: /^[^=]+=/, form: 'name=value', word: 'nam
   commas: false,
 });
 
-/** What says what a job does without a runner of the user. */
+/** Options of built-in jobs, which need no runner of the user. */
 export const builtInOptions = {
   program: {
     schema: text({ word: 'program' }),

@@ -8,22 +8,22 @@ import type { JobRecord } from './job-records.js';
 import { allLinesOf, linesOf, maxRecordBytes } from './lines.js';
 import { UsageError } from '../usage-error.js';
 
-/** How a CSV file is read. */
+/** Dialect of a CSV file. */
 export interface CsvForm {
   delimiter: string;
-  /** Spreadsheets put `sep=;` before the header. */
+  /** Whether `sep=;` precedes the header, as spreadsheets write it. */
   hasSeparatorLine: boolean;
 }
 
 type CellReader = (cell: string, place: string, name: string) => unknown;
 
-/** Readers of the cells that are not text. Their values are those of JSON. */
+/** Parsers of non-text cells. They return JSON values. */
 const readers: Partial<Record<FileForm, CellReader>> = { number, time: instant, flag, message, json };
 
 const payloads = ['payload_text', 'payload_json'];
 const paramsPrefix = 'ext_params.';
 
-/** How to read a file with this first line; undefined: it is no header of a CSV file. */
+/** Detects the dialect from the first line. Returns undefined if it is not a CSV header. */
 export function csvForm(line: string): CsvForm | undefined {
   if (/^\s*[{[]/.test(line)) return undefined;
   const separator = /^"?sep=(.)"?\s*$/i.exec(line)?.[1];
@@ -34,11 +34,11 @@ export function csvForm(line: string): CsvForm | undefined {
   return { delimiter: found ?? ',', hasSeparatorLine: false };
 }
 
-/** The rows of a CSV file whose header has the names of a job's fields. An empty cell is a field that is left out. Throws UsageError. */
+/** Reads a CSV file whose header names job fields. An empty cell is an omitted field. Throws UsageError. */
 export async function* csvRecords(path: string, { delimiter, hasSeparatorLine }: CsvForm): AsyncGenerator<JobRecord> {
   // Loaded on demand, because few commands read CSV.
   const { parse, CsvError } = await import('csv-parse');
-  // Rows that were parsed may not have been read yet when a fault is met.
+  // Track the parser's line separately: parsed rows may still be unread when an error occurs.
   let parsed = 0;
   const rows = parse({
     delimiter,
@@ -54,13 +54,13 @@ export async function* csvRecords(path: string, { delimiter, hasSeparatorLine }:
     skip_empty_lines: true,
   });
   const fed = pipeline(textOf(path, hasSeparatorLine), rows);
-  // The loop below meets the same fault.
+  // The loop below gets the same error.
   fed.catch(() => undefined);
   let names: string[] | undefined;
   const before = hasSeparatorLine ? 1 : 0;
   try {
     for await (const { record, info } of rows as AsyncIterable<{ record: string[]; info: { lines: number } }>) {
-      // A cell may have several lines; the last one of a row is known.
+      // The parser reports the last line of a row, and a cell may span several.
       const place = `line ${before + info.lines - record.join('').split('\n').length + 1}`;
       if (names === undefined) names = checkHeader(record, place);
       else if (record.some((cell) => cell.trim() !== '')) yield { place, read: readRow(names, record, place) };
@@ -77,7 +77,10 @@ export async function* csvRecords(path: string, { delimiter, hasSeparatorLine }:
   }
 }
 
-/** Whether a space follows each separator of the header, as people type it. Then it is no part of the cells, either. */
+/**
+ * Whether a space follows each separator of the header, as in hand-written files. Such spaces are then trimmed from the
+ * cells too.
+ */
 async function hasSpacedHeader(path: string, { delimiter, hasSeparatorLine }: CsvForm): Promise<boolean> {
   for await (const { text, number } of linesOf(path)) {
     if (hasSeparatorLine && number === 1) continue;
@@ -90,10 +93,10 @@ async function hasSpacedHeader(path: string, { delimiter, hasSeparatorLine }: Cs
   return false;
 }
 
-/** Where the row begins that follows this line: empty ones belong to none. */
+/** Finds the first row after this line, skipping empty lines. */
 async function firstAfter(path: string, line: number): Promise<string> {
   for await (const { number } of linesOf(path)) if (number > line) return `line ${number}`;
-  // Lines that end in CR alone are lines only for the parser.
+  // Only the CSV parser counts lines that end in CR alone.
   return `line ${line + 1}`;
 }
 
@@ -143,12 +146,12 @@ function readRow(names: readonly string[], cells: readonly string[], place: stri
   };
 }
 
-/** Leaves other values as text, so that the check of the job can say what is expected. */
+/** Parses an integer. Other values stay text, so that the job check can say what is expected. */
 function number(cell: string): unknown {
   return /^-?\d+(?:\.0+)?$/.test(cell) ? Number(cell) : cell;
 }
 
-/** Spreadsheets have a space between date and time. */
+/** Parses a time, also with a space between date and time, as spreadsheets write it. */
 function instant(cell: string, place: string): unknown {
   const time = parseInstant(cell.replace(/^(\d{4}-\d\d-\d\d) (?=\d)/, '$1T'));
   if (time === undefined)

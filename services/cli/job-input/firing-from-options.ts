@@ -32,7 +32,7 @@ const strategies = {
   concurrent: 'BLOCKING_STRATEGY_CONCURRENT',
 } as const;
 
-/** The fields that make a job a schedule, as far as options are given. Whether they go together is the server's to say. Throws UsageError. */
+/** Builds the schedule fields from the given options. The server checks whether they go together. Throws UsageError. */
 export function firingFromOptions(options: FiringOptions, nowMs: number): Partial<Job> {
   const { repeatEvery, window, rely, blocking } = options;
   return definedFields({
@@ -62,7 +62,7 @@ function named<K extends string, V>(names: Readonly<Record<K, V>>, word: K | und
   return word === undefined ? undefined : names[word];
 }
 
-/** The fields that have a value, or undefined when none has. */
+/** Returns the defined fields, or undefined if there are none. */
 function orUndefined<T extends object>(fields: T): ReturnType<typeof definedFields<T>> | undefined {
   const found = definedFields(fields);
   return Object.keys(found).length === 0 ? undefined : found;

@@ -4,20 +4,20 @@ import { jobFromRecord, NoFileOfJobs } from './job-from-record.js';
 import { recordsOf } from './job-records.js';
 import { UsageError } from '../usage-error.js';
 
-/** Bad lines that are named. */
+/** Maximum bad lines in the error. */
 const mostProblems = 20;
-/** What one call may carry: well below 4 MiB. */
+/** Limits of one batch, well below the 4 MiB of a call. */
 const mostJobs = 1_000;
 const mostBytes = 3 * 1024 * 1024;
 
-/** What is known of a file of jobs before the first one is sent. */
+/** Summary of a job file, made before any job is sent. */
 export interface CheckedFile {
   count: number;
-  /** The first one that is a schedule. */
+  /** The first job that is a schedule. */
   schedule: Job | undefined;
 }
 
-/** Reads a file of jobs. Throws UsageError with the numbers of the bad lines, at most 20. */
+/** Validates a file of jobs. Throws UsageError with the numbers of up to 20 bad lines. */
 export async function checkFile(path: string): Promise<CheckedFile> {
   const checked: CheckedFile = { count: 0, schedule: undefined };
   const problems: string[] = [];
@@ -37,14 +37,14 @@ export async function checkFile(path: string): Promise<CheckedFile> {
   return checked;
 }
 
-/** Jobs of a file that one call may carry. */
+/** Jobs of a file that fit in one call. */
 export interface Batch {
   jobs: Job[];
-  /** Where the first one begins. */
+  /** Location of the first job, for messages. */
   place: string;
 }
 
-/** The jobs of a file, in batches that one call may carry. */
+/** Yields the jobs of a file in batches that fit in one call. */
 export async function* batchesOf(path: string): AsyncGenerator<Batch> {
   let batch: Batch = { jobs: [], place: '' };
   let bytes = 0;

@@ -13,7 +13,7 @@ import { readPayload } from '../options/read-input.js';
 import { shardingFromOptions } from './sharding-from-options.js';
 import { UsageError } from '../usage-error.js';
 
-/** The options of `lts job submit`. */
+/** Parsed options of `lts job submit`. */
 export type SubmitOptions = ValuesOf<typeof submitOptions>;
 
 function payloadOf(options: SubmitOptions): Pick<Job, 'payload' | 'content_type'> {
@@ -48,7 +48,7 @@ function retryPolicyOf({ retryDelay = [], retryMaxDelay }: SubmitOptions): Retry
     : { law: 'RETRY_LAW_LIST', delays: retryDelay };
 }
 
-/** The job that the options describe. Throws UsageError. */
+/** Builds the job that the options describe. Throws UsageError. */
 export function jobFromOptions(options: SubmitOptions, nowMs: number): Job {
   if (options.taskId === undefined || options.group === undefined)
     throw new UsageError('--task-id and --group are needed (or --file)');

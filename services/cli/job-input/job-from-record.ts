@@ -13,10 +13,10 @@ import { UsageError } from '../usage-error.js';
 
 const timeFields = fieldsWhere(({ form }) => form === 'time');
 const base64Form = /^[A-Za-z0-9+/]*={0,2}$/;
-/** Maximum number of lists and objects in each other. Much deeper ones overflow the stack of JSON.stringify. */
+/** Maximum nesting of lists and objects. Much deeper nesting overflows the stack of JSON.stringify. */
 export const maxDepth = 500;
 export const tooDeep = `has more than ${maxDepth} lists and objects in each other`;
-/** Takes the place of (hidden) while a job is checked, since the check refuses that. */
+/** Placeholder for (hidden) during the job check, which refuses that value. */
 const keptValue = hiddenValue + randomUUID();
 
 /**
@@ -50,7 +50,10 @@ interface Position {
   keepsHidden: boolean;
 }
 
-/** Readies the values of a record for the check, in place. Only payloads and conditions keep all digits of a number. */
+/**
+ * Normalizes the values of a record in place, for the job check. Only payloads and conditions keep all digits of a
+ * number.
+ */
 function prepare(value: unknown, { name, depth, isPayload, keepsHidden }: Position): void {
   if (typeof value !== 'object' || value === null) return;
   if (depth > maxDepth) throw new LtsError('INVALID_ARGUMENT', `it ${tooDeep}`);
@@ -86,7 +89,7 @@ function refuseListed(raw: unknown, place: string): void {
   throw new NoFileOfJobs(`${place} is ${shown}, as a list prints it; submit only its job: ${advice}`);
 }
 
-/** Converts times in ISO 8601 to milliseconds. Throws INVALID_ARGUMENT for a date that is no exact moment. */
+/** Converts times in ISO 8601 to milliseconds. Throws INVALID_ARGUMENT for a date without a time and a zone. */
 function withTimes(job: object): object {
   let converted = job as Record<string, unknown>;
   for (const field of timeFields) {
@@ -110,7 +113,7 @@ interface PayloadForms {
   content_type?: unknown;
 }
 
-/** Anything that is no workflow stays as it is, for the check that refuses it. */
+/** Converts the payloads of workflow steps. An invalid workflow is left for the job check to refuse. */
 function withPayloadsOfSteps(fields: Omit<PayloadForms, 'payload'>): Omit<PayloadForms, 'payload'> {
   const { workflow } = fields as { workflow?: { steps?: unknown } };
   if (!Array.isArray(workflow?.steps)) return fields;
@@ -122,7 +125,7 @@ function withPayloadsOfSteps(fields: Omit<PayloadForms, 'payload'>): Omit<Payloa
 
 /** Converts the given form of the payload to bytes, also in the steps of a workflow. Throws INVALID_ARGUMENT. */
 function withPayload({ payload: base64, payload_text: plain, payload_json: json, ...given }: PayloadForms): object {
-  // As for all other fields, null leaves them out; but it is a value of JSON.
+  // null omits a payload, like any other field, except in payload_json, where it is a value.
   const [payload, text] = [base64 ?? undefined, plain ?? undefined];
   const fields = withPayloadsOfSteps(given);
   if ([payload, text, json].filter((value) => value !== undefined).length > 1)

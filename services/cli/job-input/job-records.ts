@@ -6,19 +6,19 @@ import { type Line, linesOf, piecesOf } from './lines.js';
 import { UsageError } from '../usage-error.js';
 import { ValueSplitter } from './value-splitter.js';
 
-/** A job as it stands in a file. */
+/** An unparsed job in a file. */
 export interface JobRecord {
-  /** Where it begins, for messages. */
+  /** Location of its start, for messages. */
   place: string;
   /** Returns the fields. Throws UsageError if they are unreadable. */
   read: () => unknown;
-  /** Where the mistake is that a message is about, if that is known. */
+  /** Returns the exact location that an error message refers to, if known. */
   placeOf?: (message: string) => string;
 }
 
 /**
- * The jobs of a file, one after the other, however many there are: one on each line as JSON; a list of JSON objects, or
- * objects over several lines; the rows of a CSV file; or the list of a YAML file for `lts apply`. Throws UsageError.
+ * Streams the jobs of a file. Formats: JSON lines, a JSON list, multi-line JSON objects, CSV, or the YAML of `lts
+ * apply`. Throws UsageError.
  */
 export async function* recordsOf(path: string): AsyncGenerator<JobRecord> {
   const first = await firstLine(path);
@@ -35,7 +35,7 @@ export async function* recordsOf(path: string): AsyncGenerator<JobRecord> {
     );
 }
 
-/** Whether an object begins here that ends on another line. */
+/** Whether the line starts an object that ends on a later line. */
 function goesOn(line: string): boolean {
   if (!/^\s*\{/.test(line)) return false;
   const splitter = new ValueSplitter();
@@ -64,7 +64,7 @@ function record(text: string, place: string): JobRecord {
       return parseExactly(text);
     } catch (error) {
       if (error instanceof RangeError) throw new UsageError(`${place} ${tooDeep}`);
-      // The fault may lie far behind what is shown of a long line.
+      // The error may lie beyond the part of a long line that is shown.
       const at = Number(/at position (\d+)/.exec(messageOf(error))?.[1] ?? 0);
       const rest = at === 0 ? '' : short(text.slice(at));
       throw new UsageError(`${place} is not JSON: ${short(text)}${rest === '' ? '' : `; wrong from here on: ${rest}`}`);
@@ -75,7 +75,7 @@ function record(text: string, place: string): JobRecord {
 
 const short = (text: string): string => text.trim().replaceAll(/\s+/g, ' ').slice(0, 80);
 
-/** A list of objects, or objects that follow each other, each over as many lines as it likes. */
+/** Streams a JSON list of objects, or consecutive objects, each of which may span lines. */
 async function* objectsOf(path: string): AsyncGenerator<JobRecord> {
   const splitter = new ValueSplitter();
   for await (const piece of piecesOf(path))

@@ -7,7 +7,7 @@ import { readLine, UnknownEncoding, withoutMark } from '../../../shared/text/rea
 import { exitCodes } from '../exit-codes.js';
 import { UsageError } from '../usage-error.js';
 
-/** No job that can be sent has a longer line. */
+/** Maximum size of a record. No job that can be sent is longer. */
 export const maxRecordBytes = 16 * 1024 * 1024;
 const newline = 0x0a;
 
@@ -17,12 +17,12 @@ export interface Line {
   text: string;
 }
 
-/** The lines of a file that are not empty, one after the other, however large the file is. Throws UsageError. */
+/** Streams the non-empty lines of a file of any size. Throws UsageError. */
 export async function* linesOf(path: string): AsyncGenerator<Line> {
   for await (const line of allLinesOf(path)) if (line.text.trim() !== '') yield line;
 }
 
-/** All of them. */
+/** Streams all lines of a file, including empty ones. */
 export async function* allLinesOf(path: string): AsyncGenerator<Line> {
   let number = 1;
   let begun: Buffer[] = [];
@@ -47,7 +47,7 @@ export async function* allLinesOf(path: string): AsyncGenerator<Line> {
   if (bytes > 0) yield take(Buffer.alloc(0));
 }
 
-/** The text of a file piece by piece, for what does not go by lines. Throws UsageError. */
+/** Streams the text of a file in chunks, for formats that are not line-based. Throws UsageError. */
 export async function* piecesOf(path: string): AsyncGenerator<string> {
   const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
   try {
@@ -55,7 +55,7 @@ export async function* piecesOf(path: string): AsyncGenerator<string> {
     yield decoder.decode();
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
-    // This check names the line of the error.
+    // Read again by lines, which throws an error with the line number.
     for await (const line of allLinesOf(path)) void line;
     throw new UsageError(`${path} is not UTF-8; save it as UTF-8`);
   }
@@ -77,12 +77,15 @@ async function* readable(path: string): AsyncGenerator<Buffer> {
   }
 }
 
-/** A file that can be read twice: a copy of what comes from a pipe, such as standard input (`-`). Throws UsageError. */
+/**
+ * Returns a path that can be read twice. A pipe, such as standard input (`-`), is copied to a temporary file. Throws
+ * UsageError.
+ */
 export async function rereadable(file: string): Promise<{ path: string; remove: () => void }> {
   if (file !== '-' && statSync(file, { throwIfNoEntry: false })?.isFIFO() !== true)
     return { path: file, remove: () => undefined };
   const folder = mkdtempSync(join(tmpdir(), 'lts-input-'));
-  // Ctrl+C must not leave the jobs behind; who handles it otherwise removes the copy in its own time.
+  // Ctrl+C must not leave the copy behind. If another SIGINT handler exists, its owner removes the copy later.
   const interrupt = (): void => {
     if (process.listenerCount('SIGINT') === 1) process.exit(exitCodes.interrupted.code);
   };

@@ -5,7 +5,7 @@ import type { placementOptions } from './submit-options.js';
 import { definedFields } from './defined-fields.js';
 import { UsageError } from '../usage-error.js';
 
-/** The placement that the options describe; undefined if they choose no nodes. Throws UsageError. */
+/** Builds the placement from the options, or undefined if they have none. Throws UsageError. */
 export function placementFromOptions(options: ValuesOf<typeof placementOptions>): Placement | undefined {
   const { node, preferNode, notNode, tag, nodeOrder, nodeKey, waitForNode, maxPerNode } = options;
   if (node !== undefined && preferNode !== undefined)

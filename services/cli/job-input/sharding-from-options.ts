@@ -4,7 +4,7 @@ import type { Sharding } from '../../../shared/grpc/generated/lts/v1/Sharding.js
 import type { shardingOptions } from './submit-options.js';
 import { UsageError } from '../usage-error.js';
 
-/** The shards that the options describe; undefined if the job has none. Throws UsageError. */
+/** Builds the sharding from the options, or undefined if they have none. Throws UsageError. */
 export function shardingFromOptions({
   shards,
   disabledShards,

@@ -2,13 +2,13 @@ import { builtInOptions } from './built-in-options.js';
 import { bool, choice, duration, int, list, path, text, verbatim } from '../../../shared/config/kinds.js';
 import { group, taskId } from '../options/common-options.js';
 
-/** Entries of ext_params. */
+/** The --param option, for entries of ext_params. */
 export const param = {
   schema: list(verbatim({ pattern: /^[^=]+=/, form: 'name=value', word: 'name=value', max: 8_400 }), { commas: false }),
   description: 'Entry of ext_params. Can be repeated.',
 };
 
-/** What makes a job a schedule. */
+/** Options that make a job a schedule. */
 export const firingOptions = {
   cron: {
     schema: text({ max: 256, word: 'expression' }),
@@ -94,7 +94,7 @@ export const firingOptions = {
   },
 } as const;
 
-/** What chooses the nodes of a job. */
+/** Options that choose the nodes of a job. */
 export const placementOptions = {
   node: {
     schema: list(text({ word: 'id' })),
@@ -128,7 +128,7 @@ export const placementOptions = {
   },
 } as const;
 
-/** What cuts a job into shards. */
+/** Options that split a job into shards. */
 export const shardingOptions = {
   shards: {
     schema: list(verbatim({ word: 'shards', max: 8_200 })),
@@ -149,7 +149,7 @@ export const shardingOptions = {
   },
 } as const;
 
-/** What begins after the job. */
+/** Options for schedules that start after the job. */
 const followerOptions = {
   followers: {
     schema: list(text({ word: 'task' })),

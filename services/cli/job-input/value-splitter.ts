@@ -1,6 +1,6 @@
 import { UsageError } from '../usage-error.js';
 
-/** No job that can be sent has a longer text. */
+/** Maximum length of a value. No job that can be sent is longer. */
 const mostCharacters = 16 * 1024 * 1024;
 
 /** The text of one value, and the line in which it begins. */
@@ -14,15 +14,15 @@ interface Value {
  * memory, and errors can name a line. It does not validate the values.
  */
 export class ValueSplitter {
-  /** How deep the values lie: 1 in a list. */
+  /** Nesting depth of the values: 1 in a list, otherwise 0. */
   #base: 0 | 1 = 0;
   #depth = 0;
   #line = 1;
-  /** The list has ended. */
+  /** Whether the list has ended. */
   #isOver = false;
   #inText = false;
   #isEscaped = false;
-  /** The value that has begun; its text is that of the pieces before this one. */
+  /** The unfinished value, with its text from earlier chunks. */
   #begun: Value | undefined;
 
   /** Whether a value has started that the next line may continue. Strings cannot span lines. */
@@ -30,7 +30,7 @@ export class ValueSplitter {
     return this.#begun !== undefined && !this.#inText;
   }
 
-  /** The values that end in this piece. Throws UsageError. */
+  /** Yields the values that end in this chunk. Throws UsageError. */
   *add(piece: string): Generator<Value> {
     let from = 0;
     for (let i = 0; i < piece.length; i++) {
@@ -75,7 +75,7 @@ export class ValueSplitter {
       );
   }
 
-  /** Call this after the last piece. Throws UsageError if something is missing. */
+  /** Checks that the input is complete. Call it after the last chunk. Throws UsageError. */
   end(): void {
     if (this.#begun !== undefined)
       throw new UsageError(

@@ -3,7 +3,7 @@ import { address, choice, duration } from '../../../shared/config/kinds.js';
 import { defineSettings } from '../../../shared/config/settings.js';
 import { outputForms } from '../output/output.js';
 
-/** What every command that calls a server takes, by option or environment. */
+/** Settings of all client commands, from options or the environment. */
 export const clientSettings = defineSettings({
   target: { schema: address(), default: '127.0.0.1:7400', description: 'Address of the gateway or of a JobTracker.' },
   access: {

@@ -6,7 +6,7 @@ import { text } from '../../../shared/config/kinds.js';
 export const taskId = { schema: text({ word: 'id' }), description: 'task_id of the job.' };
 export const group = { schema: text(), description: 'node_group of the job.' };
 
-/** Names one instance when no instance id is given. */
+/** Options that select a run or a schedule by task and group. */
 export const whichOptions = { taskId, group };
 
 /** Base of an option whose value parse-time.ts reads. */

@@ -1,6 +1,6 @@
 import { list, text } from '../../../shared/config/kinds.js';
 
-/** Selects groups of a list. */
+/** The --group option of list commands. */
 export const groupsOption = {
   // Splitting here would drop an empty value, which would then select all groups.
   schema: list(text(), { commas: false }),
@@ -8,7 +8,7 @@ export const groupsOption = {
     'Only these groups, separated by commas. Can be repeated. `etl-*` stands for all that begin with `etl-`.',
 } as const;
 
-/** The groups as requests name them. */
+/** Converts the values of --group to request fields. */
 export function groupFilter(values: readonly string[] = []): { node_group: string } | { node_groups: string[] } {
   const given = values.join(',');
   return /[,*]/.test(given) ? { node_groups: given.split(',').map((each) => each.trim()) } : { node_group: given };

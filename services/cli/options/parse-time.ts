@@ -3,10 +3,10 @@ import { parseInstant } from '../../../shared/schedule/instant.js';
 import { parseDuration } from '../../../shared/time/duration.js';
 import { UsageError } from '../usage-error.js';
 
-/** As `date +%Y%m%d` writes it, also with minutes or seconds. As milliseconds it would be decades away. */
+/** Pattern of `date +%Y%m%d`, optionally with minutes or seconds. Read as milliseconds, it would be decades off. */
 const dateInDigits = /^20\d\d(0[1-9]|1[0-2])(0[1-9]|[12]\d|3[01])(\d{4}|\d{6})?$/;
 
-/** "now", "+5s" from now, ISO 8601, or milliseconds since 1970; in milliseconds. Throws UsageError. */
+/** Parses "now", "+5s", ISO 8601 or milliseconds since 1970, and returns milliseconds. Throws UsageError. */
 export function parseTime(flag: string, value: string, nowMs: number): number {
   if (value === 'now') return nowMs;
   const delayMs = value.startsWith('+') ? parseDuration(value.slice(1)) : undefined;
@@ -36,9 +36,9 @@ export function parsePastTime(flag: string, value: string, nowMs: number): numbe
 }
 
 /**
- * The fields of a request for --from and --before, in which 0 means no limit. Throws UsageError.
+ * Converts --from and --before to request fields, in which 0 means no limit. Throws UsageError.
  *
- * @param prefix what the two flags begin with, such as --due-
+ * @param prefix prefix of the two flags, such as --due-
  */
 export function parsePeriod(
   from: string | undefined,

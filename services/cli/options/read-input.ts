@@ -2,7 +2,7 @@ import { messageOf } from '../../../shared/errors/lts-error.js';
 import { readAtMost } from '../../../shared/text/read-at-most.js';
 import { UsageError } from '../usage-error.js';
 
-/** The content of a file, or of standard input for "-". Throws UsageError, with `advice` if it is too large. */
+/** Reads a file, or standard input for "-". Throws UsageError, with `advice` if it is too large. */
 export function readInput(path: string, maxMiB: number, advice: string): Buffer {
   const name = path === '-' ? 'standard input' : path;
   let bytes: Buffer | undefined;
@@ -15,7 +15,7 @@ export function readInput(path: string, maxMiB: number, advice: string): Buffer 
   return bytes;
 }
 
-/** The content of a --payload-file. The check of the job has the exact limit. */
+/** Reads a --payload-file. The job check enforces the exact limit. */
 export function readPayload(path: string): Buffer {
   return readInput(path, 16, 'a payload has at most 1 MiB, so store it elsewhere and submit where it lies');
 }

@@ -2,8 +2,8 @@ import type { Command } from 'commander';
 import { UsageError } from '../usage-error.js';
 
 /**
- * Warns when an option with one value gets several: some commands take several groups or states, so people expect it of the
- * others. Returns a set that has the flags of these options once the command line is parsed.
+ * Warns when a single-value option is repeated. Some commands take several groups or states, so users expect it of the
+ * others. Returns a set that holds the repeated flags once the command line is parsed.
  */
 export function watchRepeats(command: Command): ReadonlySet<string> {
   const repeated = new Set<string>();
@@ -19,7 +19,7 @@ export function watchRepeats(command: Command): ReadonlySet<string> {
   return repeated;
 }
 
-/** For commands that change many jobs, where a warning would come too late. Throws UsageError. */
+/** Refuses repeated flags, for bulk changes where a warning would come too late. Throws UsageError. */
 export function refuseRepeats(repeated: ReadonlySet<string>): void {
   if (repeated.size > 0) throw new UsageError(`nothing was changed; give ${[...repeated].join(' and ')} once`);
 }

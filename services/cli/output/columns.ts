@@ -1,15 +1,17 @@
 import stringWidth from 'string-width';
 
-/** Rows for people: a heading per column, texts and numbers in the cells. */
+/** A table: column headings and rows of cells. */
 export interface Rows {
   head: string[];
   rows: (string | number)[][];
 }
 
-/** A column of a list: its heading, and its cell for an item; a rare one is left out when nothing of the first page has it. */
+/**
+ * A column of a list: its heading and its cell for an item. A rare column is omitted if it is empty on the first page.
+ */
 export type Column<T> = readonly [heading: string, cell: (item: T) => string | number, rare?: 'rare'];
 
-/** Rows in columns without borders. */
+/** Formats a table without borders. */
 export function formatRows({ head, rows }: Rows): string {
   return formatLines([head, ...rows], []);
 }
@@ -28,10 +30,12 @@ export function formatLines(rows: readonly (string | number)[][], widths: number
     .join('\n');
 }
 
-/** A longer cell fits no terminal, and measuring a result of 64 KiB takes a second. */
+/**
+ * Maximum cell length for which the display width is measured. Longer cells fit no terminal, and 64 KiB take a second.
+ */
 const maxMeasured = 1_000;
 
-/** A cell is one line: the first of a text that has more, such as a stack. */
+/** Converts a value to a one-line cell. Multi-line text, such as a stack trace, is cut to its first line. */
 function toCell(value: string | number): { text: string; width: number } {
   const [first = '', ...more] = String(value).trimEnd().split(/\r?\n/);
   const text = more.length > 0 ? `${first} …` : first;

@@ -1,4 +1,4 @@
-/** A number with the words that fit it: "1 job runs", "2 jobs run". */
+/** Formats a count with its singular or plural: "1 job runs", "2 jobs run". */
 export function counted(count: number, one: string, many = `${one}s`): string {
   return `${count} ${count === 1 ? one : many}`;
 }

@@ -2,7 +2,7 @@ import type { ChangedField } from '../../../shared/job/changed-fields.js';
 
 const mostCharacters = 60;
 
-/** What changes, for people: cron_expression 0 2 * * * → 0 3 * * *. */
+/** Formats changed fields: cron_expression 0 2 * * * → 0 3 * * *. */
 export function describeChanges(changes: readonly ChangedField[]): string {
   return changes.map(({ name, from, to }) => `${name} ${short(from)} → ${short(to)}`).join(', ');
 }

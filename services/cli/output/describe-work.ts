@@ -1,6 +1,6 @@
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 
-/** What a job without a runner of its own does, in one line. Empty for other jobs. */
+/** Describes a built-in job in one line. Empty for other jobs. */
 export function describeWork({ script, web_call: webCall, grpc_call: grpcCall, workflow }: Job__Output): string {
   if (script) {
     const words = [script.program, ...(script.text === '' ? [] : ['(script)']), ...script.arguments];

@@ -3,7 +3,7 @@ import { type Column, formatLines } from './columns.js';
 import type { OutputForm } from './output.js';
 import { toJson } from './to-json.js';
 
-/** Prints a list piece by piece: one JSON array, or rows for people below one heading. */
+/** Prints a list incrementally, as one JSON array or as rows below one heading. */
 export class List<T> {
   readonly #form: OutputForm;
   #columns: readonly Column<T>[];
@@ -17,7 +17,7 @@ export class List<T> {
     this.#toData = toData;
   }
 
-  /** Resolves when more can be taken: a reader that is slow holds up the list, and fills no memory. */
+  /** Prints items with backpressure, so that a slow reader does not fill the memory. */
   async add(items: readonly T[]): Promise<void> {
     if (items.length === 0) return;
     const text = this.#form === 'json' ? items.map((item, i) => this.#json(item, i)).join('') : this.#rows(items);
@@ -26,13 +26,13 @@ export class List<T> {
     if (stdout.writable && !stdout.write(text)) await drained(stdout);
   }
 
-  /** Call this once, after the last record. */
+  /** Ends the list. Call it once, after the last item. */
   end(): void {
     if (this.#printed > 0) this.cut();
     else process.stdout.write(this.#form === 'json' ? '[]\n' : this.#rows([]));
   }
 
-  /** Instead of `end`, after a failure: what was printed is whole then. */
+  /** Ends the list after a failure, in place of `end`, so that the printed JSON is valid. */
   cut(): void {
     if (this.#form === 'json' && this.#printed > 0) process.stdout.write('\n]\n');
   }
@@ -43,7 +43,7 @@ export class List<T> {
   }
 
   #rows(items: readonly T[]): string {
-    // Programs get the same columns each time.
+    // CSV keeps empty columns, because programs need the same ones each time.
     if (this.#printed === 0 && this.#form !== 'csv')
       this.#columns = this.#columns.filter(
         ([, cell, rare]) => rare === undefined || items.some((item) => cell(item) !== ''),
@@ -54,7 +54,7 @@ export class List<T> {
   }
 }
 
-/** Whether there is room again, or nobody reads any more. */
+/** Resolves when the stream can take more data or is closed. */
 function drained(stream: NodeJS.WriteStream): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {

@@ -4,11 +4,11 @@ import { exitCodes } from '../exit-codes.js';
 import { List } from './list.js';
 import { toJson } from './to-json.js';
 
-/** How data is printed. Only lists can be printed as CSV. */
+/** Output formats. Only lists can be printed as CSV. */
 export const outputForms = ['table', 'json', 'csv'] as const;
 export type OutputForm = (typeof outputForms)[number];
 
-/** Data goes to standard output, messages to standard error, so that data can be piped. */
+/** Prints data to standard output and messages to standard error, so that data can be piped. */
 export class Output {
   readonly #form: OutputForm;
 
@@ -16,15 +16,12 @@ export class Output {
     this.#form = form;
   }
 
-  /** Whether programs read it: then nothing may be left out. */
+  /** Whether the format is JSON, in which nothing may be left out. */
   get isJson(): boolean {
     return this.#form === 'json';
   }
 
-  /**
-   * Call this before the first change: the command must finish its changes even if nobody reads on, as in `lts … | head
-   * -1`.
-   */
+  /** Keeps the command running if its output is closed, as in `lts … | head -1`. Call it before the first change. */
   finishUnread(): void {
     let hasFailed = false;
     process.stdout.removeAllListeners('error').on('error', (error: NodeJS.ErrnoException) => {
@@ -37,7 +34,7 @@ export class Output {
     });
   }
 
-  /** Prints `json` as one JSON document, or what `table` makes for people. */
+  /** Prints `json` as one JSON document, or the result of `table` in the other formats. */
   data(json: unknown, table: () => Rows | string): void {
     if (this.#form === 'json') return this.#line(toJson(json, 2));
     const shown = table();
@@ -49,8 +46,9 @@ export class Output {
   }
 
   /**
-   * Prints a list while it is read; it looks as if `data` had printed all of it at its end.
-   * @param toData what is printed of an item as JSON; default: the item
+   * Prints a list while it is read, in the same format as `data`.
+   *
+   * @param toData converts an item for JSON output; default: the item itself
    */
   async list<T>(
     columns: readonly Column<T>[],
@@ -67,7 +65,7 @@ export class Output {
     list.end();
   }
 
-  /** Prints one item of a stream: one line of JSON, or a line for people. */
+  /** Prints one item of a stream, as a line of JSON or of text. */
   item(json: unknown, line: () => string): void {
     this.#line(this.#form === 'json' ? toJson(json) : line());
   }
@@ -81,7 +79,7 @@ export class Output {
   }
 }
 
-/** Formats a record for people: a name and a value per line, without empty values. */
+/** Formats a record for display: a name and a value per line, without empty values. */
 export function formatRecord(entries: [string, string | number][]): string {
   const shown = entries.filter(([, value]) => value !== '');
   const width = Math.max(0, ...shown.map(([name]) => name.length));
@@ -95,12 +93,12 @@ export function formatParams(params: Record<string, string> = {}): string {
     .join(', ');
 }
 
-/** INSTANCE_STATE_READY is READY for people. */
+/** Strips the prefix of an enum value: INSTANCE_STATE_READY becomes READY. */
 export function shortName(name: string | undefined, prefix: string): string {
   return name?.startsWith(`${prefix}_`) ? name.slice(prefix.length + 1) : (name ?? '');
 }
 
-/** Milliseconds since 1970 as ISO 8601 in UTC; '' for 0. What no calendar has stays a number. */
+/** Formats milliseconds since 1970 as ISO 8601 in UTC, and 0 as ''. Values beyond the range of Date stay numbers. */
 export function formatTime(ms: number): string {
   if (ms === 0) return '';
   return ms > 8_640_000_000_000_000 ? String(ms) : new Date(ms).toISOString();

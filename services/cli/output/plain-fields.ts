@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { jobFieldNames } from '../../../shared/job/job-fields.js';
 import { givenFields } from '../../../shared/job/given-fields.js';
 
-/** What some answers say in place of nothing. */
+/** Default values that some answers contain in place of an unset field. */
 const standard: Readonly<Record<string, unknown>> = {
   type: 'default',
   priority: 100,
@@ -10,12 +10,12 @@ const standard: Readonly<Record<string, unknown>> = {
   repeat_mode: 'REPEAT_MODE_FIXED_RATE',
 };
 
-/** The job without values that mean the same as none. */
+/** Drops the fields of a job that have their default value. */
 export function withoutStandard(job: object): Record<string, unknown> {
   return Object.fromEntries(Object.entries(job).filter(([name, value]) => standard[name] !== value));
 }
 
-/** The fields of a job in the order of the contract, with a payload that people can read if it is one. */
+/** Returns the fields of a job in contract order, with the payload as text or JSON where possible. */
 export function plainJob(job: object): Record<string, unknown> {
   return inOrder(givenFields(job));
 }
@@ -33,7 +33,7 @@ function inOrder(job: Record<string, unknown>): Record<string, unknown> {
   );
 }
 
-/** A workflow with the jobs of its steps as files have them, and with bare names where a step only waits for another. */
+/** Converts a workflow to its file form: plain jobs, and bare step names for edges without conditions. */
 function plainWorkflow(workflow: object): object {
   const { steps = [], ...others } = workflow as { steps?: { job?: Record<string, unknown>; after?: object[] }[] };
   return {
@@ -56,7 +56,7 @@ function payloadOf(bytes: Buffer, type: unknown): [string, unknown][] {
   return [['payload_text', text], ...typed('text/plain')];
 }
 
-/** Whether the text is what JSON makes of its value, so that it comes back as it was. */
+/** Whether the text survives a round trip through JSON.parse and JSON.stringify unchanged. */
 function isCompact(text: string): boolean {
   try {
     return JSON.stringify(JSON.parse(text)) === text;

@@ -1,19 +1,19 @@
 import type { Column } from './columns.js';
 import type { Output } from './output.js';
 
-/** What one answer holds of a list. */
+/** One page of a list. */
 export interface Page<T> {
   items: readonly T[];
   next_page_token: string;
 }
 
-/** Names the next page to read. */
+/** Paging fields of a request. */
 export interface PageRequest {
   page_size: number;
   page_token: string;
 }
 
-/** Rows that one call asks for. */
+/** Maximum rows per call. */
 const mostPerPage = 1_000;
 
 /** Prints a list of a server page by page, up to the limit, and returns the number of entries. */

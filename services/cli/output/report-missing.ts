@@ -1,6 +1,6 @@
 import type { Output } from './output.js';
 
-/** Says whose part an answer does not have. */
+/** Warns that an answer lacks the data of some trackers. */
 export function reportMissing(missing: readonly string[], output: Output): void {
   if (missing.length === 0) return;
   const [those, know] = missing.length === 1 ? ['the tracker', 'knows'] : ['the trackers', 'know'];

@@ -3,7 +3,9 @@ export function toJson(value: unknown, indent?: number): string {
   return JSON.stringify(value, forJson, indent);
 }
 
-/** Bytes as base64, as in the JSON form of protobuf; the marks of oneofs and optional fields are left out. */
+/**
+ * JSON replacer. Writes bytes as base64, as protobuf's JSON does, and drops the markers of oneofs and optional fields.
+ */
 function forJson(key: string, value: unknown): unknown {
   if (key === `_${String(value)}`) return undefined;
   if (typeof value === 'object' && value !== null && 'type' in value && value.type === 'Buffer' && 'data' in value) {

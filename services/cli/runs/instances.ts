@@ -7,14 +7,14 @@ import { shortName } from '../output/output.js';
 import type { Target } from '../target.js';
 import { UsageError } from '../usage-error.js';
 
-/** Names one instance: by id, or the newest one of a task. */
+/** Selector of one run: its id, or a task for its newest run. */
 export interface InstanceName {
   instance_id: string;
   task_id: string;
   node_group: string;
 }
 
-/** What the command line names. Throws UsageError when it names nothing. */
+/** Builds the selector from the command line. Throws UsageError if it selects nothing. */
 export function instanceName(id: string | undefined, options: ValuesOf<typeof whichOptions>): InstanceName {
   if (id === undefined && (options.taskId === undefined || options.group === undefined)) {
     throw new UsageError('name the job: its instance id, or --task-id and --group');
@@ -31,8 +31,8 @@ export async function readInstance(target: Target, name: InstanceName): Promise<
 }
 
 /**
- * What is printed as JSON where the server only names the job: with the defaults of all other fields it would look as if it
- * had no payload.
+ * Keeps only the identifying fields of the job, for JSON output of answers that have no others. Their defaults would
+ * suggest an empty payload.
  */
 export function withJobNamed(instance: Instance__Output): object {
   const { job } = instance;
@@ -51,12 +51,12 @@ const finalStates = [
   'INSTANCE_STATE_DISCARDED',
 ];
 
-/** Whether the instance never changes any more. */
+/** Whether the run is in a final state. */
 export function hasEnded(instance: Instance__Output): boolean {
   return finalStates.includes(instance.state);
 }
 
-/** EXECUTING and the like. */
+/** Returns the short name of the state, such as EXECUTING. */
 export function stateOf(instance: Instance__Output): string {
   return shortName(instance.state, 'INSTANCE_STATE');
 }

@@ -11,8 +11,8 @@ const firstPauseMs = 50;
 const longestPauseMs = 1_000;
 
 /**
- * Waits until all jobs have ended and prints them. Meanwhile it explains what delays them. A server that is away for a
- * while does not end the wait.
+ * Waits until all jobs have ended and prints them. Meanwhile it reports what delays them. A temporary outage of the
+ * server does not end the wait.
  */
 export async function waitForEnd(
   ids: readonly string[],
@@ -56,7 +56,7 @@ async function waitForOne(
       if (instance.state === 'INSTANCE_STATE_WAITING' || instance.state === 'INSTANCE_STATE_READY')
         await reporter.look(id, instance.job?.node_group ?? '', instance.attempt);
     } catch (error) {
-      // Stored by the gateway and not sent yet, or an owner that changes: both pass.
+      // Other errors are transient: the gateway has not forwarded the job yet, or the owner is changing.
       if (
         !(error instanceof LtsError) ||
         error.reason === 'INTERNAL' ||

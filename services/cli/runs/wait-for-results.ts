@@ -14,7 +14,7 @@ export function refuseSchedule(job: Job | undefined): void {
     );
 }
 
-/** Waits for what was submitted. An interrupt ends the wait, not the jobs. */
+/** Waits for submitted jobs. An interrupt ends the wait, not the jobs. */
 export function waitForResults(
   results: readonly SubmitResult__Output[],
   withinMs: number,
@@ -39,7 +39,7 @@ export function waitForRuns(
   output: Output,
   stored?: ReadonlySet<string>,
 ): Promise<ExitName> {
-  // Ends the process at once: a call may be under way, and nothing is lost with it.
+  // Exit at once. A call may be in flight, but nothing is lost with it.
   process.once('SIGINT', () => {
     output.message(
       ids.length === 1
@@ -48,12 +48,12 @@ export function waitForRuns(
     );
     process.exit(exitCodes.interrupted.code);
   });
-  // Only now, because a script may send its signal as soon as it reads this.
+  // Print after the handler is installed, because a script may send its signal as soon as it reads this.
   output.message(`waiting for ${ids.length === 1 ? ids[0] : `${ids.length} jobs, ${ids[0]} first`} …`);
   return waitForEnd(ids, withinMs, target, output, stored);
 }
 
-/** A duplicate that was ignored stands for the instance that waits already. */
+/** Returns the run to wait for. For an ignored duplicate, that is the run which already waits. */
 function idToWaitFor(result: SubmitResult__Output): string {
   return result.outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED' ? result.existing_instance_id : result.instance_id;
 }

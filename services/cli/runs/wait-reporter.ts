@@ -3,11 +3,11 @@ import type { Clock } from '../../../shared/time/clock.js';
 import { type Output, shortName } from '../output/output.js';
 import type { Target } from '../target.js';
 
-/** What begins within this needs no word. */
+/** Delay before the first report, so that quick jobs print nothing. */
 const firstAfterMs = 2_000;
 const everyMs = 5_000;
 
-/** No tracker knows the job yet, and it is not lost. */
+/** Message for a job that the gateway has stored and no tracker knows yet. */
 export const storedMessage = 'the gateway keeps it on its disk and sends it as soon as a tracker answers';
 
 /** Whether an error about a locally stored job only means that no tracker has it yet. */
@@ -15,7 +15,7 @@ export function isOnItsWay(error: unknown): boolean {
   return error instanceof LtsError && (error.reason === 'INSTANCE_NOT_FOUND' || error.reason === 'NO_TRACKER');
 }
 
-/** Says on standard error why jobs that somebody waits for do not run: a line per cause and group, and never the same one again. */
+/** Reports on standard error why awaited jobs do not run, once per cause and group. */
 export class WaitReporter {
   readonly #target: Target;
   readonly #output: Output;
@@ -33,7 +33,7 @@ export class WaitReporter {
     this.#nextAt = clock.monotonic() + firstAfterMs;
   }
 
-  /** Call this while the instance waits. It asks the tracker from time to time. Never rejects. */
+  /** Asks the tracker for wait causes if a report is due. Call it while the run waits. Never rejects. */
   async look(id: string, group: string, attempts = 0): Promise<void> {
     if (this.#clock.monotonic() < this.#nextAt) return;
     try {

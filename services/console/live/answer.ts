@@ -1,13 +1,13 @@
 import { constants, deflateRawSync } from 'node:zlib';
 import { patchOf } from './patch.js';
 
-/** Length of an answer from which a patch pays. */
+/** Minimum length of an answer for which a patch is worthwhile. */
 const fewestForPatch = 4_096;
 
-/** The beginning of a gzip stream, which never ends: an event follows whenever there is one. */
+/** Header of an endless gzip stream, to which events are appended. */
 export const gzipHead = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff]);
 
-/** A short text as a block of such a stream, uncompressed. */
+/** Wraps a short text in an uncompressed deflate block. */
 export function storedBlock(text: string): Buffer {
   const bytes = Buffer.from(text);
   const head = Buffer.alloc(5);
@@ -16,7 +16,7 @@ export function storedBlock(text: string): Buffer {
   return Buffer.concat([head, bytes]);
 }
 
-/** What a look has found, as JSON. All pages that watch it share its compressed form, so it costs the same for one as for many. */
+/** Result of a poll, as JSON. All pages that watch it share its compressed form, so it is compressed only once. */
 export class Answer {
   readonly text: string;
   #blocks: Buffer | undefined;
@@ -26,7 +26,7 @@ export class Answer {
     this.text = text;
   }
 
-  /** What a page gets that has the former answer: a patch if that is much shorter, otherwise all of this one. */
+  /** Returns the update for a page that has `former`: a patch if that is much shorter, otherwise the whole answer. */
   after(former: Answer | undefined): Answer {
     if (former === undefined || this.text.length < fewestForPatch) return this;
     let patch = this.#patches.get(former);
@@ -37,7 +37,7 @@ export class Answer {
     return patch;
   }
 
-  /** Blocks of a gzip stream that refer to nothing before them. */
+  /** Compressed text, as deflate blocks without references to earlier data. */
   get blocks(): Buffer {
     this.#blocks ??= deflateRawSync(this.text, { finishFlush: constants.Z_SYNC_FLUSH, level: 4 });
     return this.#blocks;

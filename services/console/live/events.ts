@@ -9,11 +9,10 @@ import type { FirstAnswers } from './first-answers.js';
 import type { Looks } from './polls.js';
 import { readWatched } from './watched.js';
 
-/** Proxies end connections on which nothing is sent. */
+/** Interval of keep-alive comments, because proxies close idle connections. */
 const commentEveryMs = 15_000;
 const checkEveryMs = 30_000;
 
-/** What the events of a page need. */
 interface EventParts {
   caller: Caller;
   callers: Callers;
@@ -26,7 +25,10 @@ function packedEvent(index: number, { blocks }: Answer): Buffer {
   return Buffer.concat([storedBlock(`event: ${index}\ndata: `), blocks, storedBlock('\n\n')]);
 }
 
-/** Sends a page the results of its calls, and again whenever they change. Each event has the number of its call. */
+/**
+ * Streams the results of a page's calls as server-sent events, whenever they change. Each event is named by the index
+ * of its call.
+ */
 export function sendEvents(context: Context, { caller, callers, looks, first, clock }: EventParts): Response {
   const { watch = '', at = '', patches } = context.req.query();
   const watched = readWatched(watch);
@@ -46,7 +48,7 @@ export function sendEvents(context: Context, { caller, callers, looks, first, cl
         wake();
       }),
     );
-    // A token can end while a page is open. The page then finds out that it has to log in again.
+    // A token can expire or be revoked while a page is open. Closing the stream makes the page show the login.
     const check = every(clock, checkEveryMs, () => {
       callers.callerOf(caller.token).catch((error: unknown) => {
         if (toLtsError(error).reason === 'TOKEN_INVALID') stream.abort();

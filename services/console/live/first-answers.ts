@@ -4,22 +4,22 @@ import type { Answer } from './answer.js';
 import type { Looks } from './polls.js';
 import type { Watched } from './watched.js';
 
-/** Pages that are remembered. */
+/** Maximum pages that are remembered. */
 const mostKnown = 500;
 const longestAddress = 500;
-/** Time for which the end of a document waits for answers. The browser reads its scripts meanwhile. */
+/** Maximum time that the end of a document waits for answers. The browser loads its scripts meanwhile. */
 const withinMs = 250;
-/** Time for which the calls go on after that, so that the page finds them when it begins to watch. */
+/** Time for which polling continues afterwards, so that the page finds the answers when it starts to watch. */
 const thenMs = 3_000;
 
 /**
- * What pages need first. A page says what it watches; from then on the document of its address brings the answers along, so
- * that the page shows them at once.
+ * Prefetches the data of a page. It remembers which calls each address watches, and embeds their answers in the next
+ * document for that address, so that the page shows them at once.
  */
 export class FirstAnswers {
   readonly #looks: Looks;
   readonly #clock: Clock;
-  /** By caller and address, the least recently used first. */
+  /** Watched calls by caller and address, least recently used first. */
   readonly #watched = new Map<string, readonly Watched[]>();
 
   constructor(looks: Looks, clock: Clock) {
@@ -27,13 +27,13 @@ export class FirstAnswers {
     this.#clock = clock;
   }
 
-  /** Remembers what a page watches. */
+  /** Records the calls that a page watches. */
   note({ key }: Caller, address: string, watched: readonly Watched[]): void {
     if (address === '' || address.length > longestAddress || watched.length === 0) return;
     this.#remember(`${key} ${address}`, watched);
   }
 
-  /** The answers for a page as JSON: an object with those that came in time, by their calls. */
+  /** Returns the answers that arrive in time, as a JSON object keyed by call. */
   async of(caller: Caller, address: string): Promise<string> {
     const known = this.#watched.get(`${caller.key} ${address}`);
     if (known === undefined) return '{}';

@@ -1,16 +1,16 @@
 /*
- * What has changed from one answer to the next, so that a page with a long list does not get all of it again. The console
- * makes patches, and its pages apply them.
+ * Patches between consecutive answers, so that a page with a long list does not get all of it again. The console creates
+ * patches, and its pages apply them.
  */
 
 /**
- * A new value in a list of one, an empty list for a member that is gone, the patches of some members by their keys, or
- * the splice of a list.
+ * Difference between two JSON values: `[value]` replaces, `[]` deletes, an object patches members by key, and a splice
+ * changes a list.
  */
 export type Patch = [unknown] | [] | MemberPatches | Splice;
 
 type MemberPatches = { [key: string]: Patch };
-/** Items that left a list or came into it at one place, and the patches of the others by their new places. */
+/** Change of a list: items removed or added at one index, and patches of the others by their new indexes. */
 type Splice = [at: number, removed: number, added: unknown[], others: MemberPatches];
 
 type Members = Record<string, unknown>;
@@ -29,7 +29,7 @@ export function patchOf(before: unknown, after: unknown): Patch | undefined {
   return patches.length === 0 ? undefined : Object.fromEntries(patches);
 }
 
-/** Finds the place at which a splice leaves the smallest patches for the items before and behind it. */
+/** Finds the splice index that leaves the smallest patches for the items before and after it. */
 function spliceOf(before: unknown[], after: unknown[]): Splice {
   const kept = Math.min(before.length, after.length);
   const [removed, added] = [before.length - kept, after.length - kept];
@@ -49,7 +49,7 @@ function spliceOf(before: unknown[], after: unknown[]): Splice {
   return [at, removed, after.slice(at, at + added), others];
 }
 
-/** Returns the new value, which shares with the former one what has not changed. */
+/** Applies a patch. The result shares unchanged members with the former value. */
 export function patched(before: unknown, patch: Patch): unknown {
   if (Array.isArray(patch)) {
     if (patch.length !== 4) return patch[0];
@@ -70,7 +70,7 @@ function hasMembers(value: unknown): value is Members {
   return typeof value === 'object' && value !== null;
 }
 
-/** Users choose the keys of parameters, such as "constructor". */
+/** Reads only own members, because users choose parameter keys, such as "constructor". */
 function memberOf(value: Members, key: string): unknown {
   return Object.hasOwn(value, key) ? value[key] : undefined;
 }

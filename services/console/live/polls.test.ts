@@ -5,7 +5,7 @@ import type { Gateway } from '../rpc/gateway.js';
 import { type UnaryMethod, unaryMethods } from '../rpc/methods.js';
 import { Looks } from './polls.js';
 
-/** Watches a method whose calls take this long, and notes when each of them begins. */
+/** Watches a method whose calls take this long, and records when each of them begins. */
 async function watching(name: string, takesMs: number): Promise<{ looks: Looks; clock: VirtualClock; at: number[] }> {
   const clock = new VirtualClock();
   const from = clock.monotonic();

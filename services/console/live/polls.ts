@@ -7,13 +7,13 @@ import type { Gateway } from '../rpc/gateway.js';
 import type { UnaryMethod } from '../rpc/methods.js';
 import { Answer } from './answer.js';
 
-/** What a look found. */
+/** Result of one poll. */
 export type Seen = { data: JsonValue } | { error: Failure };
 
-/** Called with a Seen, at once if there is one, then whenever it changes. */
+/** Receives the latest answer at once, if there is one, and then each change. */
 type Listener = (seen: Answer) => void;
 
-/** Time between the end of a look and the next one. What is long and changes rarely is looked at less often. */
+/** Interval between the end of a poll and the next one. Large answers that rarely change are polled less often. */
 const usualMs = 1_000;
 const rarelyMs: Readonly<Record<string, number>> = {
   '/lts.v1.AdminService/GetCluster': 2_000,
@@ -26,15 +26,15 @@ const rarelyMs: Readonly<Record<string, number>> = {
   '/lts.v1.StatisticsService/ListTypes': 10_000,
   '/lts.v1.StatisticsService/ListFailures': 5_000,
 };
-/** A look that took long is followed by a pause of this many times its duration, so it never fills a tracker. */
+/** Minimum pause after a poll, as a multiple of its duration, so that slow calls cannot overload a tracker. */
 const restShare = 5;
 const longestRestMs = 30_000;
-/** After a change, the lists that show it rest only this long. */
+/** Poll interval after a change, for the lists that show it. */
 const afterChangeMs = 200;
 const showsChanges = /^\/lts\.v1\.(Admin|Schedule)Service\/(Get|List)/;
 
 const runList = '/lts.v1.AdminService/ListInstances';
-/** Lists show the beginning of a message, which can have 64 KiB. */
+/** Maximum length of a message in lists. A whole message can have 64 KiB. */
 const longestMessage = 500;
 
 function shorten(key: string, value: unknown): unknown {
@@ -47,13 +47,13 @@ interface Look {
   request: Buffer;
   listeners: Map<Listener, Caller>;
   last: Answer | undefined;
-  /** Set while it rests: when the last call ended, and how long it took. */
+  /** Current pause: when the last call ended, and how long it took. Undefined during a call. */
   rest: { from: number; tookMs: number; timer?: Timer } | undefined;
   /** Whether something was changed since the last call began. */
   isStale: boolean;
 }
 
-/** Repeats calls that open pages watch: one look for all pages whose callers have the same rights. */
+/** Polls the calls that open pages watch. Pages whose callers have the same rights share one poll. */
 export class Looks {
   readonly #gateway: Gateway;
   readonly #clock: Clock;
@@ -64,7 +64,7 @@ export class Looks {
     this.#clock = clock;
   }
 
-  /** Number of calls that are being repeated. */
+  /** Number of calls that are being polled. */
   get size(): number {
     return this.#looks.size;
   }
@@ -76,7 +76,7 @@ export class Looks {
       listener(new Answer(JSON.stringify({ error: toFailure(refused).failure } satisfies Seen)));
       return () => undefined;
     }
-    // What people see of sessions depends on who they are, not only on their rights.
+    // Answers about sessions depend on the user, not only on the rights.
     const who = method.path.startsWith('/lts.v1.UserService/') ? caller.token : caller.key;
     const key = JSON.stringify([who, method.path, request.toString('base64')]);
     const known = this.#looks.get(key);
@@ -95,7 +95,7 @@ export class Looks {
     };
   }
 
-  /** Repeats calls sooner, so that people see what they have just changed. */
+  /** Polls sooner, so that users see what they have just changed. */
   noteChange(): void {
     for (const look of this.#looks.values()) {
       if (look.isStale || !showsChanges.test(look.method.path)) continue;
@@ -119,7 +119,7 @@ export class Looks {
     this.#plan(look);
   }
 
-  /** Sets the end of the rest. A look whose call is under way is planned when that ends. */
+  /** Schedules the next call. A poll whose call is in flight is scheduled when that ends. */
   #plan(look: Look): void {
     const { rest } = look;
     if (rest === undefined) return;
@@ -129,7 +129,7 @@ export class Looks {
     rest.timer = this.#clock.after(until - this.#clock.monotonic(), () => void this.#repeat(look), { unref: true });
   }
 
-  /** Looks with the token of one of the callers. One that has just ended does not end the look of the others. */
+  /** Makes the call with the token of one of the callers. If that token is no longer valid, it tries the next. */
   async #see({ method, request, listeners }: Look): Promise<string> {
     const tokens = [...new Set([...listeners.values()].map(({ token }) => token))];
     const call = async (at: number): Promise<Buffer> => {

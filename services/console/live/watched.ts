@@ -3,12 +3,12 @@ import { type UnaryMethod, unaryMethods } from '../rpc/methods.js';
 
 /** Maximum number of calls that one page watches. */
 const mostCalls = 20;
-/** Methods that change nothing, by the beginning of their names. */
+/** Pattern of read-only methods. */
 const readingMethod = /^\/lts\.v1\.\w+\/(Get|List|Explain|Preview|Forecast)/;
 
 /** One call that a page watches. */
 export interface Watched {
-  /** The call as the page has written it. */
+  /** The call as JSON, as the page sent it. */
   key: string;
   method: UnaryMethod;
   request: Buffer;

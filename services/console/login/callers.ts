@@ -16,14 +16,14 @@ import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { Gateway } from '../rpc/gateway.js';
 
-/** Who calls the console. */
+/** An authenticated caller of the console. */
 export interface Caller {
   /** Name in the token. Empty without an access folder. */
   name: string;
   token: string | undefined;
-  /** What the token allows. Undefined means everything, because no token is needed. */
+  /** Rights of the token. Undefined means all rights, because no token is needed. */
   rights: Rights | undefined;
-  /** The same text for callers that may see the same. */
+  /** Cache key, equal for callers that may see the same data. */
   key: string;
   /** Time from which the token should be renewed. Undefined if the caller has no session. */
   renewFrom?: number | undefined;
@@ -32,16 +32,16 @@ export interface Caller {
 /** Time for which a token counts as valid after the gateway has accepted it. */
 const knownMs = 30_000;
 const mostKnown = 1_000;
-/** Time without use after which people have to log in again. Their tokens are valid for so long. */
+/** Idle time after which users must log in again. It is also the lifetime of their tokens. */
 export const usedWithinMs = 12 * 3_600_000;
-/** Time after which a token that is used is replaced by a new one. */
+/** Age at which a token in use is renewed. */
 const renewAfterMs = 600_000;
-/** Any call shows whether the token is valid. This one is cheap. */
+/** Method that validates a token. Any call would do, and this one is cheap. */
 const probe = '/lts.v1.AdminService/GetCluster';
 
 const anyone: Caller = { name: '', token: undefined, rights: undefined, key: '' };
 
-/** Finds out who a token belongs to. The gateway checks the token; the console has no keys. */
+/** Resolves tokens to callers. The gateway checks the token; the console has no keys. */
 export class Callers {
   readonly #gateway: Gateway;
   readonly #clock: Clock;
@@ -60,12 +60,12 @@ export class Callers {
     return this.#needsToken;
   }
 
-  /** Checks all tokens again, because some may have been revoked. */
+  /** Clears the cache, because some tokens may have been revoked. */
   checkAgain(): void {
     this.#known.clear();
   }
 
-  /** Rejects with TOKEN_INVALID, or with the reason why the gateway cannot be asked. */
+  /** Returns the caller of a token. Rejects with TOKEN_INVALID, or with the reason why the gateway cannot be asked. */
   async callerOf(token: string | undefined): Promise<Caller> {
     if (!this.#needsToken) return anyone;
     if (token === undefined)
@@ -78,7 +78,7 @@ export class Callers {
       this.#known.delete(token);
       throw error;
     }
-    // A gateway that is away does not log anyone out: it has accepted the token before.
+    // An outage of the gateway logs nobody out whose token it has accepted before.
     const isAccepted = error === undefined || error.reason === 'NOT_PERMITTED';
     if (!isAccepted && !isCurrent) throw error;
     const entry = { ...readToken(token, this.#providers()), until: this.#clock.monotonic() + knownMs };
@@ -101,7 +101,7 @@ function readToken(token: string, providers: readonly Provider[]): { caller: Cal
   return { caller: { name, token, rights: new Rights(grants), key, renewFrom }, ends };
 }
 
-/** The groups in which a caller may do something: all, some, or none. */
+/** Returns the groups in which a caller may call an RPC: all, some, or none. */
 function groupsFor({ rights }: Caller, { roles, scope }: Pick<Rpc, 'roles' | 'scope'>): readonly string[] {
   if (rights === undefined || roles === 'everyone') return ['*'];
   const groups = rights.groupsOf(roles);
@@ -115,15 +115,15 @@ export function mayCall(caller: Caller, path: string): boolean {
   return rpc !== undefined && groupsFor(caller, rpc).length > 0;
 }
 
-/** What a caller may not do everywhere. */
+/** Restriction of a method that a caller may not call for all groups. */
 export interface Limit {
-  /** Roles that allow it. */
+  /** Roles that allow the method. */
   roles: readonly Role[];
-  /** The groups in which the caller may do it; `etl-*` are all that begin with `etl-`. */
+  /** Groups in which the caller may call it. `etl-*` matches all that begin with `etl-`. */
   groups: readonly string[];
 }
 
-/** The methods that a caller may not call for all groups, such as JobService/SubmitJob. */
+/** Returns the methods that a caller may not call for all groups, by names such as JobService/SubmitJob. */
 export function limitsOf(caller: Caller): Record<string, Limit> {
   const limits = [...rpcs, { name: 'payloads', roles: seesPayloads, scope: 'none' } as const].map(
     (rpc) => [rpc.name as string, { roles: rpc.roles, groups: groupsFor(caller, rpc) }] as const,

@@ -5,7 +5,7 @@ import type { Provider } from '../../../shared/access/tokens/key-file.js';
 import { messageOf } from '../../../shared/errors/lts-error.js';
 
 const requestTimeoutSeconds = 10;
-/** The JobTracker allows as much. */
+/** Allowed clock skew, the same as in the JobTracker. */
 const clockToleranceSeconds = 60;
 
 /** The secrets of one login, which the browser keeps while it is at the provider. */
@@ -15,13 +15,16 @@ export interface FlowSecrets {
   verifier: string;
 }
 
-/** The authorization code flow of OpenID Connect with PKCE, at one provider. All methods reject with an Error for people. */
+/**
+ * The authorization code flow of OpenID Connect with PKCE, at one provider. All methods reject with an Error that can
+ * be shown to the user.
+ */
 export class CodeFlow {
   readonly #provider: Provider;
   readonly #folder: string;
   #configuration: Promise<client.Configuration> | undefined;
 
-  /** @param folder the access folder, in which the path of the client's secret begins */
+  /** @param folder the access folder, to which the path of the client secret is relative */
   constructor(provider: Provider, folder: string) {
     this.#provider = provider;
     this.#folder = folder;
@@ -64,7 +67,10 @@ export class CodeFlow {
     return this.#configuration;
   }
 
-  /** Prefers the secret in the body, since providers disagree on how it is encoded in a header. */
+  /**
+   * Authenticates the client. Prefers the secret in the body, since providers disagree on how it is encoded in a
+   * header.
+   */
   readonly #authenticate: client.ClientAuth = (server, ...request) => {
     const { clientSecretFile: file } = this.#provider;
     if (file === undefined) return client.None()(server, ...request);
@@ -74,7 +80,7 @@ export class CodeFlow {
   };
 }
 
-/** Rethrows with the words of the provider, or with the inner cause: the library's own messages name only a category. */
+/** Rethrows with the provider's message or the inner cause, because the library's own messages name only a category. */
 function explain(error: unknown): never {
   const { error: code, error_description: description, cause } = error as Record<string, unknown>;
   const challenge = error instanceof client.WWWAuthenticateChallengeError ? error.cause[0]?.parameters : undefined;

@@ -18,19 +18,22 @@ export interface ProviderLoginDeps {
   clock: Clock;
 }
 
-/** Lax, since the provider's site sends the browser back. `__Host-` keeps neighbouring hosts from planting one. */
+/**
+ * Cookie options. SameSite is Lax, since the provider's site redirects back. The `__Host-` prefix keeps sibling hosts
+ * from planting a cookie.
+ */
 const cookieOptions: CookieOptions = { httpOnly: true, secure: true, sameSite: 'Lax', path: '/' };
-/** Each login has a cookie of its own, so that several tabs can log in. */
+/** Name prefix of login cookies. Each login has its own, so that several tabs can log in. */
 const pendingPrefix = '__Host-lts-login-';
 const pendingSeconds = 900;
 const maxPending = 4;
 const maxNextLength = 500;
-/** The cause of a failure is in a cookie: anyone could write one into an address. */
+/** Cookie for the cause of a failure. A query parameter could be forged by anyone. */
 const failureCookie = '__Host-lts-failure';
 const failureSeconds = 60;
 const maxFailureLength = 440;
 
-/** A login for which the browser is at the provider. `next` is the page that it has asked for. */
+/** A login in progress at the provider. `next` is the page to open afterwards. */
 const pendingLogin = z.object({
   provider: z.string(),
   next: z.string(),
@@ -48,7 +51,7 @@ export function providerLogin({ access = '', basePath }: ConsoleConfig, deps: Pr
   const { sessions, log } = deps;
   const throttle = new LogThrottle(deps.clock);
   const offered = (): Provider[] => deps.providers().filter(({ clientId }) => clientId !== undefined);
-  // Each reading of keys.json gives new objects, so a provider is asked for its settings once in that interval.
+  // Each read of keys.json creates new providers, so discovery runs at most once between reads.
   const flows = new WeakMap<Provider, CodeFlow>();
   const flowOf = async (name: string): Promise<CodeFlow> => {
     const { CodeFlow: Flow } = await import('./code-flow.js');
@@ -103,7 +106,7 @@ function pendingName(state: string): string {
   return pendingPrefix + state.replaceAll(/[^\w-]/g, '').slice(0, 12);
 }
 
-/** Browsers send older cookies first, and those are the ones to go. */
+/** Stores a pending login in a cookie. Beyond the limit it deletes the oldest ones, which browsers send first. */
 function keepPending(context: Context, pending: PendingLogin): void {
   const others = Object.keys(getCookie(context)).filter((name) => name.startsWith(pendingPrefix));
   for (const name of others.slice(0, 1 - maxPending)) deleteCookie(context, name, cookieOptions);

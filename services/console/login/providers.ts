@@ -8,7 +8,10 @@ import { LogThrottle } from '../../../shared/log/log-throttle.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
 
-/** Returns a function that gives the identity providers in keys.json, which the console need not have. Throws CONFIG_INVALID. */
+/**
+ * Returns a function that reads the identity providers from keys.json, which is optional for the console. Throws
+ * CONFIG_INVALID.
+ */
 export function providersOf(folder: string | undefined, log: Logger, clock: Clock): () => readonly Provider[] {
   const read = (): Provider[] =>
     folder !== undefined && existsSync(join(folder, accessFiles.keys)) ? readKeyFile(folder).providers : [];

@@ -5,11 +5,11 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 
 const loopback = ['127.0.0.0/8', '::1'];
 
-/** The proxies that say with X-Forwarded-For from where a browser calls. Anyone else could invent an address. */
+/** Trusted proxies, whose X-Forwarded-For is believed. Anyone else could forge an address. */
 export class Proxies {
   readonly #known = new BlockList();
 
-  /** Throws CONFIG_INVALID. Those on this host are always known. */
+  /** Trusts these networks and loopback. Throws CONFIG_INVALID. */
   constructor(networks: readonly string[]) {
     for (const network of [...loopback, ...networks]) {
       const [address = '', bits] = network.split('/');
@@ -38,7 +38,7 @@ export class Proxies {
   }
 }
 
-/** IPv4 addresses can be written as IPv6. */
+/** Converts an IPv4-mapped IPv6 address to IPv4. */
 function plain(address: string): string {
   return address.replace(/^::ffff:(?=[\d.]+$)/, '');
 }

@@ -12,14 +12,13 @@ import { TokenCookie } from './token-cookie.js';
 
 const maxLoginBytes = 65_536;
 
-/** A token as the page or the gateway gives it. */
+/** Body of a login request: a token, or a name and a password. */
 interface Given {
   token?: unknown;
   name?: unknown;
   password?: unknown;
 }
 
-/** What sessions need. */
 export interface SessionParts {
   gateway: Gateway;
   callers: Callers;
@@ -43,7 +42,7 @@ export class Sessions {
     this.#cookie = new TokenCookie(basePath);
   }
 
-  /** The token of a request: programs send a header, browsers the cookie. */
+  /** Returns the token of a request. Programs send a header, browsers the cookie. */
   tokenOf(context: Context): string | undefined {
     if (!this.#callers.needsToken) return undefined;
     const header = context.req.header('authorization');
@@ -57,17 +56,20 @@ export class Sessions {
     return this.#callers.callerOf(this.tokenOf(context));
   }
 
-  /** The address from which somebody logs in. */
+  /** Returns the IP address of the browser. */
   addressOf(context: Context): string {
     return this.#proxies.browserOf(context);
   }
 
-  /** Asks the gateway again who is logged in. */
+  /** Makes the gateway check all tokens again. */
   checkAgain(): void {
     this.#callers.checkAgain();
   }
 
-  /** Logs this browser in with the ID token of a provider. Rejects with LOGIN_FAILED, or with why nobody can be asked. */
+  /**
+   * Logs this browser in with the ID token of a provider. Rejects with LOGIN_FAILED, or with the reason why no server
+   * can be asked.
+   */
   async exchange(context: Context, idToken: string): Promise<void> {
     this.#cookie.write(
       context,
@@ -75,7 +77,7 @@ export class Sessions {
     );
   }
 
-  /** GET says who one is, POST logs in with a token or a password, DELETE logs out. */
+  /** Routes of the session: GET describes it, POST logs in with a token or a password, DELETE logs out. */
   routes(): Hono {
     const keep = (context: Context, { token }: Caller): void => {
       if (token !== undefined) this.#cookie.write(context, token);
@@ -95,14 +97,14 @@ export class Sessions {
       .delete('/', async (context) => {
         const token = this.tokenOf(context);
         this.#cookie.clear(context);
-        // The token of a session is revoked. Without an answer it expires by itself, and this browser has forgotten it.
+        // Revoke the session. If that fails, the token expires by itself, and this browser no longer has it.
         if (token !== undefined) await this.#ask('EndSession', {}, token).catch(() => undefined);
         this.checkAgain();
         return context.body(null, 204);
       });
   }
 
-  /** Returns the token that somebody logs in with, or gets for a password. */
+  /** Returns the given token, or exchanges the given password for one. */
   async #tokenFor(context: Context, { token, name, password }: Given): Promise<string> {
     if (typeof name === 'string' && typeof password === 'string')
       return this.#open(context, loginPath, { name, password });
@@ -117,7 +119,7 @@ export class Sessions {
     return tokenIn(method?.decode(await this.#gateway.logIn(request, this.addressOf(context), path)));
   }
 
-  /** The caller with a new token if the present one is due. While no tracker answers, the present one is kept. */
+  /** Renews the caller's token if it is due. Keeps the current token while no tracker answers. */
   async #renewed(caller: Caller): Promise<Caller> {
     const { token, renewFrom = Number.POSITIVE_INFINITY } = caller;
     if (token === undefined || this.#clock.now() < renewFrom) return caller;
@@ -133,7 +135,7 @@ export class Sessions {
     return method?.decode(await this.#gateway.call(method.path, method.encode(request), { token }));
   }
 
-  /** What the pages need to know: who one is, what one may not do, and what time it is here. */
+  /** Describes the session for the pages: the caller, the caller's restrictions, and the console's time. */
   #describe(caller: Caller): object {
     const login = caller.rights !== undefined;
     const isPerson = caller.renewFrom !== undefined;
@@ -150,7 +152,7 @@ function refuseLarge(): never {
   throw new LtsError('INVALID_ARGUMENT', `a login has at most ${maxLoginBytes.toLocaleString('en-US')} bytes`);
 }
 
-/** Browsers also name those that they imitate, so the most exact name comes first. */
+/** User-agent patterns. The most specific comes first, because browsers also name those that they imitate. */
 const browsers = [
   ['Edge', /\bEdg/],
   ['Opera', /\bOPR\//],
@@ -166,7 +168,7 @@ const systems = [
   ['Linux', /Linux/],
 ] as const;
 
-/** Returns what a person uses, such as "Firefox, Linux", so that people recognise their sessions. */
+/** Returns the browser and system, such as "Firefox, Linux", so that users recognise their sessions. */
 function deviceOf(context: Context): string {
   const agent = context.req.header('user-agent') ?? '';
   const found = [browsers, systems].map((names) => names.find(([, pattern]) => pattern.test(agent))?.[0]);

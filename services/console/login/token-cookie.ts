@@ -4,12 +4,12 @@ import type { CookieOptions } from 'hono/utils/cookie';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { usedWithinMs } from './callers.js';
 
-/** Browsers drop a cookie of more than 4,096 bytes without a word. */
+/** Maximum length of one cookie. Browsers silently drop a cookie of more than 4,096 bytes. */
 const maxPieceLength = 3_900;
-/** Node.js takes 16 KiB of headers. */
+/** Maximum cookies per token. Node.js accepts 16 KiB of headers. */
 const maxPieces = 3;
 
-/** The token of a browser, in cookies that its scripts cannot read. A long token takes several. */
+/** Stores the token of a browser in HttpOnly cookies. A long token takes several. */
 export class TokenCookie {
   readonly #names: readonly string[];
   readonly #options: CookieOptions;
@@ -24,7 +24,7 @@ export class TokenCookie {
     return this.#names.map((name) => getCookie(context, name) ?? '').join('') || undefined;
   }
 
-  /** Throws INVALID_ARGUMENT if the token is too long. */
+  /** Sets the cookies. Throws INVALID_ARGUMENT if the token is too long. */
   write(context: Context, token: string): void {
     const maxLength = maxPieces * maxPieceLength;
     if (token.length > maxLength)

@@ -8,10 +8,10 @@ import type { Sessions } from '../login/session.js';
 import type { Gateway } from './gateway.js';
 import { unaryMethods } from './methods.js';
 
-/** Base64 in JSON is a third longer than the bytes that it stands for. */
+/** Maximum request size. Base64 in JSON is a third longer than its bytes. */
 const maxBodyBytes = Math.ceil((maxMessageBytes * 4) / 3);
 
-/** Would give scripts of a page the token that the cookie hides from them. */
+/** Method that is refused for cookie sessions, because it would reveal the HttpOnly token to scripts. */
 const renewPath = '/lts.v1.UserService/RenewSession';
 
 /**
@@ -52,7 +52,7 @@ export function bridge(gateway: Gateway, sessions: Sessions, onChange: () => voi
   return app;
 }
 
-/** Only these types are served: a page of another site cannot send them without asking first. */
+/** Accepts only content types that a cross-site page cannot send without a CORS preflight. */
 function readContentType(context: Context): 'application/json' | 'application/proto' {
   const given = context.req.header('content-type')?.split(';')[0]?.trim().toLowerCase();
   const encoding = context.req.header('content-encoding') ?? 'identity';

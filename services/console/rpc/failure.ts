@@ -35,7 +35,7 @@ const httpStatus: Readonly<Record<status, ContentfulStatusCode>> = {
   [status.UNAUTHENTICATED]: 401,
 };
 
-/** The answer to a failed call: its HTTP status and body. */
+/** Converts an error to the HTTP status and body of the answer. */
 export function toFailure(error: unknown): { failure: Failure; http: ContentfulStatusCode } {
   const { reason, message, owner } = toLtsError(error);
   const { code } = reasons[reason];

@@ -9,28 +9,27 @@ import { openPassingClient } from '../../../shared/grpc/channel.js';
 import { ConnectionPool } from '../../../shared/grpc/connection-pool.js';
 import type { Clock } from '../../../shared/time/clock.js';
 
-/** What a call carries beside its request. */
 export interface CallOptions {
-  /** Token of the person or program that calls. The gateway checks its roles. */
+  /** Token of the calling user or program. The gateway checks its roles. */
   token?: string | undefined;
-  /** Maximum time, in milliseconds. */
+  /** Timeout of the call, in milliseconds. */
   withinMs?: number | undefined;
 }
 
-/** Default and maximum time of a call, in milliseconds. */
+/** Default and maximum timeout of a call, in milliseconds. */
 const defaultWithinMs = 15_000;
 const longestMs = 60_000;
 
-/** Passwords are checked a few at a time, and each check takes long on purpose. */
+/** Timeout of a login. Passwords are checked a few at a time, and each check is slow on purpose. */
 const loginWithinMs = 25_000;
 export const loginPath = '/lts.v1.UserService/LogIn';
 
-/** Calls the gateway with bytes in and out, in the name of whoever asks the console. */
+/** Calls the gateway with raw bytes, on behalf of the console's callers. */
 export class Gateway {
-  /** Callers may let calls wait, so their number must not be bounded by one connection. */
+  /** Connection pool. Calls may wait for long, so the stream limit of one connection must not bound their number. */
   readonly #pool: ConnectionPool<Client>;
   readonly #clock: Clock;
-  /** Only says for which browser the console asks. Folders without a token are fine, too. */
+  /** The console's own token, used only to vouch for a browser's address. It is optional. */
   readonly #own: OwnToken | undefined;
 
   constructor(address: string, access: string | undefined, clock: Clock) {
@@ -40,7 +39,7 @@ export class Gateway {
     this.#own = hasToken ? new OwnToken(access, clock) : undefined;
   }
 
-  /** Rejects with an LtsError. */
+  /** Makes a unary call. Rejects with an LtsError. */
   call(path: string, request: Buffer, { token, withinMs = defaultWithinMs }: CallOptions = {}): Promise<Buffer> {
     return this.#send(path, request, metadataWith(token), withinMs);
   }

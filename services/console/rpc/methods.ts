@@ -15,7 +15,10 @@ import { FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
 import { LtsError, messageOf } from '../../../shared/errors/lts-error.js';
 import { packageRoot } from '../../../shared/package-root.js';
 
-/** Largest nesting of a request is 5; deeper JSON is refused before it is read, since reading it is recursive. */
+/**
+ * Maximum nesting of a request; real ones have at most 5 levels. Deeper JSON is refused first, because decoding is
+ * recursive.
+ */
 const deepest = 32;
 
 const registry = createFileRegistry(
@@ -24,7 +27,7 @@ const registry = createFileRegistry(
 
 /** A method with one request and one response, whose messages can be JSON. */
 export interface UnaryMethod {
-  /** Such as /lts.v1.JobService/SubmitJob. */
+  /** Method path, such as /lts.v1.JobService/SubmitJob. */
   path: string;
   /** Converts JSON to the bytes of the request. Throws INVALID_ARGUMENT. */
   encode(json: unknown): Buffer;
@@ -68,7 +71,10 @@ function isFlat(value: unknown, levels: number): boolean {
   return levels > 0 && Object.values(value).every((inner) => isFlat(inner, levels - 1));
 }
 
-/** The decoder skips spaces, so it would accept "hello world" as base64. Line breaks, which `base64` writes, are fine. */
+/**
+ * Refuses plain text in bytes fields. The decoder skips spaces, so it would accept "hello world" as base64. Line
+ * breaks, which `base64` writes, are fine.
+ */
 function refuseTextAsBytes(type: DescMessage, json: unknown): void {
   if (typeof json !== 'object' || json === null) return;
   const given = json as Record<string, unknown>;

@@ -25,7 +25,7 @@ import { preferences } from './state/preferences.js';
 import { session } from './state/session.js';
 import { t } from './texts/texts.js';
 
-/** A part of the path as text. One that is broken stays as it is. */
+/** Decodes a path segment. A malformed one stays as it is. */
 function decoded(part: string): string {
   try {
     return decodeURIComponent(part);
@@ -34,7 +34,7 @@ function decoded(part: string): string {
   }
 }
 
-/** The page for an address, with its title. */
+/** Returns the page for a path, with its title. */
 function pageAt(path: string): { title: string; page: JSX.Element } {
   const [first = '', second = '', third = '', fourth] = path.split('/').map(decoded);
   const key = path;
@@ -88,7 +88,7 @@ function NoPage(): JSX.Element {
   );
 }
 
-/** The whole console. */
+/** Root component of the console. */
 export function App(): JSX.Element {
   useSignalEffect(() => {
     const { theme, language } = preferences.value;

@@ -3,7 +3,7 @@ import { t } from './texts/texts.js';
 const macros = { '@hourly': '0 * * * *', '@daily': '0 0 * * *', '@midnight': '0 0 * * *' } as Record<string, string>;
 const dayNames = ['SUN', 'MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT'];
 
-/** Days of the week, 0 is Sunday, of a list or a range in UNIX notation; undefined for anything else. */
+/** Parses a UNIX list or range of weekdays (0 is Sunday). Returns undefined for anything else. */
 function weekdaysOf(field: string): number[] | undefined {
   const days: number[] = [];
   for (const part of field.toUpperCase().split(',')) {
@@ -20,7 +20,7 @@ function weekdaysOf(field: string): number[] | undefined {
   return days;
 }
 
-/** Says in words when a UNIX expression of a common form fires; undefined for all others. */
+/** Describes a common UNIX cron expression in words. Returns undefined for all others. */
 export function cronInWords(expression: string): string | undefined {
   const fields = (macros[expression.trim()] ?? expression).trim().split(/\s+/);
   const [minute = '', hour = '', day = '', month = '', weekday = ''] = fields;

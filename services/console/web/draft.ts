@@ -5,7 +5,7 @@ import { type Job, num, type Request } from './state/calls.js';
 import { t } from './texts/texts.js';
 import { namedSteps, problemOf, type StepDraft, stepDrafts } from './workflow/step-drafts.js';
 
-/** A job as somebody fills it in: all texts. */
+/** State of the job form, with values as typed. */
 export interface Draft {
   task: string;
   group: string;
@@ -14,7 +14,7 @@ export interface Draft {
   workflow: Omit<Workflow, 'steps'>;
   steps: readonly StepDraft[];
   type: string;
-  /** Undefined: a payload that is no text, which stays as it is. */
+  /** Payload as text. Undefined for a binary payload, which stays unchanged. */
   payload: string | undefined;
   params: string;
   when: 'now' | 'at' | 'cron' | 'every';
@@ -56,7 +56,7 @@ export const emptyDraft: Draft = {
   misfire: '',
 };
 
-/** The draft that stands for a job. */
+/** Converts a job to a draft. */
 export function draftOf(job: Job): Draft {
   const { steps = [], ...workflow } = (job.workflow as Workflow | undefined) ?? {};
   const isWorkflow = job.workflow !== undefined;
@@ -132,7 +132,7 @@ function policiesOf({ blocking, misfire }: Draft): NewJob {
   };
 }
 
-/** What the job does. */
+/** Returns the type or workflow fields of the job. */
 function workOf({ kind, type, workflow, steps }: Draft): NewJob {
   if (kind === 'runner') return type.trim() === '' ? {} : { type: type.trim() };
   const problem = problemOf(steps);
@@ -140,7 +140,7 @@ function workOf({ kind, type, workflow, steps }: Draft): NewJob {
   return { type: 'lts.workflow', workflow: { ...workflow, steps: namedSteps(steps) } };
 }
 
-/** How often a runner tries again. Steps of a workflow have retries of their own. */
+/** Returns the retry fields of a runner job. Workflow steps have retries of their own. */
 function retriesOf(draft: Draft): NewJob {
   const retries = Number(draft.retries || 0);
   if (!Number.isInteger(retries) || retries < 0) throw new Error(t.badNumber(t.retries, draft.retries));
@@ -148,7 +148,7 @@ function retriesOf(draft: Draft): NewJob {
   return { max_retry_times: retries, retry_policy: { delay: durationOf(draft.retryDelay, t.retryDelay) } };
 }
 
-/** The job that a draft stands for. Throws an Error with a text for whoever filled it in. */
+/** Converts a draft to a job. Throws an Error with a message for the user. */
 export function jobOf(draft: Draft): NewJob {
   const priority = draft.priority.trim() === '' ? undefined : Number(draft.priority);
   if (priority !== undefined && !Number.isInteger(priority)) throw new Error(t.badNumber(t.priority, draft.priority));
@@ -165,7 +165,7 @@ export function jobOf(draft: Draft): NewJob {
   };
 }
 
-/** What is allowed in a draft, but more often a slip. */
+/** Returns warnings for values that are valid but probably mistakes. */
 export function doubtsAbout(draft: Draft, before: Draft, now: number): string[] {
   const problem = draft.payload === before.payload ? undefined : jsonProblem(draft.payload ?? '');
   return [
@@ -174,7 +174,7 @@ export function doubtsAbout(draft: Draft, before: Draft, now: number): string[] 
   ];
 }
 
-/** The names and values of the fields of a job. Those of a policy count one by one, since a form shows only some of them. */
+/** Flattens a job to field names and values. Policy fields count one by one, since the form shows only some of them. */
 function fieldsOf(job: NewJob): Map<string, unknown> {
   const fields = Object.entries(job).flatMap(([name, value]): [string, unknown][] =>
     name.endsWith('_policy')
@@ -184,7 +184,7 @@ function fieldsOf(job: NewJob): Map<string, unknown> {
   return new Map(fields);
 }
 
-/** What an edit changes: the names of the fields, and a job with their new values. All others keep what they have. */
+/** Returns the names of the edited fields, and a job with their new values. All other fields stay unchanged. */
 export function changesOf(before: Draft, after: Draft): { job: NewJob; fields: string[] } {
   const next = jobOf(after);
   const [old, now] = [fieldsOf(jobOf(before)), fieldsOf(next)];

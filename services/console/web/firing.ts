@@ -3,7 +3,7 @@ import { formatDuration } from './format.js';
 import { type Job, num } from './state/calls.js';
 import { t } from './texts/texts.js';
 
-/** Says when a schedule fires: in words if they are certain, otherwise as it was written. */
+/** Describes when a schedule fires: in words if they are unambiguous, otherwise as the raw expression. */
 export function firesWhen(job: Job): { text: string; isCode: boolean } {
   const { cron_expression: cron } = job;
   if (cron !== undefined) {

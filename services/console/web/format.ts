@@ -9,7 +9,7 @@ function formatOf(zone: string | undefined, options: Intl.DateTimeFormatOptions)
   const key = JSON.stringify([chosen, options]);
   const known = formats.get(key);
   if (known !== undefined) return known;
-  // English as in most of the world: the day before the month.
+  // Use en-GB, which puts the day before the month, as most of the world does.
   const language = preferences.value.language === 'en' ? 'en-GB' : preferences.value.language;
   const made = new Intl.DateTimeFormat(language, {
     hourCycle: 'h23',
@@ -24,7 +24,7 @@ const day = { year: 'numeric', month: 'short', day: 'numeric' } as const;
 const clock = { hour: '2-digit', minute: '2-digit', second: '2-digit' } as const;
 const week = 7 * 86_400_000;
 
-/** A time as short as it is clear today: 14:03:12, Fri 14:03, 4 Dec 14:03. */
+/** Formats a time as briefly as its distance from now allows: 14:03:12, Fri 14:03, 4 Dec 14:03. */
 export function formatTime(at: number, zone?: string): string {
   const today = formatOf(zone, day);
   if (today.format(at) === today.format(now.value)) return formatOf(zone, clock).format(at);
@@ -36,24 +36,24 @@ export function formatTime(at: number, zone?: string): string {
   );
 }
 
-/** A time of a schedule: its seconds matter only if there are any. */
+/** Formats a fire time, with seconds only if they are not zero. */
 export function formatFire(at: number, zone: string): string {
   const { second: _, ...minutes } = clock;
   const time = at % 60_000 === 0 ? minutes : clock;
   return formatOf(zone, { ...day, weekday: 'short', ...time, timeZoneName: 'short' }).format(at);
 }
 
-/** A time with everything that belongs to it, for tooltips and details. */
+/** Formats a time with date and zone, for tooltips and details. */
 export function formatExactly(at: number, zone?: string): string {
   return formatOf(zone, { ...day, weekday: 'short', ...clock, timeZoneName: 'short' }).format(at);
 }
 
-/** The time of a log line, with milliseconds. */
+/** Formats the time of a log line, with milliseconds. */
 export function formatLogTime(at: number): string {
   return formatOf(undefined, { ...clock, fractionalSecondDigits: 3 }).format(at);
 }
 
-/** A duration for people, in its two largest units: 5 ms, 1.2 s, 3 min 4 s, 2 d 5 h. */
+/** Formats a duration in its two largest units: 5 ms, 1.2 s, 3 min 4 s, 2 d 5 h. */
 export function formatDuration(ms: number): string {
   if (ms < 1_000) return `${Math.max(0, Math.round(ms))} ms`;
   if (ms < 10_000) return `${(ms / 1_000).toFixed(1)} ${t.units.seconds}`;
@@ -74,7 +74,9 @@ export function formatDuration(ms: number): string {
 
 const numberFormats = new Map<string, Intl.NumberFormat>();
 
-/** The format of numbers in the language of the viewer. To make one takes longer than to use it a hundred times. */
+/**
+ * Returns the cached number format of the viewer's language. Creating one takes longer than using it a hundred times.
+ */
 function numbersIn(style: 'decimal' | 'percent'): Intl.NumberFormat {
   const { language } = preferences.value;
   const key = `${language} ${style}`;
@@ -86,33 +88,33 @@ function numbersIn(style: 'decimal' | 'percent'): Intl.NumberFormat {
   return made;
 }
 
-/** A number with separators. */
+/** Formats a number with separators. */
 export function formatCount(value: number): string {
   return numbersIn('decimal').format(value);
 }
 
-/** A share of 1 in percent. */
+/** Formats a fraction as a percentage. */
 export function formatShare(value: number): string {
   return numbersIn('percent').format(value);
 }
 
-/** A size for people. */
+/** Formats a size in B, KiB or MiB. */
 export function formatSize(bytes: number): string {
   if (bytes < 1_024) return `${bytes} B`;
   return bytes < 1_048_576 ? `${(bytes / 1_024).toFixed(1)} KiB` : `${(bytes / 1_048_576).toFixed(1)} MiB`;
 }
 
-/** Joiners of letters and pictures are not among them: they belong to many texts. */
+/** Pattern of invisible characters. Zero-width joiners are excluded, because many scripts and emoji need them. */
 const hidden = /[\p{Cc}\p{Bidi_Control}\u200B\u2028\u2029\u2060\uFEFF]/gu;
 
-/** Text of users as it is: characters that cannot be seen, or that turn the text around them, become escapes. */
+/** Escapes invisible and bidirectional control characters in user text. */
 export function visible(text: string): string {
   return text.replaceAll(hidden, (char) =>
     char === '\n' || char === '\t' ? char : `\\u{${char.charCodeAt(0).toString(16).padStart(4, '0')}}`,
   );
 }
 
-/** The beginning of a text, for a line of a list. */
+/** Truncates a text to one line of a list. */
 export function shortened(text: string, length = 300): string {
   const line = text
     .slice(0, length * 2)

@@ -1,4 +1,4 @@
-/** Bytes in the types that are made from the contract. In JSON they are texts: see Wire. */
+/** Type of bytes in the generated contract types. In JSON they are strings: see Wire. */
 interface Buffer extends Uint8Array {
   readonly isBuffer?: true;
 }

@@ -11,7 +11,7 @@ import { followClock } from './state/time.js';
 import { loadTexts } from './texts/texts.js';
 import './style/main.css';
 
-/** Finds out who one is. Without an answer, the pages say what is wrong. */
+/** Loads the session. If the console does not answer, the pages show the error. */
 async function readSession(): Promise<void> {
   const open: Session = { name: '', login: false, limits: {}, now: Date.now() };
   try {
@@ -22,7 +22,7 @@ async function readSession(): Promise<void> {
   }
 }
 
-/** Escapes hidden characters in every text that is drawn: names of users reach pages within many messages. */
+/** Escapes hidden characters in every rendered text, because user-defined names appear in many messages. */
 function showHiddenCharacters(): void {
   const others = options.vnode?.bind(options);
   options.vnode = (node) => {

@@ -1,9 +1,9 @@
-/** The bytes behind a field that JSON has as base64. */
+/** Decodes a base64 field. */
 export function fromBase64(text: string): Uint8Array<ArrayBuffer> {
   return Uint8Array.from(atob(text), (char) => char.charCodeAt(0));
 }
 
-/** A text as base64 of its UTF-8. */
+/** Encodes a text as UTF-8 in base64. */
 export function toBase64(text: string): string {
   const bytes = new TextEncoder().encode(text);
   const pieces: string[] = [];
@@ -11,7 +11,7 @@ export function toBase64(text: string): string {
   return btoa(pieces.join(''));
 }
 
-/** The text that the bytes are in UTF-8; undefined if they are something else. */
+/** Decodes UTF-8. Returns undefined for other bytes. */
 export function textOfBytes(bytes: Uint8Array): string | undefined {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
@@ -20,12 +20,12 @@ export function textOfBytes(bytes: Uint8Array): string | undefined {
   }
 }
 
-/** Whether a text begins as an object or a list does. */
+/** Whether a text begins like a JSON object or list. */
 export function looksLikeJson(text: string): boolean {
   return /^\s*[{[]/.test(text);
 }
 
-/** Why a text that looks like JSON is none. */
+/** Returns the parse error of a text that begins like JSON. */
 export function jsonProblem(text: string): string | undefined {
   try {
     if (looksLikeJson(text)) JSON.parse(text);
@@ -38,8 +38,8 @@ export function jsonProblem(text: string): string | undefined {
 const mostIndents = 20;
 
 /**
- * JSON with a line for each value; undefined if the text is no object or list. Numbers and the order of keys stay as they
- * are written, which parsing would change.
+ * Indents JSON, or returns undefined if the text is not an object or list. Numbers and key order stay as written, which
+ * parsing would change.
  */
 export function prettyJson(text: string): string | undefined {
   if (!looksLikeJson(text) || jsonProblem(text) !== undefined) return undefined;
@@ -54,7 +54,7 @@ export function prettyJson(text: string): string | undefined {
   });
 }
 
-/** Lines of 16 bytes: place, hexadecimal, characters. */
+/** Formats a hex dump with 16 bytes per line: offset, hexadecimal, characters. */
 export function hexOf(bytes: Uint8Array): string {
   const lines: string[] = [];
   for (let at = 0; at < bytes.length; at += 16) {

@@ -1,9 +1,9 @@
-/** What a person may do, as people choose it. */
+/** Rights of a user, as chosen in the form. */
 export interface ChosenRights {
   kind: 'viewer' | 'operator' | 'administrator' | 'exact';
-  /** Groups with spaces between them. Empty means all. */
+  /** Space-separated groups. Empty means all. */
   groups: string;
-  /** Roles with spaces between them, for `exact`. */
+  /** Space-separated roles, for `exact`. */
   roles: string;
 }
 

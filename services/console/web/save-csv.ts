@@ -13,7 +13,7 @@ const pageRows = 1_000;
 export type CsvColumn<T> = readonly [heading: string, cell: (item: T) => string | number | undefined];
 
 interface List<M extends Method, T> {
-  /** Name of the file, without its ending. */
+  /** File name without the extension. */
   name: string;
   method: M;
   request: Request<M>;
@@ -21,7 +21,7 @@ interface List<M extends Method, T> {
   columns: readonly CsvColumn<T>[];
 }
 
-/** Reads a whole list from its newest entry on and saves it as a file for spreadsheets. Says how that went. */
+/** Reads a whole list, newest entry first, and saves it as CSV. Shows the outcome as a notification. */
 export function saveCsv<M extends Method, T>(list: List<M, T>): void {
   save(list).catch((error: unknown) => notify({ text: textOf(error), isBad: true }));
 }
@@ -35,7 +35,7 @@ async function save<M extends Method, T>({ name, method, request, itemsOf, colum
     for (const item of itemsOf(page) ?? []) lines.push(csvLine(columns.map(([, cell]) => cell(item) ?? '')));
     token = (page as { next_page_token?: string }).next_page_token ?? '';
   } while (token !== '' && lines.length <= mostRows);
-  // Without the mark in front, Excel reads other characters than were written.
+  // Without the byte order mark, Excel does not read the file as UTF-8.
   const file = new Blob(['\uFEFF', ...lines.slice(0, mostRows + 1)], { type: 'text/csv' });
   const link = document.createElement('a');
   link.href = URL.createObjectURL(file);
@@ -45,7 +45,7 @@ async function save<M extends Method, T>({ name, method, request, itemsOf, colum
   notify({ text: t.savedCsv(Math.min(lines.length - 1, mostRows), token !== '' || lines.length > mostRows + 1) });
 }
 
-/** A time as spreadsheets read it, in UTC. Empty for 0. */
+/** Formats a time in UTC for spreadsheets. Empty for 0. */
 export function csvTime(ms: unknown): string {
   const at = Number(ms ?? 0);
   return at === 0 ? '' : new Date(at).toISOString().replace('T', ' ').replace('Z', '');

@@ -38,7 +38,7 @@ import { UsageError } from '../../usage-error.js';
 
 type AccessOptions = ValuesOf<typeof initAccessOptions>;
 
-/** Nodes and people with a folder each, and what their tokens allow. */
+/** Access folders to create, for nodes and the administrator, with the roles of their tokens. */
 const members: Readonly<Record<string, { roles: readonly Role[]; isServer: boolean; use: string }>> = {
   tracker: { roles: [], isServer: true, use: 'JobTrackers: --access' },
   gateway: { roles: ['administer'], isServer: true, use: 'gateways: --access' },
@@ -64,7 +64,7 @@ export const initAccess: ClientHandler<AccessOptions> = async ({ options, output
   return 'ok';
 };
 
-/** lts access renew: extends the authority, and replaces the certificates and tokens of the nodes by new ones of it. */
+/** lts access renew: extends the authority and reissues the certificates and tokens of the nodes. */
 export const renewAccess: ClientHandler<AccessOptions> = async ({ options, output }) => {
   const former = readAuthority(join(options.dir, 'authority'));
   const now = systemClock.now();
@@ -75,7 +75,7 @@ export const renewAccess: ClientHandler<AccessOptions> = async ({ options, outpu
   return 'ok';
 };
 
-/** Writes the folders of the authority and of all kinds of nodes; none if one of them has a file that cannot be read. */
+/** Writes the folders of the authority and of all kinds of nodes. Writes nothing if any existing file is unreadable. */
 async function writeAll(authority: Authority, { dir, host = [], expires }: AccessOptions): Promise<void> {
   const now = systemClock.now();
   const home = join(dir, 'authority');
@@ -105,7 +105,7 @@ async function writeAll(authority: Authority, { dir, host = [], expires }: Acces
   }
 }
 
-/** Returns the certificates for a folder. Further authorities that it trusts stay. */
+/** Returns the certificate files for a folder. Keeps other authorities that the folder trusts. */
 function callerFiles(folder: string, authority: Authority, own: Certificate, now: number): Record<string, string> {
   const trusted = withFile(folder, accessFiles.authorities, (former) =>
     withOtherAuthorities(authority.certificate, former, now),
@@ -113,14 +113,14 @@ function callerFiles(folder: string, authority: Authority, own: Certificate, now
   return { [accessFiles.authorities]: trusted, [accessFiles.certificate]: own.certificate, [accessFiles.key]: own.key };
 }
 
-/** Returns name and roles of the token in a folder by the record of the authority, which no node can change. */
+/** Returns the name and roles of a folder's token from the authority's record, which no node can change. */
 function ownerOfToken(folder: string, home: string): { name: string; roles: readonly string[] } | undefined {
   const id = unverifiedClaims(readIfThere(folder, accessFiles.token))?.['jti'];
   const made = madeTokens(home).find((token) => token.token_id === id);
   return made && { name: made.name, roles: made.roles };
 }
 
-/** Returns keys.json of a server: all that it has, and the keys and settings of that of the authority. */
+/** Returns a server's keys.json merged with the keys and settings of the authority's. */
 function mergedKeyFile(folder: string, home: string): string {
   const read = (from: string): { keys?: unknown[] } =>
     withFile(from, accessFiles.keys, (text) => {
@@ -134,7 +134,7 @@ function mergedKeyFile(folder: string, home: string): string {
   return JSON.stringify({ ...own, ...central, keys: distinct }, undefined, 2);
 }
 
-/** The hosts for which the certificate of a folder was made. */
+/** Returns the host names in the certificate of a folder. */
 function hostsIn(folder: string): string[] {
   const names = withFile(folder, accessFiles.certificate, (text) => text && new X509Certificate(text).subjectAltName);
   const hosts = (names ?? '').split(', ').flatMap((name) => /^(?:DNS|IP Address):(.+)/.exec(name)?.[1] ?? []);
@@ -151,7 +151,7 @@ function hasForeignConsoleCertificate(folder: string, { certificate }: Authority
   );
 }
 
-/** Calls back with the content of a file, which is empty if there is none. Throws a UsageError that names the file. */
+/** Calls `use` with the content of a file, or '' if it is missing. Throws a UsageError that names the file. */
 function withFile<T>(folder: string, name: string, use: (text: string) => T): T {
   try {
     return use(readIfThere(folder, name));

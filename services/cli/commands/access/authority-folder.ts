@@ -6,7 +6,7 @@ import { authorityEnd, type Certificate } from '../../../../shared/access/author
 import { messageOf } from '../../../../shared/errors/lts-error.js';
 import { UsageError } from '../../usage-error.js';
 
-/** Files of the authority, which signs. They stay with the administrator. */
+/** File names of the authority's private keys, which stay with the administrator. */
 const authorityFiles = { key: 'ca.key', signing: 'signing.json' } as const;
 
 /** The keys that sign certificates and tokens. */
@@ -14,7 +14,7 @@ export interface Authority extends Certificate {
   signing: JWK;
 }
 
-/** Throws a UsageError. */
+/** Reads the authority from its folder. Throws a UsageError. */
 export function readAuthority(folder: string): Authority {
   const signing = readSigningKey(folder);
   const own = { certificate: read(folder, accessFiles.authorities), key: read(folder, authorityFiles.key) };
@@ -39,7 +39,7 @@ export function writeAuthority(folder: string, { certificate, key, signing }: Au
   });
 }
 
-/** Writes files that only their owner can read. Each is replaced at once, because a running node may read it. */
+/** Writes files that only their owner can read. Each is replaced atomically, because a running node may read it. */
 export function writeFolder(folder: string, files: Readonly<Record<string, string>>): void {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   for (const [name, content] of Object.entries(files)) {

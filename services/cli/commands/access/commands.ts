@@ -5,7 +5,7 @@ import { createTokenOptions, initAccessOptions, listTokensOptions, revokeTokenOp
 export const accessCommands: CommandSet = {
   nouns: {
     access: 'Access to a cluster with TLS and tokens: init, renew.',
-    token: 'Tokens of applications and people: create, list, revoke.',
+    token: 'Tokens of applications and users: create, list, revoke.',
   },
   commands: [
     command({
@@ -20,7 +20,7 @@ export const accessCommands: CommandSet = {
     command({
       path: ['access', 'renew'],
       description:
-        'Extends the authority, and replaces the certificates and tokens of the nodes by new ones of it. Providers, further keys and roles stay. Calls no server.',
+        'Extends the authority, and reissues the certificates and tokens of the nodes. Providers, further keys and roles stay. Calls no server.',
       arguments: [],
       options: initAccessOptions,
       examples: ['lts access renew --host scheduler.example.com'],
@@ -29,7 +29,7 @@ export const accessCommands: CommandSet = {
     }),
     command({
       path: ['token', 'create'],
-      description: 'Makes a token for an application or a person. Calls no server.',
+      description: 'Makes a token for an application or a user. Calls no server.',
       arguments: [],
       options: createTokenOptions,
       examples: ['lts token create --name billing --role submit --out access/billing'],
@@ -47,7 +47,7 @@ export const accessCommands: CommandSet = {
     }),
     command({
       path: ['token', 'revoke'],
-      description: 'Ends tokens before they expire.',
+      description: 'Revokes tokens before they expire.',
       arguments: [],
       options: revokeTokenOptions,
       examples: ['lts token revoke --name billing --access access/admin'],

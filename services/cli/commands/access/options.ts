@@ -23,7 +23,11 @@ export const createTokenOptions = {
     default: 'access/authority',
     description: 'Folder with the signing keys, which `lts access init` has made.',
   },
-  name: { schema: name(128, '._:-'), required: true, description: 'Who calls with the token, such as billing.' },
+  name: {
+    schema: name(128, '._:-'),
+    required: true,
+    description: 'Name of the caller that uses the token, such as billing.',
+  },
   role: {
     schema: list(
       text({
@@ -34,7 +38,7 @@ export const createTokenOptions = {
     ),
     required: true,
     description:
-      'What the token allows, in all groups, or as role:group in one, or as role:prefix* in those that begin so. Can be repeated.',
+      'Role of the token: in all groups, as role:group in one, or as role:prefix* in all with that prefix. Can be repeated.',
   },
   expires: { schema: duration({ min: 60_000 }), default: '365d', description: 'Time for which the token is valid.' },
   out: {

@@ -2,19 +2,19 @@ import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { decodeJwt } from 'jose';
 
-/** A token that was made with a signing key, without the token itself. */
+/** Record of an issued token, without the token itself. */
 export interface MadeToken {
   token_id: string;
   name: string;
   roles: readonly string[];
-  /** Milliseconds since 1970 UTC. */
+  /** Issue time, in milliseconds since 1970 UTC. */
   made_at: number;
   expires_at: number;
 }
 
 const fileName = 'tokens.jsonl';
 
-/** Notes beside the signing key that a token was made with it. */
+/** Records an issued token in the folder of the signing key. */
 export function noteToken(authority: string, token: string): void {
   const { jti = '', sub = '', roles, iat = 0, exp = 0 } = decodeJwt<{ roles: string[] }>(token);
   const made: MadeToken = {
@@ -27,7 +27,7 @@ export function noteToken(authority: string, token: string): void {
   appendFileSync(join(authority, fileName), `${JSON.stringify(made)}\n`, { mode: 0o600 });
 }
 
-/** Returns the tokens that were made with the key in this folder, newest first. */
+/** Returns the tokens that were issued with the key in this folder, newest first. */
 export function madeTokens(authority: string): MadeToken[] {
   const path = join(authority, fileName);
   if (!existsSync(path)) return [];

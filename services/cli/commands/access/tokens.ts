@@ -12,7 +12,7 @@ import { formatTime } from '../../output/output.js';
 import { madeTokens } from './token-record.js';
 import { UsageError } from '../../usage-error.js';
 
-/** lts token list: the tokens that were made with a signing key, and whether they are valid. */
+/** lts token list: lists the tokens issued with a signing key, and whether they are valid. */
 export const listTokens: ClientHandler<ValuesOf<typeof listTokensOptions>> = async ({ options, target, output }) => {
   const { authority } = options;
   if (!existsSync(authority))
@@ -39,7 +39,7 @@ export const listTokens: ClientHandler<ValuesOf<typeof listTokensOptions>> = asy
   return 'ok';
 };
 
-/** lts token revoke: ends tokens before they expire. */
+/** lts token revoke: revokes tokens before they expire. */
 export const revokeToken: ClientHandler<ValuesOf<typeof revokeTokenOptions>> = async ({ options, target, output }) => {
   const { name = '', id = '' } = options;
   if ((name === '') === (id === ''))
@@ -54,7 +54,7 @@ export const revokeToken: ClientHandler<ValuesOf<typeof revokeTokenOptions>> = a
   return 'ok';
 };
 
-/** Refuses a name or id that no token can have, as far as the folders here tell: a typo would revoke nothing. */
+/** Refuses a name or id that no token can have according to the local folders, because a typo would revoke nothing. */
 function requireKnown(name: string, id: string, authority: string): void {
   const made = madeTokens(authority);
   if (made.length === 0 || made.some((token) => token.name === name || token.token_id === id)) return;
@@ -72,7 +72,7 @@ function requireKnown(name: string, id: string, authority: string): void {
   );
 }
 
-/** A typo in keys.json must not stand in the way of a revocation. */
+/** Reads keys.json and ignores errors, because a typo in it must not block a revocation. */
 function usableKeyFile(folder: string): KeyFile[] {
   try {
     return [readKeyFile(folder)];

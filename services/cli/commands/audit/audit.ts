@@ -29,7 +29,7 @@ const columns: readonly Column<AuditEntry__Output>[] = [
   ['before', ({ old_value: value }) => value, 'rare'],
 ];
 
-/** Finds a method in any case. An unknown name is passed on, because the server may be newer. */
+/** Finds a method by name, ignoring case. An unknown name is passed on, because the server may be newer. */
 function methodNamed(name = ''): string {
   return rpcs.find(({ method }) => method.toLowerCase() === name.toLowerCase())?.method ?? name;
 }
@@ -49,7 +49,7 @@ function readPage(target: Target, request: ListAuditRequest): Promise<ListAuditR
   return target.call('AdminService/ListAudit', request);
 }
 
-/** lts audit list: who changed what, newest first. */
+/** lts audit list: lists audit entries, newest first. */
 export const listAudit: ClientHandler<ValuesOf<typeof listAuditOptions>> = async ({ options, target, output }) => {
   const filter = filterOf(options);
   await printPages(output, { columns, limit: options.limit }, async (place) => {
@@ -59,7 +59,7 @@ export const listAudit: ClientHandler<ValuesOf<typeof listAuditOptions>> = async
   return 'ok';
 };
 
-/** lts audit export: all matching entries, one JSON object a line. */
+/** lts audit export: prints all matching entries as JSON lines. */
 export const exportAudit: ClientHandler<ValuesOf<typeof exportAuditOptions>> = async ({ options, target }) => {
   const filter = filterOf(options);
   for (let token: string | undefined = ''; token !== undefined;) {

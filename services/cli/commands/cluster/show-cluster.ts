@@ -9,7 +9,7 @@ import { formatRecord, formatTime } from '../../output/output.js';
 
 type Cluster = GetClusterResponse__Output;
 
-/** lts cluster: who is there, who owns what, and whether something is wrong. */
+/** lts cluster: shows the trackers, the owners of partitions, and warnings. */
 export const showCluster: ClientHandler<object> = async ({ target, output }) => {
   const cluster = await target.call('AdminService/GetCluster', {});
   output.data(cluster, () =>
@@ -51,7 +51,7 @@ function assigned({ map }: Cluster): Map<number, string> {
   return new Map((map?.owners ?? []).map(({ partition, node_id }) => [partition, node_id]));
 }
 
-/** Assigned to nobody, and held by nobody. */
+/** Returns the partitions that are neither assigned nor held. */
 function ownerless(cluster: Cluster): number[] {
   const owners = assigned(cluster);
   return cluster.holders
@@ -59,7 +59,7 @@ function ownerless(cluster: Cluster): number[] {
     .map(({ partition }) => partition);
 }
 
-/** The store shows another holder than the map, or none yet. */
+/** Returns the partitions whose holder in the store is missing or differs from the cluster map. */
 function moving(cluster: Cluster): number[] {
   const owners = assigned(cluster);
   return cluster.holders
@@ -87,7 +87,7 @@ function trackerRows({ map, holders, drained, tzdata }: Cluster): { head: string
   };
 }
 
-/** The lowest and the highest: a partition that moved often stands out. */
+/** Formats the lowest and highest epoch, which reveals partitions that moved often. */
 function formatEpochs(epochs: readonly number[]): string {
   if (epochs.length === 0) return '';
   const [least, most] = [Math.min(...epochs), Math.max(...epochs)];

@@ -9,7 +9,7 @@ export const crontabCommands: CommandSet = {
   commands: [
     command({
       path: ['import', 'crontab'],
-      description: 'Makes a schedule of each entry of a crontab, and says what became of each line.',
+      description: 'Creates a schedule for each entry of a crontab, and prints the result of each line.',
       arguments: [
         {
           name: 'file',

@@ -9,7 +9,7 @@ const bounds: readonly (readonly [low: number, high: number])[] = [
 const dayFields = [2, 4];
 const nicknames = ['@yearly', '@annually', '@monthly', '@weekly', '@daily', '@midnight', '@hourly'];
 
-/** The cron expression of LTS with the times that cron gives these fields, or the reason why there is none. */
+/** Converts the time fields of a crontab entry to an equivalent LTS expression, or returns why there is none. */
 export function readSchedule(fields: readonly string[]): string | { reason: string } {
   const [first = ''] = fields;
   if (!first.startsWith('@')) return fields.map(translate).join(' ');
@@ -22,18 +22,19 @@ export function readSchedule(fields: readonly string[]): string | { reason: stri
   };
 }
 
-/** Writes forms that only cron has in another way. */
+/** Rewrites syntax that cron has and LTS lacks. */
 function translate(field: string, index: number): string {
   const [low, high] = bounds[index] ?? [0, 0];
   return field
     .split(',')
     .map((part) => {
-      // A random number of a range, chosen once.
+      // `a~b` is a random number of the range, chosen once.
       const [, from, to] = /^(\d*)~(\d*)$/.exec(part) ?? [];
       if (from !== undefined) return `H(${from || low}-${to || high})`;
       const [, start, step] = /^(?:\*|(\d+)-\d+)\/(\d+)$/.exec(part) ?? [];
       if (step === undefined || Number(step) <= high - low) return part;
-      // A step beyond the end leaves the first value. The star of a day field stays: it says that both days must fit.
+      // A step larger than the range selects only the first value. A day field keeps its star, which means that both
+      // day fields must match.
       return start === undefined && dayFields.includes(index) ? `*/${high}` : (start ?? String(low));
     })
     .join(',');

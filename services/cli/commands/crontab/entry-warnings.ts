@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import { cronDefaults, hasBackground, inForeground } from './job-from-entry.js';
 import { type CronEntry, hasNoBreakSpace } from './read-crontab.js';
 
-/** A sixth time field: the weekday of an expression with seconds, or a year. */
+/** Pattern of a sixth time field: the weekday of an expression with seconds, or a year. */
 const timeField = /^(?:[\d*?,/#L-]|sun|mon|tue|wed|thu|fri|sat)+$/i;
-/** Words that a shell knows by itself, and that a path or another command can follow. */
+/** Shell built-ins and keywords that a path or another command can follow. */
 const shellWords = new Set(['cd', 'command', 'eval', 'exec', 'if', 'source', 'time', 'until', 'while']);
 
-/** The ways in which an entry probably does not do what its writer expects. */
+/** Returns warnings for an entry that probably does not do what its author expects. */
 export function warningsOf({ command, text, user, variables }: CronEntry): string[] {
   const [first = '', second = ''] = command.split(/[ \t]+/);
   const { PATH: path = cronDefaults.PATH, SHELL: shell = cronDefaults.SHELL, MAILTO: mailTo = '' } = variables;

@@ -23,7 +23,7 @@ import { counted } from '../../output/counted.js';
 
 type ImportOptions = ValuesOf<typeof importCrontabOptions>;
 
-/** What became of a line. */
+/** Import result of one line. */
 interface ImportedLine {
   line: number;
   outcome: 'TAKEN' | 'WOULD_TAKE' | 'NOT_TAKEN' | 'NO_EFFECT';
@@ -36,16 +36,16 @@ interface ImportedLine {
   warnings: string[];
 }
 
-/** The line of an entry, with what is sent for it. */
+/** Import result of an entry, with the job to send. */
 interface PlannedLine extends ImportedLine {
   job?: Job;
   known?: Schedule__Output | undefined;
 }
 
-/** Jobs that one call may carry. */
+/** Maximum jobs in one call. */
 const maxJobsInCall = 100;
 
-/** lts import crontab: makes a schedule of each entry, and says what became of each line. */
+/** lts import crontab: creates a schedule for each entry and prints the result of each line. */
 export const importCrontab: ClientHandler<ImportOptions> = async ({ args: [file], options, target, output }) => {
   const isSystem = options.system || /^\/etc\/(crontab$|cron\.d\/)/.test(file ?? '');
   const crontab = readCrontab(textOf(file, options.user), isSystem);
@@ -93,14 +93,14 @@ function ownCrontab(user: string | undefined): Buffer {
   }
 }
 
-/** Without --system, the user would be taken for the command. */
+/** Refuses a system crontab without --system, because its user column would be read as the command. */
 function refuseMissingSystem({ entries }: Crontab, isSystem: boolean): void {
   const entry = entries.find(({ command }) => /^root\s/.test(command));
   if (!isSystem && entry !== undefined)
     throw new UsageError(`line ${entry.line} has root before its command, as system crontabs have; add --system`);
 }
 
-/** The schedules that earlier imports may have made. A dry run also works without a server. */
+/** Reads the schedules of earlier imports. A dry run also works without a server. */
 async function schedulesOf(
   { group, dryRun }: ImportOptions,
   target: Target,
@@ -166,7 +166,7 @@ function nextOf(job: Job): string {
   return next === undefined ? '' : (formatInstant(next) ?? '');
 }
 
-/** Makes and changes the schedules, and notes the outcome in each line. */
+/** Creates and updates the schedules, and records the outcome in each line. */
 async function store(lines: readonly PlannedLine[], target: Target): Promise<void> {
   const note = (line: PlannedLine, refusal?: LtsError): void => {
     if (refusal === undefined) line.outcome = 'TAKEN';

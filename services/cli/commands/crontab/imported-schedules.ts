@@ -2,23 +2,23 @@ import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/
 import { type CrontabPlace, taskIdPrefix, taskIdsOf } from './job-from-entry.js';
 import type { CronEntry } from './read-crontab.js';
 
-/** The task of an entry, with its schedule if an earlier import has made one. */
+/** Task id of an entry, with its schedule from an earlier import, if any. */
 export interface Match {
   taskId: string;
   known?: Schedule__Output;
-  /** Task that runs the same command on nodes that may be the same. */
+  /** Another task that runs the same command, possibly on the same node. */
   twin?: string;
 }
 
 const idOf = ({ job }: Schedule__Output): string => job?.task_id ?? '';
-/** The same command at several times has the ids …, …-2, …-3. */
+/** Strips the counter from a task id. The same command at several times has the ids …, …-2, …-3. */
 const firstIdOf = (taskId: string): string => taskId.replace(/(-[0-9a-f]{6})-\d{1,5}$/, '$1');
 const nodesOf = ({ job }: Schedule__Output): string[] =>
   job?.placement?.only_nodes === true ? job.placement.nodes : [];
 
 /**
- * Finds the schedule of each entry among those of the group. `left` has the imported ones of the same node and user that no
- * entry has any more.
+ * Finds the schedule of each entry among those of the group. `left` lists imported schedules of the same node and user
+ * that match no entry.
  */
 export function matchEntries(
   entries: readonly CronEntry[],
@@ -37,7 +37,7 @@ export function matchEntries(
     taskIdsOf(entry, place).flatMap((id) => families.get(id) ?? []);
   const free = new Set(imported.filter(isHere));
   const matches = new Map<CronEntry, Match>();
-  // Those with the same time first, so that an entry keeps its schedule when another with its command goes.
+  // Match equal times first, so that an entry keeps its schedule when another with the same command is removed.
   for (const needsSameTime of [true, false])
     for (const entry of entries.filter((each) => !matches.has(each))) {
       const known = relatives(entry).find(

@@ -5,11 +5,11 @@ import { newId } from '../../../../shared/ids.js';
 import { checkJob } from '../../../../shared/job/check-job.js';
 import type { CronEntry } from './read-crontab.js';
 
-/** What a crontab does not say. */
+/** Import settings that the crontab itself does not contain. */
 export interface CrontabPlace {
   group: string;
   zone: string;
-  /** User of a crontab without a column for it. Empty: the user of the worker. */
+  /** User for a crontab without a user column. Empty: the user of the worker. */
   user: string;
   /** Node that runs the jobs. Undefined: any of the group. */
   node: string | undefined;
@@ -17,11 +17,11 @@ export interface CrontabPlace {
 
 /** The variables that cron sets if the crontab does not. */
 export const cronDefaults = { PATH: '/usr/bin:/bin:/usr/sbin:/sbin', SHELL: '/bin/sh' } as const;
-/** Cron sets these from the user, whatever the crontab says. */
+/** Variables that cron derives from the user, ignoring the crontab. */
 const ofUser = new Set(['LOGNAME', 'USER']);
 export const taskIdPrefix = 'cron:';
 
-/** The fields that a crontab decides. People may set all others on the schedule. */
+/** Job fields that the crontab controls. Users may set all others on the schedule. */
 export const crontabFields: readonly string[] = [
   'payload',
   'cron_expression',
@@ -34,7 +34,9 @@ export const crontabFields: readonly string[] = [
   'script.user',
 ];
 
-/** The schedule that runs an entry in its shell, with its environment. Throws INVALID_ARGUMENT and CRON_INVALID. */
+/**
+ * Builds the schedule that runs an entry in its shell, with its environment. Throws INVALID_ARGUMENT and CRON_INVALID.
+ */
 export function jobFromEntry(entry: CronEntry, place: CrontabPlace): Job {
   const { schedule, user, command, input } = entry;
   const variables: Record<string, string> = { ...cronDefaults, ...entry.variables };
@@ -59,7 +61,7 @@ export function jobFromEntry(entry: CronEntry, place: CrontabPlace): Job {
   });
 }
 
-/** The command without a final &. Cron lets it go on in the background; an agent would end it, and report a success. */
+/** Strips a final & from the command. Cron leaves such a command running; an agent would kill it and report success. */
 export function inForeground(command: string): string {
   const trimmed = command.trimEnd();
   return /[^\\&<>|]&$/.test(trimmed.slice(-2)) ? trimmed.slice(0, -1).trimEnd() : command;
@@ -75,12 +77,12 @@ export function hasBackground(command: string, shell: string): boolean {
 }
 
 /**
- * The task ids that an entry can have, such as cron:backup.sh-1f9a03 for /opt/backup.sh --full; a new schedule takes the
- * first. They follow from user and command, so a changed crontab can be imported again. Up to release 0.14 the
- * node had no part in them.
+ * Returns the possible task ids of an entry, such as cron:backup.sh-1f9a03 for /opt/backup.sh --full. A new schedule
+ * takes the first. The ids derive from user and command, so a changed crontab can be imported again. Ids of release
+ * 0.14 and earlier do not depend on the node.
  */
 export function taskIdsOf({ user, text }: CronEntry, place: CrontabPlace): string[] {
-  // Not quite how cron splits the text, but how the ids of existing schedules were made.
+  // This split differs slightly from cron's, but the ids of existing schedules depend on it.
   const [command = '', ...lines] = text.split(/(?<!\\)%/).map((part) => part.replaceAll('\\%', '%'));
   const input = lines.map((line) => `${line}\n`).join('');
   const first = command.split(/\s+/).find((word) => word !== '' && !word.includes('=')) ?? '';

@@ -1,6 +1,5 @@
 import { bool, text } from '../../../../shared/config/kinds.js';
 
-/** The options of `lts import crontab`. */
 export const importCrontabOptions = {
   group: { schema: text(), required: true, description: 'Group whose agents run the entries.' },
   node: {

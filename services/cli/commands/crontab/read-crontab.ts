@@ -6,39 +6,39 @@ import { readSchedule } from './cron-schedule.js';
  * Reads a crontab as crontab(5) of cronie describes it. A setting of a variable applies to the entries below it.
  */
 
-/** An entry that can run. */
+/** A valid crontab entry. */
 export interface CronEntry {
-  /** Number of its line, from 1. */
+  /** Line number, from 1. */
   line: number;
   /** Cron expression in the dialect UNIX. */
   schedule: string;
-  /** Only in system crontabs. */
+  /** User column. Only system crontabs have it. */
   user: string;
-  /** All that follows time and user, as it is written. */
+  /** Raw text after the time and the user. */
   text: string;
   command: string;
-  /** Standard input: what follows the first % of the line. */
+  /** Standard input: the text after the first % of the line. */
   input: string;
-  /** Variables that the crontab has set above. */
+  /** Variables set above this entry. */
   variables: Readonly<Record<string, string>>;
 }
 
-/** A line that cannot be taken over. */
+/** A line that cannot be imported. */
 export interface UnreadLine {
   line: number;
   text: string;
   reason: string;
 }
 
-/** A crontab in the order of its lines. */
+/** A parsed crontab, in line order. */
 export interface Crontab {
   entries: CronEntry[];
   unread: UnreadLine[];
-  /** Variables that have no effect outside of cron, with the lines that set them. */
+  /** Lines that set variables which have no effect outside of cron. */
   idle: UnreadLine[];
 }
 
-/** Variables for cron itself. */
+/** Variables that only cron itself reads, with the message for each. */
 const idleVariables: Readonly<Record<string, string>> = {
   MAILTO: 'no mail is sent; lts job logs shows the output',
   MAILFROM: 'no mail is sent',
@@ -46,14 +46,17 @@ const idleVariables: Readonly<Record<string, string>> = {
   MLS_LEVEL: 'jobs run in the security context of the agent',
 };
 
-/** More variables than a job can have. Further ones are not kept, since the entries below them are refused anyway. */
+/**
+ * Maximum variables that are kept. It exceeds the limit of a job, so entries below further variables are refused
+ * anyway.
+ */
 const maxVariables = 100;
 const noBreakSpace = /[\u00a0\u2007\u202f]/;
 
-/** Whether a text has a space that looks like a blank, as copied from a web page, and is none for cron and shells. */
+/** Whether a text has a no-break space, as pasted from web pages. Cron and shells do not treat it as a separator. */
 export const hasNoBreakSpace = (text: string): boolean => noBreakSpace.test(text);
 
-/** The text of a crontab, whose comments may have any encoding. Throws UnknownEncoding. */
+/** Decodes a crontab, whose comments may have any encoding. Throws UnknownEncoding. */
 export function crontabText(bytes: Buffer): string {
   // UTF-16 has NUL bytes.
   if (isUtf8(bytes) || bytes.includes(0)) return readText(bytes);
@@ -61,7 +64,11 @@ export function crontabText(bytes: Buffer): string {
   return readText(Buffer.from(withoutComments, 'latin1'));
 }
 
-/** @param isSystem whether a user stands before each command, as in /etc/crontab and /etc/cron.d */
+/**
+ * Parses a crontab.
+ *
+ * @param isSystem whether a user precedes each command, as in /etc/crontab and /etc/cron.d
+ */
 export function readCrontab(text: string, isSystem: boolean): Crontab {
   const crontab: Crontab = { entries: [], unread: [], idle: [] };
   let variables: Record<string, string> = {};
@@ -90,7 +97,7 @@ export function readCrontab(text: string, isSystem: boolean): Crontab {
 const quoted = String.raw`"[^"]*"|'[^']*'`;
 const settingForm = new RegExp(String.raw`^(${quoted}|[^\s='"][^\s=]*)\s*=\s*(?:(${quoted})\s*|([^\s'"].*|))$`);
 
-/** NAME=value, in which either may be in quotes. Undefined: the line is something else. */
+/** Parses NAME=value, where either side may be quoted. Returns undefined for other lines. */
 function readVariable(content: string): [name: string, value: string] | undefined {
   const [, name = '', inQuotes, plain = ''] = settingForm.exec(content) ?? [];
   if (name === '') return undefined;
@@ -101,9 +108,9 @@ const withoutQuotes = (text: string): string => (/^["']/.test(text) ? text.slice
 
 type EntryContent = Pick<CronEntry, 'schedule' | 'user' | 'text' | 'command' | 'input'>;
 
-/** Returns the reason if the entry cannot be taken over. */
+/** Parses an entry, or returns the reason why it cannot be imported. */
 function readEntry(content: string, isSystem: boolean): EntryContent | string {
-  // A minus in front only keeps cron from logging.
+  // A leading minus only turns off cron's logging.
   const entry = content.replace(/^-[ \t]*/, '');
   const fields = entry.startsWith('@') ? 1 : 5;
   const words = new RegExp(String.raw`^((?:\S+[ \t]+){${fields}})(.*)$`, 's').exec(entry);
@@ -121,8 +128,9 @@ function readEntry(content: string, isSystem: boolean): EntryContent | string {
 }
 
 /**
- * A % that no backslash escapes ends the command; each further one is a new line of its input, which ends in one. In the
- * command, a backslash also escapes a backslash, and both stay: `a \\%b` is the command `a \\`.
+ * Splits the command from its standard input. The first unescaped % ends the command; each further one is a newline of
+ * the input, which also ends in one. In the command, a backslash also escapes a backslash, and both stay: `a \\%b` is
+ * the command `a \\`.
  */
 function splitInput(text: string): { command: string; input: string } {
   const end = [...text.matchAll(/\\.|%/gs)].find(([found]) => found === '%')?.index ?? text.length;

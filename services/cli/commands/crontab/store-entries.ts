@@ -5,19 +5,22 @@ import { errorOf } from '../../../../shared/grpc/submit-refusal.js';
 import type { Target } from '../../target.js';
 import { crontabFields } from './job-from-entry.js';
 
-/** The job of a schedule with the fields that the crontab decides taken from the job of its entry. */
+/** Returns the schedule's job with the crontab-controlled fields taken from `job`. */
 export function withCrontabFields({ job: stored }: Schedule__Output, job: Job): Job {
   const { placement: _placement, ...own } = job;
   return { ...(stored as Job), payload: Buffer.alloc(0), ...own, script: { ...stored?.script, ...job.script } };
 }
 
-/** Makes schedules. Returns the refusal of each job, if any. */
+/** Creates schedules. Returns the error of each job, if any. */
 export async function createSchedules(jobs: Job[], target: Target): Promise<(LtsError | undefined)[]> {
   const replacing = jobs.map((job) => ({ ...job, replace_on_exist: true }));
   return (await target.submit(replacing)).map((result) => errorOf(result));
 }
 
-/** Gives a schedule the job of `withCrontabFields`. It keeps its suspension. Rejects with an LtsError. */
+/**
+ * Updates a schedule to the job from `withCrontabFields`. A suspended schedule stays suspended. Rejects with an
+ * LtsError.
+ */
 export async function changeSchedule(known: Schedule__Output, job: Job, target: Target): Promise<void> {
   const { node_group = '', task_id = '', instance_id = '' } = job;
   const request = { node_group, task_id, instance_id, job, fields: [...crontabFields], version: known.version };

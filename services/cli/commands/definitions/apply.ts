@@ -9,10 +9,10 @@ import { readDefinitions } from './read-definitions.js';
 import type { Step } from './step.js';
 import { UsageError } from '../../usage-error.js';
 
-/** Number of calls at the same time. */
+/** Maximum concurrent calls. */
 const atOnce = 20;
 
-/** lts apply: makes what is there equal to the files, and goes on after a failure. */
+/** lts apply: brings schedules and limits in line with the files. Continues after a failure. */
 export const apply: ClientHandler<ValuesOf<typeof applyOptions>> = async ({ args, options, target, output }) => {
   const files = [...options.file, ...args.filter((file) => file !== undefined)];
   if (files.length === 0) throw new UsageError('name the files, such as: lts apply nightly.yaml');
@@ -33,7 +33,7 @@ export const apply: ClientHandler<ValuesOf<typeof applyOptions>> = async ({ args
     }
   };
   const done = await inTurns(steps, take);
-  // A schedule that is in no file may be the predecessor of one that could not be made.
+  // Do not prune after a failure: an unlisted schedule may be the predecessor of one that could not be created.
   const hasFailed = done.some(({ outcome }) => outcome === 'FAILED');
   if (!hasFailed) done.push(...(await inTurns(unwanted, take)));
   const shown = output.isJson ? done : done.filter(({ outcome }) => outcome !== 'UNCHANGED');
@@ -55,7 +55,7 @@ export const apply: ClientHandler<ValuesOf<typeof applyOptions>> = async ({ args
   return done.some(({ outcome }) => outcome === 'FAILED') ? 'failed' : 'ok';
 };
 
-/** Maps a list, several entries at a time. */
+/** Maps a list in concurrent batches. */
 async function inTurns<T, R>(list: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
   const results: R[] = [];
   for (let from = 0; from < list.length; from += atOnce)

@@ -7,7 +7,7 @@ export const definitionCommands: CommandSet = {
   commands: [
     command({
       path: ['apply'],
-      description: 'Makes schedules and limits of groups what files say, and shows what changes. Can be repeated.',
+      description: 'Creates and updates schedules and group limits from files, and shows the changes. Safe to repeat.',
       arguments: [
         {
           name: 'file',

@@ -10,14 +10,14 @@ import { allSchedules } from '../schedule/all-schedules.js';
 import type { exportOptions } from './options.js';
 import { plainJob } from '../../output/plain-fields.js';
 
-/** lts export: what `lts apply` reads. */
+/** lts export: prints schedules and limits in the format of `lts apply`. */
 export const exportDefinitions: ClientHandler<ValuesOf<typeof exportOptions>> = async ({ options, target, output }) => {
   const filter = groupFilter(options.group);
   const { queues, missing } = await target.call('AdminService/ListQueues', {});
   const chosen = new GroupSet((options.group?.join(',') ?? '*').split(',').map((each) => each.trim()));
   const groups = queues.flatMap(({ node_group: name, limits }) => {
     if (!chosen.has(name)) return [];
-    // A pause is for the moment, not for a file.
+    // A pause is temporary, so it is not exported.
     const { paused: _paused, ...lasting } = givenFields(limits ?? {});
     return Object.keys(lasting).length === 0 ? [] : [{ node_group: name, ...lasting }];
   });
@@ -36,7 +36,7 @@ export const exportDefinitions: ClientHandler<ValuesOf<typeof exportOptions>> = 
   return 'ok';
 };
 
-/** Without its last line end, which the output adds. */
+/** Formats definitions as YAML without the final newline, which the output adds. */
 function yamlOf(definitions: object): string {
   const document = new Document(definitions);
   // Without quotes, a name << would be read as a merge.

@@ -2,7 +2,7 @@ import type { Target } from '../../target.js';
 import { type Definitions, limitNames } from './read-definitions.js';
 import type { Step } from './step.js';
 
-/** Removes a limit. */
+/** Value that removes a limit. */
 const none = -1;
 
 /** Compares the limits of groups with those of the files. A limit that an entry does not name is removed; a pause stays. */

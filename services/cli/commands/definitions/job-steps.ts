@@ -27,8 +27,8 @@ export async function jobStep(job: Job, target: Target): Promise<Step> {
   if (known === undefined) return { ...step, outcome: 'CREATED', changes: '', run: () => create(job, target) };
   const changes = await scheduleChanges(known, job, target);
   if (changes === '') return { ...step, outcome: 'UNCHANGED', changes };
-  // Everything that the file does not say gets its default, but the schedule keeps its count and its suspension.
-  // Fields that neither has are not named, because an older tracker may not know them.
+  // Fields that the file omits are reset, but the schedule keeps its count and its suspension. Fields that neither side
+  // has are not named, because an older tracker may not know them.
   const set = givenFields(known.job ?? {});
   const fields = changeableFields.filter((field) => field in job || field in set);
   const request = { ...name, instance_id: newId(), job, fields, version: known.version };
@@ -40,7 +40,7 @@ export async function jobStep(job: Job, target: Target): Promise<Step> {
   };
 }
 
-/** Deletes schedules in the groups of the files that these do not have. */
+/** Returns steps that delete the schedules which the files lack, in the groups that the files name. */
 export async function pruneSteps({ groups, jobs }: Definitions, target: Target): Promise<Step[]> {
   const names = new Set([...groups.map(({ name }) => name), ...jobs.map(({ node_group: group = '' }) => group)]);
   const wanted = new Set(jobs.map(({ node_group: group, task_id: task }) => `${group}\n${task}`));

@@ -9,7 +9,7 @@ import { entriesOf, type Entry } from '../../job-input/yaml/read-entries.js';
 export const limitNames = ['max_running', 'starts_per_second', 'backlog'] as const;
 type Limits = Partial<Record<(typeof limitNames)[number], number>>;
 
-/** What files want to be there. */
+/** Desired state, as read from the files. */
 export interface Definitions {
   groups: { name: string; limits: Limits }[];
   jobs: Job[];
@@ -39,7 +39,7 @@ export function readDefinitions(paths: readonly string[]): Definitions {
   return found;
 }
 
-/** Adds an entry to what was found, and returns a name that no other one may have. Throws UsageError. */
+/** Adds an entry to the definitions and returns its key, which must be unique. Throws UsageError. */
 function take({ list, place, value, placeOf }: Entry, { groups, jobs }: Definitions): string {
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     throw new UsageError(`${place} is no entry with fields, such as node_group: etl`);

@@ -1,4 +1,4 @@
-/** What `lts apply` does about one entry. */
+/** Planned action of `lts apply` for one entry. */
 export interface Step {
   outcome: 'CREATED' | 'CHANGED' | 'DELETED' | 'UNCHANGED' | 'FAILED';
   what: 'schedule' | 'limits';
@@ -6,6 +6,6 @@ export interface Step {
   /** Task of the schedule. */
   name: string;
   changes: string;
-  /** Does it. Undefined if there is nothing to do. Rejects with an LtsError. */
+  /** Performs the action. Undefined if there is nothing to do. Rejects with an LtsError. */
   run?: () => Promise<unknown>;
 }

@@ -9,12 +9,12 @@ import { cancelFitting, hasFilter } from './cancel-matching.js';
 import { type Output, shortName } from '../../output/output.js';
 import type { Target } from '../../target.js';
 
-/** lts job cancel: ends waiting jobs at once and asks the workers of running ones to stop. */
+/** lts job cancel: cancels waiting jobs at once and asks the workers of running ones to stop. */
 export const cancelJob: ClientHandler<ValuesOf<typeof cancelOptions>> = async (call) => {
   const { args, options, target, output } = call;
   if (hasFilter(options)) return cancelFitting(call);
   const name = instanceName(args[0], options);
-  // The group names the owner, so a cancel by id alone asks for it first.
+  // Requests are routed by group, so a cancel by id alone reads the group first.
   if (name.node_group === '') name.node_group = (await readInstance(target, name)).job?.node_group ?? '';
   const request = name.instance_id === '' ? name : { ...name, task_id: '' };
   let answer: CancelJobResponse__Output;
@@ -38,7 +38,7 @@ export const cancelJob: ClientHandler<ValuesOf<typeof cancelOptions>> = async (c
   return 'ok';
 };
 
-/** Explains a cancel by task that found nothing alive, by the newest instance. Throws INSTANCE_NOT_FOUND. */
+/** Reports the newest run after a cancel by task found no live one. Throws INSTANCE_NOT_FOUND. */
 async function endedAlready(name: InstanceName, target: Target, output: Output): Promise<ExitName> {
   const instance = await readInstance(target, name);
   if (!hasEnded(instance))

@@ -25,7 +25,7 @@ const columns: readonly Column<Instance__Output>[] = [
   ['due', ({ due_at: at }) => formatTime(at)],
 ];
 
-/** Whether the jobs are named by what they are. */
+/** Whether the options select jobs by a filter instead of by id. */
 export function hasFilter({ type, state, dueFrom, dueBefore, all, limit, dryRun }: CancelOptions): boolean {
   return all || dryRun || [type, state, dueFrom, dueBefore, limit].some((value) => value !== undefined);
 }

@@ -7,7 +7,7 @@ import { formatRows } from '../../output/columns.js';
 import { formatTime, shortName } from '../../output/output.js';
 import type { Target } from '../../target.js';
 
-/** lts job explain: why it does not run. */
+/** lts job explain: shows why a job does not run. */
 export const explainJob: ClientHandler<ValuesOf<typeof whichOptions>> = async ({ args, options, target, output }) => {
   const name = instanceName(args[0], options);
   const answer = await target.call('AdminService/ExplainInstance', name);
@@ -26,7 +26,7 @@ export const explainJob: ClientHandler<ValuesOf<typeof whichOptions>> = async ({
       cause.message,
       formatTime(cause.until),
     ]);
-    // The store is away, or the tracker has nothing to read it from yet.
+    // The id is empty if the store is unreachable or the tracker cannot read it yet.
     const name = answer.instance_id || `of task ${options.taskId ?? ''}`;
     const about =
       state === 'UNSPECIFIED'
@@ -46,7 +46,7 @@ async function whereItStands(target: Target, instance: Instance__Output): Promis
   return `${id} is ${stateOf(instance)}: nothing holds it back`;
 }
 
-/** Why its worker may not get on with it. */
+/** Describes a problem of the run's worker, or returns ''. */
 async function troubleOf(target: Target, { task_tracker: worker, job }: Instance__Output): Promise<string> {
   const { nodes } = await target.call('AdminService/ListNodes', {});
   const state = nodes.find((node) => node.node_id === worker && node.node_group === job?.node_group)?.state;

@@ -5,13 +5,13 @@ import { formatRows } from '../../output/columns.js';
 import { readAttempts, stateOf } from '../../runs/instances.js';
 import type { Target } from '../../target.js';
 
-/** Parts that are shown of a run. */
+/** Maximum parts shown for a run. */
 const mostShown = 20;
 
 const failed: InstanceState[] = ['INSTANCE_STATE_FAILED', 'INSTANCE_STATE_LOST', 'INSTANCE_STATE_CANCELLED'];
 const running: InstanceState[] = ['INSTANCE_STATE_EXECUTING', 'INSTANCE_STATE_CANCELLING'];
 
-/** The first parts of a run, failed and running ones before the others; undefined if it has none. */
+/** Formats the first parts of a run, failed and running ones first. Returns undefined if it has none. */
 export async function firstParts(target: Target, parent: string): Promise<string | undefined> {
   const read = async (states: InstanceState[]): Promise<ListInstancesResponse__Output> =>
     target.call('AdminService/ListInstances', { parent, states, page_size: mostShown });
@@ -27,7 +27,7 @@ export async function firstParts(target: Target, parent: string): Promise<string
   return `${formatRows({ head: ['part', 'state', 'attempts', 'worker', 'message'], rows })}${rest}`;
 }
 
-/** Lists name only the workers of running parts. For the others it is in their last attempt. */
+/** Returns the worker of a part. Lists name it only for running parts; otherwise it comes from the last attempt. */
 async function workerOf(target: Target, part: Instance__Output): Promise<string> {
   if (part.task_tracker !== '' || part.attempt === 0) return part.task_tracker;
   const attempts = await readAttempts(target, part.instance_id);

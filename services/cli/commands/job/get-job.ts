@@ -10,7 +10,7 @@ import { formatRows } from '../../output/columns.js';
 import { formatSteps, type ShownStep, stepsOf } from './workflow-steps.js';
 import { formatParams, formatRecord, formatTime, shortName } from '../../output/output.js';
 
-/** lts job get: one instance with its job and its attempts. */
+/** lts job get: shows one run with its job and its attempts. */
 export const getJob: ClientHandler<ValuesOf<typeof whichOptions>> = async ({ args, options, target, output }) => {
   const instance = await readInstance(target, instanceName(args[0], options));
   const attempts = await readAttempts(target, instance.instance_id);

@@ -28,7 +28,7 @@ const columns: readonly Column<Instance__Output>[] = [
   ['message', ({ message }) => shortened(message)],
 ];
 
-/** lts job list: instances, newest first. */
+/** lts job list: lists runs, newest first. */
 export const listJobs: ClientHandler<ValuesOf<typeof listJobsOptions>> = async ({ options, target, output }) => {
   const now = systemClock.now();
   const { from, before } = options;
@@ -68,6 +68,6 @@ export const listJobs: ClientHandler<ValuesOf<typeof listJobsOptions>> = async (
 };
 
 function shortened(message: string): string {
-  // Programs get the whole message.
+  // Piped output keeps the whole message.
   return process.stdout.isTTY && message.length > mostOfMessage ? `${message.slice(0, mostOfMessage)}…` : message;
 }

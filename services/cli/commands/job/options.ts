@@ -27,7 +27,7 @@ export const listJobsOptions = {
     schema: text({ max: 128 }),
     description: 'Only jobs whose task id, type or message contains this text, in any case. Faster with --from.',
   },
-  payloads: { schema: bool(), default: false, description: 'Looks for --text in payloads and parameters, too.' },
+  payloads: { schema: bool(), default: false, description: 'Searches for --text in payloads and parameters, too.' },
   parent: { schema: text({ word: 'id' }), description: 'Only parts of the run with this instance id.' },
   parts: { schema: bool(), default: false, description: 'Lists the parts of runs, too.' },
   from: {

@@ -35,7 +35,7 @@ function toData(job: RetriedJob__Output): object {
   return { ...job, instance: job.instance && withJobNamed(job.instance) };
 }
 
-/** lts job retry: runs one ended job again, or all that fit. */
+/** lts job retry: runs one ended job again, or all that match the filters. */
 export const retryJobs: ClientHandler<RetryOptions> = async (call) => {
   const [id] = call.args;
   if (id === undefined) return retryFitting(call);
@@ -46,7 +46,7 @@ export const retryJobs: ClientHandler<RetryOptions> = async (call) => {
 };
 
 async function retryOne(id: string, { options, target, output }: ClientCall<RetryOptions>): Promise<ExitName> {
-  // The group names the owner.
+  // Requests are routed by group.
   const group =
     options.group ??
     (await readInstance(target, { instance_id: id, task_id: '', node_group: '' })).job?.node_group ??
@@ -120,7 +120,7 @@ async function retryFitting({ options, repeated, target, output }: ClientCall<Re
     skipped += page.skipped;
     accepted += page.jobs.filter(({ outcome }) => outcome === 'RETRY_OUTCOME_ACCEPTED').length;
     const refused = page.jobs.filter(({ outcome }) => outcome === 'RETRY_OUTCOME_REJECTED');
-    // More of them would only be refused as well.
+    // Stop paging: further jobs would be refused as well.
     const isFull = refused.some(({ reason }) => ['BACKLOG_FULL', 'DISK_LOW', 'TOO_MANY_CALLS'].includes(reason));
     return { items: page.jobs, next_page_token: isFull ? '' : page.next_page_token };
   });

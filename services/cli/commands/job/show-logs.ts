@@ -10,14 +10,14 @@ import type { Target } from '../../target.js';
 
 const followPauseMs = 500;
 
-/** lts job logs: what runners wrote, oldest first; one line of JSON each with -o json. */
+/** lts job logs: prints the log of a run, oldest line first. With -o json it prints JSON lines. */
 export const showLogs: ClientHandler<ValuesOf<typeof logsOptions>> = async ({ args, options, target, output }) => {
   const name = instanceName(args[0], options);
   const instanceId = name.instance_id === '' ? (await readInstance(target, name)).instance_id : name.instance_id;
   const reader = new LogReader(instanceId, options.attempt ?? 0, target, output);
   if (options.last !== undefined) await reader.skipTo(options.last);
   for (;;) {
-    // Read before the lines: lines that are stored with the end are then seen too.
+    // Read the state before the lines, so that lines stored together with the end are not missed.
     const instance = await readInstance(target, { instance_id: instanceId, task_id: '', node_group: '' });
     await reader.printNew();
     if (!options.follow || hasEnded(instance)) {
@@ -31,7 +31,7 @@ export const showLogs: ClientHandler<ValuesOf<typeof logsOptions>> = async ({ ar
   }
 };
 
-/** Prints each line once. A page without a next token may grow, so it is read again and its known lines left out. */
+/** Prints each log line once. The last page may grow, so it is read again and its known lines are skipped. */
 class LogReader {
   readonly #request: { instance_id: string; attempt: number; page_size: number };
   readonly #target: Target;
@@ -45,7 +45,7 @@ class LogReader {
     this.#output = output;
   }
 
-  /** Passes over all lines but the last ones. */
+  /** Skips to the last `last` lines. */
   async skipTo(last: number): Promise<void> {
     const request = { ...this.#request, page_size: 1, last };
     const { start_token: start } = await this.#target.call('AdminService/ListLogs', request);

@@ -36,7 +36,7 @@ function withFileName({ message }: UsageError, file: string, path: string): Usag
   return new UsageError(problems.replaceAll(path, () => name));
 }
 
-/** Options that describe a single job do not apply to a file. A task id is refused; the others get a warning. */
+/** Checks for single-job options, which do not apply to a file. A task id is refused; the others get a warning. */
 function checkJobOptions(
   { taskId, group, file: _file, wait: _wait, waitTimeout: _timeout, failOnDuplicate: _fail, ...ofJob }: SubmitOptions,
   output: Output,
@@ -84,9 +84,9 @@ async function submitAll(
 const resultsOf = (submitted: readonly Submitted[]): SubmitResult__Output[] => submitted.map(({ result }) => result);
 
 interface Sending {
-  /** Jobs of the file. */
+  /** Number of jobs in the file. */
   count: number;
-  /** Ctrl+C was pressed: the call under way is the last one. */
+  /** Whether Ctrl+C was pressed. The current call is then the last one. */
   isInterrupted: boolean;
 }
 

@@ -38,7 +38,7 @@ async function submitOne(job: Job, target: Target): Promise<SubmitResult__Output
   return result;
 }
 
-/** Prints which job made this one a duplicate, and what the user can do. */
+/** Describes which job made this one a duplicate, and what the user can do. */
 async function explainDuplicate(job: Job, existingId: string, target: Target): Promise<string> {
   const name = { task_id: job.task_id ?? '', node_group: job.node_group ?? '' };
   const which = `--task-id ${name.task_id} --group ${name.node_group}`;

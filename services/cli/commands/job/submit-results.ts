@@ -4,7 +4,7 @@ import type { Column } from '../../output/columns.js';
 import type { ExitName } from '../../exit-codes.js';
 import { type Output, shortName } from '../../output/output.js';
 
-/** What became of a job. */
+/** A job with its submit result. */
 export interface Submitted {
   job: Job;
   result: SubmitResult__Output;
@@ -17,7 +17,7 @@ const columns: readonly Column<Submitted>[] = [
   ['message', ({ result }) => messageOf(result)],
 ];
 
-/** Prints what became of jobs while they are submitted. */
+/** Prints results while the jobs are being submitted. */
 export function listSubmitted(
   output: Output,
   submit: (add: (submitted: readonly Submitted[]) => Promise<void>) => Promise<void>,
@@ -25,7 +25,7 @@ export function listSubmitted(
   return output.list(columns, submit, ({ result }) => result);
 }
 
-/** Prints what became of these; as JSON, of one alone without a list around it. */
+/** Prints submit results. In JSON, a single result is not wrapped in a list. */
 export async function printSubmitted(submitted: readonly Submitted[], output: Output): Promise<void> {
   const [first] = submitted;
   if (submitted.length !== 1 || first === undefined) return listSubmitted(output, (add) => add(submitted));
@@ -45,9 +45,9 @@ function messageOf(result: SubmitResult__Output): string {
 const exits: readonly ExitName[] = ['ok', 'unavailable', 'refused', 'timeout'];
 
 /**
- * How a command ends that has submitted these: by the worst.
+ * Returns the exit code for the worst of the results.
  *
- * @param failOnDuplicate an ignored duplicate is as bad as a refusal
+ * @param failOnDuplicate whether an ignored duplicate counts as a refusal
  */
 export function exitOfResults(
   results: readonly SubmitResult__Output[],

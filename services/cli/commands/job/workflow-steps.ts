@@ -14,16 +14,16 @@ const perPage = 1_000;
 export interface ShownStep {
   name: string;
   state: string;
-  /** Id of its run. Empty if it has not begun. */
+  /** Id of the step's run. Empty if it has not begun. */
   instance_id: string;
   message: string;
-  /** The steps before, with the end for which this one waits if that is no success. */
+  /** Preceding steps, each with the awaited outcome unless that is success. */
   after: string[];
-  /** Longest way from a first step. */
+  /** Length of the longest path from a first step. */
   depth: number;
 }
 
-/** The steps of a run of a workflow, each after those that it follows. */
+/** Reads the steps of a workflow run, in topological order. */
 export async function stepsOf(target: Target, run: Instance__Output): Promise<ShownStep[]> {
   const { workflow, rerun } = run.job ?? {};
   if (!workflow) return [];
@@ -58,7 +58,7 @@ export async function stepsOf(target: Target, run: Instance__Output): Promise<Sh
   });
 }
 
-/** The steps as a tree, with those that come from more than one step under the last of them. */
+/** Formats the steps as a tree. A step with several predecessors appears under the last of them. */
 export function formatSteps(steps: readonly ShownStep[]): string {
   return formatRows({
     head: ['step', 'after', 'state', 'run', 'message'],

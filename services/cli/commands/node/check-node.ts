@@ -20,7 +20,7 @@ interface CheckOptions {
   config: string | undefined;
 }
 
-/** A node, and what is wrong with it. '' means nothing. */
+/** Check result of one node. `problem` is '' if it is healthy. */
 interface Finding {
   service: string;
   node: string;
@@ -29,7 +29,7 @@ interface Finding {
   problem: string;
 }
 
-/** What is asked for, and until when (wall time). */
+/** Parameters of a check. The deadline is in wall time. */
 interface Question {
   ready: boolean;
   deadline: number;
@@ -39,8 +39,9 @@ interface Question {
 }
 
 /**
- * lts node check. A node lives when it answers, whatever it waits for: only then would a restart help. It is ready when
- * it takes work now, or was drained by hand. One that leaves lives, and is not ready.
+ * lts node check: checks liveness or readiness. A node is live if it answers, whatever it waits for, since a restart
+ * helps only a silent node. It is ready if it accepts work or was drained by hand. A node that shuts down is live but
+ * not ready.
  */
 export const checkNode: ClientHandler<CheckOptions> = async ({ options, target, timeoutMs, output }) => {
   const question = {
@@ -98,7 +99,7 @@ async function judge({ service, pid, answer }: AskedProcess, question: Question)
     case 'state': {
       const { nodeId: node, address, leaving, unready } = answer.state;
       const known = { ...finding, node, address };
-      // A server that leaves closes its port before it ends.
+      // A server that shuts down closes its port before it exits.
       if (leaving) return { ...known, problem: question.ready ? 'it is shutting down' : '' };
       return address === ''
         ? { ...known, problem: question.ready ? unready : '' }
@@ -122,7 +123,7 @@ function checkReady(address: string, deadline: number, access?: string): Promise
 const checkLife = (address: string, deadline: number, access?: string): Promise<string> =>
   checkHealth(address, '', deadline, access);
 
-/** Asks the node's port. The service "" answers for the whole process. */
+/** Checks the health service on the node's port. The service "" stands for the whole process. */
 async function checkServer(
   known: Omit<Finding, 'problem' | 'address'>,
   address: string,
@@ -149,7 +150,7 @@ async function checkServer(
   }
 }
 
-/** A node that listens on all addresses is called on loopback. */
+/** Replaces a wildcard listen address by loopback. */
 function reachable(address: string): string {
   const parsed = parseAddress(address);
   const loopback = { '0.0.0.0': '127.0.0.1', '::': '::1' }[parsed?.host ?? ''];
@@ -158,7 +159,7 @@ function reachable(address: string): string {
     : formatAddress({ host: loopback, port: parsed.port });
 }
 
-/** The data folder as the services read it, whichever service it is, and the folder of the sockets in it. */
+/** Returns the data folder as any service would read it, and the socket folder in it. */
 function placeOf(options: CheckOptions): { dataDir: string; folder: string } {
   const fields = Object.assign(
     {},

@@ -1,6 +1,6 @@
 import type { ClientHandler } from '../../command.js';
 
-/** lts node drain: the node gets no more work. */
+/** lts node drain: stops giving work to a node. */
 export const drainNode: ClientHandler<object> = async ({ args, target, output }) => {
   const request = { node_id: args[0] ?? '' };
   const answer = await target.call('AdminService/DrainNode', request);
@@ -12,7 +12,7 @@ export const drainNode: ClientHandler<object> = async ({ args, target, output })
   return 'ok';
 };
 
-/** lts node undrain: it gets work again. */
+/** lts node undrain: gives work to a drained node again. */
 export const undrainNode: ClientHandler<object> = async ({ args, target, output }) => {
   const request = { node_id: args[0] ?? '' };
   const answer = await target.call('AdminService/UndrainNode', request);

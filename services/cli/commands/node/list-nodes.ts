@@ -3,10 +3,10 @@ import type { ClientHandler } from '../../command.js';
 import { reportMissing } from '../../output/report-missing.js';
 import { formatTime, shortName } from '../../output/output.js';
 
-/** A clock that is further from the store's is a fault. */
+/** Maximum clock offset from the store before a warning is printed. */
 const apartMs = 5_000;
 
-/** lts node list: trackers, workers and receivers of results. */
+/** lts node list: lists trackers, workers and receivers of results. */
 export const listNodes: ClientHandler<object> = async ({ target, output }) => {
   const { nodes, missing } = await target.call('AdminService/ListNodes', {});
   output.data(nodes, () => ({

@@ -25,7 +25,7 @@ export const limitQueue: ClientHandler<ValuesOf<typeof queueLimitOptions>> = asy
   return 'ok';
 };
 
-/** lts queue pause and lts queue resume: the limits of the group stay as they are. */
+/** lts queue pause and lts queue resume. Both keep the limits of the group. */
 export function pauseQueue(paused: boolean): ClientHandler<object> {
   return async ({ args, target, output }) => {
     const group = args[0] ?? '';
@@ -54,7 +54,7 @@ async function set(target: Target, group: string, limits: GroupLimits): Promise<
 async function read(target: Target, group: string): Promise<GroupLimits__Output | null> {
   const { queues, missing } = await target.call('AdminService/ListQueues', { node_group: group });
   const found = queues.find(({ node_group: name }) => name === group);
-  // The one that does not answer may be its owner.
+  // A tracker that did not answer may own the group.
   if (found === undefined && missing.length > 0)
     throw new LtsError(
       'NO_TRACKER',
@@ -63,7 +63,7 @@ async function read(target: Target, group: string): Promise<GroupLimits__Output 
   return found?.limits ?? null;
 }
 
-/** The contract removes a limit with -1. */
+/** Converts an option to a limit field. The contract removes a limit with -1. */
 function field(name: keyof GroupLimits, given: number | 'none' | undefined): GroupLimits {
   return given === undefined ? {} : { [name]: given === 'none' ? -1 : given };
 }

@@ -5,7 +5,7 @@ import type { queueOptions } from './options.js';
 import { reportMissing } from '../../output/report-missing.js';
 import { formatTime } from '../../output/output.js';
 
-/** lts queue list: how much waits, is ready, runs and is owed, per group. */
+/** lts queue list: counts waiting, ready and running jobs and undelivered results per group. */
 export const listQueues: ClientHandler<ValuesOf<typeof queueOptions>> = async ({ options, target, output }) => {
   const request = { node_group: options.group ?? '' };
   const { queues, missing } = await target.call('AdminService/ListQueues', request);

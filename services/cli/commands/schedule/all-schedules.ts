@@ -4,7 +4,7 @@ import type { Target } from '../../target.js';
 
 const perPage = 1_000;
 
-/** All schedules that a filter selects, from all pages. */
+/** Yields all schedules that match a filter, across pages. */
 export async function* allSchedules(target: Target, filter: ListSchedulesRequest): AsyncGenerator<Schedule__Output> {
   let token = '';
   do {

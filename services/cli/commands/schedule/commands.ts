@@ -98,7 +98,7 @@ export const scheduleCommands: CommandSet = {
     }),
     command({
       path: ['schedule', 'history'],
-      description: 'Shows what a schedule is and was, with who changed it when.',
+      description: 'Lists the versions of a schedule, with the author and time of each change.',
       arguments: [],
       options: whichOptions,
       examples: ['lts schedule history --task-id report --group demo'],

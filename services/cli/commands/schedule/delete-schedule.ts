@@ -3,7 +3,7 @@ import type { ClientHandler } from '../../command.js';
 import type { whichOptions } from '../../options/common-options.js';
 import { scheduleName } from './schedule-call.js';
 
-/** lts schedule delete: nothing fires any more; shows what became of its runs. */
+/** lts schedule delete: deletes a schedule and lists its cancelled and continuing runs. */
 export const deleteSchedule: ClientHandler<ValuesOf<typeof whichOptions>> = async ({ options, target, output }) => {
   const name = scheduleName(options);
   const answer = await target.call('ScheduleService/DeleteSchedule', name);

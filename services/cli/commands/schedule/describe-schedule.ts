@@ -8,7 +8,7 @@ import { formatDuration } from '../../../../shared/time/duration.js';
 import { describeWork } from '../../output/describe-work.js';
 import { formatParams, formatRecord, formatTime, shortName } from '../../output/output.js';
 
-/** Describes a schedule for people, including defaults that its job leaves out. */
+/** Describes a schedule for display, including defaults that its job leaves out. */
 export function describeSchedule(schedule: Schedule__Output): string {
   const { job } = schedule;
   const plan = job === null ? undefined : planOf(job, 0);
@@ -67,7 +67,7 @@ export function scheduleState({ state }: Schedule__Output): string {
   return shortName(state, 'SCHEDULE_STATE');
 }
 
-/** Says in one line when a schedule fires. */
+/** Describes in one line when a schedule fires. */
 export function firesAt(job: Job__Output | null): string {
   if (job === null) return '';
   const zone = job.time_zone === '' ? '' : ` ${job.time_zone}`;

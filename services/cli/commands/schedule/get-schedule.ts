@@ -6,7 +6,7 @@ import { scheduleIn, scheduleName } from './schedule-call.js';
 
 type Which = ValuesOf<typeof whichOptions>;
 
-/** lts schedule get: one schedule with the times to come. */
+/** lts schedule get: shows one schedule with its next fire times. */
 export const getSchedule: ClientHandler<Which> = async ({ options, target, output }) => {
   const name = scheduleName(options);
   const schedule = scheduleIn(await target.call('ScheduleService/GetSchedule', name));
@@ -14,7 +14,7 @@ export const getSchedule: ClientHandler<Which> = async ({ options, target, outpu
   return 'ok';
 };
 
-/** lts schedule suspend: it fires no more until it is resumed. */
+/** lts schedule suspend: stops a schedule until it is resumed. */
 export const suspendSchedule: ClientHandler<Which> = async ({ options, target, output }) => {
   const name = scheduleName(options);
   const answer = await target.call('ScheduleService/SuspendSchedule', name);
@@ -31,7 +31,7 @@ export const suspendSchedule: ClientHandler<Which> = async ({ options, target, o
   return 'ok';
 };
 
-/** lts schedule resume: it fires again from now on. */
+/** lts schedule resume: lets a schedule fire again from now on. */
 export const resumeSchedule: ClientHandler<Which> = async ({ options, target, output }) => {
   const name = scheduleName(options);
   const answer = await target.call('ScheduleService/ResumeSchedule', name);

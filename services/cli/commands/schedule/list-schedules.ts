@@ -21,7 +21,7 @@ const columns: readonly Column<Schedule__Output>[] = [
   ['runs', ({ fire_count: count }) => count],
 ];
 
-/** lts schedule list: by group and task. */
+/** lts schedule list: lists schedules, sorted by group and task. */
 export const listSchedules: ClientHandler<ValuesOf<typeof listSchedulesOptions>> = async ({
   options,
   target,

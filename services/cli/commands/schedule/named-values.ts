@@ -25,7 +25,9 @@ export function mergesValues(options: UpdateOptions): boolean {
   return [merges('env', 'setEnv', 'unsetEnv'), merges('header', 'setHeader', 'unsetHeader')].includes(true);
 }
 
-/** The change with the variables and headers of `stored`, as --set-… and --unset-… leave them. Throws UsageError. */
+/**
+ * Returns `change` with the stored variables and headers after --set-… and --unset-… are applied. Throws UsageError.
+ */
 export function withMergedValues(
   change: Job,
   stored: Job,
@@ -53,7 +55,11 @@ export function withMergedValues(
 
 const lowerCase = (name: string): string => name.toLowerCase();
 
-/** @param keyOf makes names equal that mean the same */
+/**
+ * Applies `set` and `unset` to stored values.
+ *
+ * @param keyOf normalizes a name for comparison
+ */
 function merged(
   stored: Values = {},
   set: Values,
@@ -64,7 +70,7 @@ function merged(
   return { ...Object.fromEntries(Object.entries(stored).filter(([name]) => !gone.has(keyOf(name)))), ...set };
 }
 
-/** Says which entries of `stored` the options --env, --header and --param drop. */
+/** Returns a warning for each of --env, --header and --param that drops stored entries. */
 export function droppedValues(change: Job, stored: Job): string[] {
   const maps: [flag: string, valuesOf: (job: Job) => Values | undefined, advice: string][] = [
     ['--env', (job) => job.script?.environment, '; --set-env keeps the others'],

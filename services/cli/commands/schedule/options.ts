@@ -23,7 +23,7 @@ export const listSchedulesOptions = {
   },
 } as const;
 
-/** Names of what `lts schedule update --clear` takes, and the fields of the job that they stand for. */
+/** Maps the names that `lts schedule update --clear` accepts to job fields. */
 export const clearable = {
   type: 'type',
   payload: 'payload',
@@ -114,7 +114,7 @@ export const updateOptions = {
   },
 } as const;
 
-/** What is not named stays as it is. */
+/** Removes the defaults from the help texts, because an update keeps omitted options unchanged. */
 function withoutDefaults<T extends Record<string, { description: string }>>(options: T): T {
   return Object.fromEntries(
     Object.entries(options).map(([name, option]) => [

@@ -14,7 +14,7 @@ import type { Target } from '../../target.js';
 
 const notShown = 'values that are not shown';
 
-/** The live schedule of a task; undefined if there is none. */
+/** Reads the live schedule of a task. Returns undefined if there is none. */
 export async function liveSchedule(
   { node_group = '', task_id = '' }: Job,
   target: Target,
@@ -28,7 +28,7 @@ export async function liveSchedule(
   }
 }
 
-/** Says what would change if a schedule got this job; empty if nothing would. */
+/** Describes the differences between a schedule and a job. Empty if there are none. */
 export async function scheduleChanges(schedule: Schedule__Output, job: Job, target: Target): Promise<string> {
   const { job: before, payloads_hidden: lacksPayloads } = schedule;
   const wanted = withoutSecrets(decoded(lacksPayloads ? withoutInspected(job) : job));
@@ -39,7 +39,9 @@ export async function scheduleChanges(schedule: Schedule__Output, job: Job, targ
   return [describeChanges(shown), ...hidden].filter(Boolean).join(', ');
 }
 
-/** Only the tracker can compare the values of variables and headers. If it does not, they count as changed. */
+/**
+ * Asks the tracker to compare hidden variables and headers, which only it can. If it refuses, they count as changed.
+ */
 async function hiddenChanges(job: Job, target: Target): Promise<string[]> {
   if ([...secretsOf(job).values()].every((value) => value === hiddenValue || isBareReference(value))) return [];
   const { node_group = '', task_id = '' } = job;
@@ -56,7 +58,7 @@ async function hiddenChanges(job: Job, target: Target): Promise<string[]> {
   }
 }
 
-/** The job as a server reads it, with all fields. */
+/** Encodes and decodes a job, so that it has all fields, as on a server. */
 function decoded(job: Job): Job__Output {
   const { requestSerialize: encode, requestDeserialize: decode } = contract.JobService.service.SubmitJob;
   return decode(encode({ job })).job as Job__Output;

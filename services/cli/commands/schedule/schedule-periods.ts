@@ -13,7 +13,7 @@ import type { backfillOptions, forecastOptions } from './options.js';
 import type { whichOptions } from '../../options/common-options.js';
 import { UsageError } from '../../usage-error.js';
 
-/** lts schedule backfill: runs past times. */
+/** lts schedule backfill: runs the scheduled times of a past period. */
 export const backfillSchedule: ClientHandler<ValuesOf<typeof backfillOptions>> = async ({
   options,
   target,
@@ -51,7 +51,7 @@ export const backfillSchedule: ClientHandler<ValuesOf<typeof backfillOptions>> =
   return 'ok';
 };
 
-/** lts schedule history: the versions of a schedule. */
+/** lts schedule history: lists the versions of a schedule. */
 export const showHistory: ClientHandler<ValuesOf<typeof whichOptions>> = async ({ options, target, output }) => {
   const name = scheduleName(options);
   const { versions } = await target.call('ScheduleService/ListScheduleVersions', name);
@@ -72,7 +72,7 @@ function describeChange(before: Job__Output | null | undefined, after: Job__Outp
   return describeChanges(changedFields(before, after));
 }
 
-/** lts schedule forecast: what will fire. */
+/** lts schedule forecast: lists the schedules that fire in a period. */
 export const forecast: ClientHandler<ValuesOf<typeof forecastOptions>> = async ({ options, target, output }) => {
   const now = systemClock.now();
   const { group, from, before, limit } = options;

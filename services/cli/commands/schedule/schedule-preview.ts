@@ -24,7 +24,7 @@ import { UsageError } from '../../usage-error.js';
 
 type PreviewOptions = ValuesOf<typeof previewOptions>;
 
-/** lts schedule preview: when a schedule fires; computed here, no server is called. */
+/** lts schedule preview: computes fire times locally, without a server. */
 export const previewSchedule: ClientHandler<PreviewOptions> = async ({ options, output }) => {
   if ([options.cron !== undefined, options.window !== undefined, options.stdin].filter(Boolean).length !== 1)
     throw new UsageError('give one of --cron, --window, --stdin');
@@ -63,7 +63,7 @@ function toRows(fires: readonly PreviewedFire[]): Rows {
   };
 }
 
-/** Where --from is; a line of --stdin may say it in further ways. */
+/** Parses --from. Lines of --stdin accept further formats. */
 function startOf({ from }: PreviewOptions, now: number): number {
   return from === undefined ? now : parseTime('--from', from, now);
 }
@@ -79,7 +79,7 @@ function previewCron(options: PreviewOptions): PreviewedFire[] {
 }
 
 function previewWindow(options: PreviewOptions): PreviewedFire[] {
-  // Place, start and count have the same meaning as for an expression.
+  // Zone, start and count mean the same as for a cron expression.
   const now = systemClock.now();
   const { spec, from, count } = readPreviewRequest(
     { cron: '', zone: options.zone, from: startOf(options, now), count: options.count },
@@ -100,10 +100,10 @@ function windowOf({ window = '', every, weekdays = [], zone = '' }: PreviewOptio
   return dailyWindow({ from, to, every, weekdays: numbers, zone });
 }
 
-/** The longest line that is read, and how much is answered before it is written; in characters. */
+/** Maximum length of an input line, and size of the output buffer, in characters. */
 const longestLine = 65_536;
 
-/** Answers line by line, in order. Reading waits until the answers have been read. */
+/** Answers each input line in order, with backpressure from standard output. */
 async function answerLines(input: NodeJS.ReadStream): Promise<void> {
   input.setEncoding('utf8');
   let rest = '';
@@ -116,7 +116,7 @@ async function answerLines(input: NodeJS.ReadStream): Promise<void> {
   };
   for await (const chunk of input) {
     const lines = (rest + String(chunk)).split('\n');
-    // Keeps only as much of an overlong line as shows that it is too long.
+    // Truncate an overlong line, but keep enough to detect that it is too long.
     rest = (lines.pop() ?? '').slice(0, longestLine + 1);
     for (const line of lines) {
       answers += `${JSON.stringify(answerLine(line))}\n`;

@@ -9,12 +9,12 @@ import { parseTime } from '../../options/parse-time.js';
 import { scheduleName } from './schedule-call.js';
 import { waitForRuns } from '../../runs/wait-for-results.js';
 
-/** lts schedule trigger: starts a run beside the scheduled ones. */
+/** lts schedule trigger: starts an extra run of a schedule. */
 export const triggerSchedule: ClientHandler<ValuesOf<typeof triggerOptions>> = async ({ options, target, output }) => {
   const { param, payload, at } = options;
   const request = definedFields({
     ...scheduleName(options),
-    // Followed to another owner, the call must not start a second run.
+    // The id keeps a call that is redirected to another owner from starting a second run.
     instance_id: newId(),
     ext_params: param === undefined ? undefined : paramsOf(param),
     payload: payload === undefined ? undefined : Buffer.from(payload),

@@ -14,7 +14,7 @@ import { UsageError } from '../../usage-error.js';
 
 type UpdateOptions = ValuesOf<typeof updateOptions>;
 
-/** lts schedule update: changes what is named. */
+/** lts schedule update: changes only the given options. */
 export const updateSchedule: ClientHandler<UpdateOptions> = async ({ options, target, output }) => {
   const name = scheduleName(options);
   const change = changeOf(options);
@@ -27,7 +27,7 @@ export const updateSchedule: ClientHandler<UpdateOptions> = async ({ options, ta
   const cleared = (options.clear ?? []).map(clearedField);
   const fields = [...Object.entries(job).flatMap(([field, value]) => pathsOf(field, value, options)), ...cleared];
   if (fields.length === 0) throw new UsageError('say what changes, such as --cron "30 7 * * *"');
-  // Followed to another owner, the call must not undo what others have changed since.
+  // The version keeps a call that is redirected to another owner from undoing later changes.
   const version = options.ifVersion ?? (merges && stored ? stored.version : 0);
   const request = { ...name, instance_id: newId(), job, fields, version };
   const answer = await target.call('ScheduleService/UpdateSchedule', request);
@@ -36,14 +36,14 @@ export const updateSchedule: ClientHandler<UpdateOptions> = async ({ options, ta
   return 'ok';
 };
 
-/** The field that an option stands for. Throws UsageError. */
+/** Returns the job field for an option of --clear. Throws UsageError. */
 function clearedField(option: string): string {
   const name = option.replace(/^--/, '');
   if (Object.hasOwn(clearable, name)) return clearable[name as keyof typeof clearable];
   throw new UsageError(`--clear ${option} is not possible; use ${Object.keys(clearable).join(', ')}`);
 }
 
-/** Only what is named, without what `lts job submit` adds to it. */
+/** Builds a job from the given options, without the defaults that `lts job submit` adds. */
 function changeOf(options: UpdateOptions): Job {
   const all = { replace: undefined, instanceId: undefined, file: undefined, wait: false, waitTimeout: 0, ...options };
   const { task_id: _task, node_group: _group, instance_id: _id, ...job } = jobFromOptions(all, systemClock.now());
@@ -52,10 +52,10 @@ function changeOf(options: UpdateOptions): Job {
   return job;
 }
 
-/** Messages of which an option sets one part. */
+/** Job fields whose subfields are updated one by one. */
 const inParts = new Set(['misfire_policy', 'blocking_policy', 'daily_window', 'script', 'web_call', 'grpc_call']);
 
-/** Names only the given parts of these messages. */
+/** Returns the update paths of a field: itself, or only its given subfields. */
 function pathsOf(field: string, value: unknown, { weekdays }: UpdateOptions): string[] {
   if (!inParts.has(field)) return [field];
   const parts = Object.keys(value as object).filter((part) => part !== 'weekdays' || weekdays !== undefined);

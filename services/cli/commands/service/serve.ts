@@ -7,27 +7,27 @@ import { exitCodes } from '../../exit-codes.js';
 import { processSettings } from '../../options/process-settings.js';
 import type { RunningService, ServiceCommand } from './service-command.js';
 
-/** What the command line of a service gives. */
+/** Parsed command line of a service. */
 export interface ServiceFlags {
   flags: Readonly<Record<string, unknown>>;
   file: string | undefined;
-  /** Keys of the other services, whose variables may stand in the same environment. */
+  /** Setting keys of the other services, whose variables may be in the same environment. */
   otherKeys: readonly string[];
-  /** The settings are only shown, so required ones may be missing. */
+  /** Whether required settings may be missing, as when they are only shown. */
   allowMissing?: boolean;
 }
 
-/** All settings of the process of a service. */
+/** Returns the settings of a service plus those of every process. */
 export function settingsOf(service: ServiceCommand): AnySettings {
   return { fields: { ...service.settings.fields, ...processSettings.fields }, checks: service.settings.checks };
 }
 
-/** The settings in force. Throws CONFIG_INVALID. */
+/** Loads the effective settings. Throws CONFIG_INVALID. */
 export function loadServiceSettings(service: ServiceCommand, given: ServiceFlags): LoadedSettings {
   return loadSettings(settingsOf(service) as Settings, given);
 }
 
-/** Runs a service until a signal ends the process. Never returns to the caller in a way that ends the process. */
+/** Runs a service until a signal arrives, then drains it and exits the process. */
 export async function serve(service: ServiceCommand, given: ServiceFlags): Promise<void> {
   const { values, foreign } = loadServiceSettings(service, given);
   const log = createLogger(service.name, (values as { logLevel: LogLevelName }).logLevel);
@@ -35,7 +35,7 @@ export async function serve(service: ServiceCommand, given: ServiceFlags): Promi
   const fail = guardProcess(log);
   const signals = catchSignals();
   const running = await Promise.race([service.start(values as never, log), signals.then(() => undefined)]);
-  // Asked to leave before it served: there is nothing to drain.
+  // The signal came during start-up, so there is nothing to drain.
   if (running === undefined) process.exit(exitCodes.ok.code);
   log.info('process.started', { address: running.address, tzdata: tzdataVersion });
   process.stdout.write([`${service.name} ${service.verb} ${running.address}`, ...(running.lines ?? []), ''].join('\n'));
@@ -45,7 +45,7 @@ export async function serve(service: ServiceCommand, given: ServiceFlags): Promi
   await leave(running, signal, log);
 }
 
-/** What nobody caught: the state of the process is not known any more, so it goes at once. */
+/** Exits at once on an uncaught error, because the state of the process is then unknown. */
 function guardProcess(log: Logger): (error: unknown) => never {
   const fail = (error: unknown): never => {
     log.error('process.failed', { error });
@@ -53,7 +53,7 @@ function guardProcess(log: Logger): (error: unknown) => never {
   };
   process.on('uncaughtException', fail);
   process.on('unhandledRejection', fail);
-  // Whoever read our first lines may be gone.
+  // The reader of standard output may have closed it after the first lines.
   process.stdout.on('error', () => undefined);
   return fail;
 }
@@ -66,7 +66,7 @@ function tolerateStrays(running: RunningService, fail: (error: unknown) => never
   process.on('unhandledRejection', onStray);
 }
 
-/** Resolves with the first signal to leave; the second one ends the process at once. */
+/** Resolves with the first SIGTERM or SIGINT. A second signal exits at once. */
 function catchSignals(): Promise<NodeJS.Signals> {
   return new Promise((resolve) => {
     let asked = false;
@@ -92,7 +92,7 @@ async function leave(running: RunningService, signal: NodeJS.Signals, log: Logge
   process.exit(exitCodes.ok.code);
 }
 
-/** What a failed start prints, and how the process ends. */
+/** Prints why the start failed and returns the exit code. */
 export function failStart(service: ServiceCommand, error: unknown): number {
   if (error instanceof LtsError && error.reason === 'CONFIG_INVALID') {
     process.stderr.write(

@@ -3,19 +3,19 @@ import type { Logger } from '../../../../shared/log/logger.js';
 
 /** A service that runs in this process. */
 export interface RunningService {
-  /** host:port, or what the service is known by when it opens no port. */
+  /** Listen address as host:port, or the service's name if it opens no port. */
   address: string;
-  /** Leaves in order; resolves when nothing of it is left. */
+  /** Shuts down gracefully. Resolves when everything is closed. */
   drain(): Promise<void>;
-  /** More lines for the person who started it. */
+  /** Extra lines to print at start-up. */
   lines?: readonly string[];
-  /** Rejects when the service fails for good. */
+  /** Rejects when the service fails permanently. */
   closed?: Promise<void>;
-  /** Takes promises that user code left unhandled; without it the process ends. */
+  /** Handles unhandled rejections of user code. Without it, they end the process. */
   onStray?: (error: unknown) => void;
 }
 
-/** How a service is started. */
+/** Starts a service. */
 export type StartService<Config> = (config: Config, parts: { log: Logger }) => Promise<RunningService>;
 
 /** A service: `lts <name>`. Its options come from its settings. */
@@ -25,13 +25,13 @@ export interface ServiceCommand {
   settings: AnySettings;
   /** The words between name and address in the line that reports the start. */
   verb: string;
-  /** All services are in this process, so that what is set for others has no effect anywhere. */
+  /** Whether all services run in this process, so that settings for other services have no effect anywhere. */
   isWhole: boolean;
-  /** Prepared for one config; the app is loaded only when it is started. */
+  /** Loads the app on demand and starts it. */
   start(config: never, log: Logger): Promise<RunningService>;
 }
 
-/** Ties the settings of a service to what starts it. */
+/** Ties the settings of a service to its start function. */
 export function service<F extends SettingFields>(row: {
   name: string;
   description: string;

@@ -7,7 +7,7 @@ import { loadServiceSettings, type ServiceFlags, settingsOf } from './serve.js';
 import type { ServiceCommand } from './service-command.js';
 import { UsageError } from '../../usage-error.js';
 
-/** lts config: the settings in force of one service or of all. */
+/** lts config: prints the effective settings of one service or of all. */
 export function showConfig(
   name: string | undefined,
   services: readonly ServiceCommand[],

@@ -6,7 +6,7 @@ import { formatTime } from '../../output/output.js';
 import { parsePeriod } from '../../options/parse-time.js';
 import type { listFailuresOptions } from './options.js';
 
-/** lts failure list: why jobs failed. */
+/** lts failure list: lists the causes of failures. */
 export const listFailures: ClientHandler<ValuesOf<typeof listFailuresOptions>> = async ({
   options: { group, type, worker, from, before, limit },
   target,
@@ -40,7 +40,7 @@ export const listFailures: ClientHandler<ValuesOf<typeof listFailuresOptions>> =
   return 'ok';
 };
 
-/** The first name, and how many follow. */
+/** Formats the first name and the number of further ones. */
 function andMore([first = '', ...others]: readonly string[]): string {
   return others.length === 0 ? first : `${first} +${others.length}`;
 }

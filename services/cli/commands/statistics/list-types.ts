@@ -5,7 +5,7 @@ import { groupFilter } from '../../options/group-filter.js';
 import { parsePeriod } from '../../options/parse-time.js';
 import type { listTypesOptions } from './options.js';
 
-/** lts type list: how the types of jobs do. */
+/** lts type list: prints statistics for each job type. */
 export const listTypes: ClientHandler<ValuesOf<typeof listTypesOptions>> = async ({
   options: { group, from, before, limit },
   target,

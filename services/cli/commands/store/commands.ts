@@ -5,7 +5,7 @@ import { type StoreCommand, storeCommand } from './store-command.js';
 export const storeNoun =
   'The store itself: check, backup, migrate, copy, adopt. Uses the settings of the JobTracker, but calls none.';
 
-/** Every command that works on a store by itself, by the settings of the JobTracker. */
+/** Commands that open the store directly, with the settings of the JobTracker. */
 export const storeCommands: readonly StoreCommand[] = [
   storeCommand({
     name: 'check',

@@ -3,7 +3,7 @@ import { defineSettings, type SettingFields, type Settings } from '../../../../s
 import { jobTrackerSettings } from '../../../job-tracker/config.js';
 import { processSettings } from '../../options/process-settings.js';
 
-/** How data is printed; of every one of them. */
+/** The --output option of all store commands. */
 export const outputSettings = defineSettings({
   output: { schema: choice(['table', 'json']), default: 'table', description: 'Format in which data is printed.' },
 });
@@ -11,7 +11,7 @@ export const outputSettings = defineSettings({
 const { cluster, zookeeper, zookeeperTls, store, dataDir, postgresUrl, postgresPooled, requireSyncReplica, lockWait } =
   jobTrackerSettings.fields;
 
-/** All settings of a tracker's process: its file may hold any of them. */
+/** All settings of a tracker process, since its config file may hold any of them. */
 export const trackerSettings = {
   fields: { ...jobTrackerSettings.fields, ...processSettings.fields },
   checks: jobTrackerSettings.checks,

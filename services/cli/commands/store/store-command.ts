@@ -3,15 +3,15 @@ import type { JobTrackerConfig } from '../../../job-tracker/config.js';
 import type { ExitName } from '../../exit-codes.js';
 import type { Output } from '../../output/output.js';
 
-/** What a handler of a command that works on a store gets. */
+/** Input of the handler of a store command. */
 export interface StoreCall<Options> {
-  /** Settings of the tracker, from the same places as the tracker's. */
+  /** Tracker settings, loaded from the same sources as in the tracker. */
   config: JobTrackerConfig;
   options: Options;
   output: Output;
 }
 
-/** Runs the command and returns how it ended. Throws LtsError. */
+/** Runs the command and returns the name of its exit code. Throws LtsError. */
 export type StoreHandler<Options> = (call: StoreCall<Options>) => Promise<ExitName>;
 
 /** A command that works on a store without a server: `lts store <name>`. */

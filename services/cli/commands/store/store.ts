@@ -8,7 +8,7 @@ import type { StoreHandler } from './store-command.js';
 
 const log = createLogger('store', 'warn');
 
-/** lts store check: ends with 1 when something is wrong. */
+/** lts store check: checks the store, and exits with 1 if there are problems. */
 export const checkStore: StoreHandler<object> = async ({ config, output }) => {
   const report = await openStoreTools(config).check();
   const { store, identity, schema, problems } = report;
@@ -26,7 +26,7 @@ export const checkStore: StoreHandler<object> = async ({ config, output }) => {
   return problems.length === 0 ? 'ok' : 'failed';
 };
 
-/** lts store backup: a copy in one file. */
+/** lts store backup: copies the store into one file. */
 export const backupStore: StoreHandler<ValuesOf<typeof backupOptions>> = async ({ config, options, output }) => {
   const isStreamed = options.file === '-';
   if (isStreamed && config.store !== 'postgres')
@@ -36,14 +36,14 @@ export const backupStore: StoreHandler<ValuesOf<typeof backupOptions>> = async (
   return 'ok';
 };
 
-/** lts store migrate: brings the schema up to this version, whole. */
+/** lts store migrate: runs all migrations up to this version. */
 export const migrateTheStore: StoreHandler<object> = async ({ config, output }) => {
   const ran = await migrateStore(config, log);
   output.data({ ran }, () => (ran.length === 0 ? 'the schema is up to date' : `ran ${ran.join(', ')}`));
   return 'ok';
 };
 
-/** lts store copy: from then on trackers work with PostgreSQL. */
+/** lts store copy: copies an SQLite store into PostgreSQL, which trackers use from then on. */
 export const copyTheStore: StoreHandler<object> = async ({ config, output }) => {
   const copied = await copyStoreOf(config, log);
   output.data({ copied }, () =>
@@ -55,7 +55,7 @@ export const copyTheStore: StoreHandler<object> = async ({ config, output }) => 
   return 'ok';
 };
 
-/** lts store adopt: the cluster's trackers stand on this store from now on, and its workers follow. */
+/** lts store adopt: makes this store the cluster's store, for trackers and workers. */
 export const adoptTheStore: StoreHandler<ValuesOf<typeof adoptOptions>> = async ({ config, options, output }) => {
   const { storeId, before } = await adoptStoreOf(config, options.force, log);
   const was =

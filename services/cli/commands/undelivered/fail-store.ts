@@ -4,7 +4,7 @@ import type { failStoreListOptions } from './options.js';
 import { formatTime } from '../../output/output.js';
 import { exitOfResend } from './resend.js';
 
-/** lts failstore list: what the gateway keeps on its disk. */
+/** lts failstore list: lists the entries that the gateway keeps on its disk. */
 export const listFailStore: ClientHandler<ValuesOf<typeof failStoreListOptions>> = async ({
   options,
   target,
@@ -32,7 +32,7 @@ export const listFailStore: ClientHandler<ValuesOf<typeof failStoreListOptions>>
   return 'ok';
 };
 
-/** lts failstore resend: dead entries are sent again. */
+/** lts failstore resend: sends dead entries again. */
 export const resendFailStore: ClientHandler<object> = async ({ args, target, output }) => {
   const request = { entry_ids: args.filter((id) => id !== undefined) };
   const answer = await target.call('FailStoreService/ResendEntries', request);

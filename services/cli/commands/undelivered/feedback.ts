@@ -6,7 +6,7 @@ import { formatTime, shortName } from '../../output/output.js';
 import { exitOfResend } from './resend.js';
 import { UsageError } from '../../usage-error.js';
 
-/** lts feedback list: results that are owed to JobClients. */
+/** lts feedback list: lists results that await delivery to JobClients. */
 export const listFeedback: ClientHandler<ValuesOf<typeof feedbackListOptions>> = async ({
   options,
   target,
@@ -48,7 +48,7 @@ export const listFeedback: ClientHandler<ValuesOf<typeof feedbackListOptions>> =
   return 'ok';
 };
 
-/** lts feedback resend: results that failed 20 times are delivered again. */
+/** lts feedback resend: delivers results again that failed 20 times. */
 export const resendFeedback: ClientHandler<ValuesOf<typeof feedbackResendOptions>> = async ({
   args,
   options,

@@ -1,7 +1,7 @@
 import type { ExitName } from '../../exit-codes.js';
 import type { Output } from '../../output/output.js';
 
-/** What can be sent again, for messages. */
+/** Kind of the resent entries, for messages. */
 export interface ResendKind {
   /** The name of the entries, in the plural. */
   noun: string;
@@ -11,7 +11,7 @@ export interface ResendKind {
 
 const mostShown = 20;
 
-/** How a resend ends, with a message when not all that were named could be sent: the answer only counts them. */
+/** Returns the exit code of a resend. Prints a message if some ids were not resent; the answer has only their count. */
 export function exitOfResend(
   ids: readonly string[],
   resent: number,

@@ -1,17 +1,17 @@
 import { type ArgumentSpec, command, type CommandSet } from '../../command.js';
 import { loginOptions, userRoleOptions } from './options.js';
 
-const name: ArgumentSpec = { name: 'name', required: true, description: 'Name of the person.' };
+const name: ArgumentSpec = { name: 'name', required: true, description: 'Name of the user.' };
 
 /** `lts user` and `lts login`. Passwords are read from the terminal or standard input. */
 export const userCommands: CommandSet = {
   nouns: {
-    user: 'People who log in with a password: add, list, roles, password, remove.',
+    user: 'Users who log in with a password: add, list, roles, password, remove.',
   },
   commands: [
     command({
       path: ['user', 'add'],
-      description: 'Makes a person who can log in with a password, which is read from the terminal or standard input.',
+      description: 'Creates a user who can log in with a password, which is read from the terminal or standard input.',
       arguments: [name],
       options: userRoleOptions,
       examples: ['lts user add anna --role administer --access access/admin'],
@@ -20,7 +20,7 @@ export const userCommands: CommandSet = {
     }),
     command({
       path: ['user', 'list'],
-      description: 'Lists the people who can log in with a password.',
+      description: 'Lists the users who can log in with a password.',
       arguments: [],
       options: {},
       examples: [],
@@ -29,7 +29,7 @@ export const userCommands: CommandSet = {
     }),
     command({
       path: ['user', 'roles'],
-      description: 'Replaces the roles of a person, whose sessions then end.',
+      description: 'Replaces the roles of a user, whose sessions then end.',
       arguments: [name],
       options: userRoleOptions,
       examples: ['lts user roles anna --role read --role operate:shop --access access/admin'],
@@ -38,7 +38,7 @@ export const userCommands: CommandSet = {
     }),
     command({
       path: ['user', 'password'],
-      description: 'Sets the password of a person, or without a name your own. Other sessions of the person end.',
+      description: 'Sets the password of a user, or without a name your own. Other sessions of the user end.',
       arguments: [{ ...name, required: false }],
       options: {},
       examples: ['lts user password anna --access access/admin'],
@@ -47,7 +47,7 @@ export const userCommands: CommandSet = {
     }),
     command({
       path: ['user', 'remove'],
-      description: 'Deletes a person and ends all sessions of this person.',
+      description: 'Deletes a user and ends all sessions of this user.',
       arguments: [name],
       options: {},
       examples: [],
@@ -56,8 +56,7 @@ export const userCommands: CommandSet = {
     }),
     command({
       path: ['login'],
-      description:
-        'Logs a person in with a password, and keeps the token in an access folder. It is valid for 12 hours.',
+      description: 'Logs a user in with a password, and keeps the token in an access folder. It is valid for 12 hours.',
       arguments: [],
       options: loginOptions,
       examples: ['lts login --name anna --out access/anna', 'lts job list --access access/anna'],

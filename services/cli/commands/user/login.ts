@@ -11,7 +11,7 @@ import { readPasswords } from './read-passwords.js';
 import { UsageError } from '../../usage-error.js';
 import type { loginOptions } from './options.js';
 
-/** lts login: gets a token for a password. */
+/** lts login: exchanges a password for a token. */
 export const logIn: ClientHandler<ValuesOf<typeof loginOptions>> = async ({ options, target, output }) => {
   const { name, out } = options;
   try {
@@ -25,7 +25,7 @@ export const logIn: ClientHandler<ValuesOf<typeof loginOptions>> = async ({ opti
   const [password = ''] = await readPasswords([{ prompt: `Password of ${name}` }]);
   const client = openPassingClient(target.address, out);
   try {
-    // The clients of the command carry a token, which this folder may not have yet.
+    // The target's own clients send a token, which this folder may not have yet.
     const request = { name, password, device: `lts on ${hostname()}` };
     const { token, session } = await target.call('UserService/LogIn', request, client);
     const next = join(out, `.${accessFiles.token}.new`);

@@ -5,7 +5,7 @@ export const userRoleOptions = {
   role: {
     ...createTokenOptions.role,
     description:
-      'What the person may do, in all groups, or as role:group in one, or as role:prefix* in those that begin so. Can be repeated.',
+      'Role of the user: in all groups, as role:group in one, or as role:prefix* in all with that prefix. Can be repeated.',
   },
 } as const;
 
@@ -13,11 +13,11 @@ export const loginOptions = {
   name: {
     schema: text({ max: 256, word: 'name' }),
     required: true,
-    description: 'Name of the person.',
+    description: 'Name of the user.',
   },
   out: {
     schema: path('folder'),
     required: true,
-    description: 'Access folder of the person. It has `ca.crt` of the cluster, and gets the token.',
+    description: 'Access folder of the user. It has `ca.crt` of the cluster, and gets the token.',
   },
 } as const;

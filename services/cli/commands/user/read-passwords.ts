@@ -5,7 +5,7 @@ import { UsageError } from '../../usage-error.js';
 /** A password to ask for. */
 export interface PasswordQuestion {
   prompt: string;
-  /** Asks twice in a terminal, where nobody sees a typing error. */
+  /** Whether to ask twice on a terminal, where a typo is invisible. */
   isNew?: boolean;
 }
 

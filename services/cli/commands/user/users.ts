@@ -14,7 +14,7 @@ async function setUser(target: Target, request: SetUserRequest): Promise<SetUser
   return user;
 }
 
-/** lts user add: makes a person. */
+/** lts user add: creates a user. */
 export const addUser: ClientHandler<Roles> = async ({ args, options, target, output }) => {
   const [name = ''] = args;
   const [password = ''] = await readPasswords([{ prompt: `Password of ${name}`, isNew: true }]);
@@ -23,7 +23,7 @@ export const addUser: ClientHandler<Roles> = async ({ args, options, target, out
   return 'ok';
 };
 
-/** lts user list: the people by name. */
+/** lts user list: lists users, sorted by name. */
 export const listUsers: ClientHandler<object> = async ({ target, output }) => {
   const { users } = await target.call('UserService/ListUsers', {});
   output.data(users, () => ({
@@ -38,7 +38,7 @@ export const listUsers: ClientHandler<object> = async ({ target, output }) => {
   return 'ok';
 };
 
-/** lts user roles: replaces what a person may do. */
+/** lts user roles: replaces the roles of a user. */
 export const setRoles: ClientHandler<Roles> = async ({ args, options, target, output }) => {
   const [name = ''] = args;
   const user = await setUser(target, { name, roles: [...options.role] });
@@ -46,7 +46,7 @@ export const setRoles: ClientHandler<Roles> = async ({ args, options, target, ou
   return 'ok';
 };
 
-/** lts user password: a new password for somebody, or for the caller. */
+/** lts user password: sets the password of a user, or of the caller. */
 export const setPassword: ClientHandler<object> = async ({ args, target, output }) => {
   const [name] = args;
   if (name !== undefined) {
@@ -64,7 +64,7 @@ export const setPassword: ClientHandler<object> = async ({ args, target, output 
   return 'ok';
 };
 
-/** lts user remove: nobody can log in with this name any more. */
+/** lts user remove: deletes a user. */
 export const removeUser: ClientHandler<object> = async ({ args, target, output }) => {
   const [name = ''] = args;
   await target.call('UserService/DeleteUser', { name });

@@ -9,14 +9,14 @@ import { shortName } from '../../output/output.js';
 import { parseTime } from '../../options/parse-time.js';
 import type { holdOptions } from './options.js';
 
-/** lts workflow hold */
+/** lts workflow hold: keeps further steps from starting. */
 export const holdWorkflow: ClientHandler<ValuesOf<typeof holdOptions>> = (call) => {
   const { until } = call.options;
   const time = until === undefined ? 0 : parseTime('--until', until, systemClock.now());
   return change(call, { change: 'WORKFLOW_CHANGE_HOLD', until: time });
 };
 
-/** lts workflow release, lts step … */
+/** Returns the handler of `lts workflow release` or an `lts step` command. */
 export function changeWorkflow(what: WorkflowChange): ClientHandler<object> {
   return (call) => change(call, { change: what, step: call.args[1] ?? '' });
 }
@@ -25,7 +25,7 @@ async function change(
   { args: [id = ''], target, output }: ClientCall<unknown>,
   request: ChangeWorkflowRequest,
 ): Promise<ExitName> {
-  // The group names the owner.
+  // Requests are routed by group.
   const { job } = await readInstance(target, { instance_id: id, task_id: '', node_group: '' });
   const whole = { ...request, instance_id: id, node_group: job?.node_group ?? '' };
   await target.call('JobService/ChangeWorkflow', whole);

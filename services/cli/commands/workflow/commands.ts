@@ -8,24 +8,24 @@ const id = '01a22c97-41e6-7000-9f81-ecd9429bf152';
 
 const ofSteps: readonly (readonly [word: string, change: WorkflowChange, description: string])[] = [
   ['retry', 'WORKFLOW_CHANGE_RUN_STEP', 'Runs a failed step of a workflow again, while the workflow goes on.'],
-  ['succeed', 'WORKFLOW_CHANGE_STEP_SUCCEEDED', 'Lets a step count as succeeded that has failed or not begun.'],
+  ['succeed', 'WORKFLOW_CHANGE_STEP_SUCCEEDED', 'Marks a step that has failed or not begun as succeeded.'],
   [
     'skip',
     'WORKFLOW_CHANGE_SKIP_STEP',
-    'Leaves out a step that has failed or not begun, and what waits for its success.',
+    'Skips a step that has failed or not begun, and the steps that need its success.',
   ],
 ];
 
 /** `lts workflow` and `lts step`: commands that change a running workflow. */
 export const workflowCommands: CommandSet = {
   nouns: {
-    workflow: 'Workflows that go on: hold, release.',
-    step: 'Steps of workflows that go on: retry, succeed, skip.',
+    workflow: 'Running workflows: hold, release.',
+    step: 'Steps of running workflows: retry, succeed, skip.',
   },
   commands: [
     command({
       path: ['workflow', 'hold'],
-      description: 'Lets no further step of a workflow begin. Steps that run go on.',
+      description: 'Keeps further steps of a workflow from starting. Running steps continue.',
       arguments: [run],
       options: holdOptions,
       examples: [`lts workflow hold ${id} --until +2h`],

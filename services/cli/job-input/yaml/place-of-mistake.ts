@@ -1,11 +1,11 @@
 import { isCollection, isMap, type Node, visit } from 'yaml';
 
-/** The field at the beginning of a refusal, such as workflow.steps[3].job.type. */
+/** Pattern of the field at the start of an error message, such as workflow.steps[3].job.type. */
 const fieldForm = /^([a-z_]+(?:\.[\w-]+|\[\d+\])*) is /;
-/** The step that a refusal names. */
+/** Pattern of a step name in an error message. */
 const stepForm = /\bstep ([\w.-]+)|: ([\w.-]+) →/;
 
-/** Finds what a refusal of a job is about: the field or the step that its message names, or the nearest around it. */
+/** Finds the YAML node of the field or step that an error message names, or its nearest ancestor. */
 export function placeOfMistake(job: Node, message: string): Node {
   const field = fieldForm.exec(message)?.[1];
   if (field !== undefined) return deepest(job, field.match(/[\w-]+/g) ?? []);

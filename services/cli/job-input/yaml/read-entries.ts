@@ -12,14 +12,14 @@ import { YamlMistake, YamlValues } from './yaml-values.js';
 /** One entry of a list in a file. */
 export interface Entry {
   list: 'groups' | 'jobs';
-  /** Such as nightly.yaml:12. */
+  /** Location, such as nightly.yaml:12. */
   place: string;
   value: unknown;
-  /** Where the mistake is that a message is about. */
+  /** Returns the exact location that an error message refers to. */
   placeOf: (message: string) => string;
 }
 
-/** The entries of all documents of a file. Throws UsageError. */
+/** Reads the entries of all documents of a file. Throws UsageError. */
 export function entriesOf(path: string): Entry[] {
   const { documents, lineAt } = documentsOf(path);
   const placeOf = (node: unknown): string => `${path}:${lineAt((isNode(node) ? node.range?.[0] : 0) ?? 0)}`;
@@ -41,7 +41,7 @@ function entriesIn({ contents }: Document, values: YamlValues, placeOf: (node: u
   const seen = new Set<string>();
   return contents.items.flatMap(({ key, value }) => {
     const list = isScalar(key) ? (key.source ?? '') : '';
-    // Anchors for what several entries share can stand there.
+    // Keys with x- hold anchors that several entries share.
     if (list.startsWith('x-')) return [];
     if (list !== 'jobs' && list !== 'groups')
       throw new UsageError(`${placeOf(key)} has ${list.slice(0, 80)}:; a file has the lists jobs and groups`);
@@ -53,7 +53,7 @@ function entriesIn({ contents }: Document, values: YamlValues, placeOf: (node: u
     return items.items.map((item): Entry => ({
       list,
       place: placeOf(item),
-      // Of the fields of a group, only node_group is a text, as in a job.
+      // The job's schema fits groups too: their only string field is node_group.
       value: values.valueOf(item, jobMessage()),
       placeOf: (message) => placeOf(placeOfMistake(item, message)),
     }));
@@ -65,7 +65,7 @@ const isEmpty = (node: unknown): boolean => node === null || (isScalar(node) && 
 function documentsOf(path: string): ReturnType<typeof parseYaml> {
   const bytes = readInput(path, 4, 'make several files of it, which can be applied together');
   try {
-    // YamlValues finds names that stand twice; the parser would compare each name with all others.
+    // YamlValues detects duplicate keys. The parser's own check takes quadratic time.
     return parseYaml(readText(bytes), { maxTokens: 1_000_000, maxDepth }, { intAsBigInt: true, uniqueKeys: false });
   } catch (error) {
     throw new UsageError(

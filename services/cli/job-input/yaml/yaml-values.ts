@@ -16,12 +16,12 @@ import {
 import { ExactNumber, isRounded } from '../../../../shared/text/exact-json.js';
 import { maxDepth, tooDeep } from '../job-from-record.js';
 
-/** Maximum size of a file with its aliases written out, in characters. */
+/** Maximum size of a file with its aliases expanded, in characters. */
 const maxExpandedSize = 64 * 1024 * 1024;
-/** Each value counts as this many characters more, for the memory that it takes. */
+/** Memory overhead of each value, in characters. */
 const sizeOfValue = 16;
 
-/** A mistake at a node of a file. */
+/** An error at a YAML node. */
 export class YamlMistake extends Error {
   readonly node: unknown;
 
@@ -31,18 +31,18 @@ export class YamlMistake extends Error {
   }
 }
 
-/** The kind of value that a field takes: a message of the contract, texts, the JSON of a payload, or whatever YAML reads. */
+/** Expected type of a field: a message of the contract, a string, the JSON of a payload, or whatever YAML reads. */
 export type Expected = Type | 'text' | 'json' | 'any';
 
 /**
- * Converts the nodes of one file to values, by the fields that they are for: where a text is expected, 007, 1.10 and true
- * stay as they were written, and numbers in payloads keep their digits. Resolves aliases and merges (<<).
+ * Converts the nodes of one file to values, by the types of their fields. In a string field, 007, 1.10 and true stay as
+ * written, and numbers in payloads keep their digits. Resolves aliases and merges (<<).
  */
 export class YamlValues {
   readonly #targets = new Map<Alias, Node>();
   #size = 0;
 
-  /** Notes the anchors of a document. Throws YamlMistake. */
+  /** Indexes the anchors of a document. Throws YamlMistake. */
   add(document: Document): void {
     const anchors = new Map<string, Node>();
     visit(document, {
@@ -60,12 +60,12 @@ export class YamlValues {
     });
   }
 
-  /** The node, or the one that an alias stands for. */
+  /** Returns the target of an alias, or the node itself. */
   resolve(node: unknown): unknown {
     return isAlias(node) ? this.#targets.get(node) : node;
   }
 
-  /** Throws YamlMistake. */
+  /** Converts a node to a value of the expected type. Throws YamlMistake. */
   valueOf(given: unknown, expected: Expected, depth = 0): unknown {
     const node = this.resolve(given);
     this.#count(given, isScalar(node) ? (node.source?.length ?? 0) : 0, depth);
@@ -82,7 +82,7 @@ export class YamlValues {
     );
   }
 
-  /** Own members count before merged ones, and those of an earlier merge before those of a later one. */
+  /** Collects the members of a map. Own members override merged ones, and earlier merges override later ones. */
   #membersOf(pairs: readonly Pair[], depth: number): Map<string, unknown> {
     const members = new Map<string, unknown>();
     const own = new Set<string>();
@@ -132,7 +132,7 @@ function expectedOf(around: Expected, name: string): Expected {
   if (name === 'payload_text') return 'text';
   const field = Object.hasOwn(around.fields, name) ? around.fields[name]?.resolve() : undefined;
   if (field?.resolvedType && 'fields' in field.resolvedType) return field.resolvedType;
-  // Bytes are no text: 2026 and true would pass as base64.
+  // Bytes do not count as a string, because 2026 and true would pass as base64.
   return field?.type === 'string' ? 'text' : 'any';
 }
 
@@ -150,7 +150,7 @@ function scalarOf(scalar: Scalar, expected: Expected): unknown {
   return Number(value);
 }
 
-/** YAML also has +1.5, .5, 5. and 01.5. */
+/** Converts a YAML number to JSON syntax. YAML also allows +1.5, .5, 5. and 01.5. */
 function asJsonNumber(source: string): string | undefined {
   const [, sign, whole, fraction, exponent = ''] = /^(?:\+|(-))?(\d*)(?:\.(\d*))?([eE][+-]?\d+)?$/.exec(source) ?? [];
   if (whole === undefined) return undefined;

@@ -16,7 +16,10 @@ const changes = {
 type Change = keyof typeof changes;
 type Filter = Request<'ScheduleService/ListSchedules'>;
 
-/** A refusal concerns one schedule. Any other failure ends the work, which can be repeated. */
+/**
+ * Changes the schedules one by one. A refusal skips one schedule; any other failure stops the work, which can be
+ * repeated.
+ */
 async function changeEach(change: Change, schedules: readonly Schedule[]): Promise<Notice> {
   let [done, why] = [0, ''];
   for (const { job } of schedules) {
@@ -57,7 +60,7 @@ async function askToChange(change: Change, filter: Filter): Promise<void> {
   askAgain();
 }
 
-/** Suspends or resumes all schedules that fit a filter, on whichever page they are. */
+/** Button that suspends or resumes all schedules that match a filter, across pages. */
 export function ChangeAll({ change, filter }: { change: Change; filter: Filter }): JSX.Element | null {
   const { method, state } = changes[change];
   if (filter.state && filter.state !== state) return null;

@@ -27,7 +27,7 @@ function requestOf(which: { node_group: string; task_id: string }, { from, to, a
   };
 }
 
-/** Asks for a period, and runs its scheduled times. */
+/** Opens a dialog for a period, and runs its scheduled times. */
 export function askBackfill(which: { node_group: string; task_id: string }, overlaps: boolean): void {
   const midnight = new Date().setHours(0, 0, 0, 0);
   const period: Period = { from: minuteText(midnight - day), to: minuteText(midnight), atOnce: '1', again: false };

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 
 const [width, gap, height] = [4, 1, 22] as const;
 
-/** How something developed: a bar for each equal part of a time range, its failures at the bottom. */
+/** Small bar chart with one bar per time bucket, and failures at the bottom. */
 export function Bars(props: { all?: readonly number[]; failed: readonly number[]; label: string }): JSX.Element {
   const { failed, all = failed, label } = props;
   const most = Math.max(1, ...all);
@@ -24,7 +24,7 @@ export function Bars(props: { all?: readonly number[]; failed: readonly number[]
   );
 }
 
-/** All bars in one path: a list has a hundred of these pictures, and an element for each bar would slow it down. */
+/** Builds one SVG path for all bars. A list has a hundred charts, and an element per bar would slow it down. */
 function barsOf(lengths: readonly number[]): string {
   return lengths
     .map((length, part) => (length === 0 ? '' : `M${part * (width + gap)} ${height}v${-length}h${width}v${length}z`))

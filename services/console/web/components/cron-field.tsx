@@ -11,13 +11,13 @@ import { TextField } from './field.js';
 import { Icon } from './icon.js';
 import { Ago } from './text.js';
 
-/** Common expressions, from which one can go on. */
+/** Common expressions, offered as starting points. */
 const examples = ['*/5 * * * *', '0 * * * *', '0 3 * * *', '30 8 * * MON-FRI', '0 6 1 * *'];
 const typingMs = 250;
 
 type Preview = { isFor: string; found?: Response<'ScheduleService/PreviewSchedule'>; failure?: string };
 
-/** Edits a cron expression, and shows when it fires: the cluster says so, including clock changes. */
+/** Field for a cron expression, with its next fire times as the cluster computes them, including clock changes. */
 export function CronField({
   cron,
   zone,

@@ -8,35 +8,35 @@ import { whyNot } from '../state/session.js';
 import { t } from '../texts/texts.js';
 import { type Notice, notify } from './notice.js';
 
-/** Text of whatever went wrong. */
+/** Returns the message of an error. */
 export function textOf(error: unknown): string {
   return error instanceof CallError ? error.message : String(error);
 }
 
-/** A question before something is done. */
+/** Content of a confirmation dialog. */
 export interface Question {
   title: string;
-  /** Keeps the box open when the question is asked again under another title. */
+  /** Identity of the dialog, which keeps it open when it is shown again under another title. */
   key?: string;
   body: ComponentChildren;
-  /** The word on the button that does it. */
+  /** Label of the confirm button. */
   button: string;
   isDangerous?: boolean;
-  /** Does it. What it returns is shown; a failure stays in the dialog. */
+  /** Performs the action. A returned notice is shown; an error stays in the dialog. */
   run: () => Promise<Notice | undefined>;
 }
 
 const asked = signal<Question | undefined>(undefined);
 
-/** Number of questions whose work was done. What a page has read only once is out of date when it grows. */
+/** Number of confirmed actions. When it grows, data that a page has read only once is stale. */
 export const changesMade = signal(0);
 
-/** Asks before something is done, and then does it. */
+/** Shows a confirmation dialog, and runs its action if the user confirms. */
 export function ask(question: Question): void {
   asked.value = question;
 }
 
-/** A box above the page. Esc closes it, and the focus returns to where it was. */
+/** Modal dialog. Esc closes it, and the focus returns to where it was. */
 export function Dialog(props: {
   label: string;
   class?: string;
@@ -45,11 +45,11 @@ export function Dialog(props: {
 }): JSX.Element {
   const element = useRef<HTMLDialogElement>(null);
   const opened = useRef(place.value);
-  // It opens at once, not after the next frame, so that no key or click in between goes to the page behind it.
+  // Open before the next frame, so that no key or click in between reaches the page behind it.
   useLayoutEffect(() => {
     element.current?.showModal();
   }, []);
-  // It belongs to its page: "back" must not leave it above another one.
+  // Close on navigation, so that "back" does not leave the dialog over another page.
   useEffect(() => {
     if (place.value !== opened.current) element.current?.close();
   }, [place.value]);
@@ -59,7 +59,7 @@ export function Dialog(props: {
       class={props.class ?? ''}
       aria-label={props.label}
       onClose={props.onClose}
-      // The second click of a double click on its button lands beside the box.
+      // Ignore the second click of a double click on the opening button, which lands on the backdrop.
       onClick={(event) => event.detail < 2 && event.target === element.current && element.current?.close()}
     >
       <div class="dialog-body">{props.children}</div>
@@ -67,7 +67,7 @@ export function Dialog(props: {
   );
 }
 
-/** The place of the question that is asked now. */
+/** Renders the current confirmation dialog, if any. */
 export function Questions(): JSX.Element | null {
   const question = asked.value;
   return question === undefined ? null : <Ask key={question.key ?? question.title} question={question} />;
@@ -118,10 +118,10 @@ function Ask({ question }: { question: Question }): JSX.Element {
   );
 }
 
-/** A button for a call. If it is not allowed, it says why instead of doing it. */
+/** Button for an RPC. If the user may not call it, a click shows the reason instead. */
 export function Action(props: {
   method: Method;
-  /** The group that it changes. */
+  /** Group that the action changes. */
   group?: string | undefined;
   onClick: () => void;
   class?: string;
@@ -136,7 +136,7 @@ export function Action(props: {
       title={why ?? props.title ?? ''}
       aria-disabled={why !== undefined}
       onClick={({ detail: clicks }) => {
-        // The second click of a double click would do it twice.
+        // Ignore the second click of a double click, which would repeat the action.
         if (clicks > 1) return;
         if (why === undefined) props.onClick();
         else notify({ text: why, isBad: true });

@@ -1,6 +1,6 @@
 import type { ComponentChildren, JSX } from 'preact';
 
-/** A text with its label and a hint. */
+/** Text input with a label and a hint. */
 export function TextField(props: {
   label: string;
   value: string;

@@ -3,7 +3,7 @@ import { whyNot } from '../state/session.js';
 import { t } from '../texts/texts.js';
 import { Command } from './text.js';
 
-/** What to do when nothing has run yet. */
+/** Getting-started hints, shown while nothing has run yet. */
 export function FirstSteps(): JSX.Element {
   return (
     <div class="empty">

@@ -39,7 +39,7 @@ function Navigation(): JSX.Element {
   );
 }
 
-/** How fresh the page is. A click stops the updates and continues them. */
+/** Connection indicator. A click pauses or resumes live updates. */
 function Live(): JSX.Element {
   const { state } = connection.value;
   return (
@@ -78,7 +78,7 @@ function Choices(): JSX.Element {
   );
 }
 
-/** What surrounds each page. */
+/** Layout around each page: navigation, tools and connection warning. */
 export function Frame({ children }: { children: ComponentChildren }): JSX.Element {
   const { value } = connection;
   return (

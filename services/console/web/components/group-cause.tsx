@@ -4,10 +4,10 @@ import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
 import { whyGroupWaits } from './run-table.js';
 
-/** Causes that say nothing about the group: another one lies behind them. */
+/** Wait reasons that are only consequences of another cause, and say nothing about the group. */
 const followers = ['WAIT_REASON_BEHIND_OTHERS', 'WAIT_REASON_SAME_TASK_RUNNING'];
 
-/** Why the ready runs of a group do not start. If the numbers do not say it, one of the runs is asked. */
+/** Shows why the ready runs of a group do not start. If the queue's numbers do not tell, it has one run explained. */
 export function GroupCause({ queue }: { queue: Queue }): JSX.Element | null {
   const known = whyGroupWaits(queue);
   const group = queue.node_group ?? '';

@@ -13,26 +13,26 @@ type Series = Response<'StatisticsService/GetSeries'>;
 type Numbers = NonNullable<NonNullable<Series['points']>[number]['numbers']>;
 
 const [minute, hour] = [60_000, 3_600_000] as const;
-/** Time ranges with the length of their steps. */
+/** Time ranges: their length and bucket size. */
 const ranges = { '1h': [hour, minute], '24h': [24 * hour, 15 * minute], '7d': [7 * 24 * hour, 2 * hour] } as const;
 type Range = keyof typeof ranges;
 
-/** Size of the picture, which the page stretches. */
+/** Size of the chart's viewBox. The page scales it. */
 const [width, height] = [960, 120] as const;
 
-/** One step of the picture. */
+/** One time bucket of the chart. */
 interface Step {
   at: number;
   numbers: Numbers;
 }
 
-/** The time range that the address of the page names. */
+/** Returns the time range from the URL. */
 export function rangeOf(): Range {
   const given = place.value.query.get('range') ?? '';
   return given in ranges ? (given as Range) : '1h';
 }
 
-/** What a picture counts, and in which steps. */
+/** Builds the GetSeries request for a range. */
 function seriesOf(range: Range, which: { group?: string | undefined; type?: string | undefined }) {
   const [span, step] = ranges[range];
   const from = Math.floor((now.value - span) / step) * step + step;
@@ -44,13 +44,13 @@ function seriesOf(range: Range, which: { group?: string | undefined; type?: stri
   };
 }
 
-/** Number of runs that failed in the last hour, as the picture of that hour has them. Undefined until it is known. */
+/** Number of runs that failed in the last hour, as in that hour's chart. Undefined until it is loaded. */
 export function useFailedLastHour(): number | undefined {
   const series = useWatch('StatisticsService/GetSeries', seriesOf('1h', {})).data;
   return series && (series.points ?? []).reduce((sum, { numbers = {} }) => sum + failuresOf(runsOf(numbers)), 0);
 }
 
-/** The numbers without parts of runs: a run with a thousand parts is one. */
+/** Subtracts parts from the numbers, so that a run with a thousand parts counts once. */
 function runsOf(numbers: Numbers): Numbers {
   return {
     ...numbers,
@@ -60,7 +60,7 @@ function runsOf(numbers: Numbers): Numbers {
   };
 }
 
-/** What ended when, with releases of workers as marks. For all jobs, those of a group, or those of a type. */
+/** Chart of ended runs over time, with marks for worker releases. Covers all jobs, one group, or one type. */
 export function History({ group, type }: { group?: string; type?: string }): JSX.Element {
   const range = rangeOf();
   const [span, step] = ranges[range];
@@ -108,7 +108,7 @@ function Picture(props: {
   const steps: Step[] = Array.from({ length: count }, (_, i) => {
     const at = from + i * stepMs;
     const numbers = known.get(at) ?? {};
-    // Work that only runs as parts would otherwise have an empty picture.
+    // A type's chart includes parts, because a type that only runs as parts would otherwise have an empty one.
     return { at, numbers: which.type === undefined ? runsOf(numbers) : numbers };
   });
   const most = Math.max(1, ...steps.map(({ numbers }) => endedOf(numbers)));
@@ -164,7 +164,7 @@ function Picture(props: {
   );
 }
 
-/** One step: what succeeded above what failed. Few failures among many runs stay visible. */
+/** Bar of one bucket, with successes above failures. A few failures among many runs stay visible. */
 function Bar(props: { numbers: Numbers; x: number; width: number; most: number; isChosen: boolean }): JSX.Element {
   const { numbers, x, most, isChosen } = props;
   const lengthOf = (count: number): number => (count === 0 ? 0 : Math.max(3, (count / most) * (height - 4)));
@@ -183,7 +183,7 @@ function Bar(props: { numbers: Numbers; x: number; width: number; most: number; 
   );
 }
 
-/** When workers with a new release were first seen. */
+/** Marks for the times at which new worker releases were first seen. */
 function Releases({ series, from, until }: { series: Series; from: number; until: number }): JSX.Element | null {
   const releases = series.releases ?? [];
   if (releases.length === 0) return null;
@@ -201,7 +201,7 @@ function Releases({ series, from, until }: { series: Series; from: number; until
   );
 }
 
-/** What happened in a step, or in all of them. */
+/** Describes one bucket, or the sum of all. */
 function describe(step: Step | undefined, steps: readonly Step[]): string {
   const sum = (field: 'succeeded' | 'failed' | 'lost'): number =>
     (step === undefined ? steps : [step]).reduce((all, { numbers }) => all + num(numbers[field]), 0);

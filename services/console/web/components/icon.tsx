@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 
-/** Drawn on a grid of 16. Lines, not areas, unless a path is closed. */
+/** SVG paths on a 16 × 16 grid. They are strokes, not areas, unless a path is closed. */
 const shapes = {
   check: 'M3.5 8.5l3 3 6-7',
   play: 'M5 3.5v9l7-4.5z',
@@ -30,7 +30,7 @@ const shapes = {
 
 export type IconName = keyof typeof shapes;
 
-/** A small picture that stands beside its word. */
+/** Decorative icon beside a label. */
 export function Icon({ name }: { name: IconName }): JSX.Element {
   return (
     <svg class="icon" viewBox="0 0 16 16" aria-hidden="true">

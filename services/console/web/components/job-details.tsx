@@ -6,7 +6,7 @@ import { t } from '../texts/texts.js';
 import { Payload } from './payload.js';
 import { Time } from './text.js';
 
-/** How a job runs, a sentence each, with the defaults that it leaves out. */
+/** Describes the policies of a job, one sentence each, including defaults. */
 export function policiesOf(job: Job): string[] {
   const retries = num(job.max_retry_times);
   const { retry_policy: retry, placement } = job;
@@ -30,7 +30,7 @@ export function policiesOf(job: Job): string[] {
   ];
 }
 
-/** The job behind a run or a schedule: payload, parameters, policies. */
+/** Shows the job of a run or a schedule: payload, parameters and policies. */
 export function JobDetails({ job }: { job: Job }): JSX.Element {
   const params = Object.entries(job.ext_params ?? {});
   return (

@@ -17,7 +17,7 @@ export function JobForm(props: {
   start: Draft;
   isSchedule?: boolean;
   button: string;
-  /** Has to be confirmed before the form is submitted. */
+  /** Warning that must be confirmed before the form is submitted. */
   warning?: string | undefined;
   submit: (draft: Draft) => Promise<void>;
 }): JSX.Element {
@@ -114,7 +114,7 @@ function What({ draft, change, isFixed }: { draft: Draft; change: Change; isFixe
   );
 }
 
-/** Whether one runner does the work, or steps do. A schedule keeps its kind: most other fields depend on it. */
+/** Choice between a runner job and a workflow. A schedule keeps its kind, because most other fields depend on it. */
 function Kind({ draft, change }: { draft: Draft; change: Change }): JSX.Element {
   return (
     <div class="choices" role="radiogroup" aria-label={t.workflow.kind}>
@@ -198,7 +198,7 @@ function Choice(props: {
   );
 }
 
-/** What only matters to something that fires again and again. */
+/** Fields that apply only to schedules. */
 function Repeated({ draft, change }: { draft: Draft; change: Change }): JSX.Element | null {
   if (draft.when !== 'cron' && draft.when !== 'every') return null;
   return (

@@ -8,14 +8,14 @@ import { Dialog } from './dialog.js';
 import { Icon, type IconName } from './icon.js';
 import { stateIcons, stateOf } from './state.js';
 
-/** Somewhere one can go. */
+/** An entry of the global search, with the page that it opens. */
 interface Goal {
   icon: IconName;
   text: string;
-  /** What it is, such as "schedule". */
+  /** Kind of the entry, such as "schedule". */
   kind: string;
   href: string;
-  /** What people look for more often has a smaller one. */
+  /** Sort rank. Kinds that users search for more often have a smaller one. */
   rank: number;
 }
 
@@ -23,12 +23,12 @@ const isOpen = signal(false);
 const mostShown = 10;
 const idPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
 
-/** Opens the search for anything. */
+/** Opens the global search. */
 export function openJump(): void {
   isOpen.value = true;
 }
 
-/** The search for anything, while it is open. */
+/** Renders the global search while it is open. */
 export function Jump(): JSX.Element | null {
   return isOpen.value ? <Search close={() => (isOpen.value = false)} /> : null;
 }
@@ -87,7 +87,7 @@ async function loadNodes(): Promise<Goal[]> {
     }));
 }
 
-/** Types of the newest runs, and the newest run of each task. */
+/** Loads entries for the types of the newest runs, and for the newest run of each task. */
 async function loadRuns(): Promise<Goal[]> {
   const { instances = [] } = await call('AdminService/ListInstances', { page_size: 200 });
   const newest = new Map(instances.toReversed().map((run) => [`${run.job?.node_group} ${run.job?.task_id}`, run]));
@@ -106,7 +106,7 @@ async function loadRuns(): Promise<Goal[]> {
   ];
 }
 
-/** Goals whose text has every word, those that begin with the first word before others. */
+/** Returns the entries that contain every word. Those that begin with the first word come first. */
 function fitting(goals: readonly Goal[], text: string): Goal[] {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   const [first = ''] = words;
@@ -121,7 +121,7 @@ function fitting(goals: readonly Goal[], text: string): Goal[] {
   return found.toSorted((a, b) => rank(a) - rank(b)).slice(0, mostShown);
 }
 
-/** What can be asked for a text although it is in no list. */
+/** Search actions for free text. */
 function ownGoals(text: string): Goal[] {
   if (text === '') return [];
   if (idPattern.test(text)) return [{ icon: 'play', text, kind: t.run, href: runAddress(text.toLowerCase()), rank: 0 }];

@@ -8,7 +8,7 @@ import { openJump } from './jump.js';
 
 const isHelpOpen = signal(false);
 
-/** Pages by the letter after g. */
+/** Page for each letter of the "g" shortcuts. */
 const pages: Readonly<Record<string, string>> = {
   h: './',
   r: 'runs',
@@ -19,7 +19,7 @@ const pages: Readonly<Record<string, string>> = {
   n: 'nodes',
   a: 'audit',
 };
-/** Time within which the second letter must follow. */
+/** Timeout for the second key of a shortcut. */
 const togetherMs = 1_500;
 let leader = 0;
 
@@ -52,7 +52,7 @@ const actions: Readonly<Record<string, () => void>> = {
   g: () => (leader = Date.now()),
 };
 
-/** Makes the keys work that the help lists. */
+/** Installs the keyboard shortcuts. */
 export function listenToKeys(): void {
   document.addEventListener('keydown', (event) => {
     if ((event.ctrlKey || event.metaKey) && event.key.toLowerCase() === 'k') {
@@ -70,7 +70,7 @@ export function listenToKeys(): void {
   });
 }
 
-/** The list of the keys. */
+/** Dialog that lists the keyboard shortcuts. */
 export function KeyHelp(): JSX.Element | null {
   if (!isHelpOpen.value) return null;
   return (

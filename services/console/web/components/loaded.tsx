@@ -6,10 +6,10 @@ import { Icon } from './icon.js';
 import { timeOf } from './run-filters.js';
 import { Time } from './text.js';
 
-/** Failures that pass by themselves. All others are answers, such as that there is no such run. */
+/** Codes of transient failures. All others are final answers, such as that there is no such run. */
 const passing = ['unavailable', 'deadline_exceeded', 'resource_exhausted', 'unknown', 'internal'];
 
-/** Says in the words of the page why its time range is refused. */
+/** Returns a translated reason why the page's time range is refused. */
 function faultOfTimes(): string | undefined {
   const { from, to } = Object.fromEntries(place.value.query);
   if (from === undefined) return undefined;
@@ -17,7 +17,7 @@ function faultOfTimes(): string | undefined {
   return timeOf(from) > Date.now() ? t.search.future : undefined;
 }
 
-/** Shows data as soon as it is there. Old data stays, grey, with the time since which there is no newer. */
+/** Renders watched data once it has loaded. After a failure, stale data stays in grey, with the time of the failure. */
 export function Loaded<T>({
   watched,
   children,

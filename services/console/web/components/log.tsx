@@ -8,7 +8,7 @@ import { textOf } from './dialog.js';
 import { useFollowEnd } from '../state/follow-end.js';
 import { earlierLines, type LogOf, useLogPages, wholeLog } from '../state/log-pages.js';
 
-/** Pages that stay while a log grows: when it is followed, when it is also filtered, and when somebody reads further up. */
+/** Pages kept while a log grows: when it is followed, when it is also filtered, and when the user has scrolled up. */
 const keptPages = { followed: 2, filtered: 5, read: 100 };
 /** Lines that the browser lays out together. */
 const blockSize = 200;
@@ -21,7 +21,7 @@ function levelOf({ level }: LogLine): Level {
   return levels.includes(name) ? name : 'INFO';
 }
 
-/** What the runner logged, while it logs. */
+/** Live log of a run. */
 export function Log({ id, attempts, isLive }: { id: string; attempts: number; isLive: boolean }): JSX.Element {
   const { query } = place.value;
   const attempt = Number(query.get('attempt') ?? 0);
@@ -41,7 +41,7 @@ export function Log({ id, attempts, isLive }: { id: string; attempts: number; is
     if (isFiltered && loaded < earlierLines) earlier?.();
   }, [isFiltered, earlier === undefined]);
   const showEarlier = (): void => {
-    // The browser keeps the place when lines come above it, unless the box is at its very top.
+    // The browser keeps the scroll position when lines are inserted above, unless the box is at its very top.
     box.current?.scrollTo(0, 1);
     earlier?.();
   };
@@ -90,7 +90,7 @@ function blocksOf(token: string, lines: readonly LogLine[]): { key: string; line
   }));
 }
 
-/** Lines that are drawn again only when one of them changes. */
+/** Block of lines, rendered again only when one of them changes. */
 function Block({ lines, hasAttempt }: { lines: readonly LogLine[]; hasAttempt: boolean }): JSX.Element {
   return useMemo(
     () => (
@@ -127,7 +127,7 @@ function Line({ line, hasAttempt }: { line: LogLine; hasAttempt: boolean }): JSX
   );
 }
 
-/** Saves all lines that fit the filter, also those that the page has not loaded. */
+/** Saves all lines that match the filter, also those that the page has not loaded. */
 async function download(log: LogOf, fits: (line: LogLine) => boolean): Promise<void> {
   const texts: string[] = [];
   for await (const lines of wholeLog(log))
@@ -211,11 +211,11 @@ function Tools({
   );
 }
 
-/** A control character that a terminal understands: ESC, then [, numbers and a letter. */
+/** Pattern of an ANSI escape sequence: ESC, then [, numbers and a letter. */
 const escape = /\p{Cc}\[([\d;]*)([A-Za-z])/gu;
 const colours = ['black', 'red', 'green', 'yellow', 'blue', 'magenta', 'cyan', 'white'];
 
-/** Cuts a line with the colours of a terminal into parts, each with the class of its colour. Other codes are left out. */
+/** Splits a line with ANSI colours into spans, each with its CSS class. Other escape codes are dropped. */
 function colouredParts(line: string): { text: string; colour: string }[] {
   const parts: { text: string; colour: string }[] = [];
   let colour = '';

@@ -15,14 +15,14 @@ import { minuteText } from './run-filters.js';
 import { type StateName, stateOf } from './state.js';
 import { textChoice } from './text-choice.js';
 
-/** The groups that were chosen, or all that there are. */
+/** Returns the chosen groups, or all groups if none is chosen. */
 async function groupsFor(chosen: readonly string[]): Promise<readonly string[]> {
   if (chosen.length > 0) return chosen;
   const { queues = [] } = await call('AdminService/ListQueues', {});
   return queues.map(({ node_group: group }) => group ?? '');
 }
 
-/** The address that shows what has become of the runs. */
+/** Returns the URL of the page that shows the results of a bulk retry. */
 export function rerunAddress({ groups, filter, endedFrom, endedBefore, since, count }: Rerun): string {
   const { task_id: task, type, task_tracker: worker, cause } = filter;
   const numbers = { from: endedFrom, before: endedBefore, since, count };
@@ -30,7 +30,7 @@ export function rerunAddress({ groups, filter, endedFrom, endedBefore, since, co
   return addressOf('again', { group: groups.join(','), task, type, worker, cause, ...Object.fromEntries(texts) });
 }
 
-/** The millisecond after the latest of these times. Spreading very many runs into Math.max would overflow the stack. */
+/** Returns the latest of these times plus 1 ms. Spreading very many runs into Math.max would overflow the stack. */
 function afterLast(runs: readonly Run[], time: 'created_at' | 'ended_at'): number {
   return runs.reduce((last, run) => Math.max(last, num(run[time])), 0) + 1;
 }
@@ -38,11 +38,11 @@ function afterLast(runs: readonly Run[], time: 'created_at' | 'ended_at'): numbe
 type Failed = Pick<Rerun, 'filter' | 'endedFrom' | 'endedBefore'>;
 
 interface Owed {
-  /** The failed runs in whose place nothing has run. */
+  /** Failed runs whose task has not run since. */
   found: Run[];
-  /** Number of the others. */
+  /** Number of failed runs whose task has run since. */
   skipped: number;
-  /** Time of the tracker before it looked. */
+  /** Time of the tracker before the search. */
   since: number;
 }
 
@@ -59,14 +59,14 @@ async function stillOwed(chosen: readonly string[], which: Failed): Promise<Owed
   return { found, skipped, since };
 }
 
-/** Says why nothing runs again. Runs that came in place of the failed ones may have failed as well, after the period. */
+/** Shows why nothing is retried. Later runs of the same tasks may have failed too, after the period. */
 function notifyNothing(skipped: number, { filter, endedBefore }: Failed): void {
   if (skipped === 0) return notify({ text: t.nothingToRun });
   const href = addressOf('failures', { type: filter.type, from: endedBefore === 0 ? '' : minuteText(endedBefore) });
   notify({ text: t.search.ranSince(skipped), isBad: true, link: { href, text: t.search.laterFailures } });
 }
 
-/** Asks, and runs the failed runs of a text search again by their ids, unless their task has run since. */
+/** Retries the failed runs of a text search by id after a confirmation, unless their task has run since. */
 export async function runFoundAgain(search: Request<'AdminService/ListInstances'>, which: Failed): Promise<void> {
   const listed = await findRuns(search);
   const ids = new Set(listed.map(({ instance_id: id }) => id));
@@ -81,12 +81,12 @@ export async function runFoundAgain(search: Request<'AdminService/ListInstances'
   askAgain();
 }
 
-/** Counts the failed runs that a filter finds, asks, runs them again, and opens the page that shows their results. */
+/** Counts the failed runs that match a filter, asks for confirmation, retries them, and opens the results page. */
 export async function runAllAgain(chosen: readonly string[], which: Failed): Promise<void> {
   const { found, skipped, since } = await stillOwed(chosen, which);
   if (found.length === 0) return notifyNothing(skipped, which);
   const groups = groupsOf(found);
-  // Only what was counted: a run that fails meanwhile is not part of the question.
+  // Retry only the counted runs. The user has not confirmed runs that fail meanwhile.
   const endedBefore = afterLast(found, 'ended_at');
   const rerun = { ...which, groups, endedBefore, since, count: found.length };
   ask({
@@ -111,7 +111,7 @@ type Cancel = Omit<Request<'JobService/CancelJobs'>, 'node_group' | 'states'>;
 const cancellable = ['WAITING', 'READY', 'EXECUTING'] as const satisfies readonly StateName[];
 type Cancellable = (typeof cancellable)[number];
 
-/** Calls back with the runs on each page of what a filter finds to cancel in these groups. */
+/** Calls CancelJobs for each group, and passes the runs of each page to `take`. */
 async function eachToCancel(
   groups: readonly string[],
   filter: Cancel & Pick<Request<'JobService/CancelJobs'>, 'states'>,
@@ -128,8 +128,8 @@ async function eachToCancel(
 }
 
 /**
- * Counts the live runs that a filter finds, asks which of them to cancel by their states, and does it in one go: a run that
- * waits behind a cancelled one would otherwise begin.
+ * Counts the live runs that match a filter, asks which states to cancel, and cancels them together. Otherwise a run
+ * that waits behind a cancelled one would start.
  */
 export async function cancelAll(group: string, filter: Cancel, usual: readonly string[]): Promise<void> {
   const found: Run[] = [];
@@ -139,14 +139,14 @@ export async function cancelAll(group: string, filter: Cancel, usual: readonly s
   askToCancel(found, { usual, text: '' }, async (runs, chosen) => {
     let count = 0;
     const states = chosen.map((state) => `INSTANCE_STATE_${state}` as const);
-    // Only what was counted: a job that arrives meanwhile is not part of the question.
+    // Cancel only the counted runs. The user has not confirmed jobs that arrive meanwhile.
     const counted = { ...filter, states, created_before: afterLast(runs, 'created_at') };
     await eachToCancel(groupsOf(runs), counted, (cancelled) => (count += cancelled.length));
     return { text: t.cancelled(count, 0) };
   });
 }
 
-/** The same for a search that CancelJobs has no filter for. It cancels by id, waiting runs first. */
+/** Cancels the runs of a search that CancelJobs has no filter for. It cancels by id, waiting runs first. */
 export async function cancelFound(
   search: Request<'AdminService/ListInstances'>,
   usual: readonly string[],
@@ -190,7 +190,7 @@ function askToCancel(
       button: runs.length === 0 ? t.cancelNone : t.cancelRuns(runs.length),
       isDangerous: true,
       run: async () => {
-        // Without a state, all of them would be cancelled.
+        // An empty list of states would cancel runs of all states.
         if (runs.length === 0) throw new Error(t.cancelNone);
         return cancel(runs, chosen.value);
       },

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { t } from '../texts/texts.js';
 import { Icon } from './icon.js';
 
-/** Says that trackers did not answer, so that their part is missing. */
+/** Warning that the data of some trackers is missing, because they did not answer. */
 export function Missing({ addresses }: { addresses: readonly string[] }): JSX.Element | null {
   if (addresses.length === 0) return null;
   return (

@@ -5,7 +5,7 @@ import { t } from '../texts/texts.js';
 /** A run or a schedule. */
 export type Named = Pick<Run, 'job'>;
 
-/** Names of the first runs or schedules, for questions. */
+/** Lists the names of the first runs or schedules, for confirmation dialogs. */
 export function Names({ of }: { of: readonly Named[] }): JSX.Element {
   return (
     <ul class="names">
@@ -17,7 +17,7 @@ export function Names({ of }: { of: readonly Named[] }): JSX.Element {
   );
 }
 
-/** The groups of runs or schedules, each once. */
+/** Returns the distinct groups of runs or schedules. */
 export function groupsOf(all: readonly Named[]): string[] {
   return [...new Set(all.map(({ job }) => job?.node_group ?? ''))];
 }

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { t } from '../texts/texts.js';
 import { Icon } from './icon.js';
 
-/** What an action has led to. */
+/** A notification with the result of an action. */
 export interface Notice {
   text: string;
   isBad?: boolean;
@@ -14,7 +14,7 @@ const notices = signal<readonly (Notice & { id: number })[]>([]);
 const shownMs = 8_000;
 let count = 0;
 
-/** Shows a line at the foot of the page. Failures stay until they are closed. */
+/** Shows a notification at the bottom of the page. Failures stay until they are closed. */
 export function notify(notice: Notice): void {
   const id = ++count;
   notices.value = [...notices.value.slice(-2), { ...notice, id }];

@@ -2,7 +2,7 @@ import type { JSX, TargetedInputEvent } from 'preact';
 import { useState } from 'preact/hooks';
 import { t } from '../texts/texts.js';
 
-/** A password, which can be shown to check it. */
+/** Password input with a button that reveals it. */
 export function PasswordField(props: {
   label: string;
   name: string;

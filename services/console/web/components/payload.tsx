@@ -5,7 +5,7 @@ import { fromBase64, hexOf, jsonProblem, looksLikeJson, prettyJson, textOfBytes 
 import { t } from '../texts/texts.js';
 import { Block, Copy } from './text.js';
 
-/** Longer payloads are shown in part. */
+/** Maximum bytes shown. Longer payloads are cut. */
 const mostShown = 64 * 1_024;
 
 /** The payload of a job as JSON, text or bytes. */

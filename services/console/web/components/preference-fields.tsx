@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { prefer, preferences } from '../state/preferences.js';
 import { t } from '../texts/texts.js';
 
-/** What everybody chooses for themselves. */
+/** Fields for the user's theme, language and time zone. */
 export function PreferenceFields(): JSX.Element {
   const { theme, language, zone } = preferences.value;
   return (

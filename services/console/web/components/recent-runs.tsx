@@ -9,10 +9,10 @@ import { Icon } from './icon.js';
 import { stateIcons, stateOf } from './state.js';
 
 const shown = 6;
-/** Time after which the runs are asked for again. */
+/** Cache lifetime of the runs. */
 const freshMs = 30_000;
 const known = new Map<string, { at: number; runs: Run[] }>();
-/** One search after the other, so that a long list does not flood the cluster. */
+/** Queue that serializes the searches, so that a long list does not flood the cluster. */
 let queue: Promise<unknown> = Promise.resolve();
 
 async function load(group: string, task: string): Promise<Run[]> {

@@ -17,7 +17,7 @@ export async function cancelEach(runs: readonly Run[]): Promise<Notice> {
   return { text: t.cancelled(runs.length - ended, ended) };
 }
 
-/** Asks, and then cancels runs. */
+/** Cancels runs after a confirmation. */
 export function cancelRuns(runs: readonly Run[], done: () => void = () => undefined): void {
   ask({
     title: t.cancelTitle(runs.length),
@@ -39,7 +39,7 @@ export function cancelRuns(runs: readonly Run[], done: () => void = () => undefi
 
 type Retried = NonNullable<Response<'JobService/RetryJobs'>['jobs']>[number];
 
-/** What a retry of one run has led to. */
+/** Returns the notification for the retry of one run. */
 function noticeOf(retried: Retried | undefined): Notice {
   const outcome = retried?.outcome;
   const id = retried?.new_instance_id ?? retried?.existing_instance_id ?? '';
@@ -50,14 +50,14 @@ function noticeOf(retried: Retried | undefined): Notice {
   return { text: retried?.message ?? t.nothingToRun, isBad: true };
 }
 
-/** Runs one ended run again, at once. */
+/** Runs one ended run again, without a confirmation. */
 export async function runAgain(run: Run, change: Partial<Request<'JobService/RetryJobs'>> = {}): Promise<Notice> {
   const request = { node_group: run.job?.node_group ?? '', instance_id: run.instance_id ?? '', ...change };
   const { jobs } = await call('JobService/RetryJobs', request);
   return noticeOf(jobs?.[0]);
 }
 
-/** Asks, and then runs several ended runs again. */
+/** Runs several ended runs again after a confirmation. */
 export function runSeveralAgain(runs: readonly Run[], done: () => void, names = <Names of={runs} />): void {
   ask({
     key: 'again',

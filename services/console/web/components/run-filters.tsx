@@ -8,7 +8,7 @@ import { t } from '../texts/texts.js';
 import { CauseName } from './cause-name.js';
 import type { StateName } from './state.js';
 
-/** Choices of states, as they stand in the address. */
+/** States of each filter choice, by its name in the URL. */
 const choices = {
   failed: ['FAILED', 'LOST', 'MISSED'],
   running: ['EXECUTING', 'CANCELLING'],
@@ -24,31 +24,31 @@ export const choiceNames = Object.keys(choices) as Choice[];
 const hour = 3_600_000;
 export const spans: Readonly<Record<string, number>> = { '1h': hour, '24h': 24 * hour, '7d': 7 * 24 * hour };
 
-/** A time of the address, written as in the zone of the viewer. */
+/** Parses a time from the URL, in the viewer's zone. */
 export function timeOf(text: string | null): number {
   if (text === null || text === '') return 0;
   const at = Date.parse(preferences.value.zone === 'utc' ? `${text}Z` : text);
   return Number.isNaN(at) ? 0 : at;
 }
 
-/** The reverse: a full minute as it stands in an address. */
+/** Formats a time for the URL, to the minute. The inverse of `timeOf`. */
 export function minuteText(at: number): string {
   const offset = preferences.value.zone === 'utc' ? 0 : new Date(at).getTimezoneOffset();
   return new Date(at - offset * 60_000).toISOString().slice(0, 16);
 }
 
-/** The time range of an address. `usual` is the span that counts if it names none. */
+/** Reads the time range from the URL. `usual` is the default span. */
 export function timesOf(query: URLSearchParams, usual = ''): { time_from: number; time_before: number } {
   const isOwn = query.has('from') || query.has('to');
   const span = spans[query.get('last') ?? (isOwn ? '' : usual)];
   if (span === undefined) return { time_from: timeOf(query.get('from')), time_before: timeOf(query.get('to')) };
-  // Full minutes, so that browsers which ask the same within one share the answer.
+  // Round to full minutes, so that browsers which ask within the same minute share one poll.
   return { time_from: Math.floor((Date.now() - span) / 60_000) * 60_000, time_before: 0 };
 }
 
 let last: { key: string; filter: Request<'AdminService/ListInstances'> } | undefined;
 
-/** The search that an address stands for. It stays the same while the address does, since page tokens belong to it. */
+/** Returns the search request for a URL. It is cached while the URL is unchanged, since page tokens belong to it. */
 export function filterOf(query: URLSearchParams): Request<'AdminService/ListInstances'> {
   const key = query.toString();
   if (last?.key !== key) last = { key, filter: readFilter(query) };
@@ -76,25 +76,25 @@ function readFilter(query: URLSearchParams): Request<'AdminService/ListInstances
   };
 }
 
-/** Whether an address asks for less than everything. */
+/** Whether the URL has any filter. */
 export function hasFilter(query: URLSearchParams): boolean {
   return [...query.keys()].length > 0;
 }
 
-/** Numbers of what has not ended are known; counting what has would cost too much. */
+/** Formats the count of a live state. Ended runs have no count, because counting them costs too much. */
 function countOf(choice: Choice, queues: readonly Queue[]): string {
   const field = ({ running: 'executing', ready: 'ready', waiting: 'waiting' } as const)[choice as 'ready'];
   if (field === undefined) return '';
   return formatCount(queues.reduce((sum, queue) => sum + num(queue[field]), 0));
 }
 
-/** The filters of the runs. Each is a part of the address. */
+/** Filter bar of the run list. Each filter is a query parameter. */
 export function Filters({ queues, first }: { queues: readonly Queue[]; first: Run | undefined }): JSX.Element {
   const { query } = place.value;
   const rest = { ...Object.fromEntries(query), before: undefined };
   const chosen = query.get('state') ?? '';
   const group = query.get('group');
-  // The numbers are those of whole groups.
+  // The counts cover whole groups, so they are hidden under other filters.
   const isCounted = [...query.keys()].every((name) => ['state', 'group', 'before'].includes(name));
   const counted = group === null ? queues : queues.filter((queue) => queue.node_group === group);
   return (
@@ -143,7 +143,7 @@ export function Filters({ queues, first }: { queues: readonly Queue[]; first: Ru
   );
 }
 
-/** The search for a text, and where it looks. */
+/** Fields of the text search: the text, and whether to search payloads. */
 function TextFields(): JSX.Element {
   const { query } = place.value;
   return (
@@ -165,7 +165,7 @@ function TextFields(): JSX.Element {
   );
 }
 
-/** A text of the filter. It counts when it is complete: each letter would be a search of its own. */
+/** Text field of a filter. It applies on change, not on input, because each letter would start a search. */
 export function Field(props: {
   name: string;
   label: string;
@@ -175,7 +175,7 @@ export function Field(props: {
 }): JSX.Element {
   const { name, label, values } = props;
   const value = place.value.query.get(name) ?? '';
-  // New data draws the field again, which must not undo what is being typed.
+  // Keep the typed text in state, so that a render with new data does not reset it.
   const [typed, setTyped] = useState<string | undefined>(undefined);
   return (
     <label class={value === '' ? '' : 'used'}>
@@ -206,7 +206,7 @@ export function Field(props: {
   );
 }
 
-/** The choice of a time range. With a usual one, there is always one. */
+/** Selector of a time range. With a default range, it does not offer "any time". */
 export function Span({ usual }: { usual?: string }): JSX.Element {
   const { query } = place.value;
   const isOwn = query.has('from') || query.has('to');
@@ -235,7 +235,7 @@ export function Span({ usual }: { usual?: string }): JSX.Element {
   );
 }
 
-/** One end of a time range. A half-typed time changes nothing: as no bound, it would widen what the buttons change. */
+/** Input for one end of a time range. An incomplete time is ignored: read as no bound, it would widen bulk actions. */
 function Bound({ name, label }: { name: 'from' | 'to'; label: string }): JSX.Element {
   const value = place.value.query.get(name) ?? '';
   const [isIncomplete, setIncomplete] = useState(false);

@@ -11,12 +11,12 @@ import { Ago, Lasted, Time } from './text.js';
 /** Time after which a ready run says why it still waits. */
 const patienceMs = 10_000;
 
-/** Whether somebody has put a group on hold. A limit of 0 does the same. */
+/** Whether a group is paused, explicitly or by a limit of 0. */
 export function isHeld({ limits }: Queue): boolean {
   return limits?.paused === true || limits?.max_running === 0;
 }
 
-/** What is known about the wait of a run from the state of its group alone. */
+/** Returns why a run waits, as far as the state of its group tells. */
 export function whyGroupWaits(queue: Queue | undefined): string | undefined {
   if (queue === undefined) return undefined;
   if (isHeld(queue)) return t.why.held;
@@ -26,7 +26,7 @@ export function whyGroupWaits(queue: Queue | undefined): string | undefined {
   return num(queue.free_slots) === 0 ? t.why.noSlot : undefined;
 }
 
-/** Runs that were picked for an action, by id. */
+/** Selection of runs for an action, by id. */
 export interface Picks {
   picked: ReadonlySet<string>;
   toggle: (id: string) => void;
@@ -48,7 +48,7 @@ function Details({ run, queue }: { run: Run; queue: Queue | undefined }): JSX.El
   return <>{shortened(run.message ?? '')}</>;
 }
 
-/** When a run ended, began or will begin: what matters in its state. */
+/** Shows when a run ended, began or will begin, depending on its state. */
 function When({ run }: { run: Run }): JSX.Element {
   const ended = num(run.ended_at);
   return stateOf(run) === 'WAITING' ? (
@@ -61,7 +61,7 @@ function When({ run }: { run: Run }): JSX.Element {
 function Took({ run }: { run: Run }): JSX.Element | null {
   const state = stateOf(run);
   if (state === 'WAITING' || state === 'MISSED' || state === 'DISCARDED') return null;
-  // A run can stand for a time before it was made.
+  // A run can be due before it was created.
   return <Lasted from={Math.max(num(run.due_at), num(run.created_at))} to={num(run.ended_at)} />;
 }
 
@@ -127,15 +127,15 @@ const columns = (
   },
 ];
 
-/** A list of runs. */
+/** Table of runs. */
 export function RunTable(props: {
   runs: readonly Run[];
   label?: string;
   queues?: readonly Queue[] | undefined;
   picks?: Picks;
-  /** Runs of one task: this names them instead, and type and group are left out. */
+  /** Names a run in a table of one task's runs. Type and group are then left out. */
   nameOf?: (run: Run) => string;
-  /** Title of these names. */
+  /** Heading of the name column. */
   title?: string;
 }): JSX.Element {
   const queues = new Map(props.queues?.map((queue) => [queue.node_group ?? '', queue]));

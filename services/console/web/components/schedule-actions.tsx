@@ -54,7 +54,7 @@ function remove(which: Which): void {
   });
 }
 
-/** What can be done with a schedule. */
+/** Action buttons of a schedule. */
 export function ScheduleButtons({ schedule, isSmall = false }: { schedule: Schedule; isSmall?: boolean }): JSX.Element {
   const which = { node_group: schedule.job?.node_group ?? '', task_id: schedule.job?.task_id ?? '' };
   const isSuspended = schedule.state === 'SCHEDULE_STATE_SUSPENDED';

@@ -3,7 +3,7 @@ import type { Attempt, Run, Schedule } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 import { Icon, type IconName } from './icon.js';
 
-/** States of runs by their short names, with the icon of each. Its colour follows from the name (see tokens.css). */
+/** Icon of each run state, by short name. The colour follows from the name (see tokens.css). */
 export const stateIcons = {
   WAITING: 'waiting',
   READY: 'ready',
@@ -22,7 +22,7 @@ export type StateName = keyof typeof stateIcons;
 
 /** States in which a run has not ended. */
 export const liveStates: readonly StateName[] = ['WAITING', 'READY', 'EXECUTING', 'CANCELLING'];
-/** States that somebody should know about. */
+/** States that need attention. */
 export const badStates: readonly StateName[] = ['FAILED', 'LOST', 'MISSED'];
 
 /** The short name of the state of a run. */
@@ -52,7 +52,7 @@ const outcomes: Record<string, StateName> = {
   INTERRUPTED: 'REPLACED',
 };
 
-/** The outcome of an attempt, as a state with a word of its own. */
+/** Maps the outcome of an attempt to a state and a label. */
 export function outcomeOf({ outcome }: Pick<Attempt, 'outcome'>): { state: StateName; word: string } {
   const name = (outcome ?? '').replace('ATTEMPT_OUTCOME_', '') as keyof typeof t.outcomes;
   return { state: outcomes[name] ?? 'EXECUTING', word: t.outcomes[name] ?? t.states.EXECUTING };

@@ -8,7 +8,7 @@ export interface Column<T> {
   cell: (row: T) => ComponentChildren;
 }
 
-/** Rows that fit on a screen. They are drawn first, and the others right after. */
+/** Number of rows that fit on a screen. They are rendered first, and the others right after. */
 const firstRows = 40;
 
 /** A table whose rows are links. On a phone its style puts a row into two lines. */
@@ -18,7 +18,7 @@ export function Table<T>(props: {
   columns: readonly Column<T>[];
   rows: readonly T[];
   keyOf: (row: T) => string;
-  /** Marks rows that need somebody. */
+  /** Returns the CSS class of a row, to mark those that need attention. */
   classOf?: (row: T) => string;
 }): JSX.Element {
   const [isWhole, setWhole] = useState(props.rows.length <= firstRows);

@@ -2,15 +2,15 @@ import type { JSX } from 'preact';
 import { t } from '../texts/texts.js';
 import { type Named, Names } from './names.js';
 
-/** What a question is about, and the names that it shows. */
+/** The items that a confirmation applies to, and the list of their names. */
 export interface Chosen<T> {
   chosen: readonly T[];
   names: JSX.Element;
 }
 
 /**
- * Returns a function that divides what a text has found. Tasks that do not begin with the text are named apart and can be
- * left out, because "acme/" also finds "notacme/".
+ * Returns a function that splits the results of a text search. Tasks that do not begin with the text are listed
+ * separately and can be excluded, because "acme/" also finds "notacme/".
  *
  * @param askAgain called when the choice has changed
  */

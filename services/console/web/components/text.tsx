@@ -5,7 +5,7 @@ import { t } from '../texts/texts.js';
 import { notify } from './notice.js';
 import { Icon } from './icon.js';
 
-/** A time, short, with everything in its tooltip. */
+/** A short time, with the full time in its tooltip. */
 export function Time({ at, zone }: { at: number; zone?: string | undefined }): JSX.Element | null {
   if (at === 0) return null;
   return (
@@ -15,7 +15,7 @@ export function Time({ at, zone }: { at: number; zone?: string | undefined }): J
   );
 }
 
-/** How long ago something was, or how long it is still to come. */
+/** A time relative to now, past or future. */
 export function Ago({ at }: { at: number }): JSX.Element | null {
   if (at === 0) return null;
   const ms = now.value - at;
@@ -27,12 +27,12 @@ export function Ago({ at }: { at: number }): JSX.Element | null {
   );
 }
 
-/** A duration that grows until it has an end. */
+/** A duration that counts up until `to` is set. */
 export function Lasted({ from, to }: { from: number; to: number }): JSX.Element | null {
   return from === 0 ? null : <>{formatDuration((to === 0 ? now.value : to) - from)}</>;
 }
 
-/** Copies a text to the clipboard. */
+/** Button that copies a text to the clipboard. */
 export function Copy({ text, label = t.copy }: { text: string; label?: string }): JSX.Element {
   const copy = async (): Promise<void> => {
     try {
@@ -49,7 +49,7 @@ export function Copy({ text, label = t.copy }: { text: string; label?: string })
   );
 }
 
-/** A command for a terminal. */
+/** A shell command with a copy button. */
 export function Command({ text }: { text: string }): JSX.Element {
   return (
     <div class="command">
@@ -59,10 +59,10 @@ export function Command({ text }: { text: string }): JSX.Element {
   );
 }
 
-/** A text of this length may need its own scroll bar, which the keyboard must reach. */
+/** Text length from which a block may scroll, and so must be focusable. */
 const longText = 1_000;
 
-/** A long text of a user, with its lines. */
+/** Preformatted block of user text. */
 export function Block({ text }: { text: string }): JSX.Element {
   const isLong = text.length > longText || text.split('\n').length > 20;
   return (

@@ -8,15 +8,15 @@ import { outcomeOf, stateIcons } from './state.js';
 import { Icon } from './icon.js';
 import { Block, Time } from './text.js';
 
-/** Older attempts are shown on request. */
+/** Maximum attempts shown at first. Older ones are shown on request. */
 const mostShown = 10;
 
-/** The time from which a run could have begun. */
+/** Returns the earliest time at which a run could have begun. */
 function startOf(run: Run): number {
   return Math.max(num(run.created_at), num(run.job?.trigger_time), num(run.scheduled_time));
 }
 
-/** The attempts of a run on a common axis of time. The gaps are waits. */
+/** Timeline of the attempts of a run. The gaps are waits. */
 export function Timeline({ run, attempts }: { run: Run; attempts: readonly Attempt[] }): JSX.Element {
   const [isWhole, showAll] = useState(false);
   const shown = isWhole ? attempts : attempts.slice(-mostShown);

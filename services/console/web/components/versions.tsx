@@ -10,7 +10,7 @@ import { t } from '../texts/texts.js';
 import { Action, ask } from './dialog.js';
 import { Time } from './text.js';
 
-/** A payload is compared as its text. */
+/** Decodes the payload of a job to text, for comparison. */
 function readable({ payload = '', ...job }: Job): object {
   return { ...job, payload: payload === '' ? '' : (textOfBytes(fromBase64(payload)) ?? payload) };
 }
@@ -30,7 +30,7 @@ function Changes({ fields }: { fields: readonly ChangedField[] }): JSX.Element {
   );
 }
 
-/** What the schedule was before, who changed it, and the way back. */
+/** Version history of a schedule, with authors and a button to revert. */
 export function Versions({ schedule }: { schedule: Schedule }): JSX.Element | null {
   const { node_group: group = '', task_id: task = '' } = schedule.job ?? {};
   const found = useWatch('ScheduleService/ListScheduleVersions', { node_group: group, task_id: task });

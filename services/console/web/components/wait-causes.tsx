@@ -6,7 +6,7 @@ import { t } from '../texts/texts.js';
 import { Icon } from './icon.js';
 import { Ago } from './text.js';
 
-/** Where one can do something about a cause. */
+/** Page on which each wait reason can be fixed. */
 const places: Readonly<Record<string, string>> = {
   NO_WORKER: 'nodes',
   NO_RUNNER: 'nodes',
@@ -20,10 +20,10 @@ const places: Readonly<Record<string, string>> = {
   SUSPENDED: 'schedules',
 };
 
-/** Causes that pass by themselves. */
+/** Wait reasons that resolve by themselves. */
 const patient = ['NOT_DUE', 'RETRY_BACKOFF', 'PARTS', 'BEHIND_OTHERS', 'SAME_TASK_RUNNING'];
 
-/** Why a run does not run, the main cause first. */
+/** Lists why a run does not start, the main cause first. */
 export function WaitCauses({ id, most = 5 }: { id: string; most?: number }): JSX.Element | null {
   const causes = useWatch('AdminService/ExplainInstance', { instance_id: id }).data?.causes ?? [];
   if (causes.length === 0) return null;

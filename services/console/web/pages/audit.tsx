@@ -26,7 +26,7 @@ function filterOf(query: URLSearchParams): Request<'AdminService/ListAudit'> {
   };
 }
 
-/** Fields that a saved file has as they are. */
+/** Fields that the CSV export writes unchanged. */
 const texts = [
   'caller',
   'address',
@@ -39,7 +39,7 @@ const texts = [
   'message',
 ] as const;
 
-/** Fields of a value, which a long one has behind a click. */
+/** Maximum fields shown for a change. Larger changes are only in the raw view. */
 const mostFields = 6;
 
 function Fields({ entry }: { entry: Entry }): JSX.Element | null {
@@ -72,7 +72,7 @@ function Fields({ entry }: { entry: Entry }): JSX.Element | null {
   );
 }
 
-/** The call as it was recorded, for those who know the contract. */
+/** Raw view of the recorded call, in the terms of the contract. */
 function Raw({ entry }: { entry: Entry }): JSX.Element {
   const { method, old_value: before = '', new_value: after = '' } = entry;
   return (
@@ -83,7 +83,7 @@ function Raw({ entry }: { entry: Entry }): JSX.Element {
   );
 }
 
-/** What happened, as a sentence after the name of who did it. */
+/** Describes an entry as a sentence that follows the caller's name. */
 function sentenceOf(entry: Entry): string {
   const { method = '', target = '', node_group: group = '', jobs, reason } = entry;
   if (num(jobs) > 0 && reason !== undefined) return t.wasRefused(num(jobs), method);
@@ -94,7 +94,7 @@ function sentenceOf(entry: Entry): string {
   return (reason === undefined ? words.done(what) : words.failed(what)).trim();
 }
 
-/** The page of what was changed, if it has one. */
+/** Returns the URL of the changed object, if it has a page. */
 function addressOfChanged({ method = '', target = '', node_group: group = '' }: Entry): string | undefined {
   if (target === '') return undefined;
   if (method.endsWith('Schedule') || method === 'SubmitJob')
@@ -129,7 +129,7 @@ function Change({ entry }: { entry: Entry }): JSX.Element {
   );
 }
 
-/** The choice of one kind of change. */
+/** Filter for the kind of change. */
 function Kind(): JSX.Element {
   const chosen = place.value.query.get('call') ?? '';
   const names = Object.entries(t.changes).map(([method, { name }]): [string, string] => [method, name]);
@@ -165,7 +165,7 @@ function saveChanges(request: Request<'AdminService/ListAudit'>): void {
   });
 }
 
-/** Who changed what? */
+/** Page of the audit trail. */
 export function Audit(): JSX.Element {
   const { query } = place.value;
   const key = query.toString();

@@ -1,7 +1,7 @@
 import { formatDuration, formatExactly } from '../format.js';
 import { t } from '../texts/texts.js';
 
-/** A field that a change was about, with its texts before and after. */
+/** A changed field, with its text before and after. */
 export interface FieldChange {
   name: string;
   before: string;
@@ -10,14 +10,14 @@ export interface FieldChange {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Ids and numbers that only programs need. */
+/** Technical fields that are not shown. */
 const ofPrograms = new Set(['instance_id', 'version', 'fields', 'task_id', 'node_group']);
-/** Messages whose fields are what people change. */
+/** Request fields whose subfields are shown one by one. */
 const inner = ['job', 'limits'];
 const earliest = 1e12;
 const durations = /timeout|interval|delay/;
 
-/** Reads a stored value. One that was too long to be stored whole has no fields, only its raw form. */
+/** Parses a stored value. A value that was truncated on storage has no fields, only its raw form. */
 function parse(text: string): Fields {
   try {
     const value: unknown = JSON.parse(text === '' ? '{}' : text);
@@ -39,7 +39,7 @@ function textOf(value: unknown, name = ''): string {
   return JSON.stringify(value);
 }
 
-/** The fields of an audited call, side by side. A field that was reset has no text afterwards. */
+/** Returns the fields of an audited call with old and new values. A field that was reset has an empty new value. */
 export function fieldsOf(oldValue: string, newValue: string): FieldChange[] {
   const [before, asked] = [parse(oldValue), parse(newValue)];
   const after = Object.fromEntries(

@@ -38,7 +38,7 @@ const columns = (): Column<Forecast>[] => [
   },
 ];
 
-/** What fires tonight, and what collides? */
+/** Day view of the schedules, which shows what fires when and where fires cluster. */
 export function Day(): JSX.Element {
   const { query } = place.value;
   const chosen = Number(query.get('day') ?? 0);

@@ -14,10 +14,10 @@ import { type Cause, num } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
 
-/** With this number of types, the cause may have further ones. */
+/** Maximum types that a cause lists. At this number, it may have more. */
 const mostTypes = 10;
 
-/** The failures that a page shows. Links and buttons concern the same ones. */
+/** Filter of the failures page. Its links and buttons use the same one. */
 interface Filter {
   node_group: string;
   type: string;
@@ -41,16 +41,16 @@ function runsOf(
   return addressOf('runs', { state: 'failed', cause, group, type, from, to, parts: parent && '1' });
 }
 
-/** One cause or many, and since what? */
+/** Page of failures, grouped by cause. */
 export function Failures(): JSX.Element {
   const { query } = place.value;
   const queues = useWatch('AdminService/ListQueues', {}).data?.queues ?? [];
   const filter = { node_group: query.get('group') ?? '', type: query.get('type') ?? '', ...timesOf(query, '24h') };
-  // Without a start the list has the last 24 hours, whereas a retry would take all.
+  // Set the start explicitly: without one, the list covers the last 24 hours, but a retry would cover all time.
   filter.time_from ||= Math.floor((filter.time_before || Date.now()) / 60_000 - 24 * 60) * 60_000;
   const all = useWatch('StatisticsService/ListFailures', filter);
   const isSearching = all.data === undefined || all.isOld;
-  // Of very many failures, the newest ones are there at once.
+  // Show the newest failures at once while a long search runs.
   const newest = useWatch('StatisticsService/ListFailures', isSearching ? { ...filter, max_runs: 1_000 } : undefined);
   const found = isSearching && newest.data !== undefined && !newest.isOld ? newest : all;
   return (
@@ -88,7 +88,7 @@ export function Failures(): JSX.Element {
   );
 }
 
-/** With a mistyped name nothing is found either, which must not look like good news. */
+/** Empty state of the page. With a filter it shows no all-clear, because a mistyped name finds nothing either. */
 function NoFailures({ filter }: { filter: Filter }): JSX.Element {
   if (filter.node_group + filter.type !== '') return <NothingFits />;
   return (
@@ -98,7 +98,7 @@ function NoFailures({ filter }: { filter: Filter }): JSX.Element {
   );
 }
 
-/** Stands in place of a list in which a group or type has nothing. */
+/** Empty state of a list that is filtered by group or type. */
 export function NothingFits(): JSX.Element {
   return (
     <div class="empty">
@@ -123,7 +123,7 @@ function CauseRow({ cause, filter }: { cause: Cause; filter: Filter }): JSX.Elem
   const { cause: id = '', message = '', state, types = [], counts = [] } = cause;
   const groups = [...new Set(types.map(({ node_group: group = '' }) => group))];
   const text = causeText({ state: `INSTANCE_STATE_${state as 'FAILED'}`, message });
-  // Of very many types not all are named.
+  // If the list of types is cut, retry in all groups of the filter.
   const again = (): void => runAgain(filter, types.length < mostTypes ? groups : [filter.node_group], id);
   return (
     <li data-row>
@@ -163,7 +163,7 @@ function CauseRow({ cause, filter }: { cause: Cause; filter: Filter }): JSX.Elem
   );
 }
 
-/** Since when something fails, and what is known about why. */
+/** Shows when a cause first occurred, and the release or later successes that relate to it. */
 function Began({ cause }: { cause: Cause }): JSX.Element {
   const { first_at: first, release, succeeded_since: succeeded, types: [type] = [] } = cause;
   const name = (type?.type ?? '') || t.standardType;

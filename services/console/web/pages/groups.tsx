@@ -20,13 +20,13 @@ import { t } from '../texts/texts.js';
 /** Time after which ready work counts as stuck. */
 export const stuckMs = 10_000;
 
-/** How long the oldest ready run of a group has waited. */
+/** Returns how long the oldest ready run of a group has waited. */
 export function waitOf(queue: Queue): number {
   const since = num(queue.oldest_ready_at);
   return since === 0 ? 0 : Math.max(0, now.value - since);
 }
 
-/** A number of runs that leads to them. */
+/** A count of runs that links to their list. */
 function Runs({
   queue,
   field,
@@ -154,7 +154,7 @@ function askLimits({ node_group: name = '', limits = {} }: Queue): void {
   });
 }
 
-/** An empty field removes the limit. */
+/** Parses a limit. An empty field removes it. */
 function limitOf(text: string): number {
   if (text !== '' && !/^\d+(\.\d+)?$/.test(text))
     throw new CallError({ code: 'invalid_argument', reason: 'INVALID_ARGUMENT', message: t.noNumber(text) });
@@ -240,7 +240,7 @@ function OwedResults(): JSX.Element | null {
   );
 }
 
-/** Who is stuck, and why? */
+/** Page of the groups, with their queues, limits and wait causes. */
 export function Groups(): JSX.Element {
   const found = useWatch('AdminService/ListQueues', {});
   return (

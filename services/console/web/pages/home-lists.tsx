@@ -8,7 +8,7 @@ import { isOverdue } from './schedules.js';
 
 const shown = 8;
 
-/** What runs now, the newest first, with its progress. */
+/** List of running jobs with their progress, newest first. */
 export function RunningNow(): JSX.Element {
   const found = useWatch('AdminService/ListInstances', { states: ['INSTANCE_STATE_EXECUTING'], page_size: shown });
   const runs = found.data?.instances ?? [];

@@ -20,7 +20,7 @@ import { type Known, longestWait, mostSchedules, problemsOf } from './problems.j
 
 const mostFailures = 100;
 
-/** Is anything wrong now, since when, and who must act? */
+/** Home page: current problems, key numbers, recent failures and next fires. */
 export function Home(): JSX.Element {
   const cluster = useWatch('AdminService/GetCluster', {});
   const queues = useWatch('AdminService/ListQueues', {});
@@ -100,7 +100,7 @@ function Problems(known: Known): JSX.Element {
   );
 }
 
-/** Numbers that are links to what they count. */
+/** Cards with key numbers, each of which links to its list. */
 function Cards({ queues, nodes }: Pick<Known, 'queues' | 'nodes'>): JSX.Element {
   const failed = useFailedLastHour();
   const sum = (field: 'ready' | 'executing' | 'free_slots' | 'workers' | 'feedback'): number =>
@@ -150,7 +150,7 @@ function Cards({ queues, nodes }: Pick<Known, 'queues' | 'nodes'>): JSX.Element 
   );
 }
 
-/** Runs of one schedule belong together; others are grouped by their type. */
+/** Groups failed runs by their schedule, or by their type if they have none. */
 function groupFailures(runs: readonly Run[]): { key: string; runs: Run[] }[] {
   const groups = new Map<string, Run[]>();
   for (const run of runs) {
@@ -209,7 +209,7 @@ function More({ first, count }: { first: Run; count: number }): JSX.Element {
   );
 }
 
-/** Schedules that somebody has stopped are easily forgotten. */
+/** Reminder of suspended schedules, which are easily forgotten. */
 function Suspended(): JSX.Element | null {
   const found = useWatch('ScheduleService/ListSchedules', { state: 'SCHEDULE_STATE_SUSPENDED', page_size: 100 }).data;
   const count = found?.schedules?.length ?? 0;
@@ -224,7 +224,10 @@ function Suspended(): JSX.Element | null {
   );
 }
 
-/** The newest run, to find out whether there is any. A cluster that works has some, and is not asked. */
+/**
+ * Watches the newest run, to find out whether any exists. Skips the call once the cluster has shown ready or running
+ * jobs.
+ */
 function useNewest(queues: readonly Queue[] | undefined): Response<'AdminService/ListInstances'> | undefined {
   const hasWorked = useRef(false);
   hasWorked.current ||= queues?.some((queue) => num(queue.ready) + num(queue.executing) > 0) === true;
@@ -234,7 +237,7 @@ function useNewest(queues: readonly Queue[] | undefined): Response<'AdminService
   ).data;
 }
 
-/** Shows how to begin as long as nothing has ever run. */
+/** Shows getting-started hints as long as nothing has ever run. */
 function IsNew(props: {
   queues: readonly Queue[];
   newest: Response<'AdminService/ListInstances'> | undefined;

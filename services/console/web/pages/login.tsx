@@ -15,7 +15,7 @@ interface Offer {
   failure?: string;
 }
 
-/** Asks who one is: through an identity provider, by a name and a password, or by a token. */
+/** Login page: through an identity provider, by name and password, or by token. */
 export function Login(): JSX.Element {
   const [given, give] = useState({ name: '', password: '', token: '' });
   const [withToken, chooseToken] = useState(false);
@@ -85,7 +85,7 @@ function Providers({ providers, failure }: Offer): JSX.Element {
   return (
     <>
       {providers.map((provider) => (
-        // With a target, the browser follows the link itself.
+        // The target makes the browser follow the link, instead of the console's router.
         <a key={provider} class="button primary" target="_self" href={addressOf('session/start', { provider, next })}>
           {t.withProvider(provider)}
         </a>
@@ -146,7 +146,9 @@ function TokenHelp(): JSX.Element {
   );
 }
 
-/** Whoever sets up a cluster logs in with a token, and may want a password next. */
+/**
+ * Offers to create the first user. An administrator of a new cluster logs in with a token and may want a password next.
+ */
 async function offerFirstPerson(): Promise<void> {
   if (whyNot('UserService/ListUsers') !== undefined) return;
   const { users = [] } = await call('UserService/ListUsers', {}).catch(() => ({ users: undefined }));

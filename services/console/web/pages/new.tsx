@@ -11,7 +11,7 @@ import { useWatch } from '../state/live.js';
 import { whyNot } from '../state/session.js';
 import { t } from '../texts/texts.js';
 
-/** Makes a job or a schedule. */
+/** Page that creates a job or a schedule. */
 export function New(): JSX.Element {
   const { query } = place.value;
   const when = query.get('when') === 'cron' ? 'cron' : 'now';
@@ -43,7 +43,7 @@ export function New(): JSX.Element {
   );
 }
 
-/** Edits a schedule. Somebody else's change in between is never overwritten without a question. */
+/** Page that edits a schedule. It never overwrites a concurrent change without a confirmation. */
 export function EditSchedule({ group, task }: { group: string; task: string }): JSX.Element {
   const found = useWatch('ScheduleService/GetSchedule', { node_group: group, task_id: task, live_only: true });
   const first = found.data?.schedule;
@@ -72,7 +72,7 @@ function changedFields({ job: before = {} }: Schedule, { job: after = {} }: Sche
 
 function Edit(props: { schedule: Schedule; group: string; task: string }): JSX.Element {
   const { group, task } = props;
-  // As it was when the form was opened.
+  // Keep the schedule as it was when the form was opened.
   const [schedule] = useState(props.schedule);
   const before = draftOf(schedule.job ?? {});
   const submit = async (draft: Draft): Promise<void> => {

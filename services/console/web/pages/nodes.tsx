@@ -12,9 +12,9 @@ import { type Node, num } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
 
-/** A clock that is further off makes times and leases unreliable. */
+/** Maximum clock offset without a warning. More makes times and leases unreliable. */
 const offsetMs = 1_000;
-/** Rows of one kind that are drawn until somebody asks for all. */
+/** Maximum rows of one kind, until the user asks for all. */
 const mostRows = 200;
 
 function kindOf({ kind }: Node): keyof typeof t.kinds {
@@ -25,7 +25,7 @@ function stateOfNode({ state }: Node): keyof typeof t.nodeStates {
   return (state ?? 'NODE_STATE_ONLINE').replace('NODE_STATE_', '') as keyof typeof t.nodeStates;
 }
 
-/** Whether somebody should look at a node. */
+/** Whether a node needs attention. */
 export function isSick(node: Node): boolean {
   return ['LOST', 'BLOCKED', 'UNREACHABLE'].includes(stateOfNode(node));
 }
@@ -92,7 +92,7 @@ const columns: () => Column<Node>[] = () => [
   { name: 'actions', title: '', cell: (node) => <Drain node={node} /> },
 ];
 
-/** Takes a node out of service and back. Receivers of results get no work that could be kept from them. */
+/** Button that drains or undrains a node. Receivers of results have none, because they get no work. */
 function Drain({ node }: { node: Node }): JSX.Element | null {
   const id = node.node_id ?? '';
   if (kindOf(node) === 'JOB_CLIENT') return null;
@@ -115,7 +115,7 @@ function Drain({ node }: { node: Node }): JSX.Element | null {
   );
 }
 
-/** Whether each word is in one of the things that the row of a node shows. */
+/** Whether the row of a node contains all the words. */
 function hasWords(node: Node, words: readonly string[]): boolean {
   const { node_id: id, node_group: group, host, address, version, tags = [] } = node;
   const text = [
@@ -134,7 +134,7 @@ function hasWords(node: Node, words: readonly string[]): boolean {
   return words.every((word) => text.includes(word));
 }
 
-/** The nodes of one kind, those first that need somebody. */
+/** Table of the nodes of one kind, unhealthy ones first. */
 function NodeList({ title, nodes }: { title: string; nodes: readonly Node[] }): JSX.Element {
   const sorted = nodes.toSorted((a, b) => Number(isSick(b)) - Number(isSick(a)));
   const rows = place.value.query.has('all') ? sorted : sorted.slice(0, mostRows);
@@ -160,7 +160,7 @@ function NodeList({ title, nodes }: { title: string; nodes: readonly Node[] }): 
   );
 }
 
-/** Who is there, full, sick or old? */
+/** Page of the nodes, with their state, load and version. */
 export function Nodes(): JSX.Element {
   const found = useWatch('AdminService/ListNodes', {});
   const group = place.value.query.get('group');

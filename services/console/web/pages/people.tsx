@@ -53,7 +53,7 @@ const columns: () => Column<Person>[] = () => [
   { name: 'actions', title: '', cell: (person) => <Buttons person={person} /> },
 ];
 
-/** Who can log in with a password. */
+/** List of the users who log in with a password. */
 export function People(): JSX.Element {
   const mayList = whyNot('UserService/ListUsers') === undefined;
   const found = useWatch('UserService/ListUsers', mayList ? {} : undefined);

@@ -10,13 +10,13 @@ import { t } from '../texts/texts.js';
 
 export type Person = NonNullable<Response<'UserService/ListUsers'>['users']>[number];
 
-/** What is filled in. */
+/** Values of the user form. */
 interface Chosen extends ChosenRights {
   name: string;
   password: string;
 }
 
-/** Asks for a new person. */
+/** Opens the dialog that creates a user. */
 export function askNewPerson({ isFirst = false } = {}): void {
   const chosen: Chosen = { name: '', password: '', ...toChoice([isFirst ? 'administer' : 'read']) };
   ask({
@@ -36,7 +36,7 @@ export function askNewPerson({ isFirst = false } = {}): void {
   });
 }
 
-/** Asks what to change of a person. */
+/** Opens the dialog that edits a user. */
 export function askChange({ name = '', roles = [] }: Person): void {
   const chosen: Chosen = { name, password: '', ...toChoice(roles) };
   ask({

@@ -7,17 +7,17 @@ import { addressOf } from '../state/address.js';
 import { type Cluster, type Node, num, type Queue, type Schedule } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 
-/** Number of schedules that are looked at, the earliest next time first. */
+/** Maximum schedules checked for overdue fires, the earliest next time first. */
 export const mostSchedules = 20;
 
-/** Something that is wrong now. */
+/** A current problem, as the home page lists it. */
 export interface Problem {
   key: string;
   text: string;
-  /** Time since which it is wrong; 0 if nobody knows. */
+  /** Start time of the problem; 0 if unknown. */
   since: number;
   isBad: boolean;
-  /** Where one sees more. */
+  /** URL of the details. */
   href: string;
   /** The group whose ready runs do not start. */
   queue?: Queue;
@@ -32,7 +32,7 @@ const from = (key: string, text: string, href: string, rest: Partial<Problem> = 
   ...rest,
 });
 
-/** What the state of the cluster itself says. */
+/** Returns the problems of the store, the registry and the partitions. */
 function clusterProblems({ map, store, store_message: why = '', registry, ...cluster }: Cluster): Problem[] {
   const found: Problem[] = [];
   if (store !== undefined && store !== 'OK') found.push(from('store', `${t.storeIs} ${store}. ${why}`, 'nodes'));
@@ -86,7 +86,7 @@ function nodeProblems(nodes: readonly Node[]): Problem[] {
   });
 }
 
-/** What the pages know of the cluster. */
+/** Cluster data from which problems are derived. */
 export interface Known {
   cluster: Cluster | undefined;
   queues: readonly Queue[];
@@ -94,7 +94,7 @@ export interface Known {
   schedules: readonly Schedule[];
 }
 
-/** Everything that is wrong now, the worst first. */
+/** Returns all current problems, the worst first. */
 export function problemsOf({ cluster, queues, nodes, schedules }: Known): Problem[] {
   const groups = queues.toSorted((a, b) => waitOf(b) - waitOf(a)).flatMap(groupProblems);
   const late = schedules.filter(isOverdue);
@@ -115,7 +115,7 @@ export function problemsOf({ cluster, queues, nodes, schedules }: Known): Proble
   return [...all.filter(({ isBad }) => isBad), ...all.filter(({ isBad }) => !isBad)];
 }
 
-/** Time for which ready runs have waited, for a card. */
+/** Formats the longest wait of ready runs, for a card. */
 export function longestWait(queues: readonly Queue[]): string {
   const longest = Math.max(0, ...queues.map(waitOf));
   return longest > 1_000 ? t.oldestFor(formatDuration(longest)) : '';

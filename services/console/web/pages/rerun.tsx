@@ -14,7 +14,7 @@ import { useWatch } from '../state/live.js';
 import { failedStates, passing, progressOf, type Refused, type Rerun, startRuns } from '../state/reruns.js';
 import { t } from '../texts/texts.js';
 
-/** The new runs by what became of them, under the names of the address. */
+/** States of the new runs for each filter choice, by its name in the URL. */
 const choices = {
   succeeded: ['SUCCEEDED'],
   failed: ['FAILED', 'LOST'],
@@ -35,7 +35,7 @@ function readRerun(query: URLSearchParams): Rerun {
   };
 }
 
-/** Reasons with their numbers, such as BACKLOG_FULL:3. */
+/** Parses reasons with their counts, such as BACKLOG_FULL:3. */
 function readRefused(text: string): Refused {
   const entries = text.split(',').map((each) => /^(\w+):(\d{1,9})$/.exec(each));
   return Object.fromEntries(entries.flatMap((found) => (found === null ? [] : [[found[1], Number(found[2])]])));
@@ -49,7 +49,7 @@ function writeRefused(refused: Refused): string {
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, each) => all + each, 0);
 
-/** What has become of failed runs that were run again together? */
+/** Page with the results of a bulk retry. */
 export function Reruns(): JSX.Element {
   const { query } = place.value;
   const rerun = useMemo(() => readRerun(query), [query.toString()]);
@@ -67,7 +67,7 @@ export function Reruns(): JSX.Element {
   const progress = progressOf.value.get(rerun.since);
   const refused = progress === undefined ? (query.get('refused') ?? '') : writeRefused(progress.refused);
   const isDone = progress === undefined ? query.has('done') : progress.state === 'done';
-  // Whoever gets the address later sees the same, although only this browser was told.
+  // Only this browser gets the refusals. Keep them in the URL, so that a shared link shows them too.
   useEffect(() => setQuery({ refused, done: isDone ? '1' : undefined }), [refused, isDone]);
   return (
     <>
@@ -95,7 +95,7 @@ export function Reruns(): JSX.Element {
   );
 }
 
-/** The list of the failed runs, which stay as they are. */
+/** Returns the URL of the original failed runs, which stay unchanged. */
 function oldRuns({ groups, filter, endedFrom, endedBefore }: Rerun): string {
   const { task_id: task, type, task_tracker: worker, cause } = filter;
   const times = {
@@ -156,7 +156,7 @@ function Results(props: {
   );
 }
 
-/** What does not run again, and why. */
+/** Lists the refused retries by reason. */
 function NotRun({ refused }: { refused: Refused }): JSX.Element | null {
   const reasons = Object.entries(refused);
   if (reasons.length === 0) return null;
@@ -171,11 +171,11 @@ function NotRun({ refused }: { refused: Refused }): JSX.Element | null {
   );
 }
 
-/** Runs that are still to be started: by this browser, or by whoever goes on with it. */
+/** Shows the retries that are still to be started, by this browser or by any other that continues. */
 function Left({ rerun, left, refused }: { rerun: Rerun; left: number; refused: Refused }): JSX.Element {
   if (progressOf.value.get(rerun.since)?.state === 'starting')
     return <p class="hint">{t.rerun.starting(formatCount(left))}</p>;
-  // All others are tried once more.
+  // Carry over only TASK_WAITS. All other refused jobs are tried once more.
   const { TASK_WAITS: waiting = 0 } = refused;
   const goOn = (): void =>
     void startRuns(rerun, waiting > 0 ? { TASK_WAITS: waiting } : {}).catch((error: unknown) =>

@@ -5,24 +5,24 @@ import { call } from '../state/call.js';
 import { num, type Run } from '../state/calls.js';
 import { requireSearched } from '../state/find-all.js';
 
-/** A page with fewer runs is filled up by searching on. */
+/** Minimum runs on a page. With fewer, the search continues. */
 const enough = 30;
-/** Maximum number of further calls. Then somebody has to ask for more. */
+/** Maximum further calls, after which the user must ask for more. */
 const mostCalls = 40;
 /** Maximum number of runs that a page gathers while it stays open. */
 const mostKept = 500;
 
-/** What was found behind the first page. */
+/** Results of the search beyond the first page. */
 export interface Further {
   runs: readonly Run[];
   next: string;
-  /** All runs that were accepted after this time have been searched. */
+  /** Search boundary: all runs accepted after this time have been searched. */
   searched: number;
   isSearching: boolean;
   stop: () => void;
 }
 
-/** Searches on while the first page is nearly empty: runs that fit can lie far behind others. */
+/** Continues the search while the first page is nearly empty, because matching runs can lie far back. */
 export function useFurther(first: readonly Run[], next: string, searched: number): Further {
   const [found, setFound] = useState<{ runs: Run[]; next: string; searched: number } | undefined>(undefined);
   const [isStopped, stop] = useState(false);
@@ -71,7 +71,7 @@ export function useFurther(first: readonly Run[], next: string, searched: number
   };
 }
 
-/** The first page searches only the newest runs. This keeps what it has found when further runs push that out of its reach. */
+/** Keeps runs that newer ones have pushed out of the first page, which searches only the newest runs. */
 function useKept(first: readonly Run[], searched: number): readonly Run[] {
   const kept = useRef(first);
   return useMemo(() => {
@@ -81,7 +81,7 @@ function useKept(first: readonly Run[], searched: number): readonly Run[] {
   }, [first, searched]);
 }
 
-/** Holds new runs back while somebody reads further down or has picked some, so that nothing moves under the pointer. */
+/** Holds new runs back while the user has scrolled down or selected some, so that nothing moves under the pointer. */
 export function useHeld(
   runs: readonly Run[],
   hasPicks: boolean,

@@ -24,7 +24,7 @@ import { fromBase64, textOfBytes, toBase64 } from '../payload.js';
 import { whyNot } from '../state/session.js';
 import { t } from '../texts/texts.js';
 
-/** Why does it wait, what did it do, and what now? */
+/** Page of one run: wait causes, attempts, log and actions. */
 export function Run({ id }: { id: string }): JSX.Element {
   const found = useWatch('AdminService/GetInstance', { instance_id: id });
   return (
@@ -145,7 +145,7 @@ function Buttons({ run }: { run: RunData }): JSX.Element {
     runAgain(run, change).then(notify, (error: unknown) => notify({ text: textOf(error), isBad: true }));
   };
   const { sharding, workflow } = run.job ?? {};
-  // A part that runs again by itself takes over nothing.
+  // A part that is retried on its own reuses no results.
   const hasParts = (sharding ?? workflow) !== undefined && run.parent === undefined && stateOf(run) !== 'SUCCEEDED';
   return (
     <div class="buttons">
@@ -170,7 +170,7 @@ function Buttons({ run }: { run: RunData }): JSX.Element {
   );
 }
 
-/** Lets somebody change the payload, and then runs the job again with it. */
+/** Opens a dialog for a new payload, and runs the job again with it. */
 function askPayload(run: RunData): void {
   const text = textOfBytes(fromBase64(run.job?.payload ?? ''));
   const chosen = { text: text ?? '' };
@@ -196,7 +196,7 @@ function AskedPayload({ chosen, isBinary }: { chosen: { text: string }; isBinary
   );
 }
 
-/** The shards or other parts of a run, as far as there are any. */
+/** Lists the shards or other parts of a run, if it has any. */
 function Parts({ id, sharding }: { id: string; sharding: Job['sharding'] }): JSX.Element {
   const found = useWatch('AdminService/ListInstances', { parent: id, page_size: 200 });
   const runs = found.data?.instances ?? [];

@@ -19,7 +19,7 @@ import { t } from '../texts/texts.js';
 import { type Further, useFurther, useHeld } from './run-search.js';
 import { saveRuns } from './save-runs.js';
 
-/** What ran, what failed, and where is mine? */
+/** Page with the searchable list of runs. */
 export function Runs(): JSX.Element {
   const { query } = place.value;
   const key = query.toString();
@@ -38,7 +38,7 @@ export function Runs(): JSX.Element {
       <Filters queues={queues} first={found.data?.instances?.[0]} />
       <Loaded watched={found}>
         {({ instances = [], next_page_token: next = '', searched_after: searched }) => (
-          // The token of the former filter says nothing about this one.
+          // The page token of the former filter is not valid for this one.
           <Results
             key={`${key} ${found.isOld} ${changesMade.value}`}
             isOld={found.isOld}
@@ -53,7 +53,7 @@ export function Runs(): JSX.Element {
   );
 }
 
-/** What can be done with everything that fits the filter, in whatever number. */
+/** Button that retries or cancels all runs that match the filter. */
 function ForAll(): JSX.Element | null {
   const { query } = place.value;
   const filter = filterOf(query);
@@ -139,7 +139,7 @@ function Results(props: {
   );
 }
 
-/** How far back a search has got that is not complete. */
+/** Shows how far back an incomplete search has got. */
 function Reach({ isSearching, next, searched, stop }: Further): JSX.Element | null {
   if (next === '' || searched === 0) return null;
   return (

@@ -5,7 +5,7 @@ import { place } from '../state/address.js';
 import { num, type Run } from '../state/calls.js';
 import { requireSearched } from '../state/find-all.js';
 
-/** The headings are the names of the fields in the contract, in every language. */
+/** Columns of the export. The headings are the contract's field names, in every language. */
 const columns: readonly CsvColumn<Run>[] = [
   ['instance_id', (run) => run.instance_id],
   ['task_id', (run) => run.job?.task_id],
@@ -20,7 +20,7 @@ const columns: readonly CsvColumn<Run>[] = [
   ['message', (run) => run.message],
 ];
 
-/** Saves all runs that fit the filter of the page. */
+/** Saves all runs that match the page's filter as CSV. */
 export function saveRuns(): void {
   const request = filterOf(place.value.query);
   saveCsv({

@@ -16,12 +16,12 @@ import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
 import { isOverdue } from './schedules.js';
 
-/** The time for which a run stands. */
+/** Formats the scheduled time of a run, or its due time. */
 function timeOf(run: Run): string {
   return formatTime(num(run.scheduled_time) || num(run.due_at));
 }
 
-/** Does it keep its times? */
+/** Page of one schedule: last runs, next fire times and versions. */
 export function Schedule({ group, task }: { group: string; task: string }): JSX.Element {
   const found = useWatch('ScheduleService/GetSchedule', { node_group: group, task_id: task });
   const runs = useWatch('AdminService/ListInstances', { node_group: group, task_id: task, page_size: 20 });
@@ -99,7 +99,7 @@ function Facts({ schedule, group }: { schedule: ScheduleData; group: string }): 
   );
 }
 
-/** The next times by the clock of the schedule, and by that of the viewer if it differs. */
+/** Lists the next fire times in the schedule's zone, each with its distance from now. */
 function NextTimes({ schedule }: { schedule: ScheduleData }): JSX.Element {
   const zone = schedule.job?.time_zone ?? 'UTC';
   const times = (schedule.next_fire_times ?? []).map(Number);

@@ -20,7 +20,7 @@ import { now } from '../state/time.js';
 import { t } from '../texts/texts.js';
 
 const pageSize = 200;
-/** A fire that is later than this is overdue. */
+/** Delay after which a fire is overdue. */
 const lateMs = 60_000;
 
 function keyOf({ job }: Schedule): string {
@@ -79,7 +79,7 @@ const columns: () => Column<Schedule>[] = () => [
   { name: 'actions', title: '', cell: (schedule) => <ScheduleButtons schedule={schedule} isSmall /> },
 ];
 
-/** What fires next, and what did not? */
+/** Page of the schedules, as a list or a day view. */
 export function Schedules(): JSX.Element {
   const { query } = place.value;
   const isDay = query.get('view') === 'day';
@@ -110,7 +110,7 @@ export function Schedules(): JSX.Element {
 
 type Filter = Request<'ScheduleService/ListSchedules'>;
 
-/** Choices of the list, as they stand in the address. */
+/** Filter choices of the list, by their names in the URL. */
 export const scheduleChoices = (): { name: string; title: string; filter: Filter }[] => [
   { name: '', title: t.all, filter: {} },
   { name: 'active', title: t.scheduleStates.ACTIVE, filter: { state: 'SCHEDULE_STATE_ACTIVE' } },

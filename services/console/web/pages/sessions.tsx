@@ -50,7 +50,7 @@ const columns: () => Column<Session>[] = () => [
   },
 ];
 
-/** Where people are logged in. */
+/** List of login sessions. */
 export function Sessions(): JSX.Element {
   const [everyone, choose] = useState(false);
   const why = whyNot('UserService/ListUsers');

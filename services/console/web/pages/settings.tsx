@@ -11,7 +11,7 @@ import { t } from '../texts/texts.js';
 import { People } from './people.js';
 import { Sessions } from './sessions.js';
 
-/** Who can log in, where am I logged in, and how do I like the console? */
+/** Settings page: preferences, users and sessions. */
 export function Settings(): JSX.Element {
   const { login = false, isPerson = false, provider } = session.value ?? {};
   const noPassword = provider === undefined ? (isPerson ? '' : t.tokenHasNone) : t.providerHasPassword(provider);

@@ -13,7 +13,7 @@ import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
 import { CauseList, NothingFits } from './failures.js';
 
-/** The address of a type. The standard type has no name, so all begin with "=". */
+/** Returns the URL of a type. All names get the prefix "=", because the default type has an empty one. */
 export function typeAddress(group: string, type: string): string {
   return `types/${encodeURIComponent(group)}/${encodeURIComponent(`=${type}`)}`;
 }
@@ -35,7 +35,7 @@ function Failed({ row }: { row: TypeNumbers }): JSX.Element {
   );
 }
 
-/** Half of the runs were quicker, and nearly all. */
+/** Shows the median and the 99th percentile of a duration. */
 function Durations({ usual, longest }: { usual: unknown; longest: unknown }): JSX.Element | null {
   if (longest === undefined) return null;
   return (
@@ -77,7 +77,7 @@ const columns = (): Column<TypeNumbers>[] => [
   },
 ];
 
-/** Which work is slow, or fails? */
+/** Page with statistics for each job type. */
 export function Types(): JSX.Element {
   const { query } = place.value;
   const queues = useWatch('AdminService/ListQueues', {}).data?.queues ?? [];
@@ -122,7 +122,7 @@ export function Types(): JSX.Element {
   );
 }
 
-/** How one type does, since when, and why it fails. */
+/** Page of one job type: history, failure causes and last runs. */
 export function Type({ group, type }: { group: string; type: string }): JSX.Element {
   const hours = { '1h': 1, '24h': 24, '7d': 168 }[rangeOf()];
   const since = Math.floor(Date.now() / 60_000 - hours * 60) * 60_000;

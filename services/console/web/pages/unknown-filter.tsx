@@ -26,7 +26,10 @@ const checks = new Map<string, Record<string, Check>>([
   ['again', { from: isNumber, before: isNumber, since: isNumber, count: isNumber }],
 ]);
 
-/** The name of a filter that its page cannot read. Without it, the page would show and change more than was meant. */
+/**
+ * Returns the name of a filter with an invalid value. Ignoring it would make the page show and change more than was
+ * meant.
+ */
 export function unknownFilter({ path, query }: Place): string | undefined {
   return Object.entries(checks.get(path.replace(/\/$/, '')) ?? {}).find(([name, isKnown]) => {
     const value = query.get(name) ?? '';
@@ -34,7 +37,7 @@ export function unknownFilter({ path, query }: Place): string | undefined {
   })?.[0];
 }
 
-/** Stands in place of such a page. */
+/** Error page for an invalid filter. */
 export function UnknownFilter({ name }: { name: string }): JSX.Element {
   const { path, query } = place.value;
   return (

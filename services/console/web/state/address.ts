@@ -1,8 +1,8 @@
 import { signal } from '@preact/signals';
 
-/** Where one is: the address is the state of the page. */
+/** The current route. The URL holds the state of the page. */
 export interface Place {
-  /** Path below that of the console, such as runs/ID. Empty means the home page. */
+  /** Path below the console's base path, such as runs/ID. Empty means the home page. */
   path: string;
   query: URLSearchParams;
 }
@@ -29,19 +29,17 @@ function read(): Place {
 export const place = signal(read());
 addEventListener('popstate', () => (place.value = read()));
 
-/** The address of a page, relative to that of the console. Empty filters are left out. */
+/** Builds the URL of a page, relative to the console. Empty filters are left out. */
 export function addressOf(path: string, query: Readonly<Record<string, string | undefined>> = {}): string {
   const given = Object.entries(query).filter((entry): entry is [string, string] => Boolean(entry[1]));
   const search = new URLSearchParams(given).toString();
   return `${path === '' ? './' : path}${search === '' ? '' : `?${search}`}`;
 }
 
-/** The address of a run. */
 export function runAddress(id: string): string {
   return `runs/${encodeURIComponent(id)}`;
 }
 
-/** The address of a schedule. */
 export function scheduleAddress(group: string, task: string): string {
   return `schedules/${encodeURIComponent(group)}/${encodeURIComponent(task)}`;
 }
@@ -59,13 +57,13 @@ export function go(to: string, { replace = false }: { replace?: boolean } = {}):
   document.querySelector('main')?.focus({ preventScroll: true });
 }
 
-/** Changes filters in the address. */
+/** Changes query parameters of the current URL. */
 export function setQuery(change: Readonly<Record<string, string | undefined>>): void {
   const { path, query } = place.value;
   go(addressOf(path, { ...Object.fromEntries(query), ...change }), { replace: true });
 }
 
-/** Follows links within the console without loading it again. */
+/** Handles links within the console without a page load. */
 export function followLinks(): void {
   document.addEventListener('click', (event) => {
     const link = event.target instanceof Element ? event.target.closest('a') : null;

@@ -1,14 +1,14 @@
 import type { Method, Request, Response } from './calls.js';
 import { loggedOut } from './session.js';
 
-/** Why a call failed, as the console answers it. */
+/** Error body of a failed call. */
 export interface Failure {
   code: string;
   reason: string;
   message: string;
 }
 
-/** A call that failed. */
+/** Error of a failed call. */
 export class CallError extends Error {
   readonly failure: Failure;
 

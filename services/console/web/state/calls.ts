@@ -1,6 +1,6 @@
 import type { RequestOf, ResponseOf, UnaryName } from '../../../../shared/grpc/methods.js';
 
-/** A message as JSON: fields with their default are left out, large numbers and bytes (base64) are texts. */
+/** JSON form of a message. Fields with default values are omitted; large numbers and bytes (base64) are strings. */
 export type Wire<T> = T extends string | boolean
   ? T
   : T extends number
@@ -15,7 +15,7 @@ export type Method = UnaryName;
 export type Request<M extends Method> = RequestOf<M>;
 export type Response<M extends Method> = Wire<ResponseOf<M>>;
 
-/** Messages under the names that the pages use. */
+/** Short names for the messages that the pages use. */
 export type Run = NonNullable<Response<'AdminService/GetInstance'>['instance']>;
 export type Job = NonNullable<Run['job']>;
 export type Schedule = NonNullable<Response<'ScheduleService/GetSchedule'>['schedule']>;
@@ -27,7 +27,7 @@ export type Cause = NonNullable<Response<'StatisticsService/ListFailures'>['caus
 export type TypeNumbers = NonNullable<Response<'StatisticsService/ListTypes'>['types']>[number];
 export type Cluster = Response<'AdminService/GetCluster'>;
 
-/** The number behind a field of a message; one that is left out is 0. */
+/** Converts a numeric field to a number. An omitted field is 0. */
 export function num(value: number | string | undefined): number {
   return Number(value ?? 0);
 }

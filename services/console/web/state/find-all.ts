@@ -13,7 +13,7 @@ interface Page {
   next_page_token?: string;
 }
 
-/** Older servers ignore some filters, and list everything. */
+/** Returns a failure if the server ignored the search, as older servers do for some filters. */
 function ignoredIn(page: Page, { text, overdue, by_next_time: byTime }: Search): Failure | undefined {
   const isIgnored = page.filtered !== true && Boolean(text || overdue || byTime);
   return isIgnored ? { code: 'unimplemented', reason: 'UNSUPPORTED', message: t.search.tooOld } : undefined;
@@ -49,7 +49,7 @@ async function findAll<T>(read: (token: string) => Promise<Page & { items: reado
   return found;
 }
 
-/** The runs of all pages. */
+/** Reads the matching runs of all pages. */
 export function findRuns(filter: Request<'AdminService/ListInstances'>): Promise<Run[]> {
   return findAll(async (token) => {
     const page = await call('AdminService/ListInstances', { ...filter, page_size: 1_000, page_token: token });
@@ -57,7 +57,7 @@ export function findRuns(filter: Request<'AdminService/ListInstances'>): Promise
   });
 }
 
-/** The schedules of all pages. */
+/** Reads the matching schedules of all pages. */
 export function findSchedules(filter: Request<'ScheduleService/ListSchedules'>): Promise<Schedule[]> {
   return findAll(async (token) => {
     const page = await call('ScheduleService/ListSchedules', { ...filter, page_size: 1_000, page_token: token });

@@ -4,8 +4,8 @@ import { useCallback, useState } from 'preact/hooks';
 const near = 30;
 
 /**
- * Keeps a box scrolled to its end until somebody scrolls up. Give `content` as `ref` to the only child of the box: its height
- * is observed, because the browser lays out lines only when they come into view.
+ * Keeps a box scrolled to its end until the user scrolls up. Give `content` as `ref` to the only child of the box: its
+ * height is observed, because the browser lays out lines only when they come into view.
  */
 export function useFollowEnd(): {
   isFollowing: boolean;
@@ -30,7 +30,7 @@ export function useFollowEnd(): {
     };
     const [sizes, children] = [new ResizeObserver(toEnd), new MutationObserver(toEnd)];
     sizes.observe(element);
-    // As many lines may go as come, which leaves the height as it is.
+    // Observe the children too: adding and removing as many lines leaves the height unchanged.
     children.observe(element, { childList: true });
     return () => {
       sizes.disconnect();

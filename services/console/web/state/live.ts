@@ -5,27 +5,27 @@ import { type Failure, send } from './call.js';
 import type { Method, Request, Response } from './calls.js';
 import { session } from './session.js';
 
-/** The result of a call that is repeated while somebody looks at it. */
+/** Latest result of a call that is polled while it is on screen. */
 export interface Watched<T> {
   data: T | undefined;
-  /** Why there is no newer data. */
+  /** Error of the latest poll, if it failed. */
   failure: Failure | undefined;
   /** Time of the first failure since the last good answer. */
   failedAt: number;
-  /** The data belongs to the former filter: the new one has no answer yet. */
+  /** Whether the data belongs to the former request, because the new one has no answer yet. */
   isOld: boolean;
 }
 
 interface Watch {
   call: [Method, unknown];
-  /** Number of parts of the page that need it. */
+  /** Number of components that use the watch. */
   users: number;
   seen: Signal<Watched<unknown>>;
-  /** The last answer as JSON. A new stream brings it again. */
+  /** Last answer as JSON, to detect its repetition on a new stream. */
   text: string;
 }
 
-/** An answer of the console, or how it differs from the one before on the same stream. */
+/** An event of the stream: a whole answer, or a patch of the previous one. */
 interface Answer {
   data?: unknown;
   error?: Failure;
@@ -34,14 +34,14 @@ interface Answer {
 
 type Connection = { state: 'connecting' | 'live' | 'paused' } | { state: 'away'; since: number };
 
-/** How the page is connected to the console. */
+/** State of the event stream. */
 export const connection = signal<Connection>({ state: 'connecting' });
 
 const nothing: Watched<unknown> = { data: undefined, failure: undefined, failedAt: 0, isOld: false };
 const watches = new Map<string, Watch>();
-// Nobody sees what somebody else has loaded in the same tab.
+// Clear on logout, so that the next user of this tab sees no old data.
 session.subscribe((who) => who === undefined && watches.clear());
-/** Former results are kept, so that "back" shows them at once. */
+/** Maximum watches kept. Unused ones stay cached, so that "back" shows them at once. */
 const mostKept = 60;
 
 let source: EventSource | undefined;
@@ -56,7 +56,7 @@ function take(watch: Watch, answer: Answer): void {
   watch.text = text;
   const { data, error } = answer;
   const before = watch.seen.value;
-  // The session was ended elsewhere: this asks who one is, and shows the login.
+  // The session was ended elsewhere. Requesting it again shows the login.
   if (error?.reason === 'TOKEN_INVALID') void send('GET', 'session').catch(() => undefined);
   watch.seen.value =
     error === undefined
@@ -64,7 +64,7 @@ function take(watch: Watch, answer: Answer): void {
       : { ...before, failure: error, failedAt: before.failure === undefined ? Date.now() : before.failedAt };
 }
 
-/** Opens the one stream of this page for all that it watches now. */
+/** Opens the page's single event stream, for all current watches. */
 function connect(): void {
   isPlanned = false;
   clearTimeout(retry);
@@ -81,7 +81,7 @@ function connect(): void {
     `events?${new URLSearchParams({ patches: '', at: location.pathname + location.search, watch: JSON.stringify(used.map(([, { call }]) => call)) })}`,
   );
   source = opened;
-  // The console forgets answers that nobody watches: what both streams have must not be asked for again.
+  // Close the former stream only now. The console drops unwatched polls, so shared ones would restart.
   opened.onopen = () => {
     former?.close();
     // Otherwise each stream would keep all earlier ones in memory, with their answers.
@@ -99,18 +99,18 @@ function connect(): void {
   }
 }
 
-/** The browser connects again by itself, but not after an answer that is no stream. */
+/** Handles a lost stream. The browser reconnects by itself, except after a response that is not an event stream. */
 function onLost(lost: EventSource, former: EventSource | undefined): void {
   former?.close();
   if (lost !== source) return;
   if (connection.value.state !== 'away') connection.value = { state: 'away', since: Date.now() };
   if (lost.readyState !== EventSource.CLOSED) return;
-  // Finds out whether one has to log in again.
+  // Check whether the user must log in again.
   void send('GET', 'session').catch(() => undefined);
   retry ??= setTimeout(connect, 2_000);
 }
 
-/** Connects once for all that a new page watches, and before the browser draws it. */
+/** Schedules one reconnect for all watches of a new page, before the browser paints it. */
 function plan(): void {
   if (isPlanned) return;
   isPlanned = true;
@@ -118,14 +118,14 @@ function plan(): void {
 }
 document.addEventListener('visibilitychange', plan);
 
-/** Stops and continues the updates of the page. */
+/** Pauses or resumes live updates. */
 export function pause(paused: boolean): void {
   isPaused = paused;
   connection.value = { state: paused ? 'paused' : 'connecting' };
   plan();
 }
 
-/** Connects anew, which asks for everything again. */
+/** Reconnects, which requests all data again. */
 export function refresh(): void {
   source?.close();
   source = undefined;
@@ -145,17 +145,17 @@ function watchOf(key: string, call: [Method, unknown]): Watch {
   return made;
 }
 
-/** Takes the answers that came with the document, so that the page has them before it watches. */
+/** Loads the answers embedded in the document, so that the page has them before it watches. */
 export function takeFirst(): void {
   const answers = JSON.parse(document.querySelector('#first')?.textContent ?? '{}') as Record<string, Answer>;
   for (const [key, answer] of Object.entries(answers)) take(watchOf(key, JSON.parse(key) as [Method, unknown]), answer);
 }
 
-/** Repeats a call while the component is shown. An undefined request asks for nothing. */
+/** Polls a call while the component is mounted. An undefined request makes no call. */
 export function useWatch<M extends Method>(method: M, request: Request<M> | undefined): Watched<Response<M>> {
   const key = request === undefined ? '' : JSON.stringify([method, request]);
   const last = useRef<unknown>(undefined);
-  // Before the page is drawn: the answers can come meanwhile.
+  // Subscribe before the page is painted, so that answers can arrive meanwhile.
   useLayoutEffect(() => {
     if (key === '') return undefined;
     const watch = watchOf(key, JSON.parse(key) as [Method, unknown]);
@@ -163,7 +163,7 @@ export function useWatch<M extends Method>(method: M, request: Request<M> | unde
     plan();
     return () => {
       watch.users -= 1;
-      // A growing log leaves one large page after the other behind.
+      // Do not cache log pages: a growing log leaves many large ones behind.
       if (watch.users === 0 && method === 'AdminService/ListLogs') watches.delete(key);
       plan();
     };

@@ -4,26 +4,26 @@ import type { LogLine } from './calls.js';
 import { useWatch } from './live.js';
 import { textOf } from '../components/dialog.js';
 
-/** Lines that are loaded first, and of the page that is watched. */
+/** Number of lines in the first load, and in the watched page. */
 const pageSize = 1_000;
-/** Earlier lines that are loaded at once. */
+/** Number of earlier lines loaded per request. */
 export const earlierLines = 5_000;
 const longestPage = 10_000;
 const retryMs = 2_000;
 
-/** Which log is meant. Attempt 0 means all. */
+/** Selector of a log. Attempt 0 means all attempts. */
 export interface LogOf {
   instance_id: string;
   attempt: number;
 }
 
-/** Lines that follow each other, with the token by which they are read. That of the first page of a log is empty. */
+/** Consecutive lines with their page token. The token of a log's first page is empty. */
 interface LogPage {
   token: string;
   lines: readonly LogLine[];
 }
 
-/** The complete pages, and the token of the one that still grows. That is undefined until the end of the log is found. */
+/** The complete pages, and the token of the growing page. The token is undefined until the end of the log is found. */
 interface Known {
   pages: readonly LogPage[];
   token: string | undefined;
@@ -32,9 +32,9 @@ interface Known {
 const startOf = ({ pages, token }: Known): string => pages[0]?.token ?? token ?? '';
 
 /**
- * The end of a log, which is watched while it grows, and what lies before it on request.
+ * Watches the end of a growing log, and loads earlier pages on request.
  *
- * @param keptPages complete pages that stay when the log grows
+ * @param keptPages number of complete pages kept as the log grows
  */
 export function useLogPages(
   log: LogOf,
@@ -76,7 +76,7 @@ export function useLogPages(
   const start = startOf(known);
   const loadEarlier = async (): Promise<void> => {
     const page = await pageBefore(log, start);
-    // A second click has loaded the same lines, or the log has moved on.
+    // Drop the page if a second click has loaded the same lines, or the log has moved on.
     setKnown((now) => (startOf(now) === start ? { ...now, pages: [page, ...now.pages] } : now));
   };
   return {

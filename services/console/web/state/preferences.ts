@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals';
 
-/** What people choose for themselves, kept in their browser. */
+/** Preferences of the user, stored in the browser. */
 export interface Preferences {
   theme: 'auto' | 'light' | 'dark';
   language: 'en' | 'zh-CN';
@@ -26,6 +26,6 @@ export function prefer(change: Partial<Preferences>): void {
   try {
     localStorage.setItem(key, JSON.stringify(preferences.value));
   } catch {
-    // A browser that keeps nothing: the choice holds until the page is left.
+    // Without local storage, the choice lasts until the page is closed.
   }
 }

@@ -2,37 +2,37 @@ import { signal } from '@preact/signals';
 import { call } from './call.js';
 import { type Request, type Response } from './calls.js';
 
-/** Failed runs that are run again together. All of it stands in the address of their page. */
+/** A bulk retry of failed runs. All fields are in the URL of its page. */
 export interface Rerun {
   groups: readonly string[];
   filter: Pick<Request<'JobService/RetryJobs'>, 'task_id' | 'type' | 'task_tracker' | 'cause'>;
-  /** Which runs, by their end. */
+  /** Range of end times that selects the runs. */
   endedFrom: number;
   endedBefore: number;
-  /** New runs are accepted since this time. */
+  /** Start time of the retry. Its new runs are accepted after it. */
   since: number;
   /** Number of failed runs that were found. */
   count: number;
 }
 
-/** Number of jobs that do not run again, by the reason. */
+/** Number of refused retries, by reason. */
 export type Refused = Readonly<Record<string, number>>;
 
-/** How far this browser is with the start of the runs. */
+/** Progress of a bulk retry in this browser. */
 export interface Progress {
   state: 'starting' | 'done' | 'stopped';
   refused: Refused;
 }
 
-/** What this browser has begun, by the time of its beginning. It goes on while other pages are open. */
+/** Bulk retries that this browser has started, by start time. They continue while other pages are open. */
 export const progressOf = signal<ReadonlyMap<number, Progress>>(new Map());
 
-/** States in which runs have failed, as the list of failed runs has them. */
+/** States that count as failed, as in the list of failed runs. */
 export const failedStates = ['INSTANCE_STATE_FAILED', 'INSTANCE_STATE_LOST', 'INSTANCE_STATE_MISSED'] as const;
-/** Refusals that all further jobs would meet as well, until something changes. */
+/** Refusal reasons that would hit all further jobs too, until the condition clears. */
 export const passing: readonly string[] = ['BACKLOG_FULL', 'DISK_LOW', 'TOO_MANY_CALLS'];
 
-/** The search for the failed runs of a group. */
+/** Builds the RetryJobs request for one group. */
 export function requestOf(
   { filter, endedFrom, endedBefore }: Omit<Rerun, 'groups' | 'since' | 'count'>,
   group: string,
@@ -61,8 +61,7 @@ export async function eachPage(
 }
 
 /**
- * Starts the runs, step by step. A repeated step runs nothing twice, so whoever has the address can go on with what another
- * browser has left.
+ * Retries the runs page by page. A repeated call runs nothing twice, so any browser with the URL can continue the work.
  */
 export async function startRuns(rerun: Rerun, before: Refused = {}): Promise<void> {
   const { since, groups } = rerun;

@@ -2,28 +2,28 @@ import { signal } from '@preact/signals';
 import { t } from '../texts/texts.js';
 import type { Method } from './calls.js';
 
-/** Who uses the page. */
+/** Session of the current user. */
 export interface Session {
   name: string;
   /** Whether the console asks for a login at all. */
   login: boolean;
-  /** Whether one has logged in with a password or through a provider. */
+  /** Whether the user logged in with a password or through a provider. */
   isPerson?: boolean;
-  /** The identity provider through which one has logged in. */
+  /** Identity provider of the login. */
   provider?: string;
-  /** What is not allowed everywhere: the roles that are needed, and the groups in which it is allowed. */
+  /** Restricted methods: the roles that each needs, and the groups in which it is allowed. */
   limits: Partial<Record<Method | 'payloads', { roles: string[]; groups: string[] }>>;
   /** Time of the console. */
   now: number;
 }
 
-/** Undefined until somebody has logged in. */
+/** Current session. Undefined until the user has logged in. */
 export const session = signal<Session | undefined>(undefined);
 
-/** Time after which use of the page is noted again. */
+/** Minimum interval between renewals of the session. */
 const noteEveryMs = 600_000;
 
-/** Keeps somebody logged in who uses the page. One that is only open is no use. */
+/** Renews the session on user input. A page that is merely open does not count as activity. */
 export function noteUse(renew: () => Promise<unknown>): void {
   let notedAt = Date.now();
   const note = (): void => {
@@ -38,7 +38,7 @@ export function loggedOut(): void {
   session.value = undefined;
 }
 
-/** Why somebody may not do something, to a group if one is given; undefined if it is allowed. */
+/** Returns why the user may not call a method, for a group if one is given. Undefined if it is allowed. */
 export function whyNot(method: Method | 'payloads', group?: string): string | undefined {
   const limit = session.value?.limits[method];
   if (limit === undefined) return undefined;

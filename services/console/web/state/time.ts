@@ -3,7 +3,7 @@ import { signal } from '@preact/signals';
 /** Difference between the clock of the console and that of this browser, in milliseconds. */
 let offset = 0;
 
-/** The time by the clock of the console, once a second while the page is visible. */
+/** Current time by the console's clock, updated every second while the page is visible. */
 export const now = signal(Date.now());
 
 const tick = (): void => {

@@ -1,6 +1,6 @@
 import { counted } from './en-counted.js';
 
-/** Whom and what a change was about. */
+/** Target and group of an audited change. */
 export interface Changed {
   target: string;
   group: string;
@@ -8,7 +8,7 @@ export interface Changed {
   isJob: boolean;
 }
 
-/** A change as a sentence without its subject, and as a choice of the filter. */
+/** Texts of one kind of change: sentences without a subject, and the label in the filter. */
 interface Words {
   name: string;
   done: (what: Changed) => string;
@@ -30,7 +30,7 @@ const person = ({ target }: Changed): string => target;
 
 const timesOf = (count: number): string => (count === 1 ? 'once' : `${count.toLocaleString('en')} times`);
 
-/** English, for who changed what. */
+/** English texts of the audit page. */
 export const enAudit = {
   changes: {
     CancelJob: words('Cancel a job', 'cancelled', 'cancel', jobs),

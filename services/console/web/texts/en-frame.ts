@@ -1,4 +1,4 @@
-/** English, for what surrounds the pages. */
+/** English texts of the navigation and layout. */
 export const enFrame = {
   connections: { connecting: 'Connecting', live: 'Live', paused: 'Paused', away: 'No connection' },
   pauseHelp: 'Stop or continue the updates (p)',

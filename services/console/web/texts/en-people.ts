@@ -1,4 +1,4 @@
-/** English, for people who log in, and for their settings. */
+/** English texts for login, users and settings. */
 export const enPeople = {
   logIn: 'Log in',
   logOut: (name: string): string => `Log out ${name}`,

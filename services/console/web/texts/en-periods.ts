@@ -1,6 +1,6 @@
 import { counted } from './en-counted.js';
 
-/** English, for the past and the future of schedules. */
+/** English texts for backfills, versions and forecasts of schedules. */
 export const enPeriods = {
   versions: 'Versions',
   firstVersion: 'As it was made',

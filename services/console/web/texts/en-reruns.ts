@@ -1,6 +1,6 @@
 import { counted } from './en-counted.js';
 
-/** English, for many runs that are run again or cancelled at once. */
+/** English texts for bulk retries and cancels. */
 export const enReruns = {
   rerun: {
     title: 'Run again',

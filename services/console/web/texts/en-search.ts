@@ -1,6 +1,6 @@
 import { counted } from './en-counted.js';
 
-/** English, for searches by text and for what is done with all that they find. */
+/** English texts for searches and for actions on their results. */
 export const enSearch = {
   search: {
     contains: 'Contains',

@@ -1,4 +1,4 @@
-/** English, for numbers of many runs. */
+/** English texts for statistics. */
 export const enStatistics = {
   runs: 'Runs',
   endedRuns: 'Ended runs',

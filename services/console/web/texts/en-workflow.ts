@@ -4,7 +4,7 @@ const all = new Intl.ListFormat('en');
 const number = new Intl.NumberFormat('en');
 const any = new Intl.ListFormat('en', { type: 'disjunction' });
 
-/** English, for jobs that consist of steps. */
+/** English texts for workflows. */
 export const enWorkflow = {
   workflow: {
     steps: 'Steps',
@@ -22,7 +22,7 @@ export const enWorkflow = {
     disabled: 'disabled',
     notAll: 'The results of the steps are too long to show all of them here.',
 
-    // What to do after a failure.
+    // Actions after a failure.
     fromHere: 'Run again from here',
     assume: 'Mark as succeeded and go on',
     passOver: 'Pass over',

@@ -16,7 +16,7 @@ const ordinal = (day: number): string => {
   return `${day}${ending[new Intl.PluralRules('en', { type: 'ordinal' }).select(day)]}`;
 };
 
-/** English. */
+/** English texts. */
 export const en = {
   pages: {
     home: 'Home',
@@ -129,7 +129,7 @@ export const en = {
     window: (interval: string, from: string, to: string): string => `every ${interval} from ${from} to ${to}`,
   },
 
-  // Why something waits.
+  // Wait reasons.
   why: {
     held: 'The group is on hold',
     noWorker: 'No worker is connected',

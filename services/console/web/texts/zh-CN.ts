@@ -13,7 +13,7 @@ const weekdays = ['周日', '周一', '周二', '周三', '周四', '周五', '�
 const isWorkweek = (days: readonly number[]): boolean => days.length === 5 && !days.includes(0) && !days.includes(6);
 const number = (count: number): string => count.toLocaleString('zh-CN');
 
-/** Simplified Chinese. */
+/** Simplified Chinese texts. */
 export const zhCN = {
   ...zhStatistics,
   ...zhAudit,

@@ -13,7 +13,7 @@ const jobs = ({ target, group, isJob }: Changed): string =>
 const node = ({ target }: Changed): string => `节点 ${target}`;
 const account = ({ target }: Changed): string => ` ${target} 的账户`;
 
-/** 中文：谁更改了什么。 */
+/** Simplified Chinese texts of the audit page. */
 export const zhAudit = {
   changes: {
     CancelJob: words('取消任务', '取消', jobs),

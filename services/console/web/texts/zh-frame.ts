@@ -1,6 +1,6 @@
 import type { enFrame } from './en-frame.js';
 
-/** 中文：页面以外的部分。 */
+/** Simplified Chinese texts of the navigation and layout. */
 export const zhFrame = {
   connections: { connecting: '连接中', live: '实时', paused: '已暂停', away: '无连接' },
   pauseHelp: '停止或继续更新 (p)',

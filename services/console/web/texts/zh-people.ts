@@ -1,6 +1,6 @@
 import type { enPeople } from './en-people.js';
 
-/** Simplified Chinese, for people who log in, and for their settings. */
+/** Simplified Chinese texts for login, users and settings. */
 export const zhPeople = {
   logIn: '登录',
   logOut: (name) => `退出 ${name}`,

@@ -1,6 +1,6 @@
 import type { enPeriods } from './en-periods.js';
 
-/** 中文：定时计划的过去与将来。 */
+/** Simplified Chinese texts for backfills, versions and forecasts of schedules. */
 export const zhPeriods = {
   versions: '版本',
   firstVersion: '最初的定义',

@@ -1,6 +1,6 @@
 import type { enReruns } from './en-reruns.js';
 
-/** 中文：批量重新运行与取消。 */
+/** Simplified Chinese texts for bulk retries and cancels. */
 export const zhReruns = {
   rerun: {
     title: '重新运行',

@@ -2,7 +2,7 @@ import type { enSearch } from './en-search.js';
 
 const schedules = (count: number): string => `${count.toLocaleString('zh-CN')} 个定时计划`;
 
-/** 中文：按文本搜索，以及对搜索结果的批量操作。 */
+/** Simplified Chinese texts for searches and for actions on their results. */
 export const zhSearch = {
   search: {
     contains: '包含',

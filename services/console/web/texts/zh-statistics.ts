@@ -1,6 +1,6 @@
 import type { enStatistics } from './en-statistics.js';
 
-/** 中文：运行统计。 */
+/** Simplified Chinese texts for statistics. */
 export const zhStatistics = {
   runs: '运行',
   endedRuns: '已结束的运行',

@@ -4,7 +4,7 @@ const all = new Intl.ListFormat('zh-CN');
 const number = new Intl.NumberFormat('zh-CN');
 const any = new Intl.ListFormat('zh-CN', { type: 'disjunction' });
 
-/** 中文：由多个步骤组成的任务。 */
+/** Simplified Chinese texts for workflows. */
 export const zhWorkflow = {
   workflow: {
     steps: '步骤',

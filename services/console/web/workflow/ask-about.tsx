@@ -9,7 +9,7 @@ import { t } from '../texts/texts.js';
 import type { KnownSteps } from './seen-steps.js';
 import { stepsAgain, stepsFromNow } from './steps-again.js';
 
-/** What to do with a step: how a new run is told, and how one that goes on. */
+/** Actions on a step: the RetryJobs field for an ended run, and the ChangeWorkflow value for a live one. */
 const choices = {
   fromHere: { field: 'from_steps', change: 'WORKFLOW_CHANGE_RUN_STEP' },
   assume: { field: 'succeeded_steps', change: 'WORKFLOW_CHANGE_STEP_SUCCEEDED' },
@@ -19,12 +19,12 @@ export type StepChoice = keyof typeof choices;
 
 const mostNamed = 12;
 
-/** The call that decides about steps of a run. */
+/** Returns the RPC that changes the steps of this run. */
 export function methodFor(run: Run): 'JobService/ChangeWorkflow' | 'JobService/RetryJobs' {
   return isLive(run) ? 'JobService/ChangeWorkflow' : 'JobService/RetryJobs';
 }
 
-/** Changes a run that goes on. */
+/** Changes a live workflow run. */
 export async function changeWorkflow(
   run: Run,
   change: Pick<Request<'JobService/ChangeWorkflow'>, 'change' | 'step'>,
@@ -34,7 +34,7 @@ export async function changeWorkflow(
   return { text: t.workflow.changed };
 }
 
-/** Says which steps will run, and then decides about one: in this run if it goes on, otherwise in a new one. */
+/** Confirms an action on a step and lists the steps that will run. It changes a live run, or starts a new one. */
 export function askAbout(run: Run, workflow: Workflow, known: KnownSteps, choice: StepChoice, step: string): void {
   const { field, change } = choices[choice];
   const asked = { [field]: [step] };

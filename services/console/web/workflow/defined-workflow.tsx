@@ -7,7 +7,7 @@ import { definedSteps, type SeenStep } from './seen-steps.js';
 import { StepDetails } from './step-details.js';
 import { Steps } from './steps-view.js';
 
-/** The steps that a job has, without any run. */
+/** Shows the steps of a workflow definition, without a run. */
 export function DefinedWorkflow({ job }: { job: Job }): JSX.Element {
   const [opened, open] = useState<SeenStep | undefined>(undefined);
   return (

@@ -2,27 +2,27 @@ import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
 
 /** Size of the box of a step, in pixels. */
 export const boxSize = { width: 176, height: 50 };
-/** Room between two layers, where lines bend and have their words. */
+/** Horizontal gap between two layers, where edges bend and have their labels. */
 const acrossGap = 98;
-/** Half of the height that a box or a passing line needs for itself. */
+/** Half of the height reserved for a box, and for a passing edge. */
 const halfBox = 38;
 const halfLine = 9;
 const sweeps = 6;
-/** How far a line that leads back swings out beside the boxes. */
+/** Horizontal overshoot of a back edge beside the boxes. */
 const backSwing = 17;
 
 /** A line between the boxes of two steps. */
 export interface Line {
   from: string;
   to: string;
-  /** Path of an SVG. */
+  /** SVG path. */
   path: string;
-  /** Middle of the part that bends first. */
+  /** Middle of the first bend. */
   middle: { x: number; y: number };
   end: { x: number; y: number };
 }
 
-/** Where the steps of a workflow are drawn, from left to right. */
+/** Left-to-right layout of a workflow's steps. */
 export interface Layout {
   width: number;
   height: number;
@@ -31,18 +31,18 @@ export interface Layout {
   lines: readonly Line[];
 }
 
-/** A box, or the place where a line passes a layer between its steps. */
+/** A node of the layout: a box, or a dummy node where an edge crosses a layer. */
 interface Point {
   half: number;
-  /** Its middle. */
+  /** Vertical centre. */
   y: number;
   before: Point[];
   after: Point[];
 }
 
 /**
- * Places each step to the right of those that it follows. Lines that pass other layers take part as points of their own, so
- * no line crosses a box. Steps that follow each other in a circle are placed, too: one of their lines leads back.
+ * Places each step to the right of its predecessors. Edges that span layers get dummy nodes, so that no edge crosses a
+ * box. Steps in a cycle are placed too, with one back edge.
  */
 export function layOut(steps: readonly Step[]): Layout {
   const layerOf = layersOf(steps);
@@ -90,7 +90,7 @@ function link(before: Point, after: Point): void {
   after.before.push(before);
 }
 
-/** The layer of each step: one after the last of those that it follows. */
+/** Assigns each step to the layer after its last predecessor. */
 function layersOf(steps: readonly Step[]): Map<string, number> {
   const back = linesBack(steps);
   const before = new Map(
@@ -110,7 +110,7 @@ function layersOf(steps: readonly Step[]): Map<string, number> {
   return layers;
 }
 
-/** Lines that close a circle, seen from its first step. Without them there is none. */
+/** Finds the back edges by depth-first search. Without them the graph is acyclic. */
 function linesBack(steps: readonly Step[]): Set<string> {
   const followers = new Map<string, string[]>(steps.map(({ name = '' }) => [name, []]));
   for (const { name = '', after = [] } of steps) for (const { step = '' } of after) followers.get(step)?.push(name);
@@ -133,7 +133,7 @@ function meanOf(values: readonly number[], otherwise: number): number {
   return values.length === 0 ? otherwise : values.reduce((sum, value) => sum + value, 0) / values.length;
 }
 
-/** Orders each layer by the places of what it is connected with, so that few lines cross. */
+/** Orders each layer by the mean position of its neighbours, so that few edges cross. */
 function order(layers: Point[][]): void {
   const places = new Map<Point, number>();
   const note = (layer: readonly Point[]): void => layer.forEach((point, place) => places.set(point, place));
@@ -159,7 +159,7 @@ function order(layers: Point[][]): void {
   }
 }
 
-/** Moves each point towards the middle of what it is connected with, without changing the order. */
+/** Moves each point towards the mean of its neighbours, without changing the order. */
 function align(layers: readonly Point[][]): void {
   for (const layer of layers) spread(layer, () => 0);
   for (let sweep = 0; sweep < sweeps; sweep++) {
@@ -174,7 +174,7 @@ function align(layers: readonly Point[][]): void {
   }
 }
 
-/** Gives the points of a layer the places that they want, as far as there is room. */
+/** Moves the points of a layer as close to their wanted positions as spacing allows. */
 function spread(layer: readonly Point[], wanted: (point: Point) => number): void {
   const places = layer.map(wanted);
   const room = (i: number): number => (layer[i - 1]?.half ?? 0) + (layer[i]?.half ?? 0);
@@ -182,7 +182,7 @@ function spread(layer: readonly Point[], wanted: (point: Point) => number): void
   for (let i = 1; i < down.length; i++) down[i] = Math.max(down[i] ?? 0, (down[i - 1] ?? 0) + room(i));
   const up = [...places];
   for (let i = up.length - 2; i >= 0; i--) up[i] = Math.min(up[i] ?? 0, (up[i + 1] ?? 0) - room(i + 1));
-  // Both keep the room between neighbours, so their middle does, too.
+  // Both passes keep the spacing between neighbours, so their mean does too.
   layer.forEach((point, i) => (point.y = ((down[i] ?? 0) + (up[i] ?? 0)) / 2));
 }
 
@@ -191,7 +191,7 @@ function lineOf(from: string, to: string, way: readonly Point[], start: number, 
   const end = { x: target, y: way.at(-1)?.y ?? 0 };
   let path = `M${x} ${y}`;
   if (target <= start) {
-    // Back above the boxes.
+    // A back edge runs above the boxes.
     const top = Math.min(y, end.y) - halfBox + 4;
     path += `C${x + backSwing} ${y} ${x + backSwing} ${top} ${x} ${top}H${target}`;
     path += `C${target - backSwing} ${top} ${target - backSwing} ${end.y} ${target} ${end.y}`;

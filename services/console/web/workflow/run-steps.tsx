@@ -19,12 +19,12 @@ import { knownSteps, type KnownSteps, runningSteps, type SeenStep } from './seen
 import { StepDetails } from './step-details.js';
 import { Steps } from './steps-view.js';
 
-/** Long results fill a page before the steps do. */
+/** Maximum pages of parts. Long results can fill a page before its row limit. */
 const mostPages = 4;
-/** Further failures are in the drawing. */
+/** Maximum failures shown in full. Further ones appear only in the drawing. */
 const mostFailures = 5;
 
-/** Watches what is known of the steps. */
+/** Watches the parts of a workflow run and derives the states of its steps. */
 function useKnownSteps(run: Run): { watched: Watched<unknown>; known: KnownSteps; isWhole: boolean } {
   const id = run.instance_id ?? '';
   const request = { parent: id, page_size: 1_000 };
@@ -45,15 +45,15 @@ function useKnownSteps(run: Run): { watched: Watched<unknown>; known: KnownSteps
   return { watched: first, known: knownSteps(parts, run.job?.rerun), isWhole: !next };
 }
 
-/** Which steps failed, and what now; then all steps of the run with their states. */
+/** Shows the failed steps with their actions, then all steps of the run with their states. */
 export function RunSteps({ run }: { run: Run }): JSX.Element {
   const { watched, known, isWhole } = useKnownSteps(run);
   const workflow = (run.job?.workflow as Workflow | undefined) ?? {};
   const { steps, failed } = runningSteps(workflow, known, isLive(run));
   const { message = '' } = run;
-  // The message of the run repeats the beginnings of these errors.
+  // Hide the run's message if it only repeats the beginnings of these errors.
   const isKnown = failed.some((each) => message.includes(`${each.name}: `) || message === each.run?.message);
-  // An ended part runs again with the run that it belongs to.
+  // An ended part is retried only through its parent run.
   const mayDecide = isLive(run) || (run.parent === undefined && run.retried_as === undefined);
   const decide: Decide | undefined = mayDecide
     ? (choice, name) => askAbout(run, workflow, known, choice, name)
@@ -90,7 +90,7 @@ type Decide = (choice: StepChoice, step: string) => void;
 
 interface DecideProps {
   run: Run;
-  /** Undefined if nothing can be decided about the steps of this run. */
+  /** Opens the dialog for an action on a step. Undefined if this run allows none. */
   decide: Decide | undefined;
 }
 
@@ -99,7 +99,7 @@ function AllSteps(props: DecideProps & { steps: readonly SeenStep[]; known: Know
   const [opened, open] = useState<string | undefined>(undefined);
   const decided = new Set([...(known.rerun.succeeded_steps ?? []), ...(known.rerun.skipped_steps ?? [])]);
   const seen = steps.find(({ name }) => name === opened);
-  // Of a run that goes on, only failed steps run again, and these have buttons of their own.
+  // In a live run only failed steps can be retried, and these have buttons of their own.
   const again = ({ name }: SeenStep): JSX.Element | null =>
     decide === undefined || isLive(run) || !(known.runs.has(name) || decided.has(name)) ? null : (
       <Action
@@ -121,7 +121,7 @@ function AllSteps(props: DecideProps & { steps: readonly SeenStep[]; known: Know
   );
 }
 
-/** How many steps are in which state, and whether further ones begin. */
+/** Shows the number of steps in each state, and whether the workflow is held. */
 function Tally({ run, known: { runs, isHeld } }: { run: Run; known: KnownSteps }): JSX.Element {
   const byState = new Map<string, Run[]>();
   for (const each of runs.values()) byState.set(stateOf(each), [...(byState.get(stateOf(each)) ?? []), each]);

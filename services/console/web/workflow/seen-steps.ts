@@ -9,14 +9,14 @@ import { badStates, stateOf, type StateName } from '../components/state.js';
 import { num, type Run } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 
-/** State of a step: that of its run. Without one it waits, does not run, or counts as succeeded. */
+/** State of a step: that of its run. A step without a run is waiting, skipped, or assumed to have succeeded. */
 export type StepState = StateName | 'SKIPPED' | 'ASSUMED';
 
-/** A step as people see it. */
+/** A step as the page shows it. */
 export interface SeenStep {
   name: string;
   step: Step;
-  /** Undefined where nothing runs: in a definition. */
+  /** State of the step. Undefined in a definition, which has no run. */
   state?: StepState;
   /** The run of its job, once that has begun. */
   run?: Run;
@@ -24,22 +24,22 @@ export interface SeenStep {
   error?: string;
 }
 
-/** The steps of a definition. Each comes after those that it follows, unless some follow each other in a circle. */
+/** Returns the steps of a definition in topological order, unless they form a cycle. */
 export function definedSteps({ steps = [] }: Workflow): SeenStep[] {
   return (orderSteps(steps).steps ?? steps).map((step) => ({ name: step.name ?? '', step }));
 }
 
-/** What the parts of a run say about its steps. */
+/** Step states, derived from the parts of a run. */
 export interface KnownSteps {
   /** The newest run of each step that has begun, by name. */
   runs: ReadonlyMap<string, Run>;
   begun: ReadonlyMap<string, BegunStep>;
-  /** What people have decided about steps. */
+  /** Users' decisions about steps. */
   rerun: Rerun;
   isHeld: boolean;
 }
 
-/** Reads the parts of a run. `before` is what was decided when it began. */
+/** Derives step states from the parts of a run. `before` holds the decisions made at its start. */
 export function knownSteps(parts: readonly Run[], before: Rerun | undefined): KnownSteps {
   const stored = readSteps(
     parts.map((run) => ({
@@ -55,7 +55,7 @@ export function knownSteps(parts: readonly Run[], before: Rerun | undefined): Kn
   return { runs: new Map([...stored.parts].map(([name, { run }]) => [name, run])), begun, rerun, isHeld };
 }
 
-/** The steps of a run with their states, and those whose failure fails it. */
+/** Returns the steps of a run with their states, and those whose failure fails the run. */
 export function runningSteps(
   workflow: Workflow,
   { runs, begun, rerun }: KnownSteps,
@@ -71,12 +71,12 @@ export function runningSteps(
     return { ...seen, state: isLive ? 'WAITING' : 'SKIPPED' };
   });
   const names = new Set(failures);
-  // What was only cancelled follows from the failure of others, or from a person.
+  // Leave out cancelled steps, which result from other failures or from a user.
   const failed = steps.filter(({ name, state }) => names.has(name) && badStates.includes(state as StateName));
   return { steps, failed };
 }
 
-/** The conditions of an edge in words, such as `rows > 3`. */
+/** Describes the conditions of an edge, such as `rows > 3`. */
 function conditionsOf({ conditions = [] }: Edge): string {
   const parts = conditions.flatMap(({ path = '', equals, above, below }) => {
     const what = path === '' ? t.workflow.result : path;
@@ -89,14 +89,17 @@ function conditionsOf({ conditions = [] }: Edge): string {
   return t.and(parts);
 }
 
-/** What an edge waits for, if that is not simply a success. */
+/** Returns the label of an edge. Empty if it simply waits for success. */
 export function edgeWords(edge: Edge): string {
   const { when } = edge;
   const end = when === 'EDGE_WHEN_FAILURE' ? t.workflow.failure : when === 'EDGE_WHEN_ALWAYS' ? t.workflow.anyEnd : '';
   return [end, conditionsOf(edge)].filter(Boolean).join(', ');
 }
 
-/** What a step waits for, in words. Empty if it begins at once. `nameOf` tells new names of steps. */
+/**
+ * Describes the predecessors of a step. Empty if it begins at once. `nameOf` returns the current name of a renamed
+ * step.
+ */
 export function waitsFor({ after = [], any }: Step, nameOf = (name: string): string => name): string {
   if (after.length === 0) return '';
   const parts = after.slice(0, mostNamed).map((edge) => {
@@ -107,5 +110,5 @@ export function waitsFor({ after = [], any }: Step, nameOf = (name: string): str
   return any === true ? t.workflow.afterAny(parts) : t.workflow.after(parts);
 }
 
-/** Further steps before one are only counted. */
+/** Maximum predecessors that are named. Further ones are only counted. */
 const mostNamed = 8;

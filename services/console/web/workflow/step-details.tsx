@@ -7,10 +7,10 @@ import type { Job } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 import { type SeenStep, waitsFor } from './seen-steps.js';
 
-/** The job of a step that has no run yet. */
+/** Dialog with the job of a step that has no run yet. */
 export function StepDetails(props: { seen: SeenStep; group: string; close: () => void }): JSX.Element {
   const { name, step, error } = props.seen;
-  // As JSON has it.
+  // The step's job is in its JSON form.
   const job = { ...(step.job as Job | undefined), node_group: step.job?.node_group ?? props.group };
   const foot = useRef<HTMLDivElement>(null);
   return (

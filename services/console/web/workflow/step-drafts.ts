@@ -7,8 +7,8 @@ import { orderSteps } from '../../../../shared/workflow/order-steps.js';
 import { t } from '../texts/texts.js';
 
 /**
- * A step as somebody edits it. `step` keeps the name that it had at first, by which the steps refer to each other. So it can
- * be renamed letter by letter, and what the form does not show stays as it is.
+ * A step being edited. `step` keeps its original name, which other steps refer to. So it can be renamed letter by
+ * letter, and fields that the form does not show stay unchanged.
  */
 export interface StepDraft {
   name: string;
@@ -19,7 +19,7 @@ export function stepDrafts(steps: readonly Step[]): StepDraft[] {
   return steps.map((step) => ({ name: step.name ?? '', step }));
 }
 
-/** The steps under their new names. */
+/** Returns the steps with their new names applied. */
 export function namedSteps(drafts: readonly StepDraft[]): Step[] {
   const names = new Map(drafts.map(({ name, step }) => [step.name, name.trim()]));
   const nameOf = (first = ''): string => names.get(first) ?? first;
@@ -49,18 +49,18 @@ export function withoutStep(drafts: readonly StepDraft[], removed: string): Step
     .map((draft) => ({ ...draft, step: withoutEdge(draft.step, removed) }));
 }
 
-/** The step, which no longer waits for another one. */
+/** Removes the edge from `before` to this step. */
 export function withoutEdge({ input, ...step }: Step, before: string): Step {
   const after = step.after?.filter((edge) => edge.step !== before);
   return {
     ...step,
     ...(after === undefined ? {} : { after }),
-    // Its result is not there any more when the step begins.
+    // Drop the input too, because that result no longer exists when the step begins.
     ...(input === undefined || input === before ? {} : { input }),
   };
 }
 
-/** The step, which waits for another end of one before it. Conditions stay. */
+/** Changes the outcome that the step awaits from `before`. Conditions stay. */
 export function withWhen(step: Step, before: string, when: EdgeWhen | ''): Step {
   const changed = (known: Edge): Edge => {
     const { when: _, ...edge } = known;
@@ -69,23 +69,23 @@ export function withWhen(step: Step, before: string, when: EdgeWhen | ''): Step 
   return { ...step, after: (step.after ?? []).map((edge) => (edge.step === before ? changed(edge) : edge)) };
 }
 
-/** The step with some fields of its job changed. Empty ones are left out. */
+/** Changes fields of the step's job. Empty ones are removed. */
 export function withJob(step: Step, change: Job): Step {
   const job = Object.entries({ ...step.job, ...change }).filter(([name, value]) => !(name in change) || value !== '');
   return { ...step, job: Object.fromEntries(job) };
 }
 
-/** Whether the cluster hides values of this step. It knows them again by the name of the step. */
+/** Whether the cluster hides values of this step. It restores them by the name of the step. */
 export function hasHiddenValues({ job }: Step): boolean {
   return JSON.stringify(job ?? {}).includes(`:"${hiddenValue}"`);
 }
 
-/** Names of steps that wait for each other, from the first one back to it. */
+/** Returns the names of the steps in a cycle, from the first one back to it. */
 export function circleOf(drafts: readonly StepDraft[]): string[] {
   return orderSteps(drafts.map(({ step }) => step)).circle ?? [];
 }
 
-/** Why these steps cannot be submitted. */
+/** Returns why these steps cannot be submitted, if there is a reason. */
 export function problemOf(drafts: readonly StepDraft[]): string | undefined {
   if (drafts.length === 0) return t.workflow.noSteps;
   const names = new Set<string>();

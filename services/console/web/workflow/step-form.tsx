@@ -80,7 +80,7 @@ function Flags({ draft, change }: StepFormProps): JSX.Element {
   );
 }
 
-/** The steps that come before, each with the end for which this one waits. */
+/** Fields for the predecessors of a step, each with the awaited outcome. */
 function Before({ draft, steps, change }: StepFormProps): JSX.Element {
   const { step } = draft;
   const { after = [] } = step;
@@ -134,7 +134,7 @@ function Before({ draft, steps, change }: StepFormProps): JSX.Element {
   );
 }
 
-/** The payload of a step: a text, or the result of a step before. */
+/** Field for the payload of a step: a text, or the result of a predecessor. */
 function StepPayload({ draft, steps, change }: StepFormProps): JSX.Element {
   const { step } = draft;
   const text = textOfBytes(fromBase64(String(step.job?.payload ?? '')));

@@ -6,8 +6,8 @@ import { type BegunStep, planSteps } from '../../../../shared/workflow/plan-step
 type Begun = ReadonlyMap<string, BegunStep>;
 
 /**
- * The steps that run if an ended run is run again, provided that each of them succeeds. A step keeps its result if it
- * succeeded and comes after none that runs again.
+ * Predicts the steps that run when an ended run is retried, assuming that each succeeds. A step keeps its result if it
+ * succeeded and follows no step that runs again.
  */
 export function stepsAgain(workflow: Workflow, begun: Begun, asked: Rerun, before: Rerun): string[] {
   const failed = [...begun].filter(([, { end }]) => end !== 'SUCCEEDED').map(([name]) => name);
@@ -15,7 +15,7 @@ export function stepsAgain(workflow: Workflow, begun: Begun, asked: Rerun, befor
   return stepsThatRun(workflow, new Map([...begun].filter(([name]) => !again.has(name))), decisions(asked, before));
 }
 
-/** The steps that still run in a run that goes on, provided that each of them succeeds, and those that run now. */
+/** Predicts the steps that still run in a live run, assuming that each succeeds, as do those that run now. */
 export function stepsFromNow(workflow: Workflow, begun: Begun, asked: Rerun, before: Rerun): string[] {
   const named = new Set(Object.values(asked).flat());
   const ended = [...begun].filter(([name, { end }]) => end !== undefined && !named.has(name));
@@ -29,7 +29,7 @@ interface Decisions {
   skipped: string[];
 }
 
-/** What a person decides now, and what was decided before about other steps. */
+/** Merges the user's new decisions with earlier ones about other steps. */
 function decisions(asked: Rerun, before: Rerun): Decisions {
   const named = new Set(Object.values(asked).flat());
   const still = (names: readonly string[] = []): string[] => names.filter((name) => !named.has(name));
@@ -42,7 +42,7 @@ function decisions(asked: Rerun, before: Rerun): Decisions {
 function stepsThatRun(workflow: Workflow, kept: Begun, { succeeded, skipped }: Decisions): string[] {
   const running: string[] = [];
   for (;;) {
-    // Steps that count as succeeded meet every condition: nobody knows the results that are still to come.
+    // Steps that count as succeeded meet every condition, since their future results are unknown.
     const decided = { succeeded_steps: [...succeeded, ...running], skipped_steps: skipped };
     const { states } = planSteps(workflow, kept, decided);
     const next = [...states].flatMap(([name, state]) => (state === 'READY' && !kept.has(name) ? [name] : []));

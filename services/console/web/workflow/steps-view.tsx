@@ -11,29 +11,29 @@ import { t } from '../texts/texts.js';
 import { boxSize, layOut, type Line } from './layout.js';
 import { edgeWords, type SeenStep, type StepState, waitsFor } from './seen-steps.js';
 
-/** Larger workflows are a list: nobody can follow so many lines. */
+/** Maximum size of a drawing. Larger workflows are shown as a list, because so many edges are unreadable. */
 const mostDrawn = { steps: 150, lines: 500 };
-/** Pixels between the drawing and its frame. Some words stand on the edges of the boxes. */
+/** Margin around the drawing, in pixels. Some labels lie on the borders of the boxes. */
 const margin = 14;
-/** Characters of the words on a line. */
+/** Maximum length of an edge label. */
 const longestWords = 17;
 const narrow = 760;
 
 interface StepsProps {
   steps: readonly SeenStep[];
-  /** Is called for steps without a run. A run is opened. */
+  /** Click handler for steps without a run. Steps with a run link to it. */
   open: (seen: SeenStep) => void;
-  /** Where one of the steps is chosen: which one it is. */
+  /** Name of the selected step, in views that have a selection. */
   opened?: string | undefined;
-  /** Steps that follow each other in a circle. */
+  /** Steps that form a cycle. */
   circle?: readonly string[];
-  /** The name that a step has now, by that with which others refer to it. */
+  /** Maps the original name of a step to its current name. */
   nameOf?: (name: string) => string;
-  /** What can be done with a step. */
+  /** Renders the action button of a step. */
   action?: (seen: SeenStep) => JSX.Element | null;
 }
 
-/** The steps of a workflow as a drawing or a list. Both are one list for readers of the screen. */
+/** The steps of a workflow as a drawing or a list. Screen readers get a list in both cases. */
 export function Steps(props: StepsProps): JSX.Element {
   const { steps } = props;
   const lines = steps.reduce((sum, { step }) => sum + (step.after?.length ?? 0), 0);
@@ -99,7 +99,7 @@ function Drawing(props: StepsProps): JSX.Element {
   );
 }
 
-/** A line from step to step. What it waits for is said by its form and in words. */
+/** An edge between two steps. Its style and label show the awaited outcome. */
 function Way({ line, edge, isInCircle }: { line: Line; edge: Edge; isInCircle: boolean }): JSX.Element {
   const { path, middle, end } = line;
   const words = edgeWords(edge);

@@ -1,4 +1,4 @@
-/** All that pages show of workflows, loaded by parts/workflows.tsx as soon as one of them needs it. */
+/** The workflow components, which components/on-demand.tsx loads when a page first needs one. */
 export { DefinedWorkflow } from './defined-workflow.js';
 export { RunSteps } from './run-steps.js';
 export { WorkflowForm } from './workflow-form.js';
