@@ -7,7 +7,7 @@ import type { Clock } from '../../shared/time/clock.js';
 import type { ConsoleConfig } from './config.js';
 import { refuseForeign } from './guard.js';
 import { sendEvents } from './live/events.js';
-import { FirstAnswers } from './live/first-answers.js';
+import { FirstAnswers } from './live/prefetcher.js';
 import type { Looks } from './live/polls.js';
 import { Callers } from './login/callers.js';
 import { providerLogin } from './login/provider-login.js';

@@ -5,7 +5,7 @@ import type { Clock } from '../../../shared/time/clock.js';
 import { every } from '../../../shared/time/every.js';
 import type { Caller, Callers } from '../login/callers.js';
 import { type Answer, gzipHead, storedBlock } from './answer.js';
-import type { FirstAnswers } from './first-answers.js';
+import type { FirstAnswers } from './prefetcher.js';
 import type { Looks } from './polls.js';
 import { readWatched } from './watched.js';
 

@@ -2,7 +2,7 @@ import { useSignalEffect } from '@preact/signals';
 import type { JSX } from 'preact';
 import { visible } from './format.js';
 import { Frame } from './components/frame.js';
-import { Jump } from './components/jump.js';
+import { Jump } from './components/global-search.js';
 import { KeyHelp } from './components/keys.js';
 import { Notices } from './components/notice.js';
 import { WithJobForms, WithSettings } from './components/on-demand.js';

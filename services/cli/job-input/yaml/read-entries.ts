@@ -6,7 +6,7 @@ import { readText } from '../../../../shared/text/read-text.js';
 import { maxDepth } from '../job-from-record.js';
 import { readInput } from '../../options/read-input.js';
 import { UsageError } from '../../usage-error.js';
-import { placeOfMistake } from './place-of-mistake.js';
+import { placeOfMistake } from './locate-error.js';
 import { YamlMistake, YamlValues } from './yaml-values.js';
 
 /** One entry of a list in a file. */

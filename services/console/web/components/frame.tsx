@@ -5,7 +5,7 @@ import { connection, pause } from '../state/live.js';
 import { loggedOut, session } from '../state/session.js';
 import { t } from '../texts/texts.js';
 import { Icon } from './icon.js';
-import { openJump } from './jump.js';
+import { openJump } from './global-search.js';
 import { openKeyHelp } from './keys.js';
 import { PreferenceFields } from './preference-fields.js';
 import { Time } from './text.js';

@@ -4,7 +4,7 @@ import { go } from '../state/address.js';
 import { connection, pause, refresh } from '../state/live.js';
 import { t } from '../texts/texts.js';
 import { Dialog } from './dialog.js';
-import { openJump } from './jump.js';
+import { openJump } from './global-search.js';
 
 const isHelpOpen = signal(false);
 

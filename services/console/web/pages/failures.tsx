@@ -6,7 +6,7 @@ import { Action, textOf } from '../components/dialog.js';
 import { Icon } from '../components/icon.js';
 import { Loaded } from '../components/loaded.js';
 import { notify } from '../components/notice.js';
-import { runAllAgain } from '../components/mass-actions.js';
+import { runAllAgain } from '../components/bulk-actions.js';
 import { Field, minuteText, Span, timesOf } from '../components/run-filters.js';
 import { Ago, Time } from '../components/text.js';
 import { addressOf, place, runAddress } from '../state/address.js';

@@ -5,7 +5,7 @@ import { FirstSteps } from '../components/first-steps.js';
 import { History, useFailedLastHour } from '../components/history.js';
 import { GroupCause } from '../components/group-cause.js';
 import { Icon } from '../components/icon.js';
-import { openJump } from '../components/jump.js';
+import { openJump } from '../components/global-search.js';
 import { Loaded } from '../components/loaded.js';
 import { Missing } from '../components/missing.js';
 import { stateOf, StateMark } from '../components/state.js';

@@ -7,7 +7,7 @@ import { addressOf, place } from '../state/address.js';
 import { call, send } from '../state/call.js';
 import { type Session, session, whyNot } from '../state/session.js';
 import { t } from '../texts/texts.js';
-import { askNewPerson } from './person-form.js';
+import { askNewPerson } from './user-form.js';
 
 /** The identity providers of the console, and why the last login through one has failed. */
 interface Offer {

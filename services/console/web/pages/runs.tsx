@@ -3,7 +3,7 @@ import { useMemo, useState } from 'preact/hooks';
 import { formatCount } from '../format.js';
 import { Action, changesMade } from '../components/dialog.js';
 import { Filters, filterOf, hasFilter } from '../components/run-filters.js';
-import { cancelAll, cancelFound, runAllAgain, runFoundAgain } from '../components/mass-actions.js';
+import { cancelAll, cancelFound, runAllAgain, runFoundAgain } from '../components/bulk-actions.js';
 import { cancelRuns, runSeveralAgain } from '../components/run-actions.js';
 import { isLive, RunTable } from '../components/run-table.js';
 import { FirstSteps } from '../components/first-steps.js';

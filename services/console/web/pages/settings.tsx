@@ -8,7 +8,7 @@ import { Command } from '../components/text.js';
 import { call } from '../state/call.js';
 import { session } from '../state/session.js';
 import { t } from '../texts/texts.js';
-import { People } from './people.js';
+import { People } from './users.js';
 import { Sessions } from './sessions.js';
 
 /** Settings page: preferences, users and sessions. */

@@ -5,7 +5,7 @@ import { enPeriods } from './en-periods.js';
 import { enReruns } from './en-reruns.js';
 import { enSearch } from './en-search.js';
 import { enStatistics } from './en-statistics.js';
-import { enPeople } from './en-people.js';
+import { enPeople } from './en-users.js';
 import { enWorkflow } from './en-workflow.js';
 
 const list = new Intl.ListFormat('en');

@@ -5,7 +5,7 @@ import { zhSearch } from './zh-search.js';
 import { zhStatistics } from './zh-statistics.js';
 import type { Texts } from './texts.js';
 import { zhFrame } from './zh-frame.js';
-import { zhPeople } from './zh-people.js';
+import { zhPeople } from './zh-users.js';
 import { zhWorkflow } from './zh-workflow.js';
 
 const list = new Intl.ListFormat('zh-CN');

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
 import type { Job } from '../state/calls.js';
 import { t } from '../texts/texts.js';
-import { definedSteps, type SeenStep } from './seen-steps.js';
+import { definedSteps, type SeenStep } from './shown-steps.js';
 import { StepDetails } from './step-details.js';
 import { Steps } from './steps-view.js';
 

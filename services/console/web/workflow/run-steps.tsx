@@ -14,8 +14,8 @@ import { addressOf, runAddress } from '../state/address.js';
 import type { Run } from '../state/calls.js';
 import { useWatch, type Watched } from '../state/live.js';
 import { t } from '../texts/texts.js';
-import { askAbout, changeWorkflow, methodFor, type StepChoice } from './ask-about.js';
-import { knownSteps, type KnownSteps, runningSteps, type SeenStep } from './seen-steps.js';
+import { askAbout, changeWorkflow, methodFor, type StepChoice } from './step-actions.js';
+import { knownSteps, type KnownSteps, runningSteps, type SeenStep } from './shown-steps.js';
 import { StepDetails } from './step-details.js';
 import { Steps } from './steps-view.js';
 

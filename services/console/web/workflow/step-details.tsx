@@ -5,7 +5,7 @@ import { Fact } from '../components/fact.js';
 import { JobDetails } from '../components/job-details.js';
 import type { Job } from '../state/calls.js';
 import { t } from '../texts/texts.js';
-import { type SeenStep, waitsFor } from './seen-steps.js';
+import { type SeenStep, waitsFor } from './shown-steps.js';
 
 /** Dialog with the job of a step that has no run yet. */
 export function StepDetails(props: { seen: SeenStep; group: string; close: () => void }): JSX.Element {

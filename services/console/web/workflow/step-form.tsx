@@ -5,7 +5,7 @@ import { Icon } from '../components/icon.js';
 import { PayloadField } from '../components/payload.js';
 import { fromBase64, textOfBytes, toBase64 } from '../payload.js';
 import { t } from '../texts/texts.js';
-import { edgeWords } from './seen-steps.js';
+import { edgeWords } from './shown-steps.js';
 import { hasHiddenValues, type StepDraft, withJob, withoutEdge, withWhen } from './step-drafts.js';
 
 interface StepFormProps {

@@ -9,7 +9,7 @@ import { runAddress } from '../state/address.js';
 import { num } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 import { boxSize, layOut, type Line } from './layout.js';
-import { edgeWords, type SeenStep, type StepState, waitsFor } from './seen-steps.js';
+import { edgeWords, type SeenStep, type StepState, waitsFor } from './shown-steps.js';
 
 /** Maximum size of a drawing. Larger workflows are shown as a list, because so many edges are unreadable. */
 const mostDrawn = { steps: 150, lines: 500 };

@@ -9,7 +9,7 @@ import { num } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { whyNot } from '../state/session.js';
 import { t } from '../texts/texts.js';
-import { askChange, askNewPerson, type Person } from './person-form.js';
+import { askChange, askNewPerson, type Person } from './user-form.js';
 
 function Rights({ roles = [] }: Person): JSX.Element {
   const { kind, groups } = toChoice(roles);

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { BegunStep } from '../../../../shared/workflow/plan-steps.js';
-import { stepsAgain, stepsFromNow } from './steps-again.js';
+import { stepsAgain, stepsFromNow } from './predict-steps.js';
 
 const step = (name: string, ...after: object[]): object => ({ name, after });
 const done: BegunStep = { end: 'SUCCEEDED', result: '{"rows":2}' };

@@ -6,8 +6,8 @@ import { isLive } from '../components/run-table.js';
 import { call } from '../state/call.js';
 import type { Request, Run } from '../state/calls.js';
 import { t } from '../texts/texts.js';
-import type { KnownSteps } from './seen-steps.js';
-import { stepsAgain, stepsFromNow } from './steps-again.js';
+import type { KnownSteps } from './shown-steps.js';
+import { stepsAgain, stepsFromNow } from './predict-steps.js';
 
 /** Actions on a step: the RetryJobs field for an ended run, and the ChangeWorkflow value for a live one. */
 const choices = {

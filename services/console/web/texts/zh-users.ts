@@ -1,4 +1,4 @@
-import type { enPeople } from './en-people.js';
+import type { enPeople } from './en-users.js';
 
 /** Simplified Chinese texts for login, users and settings. */
 export const zhPeople = {
