@@ -32,7 +32,7 @@ let server: Server;
 let target: string;
 let elsewhere: Server;
 let ownerAddress = '';
-let looks = 0;
+let polls = 0;
 
 const run = (words: string[], env: Record<string, string> = {}): Promise<Ended> =>
   lts(words, { env: { LTS_TARGET: target, ...env } });
@@ -103,7 +103,7 @@ const adminService = {
     if (request.instance_id === 'i-over')
       return { instance: { instance_id: 'i-over', state: 'INSTANCE_STATE_FAILED', message: 'boom\nat x' } };
     if (request.instance_id === 'none') throw new LtsError('INSTANCE_NOT_FOUND', 'there is no instance none');
-    const done = ++looks > 2;
+    const done = ++polls > 2;
     return {
       instance: {
         instance_id: request.instance_id,
@@ -241,7 +241,7 @@ afterAll(async () => {
 
 describe('lts', () => {
   it('submits a job, waits for its end and prints it', async () => {
-    looks = 0;
+    polls = 0;
     const ended = await run(['job', 'submit', '--task-id', 'a', '--group', 'g', '--wait', '-o', 'json']);
     expect(ended).toMatchObject({ code: 0, err: expect.stringMatching(/^waiting for [0-9a-f-]{36} …\n$/) });
     expect(JSON.parse(ended.out)).toMatchObject({
@@ -253,7 +253,7 @@ describe('lts', () => {
   });
 
   it('exits with 124 when the job has not ended in time', async () => {
-    looks = -1_000_000;
+    polls = -1_000_000;
     expect(
       await run(['job', 'submit', '--task-id', 'a', '--group', 'g', '--wait', '--wait-timeout', '200ms']),
     ).toMatchObject({ code: 124, err: expect.stringContaining('EXECUTING') });
@@ -379,7 +379,7 @@ describe('lts', () => {
   });
 
   it('says that the job continues when Ctrl+C ends the wait', async () => {
-    looks = -1_000_000;
+    polls = -1_000_000;
     const child = spawn(
       process.execPath,
       [join(packageRoot, 'dist/services/cli/main.js'), 'job', 'submit', '--task-id', 'a', '--group', 'g', '--wait'],
@@ -403,7 +403,7 @@ describe('lts', () => {
   });
 
   it('prints every log line once', async () => {
-    looks = 0;
+    polls = 0;
     const { out } = await run(['job', 'logs', 'x', '--follow']);
     expect(out).toBe('2023-11-14T22:13:20.000Z 1 WARN  page \n2023-11-14T22:13:20.000Z 1 WARN  page two\n');
   });

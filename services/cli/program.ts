@@ -16,7 +16,7 @@ import { outputSettings, storeSettings, trackerSettings } from './commands/store
 import { type StoreCommand } from './commands/store/store-command.js';
 import { UsageError } from './usage-error.js';
 
-export interface ProgramParts {
+export interface ProgramDeps {
   version: string;
   clientCommands: readonly ClientCommand[];
   nouns: Readonly<Record<string, string>>;
@@ -26,7 +26,7 @@ export interface ProgramParts {
 
 /** Builds the program `lts` from the tables. Calls `end` when a command has ended, but not for running services. */
 export function createProgram(
-  { version, clientCommands, nouns, services, storeCommands }: ProgramParts,
+  { version, clientCommands, nouns, services, storeCommands }: ProgramDeps,
   end: (code: number) => void,
 ): Command {
   const program = new Command('lts');
@@ -53,7 +53,7 @@ export function createProgram(
 function parentOf(
   program: Command,
   { path }: ClientCommand,
-  nouns: ProgramParts['nouns'],
+  nouns: ProgramDeps['nouns'],
   parents: Map<string, Command>,
 ): Command {
   const [noun, verb] = path;
@@ -71,21 +71,24 @@ function addClientCommand(
   otherKeys: readonly string[],
   end: (code: number) => void,
 ): void {
-  const made = parent.command(row.path.at(-1) ?? row.path[0]).description(row.description);
+  const subcommand = parent.command(row.path.at(-1) ?? row.path[0]).description(row.description);
   for (const spec of row.arguments) {
     const name = `${spec.name}${spec.variadic === true ? '...' : ''}`;
-    made.addArgument(new Argument(spec.required ? `<${name}>` : `[${name}]`, spec.description));
+    subcommand.addArgument(new Argument(spec.required ? `<${name}>` : `[${name}]`, spec.description));
   }
-  addOptions(made, { fields: row.options, checks: [] }, { short: row.short ?? {} });
-  addOptions(made, commonOf(row), { short: { output: '-o' } });
-  const repeated = watchRepeats(made);
+  addOptions(subcommand, { fields: row.options, checks: [] }, { short: row.short ?? {} });
+  addOptions(subcommand, commonSettingsOf(row), { short: { output: '-o' } });
+  const repeated = watchRepeats(subcommand);
   const ends: ExitName[] = ['ok', 'failed', 'usage', ...row.exits, 'refused', 'unavailable', 'timeout'];
-  made.addHelpText('after', `${examplesText(row.examples)}\nExit codes:\n${exitTable(ends)}`);
-  made.action(async () => end(exitCodes[await runClient(row, made, otherKeys, repeated)].code));
+  subcommand.addHelpText('after', `${examplesText(row.examples)}\nExit codes:\n${exitTable(ends)}`);
+  subcommand.action(async () => end(exitCodes[await runClient(row, subcommand, otherKeys, repeated)].code));
 }
 
 /** Returns the common client settings, with this command's default timeout and output formats. */
-function commonOf({ path, timeout = clientSettings.fields.timeout.default }: ClientCommand): typeof clientSettings {
+function commonSettingsOf({
+  path,
+  timeout = clientSettings.fields.timeout.default,
+}: ClientCommand): typeof clientSettings {
   const { fields, checks } = clientSettings;
   const output = path.at(-1) === 'list' ? fields.output : { ...fields.output, schema: choice(['table', 'json']) };
   return {
@@ -94,7 +97,7 @@ function commonOf({ path, timeout = clientSettings.fields.timeout.default }: Cli
   } as typeof clientSettings;
 }
 
-interface OptionForm {
+interface OptionStyle {
   /** One-letter flags, by key. */
   short?: Readonly<Record<string, string>>;
   /** Whether a switch may have a value (--reflection false); not where arguments may follow it. */
@@ -102,14 +105,18 @@ interface OptionForm {
 }
 
 /** Adds an option for each setting, with its flag, value placeholder and default. */
-function addOptions(made: Command, settings: AnySettings, { short = {}, switchValues = false }: OptionForm = {}): void {
+function addOptions(
+  subcommand: Command,
+  settings: AnySettings,
+  { short = {}, switchValues = false }: OptionStyle = {},
+): void {
   for (const setting of describeSettings(settings)) {
     const value = !setting.isSwitch ? ` <${setting.word}>` : switchValues ? ` [${setting.word}]` : '';
     const flags = `${short[setting.key] === undefined ? '' : `${short[setting.key]}, `}${setting.flag}${value}`;
     const hasDefault = setting.default !== undefined && setting.default !== '' && !setting.isSwitch;
     const option = new Option(flags, `${setting.description}${hasDefault ? ` (default ${setting.default})` : ''}`);
     if (setting.isList) option.argParser<string[]>((value, before) => [...(before ?? []), value]);
-    made.addOption(option);
+    subcommand.addOption(option);
   }
 }
 
@@ -120,14 +127,14 @@ function flagsFor(settings: AnySettings, given: Readonly<Record<string, unknown>
 
 async function runClient(
   row: ClientCommand,
-  made: Command,
+  subcommand: Command,
   otherKeys: readonly string[],
   repeated: ReadonlySet<string>,
 ): Promise<ExitName> {
-  const given = made.opts<Record<string, unknown>>();
+  const given = subcommand.opts<Record<string, unknown>>();
   const own: Settings<SettingFields> = defineSettings(row.options);
   const common = asUsage(() =>
-    loadSettings(commonOf(row), { flags: flagsFor(clientSettings, given), file: null, otherKeys }),
+    loadSettings(commonSettingsOf(row), { flags: flagsFor(clientSettings, given), file: null, otherKeys }),
   ).values;
   const options = asUsage(() => loadSettings(own, { flags: flagsFor(own, given), env: {}, file: null })).values;
   if (common.access !== undefined) {
@@ -137,9 +144,9 @@ async function runClient(
   }
   const { Target } = await import('./target.js');
   const target = new Target(common.target, common.timeout, common.access);
-  const args = made.processedArgs.flat() as (string | undefined)[];
+  const args = subcommand.processedArgs.flat() as (string | undefined)[];
   try {
-    return await endOf(async () =>
+    return await exitOfWork(async () =>
       (await row.handler())({
         args,
         options: options as never,
@@ -160,21 +167,21 @@ function addStoreCommand(
   otherKeys: readonly string[],
   end: (code: number) => void,
 ): void {
-  const made = parent.command(row.name).description(row.description);
-  made.option(
+  const subcommand = parent.command(row.name).description(row.description);
+  subcommand.option(
     '--config <file>',
     'YAML or JSON file with the settings of the JobTracker. Default: the file in LTS_CONFIG.',
   );
   const own = { fields: { ...row.options, ...outputSettings.fields }, checks: [] };
-  addOptions(made, own, { short: { output: '-o' } });
-  addOptions(made, storeSettings, { switchValues: true });
-  made.addHelpText(
+  addOptions(subcommand, own, { short: { output: '-o' } });
+  addOptions(subcommand, storeSettings, { switchValues: true });
+  subcommand.addHelpText(
     'after',
     () =>
       `${examplesText(row.examples)}\nExit codes:\n${exitTable(['ok', 'failed', 'usage', 'notFound', 'refused', 'unavailable', 'timeout'])}`,
   );
-  made.action(async () => {
-    const given = made.opts<Record<string, unknown>>();
+  subcommand.action(async () => {
+    const given = subcommand.opts<Record<string, unknown>>();
     const options = asUsage(() =>
       loadSettings(own as Settings, { flags: flagsFor(own, given), env: {}, file: null }),
     ).values;
@@ -186,12 +193,15 @@ function addStoreCommand(
       }),
     ).values;
     const output = new Output(options['output'] as 'table' | 'json');
-    end(exitCodes[await endOf(async () => (await row.handler())({ config, options: options as never, output }))].code);
+    end(
+      exitCodes[await exitOfWork(async () => (await row.handler())({ config, options: options as never, output }))]
+        .code,
+    );
   });
 }
 
 /** Runs the work and returns its exit code. Prints an LtsError instead of throwing it. */
-async function endOf(work: () => Promise<ExitName>): Promise<ExitName> {
+async function exitOfWork(work: () => Promise<ExitName>): Promise<ExitName> {
   try {
     return await work();
   } catch (error) {
@@ -214,16 +224,16 @@ function asUsage<T>(load: () => T): T {
 }
 
 function addService(program: Command, service: ServiceCommand, otherKeys: readonly string[]): void {
-  const made = program.command(service.name).description(service.description);
-  addServiceOptions(made, service);
+  const subcommand = program.command(service.name).description(service.description);
+  addServiceOptions(subcommand, service);
   const ends: ExitName[] = ['ok', 'failed', 'usage', 'software', 'config'];
-  made.addHelpText(
+  subcommand.addHelpText(
     'after',
     () =>
       `\nEvery option is also a variable LTS_… and a key of the file of --config.\n\nExit codes:\n${exitTable(ends)}`,
   );
-  made.action(async () => {
-    const { config, ...flags } = made.opts<{ config?: string }>();
+  subcommand.action(async () => {
+    const { config, ...flags } = subcommand.opts<{ config?: string }>();
     const { failStart, serve } = await import('./commands/service/serve.js');
     try {
       await serve(service, { flags, file: config, otherKeys });
@@ -234,13 +244,13 @@ function addService(program: Command, service: ServiceCommand, otherKeys: readon
   });
 }
 
-function addServiceOptions(made: Command, service: ServiceCommand): void {
-  made.option(
+function addServiceOptions(subcommand: Command, service: ServiceCommand): void {
+  subcommand.option(
     '--config <file>',
     'YAML or JSON file with settings, named as `lts config` shows them. Default: the file in LTS_CONFIG.',
   );
-  addOptions(made, service.settings, { switchValues: true });
-  addOptions(made, processSettings);
+  addOptions(subcommand, service.settings, { switchValues: true });
+  addOptions(subcommand, processSettings);
 }
 
 function addConfig(

@@ -79,7 +79,7 @@ export class Target {
         const client = own ?? this.#clientAt(address);
         return (await answerOf((answer) => startCall(client, { name, request }, deadline, answer))) as ResponseOf<Name>;
       } catch (error) {
-        const known = explained(error, address, this.#timeoutMs);
+        const known = withAdvice(error, address, this.#timeoutMs);
         if (!lacksOwner(known.reason) || known.mayBeStored) throw known;
         if (known.owner !== undefined && known.owner !== address && hop++ < maxHops) address = known.owner;
         else if (this.#clock.now() < waitsUntil) await this.#clock.sleep(ownerPollMs);
@@ -100,7 +100,7 @@ export class Target {
   }
 }
 
-function explained(error: unknown, address: string, timeoutMs: number): LtsError {
+function withAdvice(error: unknown, address: string, timeoutMs: number): LtsError {
   const advice = 'let it pass the calls of LTS on, or name a gateway or JobTracker itself with --target';
   const proxied = hasReason(error) ? undefined : httpAnswer(error as Partial<ServiceError>, address, advice);
   if (proxied !== undefined) return proxied;

@@ -11,7 +11,7 @@ import type { Logger } from '../../shared/log/logger.js';
 import { type Clock, systemClock, type Timer } from '../../shared/time/clock.js';
 import { every } from '../../shared/time/every.js';
 import type { ConsoleConfig } from './config.js';
-import { Looks } from './live/polls.js';
+import { Polls } from './live/polls.js';
 import { createRoutes } from './routes.js';
 import { Gateway } from './rpc/gateway.js';
 
@@ -42,14 +42,14 @@ export async function startConsole(
   const identity = access === undefined ? undefined : new LastGood(() => readIdentity(access, clock), clock);
   const gateway = new Gateway(formatAddress(config.target), access, clock);
   const answer = getRequestListener(
-    createRoutes(config, { gateway, looks: new Looks(gateway, clock), log, clock }).fetch,
+    createRoutes(config, { gateway, polls: new Polls(gateway, clock), log, clock }).fetch,
   );
   const server =
     identity === undefined
       ? createServer((request, response) => void answer(request, response))
       : createTlsServer(identity.value, (request, response) => void answer(request, response));
   server.keepAliveTimeout = idleTimeoutMs;
-  const port = await open(server, listen.host, listen.port).catch((error: unknown) => {
+  const port = await listenOn(server, listen.host, listen.port).catch((error: unknown) => {
     gateway.close();
     throw error;
   });
@@ -72,7 +72,7 @@ export async function startConsole(
   };
 }
 
-function open(server: Server | TlsServer, host: string, port: number): Promise<number> {
+function listenOn(server: Server | TlsServer, host: string, port: number): Promise<number> {
   return new Promise((resolve, reject) => {
     server.once('error', (error) => reject(cannotListen(host, port, error)));
     server.listen({ host, port }, () => resolve((server.address() as AddressInfo).port));

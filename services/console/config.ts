@@ -42,7 +42,7 @@ export const consoleSettings = defineSettings(
     access: {
       ...accessSetting,
       description:
-        'Folder with `ca.crt`, `tls.crt` and `tls.key`, such as that of the gateway. With it, the console uses TLS, and people log in with their tokens.',
+        'Folder with `ca.crt`, `tls.crt` and `tls.key`, such as that of the gateway. With it, the console uses TLS, and users log in with their tokens.',
     },
     insecure: {
       schema: bool(),

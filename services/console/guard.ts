@@ -6,7 +6,7 @@ import { LtsError } from '../../shared/errors/lts-error.js';
  * Refuses cross-site requests. Without a login, the Host header must be an allowed name as well, against DNS rebinding.
  * Localhost and IP addresses are always allowed, because another site cannot rebind them.
  */
-export function refuseForeign(allowedHosts: readonly string[], needsToken: boolean): MiddlewareHandler {
+export function refuseCrossSite(allowedHosts: readonly string[], needsToken: boolean): MiddlewareHandler {
   const names = new Set(['localhost', ...allowedHosts.map((name) => name.toLowerCase())]);
   return async (context, next) => {
     const host = context.req.header('host') ?? '';
@@ -19,14 +19,17 @@ export function refuseForeign(allowedHosts: readonly string[], needsToken: boole
     const origin = context.req.header('origin');
     const site = context.req.header('sec-fetch-site') ?? 'none';
     const isNavigation = context.req.method === 'GET' && context.req.header('sec-fetch-mode') === 'navigate';
-    if ((origin !== undefined && !isOwn(origin, host)) || (!['same-origin', 'none'].includes(site) && !isNavigation))
+    if (
+      (origin !== undefined && !isSameOrigin(origin, host)) ||
+      (!['same-origin', 'none'].includes(site) && !isNavigation)
+    )
       throw new LtsError('NOT_PERMITTED', 'the request comes from a page of another site');
     await next();
   };
 }
 
 /** Whether the origin matches the Host header. Proxies may add the default port, which browsers omit from an origin. */
-function isOwn(origin: string, host: string): boolean {
+function isSameOrigin(origin: string, host: string): boolean {
   if (!URL.canParse(origin)) return false;
   const { protocol, host: named } = new URL(origin);
   return named === host.toLowerCase().replace(protocol === 'https:' ? /:443$/ : /:80$/, '');

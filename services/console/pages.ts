@@ -7,7 +7,7 @@ import { type Context, Hono } from 'hono';
 import { packageRoot } from '../../shared/package-root.js';
 
 const folder = join(packageRoot, 'dist', 'services/console/web');
-const year = 365 * 24 * 3_600;
+const yearSeconds = 365 * 24 * 3_600;
 
 /**
  * Serves the pages: one document for every address, and its scripts, whose names change with their content.
@@ -23,7 +23,7 @@ export function pages(basePath: string, answersFor: (context: Context) => Promis
       root: folder,
       precompressed: true,
       rewriteRequestPath: (path) => path.slice(basePath.length - 1),
-      onFound: (_path, context) => context.header('Cache-Control', `public, max-age=${year}, immutable`),
+      onFound: (_path, context) => context.header('Cache-Control', `public, max-age=${yearSeconds}, immutable`),
     }),
   );
   app.get('/assets/*', (context) => context.notFound());
@@ -39,8 +39,8 @@ export function pages(basePath: string, answersFor: (context: Context) => Promis
 
 /** Sends all of a document but its end at once, so that the browser loads its scripts while the answers are pending. */
 function sendDocument(context: Context, document: string, answers: Promise<string>): Response {
-  const isPacked = /\bgzip\b/.test(context.req.header('accept-encoding') ?? '');
-  const gzip = isPacked ? createGzip() : undefined;
+  const isCompressed = /\bgzip\b/.test(context.req.header('accept-encoding') ?? '');
+  const gzip = isCompressed ? createGzip() : undefined;
   const body = gzip ?? new PassThrough();
   // An error only means that the browser has disconnected.
   body.on('error', () => undefined);
@@ -53,7 +53,7 @@ function sendDocument(context: Context, document: string, answers: Promise<strin
     body.end(`<script type="application/json" id="first">${safe}</script>${document.slice(end)}`);
   });
   context.header('Content-Type', 'text/html; charset=UTF-8');
-  if (isPacked) context.header('Content-Encoding', 'gzip');
+  if (isCompressed) context.header('Content-Encoding', 'gzip');
   return context.body(Readable.toWeb(body) as ReadableStream);
 }
 

@@ -9,7 +9,7 @@ import { silentLogger } from '../../shared/log/logger.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { eventually } from '../../test/kit/eventually.js';
 import { consoleSettings } from './config.js';
-import { Looks } from './live/polls.js';
+import { Polls } from './live/polls.js';
 import { createRoutes } from './routes.js';
 import { Gateway } from './rpc/gateway.js';
 
@@ -21,7 +21,7 @@ const asked: Call[] = [];
 const answers: Record<string, Answer> = {};
 const server = new Server();
 let gateway: Gateway;
-let looks: Looks;
+let polls: Polls;
 let port = 0;
 
 const serve = (service: 'JobService' | 'AdminService'): void => {
@@ -47,7 +47,7 @@ beforeAll(async () => {
   serve('AdminService');
   port = await listen(server, '127.0.0.1', 0, ServerCredentials.createInsecure());
   gateway = new Gateway(`127.0.0.1:${port}`, undefined, systemClock);
-  looks = new Looks(gateway, systemClock);
+  polls = new Polls(gateway, systemClock);
 });
 
 afterAll(() => {
@@ -57,7 +57,7 @@ afterAll(() => {
 
 function routes(flags: Record<string, unknown> = {}): ReturnType<typeof createRoutes> {
   const config = loadSettings(consoleSettings, { flags, env: {} }).values;
-  return createRoutes(config, { gateway, looks, log: silentLogger, clock: systemClock });
+  return createRoutes(config, { gateway, polls, log: silentLogger, clock: systemClock });
 }
 
 const json = { host: 'localhost:7480', 'content-type': 'application/json' };
@@ -206,9 +206,9 @@ describe('what a page watches', () => {
     expect(calls - before).toBeLessThanOrEqual(3);
     expect(texts[0]?.match(/^event: 0$/gm)).toHaveLength(2);
     expect(texts[1]).toBe(texts[0]);
-    expect(looks.size).toBe(1);
+    expect(polls.size).toBe(1);
     ends.abort();
-    await eventually(() => looks.size === 0);
+    await eventually(() => polls.size === 0);
   });
 
   it('comes with the document of the same address from the second time on, as text', async () => {

@@ -5,10 +5,10 @@ import { LtsError } from '../../shared/errors/lts-error.js';
 import type { Logger } from '../../shared/log/logger.js';
 import type { Clock } from '../../shared/time/clock.js';
 import type { ConsoleConfig } from './config.js';
-import { refuseForeign } from './guard.js';
+import { refuseCrossSite } from './guard.js';
 import { sendEvents } from './live/events.js';
-import { FirstAnswers } from './live/prefetcher.js';
-import type { Looks } from './live/polls.js';
+import { Prefetcher } from './live/prefetcher.js';
+import type { Polls } from './live/polls.js';
 import { Callers } from './login/callers.js';
 import { providerLogin } from './login/provider-login.js';
 import { providersOf } from './login/providers.js';
@@ -19,9 +19,9 @@ import { bridge } from './rpc/bridge.js';
 import { toFailure } from './rpc/failure.js';
 import type { Gateway } from './rpc/gateway.js';
 
-export interface RouteParts {
+export interface RouteDeps {
   gateway: Gateway;
-  looks: Looks;
+  polls: Polls;
   log: Logger;
   clock: Clock;
 }
@@ -47,16 +47,16 @@ const headers = secureHeaders({
 });
 
 /** Creates all routes of the console. */
-export function createRoutes(config: ConsoleConfig, { gateway, looks, log, clock }: RouteParts): Hono {
+export function createRoutes(config: ConsoleConfig, { gateway, polls, log, clock }: RouteDeps): Hono {
   const needsToken = config.access !== undefined;
   const providers = providersOf(config.access, log, clock);
   const callers = new Callers(gateway, clock, needsToken, providers);
   const proxies = new Proxies(config.trustedProxies);
   const sessions = new Sessions({ gateway, callers, proxies, clock }, config.basePath);
-  const first = new FirstAnswers(looks, clock);
+  const prefetcher = new Prefetcher(polls, clock);
   const app = new Hono();
   app.use(headers);
-  app.use(refuseForeign(config.allowedHosts, needsToken));
+  app.use(refuseCrossSite(config.allowedHosts, needsToken));
   app.use(async (context, next) => {
     context.header('Cache-Control', 'no-store');
     await next();
@@ -64,18 +64,18 @@ export function createRoutes(config: ConsoleConfig, { gateway, looks, log, clock
   const inner = new Hono();
   inner.get('/events', async (context) => {
     const caller = await sessions.callerOf(context);
-    return sendEvents(context, { caller, callers, looks, first, clock });
+    return sendEvents(context, { caller, callers, polls, prefetcher, clock });
   });
   inner.use(compress());
   inner.route('/session', sessions.routes());
   inner.route('/session', providerLogin(config, { providers, sessions, log, clock }));
   inner.route(
     '/',
-    bridge(gateway, sessions, () => looks.noteChange()),
+    bridge(gateway, sessions, () => polls.pollSoon()),
   );
   const answersFor = async (context: Context): Promise<string> => {
     const { pathname, search } = new URL(context.req.url);
-    return first.of(await sessions.callerOf(context), pathname + search);
+    return prefetcher.of(await sessions.callerOf(context), pathname + search);
   };
   // A caller who is not logged in gets no prefetched answers.
   inner.route(

@@ -2,7 +2,7 @@ import { type Browser, type BrowserContext, chromium, type Page } from 'playwrig
 import { systemPart } from '../kit/system-parts.js';
 
 /** Ends what hangs. No busy machine needs it. */
-const longestMs = 180_000;
+const browserTimeoutMs = 180_000;
 
 /** Starts the browser. It may run as root, and only what the tests serve is opened in it. */
 export function startBrowser(): Promise<Browser> {
@@ -47,7 +47,7 @@ export async function openPage(browser: Browser, view: View = usualView): Promis
     timezoneId: 'Europe/Lisbon',
     ignoreHTTPSErrors: true,
   });
-  context.setDefaultTimeout(longestMs);
+  context.setDefaultTimeout(browserTimeoutMs);
   const page = await context.newPage();
   const complaints: string[] = [];
   page.on('console', (message) => complaints.push(`${message.type()}: ${message.text()}`));

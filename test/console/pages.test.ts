@@ -8,7 +8,7 @@ import { openPage, startBrowser, type WatchedPage } from './browser.js';
 import { type SampleCluster, startSampleCluster } from './sample-cluster.js';
 
 /** Maximum compressed size of a page's first load. */
-const mostBytes = 60 * 1024;
+const maxFirstLoadBytes = 60 * 1024;
 
 let cluster: SampleCluster;
 let browser: Browser;
@@ -42,7 +42,7 @@ describe('the console', () => {
         .reduce((sum, { encodedBodySize }) => sum + encodedBodySize, 0)`,
     );
     expect(loaded).toBeGreaterThan(10_000);
-    expect(loaded).toBeLessThan(mostBytes);
+    expect(loaded).toBeLessThan(maxFirstLoadBytes);
   });
 
   it.each([

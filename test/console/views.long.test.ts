@@ -93,14 +93,14 @@ describe.each(['en', 'zh-CN'] as const)('in %s', (language) => {
     const tab = await openPage(browser, { width, theme, language });
     onTestFinished(() => tab.context.close());
     const faults: Record<string, unknown[]> = {};
-    const look = async (name: string, url: string): Promise<void> => {
+    const checkPage = async (name: string, url: string): Promise<void> => {
       faults[name] = await faultsOf(tab, url);
       await tab.page.screenshot({
         path: join(pictures, `${language}-${width}-${theme}`, `${name.replaceAll(/\W+/g, '-')}.png`),
       });
     };
-    for (const [i, path] of paths.entries()) await look(`${i} ${/^\w*/.exec(path)?.[0]}`, cluster.url + path);
-    for (const path of theme === 'light' ? listPages : []) await look(`empty ${path}`, empty.url + path);
+    for (const [i, path] of paths.entries()) await checkPage(`${i} ${/^\w*/.exec(path)?.[0]}`, cluster.url + path);
+    for (const path of theme === 'light' ? listPages : []) await checkPage(`empty ${path}`, empty.url + path);
     expect(Object.fromEntries(Object.entries(faults).filter(([, list]) => list.length > 0))).toEqual({});
   });
 });

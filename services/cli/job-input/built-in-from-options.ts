@@ -16,13 +16,13 @@ type BuiltInOptions = ValuesOf<typeof builtInOptions>;
 type Option = keyof BuiltInOptions;
 
 /** Options of each kind of built-in job. */
-const ofScript: readonly Option[] = ['program', 'script', 'arg', 'env', 'folder', 'runAs', 'outputEncoding'];
-const ofCalls: readonly Option[] = ['method', 'header', 'connectTimeout', 'responseTimeout'];
-const ofWebCall: readonly Option[] = ['url', 'expectStatus', 'expectText', 'maxRedirects', ...ofCalls];
-const ofGrpcCall: readonly Option[] = ['grpc', 'plainText', ...ofCalls];
+const scriptOptions: readonly Option[] = ['program', 'script', 'arg', 'env', 'folder', 'runAs', 'outputEncoding'];
+const callOptions: readonly Option[] = ['method', 'header', 'connectTimeout', 'responseTimeout'];
+const webCallOptions: readonly Option[] = ['url', 'expectStatus', 'expectText', 'maxRedirects', ...callOptions];
+const grpcCallOptions: readonly Option[] = ['grpc', 'plainText', ...callOptions];
 
 /** Interpreter for each file extension. */
-const programs: Readonly<Record<string, string>> = {
+const interpreters: Readonly<Record<string, string>> = {
   '.sh': 'sh',
   '.bash': 'bash',
   '.py': 'python3',
@@ -38,20 +38,20 @@ const programs: Readonly<Record<string, string>> = {
 /** Builds the fields of a built-in job, or none if the options describe no such job. Throws UsageError. */
 export function builtInFromOptions(options: BuiltInOptions): Job {
   if (options.program !== undefined || options.script !== undefined)
-    return jobWith('script', scriptOf(options), options, ofScript);
+    return jobWith('script', scriptOf(options), options, scriptOptions);
   const { connectTimeout: connect_timeout, responseTimeout: response_timeout } = options;
   const headers = options.header === undefined ? undefined : headersOf(options.header, options.url === undefined);
   if (options.url !== undefined) {
     const { url, method, expectStatus: expected_status, expectText: expected_text } = options;
     const expected = { expected_status, expected_text, max_redirects: options.maxRedirects };
     const call = { url, method, headers, ...expected, connect_timeout, response_timeout };
-    return jobWith('web_call', call, options, ofWebCall);
+    return jobWith('web_call', call, options, webCallOptions);
   }
   if (options.grpc !== undefined) {
     const { grpc: address, method, plainText: plain_text } = options;
     if (method === undefined) throw new UsageError('--grpc needs --method, such as billing.v1.Invoices/Send');
     const call = { address, method, metadata: headers, plain_text, connect_timeout, response_timeout };
-    return jobWith('grpc_call', call, options, ofGrpcCall);
+    return jobWith('grpc_call', call, options, grpcCallOptions);
   }
   return jobWith(undefined, {}, options, []);
 }
@@ -61,10 +61,10 @@ function jobWith(
   field: keyof typeof builtInFields | undefined,
   value: object,
   options: BuiltInOptions,
-  ofKind: readonly Option[],
+  allowedOptions: readonly Option[],
 ): Job {
-  const others = [...ofScript, ...ofWebCall, ...ofGrpcCall].filter(
-    (name) => !ofKind.includes(name) && options[name] !== undefined,
+  const others = [...scriptOptions, ...webCallOptions, ...grpcCallOptions].filter(
+    (name) => !allowedOptions.includes(name) && options[name] !== undefined,
   );
   if (others[0] !== undefined)
     throw new UsageError(
@@ -110,7 +110,7 @@ function readScript(file: string): string {
 function programOf(file: string, text: string): string {
   const shebang = readShebang(text);
   if (shebang?.refusal !== undefined) throw new UsageError(`${file}: ${shebang.refusal}`);
-  return shebang?.program ?? programs[extname(file).toLowerCase()] ?? 'sh';
+  return shebang?.program ?? interpreters[extname(file).toLowerCase()] ?? 'sh';
 }
 
 /** Parses NAME=value entries. As in a shell, the last value of a name wins. */

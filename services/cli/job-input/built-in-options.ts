@@ -1,7 +1,7 @@
 import { bool, duration, int, list, path, text, verbatim } from '../../../shared/config/kinds.js';
 import { secretNameForm, secretNameRule } from '../../../shared/secrets/references.js';
 
-const named = list(verbatim({ pattern: /^[^=]+=/, form: 'name=value', word: 'name=value', max: 8_400 }), {
+const nameValueList = list(verbatim({ pattern: /^[^=]+=/, form: 'name=value', word: 'name=value', max: 8_400 }), {
   commas: false,
 });
 
@@ -21,7 +21,7 @@ export const builtInOptions = {
     description: 'Argument of the program. Can be repeated. No shell reads it.',
   },
   env: {
-    schema: named,
+    schema: nameValueList,
     description: 'Environment variable of the program. Can be repeated. Lists of jobs hide the value.',
   },
   folder: {

@@ -9,7 +9,7 @@ import { allLinesOf, linesOf, maxRecordBytes } from './lines.js';
 import { UsageError } from '../usage-error.js';
 
 /** Dialect of a CSV file. */
-export interface CsvForm {
+export interface CsvDialect {
   delimiter: string;
   /** Whether `sep=;` precedes the header, as spreadsheets write it. */
   hasSeparatorLine: boolean;
@@ -24,7 +24,7 @@ const payloads = ['payload_text', 'payload_json'];
 const paramsPrefix = 'ext_params.';
 
 /** Detects the dialect from the first line. Returns undefined if it is not a CSV header. */
-export function csvForm(line: string): CsvForm | undefined {
+export function detectCsvDialect(line: string): CsvDialect | undefined {
   if (/^\s*[{[]/.test(line)) return undefined;
   const separator = /^"?sep=(.)"?\s*$/i.exec(line)?.[1];
   if (separator !== undefined) return { delimiter: separator, hasSeparatorLine: true };
@@ -35,7 +35,10 @@ export function csvForm(line: string): CsvForm | undefined {
 }
 
 /** Reads a CSV file whose header names job fields. An empty cell is an omitted field. Throws UsageError. */
-export async function* csvRecords(path: string, { delimiter, hasSeparatorLine }: CsvForm): AsyncGenerator<JobRecord> {
+export async function* csvRecords(
+  path: string,
+  { delimiter, hasSeparatorLine }: CsvDialect,
+): AsyncGenerator<JobRecord> {
   // Loaded on demand, because few commands read CSV.
   const { parse, CsvError } = await import('csv-parse');
   // Track the parser's line separately: parsed rows may still be unread when an error occurs.
@@ -72,7 +75,7 @@ export async function* csvRecords(path: string, { delimiter, hasSeparatorLine }:
         ? `begins a row of more than ${maxRecordBytes / 1024 / 1024} MiB, or has an unmatched quote (")`
         : 'has an unmatched quote (")';
     throw new UsageError(
-      `${await firstAfter(path, before + parsed)} ${fault}; in CSV, put a text that contains quotes in quotes, and double each quote inside it`,
+      `${await nextRowLocation(path, before + parsed)} ${fault}; in CSV, put a text that contains quotes in quotes, and double each quote inside it`,
     );
   }
 }
@@ -81,7 +84,7 @@ export async function* csvRecords(path: string, { delimiter, hasSeparatorLine }:
  * Whether a space follows each separator of the header, as in hand-written files. Such spaces are then trimmed from the
  * cells too.
  */
-async function hasSpacedHeader(path: string, { delimiter, hasSeparatorLine }: CsvForm): Promise<boolean> {
+async function hasSpacedHeader(path: string, { delimiter, hasSeparatorLine }: CsvDialect): Promise<boolean> {
   for await (const { text, number } of linesOf(path)) {
     if (hasSeparatorLine && number === 1) continue;
     const later = text
@@ -94,7 +97,7 @@ async function hasSpacedHeader(path: string, { delimiter, hasSeparatorLine }: Cs
 }
 
 /** Finds the first row after this line, skipping empty lines. */
-async function firstAfter(path: string, line: number): Promise<string> {
+async function nextRowLocation(path: string, line: number): Promise<string> {
   for await (const { number } of linesOf(path)) if (number > line) return `line ${number}`;
   // Only the CSV parser counts lines that end in CR alone.
   return `line ${line + 1}`;

@@ -37,28 +37,28 @@ export function firingFromOptions(options: FiringOptions, nowMs: number): Partia
   const { repeatEvery, window, rely, blocking } = options;
   return definedFields({
     cron_expression: options.cron,
-    cron_dialect: named(dialects, options.dialect),
+    cron_dialect: enumValue(dialects, options.dialect),
     time_zone: options.zone,
-    dst_gap: named(gaps, options.gap),
-    dst_overlap: named(overlaps, options.overlap),
+    dst_gap: enumValue(gaps, options.gap),
+    dst_overlap: enumValue(overlaps, options.overlap),
     repeat_interval: repeatEvery,
     repeat_count: options.repeatCount ?? (repeatEvery === undefined || window !== undefined ? undefined : -1),
     repeat_mode: options.fixedDelay === true ? ('REPEAT_MODE_FIXED_DELAY' as const) : undefined,
     rely_on_prev_cycle: rely === undefined ? (blocking === 'concurrent' ? false : undefined) : rely === 'true',
     misfire_policy: orUndefined({
-      action: named(misfires, options.misfire),
+      action: enumValue(misfires, options.misfire),
       threshold: options.misfireThreshold,
       newest: options.misfireNewest,
       window: options.misfireWindow,
     }),
-    blocking_policy: orUndefined({ strategy: named(strategies, blocking), limit: options.blockingLimit }),
+    blocking_policy: orUndefined({ strategy: enumValue(strategies, blocking), limit: options.blockingLimit }),
     start_time: options.start === undefined ? undefined : parseTime('--start', options.start, nowMs),
     end_time: options.end === undefined ? undefined : parseTime('--end', options.end, nowMs),
     daily_window: windowOf(options),
   });
 }
 
-function named<K extends string, V>(names: Readonly<Record<K, V>>, word: K | undefined): V | undefined {
+function enumValue<K extends string, V>(names: Readonly<Record<K, V>>, word: K | undefined): V | undefined {
   return word === undefined ? undefined : names[word];
 }
 

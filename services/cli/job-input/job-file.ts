@@ -1,14 +1,14 @@
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { isSchedule } from '../../../shared/job/check-schedule.js';
-import { jobFromRecord, NoFileOfJobs } from './job-from-record.js';
+import { jobFromRecord, WrongFileError } from './job-from-record.js';
 import { recordsOf } from './job-records.js';
 import { UsageError } from '../usage-error.js';
 
 /** Maximum bad lines in the error. */
-const mostProblems = 20;
+const maxProblems = 20;
 /** Limits of one batch, well below the 4 MiB of a call. */
-const mostJobs = 1_000;
-const mostBytes = 3 * 1024 * 1024;
+const maxBatchJobs = 1_000;
+const maxBatchBytes = 3 * 1024 * 1024;
 
 /** Summary of a job file, made before any job is sent. */
 export interface CheckedFile {
@@ -28,8 +28,8 @@ export async function checkFile(path: string): Promise<CheckedFile> {
       const job = jobFromRecord(record);
       if (isSchedule(job)) checked.schedule ??= job;
     } catch (error) {
-      if (!(error instanceof UsageError) || error instanceof NoFileOfJobs) throw error;
-      if (problems.length < mostProblems) problems.push(error.message);
+      if (!(error instanceof UsageError) || error instanceof WrongFileError) throw error;
+      if (problems.length < maxProblems) problems.push(error.message);
       else more++;
     }
   }
@@ -54,7 +54,7 @@ export async function* batchesOf(path: string): AsyncGenerator<Batch> {
       1_024 +
       ((job.payload as Uint8Array | undefined) ?? []).length +
       JSON.stringify([job.ext_params, job.script, job.web_call, job.grpc_call]).length;
-    if (batch.jobs.length === mostJobs || (batch.jobs.length > 0 && bytes + size > mostBytes)) {
+    if (batch.jobs.length === maxBatchJobs || (batch.jobs.length > 0 && bytes + size > maxBatchBytes)) {
       yield batch;
       batch = { jobs: [], place: '' };
       bytes = 0;

@@ -12,12 +12,12 @@ import type { JobRecord } from './job-records.js';
 import { UsageError } from '../usage-error.js';
 
 const timeFields = fieldsWhere(({ form }) => form === 'time');
-const base64Form = /^[A-Za-z0-9+/]*={0,2}$/;
+const base64Pattern = /^[A-Za-z0-9+/]*={0,2}$/;
 /** Maximum nesting of lists and objects. Much deeper nesting overflows the stack of JSON.stringify. */
 export const maxDepth = 500;
-export const tooDeep = `has more than ${maxDepth} lists and objects in each other`;
+export const tooDeepMessage = `has more than ${maxDepth} lists and objects in each other`;
 /** Placeholder for (hidden) during the job check, which refuses that value. */
-const keptValue = hiddenValue + randomUUID();
+const hiddenPlaceholder = hiddenValue + randomUUID();
 
 /**
  * Makes a job from the fields of lts.v1.Job. payload (base64) may be replaced by payload_text or payload_json. Throws
@@ -25,13 +25,15 @@ const keptValue = hiddenValue + randomUUID();
  */
 export function jobFromRecord({ place, read, placeOf }: JobRecord, { keepsHidden = false } = {}): Job {
   const raw = read();
-  refuseListed(raw, place);
+  refuseListOutput(raw, place);
   try {
-    prepare(raw, { name: '', depth: 0, isPayload: false, keepsHidden });
+    normalizeValues(raw, { name: '', depth: 0, isPayload: false, keepsHidden });
     const checked = checkJob(
       typeof raw === 'object' && raw !== null && !Array.isArray(raw) ? withPayload(withTimes(raw)) : raw,
     );
-    const job = keepsHidden ? mapSecrets(checked, (value) => (value === keptValue ? hiddenValue : value)) : checked;
+    const job = keepsHidden
+      ? mapSecrets(checked, (value) => (value === hiddenPlaceholder ? hiddenValue : value))
+      : checked;
     return { ...job, instance_id: job.instance_id || newId() };
   } catch (error) {
     if (!(error instanceof LtsError)) throw error;
@@ -42,7 +44,7 @@ export function jobFromRecord({ place, read, placeOf }: JobRecord, { keepsHidden
   }
 }
 
-interface Position {
+interface ValueContext {
   /** Name of the field that has the value. */
   name: string;
   depth: number;
@@ -54,9 +56,9 @@ interface Position {
  * Normalizes the values of a record in place, for the job check. Only payloads and conditions keep all digits of a
  * number.
  */
-function prepare(value: unknown, { name, depth, isPayload, keepsHidden }: Position): void {
+function normalizeValues(value: unknown, { name, depth, isPayload, keepsHidden }: ValueContext): void {
   if (typeof value !== 'object' || value === null) return;
-  if (depth > maxDepth) throw new LtsError('INVALID_ARGUMENT', `it ${tooDeep}`);
+  if (depth > maxDepth) throw new LtsError('INVALID_ARGUMENT', `it ${tooDeepMessage}`);
   const members = value as Record<string, unknown>;
   const hasSecrets = keepsHidden && !isPayload && ['environment', 'headers', 'metadata'].includes(name);
   for (const key in members) {
@@ -64,17 +66,17 @@ function prepare(value: unknown, { name, depth, isPayload, keepsHidden }: Positi
     const isInPayload = isPayload || key === 'payload_json';
     if (member instanceof ExactNumber && !isInPayload)
       members[key] = key === 'equals' ? member.text : Number(member.text);
-    else if (hasSecrets && member === hiddenValue) members[key] = keptValue;
+    else if (hasSecrets && member === hiddenValue) members[key] = hiddenPlaceholder;
     else if (typeof member === 'object')
-      prepare(member, { name: key, depth: depth + 1, isPayload: isInPayload, keepsHidden });
+      normalizeValues(member, { name: key, depth: depth + 1, isPayload: isInPayload, keepsHidden });
   }
 }
 
 /** An error that concerns the whole file and is printed once. */
-export class NoFileOfJobs extends UsageError {}
+export class WrongFileError extends UsageError {}
 
-/** Throws NoFileOfJobs for an item of `lts job list -o json` or `lts schedule list -o json`. */
-function refuseListed(raw: unknown, place: string): void {
+/** Throws WrongFileError for an item of `lts job list -o json` or `lts schedule list -o json`. */
+function refuseListOutput(raw: unknown, place: string): void {
   if (typeof raw !== 'object' || raw === null || !('job' in raw) || !('state' in raw)) return;
   const [shown, advice] =
     'schedule_id' in raw
@@ -86,7 +88,7 @@ function refuseListed(raw: unknown, place: string): void {
           'a run',
           `lts job list --state WAITING,READY -o json | jq '[.[].job] | reverse'. Ended jobs would run again, and the job of a scheduled run is the whole schedule`,
         ];
-  throw new NoFileOfJobs(`${place} is ${shown}, as a list prints it; submit only its job: ${advice}`);
+  throw new WrongFileError(`${place} is ${shown}, as a list prints it; submit only its job: ${advice}`);
 }
 
 /** Converts times in ISO 8601 to milliseconds. Throws INVALID_ARGUMENT for a date without a time and a zone. */
@@ -141,7 +143,7 @@ function withPayload({ payload: base64, payload_text: plain, payload_json: json,
     return { ...fields, payload: text, content_type: fields.content_type ?? 'text/plain' };
   }
   if (payload === undefined) return fields;
-  if (typeof payload !== 'string' || payload.length % 4 !== 0 || !base64Form.test(payload))
+  if (typeof payload !== 'string' || payload.length % 4 !== 0 || !base64Pattern.test(payload))
     throw new LtsError(
       'INVALID_ARGUMENT',
       'payload is not base64; give plain text as payload_text, and an object as payload_json',

@@ -1,8 +1,8 @@
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import { parseExactly } from '../../../shared/text/exact-json.js';
-import { csvForm, csvRecords } from './csv-jobs.js';
-import { tooDeep } from './job-from-record.js';
-import { type Line, linesOf, piecesOf } from './lines.js';
+import { detectCsvDialect, csvRecords } from './csv-jobs.js';
+import { tooDeepMessage } from './job-from-record.js';
+import { type Line, linesOf, chunksOf } from './lines.js';
 import { UsageError } from '../usage-error.js';
 import { ValueSplitter } from './value-splitter.js';
 
@@ -23,9 +23,9 @@ export interface JobRecord {
 export async function* recordsOf(path: string): AsyncGenerator<JobRecord> {
   const first = await firstLine(path);
   if (first === undefined) return;
-  const csv = csvForm(first.text);
+  const csv = detectCsvDialect(first.text);
   if (csv !== undefined) yield* csvRecords(path, csv);
-  else if (/^\s*\[/.test(first.text) || goesOn(first.text)) yield* objectsOf(path);
+  else if (/^\s*\[/.test(first.text) || startsMultilineObject(first.text)) yield* objectsOf(path);
   else if (/^\s*\{/.test(first.text))
     for await (const { text, number } of linesOf(path)) yield record(text, `line ${number}`);
   else if (/^\s*(#|---|%YAML|x-[\w-]+:|jobs:|groups:)/.test(first.text)) yield* yamlRecords(path);
@@ -36,7 +36,7 @@ export async function* recordsOf(path: string): AsyncGenerator<JobRecord> {
 }
 
 /** Whether the line starts an object that ends on a later line. */
-function goesOn(line: string): boolean {
+function startsMultilineObject(line: string): boolean {
   if (!/^\s*\{/.test(line)) return false;
   const splitter = new ValueSplitter();
   for (const _whole of splitter.add(line)) return false;
@@ -63,7 +63,7 @@ function record(text: string, place: string): JobRecord {
     try {
       return parseExactly(text);
     } catch (error) {
-      if (error instanceof RangeError) throw new UsageError(`${place} ${tooDeep}`);
+      if (error instanceof RangeError) throw new UsageError(`${place} ${tooDeepMessage}`);
       // The error may lie beyond the part of a long line that is shown.
       const at = Number(/at position (\d+)/.exec(messageOf(error))?.[1] ?? 0);
       const rest = at === 0 ? '' : short(text.slice(at));
@@ -78,7 +78,7 @@ const short = (text: string): string => text.trim().replaceAll(/\s+/g, ' ').slic
 /** Streams a JSON list of objects, or consecutive objects, each of which may span lines. */
 async function* objectsOf(path: string): AsyncGenerator<JobRecord> {
   const splitter = new ValueSplitter();
-  for await (const piece of piecesOf(path))
+  for await (const piece of chunksOf(path))
     for (const { text, line } of splitter.add(piece)) yield record(text, `line ${line}`);
   splitter.end();
 }

@@ -33,7 +33,7 @@ export async function* allLinesOf(path: string): AsyncGenerator<Line> {
     bytes = 0;
     return { number: number++, text };
   };
-  for await (const chunk of readable(path)) {
+  for await (const chunk of readChunks(path)) {
     let from = 0;
     for (let to = chunk.indexOf(newline); to !== -1; to = chunk.indexOf(newline, from)) {
       yield take(chunk.subarray(from, to));
@@ -48,10 +48,10 @@ export async function* allLinesOf(path: string): AsyncGenerator<Line> {
 }
 
 /** Streams the text of a file in chunks, for formats that are not line-based. Throws UsageError. */
-export async function* piecesOf(path: string): AsyncGenerator<string> {
+export async function* chunksOf(path: string): AsyncGenerator<string> {
   const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
   try {
-    for await (const chunk of readable(path)) yield decoder.decode(chunk, { stream: true });
+    for await (const chunk of readChunks(path)) yield decoder.decode(chunk, { stream: true });
     yield decoder.decode();
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
@@ -69,7 +69,7 @@ function readOrRefuse(bytes: Buffer, number: number): string {
   }
 }
 
-async function* readable(path: string): AsyncGenerator<Buffer> {
+async function* readChunks(path: string): AsyncGenerator<Buffer> {
   try {
     yield* withoutMark(createReadStream(path) as AsyncIterable<Buffer>);
   } catch (error) {

@@ -1,7 +1,7 @@
 import { UsageError } from '../usage-error.js';
 
 /** Maximum length of a value. No job that can be sent is longer. */
-const mostCharacters = 16 * 1024 * 1024;
+const maxValueLength = 16 * 1024 * 1024;
 
 /** The text of one value, and the line in which it begins. */
 interface Value {
@@ -19,15 +19,15 @@ export class ValueSplitter {
   #depth = 0;
   #line = 1;
   /** Whether the list has ended. */
-  #isOver = false;
-  #inText = false;
+  #hasListEnded = false;
+  #inString = false;
   #isEscaped = false;
   /** The unfinished value, with its text from earlier chunks. */
-  #begun: Value | undefined;
+  #unfinished: Value | undefined;
 
   /** Whether a value has started that the next line may continue. Strings cannot span lines. */
   get isWithinValue(): boolean {
-    return this.#begun !== undefined && !this.#inText;
+    return this.#unfinished !== undefined && !this.#inString;
   }
 
   /** Yields the values that end in this chunk. Throws UsageError. */
@@ -36,58 +36,58 @@ export class ValueSplitter {
     for (let i = 0; i < piece.length; i++) {
       const character = piece[i] as string;
       if (character === '\n') this.#line++;
-      if (this.#inText) {
+      if (this.#inString) {
         if (this.#isEscaped) this.#isEscaped = false;
         else if (character === '\\') this.#isEscaped = true;
-        else if (character === '"') this.#inText = false;
+        else if (character === '"') this.#inString = false;
         continue;
       }
       if (/\s/.test(character)) continue;
-      if (this.#isOver)
+      if (this.#hasListEnded)
         throw new UsageError(`line ${this.#line} follows the end of the list: ${piece.slice(i, i + 80)}`);
       if (this.#depth === this.#base) {
-        if (character === '[' && this.#base === 0 && this.#begun === undefined) {
+        if (character === '[' && this.#base === 0 && this.#unfinished === undefined) {
           this.#base = this.#depth = 1;
           continue;
         }
         if (character === ',' || character === ']') {
-          if (this.#begun !== undefined) yield this.#end(piece.slice(from, i));
-          this.#isOver = character === ']';
+          if (this.#unfinished !== undefined) yield this.#end(piece.slice(from, i));
+          this.#hasListEnded = character === ']';
           continue;
         }
       }
-      if (this.#begun === undefined) {
-        this.#begun = { text: '', line: this.#line };
+      if (this.#unfinished === undefined) {
+        this.#unfinished = { text: '', line: this.#line };
         from = i;
       }
-      if (character === '"') this.#inText = true;
+      if (character === '"') this.#inString = true;
       else if (character === '{' || character === '[') this.#depth++;
       else if (character === '}' || character === ']') {
         this.#depth = Math.max(this.#base, this.#depth - 1);
         if (this.#depth === this.#base) yield this.#end(piece.slice(from, i + 1));
       }
     }
-    if (this.#begun === undefined) return;
-    this.#begun.text += piece.slice(from);
-    if (this.#begun.text.length > mostCharacters)
+    if (this.#unfinished === undefined) return;
+    this.#unfinished.text += piece.slice(from);
+    if (this.#unfinished.text.length > maxValueLength)
       throw new UsageError(
-        `the job that begins in line ${this.#begun.line} is longer than ${mostCharacters / 1024 / 1024} MiB`,
+        `the job that begins in line ${this.#unfinished.line} is longer than ${maxValueLength / 1024 / 1024} MiB`,
       );
   }
 
   /** Checks that the input is complete. Call it after the last chunk. Throws UsageError. */
   end(): void {
-    if (this.#begun !== undefined)
+    if (this.#unfinished !== undefined)
       throw new UsageError(
-        `the job that begins in line ${this.#begun.line} does not end: the file may have been cut off`,
+        `the job that begins in line ${this.#unfinished.line} does not end: the file may have been cut off`,
       );
-    if (this.#base === 1 && !this.#isOver)
+    if (this.#base === 1 && !this.#hasListEnded)
       throw new UsageError(`the list does not end in line ${this.#line}: the file may have been cut off`);
   }
 
   #end(rest: string): Value {
-    const { text = '', line = this.#line } = this.#begun ?? {};
-    this.#begun = undefined;
+    const { text = '', line = this.#line } = this.#unfinished ?? {};
+    this.#unfinished = undefined;
     return { text: text + rest, line };
   }
 }

@@ -7,7 +7,7 @@ export const taskId = { schema: text({ word: 'id' }), description: 'task_id of t
 export const group = { schema: text(), description: 'node_group of the job.' };
 
 /** Options that select a run or a schedule by task and group. */
-export const whichOptions = { taskId, group };
+export const selectorOptions = { taskId, group };
 
 /** Base of an option whose value parse-time.ts reads. */
 export const time = { schema: text({ word: 'time' }) };

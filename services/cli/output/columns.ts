@@ -33,11 +33,11 @@ export function formatLines(rows: readonly (string | number)[][], widths: number
 /**
  * Maximum cell length for which the display width is measured. Longer cells fit no terminal, and 64 KiB take a second.
  */
-const maxMeasured = 1_000;
+const maxMeasuredLength = 1_000;
 
 /** Converts a value to a one-line cell. Multi-line text, such as a stack trace, is cut to its first line. */
 function toCell(value: string | number): { text: string; width: number } {
   const [first = '', ...more] = String(value).trimEnd().split(/\r?\n/);
   const text = more.length > 0 ? `${first} …` : first;
-  return { text, width: text.length > maxMeasured ? text.length : stringWidth(text) };
+  return { text, width: text.length > maxMeasuredLength ? text.length : stringWidth(text) };
 }

@@ -1,6 +1,6 @@
 import type { ChangedField } from '../../../shared/job/changed-fields.js';
 
-const mostCharacters = 60;
+const maxValueLength = 60;
 
 /** Formats changed fields: cron_expression 0 2 * * * → 0 3 * * *. */
 export function describeChanges(changes: readonly ChangedField[]): string {
@@ -9,5 +9,5 @@ export function describeChanges(changes: readonly ChangedField[]): string {
 
 function short(text: string): string {
   const line = text.replaceAll(/\s+/g, ' ');
-  return line === '' ? '(none)' : line.length > mostCharacters ? `${line.slice(0, mostCharacters)}…` : line;
+  return line === '' ? '(none)' : line.length > maxValueLength ? `${line.slice(0, maxValueLength)}…` : line;
 }

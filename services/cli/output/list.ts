@@ -28,12 +28,12 @@ export class List<T> {
 
   /** Ends the list. Call it once, after the last item. */
   end(): void {
-    if (this.#printed > 0) this.cut();
+    if (this.#printed > 0) this.abort();
     else process.stdout.write(this.#form === 'json' ? '[]\n' : this.#rows([]));
   }
 
   /** Ends the list after a failure, in place of `end`, so that the printed JSON is valid. */
-  cut(): void {
+  abort(): void {
     if (this.#form === 'json' && this.#printed > 0) process.stdout.write('\n]\n');
   }
 

@@ -22,7 +22,7 @@ export class Output {
   }
 
   /** Keeps the command running if its output is closed, as in `lts … | head -1`. Call it before the first change. */
-  finishUnread(): void {
+  surviveClosedOutput(): void {
     let hasFailed = false;
     process.stdout.removeAllListeners('error').on('error', (error: NodeJS.ErrnoException) => {
       if (error.code === 'EPIPE' || hasFailed) return;
@@ -59,7 +59,7 @@ export class Output {
     try {
       await read((items) => list.add(items));
     } catch (error) {
-      list.cut();
+      list.abort();
       throw error;
     }
     list.end();

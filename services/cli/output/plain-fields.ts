@@ -3,7 +3,7 @@ import { jobFieldNames } from '../../../shared/job/job-fields.js';
 import { givenFields } from '../../../shared/job/given-fields.js';
 
 /** Default values that some answers contain in place of an unset field. */
-const standard: Readonly<Record<string, unknown>> = {
+const defaultValues: Readonly<Record<string, unknown>> = {
   type: 'default',
   priority: 100,
   cron_dialect: 'CRON_DIALECT_AUTO',
@@ -11,17 +11,17 @@ const standard: Readonly<Record<string, unknown>> = {
 };
 
 /** Drops the fields of a job that have their default value. */
-export function withoutStandard(job: object): Record<string, unknown> {
-  return Object.fromEntries(Object.entries(job).filter(([name, value]) => standard[name] !== value));
+export function withoutDefaultValues(job: object): Record<string, unknown> {
+  return Object.fromEntries(Object.entries(job).filter(([name, value]) => defaultValues[name] !== value));
 }
 
 /** Returns the fields of a job in contract order, with the payload as text or JSON where possible. */
 export function plainJob(job: object): Record<string, unknown> {
-  return inOrder(givenFields(job));
+  return inContractOrder(givenFields(job));
 }
 
-function inOrder(job: Record<string, unknown>): Record<string, unknown> {
-  const { instance_id: _id, replace_on_exist: _replace, ...fields } = withoutStandard(job);
+function inContractOrder(job: Record<string, unknown>): Record<string, unknown> {
+  const { instance_id: _id, replace_on_exist: _replace, ...fields } = withoutDefaultValues(job);
   const type = fields['content_type'] ?? '';
   return Object.fromEntries(
     jobFieldNames.flatMap((name): [string, unknown][] => {
@@ -39,7 +39,7 @@ function plainWorkflow(workflow: object): object {
   return {
     steps: steps.map(({ job = {}, after, ...step }) => ({
       ...step,
-      job: inOrder(job),
+      job: inContractOrder(job),
       ...(after && {
         after: after.map((edge) => (Object.keys(edge).join() === 'step' ? Object.values(edge)[0] : edge)),
       }),

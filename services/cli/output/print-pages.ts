@@ -14,7 +14,7 @@ export interface PageRequest {
 }
 
 /** Maximum rows per call. */
-const mostPerPage = 1_000;
+const maxPageSize = 1_000;
 
 /** Prints a list of a server page by page, up to the limit, and returns the number of entries. */
 export async function printPages<T>(
@@ -28,7 +28,7 @@ export async function printPages<T>(
     columns,
     async (add) => {
       do {
-        const page = await read({ page_size: Math.min(limit - count, mostPerPage), page_token: token });
+        const page = await read({ page_size: Math.min(limit - count, maxPageSize), page_token: token });
         await add(page.items);
         count += page.items.length;
         token = page.next_page_token;

@@ -2,7 +2,7 @@ import type { ValuesOf } from '../../../shared/config/settings.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import type { whichOptions } from '../options/common-options.js';
+import type { selectorOptions } from '../options/common-options.js';
 import { shortName } from '../output/output.js';
 import type { Target } from '../target.js';
 import { UsageError } from '../usage-error.js';
@@ -15,7 +15,7 @@ export interface InstanceName {
 }
 
 /** Builds the selector from the command line. Throws UsageError if it selects nothing. */
-export function instanceName(id: string | undefined, options: ValuesOf<typeof whichOptions>): InstanceName {
+export function instanceName(id: string | undefined, options: ValuesOf<typeof selectorOptions>): InstanceName {
   if (id === undefined && (options.taskId === undefined || options.group === undefined)) {
     throw new UsageError('name the job: its instance id, or --task-id and --group');
   }
@@ -34,7 +34,7 @@ export async function readInstance(target: Target, name: InstanceName): Promise<
  * Keeps only the identifying fields of the job, for JSON output of answers that have no others. Their defaults would
  * suggest an empty payload.
  */
-export function withJobNamed(instance: Instance__Output): object {
+export function withJobIdentityOnly(instance: Instance__Output): object {
   const { job } = instance;
   if (job === null) return instance;
   const { task_id, node_group, type, priority } = job;
@@ -65,7 +65,7 @@ export function stateOf(instance: Instance__Output): string {
  * Refuses an empty --state for commands that change all matching jobs, because it would mean every state. Throws
  * UsageError.
  */
-export function refuseNoState({ all, state }: { all: boolean; state: readonly string[] | undefined }): void {
+export function refuseEmptyState({ all, state }: { all: boolean; state: readonly string[] | undefined }): void {
   if (!all && state?.length === 0)
     throw new UsageError('--state is empty; does a variable of the shell have no value? For all jobs there is --all');
 }

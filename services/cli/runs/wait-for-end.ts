@@ -5,10 +5,10 @@ import type { ExitName } from '../exit-codes.js';
 import { hasEnded, readInstance, stateOf } from './instances.js';
 import type { Output } from '../output/output.js';
 import type { Target } from '../target.js';
-import { isOnItsWay, storedMessage, WaitReporter } from './wait-reporter.js';
+import { isNotForwardedYet, storedMessage, WaitReporter } from './wait-reporter.js';
 
-const firstPauseMs = 50;
-const longestPauseMs = 1_000;
+const firstPollMs = 50;
+const maxPollMs = 1_000;
 
 /**
  * Waits until all jobs have ended and prints them. Meanwhile it reports what delays them. A temporary outage of the
@@ -16,13 +16,13 @@ const longestPauseMs = 1_000;
  */
 export async function waitForEnd(
   ids: readonly string[],
-  withinMs: number,
+  timeoutMs: number,
   target: Target,
   output: Output,
   stored: ReadonlySet<string> = new Set(),
   clock: Clock = systemClock,
 ): Promise<ExitName> {
-  const until = clock.monotonic() + withinMs;
+  const until = clock.monotonic() + timeoutMs;
   const ended: Instance__Output[] = [];
   const reporter = new WaitReporter(target, output, clock, stored);
   for (const id of ids) ended.push(await waitForOne(id, until, target, reporter, stored.has(id), clock));
@@ -48,13 +48,13 @@ async function waitForOne(
   clock: Clock,
 ): Promise<Instance__Output> {
   let last = 'its state is not known';
-  for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(pauseMs * 2, longestPauseMs)) {
+  for (let pauseMs = firstPollMs; ; pauseMs = Math.min(pauseMs * 2, maxPollMs)) {
     try {
       const instance = await readInstance(target, { instance_id: id, task_id: '', node_group: '' });
       if (hasEnded(instance)) return instance;
       last = `it is ${stateOf(instance)}; see: lts job explain ${id}`;
       if (instance.state === 'INSTANCE_STATE_WAITING' || instance.state === 'INSTANCE_STATE_READY')
-        await reporter.look(id, instance.job?.node_group ?? '', instance.attempt);
+        await reporter.poll(id, instance.job?.node_group ?? '', instance.attempt);
     } catch (error) {
       // Other errors are transient: the gateway has not forwarded the job yet, or the owner is changing.
       if (
@@ -64,8 +64,8 @@ async function waitForOne(
         error.reason === 'INVALID_ARGUMENT'
       )
         throw error;
-      last = isStored && isOnItsWay(error) ? storedMessage : error.message;
-      await reporter.look(id, '');
+      last = isStored && isNotForwardedYet(error) ? storedMessage : error.message;
+      await reporter.poll(id, '');
     }
     const leftMs = until - clock.monotonic();
     if (leftMs <= 0) throw new LtsError('DEADLINE_PASSED', `${id} has not ended within --wait-timeout: ${last}`);

@@ -17,14 +17,14 @@ export function refuseSchedule(job: Job | undefined): void {
 /** Waits for submitted jobs. An interrupt ends the wait, not the jobs. */
 export function waitForResults(
   results: readonly SubmitResult__Output[],
-  withinMs: number,
+  timeoutMs: number,
   target: Target,
   output: Output,
 ): Promise<ExitName> {
   const stored = results.filter(({ outcome }) => outcome === 'SUBMIT_OUTCOME_STORED_LOCALLY');
   return waitForRuns(
     results.map(idToWaitFor),
-    withinMs,
+    timeoutMs,
     target,
     output,
     new Set(stored.map(({ instance_id: id }) => id)),
@@ -34,7 +34,7 @@ export function waitForResults(
 /** Waits for these runs. An interrupt ends the wait, not the runs. */
 export function waitForRuns(
   ids: readonly string[],
-  withinMs: number,
+  timeoutMs: number,
   target: Target,
   output: Output,
   stored?: ReadonlySet<string>,
@@ -50,7 +50,7 @@ export function waitForRuns(
   });
   // Print after the handler is installed, because a script may send its signal as soon as it reads this.
   output.message(`waiting for ${ids.length === 1 ? ids[0] : `${ids.length} jobs, ${ids[0]} first`} …`);
-  return waitForEnd(ids, withinMs, target, output, stored);
+  return waitForEnd(ids, timeoutMs, target, output, stored);
 }
 
 /** Returns the run to wait for. For an ignored duplicate, that is the run which already waits. */

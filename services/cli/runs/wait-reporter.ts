@@ -4,14 +4,14 @@ import { type Output, shortName } from '../output/output.js';
 import type { Target } from '../target.js';
 
 /** Delay before the first report, so that quick jobs print nothing. */
-const firstAfterMs = 2_000;
-const everyMs = 5_000;
+const firstReportDelayMs = 2_000;
+const reportIntervalMs = 5_000;
 
 /** Message for a job that the gateway has stored and no tracker knows yet. */
 export const storedMessage = 'the gateway keeps it on its disk and sends it as soon as a tracker answers';
 
 /** Whether an error about a locally stored job only means that no tracker has it yet. */
-export function isOnItsWay(error: unknown): boolean {
+export function isNotForwardedYet(error: unknown): boolean {
   return error instanceof LtsError && (error.reason === 'INSTANCE_NOT_FOUND' || error.reason === 'NO_TRACKER');
 }
 
@@ -30,11 +30,11 @@ export class WaitReporter {
     this.#target = target;
     this.#output = output;
     this.#clock = clock;
-    this.#nextAt = clock.monotonic() + firstAfterMs;
+    this.#nextAt = clock.monotonic() + firstReportDelayMs;
   }
 
   /** Asks the tracker for wait causes if a report is due. Call it while the run waits. Never rejects. */
-  async look(id: string, group: string, attempts = 0): Promise<void> {
+  async poll(id: string, group: string, attempts = 0): Promise<void> {
     if (this.#clock.monotonic() < this.#nextAt) return;
     try {
       const name = { instance_id: id, task_id: '', node_group: '' };
@@ -47,12 +47,12 @@ export class WaitReporter {
           message,
         );
     } catch (error) {
-      if (isOnItsWay(error) && this.#stored.has(id))
+      if (isNotForwardedYet(error) && this.#stored.has(id))
         this.#report(`${id} has not begun`, group, 'STORED_LOCALLY', storedMessage);
       else if (error instanceof LtsError)
         this.#report(`cannot find out why ${id} waits`, group, error.reason, error.message);
     }
-    this.#nextAt = this.#clock.monotonic() + everyMs;
+    this.#nextAt = this.#clock.monotonic() + reportIntervalMs;
   }
 
   #report(what: string, group: string, reason: string, message: string): void {

@@ -2,7 +2,7 @@ import { constants, deflateRawSync } from 'node:zlib';
 import { patchOf } from './patch.js';
 
 /** Minimum length of an answer for which a patch is worthwhile. */
-const fewestForPatch = 4_096;
+const minLengthForPatch = 4_096;
 
 /** Header of an endless gzip stream, to which events are appended. */
 export const gzipHead = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff]);
@@ -28,7 +28,7 @@ export class Answer {
 
   /** Returns the update for a page that has `former`: a patch if that is much shorter, otherwise the whole answer. */
   after(former: Answer | undefined): Answer {
-    if (former === undefined || this.text.length < fewestForPatch) return this;
+    if (former === undefined || this.text.length < minLengthForPatch) return this;
     let patch = this.#patches.get(former);
     if (patch === undefined) {
       const text = JSON.stringify({ patch: patchOf(JSON.parse(former.text), JSON.parse(this.text)) ?? {} });

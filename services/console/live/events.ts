@@ -5,23 +5,23 @@ import type { Clock } from '../../../shared/time/clock.js';
 import { every } from '../../../shared/time/every.js';
 import type { Caller, Callers } from '../login/callers.js';
 import { type Answer, gzipHead, storedBlock } from './answer.js';
-import type { FirstAnswers } from './prefetcher.js';
-import type { Looks } from './polls.js';
+import type { Prefetcher } from './prefetcher.js';
+import type { Polls } from './polls.js';
 import { readWatched } from './watched.js';
 
 /** Interval of keep-alive comments, because proxies close idle connections. */
-const commentEveryMs = 15_000;
-const checkEveryMs = 30_000;
+const keepAliveIntervalMs = 15_000;
+const tokenCheckIntervalMs = 30_000;
 
-interface EventParts {
+interface EventDeps {
   caller: Caller;
   callers: Callers;
-  looks: Looks;
-  first: FirstAnswers;
+  polls: Polls;
+  prefetcher: Prefetcher;
   clock: Clock;
 }
 
-function packedEvent(index: number, { blocks }: Answer): Buffer {
+function compressedEvent(index: number, { blocks }: Answer): Buffer {
   return Buffer.concat([storedBlock(`event: ${index}\ndata: `), blocks, storedBlock('\n\n')]);
 }
 
@@ -29,27 +29,27 @@ function packedEvent(index: number, { blocks }: Answer): Buffer {
  * Streams the results of a page's calls as server-sent events, whenever they change. Each event is named by the index
  * of its call.
  */
-export function sendEvents(context: Context, { caller, callers, looks, first, clock }: EventParts): Response {
+export function sendEvents(context: Context, { caller, callers, polls, prefetcher, clock }: EventDeps): Response {
   const { watch = '', at = '', patches } = context.req.query();
   const watched = readWatched(watch);
-  first.note(caller, at, watched);
+  prefetcher.record(caller, at, watched);
   context.header('X-Accel-Buffering', 'no');
-  const isPacked = /\bgzip\b/.test(context.req.header('accept-encoding') ?? '');
-  if (isPacked) context.header('Content-Encoding', 'gzip');
+  const isCompressed = /\bgzip\b/.test(context.req.header('accept-encoding') ?? '');
+  if (isCompressed) context.header('Content-Encoding', 'gzip');
   return streamSSE(context, async (stream) => {
-    if (isPacked) await stream.write(gzipHead);
+    if (isCompressed) await stream.write(gzipHead);
     // Only the latest result of each call is kept for a browser that reads slowly.
     const unsent = new Map<number, Answer>();
     const sent = new Map<number, Answer>();
     let wake = (): void => undefined;
     const ends = watched.map(({ method, request }, index) =>
-      looks.watch(caller, method, request, (seen) => {
+      polls.watch(caller, method, request, (seen) => {
         unsent.set(index, seen);
         wake();
       }),
     );
     // A token can expire or be revoked while a page is open. Closing the stream makes the page show the login.
-    const check = every(clock, checkEveryMs, () => {
+    const check = every(clock, tokenCheckIntervalMs, () => {
       callers.callerOf(caller.token).catch((error: unknown) => {
         if (toLtsError(error).reason === 'TOKEN_INVALID') stream.abort();
       });
@@ -65,17 +65,17 @@ export function sendEvents(context: Context, { caller, callers, looks, first, cl
         const seen = latest.after(sent.get(index));
         // A page that has been open since an earlier release does not ask for patches.
         if (patches !== undefined) sent.set(index, latest);
-        await stream.write(isPacked ? packedEvent(index, seen) : `event: ${index}\ndata: ${seen.text}\n\n`);
+        await stream.write(isCompressed ? compressedEvent(index, seen) : `event: ${index}\ndata: ${seen.text}\n\n`);
       }
       if (unsent.size > 0 || stream.aborted) continue;
       await new Promise<void>((resolve) => {
-        const timer = clock.after(commentEveryMs, resolve, { unref: true });
+        const timer = clock.after(keepAliveIntervalMs, resolve, { unref: true });
         wake = () => {
           timer.cancel();
           resolve();
         };
       });
-      if (unsent.size === 0 && !stream.aborted) await stream.write(isPacked ? storedBlock(': \n\n') : ': \n\n');
+      if (unsent.size === 0 && !stream.aborted) await stream.write(isCompressed ? storedBlock(': \n\n') : ': \n\n');
     }
   });
 }

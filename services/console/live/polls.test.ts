@@ -3,10 +3,10 @@ import { VirtualClock } from '../../../test/kit/virtual-clock.js';
 import { Callers } from '../login/callers.js';
 import type { Gateway } from '../rpc/gateway.js';
 import { type UnaryMethod, unaryMethods } from '../rpc/methods.js';
-import { Looks } from './polls.js';
+import { Polls } from './polls.js';
 
 /** Watches a method whose calls take this long, and records when each of them begins. */
-async function watching(name: string, takesMs: number): Promise<{ looks: Looks; clock: VirtualClock; at: number[] }> {
+async function watching(name: string, takesMs: number): Promise<{ polls: Polls; clock: VirtualClock; at: number[] }> {
   const clock = new VirtualClock();
   const from = clock.monotonic();
   const at: number[] = [];
@@ -16,23 +16,23 @@ async function watching(name: string, takesMs: number): Promise<{ looks: Looks; 
     return Buffer.alloc(0);
   };
   const gateway = { call } as unknown as Gateway;
-  const looks = new Looks(gateway, clock);
+  const polls = new Polls(gateway, clock);
   const caller = await new Callers(gateway, clock, false).callerOf(undefined);
-  looks.watch(caller, unaryMethods.get(`/lts.v1.${name}`) as UnaryMethod, Buffer.alloc(0), () => undefined);
-  return { looks, clock, at };
+  polls.watch(caller, unaryMethods.get(`/lts.v1.${name}`) as UnaryMethod, Buffer.alloc(0), () => undefined);
+  return { polls, clock, at };
 }
 
 it('repeats a list at once after a change, and then as rarely as before', async () => {
-  const { looks, clock, at } = await watching('ScheduleService/ListSchedules', 10);
+  const { polls, clock, at } = await watching('ScheduleService/ListSchedules', 10);
   await clock.advance(1_000);
-  looks.noteChange();
+  polls.pollSoon();
   await clock.advance(6_000);
   expect(at).toEqual([0, 1_000, 6_010]);
 });
 
 it('repeats a call that was under way during the change', async () => {
-  const { looks, clock, at } = await watching('ScheduleService/ListSchedules', 10);
-  looks.noteChange();
+  const { polls, clock, at } = await watching('ScheduleService/ListSchedules', 10);
+  polls.pollSoon();
   await clock.advance(1_000);
   expect(at).toEqual([0, 210]);
 });
@@ -41,9 +41,9 @@ it.each([
   ['AdminService/ListInstances', [0, 600, 1_200, 1_800]],
   ['StatisticsService/ListFailures', [0]],
 ])('lets %s rest, however many changes come', async (name, expected) => {
-  const { looks, clock, at } = await watching(name, 100);
+  const { polls, clock, at } = await watching(name, 100);
   for (let change = 0; change < 200; change++) {
-    looks.noteChange();
+    polls.pollSoon();
     await clock.advance(10);
   }
   expect(at).toEqual(expected);

@@ -2,9 +2,9 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import { type UnaryMethod, unaryMethods } from '../rpc/methods.js';
 
 /** Maximum number of calls that one page watches. */
-const mostCalls = 20;
+const maxWatchedCalls = 20;
 /** Pattern of read-only methods. */
-const readingMethod = /^\/lts\.v1\.\w+\/(Get|List|Explain|Preview|Forecast)/;
+const readOnlyMethodPattern = /^\/lts\.v1\.\w+\/(Get|List|Explain|Preview|Forecast)/;
 
 /** One call that a page watches. */
 export interface Watched {
@@ -22,13 +22,13 @@ export function readWatched(text: string): Watched[] {
   } catch (error) {
     throw new LtsError('INVALID_ARGUMENT', 'watch is not JSON', { cause: error });
   }
-  if (!Array.isArray(given) || given.length > mostCalls)
-    throw new LtsError('INVALID_ARGUMENT', `watch is not a list of at most ${mostCalls} calls`);
+  if (!Array.isArray(given) || given.length > maxWatchedCalls)
+    throw new LtsError('INVALID_ARGUMENT', `watch is not a list of at most ${maxWatchedCalls} calls`);
   return given.map((call: unknown) => {
     const [name, request] = Array.isArray(call) ? (call as unknown[]) : [];
     const path = `/lts.v1.${String(name)}`;
     const method = unaryMethods.get(path);
-    if (method === undefined || !readingMethod.test(path))
+    if (method === undefined || !readOnlyMethodPattern.test(path))
       throw new LtsError('INVALID_ARGUMENT', `${String(name).slice(0, 100)} cannot be watched`);
     return { key: JSON.stringify(call), method, request: method.encode(request ?? {}) };
   });

@@ -30,16 +30,16 @@ export interface Caller {
 }
 
 /** Time for which a token counts as valid after the gateway has accepted it. */
-const knownMs = 30_000;
-const mostKnown = 1_000;
+const tokenCacheMs = 30_000;
+const maxCachedTokens = 1_000;
 /** Idle time after which users must log in again. It is also the lifetime of their tokens. */
-export const usedWithinMs = 12 * 3_600_000;
+export const sessionIdleTimeoutMs = 12 * 3_600_000;
 /** Age at which a token in use is renewed. */
 const renewAfterMs = 600_000;
 /** Method that validates a token. Any call would do, and this one is cheap. */
-const probe = '/lts.v1.AdminService/GetCluster';
+const probePath = '/lts.v1.AdminService/GetCluster';
 
-const anyone: Caller = { name: '', token: undefined, rights: undefined, key: '' };
+const anonymous: Caller = { name: '', token: undefined, rights: undefined, key: '' };
 
 /** Resolves tokens to callers. The gateway checks the token; the console has no keys. */
 export class Callers {
@@ -61,19 +61,19 @@ export class Callers {
   }
 
   /** Clears the cache, because some tokens may have been revoked. */
-  checkAgain(): void {
+  clearTokenCache(): void {
     this.#known.clear();
   }
 
   /** Returns the caller of a token. Rejects with TOKEN_INVALID, or with the reason why the gateway cannot be asked. */
   async callerOf(token: string | undefined): Promise<Caller> {
-    if (!this.#needsToken) return anyone;
+    if (!this.#needsToken) return anonymous;
     if (token === undefined)
       throw new LtsError('TOKEN_INVALID', 'no token: log in, or send authorization: Bearer TOKEN');
     const known = this.#known.get(token);
     const isCurrent = known !== undefined && known.ends > this.#clock.now();
     if (isCurrent && known.until > this.#clock.monotonic()) return known.caller;
-    const error = await this.#gateway.call(probe, Buffer.alloc(0), { token }).then(() => undefined, toLtsError);
+    const error = await this.#gateway.call(probePath, Buffer.alloc(0), { token }).then(() => undefined, toLtsError);
     if (error?.reason === 'TOKEN_INVALID') {
       this.#known.delete(token);
       throw error;
@@ -81,8 +81,8 @@ export class Callers {
     // An outage of the gateway logs nobody out whose token it has accepted before.
     const isAccepted = error === undefined || error.reason === 'NOT_PERMITTED';
     if (!isAccepted && !isCurrent) throw error;
-    const entry = { ...readToken(token, this.#providers()), until: this.#clock.monotonic() + knownMs };
-    if (this.#known.size >= mostKnown) this.#known.clear();
+    const entry = { ...readToken(token, this.#providers()), until: this.#clock.monotonic() + tokenCacheMs };
+    if (this.#known.size >= maxCachedTokens) this.#known.clear();
     this.#known.set(token, entry);
     return entry.caller;
   }
@@ -97,7 +97,7 @@ function readToken(token: string, providers: readonly Provider[]): { caller: Cal
   // The gateway may have other settings for a provider, so such a caller shares no answers with anyone.
   const key = isFromProvider(claims) ? createHash('sha256').update(token).digest('hex') : grants.join(' ');
   const ends = timeIn(claims, 'exp');
-  const renewFrom = claims['iss'] === loginIssuer ? ends - usedWithinMs + renewAfterMs : undefined;
+  const renewFrom = claims['iss'] === loginIssuer ? ends - sessionIdleTimeoutMs + renewAfterMs : undefined;
   return { caller: { name, token, rights: new Rights(grants), key, renewFrom }, ends };
 }
 

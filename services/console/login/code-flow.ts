@@ -51,7 +51,9 @@ export class CodeFlow {
   /** Returns the ID token for the address to which the provider has sent the browser back. */
   async finish(returned: URL, { state, nonce, verifier }: FlowSecrets): Promise<string> {
     const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier };
-    const tokens = await client.authorizationCodeGrant(await this.#discover(), returned, checks).catch(explain);
+    const tokens = await client
+      .authorizationCodeGrant(await this.#discover(), returned, checks)
+      .catch(rethrowWithDetails);
     return tokens.id_token ?? '';
   }
 
@@ -63,7 +65,7 @@ export class CodeFlow {
     const metadata = { [client.clockTolerance]: clockToleranceSeconds };
     this.#configuration ??= client
       .discovery(server, clientId, metadata, this.#authenticate, { execute, timeout: requestTimeoutSeconds })
-      .catch(explain);
+      .catch(rethrowWithDetails);
     return this.#configuration;
   }
 
@@ -81,7 +83,7 @@ export class CodeFlow {
 }
 
 /** Rethrows with the provider's message or the inner cause, because the library's own messages name only a category. */
-function explain(error: unknown): never {
+function rethrowWithDetails(error: unknown): never {
   const { error: code, error_description: description, cause } = error as Record<string, unknown>;
   const challenge = error instanceof client.WWWAuthenticateChallengeError ? error.cause[0]?.parameters : undefined;
   const said = [code, description, challenge?.error, challenge?.error_description];

@@ -70,7 +70,7 @@ export function providerLogin({ access = '', basePath }: ConsoleConfig, deps: Pr
     const address = sessions.addressOf(context);
     if (throttle.shouldLog(address)) log.warn('access.login_failed', { address, why });
     setCookie(context, failureCookie, encode(why), { ...cookieOptions, maxAge: failureSeconds });
-    return context.redirect(pageAt(basePath, next));
+    return context.redirect(safePagePath(basePath, next));
   };
   return new Hono()
     .get('/providers', (context) => {
@@ -95,7 +95,7 @@ export function providerLogin({ access = '', basePath }: ConsoleConfig, deps: Pr
       try {
         const returned = new URL(new URL(context.req.url).search, callbackOf(context, pending.provider));
         await sessions.exchange(context, await (await flowOf(pending.provider)).finish(returned, pending));
-        return context.redirect(pageAt(basePath, pending.next));
+        return context.redirect(safePagePath(basePath, pending.next));
       } catch (error) {
         return fail(context, pending.next, error);
       }
@@ -135,7 +135,7 @@ function take(context: Context, name: string): string | undefined {
 }
 
 /** Returns the path of a page of the console. An address that leads anywhere else gives the home page. */
-function pageAt(basePath: string, next: string): string {
+function safePagePath(basePath: string, next: string): string {
   const home = new URL(basePath, 'https://console.invalid');
   const { href, pathname, search } = URL.canParse(next, home.href) ? new URL(next, home) : home;
   const isPage = href.startsWith(home.href) && !pathname.startsWith('//') && !pathname.startsWith(`${basePath}session`);

@@ -7,7 +7,7 @@ const loopback = ['127.0.0.0/8', '::1'];
 
 /** Trusted proxies, whose X-Forwarded-For is believed. Anyone else could forge an address. */
 export class Proxies {
-  readonly #known = new BlockList();
+  readonly #trusted = new BlockList();
 
   /** Trusts these networks and loopback. Throws CONFIG_INVALID. */
   constructor(networks: readonly string[]) {
@@ -15,7 +15,7 @@ export class Proxies {
       const [address = '', bits] = network.split('/');
       const family = isIP(address) === 6 ? 'ipv6' : 'ipv4';
       try {
-        this.#known.addSubnet(address, Number(bits ?? (family === 'ipv6' ? 128 : 32)), family);
+        this.#trusted.addSubnet(address, Number(bits ?? (family === 'ipv6' ? 128 : 32)), family);
       } catch (error) {
         throw new LtsError('CONFIG_INVALID', `trustedProxies: ${network} is not an address or a network`, {
           cause: error,
@@ -25,11 +25,11 @@ export class Proxies {
   }
 
   /** Returns the address of the browser. Each proxy adds that of its caller at the end of the header. */
-  browserOf(context: Context): string {
+  browserAddressOf(context: Context): string {
     const { incoming } = (context.env ?? {}) as { incoming?: IncomingMessage };
-    let address = plain(incoming?.socket.remoteAddress ?? '');
-    const named = (context.req.header('x-forwarded-for') ?? '').split(',').map((each) => plain(each.trim()));
-    while (isIP(address) !== 0 && this.#known.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4')) {
+    let address = unmapIpv4(incoming?.socket.remoteAddress ?? '');
+    const named = (context.req.header('x-forwarded-for') ?? '').split(',').map((each) => unmapIpv4(each.trim()));
+    while (isIP(address) !== 0 && this.#trusted.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4')) {
       const next = named.pop() ?? '';
       if (isIP(next) === 0) break;
       address = next;
@@ -39,6 +39,6 @@ export class Proxies {
 }
 
 /** Converts an IPv4-mapped IPv6 address to IPv4. */
-function plain(address: string): string {
+function unmapIpv4(address: string): string {
   return address.replace(/^::ffff:(?=[\d.]+$)/, '');
 }

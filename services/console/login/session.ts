@@ -13,13 +13,13 @@ import { TokenCookie } from './token-cookie.js';
 const maxLoginBytes = 65_536;
 
 /** Body of a login request: a token, or a name and a password. */
-interface Given {
+interface LoginBody {
   token?: unknown;
   name?: unknown;
   password?: unknown;
 }
 
-export interface SessionParts {
+export interface SessionDeps {
   gateway: Gateway;
   callers: Callers;
   proxies: Proxies;
@@ -34,7 +34,7 @@ export class Sessions {
   readonly #clock: Clock;
   readonly #cookie: TokenCookie;
 
-  constructor({ gateway, callers, proxies, clock }: SessionParts, basePath: string) {
+  constructor({ gateway, callers, proxies, clock }: SessionDeps, basePath: string) {
     this.#gateway = gateway;
     this.#callers = callers;
     this.#proxies = proxies;
@@ -58,12 +58,12 @@ export class Sessions {
 
   /** Returns the IP address of the browser. */
   addressOf(context: Context): string {
-    return this.#proxies.browserOf(context);
+    return this.#proxies.browserAddressOf(context);
   }
 
   /** Makes the gateway check all tokens again. */
-  checkAgain(): void {
-    this.#callers.checkAgain();
+  clearTokenCache(): void {
+    this.#callers.clearTokenCache();
   }
 
   /**
@@ -89,7 +89,7 @@ export class Sessions {
         return context.json(this.#describe(caller));
       })
       .post('/', bodyLimit({ maxSize: maxLoginBytes, onError: refuseLarge }), async (context) => {
-        const given = await context.req.json<Given>().catch((): Given => ({}));
+        const given = await context.req.json<LoginBody>().catch((): LoginBody => ({}));
         const caller = await this.#callers.callerOf(await this.#tokenFor(context, given));
         keep(context, caller);
         return context.json(this.#describe(caller));
@@ -99,13 +99,13 @@ export class Sessions {
         this.#cookie.clear(context);
         // Revoke the session. If that fails, the token expires by itself, and this browser no longer has it.
         if (token !== undefined) await this.#ask('EndSession', {}, token).catch(() => undefined);
-        this.checkAgain();
+        this.clearTokenCache();
         return context.body(null, 204);
       });
   }
 
   /** Returns the given token, or exchanges the given password for one. */
-  async #tokenFor(context: Context, { token, name, password }: Given): Promise<string> {
+  async #tokenFor(context: Context, { token, name, password }: LoginBody): Promise<string> {
     if (typeof name === 'string' && typeof password === 'string')
       return this.#open(context, loginPath, { name, password });
     if (typeof token === 'string' && /^[\w.-]+$/.test(token.trim())) return token.trim();

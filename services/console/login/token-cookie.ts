@@ -2,7 +2,7 @@ import type { Context } from 'hono';
 import { deleteCookie, getCookie, setCookie } from 'hono/cookie';
 import type { CookieOptions } from 'hono/utils/cookie';
 import { LtsError } from '../../../shared/errors/lts-error.js';
-import { usedWithinMs } from './callers.js';
+import { sessionIdleTimeoutMs } from './callers.js';
 
 /** Maximum length of one cookie. Browsers silently drop a cookie of more than 4,096 bytes. */
 const maxPieceLength = 3_900;
@@ -34,7 +34,7 @@ export class TokenCookie {
       );
     for (const [at, name] of this.#names.entries()) {
       const piece = token.slice(at * maxPieceLength, (at + 1) * maxPieceLength);
-      if (piece !== '') setCookie(context, name, piece, { ...this.#options, maxAge: usedWithinMs / 1_000 });
+      if (piece !== '') setCookie(context, name, piece, { ...this.#options, maxAge: sessionIdleTimeoutMs / 1_000 });
       else if (getCookie(context, name) !== undefined) deleteCookie(context, name, this.#options);
     }
   }

@@ -37,13 +37,13 @@ export function bridge(gateway: Gateway, sessions: Sessions, onChange: () => voi
         : Buffer.from(await context.req.arrayBuffer());
       if (method.path === renewPath && context.req.header('authorization') === undefined)
         throw new LtsError('UNSUPPORTED', 'the console itself renews the sessions of browsers; send a token as header');
-      const options = { token: sessions.tokenOf(context), withinMs: readTimeout(context) };
+      const options = { token: sessions.tokenOf(context), timeoutMs: readTimeout(context) };
       const rpc = rpcAt(method.path);
       const response =
         rpc?.effect === 'login'
           ? await gateway.logIn(request, sessions.addressOf(context), method.path)
           : await gateway.call(method.path, request, options);
-      if (rpc?.effect === 'access') sessions.checkAgain();
+      if (rpc?.effect === 'access') sessions.clearTokenCache();
       if (rpc !== undefined && isChange(rpc)) onChange();
       if (isJson) return context.json(method.decode(response));
       return context.body(new Uint8Array(response), 200, { 'content-type': 'application/proto' });

@@ -13,15 +13,15 @@ export interface CallOptions {
   /** Token of the calling user or program. The gateway checks its roles. */
   token?: string | undefined;
   /** Timeout of the call, in milliseconds. */
-  withinMs?: number | undefined;
+  timeoutMs?: number | undefined;
 }
 
 /** Default and maximum timeout of a call, in milliseconds. */
-const defaultWithinMs = 15_000;
-const longestMs = 60_000;
+const defaultTimeoutMs = 15_000;
+const maxTimeoutMs = 60_000;
 
 /** Timeout of a login. Passwords are checked a few at a time, and each check is slow on purpose. */
-const loginWithinMs = 25_000;
+const loginTimeoutMs = 25_000;
 export const loginPath = '/lts.v1.UserService/LogIn';
 
 /** Calls the gateway with raw bytes, on behalf of the console's callers. */
@@ -30,29 +30,29 @@ export class Gateway {
   readonly #pool: ConnectionPool<Client>;
   readonly #clock: Clock;
   /** The console's own token, used only to vouch for a browser's address. It is optional. */
-  readonly #own: OwnToken | undefined;
+  readonly #ownToken: OwnToken | undefined;
 
   constructor(address: string, access: string | undefined, clock: Clock) {
     this.#pool = new ConnectionPool(() => openPassingClient(address, access), { keepsIdle: true });
     this.#clock = clock;
     const hasToken = access !== undefined && existsSync(join(access, accessFiles.token));
-    this.#own = hasToken ? new OwnToken(access, clock) : undefined;
+    this.#ownToken = hasToken ? new OwnToken(access, clock) : undefined;
   }
 
   /** Makes a unary call. Rejects with an LtsError. */
-  call(path: string, request: Buffer, { token, withinMs = defaultWithinMs }: CallOptions = {}): Promise<Buffer> {
-    return this.#send(path, request, metadataWith(token), withinMs);
+  call(path: string, request: Buffer, { token, timeoutMs = defaultTimeoutMs }: CallOptions = {}): Promise<Buffer> {
+    return this.#send(path, request, metadataWith(token), timeoutMs);
   }
 
   /** Calls LogIn for a browser at this address, so that tries are counted for each browser. Rejects with an LtsError. */
   logIn(request: Buffer, address: string, path = loginPath): Promise<Buffer> {
-    const metadata = metadataWith(this.#own?.text);
+    const metadata = metadataWith(this.#ownToken?.text);
     nameAddress(metadata, address);
-    return this.#send(path, request, metadata, loginWithinMs);
+    return this.#send(path, request, metadata, loginTimeoutMs);
   }
 
-  #send(path: string, request: Buffer, metadata: Metadata, withinMs: number): Promise<Buffer> {
-    const options = { deadline: this.#clock.now() + Math.min(withinMs, longestMs) };
+  #send(path: string, request: Buffer, metadata: Metadata, timeoutMs: number): Promise<Buffer> {
+    const options = { deadline: this.#clock.now() + Math.min(timeoutMs, maxTimeoutMs) };
     const same = (bytes: Buffer): Buffer => bytes;
     return new Promise((resolve, reject) => {
       this.#pool.call((client) =>

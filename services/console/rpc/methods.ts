@@ -19,7 +19,7 @@ import { packageRoot } from '../../../shared/package-root.js';
  * Maximum nesting of a request; real ones have at most 5 levels. Deeper JSON is refused first, because decoding is
  * recursive.
  */
-const deepest = 32;
+const maxRequestDepth = 32;
 
 const registry = createFileRegistry(
   fromBinary(FileDescriptorSetSchema, readFileSync(join(packageRoot, 'dist/descriptors/lts.binpb'))),
@@ -54,7 +54,8 @@ function toUnary(method: DescMethod): UnaryMethod {
   return {
     path: pathOf(method),
     encode: (json) => {
-      if (!isFlat(json, deepest)) throw new LtsError('INVALID_ARGUMENT', 'the request is nested too deeply');
+      if (!isWithinDepth(json, maxRequestDepth))
+        throw new LtsError('INVALID_ARGUMENT', 'the request is nested too deeply');
       refuseTextAsBytes(method.input, json);
       try {
         return Buffer.from(toBinary(method.input, fromJson(method.input, json as JsonValue, { registry })));
@@ -66,9 +67,9 @@ function toUnary(method: DescMethod): UnaryMethod {
   };
 }
 
-function isFlat(value: unknown, levels: number): boolean {
+function isWithinDepth(value: unknown, levels: number): boolean {
   if (typeof value !== 'object' || value === null) return true;
-  return levels > 0 && Object.values(value).every((inner) => isFlat(inner, levels - 1));
+  return levels > 0 && Object.values(value).every((inner) => isWithinDepth(inner, levels - 1));
 }
 
 /**

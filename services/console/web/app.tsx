@@ -1,12 +1,12 @@
 import { useSignalEffect } from '@preact/signals';
 import type { JSX } from 'preact';
-import { visible } from './format.js';
+import { escapeInvisible } from './format.js';
 import { Frame } from './components/frame.js';
-import { Jump } from './components/global-search.js';
+import { GlobalSearch } from './components/global-search.js';
 import { KeyHelp } from './components/keys.js';
 import { Notices } from './components/notice.js';
 import { WithJobForms, WithSettings } from './components/on-demand.js';
-import { Questions } from './components/dialog.js';
+import { ConfirmHost } from './components/dialog.js';
 import { Audit } from './pages/audit.js';
 import { Failures } from './pages/failures.js';
 import { Groups } from './pages/groups.js';
@@ -20,7 +20,7 @@ import { Schedule } from './pages/schedule.js';
 import { Schedules } from './pages/schedules.js';
 import { Type, Types } from './pages/types.js';
 import { UnknownFilter, unknownFilter } from './pages/unknown-filter.js';
-import { place } from './state/address.js';
+import { route } from './state/address.js';
 import { preferences } from './state/preferences.js';
 import { session } from './state/session.js';
 import { t } from './texts/texts.js';
@@ -73,7 +73,7 @@ function pageAt(path: string): { title: string; page: JSX.Element } {
     case 'settings':
       return { title: t.pages.settings, page: <WithSettings>{({ Settings }) => <Settings />}</WithSettings> };
     case 'new':
-      return { title: t.pages.new, page: <WithJobForms>{({ New }) => <New />}</WithJobForms> };
+      return { title: t.pages.new, page: <WithJobForms>{({ NewJobPage }) => <NewJobPage />}</WithJobForms> };
     default:
       return { title: t.noSuchPage, page: <NoPage /> };
   }
@@ -96,14 +96,14 @@ export function App(): JSX.Element {
     document.documentElement.lang = language;
   });
   if (session.value === undefined) return <Login />;
-  const { title, page } = pageAt(place.value.path);
-  const unknown = unknownFilter(place.value);
-  document.title = `${visible(title)} · LTS`;
+  const { title, page } = pageAt(route.value.path);
+  const unknown = unknownFilter(route.value);
+  document.title = `${escapeInvisible(title)} · LTS`;
   return (
     <>
       <Frame>{unknown === undefined ? page : <UnknownFilter name={unknown} />}</Frame>
-      <Questions />
-      <Jump />
+      <ConfirmHost />
+      <GlobalSearch />
       <KeyHelp />
       <Notices />
     </>

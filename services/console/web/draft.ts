@@ -166,7 +166,7 @@ export function jobOf(draft: Draft): NewJob {
 }
 
 /** Returns warnings for values that are valid but probably mistakes. */
-export function doubtsAbout(draft: Draft, before: Draft, now: number): string[] {
+export function warningsFor(draft: Draft, before: Draft, now: number): string[] {
   const problem = draft.payload === before.payload ? undefined : jsonProblem(draft.payload ?? '');
   return [
     ...(problem === undefined ? [] : [t.invalidJson(problem)]),

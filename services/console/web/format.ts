@@ -44,7 +44,7 @@ export function formatFire(at: number, zone: string): string {
 }
 
 /** Formats a time with date and zone, for tooltips and details. */
-export function formatExactly(at: number, zone?: string): string {
+export function formatFullTime(at: number, zone?: string): string {
   return formatOf(zone, { ...day, weekday: 'short', ...clock, timeZoneName: 'short' }).format(at);
 }
 
@@ -77,7 +77,7 @@ const numberFormats = new Map<string, Intl.NumberFormat>();
 /**
  * Returns the cached number format of the viewer's language. Creating one takes longer than using it a hundred times.
  */
-function numbersIn(style: 'decimal' | 'percent'): Intl.NumberFormat {
+function numberFormatOf(style: 'decimal' | 'percent'): Intl.NumberFormat {
   const { language } = preferences.value;
   const key = `${language} ${style}`;
   const known = numberFormats.get(key);
@@ -90,12 +90,12 @@ function numbersIn(style: 'decimal' | 'percent'): Intl.NumberFormat {
 
 /** Formats a number with separators. */
 export function formatCount(value: number): string {
-  return numbersIn('decimal').format(value);
+  return numberFormatOf('decimal').format(value);
 }
 
 /** Formats a fraction as a percentage. */
 export function formatShare(value: number): string {
-  return numbersIn('percent').format(value);
+  return numberFormatOf('percent').format(value);
 }
 
 /** Formats a size in B, KiB or MiB. */
@@ -105,11 +105,11 @@ export function formatSize(bytes: number): string {
 }
 
 /** Pattern of invisible characters. Zero-width joiners are excluded, because many scripts and emoji need them. */
-const hidden = /[\p{Cc}\p{Bidi_Control}\u200B\u2028\u2029\u2060\uFEFF]/gu;
+const invisiblePattern = /[\p{Cc}\p{Bidi_Control}\u200B\u2028\u2029\u2060\uFEFF]/gu;
 
 /** Escapes invisible and bidirectional control characters in user text. */
-export function visible(text: string): string {
-  return text.replaceAll(hidden, (char) =>
+export function escapeInvisible(text: string): string {
+  return text.replaceAll(invisiblePattern, (char) =>
     char === '\n' || char === '\t' ? char : `\\u{${char.charCodeAt(0).toString(16).padStart(4, '0')}}`,
   );
 }

@@ -1,12 +1,12 @@
 import { options, render } from 'preact';
 import { App } from './app.js';
-import { visible } from './format.js';
+import { escapeInvisible } from './format.js';
 import { listenToKeys } from './components/keys.js';
 import { followLinks } from './state/address.js';
 import { send } from './state/call.js';
-import { takeFirst } from './state/live.js';
+import { loadPrefetched } from './state/live.js';
 import { preferences } from './state/preferences.js';
-import { noteUse, type Session, session } from './state/session.js';
+import { renewOnActivity, type Session, session } from './state/session.js';
 import { followClock } from './state/time.js';
 import { loadTexts } from './texts/texts.js';
 import './style/main.css';
@@ -27,7 +27,7 @@ function showHiddenCharacters(): void {
   const others = options.vnode?.bind(options);
   options.vnode = (node) => {
     // Preact keeps the text of a text node in its props.
-    if (typeof node.props === 'string') Object.assign(node, { props: visible(node.props) });
+    if (typeof node.props === 'string') Object.assign(node, { props: escapeInvisible(node.props) });
     others?.(node);
   };
 }
@@ -37,9 +37,9 @@ document.documentElement.dataset['theme'] = preferences.value.theme;
 await Promise.all([loadTexts(preferences.value.language), readSession()]);
 if (session.value !== undefined) {
   followClock(session.value.now);
-  takeFirst();
+  loadPrefetched();
 }
 followLinks();
 listenToKeys();
-noteUse(() => send('GET', 'session'));
+renewOnActivity(() => send('GET', 'session'));
 render(<App />, document.body);

@@ -35,7 +35,7 @@ export function jsonProblem(text: string): string | undefined {
   }
 }
 
-const mostIndents = 20;
+const maxIndentLevel = 20;
 
 /**
  * Indents JSON, or returns undefined if the text is not an object or list. Numbers and key order stay as written, which
@@ -44,7 +44,7 @@ const mostIndents = 20;
 export function prettyJson(text: string): string | undefined {
   if (!looksLikeJson(text) || jsonProblem(text) !== undefined) return undefined;
   let depth = 0;
-  const line = (step: number): string => `\n${'  '.repeat(Math.min((depth += step), mostIndents))}`;
+  const line = (step: number): string => `\n${'  '.repeat(Math.min((depth += step), maxIndentLevel))}`;
   return text.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"|\{\}|\[\]|[{}[\],:]|\s+/g, (token) => {
     if (token.startsWith('"')) return JSON.stringify(JSON.parse(token));
     if (token === '{' || token === '[') return token + line(1);

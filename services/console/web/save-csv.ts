@@ -2,11 +2,11 @@ import { csvLine } from '../../../shared/text/csv.js';
 import { type Method, type Request, type Response } from './state/calls.js';
 import { call } from './state/call.js';
 import { t } from './texts/texts.js';
-import { textOf } from './components/dialog.js';
+import { errorText } from './components/dialog.js';
 import { notify } from './components/notice.js';
 
 /** Maximum number of rows in a file. */
-const mostRows = 100_000;
+const maxRows = 100_000;
 const pageRows = 1_000;
 
 /** One column: its heading, and the cell of an item. */
@@ -23,7 +23,7 @@ interface List<M extends Method, T> {
 
 /** Reads a whole list, newest entry first, and saves it as CSV. Shows the outcome as a notification. */
 export function saveCsv<M extends Method, T>(list: List<M, T>): void {
-  save(list).catch((error: unknown) => notify({ text: textOf(error), isBad: true }));
+  save(list).catch((error: unknown) => notify({ text: errorText(error), isBad: true }));
 }
 
 async function save<M extends Method, T>({ name, method, request, itemsOf, columns }: List<M, T>): Promise<void> {
@@ -34,15 +34,15 @@ async function save<M extends Method, T>({ name, method, request, itemsOf, colum
     const page = await call(method, { ...request, page_size: pageRows, page_token: token });
     for (const item of itemsOf(page) ?? []) lines.push(csvLine(columns.map(([, cell]) => cell(item) ?? '')));
     token = (page as { next_page_token?: string }).next_page_token ?? '';
-  } while (token !== '' && lines.length <= mostRows);
+  } while (token !== '' && lines.length <= maxRows);
   // Without the byte order mark, Excel does not read the file as UTF-8.
-  const file = new Blob(['\uFEFF', ...lines.slice(0, mostRows + 1)], { type: 'text/csv' });
+  const file = new Blob(['\uFEFF', ...lines.slice(0, maxRows + 1)], { type: 'text/csv' });
   const link = document.createElement('a');
   link.href = URL.createObjectURL(file);
   link.download = `${name}.csv`;
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
-  notify({ text: t.savedCsv(Math.min(lines.length - 1, mostRows), token !== '' || lines.length > mostRows + 1) });
+  notify({ text: t.savedCsv(Math.min(lines.length - 1, maxRows), token !== '' || lines.length > maxRows + 1) });
 }
 
 /** Formats a time in UTC for spreadsheets. Empty for 0. */

@@ -26,20 +26,20 @@ import type { createTokenOptions, initAccessOptions } from './options.js';
 import {
   type Authority,
   readAuthority,
-  readIfThere,
+  readIfExists,
   readSigningKey,
   writeAuthority,
   writeFolder,
 } from './authority-folder.js';
 import type { ClientHandler } from '../../command.js';
 import { formatTime } from '../../output/output.js';
-import { madeTokens, noteToken } from './token-record.js';
+import { issuedTokens, recordToken } from './token-record.js';
 import { UsageError } from '../../usage-error.js';
 
 type AccessOptions = ValuesOf<typeof initAccessOptions>;
 
 /** Access folders to create, for nodes and the administrator, with the roles of their tokens. */
-const members: Readonly<Record<string, { roles: readonly Role[]; isServer: boolean; use: string }>> = {
+const accessFolders: Readonly<Record<string, { roles: readonly Role[]; isServer: boolean; use: string }>> = {
   tracker: { roles: [], isServer: true, use: 'JobTrackers: --access' },
   gateway: { roles: ['administer'], isServer: true, use: 'gateways: --access' },
   worker: { roles: ['work'], isServer: false, use: 'TaskTrackers: --access' },
@@ -55,10 +55,13 @@ export const initAccess: ClientHandler<AccessOptions> = async ({ options, output
     );
   const signing = await makeSigningKeys();
   writeFolder(join(dir, 'authority'), { [accessFiles.keys]: JSON.stringify({ keys: [signing.public] }, undefined, 2) });
-  await writeAll({ ...(await makeAuthority(systemClock.now(), 2 * expires)), signing: signing.secret }, options);
+  await writeAccessFolders(
+    { ...(await makeAuthority(systemClock.now(), 2 * expires)), signing: signing.secret },
+    options,
+  );
   const rows = [
     [join(dir, 'authority'), 'you alone: it signs certificates and tokens'],
-    ...Object.entries(members).map(([name, { use }]) => [join(dir, name), use]),
+    ...Object.entries(accessFolders).map(([name, { use }]) => [join(dir, name), use]),
   ];
   output.data({ folders: rows.map(([folder]) => folder) }, () => ({ head: ['folder', 'for'], rows }));
   return 'ok';
@@ -69,20 +72,23 @@ export const renewAccess: ClientHandler<AccessOptions> = async ({ options, outpu
   const former = readAuthority(join(options.dir, 'authority'));
   const now = systemClock.now();
   const { certificate } = await renewAuthority(former, now, 2 * options.expires);
-  await writeAll({ ...former, certificate: withOtherAuthorities(certificate, former.certificate, now) }, options);
-  const folders = Object.keys(members).map((name) => join(options.dir, name));
+  await writeAccessFolders(
+    { ...former, certificate: withOtherAuthorities(certificate, former.certificate, now) },
+    options,
+  );
+  const folders = Object.keys(accessFolders).map((name) => join(options.dir, name));
   output.data({ folders }, () => ({ head: ['renewed'], rows: folders.map((folder) => [folder]) }));
   return 'ok';
 };
 
 /** Writes the folders of the authority and of all kinds of nodes. Writes nothing if any existing file is unreadable. */
-async function writeAll(authority: Authority, { dir, host = [], expires }: AccessOptions): Promise<void> {
+async function writeAccessFolders(authority: Authority, { dir, host = [], expires }: AccessOptions): Promise<void> {
   const now = systemClock.now();
   const home = join(dir, 'authority');
   const known = ['tracker', 'gateway'].flatMap((name) => hostsIn(join(dir, name)));
   const hosts = ['localhost', '127.0.0.1', '::1', hostname(), ...host, ...known];
   const folders = new Map<string, Record<string, string>>();
-  for (const [name, { roles, isServer }] of Object.entries(members)) {
+  for (const [name, { roles, isServer }] of Object.entries(accessFolders)) {
     const folder = join(dir, name);
     const own = isServer
       ? await makeServerCertificate(authority, hosts, now, expires)
@@ -100,7 +106,7 @@ async function writeAll(authority: Authority, { dir, host = [], expires }: Acces
   }
   writeAuthority(home, authority);
   for (const [folder, files] of folders) {
-    noteToken(home, files[accessFiles.token] ?? '');
+    recordToken(home, files[accessFiles.token] ?? '');
     writeFolder(folder, files);
   }
 }
@@ -115,8 +121,8 @@ function callerFiles(folder: string, authority: Authority, own: Certificate, now
 
 /** Returns the name and roles of a folder's token from the authority's record, which no node can change. */
 function ownerOfToken(folder: string, home: string): { name: string; roles: readonly string[] } | undefined {
-  const id = unverifiedClaims(readIfThere(folder, accessFiles.token))?.['jti'];
-  const made = madeTokens(home).find((token) => token.token_id === id);
+  const id = unverifiedClaims(readIfExists(folder, accessFiles.token))?.['jti'];
+  const made = issuedTokens(home).find((token) => token.token_id === id);
   return made && { name: made.name, roles: made.roles };
 }
 
@@ -154,7 +160,7 @@ function hasForeignConsoleCertificate(folder: string, { certificate }: Authority
 /** Calls `use` with the content of a file, or '' if it is missing. Throws a UsageError that names the file. */
 function withFile<T>(folder: string, name: string, use: (text: string) => T): T {
   try {
-    return use(readIfThere(folder, name));
+    return use(readIfExists(folder, name));
   } catch (error) {
     const why = messageOf(error).replace(/^.* cannot be used: /, '');
     throw new UsageError(`${join(folder, name)} cannot be used: ${why}; nothing was changed`);
@@ -167,7 +173,7 @@ export const createToken: ClientHandler<ValuesOf<typeof createTokenOptions>> = a
   const now = systemClock.now();
   const token = await makeToken(readSigningKey(home), { name, roles, now, validMs: expires });
   if (out === undefined) {
-    noteToken(home, token);
+    recordToken(home, token);
     output.data({ token }, () => token);
     return 'ok';
   }
@@ -177,7 +183,7 @@ export const createToken: ClientHandler<ValuesOf<typeof createTokenOptions>> = a
   const endsAt = authorityEnd(authority);
   if (endsAt <= now) throw new UsageError(`the authority in ${home} has expired; extend it with "lts access renew"`);
   const files = callerFiles(out, authority, await makeCallerCertificate(authority, name, now, expires), now);
-  noteToken(home, token);
+  recordToken(home, token);
   writeFolder(out, { ...files, [accessFiles.token]: token });
   if (endsAt < now + expires)
     output.message(

@@ -50,7 +50,7 @@ export function writeFolder(folder: string, files: Readonly<Record<string, strin
 }
 
 /** Returns the content of a file, or an empty text if there is none. */
-export function readIfThere(folder: string, name: string): string {
+export function readIfExists(folder: string, name: string): string {
   return existsSync(join(folder, name)) ? readFileSync(join(folder, name), 'utf8').trim() : '';
 }
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { decodeJwt } from 'jose';
 
 /** Record of an issued token, without the token itself. */
-export interface MadeToken {
+export interface IssuedToken {
   token_id: string;
   name: string;
   roles: readonly string[];
@@ -15,9 +15,9 @@ export interface MadeToken {
 const fileName = 'tokens.jsonl';
 
 /** Records an issued token in the folder of the signing key. */
-export function noteToken(authority: string, token: string): void {
+export function recordToken(authority: string, token: string): void {
   const { jti = '', sub = '', roles, iat = 0, exp = 0 } = decodeJwt<{ roles: string[] }>(token);
-  const made: MadeToken = {
+  const made: IssuedToken = {
     token_id: jti,
     name: sub,
     roles,
@@ -28,9 +28,9 @@ export function noteToken(authority: string, token: string): void {
 }
 
 /** Returns the tokens that were issued with the key in this folder, newest first. */
-export function madeTokens(authority: string): MadeToken[] {
+export function issuedTokens(authority: string): IssuedToken[] {
   const path = join(authority, fileName);
   if (!existsSync(path)) return [];
   const lines = readFileSync(path, 'utf8').split('\n').filter(Boolean);
-  return lines.map((line) => JSON.parse(line) as MadeToken).toReversed();
+  return lines.map((line) => JSON.parse(line) as IssuedToken).toReversed();
 }

@@ -9,7 +9,7 @@ import { systemClock } from '../../../../shared/time/clock.js';
 import { createTokenOptions, type listTokensOptions, type revokeTokenOptions } from './options.js';
 import type { ClientHandler } from '../../command.js';
 import { formatTime } from '../../output/output.js';
-import { madeTokens } from './token-record.js';
+import { issuedTokens } from './token-record.js';
 import { UsageError } from '../../usage-error.js';
 
 /** lts token list: lists the tokens issued with a signing key, and whether they are valid. */
@@ -21,7 +21,7 @@ export const listTokens: ClientHandler<ValuesOf<typeof listTokensOptions>> = asy
   const revocations = new Revocations();
   revocations.set(revoked.map(({ name, token_id: tokenId, revoked_at: revokedAt }) => ({ name, tokenId, revokedAt })));
   const now = systemClock.now();
-  const tokens = madeTokens(authority).map((made) => {
+  const tokens = issuedTokens(authority).map((made) => {
     const isRevoked = revocations.has({ name: made.name, tokenId: made.token_id, issuedAt: made.made_at });
     return { ...made, state: isRevoked ? 'REVOKED' : made.expires_at <= now ? 'EXPIRED' : 'VALID' };
   });
@@ -56,7 +56,7 @@ export const revokeToken: ClientHandler<ValuesOf<typeof revokeTokenOptions>> = a
 
 /** Refuses a name or id that no token can have according to the local folders, because a typo would revoke nothing. */
 function requireKnown(name: string, id: string, authority: string): void {
-  const made = madeTokens(authority);
+  const made = issuedTokens(authority);
   if (made.length === 0 || made.some((token) => token.name === name || token.token_id === id)) return;
   const folders = [authority, join(authority, '../tracker'), join(authority, '../gateway')];
   const files = folders.filter((folder) => existsSync(join(folder, accessFiles.keys))).flatMap(usableKeyFile);

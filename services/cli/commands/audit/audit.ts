@@ -30,7 +30,7 @@ const columns: readonly Column<AuditEntry__Output>[] = [
 ];
 
 /** Finds a method by name, ignoring case. An unknown name is passed on, because the server may be newer. */
-function methodNamed(name = ''): string {
+function findMethod(name = ''): string {
   return rpcs.find(({ method }) => method.toLowerCase() === name.toLowerCase())?.method ?? name;
 }
 
@@ -38,7 +38,7 @@ function filterOf({ caller, call, group, id, from, before }: ValuesOf<typeof exp
   const now = systemClock.now();
   return {
     caller: caller ?? '',
-    method: methodNamed(call),
+    method: findMethod(call),
     ...groupFilter(group),
     target: id ?? '',
     ...parsePeriod(from, before, now),

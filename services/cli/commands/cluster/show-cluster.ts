@@ -13,7 +13,7 @@ type Cluster = GetClusterResponse__Output;
 export const showCluster: ClientHandler<object> = async ({ target, output }) => {
   const cluster = await target.call('AdminService/GetCluster', {});
   output.data(cluster, () =>
-    [describe(cluster), formatRows(trackerRows(cluster)), ...drainedNodes(cluster)].join('\n\n'),
+    [describeCluster(cluster), formatRows(trackerRows(cluster)), ...drainedNodes(cluster)].join('\n\n'),
   );
   const apart = tzdataDiffers(cluster.tzdata.map(({ node_id, version }) => [node_id, version]));
   if (apart !== undefined) output.message(apart);
@@ -22,7 +22,7 @@ export const showCluster: ClientHandler<object> = async ({ target, output }) => 
   return 'ok';
 };
 
-function describe(cluster: Cluster): string {
+function describeCluster(cluster: Cluster): string {
   return formatRecord([
     ['cluster', cluster.cluster],
     ['answered by', cluster.node_id],
@@ -38,8 +38,8 @@ function describe(cluster: Cluster): string {
     ['store clock', `${cluster.store_clock_offset_ms} ms from this tracker's`],
     ['map', `version ${cluster.map?.version ?? 0}, ${cluster.map?.partitions ?? 0} partitions`],
     ['owned here', cluster.owned.length],
-    ['without owner', formatRanges(ownerless(cluster))],
-    ['moving', formatRanges(moving(cluster))],
+    ['without owner', formatRanges(ownerlessPartitions(cluster))],
+    ['moving', formatRanges(movingPartitions(cluster))],
     ...cluster.repairs.map(({ kind, count, last_at: lastAt }): [string, string] => [
       'repaired',
       `${kind}: ${count}, last ${formatTime(lastAt)}`,
@@ -47,21 +47,21 @@ function describe(cluster: Cluster): string {
   ]);
 }
 
-function assigned({ map }: Cluster): Map<number, string> {
+function assignedOwners({ map }: Cluster): Map<number, string> {
   return new Map((map?.owners ?? []).map(({ partition, node_id }) => [partition, node_id]));
 }
 
 /** Returns the partitions that are neither assigned nor held. */
-function ownerless(cluster: Cluster): number[] {
-  const owners = assigned(cluster);
+function ownerlessPartitions(cluster: Cluster): number[] {
+  const owners = assignedOwners(cluster);
   return cluster.holders
     .filter(({ partition, node_id }) => node_id === '' && !owners.has(partition))
     .map(({ partition }) => partition);
 }
 
 /** Returns the partitions whose holder in the store is missing or differs from the cluster map. */
-function moving(cluster: Cluster): number[] {
-  const owners = assigned(cluster);
+function movingPartitions(cluster: Cluster): number[] {
+  const owners = assignedOwners(cluster);
   return cluster.holders
     .filter(({ partition, node_id }) => owners.has(partition) && owners.get(partition) !== node_id)
     .map(({ partition }) => partition);
@@ -90,8 +90,8 @@ function trackerRows({ map, holders, drained, tzdata }: Cluster): { head: string
 /** Formats the lowest and highest epoch, which reveals partitions that moved often. */
 function formatEpochs(epochs: readonly number[]): string {
   if (epochs.length === 0) return '';
-  const [least, most] = [Math.min(...epochs), Math.max(...epochs)];
-  return least === most ? `${least}` : `${least}..${most}`;
+  const [min, max] = [Math.min(...epochs), Math.max(...epochs)];
+  return min === max ? `${min}` : `${min}..${max}`;
 }
 
 function drainedNodes({ drained, drain_ignored: ignored }: Cluster): string[] {

@@ -1,5 +1,5 @@
 /** Lowest and highest value of the five fields. */
-const bounds: readonly (readonly [low: number, high: number])[] = [
+const fieldBounds: readonly (readonly [low: number, high: number])[] = [
   [0, 59],
   [0, 23],
   [1, 31],
@@ -12,7 +12,7 @@ const nicknames = ['@yearly', '@annually', '@monthly', '@weekly', '@daily', '@mi
 /** Converts the time fields of a crontab entry to an equivalent LTS expression, or returns why there is none. */
 export function readSchedule(fields: readonly string[]): string | { reason: string } {
   const [first = ''] = fields;
-  if (!first.startsWith('@')) return fields.map(translate).join(' ');
+  if (!first.startsWith('@')) return fields.map(translateField).join(' ');
   if (nicknames.includes(first)) return first;
   return {
     reason:
@@ -23,8 +23,8 @@ export function readSchedule(fields: readonly string[]): string | { reason: stri
 }
 
 /** Rewrites syntax that cron has and LTS lacks. */
-function translate(field: string, index: number): string {
-  const [low, high] = bounds[index] ?? [0, 0];
+function translateField(field: string, index: number): string {
+  const [low, high] = fieldBounds[index] ?? [0, 0];
   return field
     .split(',')
     .map((part) => {

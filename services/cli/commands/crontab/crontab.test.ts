@@ -59,22 +59,22 @@ describe('a crontab', () => {
           variables: { SHELL: '/bin/bash', GREETING: '', PLAIN: 'a "b" c' },
         },
       ],
-      unread: [],
-      idle: [],
+      invalid: [],
+      ineffective: [],
     });
   });
 
   it('says of each line why it cannot be taken over or has no effect', () => {
     const text = ['MAILTO=ops@example.com', '@reboot start', '* * * *', '@often x', 'A= "b" c', 'MAILTO=""'].join('\n');
-    const { entries, unread, idle } = readCrontab(text, false);
+    const { entries, invalid, ineffective } = readCrontab(text, false);
     expect(entries).toEqual([]);
-    expect(unread.map(({ line, reason }) => `${line} ${reason}`)).toEqual([
+    expect(invalid.map(({ line, reason }) => `${line} ${reason}`)).toEqual([
       '2 it runs when the host starts, which is not a time; use a service of the host',
       '3 it has no command after its five time fields',
       expect.stringMatching(/^4 @often is none of @yearly/),
       '5 it has no command after its five time fields',
     ]);
-    expect(idle).toEqual([
+    expect(ineffective).toEqual([
       { line: 1, text: 'MAILTO=ops@example.com', reason: expect.stringContaining('lts job logs') },
     ]);
   });
@@ -88,7 +88,7 @@ describe('a crontab as people save it', () => {
   });
 
   it('names a no-break space as the cause', () => {
-    expect(readCrontab('0\u00a03 * * * true', false).unread).toMatchObject([
+    expect(readCrontab('0\u00a03 * * * true', false).invalid).toMatchObject([
       { reason: expect.stringContaining('no-break space') },
     ]);
   });

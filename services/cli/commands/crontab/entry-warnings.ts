@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { cronDefaults, hasBackground, inForeground } from './job-from-entry.js';
+import { cronDefaults, hasBackground, withoutFinalAmpersand } from './job-from-entry.js';
 import { type CronEntry, hasNoBreakSpace } from './read-crontab.js';
 
 /** Pattern of a sixth time field: the weekday of an expression with seconds, or a year. */
@@ -26,7 +26,10 @@ export function warningsOf({ command, text, user, variables }: CronEntry): strin
       text.replaceAll('\\%', '%') !== command,
       'the command ends at %, as in cron, and the rest is its input; write \\% for the character',
     ],
-    [inForeground(command) !== command, 'the final & is left out, since an agent ends what a command leaves running'],
+    [
+      withoutFinalAmpersand(command) !== command,
+      'the final & is left out, since an agent ends what a command leaves running',
+    ],
     [
       hasBackground(command, shell),
       'an & (in sh also &>) starts a command in the background, whose failure is not noticed; the run waits for it, unless it is in ( )',

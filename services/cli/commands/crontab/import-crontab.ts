@@ -10,7 +10,7 @@ import type { ClientHandler } from '../../command.js';
 import { warningsOf } from './entry-warnings.js';
 import type { importCrontabOptions } from './options.js';
 import { type Match, matchEntries } from './imported-schedules.js';
-import { type CrontabPlace, jobFromEntry, taskIdPrefix } from './job-from-entry.js';
+import { type ImportSettings, jobFromEntry, taskIdPrefix } from './job-from-entry.js';
 import { type CronEntry, type Crontab, crontabText, readCrontab } from './read-crontab.js';
 import { changeSchedule, createSchedules, withCrontabFields } from './store-entries.js';
 import { allSchedules } from '../schedule/all-schedules.js';
@@ -48,14 +48,14 @@ const maxJobsInCall = 100;
 /** lts import crontab: creates a schedule for each entry and prints the result of each line. */
 export const importCrontab: ClientHandler<ImportOptions> = async ({ args: [file], options, target, output }) => {
   const isSystem = options.system || /^\/etc\/(crontab$|cron\.d\/)/.test(file ?? '');
-  const crontab = readCrontab(textOf(file, options.user), isSystem);
+  const crontab = readCrontab(readCrontabText(file, options.user), isSystem);
   refuseMissingSystem(crontab, isSystem);
   const { group, user = '', node, dryRun } = options;
   const place = { group, user, node, isSystem, zone: options.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone };
   const { matches, left } = matchEntries(crontab.entries, place, await schedulesOf(options, target, output));
   const planned: PlannedLine[] = [];
   for (const [entry, match] of matches) planned.push(await plan(entry, match, place, target));
-  if (!dryRun) await store(planned, target);
+  if (!dryRun) await storeSchedules(planned, target);
   const lines = [...planned.map(({ job: _job, known: _known, ...line }) => line), ...otherLines(crontab)];
   lines.sort((a, b) => a.line - b.line);
   output.data(lines, () => ({
@@ -76,8 +76,8 @@ export const importCrontab: ClientHandler<ImportOptions> = async ({ args: [file]
   return lines.some(({ outcome }) => outcome === 'NOT_TAKEN') ? 'failed' : 'ok';
 };
 
-function textOf(file: string | undefined, user: string | undefined): string {
-  const bytes = file === undefined ? ownCrontab(user) : readInput(file, 1, 'that is no crontab');
+function readCrontabText(file: string | undefined, user: string | undefined): string {
+  const bytes = file === undefined ? readUserCrontab(user) : readInput(file, 1, 'that is no crontab');
   try {
     return crontabText(bytes);
   } catch (error) {
@@ -85,7 +85,7 @@ function textOf(file: string | undefined, user: string | undefined): string {
   }
 }
 
-function ownCrontab(user: string | undefined): Buffer {
+function readUserCrontab(user: string | undefined): Buffer {
   try {
     return execFileSync('crontab', ['-l', ...(user === undefined ? [] : ['-u', user])]);
   } catch (error) {
@@ -119,8 +119,8 @@ async function schedulesOf(
 
 async function plan(
   entry: CronEntry,
-  { taskId, known, twin }: Match,
-  place: CrontabPlace,
+  { taskId, known, duplicateTask }: Match,
+  place: ImportSettings,
   target: Target,
 ): Promise<PlannedLine> {
   const warnings = warningsOf(entry);
@@ -131,11 +131,12 @@ async function plan(
     if (!(error instanceof LtsError)) throw error;
     return { ...notTaken(entry.line, error.message), warnings };
   }
-  if (twin !== undefined) warnings.push(`${twin} has the same command, so it may run twice on one node`);
+  if (duplicateTask !== undefined)
+    warnings.push(`${duplicateTask} has the same command, so it may run twice on one node`);
   const job = known === undefined ? own : withCrontabFields(known, own);
   const isSame = known !== undefined && (await scheduleChanges(known, job, target)) === '';
   const change = known === undefined ? 'CREATED' : isSame ? 'UNCHANGED' : 'CHANGED';
-  const next = known?.state === 'SCHEDULE_STATE_SUSPENDED' ? '' : nextOf(job);
+  const next = known?.state === 'SCHEDULE_STATE_SUSPENDED' ? '' : nextFireOf(job);
   return {
     line: entry.line,
     outcome: 'WOULD_TAKE',
@@ -153,13 +154,16 @@ function notTaken(line: number, text: string): ImportedLine {
   return { line, outcome: 'NOT_TAKEN', task_id: '', next: '', text, change: '', warnings: [] };
 }
 
-function otherLines({ unread, idle }: Crontab): ImportedLine[] {
-  const shown = ({ line, text, reason }: Crontab['unread'][number]): ImportedLine =>
+function otherLines({ invalid, ineffective }: Crontab): ImportedLine[] {
+  const shown = ({ line, text, reason }: Crontab['invalid'][number]): ImportedLine =>
     notTaken(line, `${text.slice(0, 60)}: ${reason}`);
-  return [...unread.map(shown), ...idle.map((each): ImportedLine => ({ ...shown(each), outcome: 'NO_EFFECT' }))];
+  return [
+    ...invalid.map(shown),
+    ...ineffective.map((each): ImportedLine => ({ ...shown(each), outcome: 'NO_EFFECT' })),
+  ];
 }
 
-function nextOf(job: Job): string {
+function nextFireOf(job: Job): string {
   const now = systemClock.now();
   const plan = planOf(job, now);
   const next = plan && timetableOf(plan, spreadOf(job.node_group ?? '', job.task_id ?? '')).next(now);
@@ -167,8 +171,8 @@ function nextOf(job: Job): string {
 }
 
 /** Creates and updates the schedules, and records the outcome in each line. */
-async function store(lines: readonly PlannedLine[], target: Target): Promise<void> {
-  const note = (line: PlannedLine, refusal?: LtsError): void => {
+async function storeSchedules(lines: readonly PlannedLine[], target: Target): Promise<void> {
+  const recordOutcome = (line: PlannedLine, refusal?: LtsError): void => {
     if (refusal === undefined) line.outcome = 'TAKEN';
     else Object.assign(line, { outcome: 'NOT_TAKEN', change: '', text: `${refusal.reason}: ${refusal.message}` });
   };
@@ -179,16 +183,16 @@ async function store(lines: readonly PlannedLine[], target: Target): Promise<voi
       batch.map(({ job = {} }) => job),
       target,
     );
-    batch.forEach((line, index) => note(line, refusals[index]));
+    batch.forEach((line, index) => recordOutcome(line, refusals[index]));
   }
   for (const line of lines) {
     if (line.known === undefined || line.job === undefined) continue;
     try {
       if (line.change === 'CHANGED') await changeSchedule(line.known, line.job, target);
-      note(line);
+      recordOutcome(line);
     } catch (error) {
       if (!(error instanceof LtsError)) throw error;
-      note(line, error);
+      recordOutcome(line, error);
     }
   }
 }

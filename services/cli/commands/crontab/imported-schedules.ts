@@ -1,5 +1,5 @@
 import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
-import { type CrontabPlace, taskIdPrefix, taskIdsOf } from './job-from-entry.js';
+import { type ImportSettings, taskIdPrefix, taskIdsOf } from './job-from-entry.js';
 import type { CronEntry } from './read-crontab.js';
 
 /** Task id of an entry, with its schedule from an earlier import, if any. */
@@ -7,7 +7,7 @@ export interface Match {
   taskId: string;
   known?: Schedule__Output;
   /** Another task that runs the same command, possibly on the same node. */
-  twin?: string;
+  duplicateTask?: string;
 }
 
 const idOf = ({ job }: Schedule__Output): string => job?.task_id ?? '';
@@ -22,7 +22,7 @@ const nodesOf = ({ job }: Schedule__Output): string[] =>
  */
 export function matchEntries(
   entries: readonly CronEntry[],
-  place: CrontabPlace & { isSystem: boolean },
+  place: ImportSettings & { isSystem: boolean },
   schedules: readonly Schedule__Output[],
 ): { matches: Map<CronEntry, Match>; left: string[] } {
   const imported = schedules.filter((schedule) => idOf(schedule).startsWith(taskIdPrefix));
@@ -56,10 +56,10 @@ export function matchEntries(
     while (taken.has(numbered())) count++;
     counts.set(first, count);
     taken.add(numbered());
-    const twin = relatives(entry).find(
+    const duplicateTask = relatives(entry).find(
       (each) => !isHere(each) && (place.node === undefined || nodesOf(each).length === 0),
     );
-    matches.set(entry, { taskId: numbered(), ...(twin && { twin: idOf(twin) }) });
+    matches.set(entry, { taskId: numbered(), ...(duplicateTask && { duplicateTask: idOf(duplicateTask) }) });
   }
   const left = [...free].filter(({ job }) =>
     place.isSystem ? job?.script?.user !== '' : job?.script?.user === place.user,

@@ -6,7 +6,7 @@ import { checkJob } from '../../../../shared/job/check-job.js';
 import type { CronEntry } from './read-crontab.js';
 
 /** Import settings that the crontab itself does not contain. */
-export interface CrontabPlace {
+export interface ImportSettings {
   group: string;
   zone: string;
   /** User for a crontab without a user column. Empty: the user of the worker. */
@@ -18,7 +18,7 @@ export interface CrontabPlace {
 /** The variables that cron sets if the crontab does not. */
 export const cronDefaults = { PATH: '/usr/bin:/bin:/usr/sbin:/sbin', SHELL: '/bin/sh' } as const;
 /** Variables that cron derives from the user, ignoring the crontab. */
-const ofUser = new Set(['LOGNAME', 'USER']);
+const userVariables = new Set(['LOGNAME', 'USER']);
 export const taskIdPrefix = 'cron:';
 
 /** Job fields that the crontab controls. Users may set all others on the schedule. */
@@ -37,11 +37,11 @@ export const crontabFields: readonly string[] = [
 /**
  * Builds the schedule that runs an entry in its shell, with its environment. Throws INVALID_ARGUMENT and CRON_INVALID.
  */
-export function jobFromEntry(entry: CronEntry, place: CrontabPlace): Job {
+export function jobFromEntry(entry: CronEntry, place: ImportSettings): Job {
   const { schedule, user, command, input } = entry;
   const variables: Record<string, string> = { ...cronDefaults, ...entry.variables };
   const { SHELL: shell = cronDefaults.SHELL, HOME: home = '', CRON_TZ: zone = place.zone } = variables;
-  const environment = Object.fromEntries(Object.entries(variables).filter(([name]) => !ofUser.has(name)));
+  const environment = Object.fromEntries(Object.entries(variables).filter(([name]) => !userVariables.has(name)));
   return checkJob({
     task_id: taskIdsOf(entry, place)[0],
     node_group: place.group,
@@ -49,7 +49,7 @@ export function jobFromEntry(entry: CronEntry, place: CrontabPlace): Job {
     ...(input === '' ? {} : { payload: input }),
     script: {
       program: shell,
-      arguments: ['-c', `${hasBackground(command, shell) ? 'trap wait EXIT; ' : ''}${inForeground(command)}`],
+      arguments: ['-c', `${hasBackground(command, shell) ? 'trap wait EXIT; ' : ''}${withoutFinalAmpersand(command)}`],
       environment,
       folder: home,
       user: user || place.user,
@@ -62,7 +62,7 @@ export function jobFromEntry(entry: CronEntry, place: CrontabPlace): Job {
 }
 
 /** Strips a final & from the command. Cron leaves such a command running; an agent would kill it and report success. */
-export function inForeground(command: string): string {
+export function withoutFinalAmpersand(command: string): string {
   const trimmed = command.trimEnd();
   return /[^\\&<>|]&$/.test(trimmed.slice(-2)) ? trimmed.slice(0, -1).trimEnd() : command;
 }
@@ -71,7 +71,7 @@ export function inForeground(command: string): string {
 export function hasBackground(command: string, shell: string): boolean {
   const name = basename(shell);
   if (!/^(?:|a|ba|da|k|z)sh$/.test(name)) return false;
-  const unquoted = inForeground(command).replaceAll(/\\.|'[^']*'|"(?:\\.|[^"\\])*"|\s#.*/gs, '_');
+  const unquoted = withoutFinalAmpersand(command).replaceAll(/\\.|'[^']*'|"(?:\\.|[^"\\])*"|\s#.*/gs, '_');
   const operators = name === 'bash' || name === 'zsh' ? /&&|[<>|]&|&>/g : /&&|[<>|]&/g;
   return unquoted.replaceAll(operators, '').includes('&');
 }
@@ -81,7 +81,7 @@ export function hasBackground(command: string, shell: string): boolean {
  * takes the first. The ids derive from user and command, so a changed crontab can be imported again. Ids of release
  * 0.14 and earlier do not depend on the node.
  */
-export function taskIdsOf({ user, text }: CronEntry, place: CrontabPlace): string[] {
+export function taskIdsOf({ user, text }: CronEntry, place: ImportSettings): string[] {
   // This split differs slightly from cron's, but the ids of existing schedules depend on it.
   const [command = '', ...lines] = text.split(/(?<!\\)%/).map((part) => part.replaceAll('\\%', '%'));
   const input = lines.map((line) => `${line}\n`).join('');

@@ -24,7 +24,7 @@ export interface CronEntry {
 }
 
 /** A line that cannot be imported. */
-export interface UnreadLine {
+export interface SkippedLine {
   line: number;
   text: string;
   reason: string;
@@ -33,13 +33,13 @@ export interface UnreadLine {
 /** A parsed crontab, in line order. */
 export interface Crontab {
   entries: CronEntry[];
-  unread: UnreadLine[];
+  invalid: SkippedLine[];
   /** Lines that set variables which have no effect outside of cron. */
-  idle: UnreadLine[];
+  ineffective: SkippedLine[];
 }
 
 /** Variables that only cron itself reads, with the message for each. */
-const idleVariables: Readonly<Record<string, string>> = {
+const cronOnlyVariables: Readonly<Record<string, string>> = {
   MAILTO: 'no mail is sent; lts job logs shows the output',
   MAILFROM: 'no mail is sent',
   RANDOM_DELAY: 'jobs start without a random delay',
@@ -70,7 +70,7 @@ export function crontabText(bytes: Buffer): string {
  * @param isSystem whether a user precedes each command, as in /etc/crontab and /etc/cron.d
  */
 export function readCrontab(text: string, isSystem: boolean): Crontab {
-  const crontab: Crontab = { entries: [], unread: [], idle: [] };
+  const crontab: Crontab = { entries: [], invalid: [], ineffective: [] };
   let variables: Record<string, string> = {};
   text.split(/\r\n?|\n/).forEach((raw, index) => {
     const line = index + 1;
@@ -80,8 +80,8 @@ export function readCrontab(text: string, isSystem: boolean): Crontab {
     if (variable !== undefined) {
       const [name, value] = variable;
       if (Object.keys(variables).length < maxVariables) variables = { ...variables, [name]: value };
-      const why = Object.hasOwn(idleVariables, name) ? idleVariables[name] : undefined;
-      if (why !== undefined && value !== '') crontab.idle.push({ line, text: content, reason: why });
+      const why = Object.hasOwn(cronOnlyVariables, name) ? cronOnlyVariables[name] : undefined;
+      if (why !== undefined && value !== '') crontab.ineffective.push({ line, text: content, reason: why });
       return;
     }
     const read = readEntry(content, isSystem);
@@ -89,17 +89,17 @@ export function readCrontab(text: string, isSystem: boolean): Crontab {
     const reason = hasNoBreakSpace(content)
       ? 'it has a no-break space (U+00A0 or its like); type a space in its place'
       : read;
-    crontab.unread.push({ line, text: content, reason });
+    crontab.invalid.push({ line, text: content, reason });
   });
   return crontab;
 }
 
 const quoted = String.raw`"[^"]*"|'[^']*'`;
-const settingForm = new RegExp(String.raw`^(${quoted}|[^\s='"][^\s=]*)\s*=\s*(?:(${quoted})\s*|([^\s'"].*|))$`);
+const variablePattern = new RegExp(String.raw`^(${quoted}|[^\s='"][^\s=]*)\s*=\s*(?:(${quoted})\s*|([^\s'"].*|))$`);
 
 /** Parses NAME=value, where either side may be quoted. Returns undefined for other lines. */
 function readVariable(content: string): [name: string, value: string] | undefined {
-  const [, name = '', inQuotes, plain = ''] = settingForm.exec(content) ?? [];
+  const [, name = '', inQuotes, plain = ''] = variablePattern.exec(content) ?? [];
   if (name === '') return undefined;
   return [withoutQuotes(name), inQuotes === undefined ? plain.trimEnd() : withoutQuotes(inQuotes)];
 }

@@ -10,7 +10,7 @@ import type { Step } from './step.js';
 import { UsageError } from '../../usage-error.js';
 
 /** Maximum concurrent calls. */
-const atOnce = 20;
+const maxConcurrentCalls = 20;
 
 /** lts apply: brings schedules and limits in line with the files. Continues after a failure. */
 export const apply: ClientHandler<ValuesOf<typeof applyOptions>> = async ({ args, options, target, output }) => {
@@ -19,10 +19,10 @@ export const apply: ClientHandler<ValuesOf<typeof applyOptions>> = async ({ args
   const definitions = readDefinitions(files);
   const steps: Step[] = [
     ...(await groupSteps(definitions, target)),
-    ...(await inTurns(definitions.jobs, (job) => jobStep(job, target))),
+    ...(await mapInBatches(definitions.jobs, (job) => jobStep(job, target))),
   ];
   const unwanted = options.prune ? await pruneSteps(definitions, target) : [];
-  const take = async ({ run, ...step }: Step): Promise<Step> => {
+  const runStep = async ({ run, ...step }: Step): Promise<Step> => {
     if (options.dryRun || run === undefined) return step;
     try {
       await run();
@@ -32,10 +32,10 @@ export const apply: ClientHandler<ValuesOf<typeof applyOptions>> = async ({ args
       return { ...step, outcome: 'FAILED', changes: `${error.reason}: ${error.message}` };
     }
   };
-  const done = await inTurns(steps, take);
+  const done = await mapInBatches(steps, runStep);
   // Do not prune after a failure: an unlisted schedule may be the predecessor of one that could not be created.
   const hasFailed = done.some(({ outcome }) => outcome === 'FAILED');
-  if (!hasFailed) done.push(...(await inTurns(unwanted, take)));
+  if (!hasFailed) done.push(...(await mapInBatches(unwanted, runStep)));
   const shown = output.isJson ? done : done.filter(({ outcome }) => outcome !== 'UNCHANGED');
   const rows = shown.map(({ outcome, what, node_group: group, name, changes }) => [
     outcome,
@@ -56,9 +56,9 @@ export const apply: ClientHandler<ValuesOf<typeof applyOptions>> = async ({ args
 };
 
 /** Maps a list in concurrent batches. */
-async function inTurns<T, R>(list: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
+async function mapInBatches<T, R>(list: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
   const results: R[] = [];
-  for (let from = 0; from < list.length; from += atOnce)
-    results.push(...(await Promise.all(list.slice(from, from + atOnce).map(work))));
+  for (let from = 0; from < list.length; from += maxConcurrentCalls)
+    results.push(...(await Promise.all(list.slice(from, from + maxConcurrentCalls).map(work))));
   return results;
 }

@@ -3,7 +3,7 @@ import { type Definitions, limitNames } from './read-definitions.js';
 import type { Step } from './step.js';
 
 /** Value that removes a limit. */
-const none = -1;
+const noLimit = -1;
 
 /** Compares the limits of groups with those of the files. A limit that an entry does not name is removed; a pause stays. */
 export async function groupSteps({ groups }: Definitions, target: Target): Promise<Step[]> {
@@ -17,7 +17,7 @@ export async function groupSteps({ groups }: Definitions, target: Target): Promi
       .join(', ');
     const step = { what: 'limits', node_group: name, name: '', changes } as const;
     if (changed.length === 0) return { ...step, outcome: 'UNCHANGED' };
-    const wanted = Object.fromEntries(changed.map((limit) => [limit, limits[limit] ?? none]));
+    const wanted = Object.fromEntries(changed.map((limit) => [limit, limits[limit] ?? noLimit]));
     return {
       ...step,
       outcome: 'CHANGED',

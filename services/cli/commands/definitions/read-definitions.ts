@@ -15,7 +15,7 @@ export interface Definitions {
   jobs: Job[];
 }
 
-const mostProblems = 20;
+const maxProblems = 20;
 
 /** Reads YAML or JSON files. Throws UsageError, which names up to 20 problems with their lines. */
 export function readDefinitions(paths: readonly string[]): Definitions {
@@ -25,7 +25,7 @@ export function readDefinitions(paths: readonly string[]): Definitions {
   for (const path of paths)
     for (const entry of entriesOf(path))
       try {
-        const name = take(entry, found);
+        const name = addEntry(entry, found);
         const before = places.get(name);
         if (before !== undefined) throw new UsageError(`${entry.place} defines the same as ${before}`);
         places.set(name, entry.place);
@@ -33,14 +33,14 @@ export function readDefinitions(paths: readonly string[]): Definitions {
         if (!(error instanceof UsageError)) throw error;
         problems.push(error.message);
       }
-  const more = problems.length - mostProblems;
+  const more = problems.length - maxProblems;
   if (problems.length > 0)
-    throw new UsageError([...problems.slice(0, mostProblems), ...(more > 0 ? [`and ${more} more`] : [])].join('\n'));
+    throw new UsageError([...problems.slice(0, maxProblems), ...(more > 0 ? [`and ${more} more`] : [])].join('\n'));
   return found;
 }
 
 /** Adds an entry to the definitions and returns its key, which must be unique. Throws UsageError. */
-function take({ list, place, value, placeOf }: Entry, { groups, jobs }: Definitions): string {
+function addEntry({ list, place, value, placeOf }: Entry, { groups, jobs }: Definitions): string {
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     throw new UsageError(`${place} is no entry with fields, such as node_group: etl`);
   if (list === 'groups') {

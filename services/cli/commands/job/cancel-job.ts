@@ -5,14 +5,14 @@ import type { ClientHandler } from '../../command.js';
 import type { cancelOptions } from './options.js';
 import type { ExitName } from '../../exit-codes.js';
 import { hasEnded, type InstanceName, instanceName, readInstance, stateOf } from '../../runs/instances.js';
-import { cancelFitting, hasFilter } from './cancel-matching.js';
+import { cancelMatching, hasFilter } from './cancel-matching.js';
 import { type Output, shortName } from '../../output/output.js';
 import type { Target } from '../../target.js';
 
 /** lts job cancel: cancels waiting jobs at once and asks the workers of running ones to stop. */
 export const cancelJob: ClientHandler<ValuesOf<typeof cancelOptions>> = async (call) => {
   const { args, options, target, output } = call;
-  if (hasFilter(options)) return cancelFitting(call);
+  if (hasFilter(options)) return cancelMatching(call);
   const name = instanceName(args[0], options);
   // Requests are routed by group, so a cancel by id alone reads the group first.
   if (name.node_group === '') name.node_group = (await readInstance(target, name)).job?.node_group ?? '';
@@ -22,7 +22,7 @@ export const cancelJob: ClientHandler<ValuesOf<typeof cancelOptions>> = async (c
     answer = await target.call('JobService/CancelJob', request);
   } catch (error) {
     if (!(error instanceof LtsError) || error.reason !== 'INSTANCE_NOT_FOUND') throw error;
-    return endedAlready(name, target, output);
+    return reportAlreadyEnded(name, target, output);
   }
   const outcome = shortName(answer.outcome, 'CANCEL_OUTCOME');
   output.data(answer, () => ({
@@ -39,7 +39,7 @@ export const cancelJob: ClientHandler<ValuesOf<typeof cancelOptions>> = async (c
 };
 
 /** Reports the newest run after a cancel by task found no live one. Throws INSTANCE_NOT_FOUND. */
-async function endedAlready(name: InstanceName, target: Target, output: Output): Promise<ExitName> {
+async function reportAlreadyEnded(name: InstanceName, target: Target, output: Output): Promise<ExitName> {
   const instance = await readInstance(target, name);
   if (!hasEnded(instance))
     throw new LtsError(

@@ -8,7 +8,7 @@ import type { ClientCall } from '../../command.js';
 import type { cancelOptions } from './options.js';
 import { counted } from '../../output/counted.js';
 import type { ExitName } from '../../exit-codes.js';
-import { refuseNoState, stateOf, withJobNamed } from '../../runs/instances.js';
+import { refuseEmptyState, stateOf, withJobIdentityOnly } from '../../runs/instances.js';
 import { formatTime } from '../../output/output.js';
 import { parsePeriod } from '../../options/parse-time.js';
 import { printPages } from '../../output/print-pages.js';
@@ -31,7 +31,7 @@ export function hasFilter({ type, state, dueFrom, dueBefore, all, limit, dryRun 
 }
 
 /** lts job cancel with a filter: prints the cancelled jobs page by page. */
-export async function cancelFitting({
+export async function cancelMatching({
   args,
   options,
   repeated,
@@ -44,7 +44,7 @@ export async function cancelFitting({
   if (group === undefined) throw new UsageError('name the group of the jobs: --group');
   if (!all && [type, state, dueFrom, dueBefore].every((value) => value === undefined))
     throw new UsageError('say which jobs: --type, --state, --due-from, --due-before, or --all');
-  refuseNoState(options);
+  refuseEmptyState(options);
   refuseRepeats(repeated);
   const period = parsePeriod(dueFrom, dueBefore, systemClock.now(), '--due-');
   const request: CancelJobsRequest = {
@@ -55,8 +55,8 @@ export async function cancelFitting({
     due_before: period.time_before,
     dry_run: dryRun,
   };
-  if (!dryRun) output.finishUnread();
-  const count = await printPages(output, { columns, limit, toData: withJobNamed }, async (place) => {
+  if (!dryRun) output.surviveClosedOutput();
+  const count = await printPages(output, { columns, limit, toData: withJobIdentityOnly }, async (place) => {
     const page = await target.call('JobService/CancelJobs', { ...request, ...place });
     return { items: page.instances, next_page_token: page.next_page_token };
   });

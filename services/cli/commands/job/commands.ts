@@ -1,6 +1,6 @@
 import { type ArgumentSpec, command, type CommandSet } from '../../command.js';
 import { submitOptions } from '../../job-input/submit-options.js';
-import { whichOptions } from '../../options/common-options.js';
+import { selectorOptions } from '../../options/common-options.js';
 import { cancelOptions, listJobsOptions, logsOptions, retryOptions } from './options.js';
 
 const instanceId: ArgumentSpec = {
@@ -33,7 +33,7 @@ export const jobCommands: CommandSet = {
       path: ['job', 'get'],
       description: 'Shows one job with its attempts.',
       arguments: [instanceId],
-      options: whichOptions,
+      options: selectorOptions,
       examples: ['lts job get --task-id hello --group demo'],
       exits: ['notFound'],
       handler: async () => (await import('./get-job.js')).getJob,
@@ -86,7 +86,7 @@ export const jobCommands: CommandSet = {
       path: ['job', 'explain'],
       description: 'Shows why a job does not run.',
       arguments: [instanceId],
-      options: whichOptions,
+      options: selectorOptions,
       examples: ['lts job explain --task-id hello --group demo'],
       exits: ['notFound'],
       handler: async () => (await import('./explain-job.js')).explainJob,

@@ -1,20 +1,25 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { ClientHandler } from '../../command.js';
-import type { whichOptions } from '../../options/common-options.js';
+import type { selectorOptions } from '../../options/common-options.js';
 import { hasEnded, instanceName, readInstance, stateOf } from '../../runs/instances.js';
 import { formatRows } from '../../output/columns.js';
 import { formatTime, shortName } from '../../output/output.js';
 import type { Target } from '../../target.js';
 
 /** lts job explain: shows why a job does not run. */
-export const explainJob: ClientHandler<ValuesOf<typeof whichOptions>> = async ({ args, options, target, output }) => {
+export const explainJob: ClientHandler<ValuesOf<typeof selectorOptions>> = async ({
+  args,
+  options,
+  target,
+  output,
+}) => {
   const name = instanceName(args[0], options);
   const answer = await target.call('AdminService/ExplainInstance', name);
   const state = shortName(answer.state, 'INSTANCE_STATE');
   const free =
     answer.causes.length === 0
-      ? await whereItStands(
+      ? await describeState(
           target,
           await readInstance(target, { instance_id: answer.instance_id, task_id: '', node_group: '' }),
         )
@@ -37,17 +42,17 @@ export const explainJob: ClientHandler<ValuesOf<typeof whichOptions>> = async ({
   return 'ok';
 };
 
-async function whereItStands(target: Target, instance: Instance__Output): Promise<string> {
+async function describeState(target: Target, instance: Instance__Output): Promise<string> {
   const { instance_id: id, task_tracker: worker } = instance;
   const message = instance.message.split('\n')[0] ?? '';
   if (hasEnded(instance)) return `${id} has ended as ${stateOf(instance)}${message === '' ? '' : `: ${message}`}`;
   if (worker !== '')
-    return `${id} is ${stateOf(instance)} on worker ${worker}${await troubleOf(target, instance)}${message === '' ? '' : `: ${message}`}`;
+    return `${id} is ${stateOf(instance)} on worker ${worker}${await describeWorkerProblem(target, instance)}${message === '' ? '' : `: ${message}`}`;
   return `${id} is ${stateOf(instance)}: nothing holds it back`;
 }
 
 /** Describes a problem of the run's worker, or returns ''. */
-async function troubleOf(target: Target, { task_tracker: worker, job }: Instance__Output): Promise<string> {
+async function describeWorkerProblem(target: Target, { task_tracker: worker, job }: Instance__Output): Promise<string> {
   const { nodes } = await target.call('AdminService/ListNodes', {});
   const state = nodes.find((node) => node.node_id === worker && node.node_group === job?.node_group)?.state;
   if (state === 'NODE_STATE_LOST')

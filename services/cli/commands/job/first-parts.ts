@@ -6,21 +6,21 @@ import { readAttempts, stateOf } from '../../runs/instances.js';
 import type { Target } from '../../target.js';
 
 /** Maximum parts shown for a run. */
-const mostShown = 20;
+const maxShownParts = 20;
 
-const failed: InstanceState[] = ['INSTANCE_STATE_FAILED', 'INSTANCE_STATE_LOST', 'INSTANCE_STATE_CANCELLED'];
-const running: InstanceState[] = ['INSTANCE_STATE_EXECUTING', 'INSTANCE_STATE_CANCELLING'];
+const failedStates: InstanceState[] = ['INSTANCE_STATE_FAILED', 'INSTANCE_STATE_LOST', 'INSTANCE_STATE_CANCELLED'];
+const runningStates: InstanceState[] = ['INSTANCE_STATE_EXECUTING', 'INSTANCE_STATE_CANCELLING'];
 
 /** Formats the first parts of a run, failed and running ones first. Returns undefined if it has none. */
 export async function firstParts(target: Target, parent: string): Promise<string | undefined> {
   const read = async (states: InstanceState[]): Promise<ListInstancesResponse__Output> =>
-    target.call('AdminService/ListInstances', { parent, states, page_size: mostShown });
+    target.call('AdminService/ListInstances', { parent, states, page_size: maxShownParts });
   const newest = await read([]);
   if (newest.instances.length === 0) return undefined;
-  const all = [...(await read(failed)).instances, ...(await read(running)).instances, ...newest.instances];
-  const shown = [...new Map(all.map((part) => [part.instance_id, part])).values()].slice(0, mostShown);
+  const all = [...(await read(failedStates)).instances, ...(await read(runningStates)).instances, ...newest.instances];
+  const shown = [...new Map(all.map((part) => [part.instance_id, part])).values()].slice(0, maxShownParts);
   const rest =
-    newest.next_page_token === '' && shown.length < mostShown ? '' : `\nall: lts job list --parent ${parent}`;
+    newest.next_page_token === '' && shown.length < maxShownParts ? '' : `\nall: lts job list --parent ${parent}`;
   const rows: (string | number)[][] = [];
   for (const part of shown)
     rows.push([part.job?.task_id ?? '', stateOf(part), part.attempt, await workerOf(target, part), part.message]);

@@ -2,7 +2,7 @@ import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { Attempt__Output } from '../../../../shared/grpc/generated/lts/v1/Attempt.js';
 import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { ClientHandler } from '../../command.js';
-import type { whichOptions } from '../../options/common-options.js';
+import type { selectorOptions } from '../../options/common-options.js';
 import { describeWork } from '../../output/describe-work.js';
 import { firstParts } from './first-parts.js';
 import { instanceName, readAttempts, readInstance, stateOf } from '../../runs/instances.js';
@@ -11,7 +11,7 @@ import { formatSteps, type ShownStep, stepsOf } from './workflow-steps.js';
 import { formatParams, formatRecord, formatTime, shortName } from '../../output/output.js';
 
 /** lts job get: shows one run with its job and its attempts. */
-export const getJob: ClientHandler<ValuesOf<typeof whichOptions>> = async ({ args, options, target, output }) => {
+export const getJob: ClientHandler<ValuesOf<typeof selectorOptions>> = async ({ args, options, target, output }) => {
   const instance = await readInstance(target, instanceName(args[0], options));
   const attempts = await readAttempts(target, instance.instance_id);
   const steps = await stepsOf(target, instance);

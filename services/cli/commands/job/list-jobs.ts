@@ -14,7 +14,7 @@ import { parsePeriod } from '../../options/parse-time.js';
 import { printPages } from '../../output/print-pages.js';
 import { UsageError } from '../../usage-error.js';
 
-const mostOfMessage = 60;
+const maxMessageLength = 60;
 
 const columns: readonly Column<Instance__Output>[] = [
   ['instance id', ({ instance_id: id }) => id],
@@ -69,5 +69,5 @@ export const listJobs: ClientHandler<ValuesOf<typeof listJobsOptions>> = async (
 
 function shortened(message: string): string {
   // Piped output keeps the whole message.
-  return process.stdout.isTTY && message.length > mostOfMessage ? `${message.slice(0, mostOfMessage)}…` : message;
+  return process.stdout.isTTY && message.length > maxMessageLength ? `${message.slice(0, maxMessageLength)}…` : message;
 }

@@ -1,5 +1,5 @@
 import { bool, choice, duration, int, list, path, text, verbatim } from '../../../../shared/config/kinds.js';
-import { causeOption, group, taskId, time, whichOptions } from '../../options/common-options.js';
+import { causeOption, group, taskId, time, selectorOptions } from '../../options/common-options.js';
 import { groupsOption } from '../../options/group-filter.js';
 
 const stateNames = [
@@ -40,7 +40,7 @@ export const listJobsOptions = {
 } as const;
 
 export const cancelOptions = {
-  ...whichOptions,
+  ...selectorOptions,
   type: { schema: text({ max: 255 }), description: 'Cancels only jobs of the group with this type.' },
   state: {
     schema: list(choice(['WAITING', 'READY', 'EXECUTING'])),
@@ -106,7 +106,7 @@ export const retryOptions = {
 } as const;
 
 export const logsOptions = {
-  ...whichOptions,
+  ...selectorOptions,
   attempt: { schema: int({ min: 1 }), description: 'Only this attempt.' },
   follow: { schema: bool(), default: false, description: 'Prints new lines until the job has ended.' },
   last: { schema: int({ min: 1, max: 100_000 }), description: 'Begins with the last lines: this many.' },

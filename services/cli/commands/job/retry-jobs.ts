@@ -10,7 +10,7 @@ import type { ClientCall, ClientHandler } from '../../command.js';
 import type { retryOptions } from './options.js';
 import { counted } from '../../output/counted.js';
 import type { ExitName } from '../../exit-codes.js';
-import { readInstance, refuseNoState, stateOf, withJobNamed } from '../../runs/instances.js';
+import { readInstance, refuseEmptyState, stateOf, withJobIdentityOnly } from '../../runs/instances.js';
 import { readPayload } from '../../options/read-input.js';
 import { shortName } from '../../output/output.js';
 import { parsePeriod } from '../../options/parse-time.js';
@@ -32,13 +32,13 @@ const columns: readonly Column<RetriedJob__Output>[] = [
 ];
 
 function toData(job: RetriedJob__Output): object {
-  return { ...job, instance: job.instance && withJobNamed(job.instance) };
+  return { ...job, instance: job.instance && withJobIdentityOnly(job.instance) };
 }
 
 /** lts job retry: runs one ended job again, or all that match the filters. */
 export const retryJobs: ClientHandler<RetryOptions> = async (call) => {
   const [id] = call.args;
-  if (id === undefined) return retryFitting(call);
+  if (id === undefined) return retryMatching(call);
   // Without an id the server would repeat every failed job of the group.
   if (id === '') throw new UsageError('the instance id is empty; does a variable of the shell have no value?');
   if (hasFilter(call.options)) throw new UsageError('the instance id selects the job already; leave out the filters');
@@ -51,7 +51,7 @@ async function retryOne(id: string, { options, target, output }: ClientCall<Retr
     options.group ??
     (await readInstance(target, { instance_id: id, task_id: '', node_group: '' })).job?.node_group ??
     '';
-  const { jobs } = await retryStep(target, {
+  const { jobs } = await callRetryJobs(target, {
     node_group: group,
     instance_id: id,
     dry_run: options.dryRun,
@@ -87,7 +87,7 @@ function hasFilter({ taskId, type, state, cause, worker, endedFrom, endedBefore,
   );
 }
 
-async function retryFitting({ options, repeated, target, output }: ClientCall<RetryOptions>): Promise<ExitName> {
+async function retryMatching({ options, repeated, target, output }: ClientCall<RetryOptions>): Promise<ExitName> {
   const { group, taskId, type, state, worker, endedFrom, endedBefore, limit = Infinity, dryRun, wait } = options;
   if (group === undefined) throw new UsageError('name the job by its instance id, or the group of the jobs: --group');
   if (wait) throw new UsageError('--wait goes with an instance id');
@@ -97,7 +97,7 @@ async function retryFitting({ options, repeated, target, output }: ClientCall<Re
     throw new UsageError(
       'say which jobs: --task-id, --type, --state, --cause, --worker, --ended-from, --ended-before, or --all',
     );
-  refuseNoState(options);
+  refuseEmptyState(options);
   refuseRepeats(repeated);
   const period = parsePeriod(endedFrom, endedBefore, systemClock.now(), '--ended-');
   const request: RetryJobsRequest = {
@@ -114,9 +114,9 @@ async function retryFitting({ options, repeated, target, output }: ClientCall<Re
     ...payloadOf(options),
   };
   let [skipped, accepted] = [0, 0];
-  if (!dryRun) output.finishUnread();
+  if (!dryRun) output.surviveClosedOutput();
   const count = await printPages(output, { columns, limit, toData }, async (place) => {
-    const page = await retryStep(target, { ...request, ...place });
+    const page = await callRetryJobs(target, { ...request, ...place });
     skipped += page.skipped;
     accepted += page.jobs.filter(({ outcome }) => outcome === 'RETRY_OUTCOME_ACCEPTED').length;
     const refused = page.jobs.filter(({ outcome }) => outcome === 'RETRY_OUTCOME_REJECTED');
@@ -141,7 +141,7 @@ async function retryFitting({ options, repeated, target, output }: ClientCall<Re
   return taskId === undefined ? 'ok' : 'notFound';
 }
 
-function retryStep(target: Target, request: RetryJobsRequest): Promise<RetryJobsResponse__Output> {
+function callRetryJobs(target: Target, request: RetryJobsRequest): Promise<RetryJobsResponse__Output> {
   return target.call('JobService/RetryJobs', request);
 }
 

@@ -8,7 +8,7 @@ import { hasEnded, instanceName, readInstance } from '../../runs/instances.js';
 import { formatTime, type Output, shortName } from '../../output/output.js';
 import type { Target } from '../../target.js';
 
-const followPauseMs = 500;
+const followPollMs = 500;
 
 /** lts job logs: prints the log of a run, oldest line first. With -o json it prints JSON lines. */
 export const showLogs: ClientHandler<ValuesOf<typeof logsOptions>> = async ({ args, options, target, output }) => {
@@ -27,7 +27,7 @@ export const showLogs: ClientHandler<ValuesOf<typeof logsOptions>> = async ({ ar
         );
       return 'ok';
     }
-    await systemClock.sleep(followPauseMs);
+    await systemClock.sleep(followPollMs);
   }
 };
 
@@ -37,7 +37,7 @@ class LogReader {
   readonly #target: Target;
   readonly #output: Output;
   #pageToken = '';
-  #seenOfPage = 0;
+  #printedOfPage = 0;
 
   constructor(instanceId: string, attempt: number, target: Target, output: Output) {
     this.#request = { instance_id: instanceId, attempt, page_size: 1_000 };
@@ -56,11 +56,11 @@ class LogReader {
     for (;;) {
       const request = { ...this.#request, page_token: this.#pageToken };
       const page = await this.#target.call('AdminService/ListLogs', request);
-      for (const line of page.lines.slice(this.#seenOfPage)) this.#output.item(line, () => formatLine(line));
-      this.#seenOfPage = page.lines.length;
+      for (const line of page.lines.slice(this.#printedOfPage)) this.#output.item(line, () => formatLine(line));
+      this.#printedOfPage = page.lines.length;
       if (page.next_page_token === '' || page.next_page_token === this.#pageToken) return;
       this.#pageToken = page.next_page_token;
-      this.#seenOfPage = 0;
+      this.#printedOfPage = 0;
     }
   }
 }

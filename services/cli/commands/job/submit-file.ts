@@ -55,7 +55,7 @@ async function submitAll(
   count: number,
   { options, target, output }: ClientCall<SubmitOptions>,
 ): Promise<ExitName> {
-  output.finishUnread();
+  output.surviveClosedOutput();
   const sending = { count, isInterrupted: false };
   const batches = send(path, sending, target, output);
   let exit: ExitName = 'ok';
@@ -83,7 +83,7 @@ async function submitAll(
 
 const resultsOf = (submitted: readonly Submitted[]): SubmitResult__Output[] => submitted.map(({ result }) => result);
 
-interface Sending {
+interface SendState {
   /** Number of jobs in the file. */
   count: number;
   /** Whether Ctrl+C was pressed. The current call is then the last one. */
@@ -91,14 +91,14 @@ interface Sending {
 }
 
 /** Sends the jobs of a file. Reports progress on a terminal, and the position if it ends early. */
-async function* send(path: string, sending: Sending, target: Target, output: Output): AsyncGenerator<Submitted[]> {
+async function* send(path: string, sending: SendState, target: Target, output: Output): AsyncGenerator<Submitted[]> {
   const { count } = sending;
   const showsProgress = process.stderr.isTTY && !process.stdout.isTTY;
   let sent = 0;
   const interrupt = (): void => {
     // A second Ctrl+C does not wait for the answer.
     if (sending.isInterrupted) {
-      output.message(`sent ${sent} of ${count} jobs; the outcome of the next ones is not known; ${sendOnce}`);
+      output.message(`sent ${sent} of ${count} jobs; the outcome of the next ones is not known; ${resendAdvice}`);
       process.exit(exitCodes.interrupted.code);
     }
     sending.isInterrupted = true;
@@ -118,7 +118,7 @@ async function* send(path: string, sending: Sending, target: Target, output: Out
         output.message(
           neverConnected(error)
             ? `sent ${sent} of ${count} jobs; the others, from ${place} on, were not sent`
-            : `sent ${sent} of ${count} jobs; the outcome of the next ${jobs.length} is not known, from ${place} on; ${sendOnce}`,
+            : `sent ${sent} of ${count} jobs; the outcome of the next ${jobs.length} is not known, from ${place} on; ${resendAdvice}`,
         );
         throw error;
       }
@@ -132,7 +132,7 @@ async function* send(path: string, sending: Sending, target: Target, output: Out
   }
 }
 
-const sendOnce =
+const resendAdvice =
   'look for them with "lts job list" before you send them again: only jobs whose line has an instance_id can be sent twice without running twice';
 
 /** Whether the call certainly did not reach a server. A gateway's report about its trackers does not count. */

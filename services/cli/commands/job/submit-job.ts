@@ -21,11 +21,11 @@ export const submitJob: ClientHandler<SubmitOptions> = async (call) => {
   const exit = exitOfResults([result], options.failOnDuplicate);
   const waits = options.wait && exit === 'ok';
   if (!waits) await printSubmitted([{ job, result }], output);
-  await hint(job, result, target, output);
+  await printHint(job, result, target, output);
   return waits ? waitForResults([result], options.waitTimeout, target, output) : exit;
 };
 
-async function hint(job: Job, result: SubmitResult__Output, target: Target, output: Output): Promise<void> {
+async function printHint(job: Job, result: SubmitResult__Output, target: Target, output: Output): Promise<void> {
   if (result.outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED')
     output.message(await explainDuplicate(job, result.existing_instance_id, target));
   else if (isSchedule(job))

@@ -8,7 +8,7 @@ import { formatRows } from '../../output/columns.js';
 import { hasEnded, stateOf } from '../../runs/instances.js';
 import type { Target } from '../../target.js';
 
-const perPage = 1_000;
+const pageSize = 1_000;
 
 /** A step as the command shows it. */
 export interface ShownStep {
@@ -30,7 +30,7 @@ export async function stepsOf(target: Target, run: Instance__Output): Promise<Sh
   const all: Instance__Output[] = [];
   let token = '';
   do {
-    const request = { parent: run.instance_id, page_size: perPage, page_token: token };
+    const request = { parent: run.instance_id, page_size: pageSize, page_token: token };
     const page = await target.call('AdminService/ListInstances', request);
     all.push(...page.instances);
     token = page.next_page_token;
@@ -47,7 +47,7 @@ export async function stepsOf(target: Target, run: Instance__Output): Promise<Sh
     const part = proxiedStep(run.job ?? {}) === undefined ? parts.get(name) : run;
     return {
       name,
-      state: part === undefined ? nameOf(state, step, hasEnded(run)) : stateOf(part),
+      state: part === undefined ? plannedStateName(state, step, hasEnded(run)) : stateOf(part),
       instance_id: part?.instance_id ?? '',
       message: part?.message ?? ends.get(name)?.result ?? '',
       after: step.after.map(
@@ -72,7 +72,7 @@ export function formatSteps(steps: readonly ShownStep[]): string {
   });
 }
 
-function nameOf(state: StepState, { disabled }: Step__Output, isOver: boolean): string {
+function plannedStateName(state: StepState, { disabled }: Step__Output, isOver: boolean): string {
   if (state === 'ASSUMED') return disabled ? 'DISABLED' : 'MARKED SUCCEEDED';
   return isOver && state !== 'FAILED' ? 'SKIPPED' : state;
 }

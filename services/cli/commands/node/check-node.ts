@@ -21,7 +21,7 @@ interface CheckOptions {
 }
 
 /** Check result of one node. `problem` is '' if it is healthy. */
-interface Finding {
+interface NodeHealth {
   service: string;
   node: string;
   pid: number | '';
@@ -30,7 +30,7 @@ interface Finding {
 }
 
 /** Parameters of a check. The deadline is in wall time. */
-interface Question {
+interface CheckParams {
   ready: boolean;
   deadline: number;
   timeoutMs: number;
@@ -44,15 +44,15 @@ interface Question {
  * not ready.
  */
 export const checkNode: ClientHandler<CheckOptions> = async ({ options, target, timeoutMs, output }) => {
-  const question = {
+  const params = {
     ready: options.ready,
     deadline: systemClock.now() + timeoutMs,
     timeoutMs,
     access: target.access,
   };
   const findings = options.self
-    ? await checkSelf(options, question)
-    : [await checkServer({ service: '', node: '', pid: '' }, target.address, question)];
+    ? await checkSelf(options, params)
+    : [await checkServer({ service: '', node: '', pid: '' }, target.address, params)];
   output.data(findings, () => ({
     head: ['service', 'node', 'pid', 'address', options.ready ? 'ready' : 'lives', 'why not'],
     rows: findings.map(({ service, node, pid, address, problem }) => [
@@ -67,10 +67,10 @@ export const checkNode: ClientHandler<CheckOptions> = async ({ options, target, 
   return findings.every(({ problem }) => problem === '') ? 'ok' : 'failed';
 };
 
-async function checkSelf(options: CheckOptions, question: Question): Promise<Finding[]> {
-  const { dataDir, folder } = placeOf(options);
-  const asked = await askProcesses(folder, question.timeoutMs);
-  if (asked.length > 0) return Promise.all(asked.map((process) => judge(process, question)));
+async function checkSelf(options: CheckOptions, params: CheckParams): Promise<NodeHealth[]> {
+  const { dataDir, folder } = foldersOf(options);
+  const asked = await askProcesses(folder, params.timeoutMs);
+  if (asked.length > 0) return Promise.all(asked.map((process) => checkProcess(process, params)));
   return [
     {
       service: '',
@@ -82,13 +82,13 @@ async function checkSelf(options: CheckOptions, question: Question): Promise<Fin
   ];
 }
 
-async function judge({ service, pid, answer }: AskedProcess, question: Question): Promise<Finding> {
+async function checkProcess({ service, pid, answer }: AskedProcess, params: CheckParams): Promise<NodeHealth> {
   const finding = { service, node: '', pid, address: '' };
   switch (answer.kind) {
     case 'silent':
       return {
         ...finding,
-        problem: `no answer within ${question.timeoutMs} ms: the process is paused, or its main thread is blocked`,
+        problem: `no answer within ${params.timeoutMs} ms: the process is paused, or its main thread is blocked`,
       };
     case 'dead':
       return { ...finding, problem: 'the process ended without shutting down' };
@@ -100,10 +100,10 @@ async function judge({ service, pid, answer }: AskedProcess, question: Question)
       const { nodeId: node, address, leaving, unready } = answer.state;
       const known = { ...finding, node, address };
       // A server that shuts down closes its port before it exits.
-      if (leaving) return { ...known, problem: question.ready ? 'it is shutting down' : '' };
+      if (leaving) return { ...known, problem: params.ready ? 'it is shutting down' : '' };
       return address === ''
-        ? { ...known, problem: question.ready ? unready : '' }
-        : checkServer(known, address, { ...question, access: answer.state.access ?? question.access });
+        ? { ...known, problem: params.ready ? unready : '' }
+        : checkServer(known, address, { ...params, access: answer.state.access ?? params.access });
     }
   }
 }
@@ -120,18 +120,18 @@ function checkReady(address: string, deadline: number, access?: string): Promise
   });
 }
 
-const checkLife = (address: string, deadline: number, access?: string): Promise<string> =>
+const checkLive = (address: string, deadline: number, access?: string): Promise<string> =>
   checkHealth(address, '', deadline, access);
 
 /** Checks the health service on the node's port. The service "" stands for the whole process. */
 async function checkServer(
-  known: Omit<Finding, 'problem' | 'address'>,
+  known: Omit<NodeHealth, 'problem' | 'address'>,
   address: string,
-  { ready, deadline, timeoutMs, access }: Question,
-): Promise<Finding> {
+  { ready, deadline, timeoutMs, access }: CheckParams,
+): Promise<NodeHealth> {
   try {
-    const check = ready ? checkReady : checkLife;
-    const status = await check(reachable(address), deadline, access);
+    const check = ready ? checkReady : checkLive;
+    const status = await check(callableAddress(address), deadline, access);
     return {
       ...known,
       address,
@@ -151,7 +151,7 @@ async function checkServer(
 }
 
 /** Replaces a wildcard listen address by loopback. */
-function reachable(address: string): string {
+function callableAddress(address: string): string {
   const parsed = parseAddress(address);
   const loopback = { '0.0.0.0': '127.0.0.1', '::': '::1' }[parsed?.host ?? ''];
   return parsed === undefined || loopback === undefined
@@ -160,7 +160,7 @@ function reachable(address: string): string {
 }
 
 /** Returns the data folder as any service would read it, and the socket folder in it. */
-function placeOf(options: CheckOptions): { dataDir: string; folder: string } {
+function foldersOf(options: CheckOptions): { dataDir: string; folder: string } {
   const fields = Object.assign(
     {},
     processSettings.fields,

@@ -4,7 +4,7 @@ import { reportMissing } from '../../output/report-missing.js';
 import { formatTime, shortName } from '../../output/output.js';
 
 /** Maximum clock offset from the store before a warning is printed. */
-const apartMs = 5_000;
+const maxClockOffsetMs = 5_000;
 
 /** lts node list: lists trackers, workers and receivers of results. */
 export const listNodes: ClientHandler<object> = async ({ target, output }) => {
@@ -50,7 +50,7 @@ export const listNodes: ClientHandler<object> = async ({ target, output }) => {
     ]),
   }));
   for (const { node_id: id, clock_offset: offset = 0 } of nodes) {
-    if (Math.abs(offset) > apartMs)
+    if (Math.abs(offset) > maxClockOffsetMs)
       output.message(
         `the clock of ${id} is ${Math.abs(offset)} ms ${offset > 0 ? 'ahead of' : 'behind'} the store's: set it by NTP`,
       );

@@ -16,11 +16,12 @@ export const limitQueue: ClientHandler<ValuesOf<typeof queueLimitOptions>> = asy
   const { backlog, maxRunning, startsPerSecond } = options;
   const group = args[0] ?? '';
   const limits = {
-    ...field('backlog', backlog),
-    ...field('max_running', maxRunning),
-    ...field('starts_per_second', startsPerSecond),
+    ...limitField('backlog', backlog),
+    ...limitField('max_running', maxRunning),
+    ...limitField('starts_per_second', startsPerSecond),
   };
-  const held = Object.keys(limits).length === 0 ? await read(target, group) : await set(target, group, limits);
+  const held =
+    Object.keys(limits).length === 0 ? await readLimits(target, group) : await setLimits(target, group, limits);
   printLimits(output, group, held);
   return 'ok';
 };
@@ -29,7 +30,7 @@ export const limitQueue: ClientHandler<ValuesOf<typeof queueLimitOptions>> = asy
 export function pauseQueue(paused: boolean): ClientHandler<object> {
   return async ({ args, target, output }) => {
     const group = args[0] ?? '';
-    printLimits(output, group, await set(target, group, { paused }));
+    printLimits(output, group, await setLimits(target, group, { paused }));
     return 'ok';
   };
 }
@@ -46,12 +47,12 @@ function printLimits(output: Output, group: string, held: GroupLimits__Output | 
   );
 }
 
-async function set(target: Target, group: string, limits: GroupLimits): Promise<GroupLimits__Output | null> {
+async function setLimits(target: Target, group: string, limits: GroupLimits): Promise<GroupLimits__Output | null> {
   const answer = await target.call('AdminService/SetGroupLimits', { node_group: group, limits });
   return answer.limits;
 }
 
-async function read(target: Target, group: string): Promise<GroupLimits__Output | null> {
+async function readLimits(target: Target, group: string): Promise<GroupLimits__Output | null> {
   const { queues, missing } = await target.call('AdminService/ListQueues', { node_group: group });
   const found = queues.find(({ node_group: name }) => name === group);
   // A tracker that did not answer may own the group.
@@ -64,6 +65,6 @@ async function read(target: Target, group: string): Promise<GroupLimits__Output 
 }
 
 /** Converts an option to a limit field. The contract removes a limit with -1. */
-function field(name: keyof GroupLimits, given: number | 'none' | undefined): GroupLimits {
+function limitField(name: keyof GroupLimits, given: number | 'none' | undefined): GroupLimits {
   return given === undefined ? {} : { [name]: given === 'none' ? -1 : given };
 }

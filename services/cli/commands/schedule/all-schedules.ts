@@ -2,13 +2,13 @@ import type { ListSchedulesRequest } from '../../../../shared/grpc/generated/lts
 import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
 import type { Target } from '../../target.js';
 
-const perPage = 1_000;
+const pageSize = 1_000;
 
 /** Yields all schedules that match a filter, across pages. */
 export async function* allSchedules(target: Target, filter: ListSchedulesRequest): AsyncGenerator<Schedule__Output> {
   let token = '';
   do {
-    const request = { ...filter, page_size: perPage, page_token: token };
+    const request = { ...filter, page_size: pageSize, page_token: token };
     const page = await target.call('ScheduleService/ListSchedules', request);
     yield* page.schedules;
     token = page.next_page_token;

@@ -1,5 +1,5 @@
 import { command, type CommandSet } from '../../command.js';
-import { whichOptions } from '../../options/common-options.js';
+import { selectorOptions } from '../../options/common-options.js';
 import {
   backfillOptions,
   forecastOptions,
@@ -28,7 +28,7 @@ export const scheduleCommands: CommandSet = {
       path: ['schedule', 'get'],
       description: 'Shows one schedule with its next fire times, or how and when it ended.',
       arguments: [],
-      options: whichOptions,
+      options: selectorOptions,
       examples: ['lts schedule get --task-id report --group demo'],
       exits: ['notFound'],
       handler: async () => (await import('./get-schedule.js')).getSchedule,
@@ -51,7 +51,7 @@ export const scheduleCommands: CommandSet = {
       description:
         'Stops a schedule until it is resumed. Waiting runs are cancelled; running attempts continue and are not retried.',
       arguments: [],
-      options: whichOptions,
+      options: selectorOptions,
       examples: ['lts schedule suspend --task-id report --group demo'],
       exits: ['notFound'],
       handler: async () => (await import('./get-schedule.js')).suspendSchedule,
@@ -60,7 +60,7 @@ export const scheduleCommands: CommandSet = {
       path: ['schedule', 'resume'],
       description: 'Lets a suspended schedule fire again from now on.',
       arguments: [],
-      options: whichOptions,
+      options: selectorOptions,
       examples: ['lts schedule resume --task-id report --group demo'],
       exits: ['notFound'],
       handler: async () => (await import('./get-schedule.js')).resumeSchedule,
@@ -69,7 +69,7 @@ export const scheduleCommands: CommandSet = {
       path: ['schedule', 'delete'],
       description: 'Ends a schedule. Waiting runs are cancelled; running attempts continue and are not retried.',
       arguments: [],
-      options: whichOptions,
+      options: selectorOptions,
       examples: ['lts schedule delete --task-id report --group demo'],
       exits: ['notFound'],
       handler: async () => (await import('./delete-schedule.js')).deleteSchedule,
@@ -100,7 +100,7 @@ export const scheduleCommands: CommandSet = {
       path: ['schedule', 'history'],
       description: 'Lists the versions of a schedule, with the author and time of each change.',
       arguments: [],
-      options: whichOptions,
+      options: selectorOptions,
       examples: ['lts schedule history --task-id report --group demo'],
       exits: ['notFound'],
       handler: async () => (await import('./schedule-periods.js')).showHistory,

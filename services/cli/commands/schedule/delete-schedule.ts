@@ -1,10 +1,10 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { ClientHandler } from '../../command.js';
-import type { whichOptions } from '../../options/common-options.js';
+import type { selectorOptions } from '../../options/common-options.js';
 import { scheduleName } from './schedule-call.js';
 
 /** lts schedule delete: deletes a schedule and lists its cancelled and continuing runs. */
-export const deleteSchedule: ClientHandler<ValuesOf<typeof whichOptions>> = async ({ options, target, output }) => {
+export const deleteSchedule: ClientHandler<ValuesOf<typeof selectorOptions>> = async ({ options, target, output }) => {
   const name = scheduleName(options);
   const answer = await target.call('ScheduleService/DeleteSchedule', name);
   const { running_instance_ids: running, cancelled_instance_ids: cancelled } = answer;

@@ -1,13 +1,13 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { ClientHandler } from '../../command.js';
-import type { whichOptions } from '../../options/common-options.js';
+import type { selectorOptions } from '../../options/common-options.js';
 import { describeSchedule } from './describe-schedule.js';
 import { scheduleIn, scheduleName } from './schedule-call.js';
 
-type Which = ValuesOf<typeof whichOptions>;
+type ScheduleSelector = ValuesOf<typeof selectorOptions>;
 
 /** lts schedule get: shows one schedule with its next fire times. */
-export const getSchedule: ClientHandler<Which> = async ({ options, target, output }) => {
+export const getSchedule: ClientHandler<ScheduleSelector> = async ({ options, target, output }) => {
   const name = scheduleName(options);
   const schedule = scheduleIn(await target.call('ScheduleService/GetSchedule', name));
   output.data(schedule, () => describeSchedule(schedule));
@@ -15,7 +15,7 @@ export const getSchedule: ClientHandler<Which> = async ({ options, target, outpu
 };
 
 /** lts schedule suspend: stops a schedule until it is resumed. */
-export const suspendSchedule: ClientHandler<Which> = async ({ options, target, output }) => {
+export const suspendSchedule: ClientHandler<ScheduleSelector> = async ({ options, target, output }) => {
   const name = scheduleName(options);
   const answer = await target.call('ScheduleService/SuspendSchedule', name);
   output.data(answer, () => describeSchedule(scheduleIn(answer)));
@@ -32,7 +32,7 @@ export const suspendSchedule: ClientHandler<Which> = async ({ options, target, o
 };
 
 /** lts schedule resume: lets a schedule fire again from now on. */
-export const resumeSchedule: ClientHandler<Which> = async ({ options, target, output }) => {
+export const resumeSchedule: ClientHandler<ScheduleSelector> = async ({ options, target, output }) => {
   const name = scheduleName(options);
   const answer = await target.call('ScheduleService/ResumeSchedule', name);
   output.data(answer, () => describeSchedule(scheduleIn(answer)));

@@ -1,6 +1,6 @@
 import { bool, choice, duration, int, list, text, verbatim } from '../../../../shared/config/kinds.js';
 import { param, submitOptions } from '../../job-input/submit-options.js';
-import { group, taskId, time, whichOptions } from '../../options/common-options.js';
+import { group, taskId, time, selectorOptions } from '../../options/common-options.js';
 import { groupsOption } from '../../options/group-filter.js';
 
 export const listSchedulesOptions = {
@@ -68,35 +68,38 @@ const {
   instanceId: _id,
   file: _file,
   wait: _wait,
-  waitTimeout: _within,
-  ...ofSchedule
+  waitTimeout: _waitTimeout,
+  ...scheduleOptions
 } = submitOptions;
 
 export const updateOptions = {
-  ...withoutDefaults(ofSchedule),
+  ...withoutDefaults(scheduleOptions),
   param: {
     ...param,
     description: 'Entry of ext_params. Can be repeated. Replaces all entries that the schedule had.',
   },
   env: {
-    ...ofSchedule.env,
+    ...scheduleOptions.env,
     description: 'Environment variable of --program. Can be repeated. Replaces all variables that the schedule had.',
   },
-  setEnv: { ...ofSchedule.env, description: 'Sets an environment variable and keeps the others. Can be repeated.' },
+  setEnv: {
+    ...scheduleOptions.env,
+    description: 'Sets an environment variable and keeps the others. Can be repeated.',
+  },
   unsetEnv: {
     schema: list(text({ word: 'name' })),
     description: 'Removes an environment variable and keeps the others. Can be repeated.',
   },
   header: {
-    ...ofSchedule.header,
+    ...scheduleOptions.header,
     description: 'Header of --url, or metadata of --grpc. Can be repeated. Replaces all that the schedule had.',
   },
   secret: {
-    ...ofSchedule.secret,
+    ...scheduleOptions.secret,
     description: 'Secret of the worker to which the job refers. Can be repeated. Replaces all that the schedule had.',
   },
   setHeader: {
-    ...ofSchedule.header,
+    ...scheduleOptions.header,
     description: 'Sets a header, or metadata, and keeps the others. Can be repeated.',
   },
   unsetHeader: {
@@ -125,7 +128,7 @@ function withoutDefaults<T extends Record<string, { description: string }>>(opti
 }
 
 export const triggerOptions = {
-  ...whichOptions,
+  ...selectorOptions,
   param: {
     ...param,
     description: 'Entry of ext_params. Can be repeated. Replaces all entries of the job for this run.',

@@ -1,11 +1,11 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { whichOptions } from '../../options/common-options.js';
+import type { selectorOptions } from '../../options/common-options.js';
 import { UsageError } from '../../usage-error.js';
 
 /** Name of the schedule in the options. Throws UsageError. */
-export function scheduleName({ taskId, group }: ValuesOf<typeof whichOptions>): {
+export function scheduleName({ taskId, group }: ValuesOf<typeof selectorOptions>): {
   task_id: string;
   node_group: string;
 } {

@@ -8,7 +8,7 @@ import { changeableFields } from '../../../../shared/job/job-fields.js';
 import { hiddenValue } from '../../../../shared/job/hidden-value.js';
 import { withoutInspected } from '../../../../shared/job/job-tree.js';
 import { isBareReference } from '../../../../shared/secrets/references.js';
-import { withoutStandard } from '../../output/plain-fields.js';
+import { withoutDefaultValues } from '../../output/plain-fields.js';
 import { describeChanges } from '../../output/describe-changes.js';
 import type { Target } from '../../target.js';
 
@@ -32,7 +32,7 @@ export async function liveSchedule(
 export async function scheduleChanges(schedule: Schedule__Output, job: Job, target: Target): Promise<string> {
   const { job: before, payloads_hidden: lacksPayloads } = schedule;
   const wanted = withoutSecrets(decoded(lacksPayloads ? withoutInspected(job) : job));
-  const shown = changedFields(withoutStandard(before ?? {}), withoutStandard(wanted)).filter(({ name }) =>
+  const shown = changedFields(withoutDefaultValues(before ?? {}), withoutDefaultValues(wanted)).filter(({ name }) =>
     changeableFields.includes(name.split('.')[0] ?? ''),
   );
   const hidden = lacksPayloads ? [notShown] : await hiddenChanges(job, target);

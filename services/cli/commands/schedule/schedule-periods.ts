@@ -10,7 +10,7 @@ import { formatTime } from '../../output/output.js';
 import { parsePeriod } from '../../options/parse-time.js';
 import { scheduleName } from './schedule-call.js';
 import type { backfillOptions, forecastOptions } from './options.js';
-import type { whichOptions } from '../../options/common-options.js';
+import type { selectorOptions } from '../../options/common-options.js';
 import { UsageError } from '../../usage-error.js';
 
 /** lts schedule backfill: runs the scheduled times of a past period. */
@@ -52,7 +52,7 @@ export const backfillSchedule: ClientHandler<ValuesOf<typeof backfillOptions>> =
 };
 
 /** lts schedule history: lists the versions of a schedule. */
-export const showHistory: ClientHandler<ValuesOf<typeof whichOptions>> = async ({ options, target, output }) => {
+export const showHistory: ClientHandler<ValuesOf<typeof selectorOptions>> = async ({ options, target, output }) => {
   const name = scheduleName(options);
   const { versions } = await target.call('ScheduleService/ListScheduleVersions', name);
   output.data(versions, () => ({

@@ -46,10 +46,10 @@ describe('lts schedule preview', () => {
   });
 
   it('says that the times of H and @every differ from task to task, unless --spread names one', async () => {
-    const note = expect.stringContaining('--spread group/task');
+    const hint = expect.stringContaining('--spread group/task');
     const first = ['--from', '2026-01-01T00:00:00Z', '--count', '1'];
-    expect(await run(['--cron', 'H H * * *', ...first])).toMatchObject({ code: 0, err: note });
-    expect(await run(['--cron', '@every 1h', '--json', ...first])).toMatchObject({ code: 0, err: note });
+    expect(await run(['--cron', 'H H * * *', ...first])).toMatchObject({ code: 0, err: hint });
+    expect(await run(['--cron', '@every 1h', '--json', ...first])).toMatchObject({ code: 0, err: hint });
     expect(await run(['--cron', 'H H * * *', '--spread', 'demo/report', ...first])).toMatchObject({ code: 0, err: '' });
     expect(await run(['--cron', '0 3 * * *', ...first])).toMatchObject({ code: 0, err: '' });
   });

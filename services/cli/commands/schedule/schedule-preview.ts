@@ -101,7 +101,7 @@ function windowOf({ window = '', every, weekdays = [], zone = '' }: PreviewOptio
 }
 
 /** Maximum length of an input line, and size of the output buffer, in characters. */
-const longestLine = 65_536;
+const maxLineLength = 65_536;
 
 /** Answers each input line in order, with backpressure from standard output. */
 async function answerLines(input: NodeJS.ReadStream): Promise<void> {
@@ -117,10 +117,10 @@ async function answerLines(input: NodeJS.ReadStream): Promise<void> {
   for await (const chunk of input) {
     const lines = (rest + String(chunk)).split('\n');
     // Truncate an overlong line, but keep enough to detect that it is too long.
-    rest = (lines.pop() ?? '').slice(0, longestLine + 1);
+    rest = (lines.pop() ?? '').slice(0, maxLineLength + 1);
     for (const line of lines) {
       answers += `${JSON.stringify(answerLine(line))}\n`;
-      if (answers.length > longestLine) await flush();
+      if (answers.length > maxLineLength) await flush();
     }
     await flush();
   }
@@ -129,7 +129,7 @@ async function answerLines(input: NodeJS.ReadStream): Promise<void> {
 }
 
 function answerLine(line: string): ReturnType<typeof preview> {
-  if (line.length > longestLine) return { error: `a line has at most ${longestLine} characters` };
+  if (line.length > maxLineLength) return { error: `a line has at most ${maxLineLength} characters` };
   let request: unknown;
   try {
     request = JSON.parse(line);

@@ -53,11 +53,11 @@ function changeOf(options: UpdateOptions): Job {
 }
 
 /** Job fields whose subfields are updated one by one. */
-const inParts = new Set(['misfire_policy', 'blocking_policy', 'daily_window', 'script', 'web_call', 'grpc_call']);
+const nestedFields = new Set(['misfire_policy', 'blocking_policy', 'daily_window', 'script', 'web_call', 'grpc_call']);
 
 /** Returns the update paths of a field: itself, or only its given subfields. */
 function pathsOf(field: string, value: unknown, { weekdays }: UpdateOptions): string[] {
-  if (!inParts.has(field)) return [field];
+  if (!nestedFields.has(field)) return [field];
   const parts = Object.keys(value as object).filter((part) => part !== 'weekdays' || weekdays !== undefined);
   return parts.map((part) => `${field}.${part}`);
 }

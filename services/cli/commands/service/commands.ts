@@ -11,7 +11,7 @@ export const serviceCommands: readonly ServiceCommand[] = [
     name: 'standalone',
     description: 'Runs everything in this process: JobTracker, gateway, console and a worker with sample runners.',
     settings: standaloneSettings,
-    isWhole: true,
+    hasAllServices: true,
     load: async () => (await import('../../../standalone/app.js')).startStandalone,
   }),
   service({

@@ -31,8 +31,8 @@ export function loadServiceSettings(service: ServiceCommand, given: ServiceFlags
 export async function serve(service: ServiceCommand, given: ServiceFlags): Promise<void> {
   const { values, foreign } = loadServiceSettings(service, given);
   const log = createLogger(service.name, (values as { logLevel: LogLevelName }).logLevel);
-  if (service.isWhole && foreign.length > 0) log.warn('settings.ignored', { variables: foreign });
-  const fail = guardProcess(log);
+  if (service.hasAllServices && foreign.length > 0) log.warn('settings.ignored', { variables: foreign });
+  const fail = exitOnUncaught(log);
   const signals = catchSignals();
   const running = await Promise.race([service.start(values as never, log), signals.then(() => undefined)]);
   // The signal came during start-up, so there is nothing to drain.
@@ -40,13 +40,13 @@ export async function serve(service: ServiceCommand, given: ServiceFlags): Promi
   log.info('process.started', { address: running.address, tzdata: tzdataVersion });
   process.stdout.write([`${service.name} ${service.verb} ${running.address}`, ...(running.lines ?? []), ''].join('\n'));
   running.closed?.catch(fail);
-  tolerateStrays(running, fail);
+  tolerateUnhandledRejections(running, fail);
   const signal = await signals;
-  await leave(running, signal, log);
+  await shutDown(running, signal, log);
 }
 
 /** Exits at once on an uncaught error, because the state of the process is then unknown. */
-function guardProcess(log: Logger): (error: unknown) => never {
+function exitOnUncaught(log: Logger): (error: unknown) => never {
   const fail = (error: unknown): never => {
     log.error('process.failed', { error });
     process.exit(exitCodes.software.code);
@@ -59,7 +59,7 @@ function guardProcess(log: Logger): (error: unknown) => never {
 }
 
 /** Keeps a service that runs user code alive when that code leaves a promise unhandled. */
-function tolerateStrays(running: RunningService, fail: (error: unknown) => never): void {
+function tolerateUnhandledRejections(running: RunningService, fail: (error: unknown) => never): void {
   const { onStray } = running;
   if (onStray === undefined) return;
   process.off('unhandledRejection', fail);
@@ -80,7 +80,7 @@ function catchSignals(): Promise<NodeJS.Signals> {
   });
 }
 
-async function leave(running: RunningService, signal: NodeJS.Signals, log: Logger): Promise<void> {
+async function shutDown(running: RunningService, signal: NodeJS.Signals, log: Logger): Promise<void> {
   log.info('process.draining', { signal });
   try {
     await running.drain();

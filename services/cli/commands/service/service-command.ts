@@ -16,7 +16,7 @@ export interface RunningService {
 }
 
 /** Starts a service. */
-export type StartService<Config> = (config: Config, parts: { log: Logger }) => Promise<RunningService>;
+export type StartService<Config> = (config: Config, deps: { log: Logger }) => Promise<RunningService>;
 
 /** A service: `lts <name>`. Its options come from its settings. */
 export interface ServiceCommand {
@@ -26,7 +26,7 @@ export interface ServiceCommand {
   /** The words between name and address in the line that reports the start. */
   verb: string;
   /** Whether all services run in this process, so that settings for other services have no effect anywhere. */
-  isWhole: boolean;
+  hasAllServices: boolean;
   /** Loads the app on demand and starts it. */
   start(config: never, log: Logger): Promise<RunningService>;
 }
@@ -37,16 +37,16 @@ export function service<F extends SettingFields>(row: {
   description: string;
   settings: Settings<F>;
   verb?: string;
-  isWhole?: boolean;
+  hasAllServices?: boolean;
   load: () => Promise<StartService<ValuesOf<F>>>;
 }): ServiceCommand {
-  const { name, description, settings, verb = 'serves on', isWhole = false, load } = row;
+  const { name, description, settings, verb = 'serves on', hasAllServices = false, load } = row;
   return {
     name,
     description,
     settings,
     verb,
-    isWhole,
+    hasAllServices,
     start: async (config: ValuesOf<F>, log) => (await load())(config, { log }),
   };
 }

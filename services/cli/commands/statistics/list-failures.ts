@@ -28,8 +28,8 @@ export const listFailures: ClientHandler<ValuesOf<typeof listFailuresOptions>> =
       count,
       formatTime(first),
       formatTime(last),
-      andMore([...new Set(types.map(({ node_group: nodeGroup }) => nodeGroup))]),
-      andMore([...new Set(types.map((each) => each.type))]),
+      firstAndCount([...new Set(types.map(({ node_group: nodeGroup }) => nodeGroup))]),
+      firstAndCount([...new Set(types.map((each) => each.type))]),
       release?.name ?? '',
       message,
     ]),
@@ -41,6 +41,6 @@ export const listFailures: ClientHandler<ValuesOf<typeof listFailuresOptions>> =
 };
 
 /** Formats the first name and the number of further ones. */
-function andMore([first = '', ...others]: readonly string[]): string {
+function firstAndCount([first = '', ...others]: readonly string[]): string {
   return others.length === 0 ? first : `${first} +${others.length}`;
 }

@@ -26,7 +26,7 @@ export const storeCommands: readonly StoreCommand[] = [
     description: 'Runs all migrations, also those that remove what an older tracker needs.',
     options: {},
     examples: [],
-    handler: async () => (await import('./store.js')).migrateTheStore,
+    handler: async () => (await import('./store.js')).runMigrate,
   }),
   storeCommand({
     name: 'copy',
@@ -34,7 +34,7 @@ export const storeCommands: readonly StoreCommand[] = [
       'Moves an SQLite store into an empty PostgreSQL while no tracker runs: schedules, waiting jobs, undelivered results, limits, and ended jobs.',
     options: {},
     examples: ['lts store copy --data-dir ./data --store postgres --postgres-url postgres://lts@db/lts'],
-    handler: async () => (await import('./store.js')).copyTheStore,
+    handler: async () => (await import('./store.js')).runCopy,
   }),
   storeCommand({
     name: 'adopt',
@@ -42,6 +42,6 @@ export const storeCommands: readonly StoreCommand[] = [
       'Use this after a restore. Makes this store the one of the cluster in ZooKeeper, if there is one, and lets workers accept it although they have seen a later state.',
     options: adoptOptions,
     examples: ['lts store adopt --zookeeper 127.0.0.1:2181 --data-dir ./restored', 'lts store adopt --data-dir ./data'],
-    handler: async () => (await import('./store.js')).adoptTheStore,
+    handler: async () => (await import('./store.js')).runAdopt,
   }),
 ];

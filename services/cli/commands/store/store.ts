@@ -37,14 +37,14 @@ export const backupStore: StoreHandler<ValuesOf<typeof backupOptions>> = async (
 };
 
 /** lts store migrate: runs all migrations up to this version. */
-export const migrateTheStore: StoreHandler<object> = async ({ config, output }) => {
+export const runMigrate: StoreHandler<object> = async ({ config, output }) => {
   const ran = await migrateStore(config, log);
   output.data({ ran }, () => (ran.length === 0 ? 'the schema is up to date' : `ran ${ran.join(', ')}`));
   return 'ok';
 };
 
 /** lts store copy: copies an SQLite store into PostgreSQL, which trackers use from then on. */
-export const copyTheStore: StoreHandler<object> = async ({ config, output }) => {
+export const runCopy: StoreHandler<object> = async ({ config, output }) => {
   const copied = await copyStoreOf(config, log);
   output.data({ copied }, () =>
     [
@@ -56,7 +56,7 @@ export const copyTheStore: StoreHandler<object> = async ({ config, output }) => 
 };
 
 /** lts store adopt: makes this store the cluster's store, for trackers and workers. */
-export const adoptTheStore: StoreHandler<ValuesOf<typeof adoptOptions>> = async ({ config, options, output }) => {
+export const runAdopt: StoreHandler<ValuesOf<typeof adoptOptions>> = async ({ config, options, output }) => {
   const { storeId, before } = await adoptStoreOf(config, options.force, log);
   const was =
     before === undefined ? 'it had none before' : before === storeId ? 'it did already' : `before, it used ${before}`;

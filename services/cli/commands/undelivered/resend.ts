@@ -9,7 +9,7 @@ export interface ResendKind {
   list: string;
 }
 
-const mostShown = 20;
+const maxShownIds = 20;
 
 /** Returns the exit code of a resend. Prints a message if some ids were not resent; the answer has only their count. */
 export function exitOfResend(
@@ -24,7 +24,7 @@ export function exitOfResend(
     output.message(`only ${resent} of ${named.length} ids belong to dead ${noun}; see: ${list}`);
     return 'ok';
   }
-  const shown = `${named.slice(0, mostShown).join(', ')}${named.length > mostShown ? ', …' : ''}`;
+  const shown = `${named.slice(0, maxShownIds).join(', ')}${named.length > maxShownIds ? ', …' : ''}`;
   output.message(`lts: NOT_FOUND: there are no such dead ${noun}: ${shown}; see: ${list}`);
   return 'notFound';
 }

@@ -6,7 +6,7 @@ const run: ArgumentSpec = { name: 'instance-id', description: 'Id of the run of 
 const step: ArgumentSpec = { name: 'step', description: 'Name of the step.', required: true };
 const id = '01a22c97-41e6-7000-9f81-ecd9429bf152';
 
-const ofSteps: readonly (readonly [word: string, change: WorkflowChange, description: string])[] = [
+const stepVerbs: readonly (readonly [word: string, change: WorkflowChange, description: string])[] = [
   ['retry', 'WORKFLOW_CHANGE_RUN_STEP', 'Runs a failed step of a workflow again, while the workflow goes on.'],
   ['succeed', 'WORKFLOW_CHANGE_STEP_SUCCEEDED', 'Marks a step that has failed or not begun as succeeded.'],
   [
@@ -41,7 +41,7 @@ export const workflowCommands: CommandSet = {
       exits: ['notFound'],
       handler: async () => (await import('./change-workflow.js')).changeWorkflow('WORKFLOW_CHANGE_RELEASE'),
     }),
-    ...ofSteps.map(([word, change, description]) =>
+    ...stepVerbs.map(([word, change, description]) =>
       command({
         path: ['step', word],
         description,

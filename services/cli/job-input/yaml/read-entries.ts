@@ -6,8 +6,8 @@ import { readText } from '../../../../shared/text/read-text.js';
 import { maxDepth } from '../job-from-record.js';
 import { readInput } from '../../options/read-input.js';
 import { UsageError } from '../../usage-error.js';
-import { placeOfMistake } from './locate-error.js';
-import { YamlMistake, YamlValues } from './yaml-values.js';
+import { locateError } from './locate-error.js';
+import { YamlNodeError, YamlValues } from './yaml-values.js';
 
 /** One entry of a list in a file. */
 export interface Entry {
@@ -30,7 +30,7 @@ export function entriesOf(path: string): Entry[] {
       return entriesIn(document, values, placeOf);
     });
   } catch (error) {
-    throw error instanceof YamlMistake ? new UsageError(`${placeOf(error.node)}: ${error.message}`) : error;
+    throw error instanceof YamlNodeError ? new UsageError(`${placeOf(error.node)}: ${error.message}`) : error;
   }
 }
 
@@ -45,17 +45,17 @@ function entriesIn({ contents }: Document, values: YamlValues, placeOf: (node: u
     if (list.startsWith('x-')) return [];
     if (list !== 'jobs' && list !== 'groups')
       throw new UsageError(`${placeOf(key)} has ${list.slice(0, 80)}:; a file has the lists jobs and groups`);
-    if (seen.has(list)) throw new YamlMistake(key, `${list} is given twice; join the lists, or put --- between them`);
+    if (seen.has(list)) throw new YamlNodeError(key, `${list} is given twice; join the lists, or put --- between them`);
     seen.add(list);
     const items = values.resolve(value);
     if (isEmpty(items)) return [];
-    if (!isSeq<Node>(items)) throw new YamlMistake(key, `${list} is no list`);
+    if (!isSeq<Node>(items)) throw new YamlNodeError(key, `${list} is no list`);
     return items.items.map((item): Entry => ({
       list,
       place: placeOf(item),
       // The job's schema fits groups too: their only string field is node_group.
       value: values.valueOf(item, jobMessage()),
-      placeOf: (message) => placeOf(placeOfMistake(item, message)),
+      placeOf: (message) => placeOf(locateError(item, message)),
     }));
   });
 }

@@ -14,15 +14,15 @@ import {
   type YAMLMap,
 } from 'yaml';
 import { ExactNumber, isRounded } from '../../../../shared/text/exact-json.js';
-import { maxDepth, tooDeep } from '../job-from-record.js';
+import { maxDepth, tooDeepMessage } from '../job-from-record.js';
 
 /** Maximum size of a file with its aliases expanded, in characters. */
 const maxExpandedSize = 64 * 1024 * 1024;
 /** Memory overhead of each value, in characters. */
-const sizeOfValue = 16;
+const valueOverhead = 16;
 
 /** An error at a YAML node. */
-export class YamlMistake extends Error {
+export class YamlNodeError extends Error {
   readonly node: unknown;
 
   constructor(node: unknown, message: string) {
@@ -42,7 +42,7 @@ export class YamlValues {
   readonly #targets = new Map<Alias, Node>();
   #size = 0;
 
-  /** Indexes the anchors of a document. Throws YamlMistake. */
+  /** Indexes the anchors of a document. Throws YamlNodeError. */
   add(document: Document): void {
     const anchors = new Map<string, Node>();
     visit(document, {
@@ -50,7 +50,7 @@ export class YamlValues {
         if (!isAlias(node)) return void (node.anchor && anchors.set(node.anchor, node));
         const target = anchors.get(node.source);
         if (target === undefined)
-          throw new YamlMistake(
+          throw new YamlNodeError(
             node,
             `*${node.source} names no anchor &${node.source} above it; put a text that begins with * in quotes`,
           );
@@ -65,7 +65,7 @@ export class YamlValues {
     return isAlias(node) ? this.#targets.get(node) : node;
   }
 
-  /** Converts a node to a value of the expected type. Throws YamlMistake. */
+  /** Converts a node to a value of the expected type. Throws YamlNodeError. */
   valueOf(given: unknown, expected: Expected, depth = 0): unknown {
     const node = this.resolve(given);
     this.#count(given, isScalar(node) ? (node.source?.length ?? 0) : 0, depth);
@@ -89,7 +89,7 @@ export class YamlValues {
     for (const { key: givenKey, value } of pairs) {
       const key = this.resolve(givenKey);
       if (!isScalar(key))
-        throw new YamlMistake(
+        throw new YamlNodeError(
           givenKey ?? value,
           'a name must be a text; put a value that begins with { or [ in quotes',
         );
@@ -101,7 +101,7 @@ export class YamlValues {
             if (!members.has(other)) members.set(other, member);
         continue;
       }
-      if (own.has(name)) throw new YamlMistake(key, `${name.slice(0, 80)} is given twice`);
+      if (own.has(name)) throw new YamlNodeError(key, `${name.slice(0, 80)} is given twice`);
       own.add(name);
       members.set(name, value);
     }
@@ -113,16 +113,16 @@ export class YamlValues {
     return (isSeq(merged) ? merged.items : [merged]).map((item) => {
       const map = this.resolve(item);
       this.#count(key, 0, 0);
-      if (!isMap(map)) throw new YamlMistake(key, '<< takes fields, such as <<: *defaults');
+      if (!isMap(map)) throw new YamlNodeError(key, '<< takes fields, such as <<: *defaults');
       return map;
     });
   }
 
   #count(node: unknown, characters: number, depth: number): void {
-    if (depth > maxDepth) throw new YamlMistake(node, `the entry ${tooDeep}, or an alias in its own anchor`);
-    this.#size += sizeOfValue + characters;
+    if (depth > maxDepth) throw new YamlNodeError(node, `the entry ${tooDeepMessage}, or an alias in its own anchor`);
+    this.#size += valueOverhead + characters;
     if (this.#size > maxExpandedSize)
-      throw new YamlMistake(node, 'with its aliases written out, the file has more than 64 MiB');
+      throw new YamlNodeError(node, 'with its aliases written out, the file has more than 64 MiB');
   }
 }
 
@@ -146,7 +146,8 @@ function scalarOf(scalar: Scalar, expected: Expected): unknown {
   if (expected === 'any') return Number(value);
   const digits = typeof value === 'bigint' ? String(value) : asJsonNumber(source);
   if (digits !== undefined && isRounded(digits)) return new ExactNumber(digits);
-  if (!Number.isFinite(Number(value))) throw new YamlMistake(scalar, `JSON has no number ${source}; put it in quotes`);
+  if (!Number.isFinite(Number(value)))
+    throw new YamlNodeError(scalar, `JSON has no number ${source}; put it in quotes`);
   return Number(value);
 }
 

@@ -3,10 +3,10 @@ import { call, CallError } from '../state/call.js';
 import type { Request, Schedule } from '../state/calls.js';
 import { findSchedules } from '../state/find-all.js';
 import { t } from '../texts/texts.js';
-import { Action, ask, textOf } from './dialog.js';
+import { ActionButton, ask, errorText } from './dialog.js';
 import { groupsOf } from './names.js';
 import { type Notice, notify } from './notice.js';
-import { textChoice } from './text-choice.js';
+import { prefixChoice } from './text-choice.js';
 
 const changes = {
   suspend: { method: 'ScheduleService/SuspendSchedule', state: 'SCHEDULE_STATE_ACTIVE' },
@@ -27,7 +27,7 @@ async function changeEach(change: Change, schedules: readonly Schedule[]): Promi
       await call(changes[change].method, { node_group: job?.node_group ?? '', task_id: job?.task_id ?? '' });
       done += 1;
     } catch (error) {
-      why = textOf(error);
+      why = errorText(error);
       if (!(error instanceof CallError && ['not_found', 'permission_denied'].includes(error.failure.code))) break;
     }
   }
@@ -56,19 +56,19 @@ async function askToChange(change: Change, filter: Filter): Promise<void> {
       run: () => changeEach(change, chosen),
     });
   };
-  const choose = textChoice(filter.text ?? '', askAgain);
+  const choose = prefixChoice(filter.text ?? '', askAgain);
   askAgain();
 }
 
 /** Button that suspends or resumes all schedules that match a filter, across pages. */
-export function ChangeAll({ change, filter }: { change: Change; filter: Filter }): JSX.Element | null {
+export function ChangeAllButton({ change, filter }: { change: Change; filter: Filter }): JSX.Element | null {
   const { method, state } = changes[change];
   if (filter.state && filter.state !== state) return null;
   const start = (): void =>
-    void askToChange(change, filter).catch((error: unknown) => notify({ text: textOf(error), isBad: true }));
+    void askToChange(change, filter).catch((error: unknown) => notify({ text: errorText(error), isBad: true }));
   return (
-    <Action method={method} group={filter.node_group || undefined} onClick={start}>
+    <ActionButton method={method} group={filter.node_group || undefined} onClick={start}>
       {t.changeAll[change].button}
-    </Action>
+    </ActionButton>
   );
 }

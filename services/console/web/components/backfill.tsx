@@ -1,10 +1,10 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { formatCount, formatExactly } from '../format.js';
+import { formatCount, formatFullTime } from '../format.js';
 import { call } from '../state/call.js';
 import { num } from '../state/calls.js';
 import { t } from '../texts/texts.js';
-import { ask, textOf } from './dialog.js';
+import { ask, errorText } from './dialog.js';
 import { TextField } from './field.js';
 import { minuteText, timeOf } from './run-filters.js';
 
@@ -60,10 +60,10 @@ function Fields(props: {
     call('ScheduleService/BackfillSchedule', { ...requestOf(which, shown), dry_run: true }).then(
       ({ scheduled_times: times = [], skipped }) => {
         if (isOld) return;
-        const [first, last] = [times[0], times.at(-1)].map((at) => (at === undefined ? '' : formatExactly(num(at))));
+        const [first, last] = [times[0], times.at(-1)].map((at) => (at === undefined ? '' : formatFullTime(num(at))));
         setFound(t.wouldRun(times.length, first ?? '', last ?? '', formatCount(num(skipped))));
       },
-      (error: unknown) => !isOld && setFound(textOf(error)),
+      (error: unknown) => !isOld && setFound(errorText(error)),
     );
     return () => {
       isOld = true;

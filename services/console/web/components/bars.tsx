@@ -5,9 +5,9 @@ const [width, gap, height] = [4, 1, 22] as const;
 /** Small bar chart with one bar per time bucket, and failures at the bottom. */
 export function Bars(props: { all?: readonly number[]; failed: readonly number[]; label: string }): JSX.Element {
   const { failed, all = failed, label } = props;
-  const most = Math.max(1, ...all);
+  const maxCount = Math.max(1, ...all);
   // A single failure among thousands of runs must still be seen.
-  const lengthOf = (count: number): number => (count === 0 ? 0 : Math.max(2, (count / most) * height));
+  const lengthOf = (count: number): number => (count === 0 ? 0 : Math.max(2, (count / maxCount) * height));
   const whole = all.map(lengthOf);
   const bad = all.map((_, part) => lengthOf(failed[part] ?? 0));
   return (

@@ -1,19 +1,19 @@
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { formatCount } from '../format.js';
-import { addressOf, go } from '../state/address.js';
+import { addressOf, navigate } from '../state/address.js';
 import { call } from '../state/call.js';
 import { num, type Request, type Run } from '../state/calls.js';
 import { findRuns } from '../state/find-all.js';
 import { eachPage, requestOf, type Rerun, startRuns } from '../state/reruns.js';
 import { t } from '../texts/texts.js';
-import { ask, textOf } from './dialog.js';
+import { ask, errorText } from './dialog.js';
 import { groupsOf, Names } from './names.js';
 import { type Notice, notify } from './notice.js';
 import { cancelEach, runSeveralAgain } from './run-actions.js';
 import { minuteText } from './run-filters.js';
 import { type StateName, stateOf } from './state.js';
-import { textChoice } from './text-choice.js';
+import { prefixChoice } from './text-choice.js';
 
 /** Returns the chosen groups, or all groups if none is chosen. */
 async function groupsFor(chosen: readonly string[]): Promise<readonly string[]> {
@@ -31,13 +31,13 @@ export function rerunAddress({ groups, filter, endedFrom, endedBefore, since, co
 }
 
 /** Returns the latest of these times plus 1 ms. Spreading very many runs into Math.max would overflow the stack. */
-function afterLast(runs: readonly Run[], time: 'created_at' | 'ended_at'): number {
+function justAfterLatest(runs: readonly Run[], time: 'created_at' | 'ended_at'): number {
   return runs.reduce((last, run) => Math.max(last, num(run[time])), 0) + 1;
 }
 
-type Failed = Pick<Rerun, 'filter' | 'endedFrom' | 'endedBefore'>;
+type FailedRunsFilter = Pick<Rerun, 'filter' | 'endedFrom' | 'endedBefore'>;
 
-interface Owed {
+interface UnretriedRuns {
   /** Failed runs whose task has not run since. */
   found: Run[];
   /** Number of failed runs whose task has run since. */
@@ -46,7 +46,7 @@ interface Owed {
   since: number;
 }
 
-async function stillOwed(chosen: readonly string[], which: Failed): Promise<Owed> {
+async function findUnretried(chosen: readonly string[], which: FailedRunsFilter): Promise<UnretriedRuns> {
   const found: Run[] = [];
   let [skipped, since] = [0, Infinity];
   for (const group of await groupsFor(chosen))
@@ -60,34 +60,37 @@ async function stillOwed(chosen: readonly string[], which: Failed): Promise<Owed
 }
 
 /** Shows why nothing is retried. Later runs of the same tasks may have failed too, after the period. */
-function notifyNothing(skipped: number, { filter, endedBefore }: Failed): void {
+function notifyNothingToRetry(skipped: number, { filter, endedBefore }: FailedRunsFilter): void {
   if (skipped === 0) return notify({ text: t.nothingToRun });
   const href = addressOf('failures', { type: filter.type, from: endedBefore === 0 ? '' : minuteText(endedBefore) });
   notify({ text: t.search.ranSince(skipped), isBad: true, link: { href, text: t.search.laterFailures } });
 }
 
 /** Retries the failed runs of a text search by id after a confirmation, unless their task has run since. */
-export async function runFoundAgain(search: Request<'AdminService/ListInstances'>, which: Failed): Promise<void> {
+export async function retryFound(
+  search: Request<'AdminService/ListInstances'>,
+  which: FailedRunsFilter,
+): Promise<void> {
   const listed = await findRuns(search);
   const ids = new Set(listed.map(({ instance_id: id }) => id));
-  const owed = listed.length === 0 ? [] : (await stillOwed(groupsOf(listed), which)).found;
+  const owed = listed.length === 0 ? [] : (await findUnretried(groupsOf(listed), which)).found;
   const runs = owed.filter(({ instance_id: id }) => ids.has(id));
-  if (runs.length === 0) return notifyNothing(listed.length, which);
+  if (runs.length === 0) return notifyNothingToRetry(listed.length, which);
   const askAgain = (): void => {
     const { chosen, names } = choose(runs.toReversed());
     runSeveralAgain(chosen, () => undefined, names);
   };
-  const choose = textChoice(search.text ?? '', askAgain);
+  const choose = prefixChoice(search.text ?? '', askAgain);
   askAgain();
 }
 
 /** Counts the failed runs that match a filter, asks for confirmation, retries them, and opens the results page. */
-export async function runAllAgain(chosen: readonly string[], which: Failed): Promise<void> {
-  const { found, skipped, since } = await stillOwed(chosen, which);
-  if (found.length === 0) return notifyNothing(skipped, which);
+export async function retryAll(chosen: readonly string[], which: FailedRunsFilter): Promise<void> {
+  const { found, skipped, since } = await findUnretried(chosen, which);
+  if (found.length === 0) return notifyNothingToRetry(skipped, which);
   const groups = groupsOf(found);
   // Retry only the counted runs. The user has not confirmed runs that fail meanwhile.
-  const endedBefore = afterLast(found, 'ended_at');
+  const endedBefore = justAfterLatest(found, 'ended_at');
   const rerun = { ...which, groups, endedBefore, since, count: found.length };
   ask({
     title: t.againTitle(found.length),
@@ -99,8 +102,8 @@ export async function runAllAgain(chosen: readonly string[], which: Failed): Pro
     ),
     button: t.runAgain,
     run: async () => {
-      startRuns(rerun).catch((error: unknown) => notify({ text: textOf(error), isBad: true }));
-      go(rerunAddress(rerun));
+      startRuns(rerun).catch((error: unknown) => notify({ text: errorText(error), isBad: true }));
+      navigate(rerunAddress(rerun));
       return undefined;
     },
   });
@@ -112,7 +115,7 @@ const cancellable = ['WAITING', 'READY', 'EXECUTING'] as const satisfies readonl
 type Cancellable = (typeof cancellable)[number];
 
 /** Calls CancelJobs for each group, and passes the runs of each page to `take`. */
-async function eachToCancel(
+async function forEachCancelPage(
   groups: readonly string[],
   filter: Cancel & Pick<Request<'JobService/CancelJobs'>, 'states'>,
   take: (runs: readonly Run[]) => void,
@@ -133,15 +136,15 @@ async function eachToCancel(
  */
 export async function cancelAll(group: string, filter: Cancel, usual: readonly string[]): Promise<void> {
   const found: Run[] = [];
-  await eachToCancel(await groupsFor(group === '' ? [] : [group]), { ...filter, dry_run: true }, (runs) =>
+  await forEachCancelPage(await groupsFor(group === '' ? [] : [group]), { ...filter, dry_run: true }, (runs) =>
     found.push(...runs),
   );
   askToCancel(found, { usual, text: '' }, async (runs, chosen) => {
     let count = 0;
     const states = chosen.map((state) => `INSTANCE_STATE_${state}` as const);
     // Cancel only the counted runs. The user has not confirmed jobs that arrive meanwhile.
-    const counted = { ...filter, states, created_before: afterLast(runs, 'created_at') };
-    await eachToCancel(groupsOf(runs), counted, (cancelled) => (count += cancelled.length));
+    const counted = { ...filter, states, created_before: justAfterLatest(runs, 'created_at') };
+    await forEachCancelPage(groupsOf(runs), counted, (cancelled) => (count += cancelled.length));
     return { text: t.cancelled(count, 0) };
   });
 }
@@ -196,7 +199,7 @@ function askToCancel(
       },
     });
   };
-  const choose = textChoice(text, askAgain);
+  const choose = prefixChoice(text, askAgain);
   askAgain();
 }
 

@@ -6,14 +6,14 @@ import { formatFire } from '../format.js';
 import { call } from '../state/call.js';
 import type { Response } from '../state/calls.js';
 import { t } from '../texts/texts.js';
-import { textOf } from './dialog.js';
+import { errorText } from './dialog.js';
 import { TextField } from './field.js';
 import { Icon } from './icon.js';
-import { Ago } from './text.js';
+import { RelativeTime } from './text.js';
 
 /** Common expressions, offered as starting points. */
 const examples = ['*/5 * * * *', '0 * * * *', '0 3 * * *', '30 8 * * MON-FRI', '0 6 1 * *'];
-const typingMs = 250;
+const debounceMs = 250;
 
 type Preview = { isFor: string; found?: Response<'ScheduleService/PreviewSchedule'>; failure?: string };
 
@@ -33,9 +33,9 @@ export function CronField({
     const timer = setTimeout(() => {
       call('ScheduleService/PreviewSchedule', { cron_expression: cron, time_zone: zone, count: 10 }).then(
         (found) => setPreview({ isFor: key, found }),
-        (error: unknown) => setPreview({ isFor: key, failure: textOf(error) }),
+        (error: unknown) => setPreview({ isFor: key, failure: errorText(error) }),
       );
-    }, typingMs);
+    }, debounceMs);
     return () => clearTimeout(timer);
   }, [key]);
   const shifted = new Set(preview.found?.shifted_fire_times?.map(Number));
@@ -77,7 +77,7 @@ export function CronField({
             <li key={at}>
               {formatFire(at, zone || 'UTC')}{' '}
               <span class="soft">
-                <Ago at={at} />
+                <RelativeTime at={at} />
               </span>
               {shifted.has(at) && (
                 <span class="warn">

@@ -1,20 +1,20 @@
 import { signal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { place } from '../state/address.js';
+import { route } from '../state/address.js';
 import { CallError } from '../state/call.js';
 import type { Method } from '../state/calls.js';
-import { whyNot } from '../state/session.js';
+import { denialReason } from '../state/session.js';
 import { t } from '../texts/texts.js';
 import { type Notice, notify } from './notice.js';
 
 /** Returns the message of an error. */
-export function textOf(error: unknown): string {
+export function errorText(error: unknown): string {
   return error instanceof CallError ? error.message : String(error);
 }
 
 /** Content of a confirmation dialog. */
-export interface Question {
+export interface Confirmation {
   title: string;
   /** Identity of the dialog, which keeps it open when it is shown again under another title. */
   key?: string;
@@ -26,14 +26,14 @@ export interface Question {
   run: () => Promise<Notice | undefined>;
 }
 
-const asked = signal<Question | undefined>(undefined);
+const currentConfirmation = signal<Confirmation | undefined>(undefined);
 
 /** Number of confirmed actions. When it grows, data that a page has read only once is stale. */
-export const changesMade = signal(0);
+export const confirmedActionCount = signal(0);
 
 /** Shows a confirmation dialog, and runs its action if the user confirms. */
-export function ask(question: Question): void {
-  asked.value = question;
+export function ask(question: Confirmation): void {
+  currentConfirmation.value = question;
 }
 
 /** Modal dialog. Esc closes it, and the focus returns to where it was. */
@@ -44,15 +44,15 @@ export function Dialog(props: {
   children: ComponentChildren;
 }): JSX.Element {
   const element = useRef<HTMLDialogElement>(null);
-  const opened = useRef(place.value);
+  const opened = useRef(route.value);
   // Open before the next frame, so that no key or click in between reaches the page behind it.
   useLayoutEffect(() => {
     element.current?.showModal();
   }, []);
   // Close on navigation, so that "back" does not leave the dialog over another page.
   useEffect(() => {
-    if (place.value !== opened.current) element.current?.close();
-  }, [place.value]);
+    if (route.value !== opened.current) element.current?.close();
+  }, [route.value]);
   return (
     <dialog
       ref={element}
@@ -68,12 +68,12 @@ export function Dialog(props: {
 }
 
 /** Renders the current confirmation dialog, if any. */
-export function Questions(): JSX.Element | null {
-  const question = asked.value;
-  return question === undefined ? null : <Ask key={question.key ?? question.title} question={question} />;
+export function ConfirmHost(): JSX.Element | null {
+  const question = currentConfirmation.value;
+  return question === undefined ? null : <ConfirmDialog key={question.key ?? question.title} question={question} />;
 }
 
-function Ask({ question }: { question: Question }): JSX.Element {
+function ConfirmDialog({ question }: { question: Confirmation }): JSX.Element {
   const [state, setState] = useState<{ isBusy: boolean; failure: string }>({ isBusy: false, failure: '' });
   const form = useRef<HTMLFormElement>(null);
   // Closing the dialog gives the focus back, which removing it does not.
@@ -82,15 +82,15 @@ function Ask({ question }: { question: Question }): JSX.Element {
     setState({ isBusy: true, failure: '' });
     try {
       const notice = await question.run();
-      changesMade.value += 1;
+      confirmedActionCount.value += 1;
       close();
       if (notice !== undefined) notify(notice);
     } catch (error) {
-      setState({ isBusy: false, failure: textOf(error) });
+      setState({ isBusy: false, failure: errorText(error) });
     }
   };
   return (
-    <Dialog label={question.title} onClose={() => (asked.value = undefined)}>
+    <Dialog label={question.title} onClose={() => (currentConfirmation.value = undefined)}>
       <form
         ref={form}
         onSubmit={(event) => {
@@ -119,7 +119,7 @@ function Ask({ question }: { question: Question }): JSX.Element {
 }
 
 /** Button for an RPC. If the user may not call it, a click shows the reason instead. */
-export function Action(props: {
+export function ActionButton(props: {
   method: Method;
   /** Group that the action changes. */
   group?: string | undefined;
@@ -128,7 +128,7 @@ export function Action(props: {
   title?: string;
   children: ComponentChildren;
 }): JSX.Element {
-  const why = whyNot(props.method, props.group);
+  const why = denialReason(props.method, props.group);
   return (
     <button
       type="button"

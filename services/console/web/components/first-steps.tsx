@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { whyNot } from '../state/session.js';
+import { denialReason } from '../state/session.js';
 import { t } from '../texts/texts.js';
 import { Command } from './text.js';
 
@@ -11,7 +11,7 @@ export function FirstSteps(): JSX.Element {
       <p>{t.firstSteps}</p>
       <Command text="npx lts job submit --task-id hello --group demo --type echo --payload world" />
       <Command text={'npx lts job submit --task-id tick --group demo --type echo --cron "* * * * *"'} />
-      {whyNot('JobService/SubmitJob') === undefined && (
+      {denialReason('JobService/SubmitJob') === undefined && (
         <p>
           <a class="button primary" href="new">
             {t.pages.new}

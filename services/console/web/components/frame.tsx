@@ -1,11 +1,11 @@
 import type { ComponentChildren, JSX } from 'preact';
-import { mainPages, place } from '../state/address.js';
+import { mainPages, route } from '../state/address.js';
 import { send } from '../state/call.js';
 import { connection, pause } from '../state/live.js';
-import { loggedOut, session } from '../state/session.js';
+import { clearSession, session } from '../state/session.js';
 import { t } from '../texts/texts.js';
 import { Icon } from './icon.js';
-import { openJump } from './global-search.js';
+import { openGlobalSearch } from './global-search.js';
 import { openKeyHelp } from './keys.js';
 import { PreferenceFields } from './preference-fields.js';
 import { Time } from './text.js';
@@ -22,7 +22,7 @@ const icons = {
 } as const;
 
 function Navigation(): JSX.Element {
-  const here = place.value.path.split('/')[0];
+  const here = route.value.path.split('/')[0];
   return (
     <nav class="pages" aria-label={t.pagesLabel}>
       {mainPages.map(([name, path]) => (
@@ -40,7 +40,7 @@ function Navigation(): JSX.Element {
 }
 
 /** Connection indicator. A click pauses or resumes live updates. */
-function Live(): JSX.Element {
+function ConnectionIndicator(): JSX.Element {
   const { state } = connection.value;
   return (
     <button type="button" class={`live quiet ${state}`} onClick={() => pause(state !== 'paused')} title={t.pauseHelp}>
@@ -50,7 +50,7 @@ function Live(): JSX.Element {
   );
 }
 
-function Choices(): JSX.Element {
+function SettingsMenu(): JSX.Element {
   return (
     <details class="settings">
       <summary aria-label={t.settings} title={t.settings}>
@@ -63,13 +63,13 @@ function Choices(): JSX.Element {
           href="settings"
           onClick={(event) => event.currentTarget.closest('details')?.removeAttribute('open')}
         >
-          {session.value?.login ? t.peopleAndSessions : t.allSettings}
+          {session.value?.login ? t.usersAndSessions : t.allSettings}
         </a>
         <button type="button" class="quiet" onClick={openKeyHelp}>
           {t.keys}
         </button>
         {session.value?.login && (
-          <button type="button" class="quiet" onClick={() => void send('DELETE', 'session').then(loggedOut)}>
+          <button type="button" class="quiet" onClick={() => void send('DELETE', 'session').then(clearSession)}>
             {t.logOut(session.value.name)}
           </button>
         )}
@@ -94,12 +94,12 @@ export function Frame({ children }: { children: ComponentChildren }): JSX.Elemen
             class="quiet icon-only find"
             aria-label={t.findAnything}
             title={`${t.findAnything} (Ctrl K)`}
-            onClick={openJump}
+            onClick={openGlobalSearch}
           >
             <Icon name="search" />
           </button>
-          <Live />
-          <Choices />
+          <ConnectionIndicator />
+          <SettingsMenu />
         </div>
       </aside>
       <main tabIndex={-1}>

@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { addressOf, go, mainPages, runAddress, scheduleAddress } from '../state/address.js';
+import { addressOf, navigate, mainPages, runAddress, scheduleAddress } from '../state/address.js';
 import { call } from '../state/call.js';
 import { t } from '../texts/texts.js';
 import { Dialog } from './dialog.js';
@@ -9,7 +9,7 @@ import { Icon, type IconName } from './icon.js';
 import { stateIcons, stateOf } from './state.js';
 
 /** An entry of the global search, with the page that it opens. */
-interface Goal {
+interface SearchEntry {
   icon: IconName;
   text: string;
   /** Kind of the entry, such as "schedule". */
@@ -20,20 +20,20 @@ interface Goal {
 }
 
 const isOpen = signal(false);
-const mostShown = 10;
+const maxResults = 10;
 const idPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
 
 /** Opens the global search. */
-export function openJump(): void {
+export function openGlobalSearch(): void {
   isOpen.value = true;
 }
 
 /** Renders the global search while it is open. */
-export function Jump(): JSX.Element | null {
+export function GlobalSearch(): JSX.Element | null {
   return isOpen.value ? <Search close={() => (isOpen.value = false)} /> : null;
 }
 
-const pageGoals = (): Goal[] =>
+const pageEntries = (): SearchEntry[] =>
   ([...mainPages, ['settings', 'settings'], ['new', 'new']] as const).map(([name, path]) => ({
     icon: 'right',
     text: t.pages[name],
@@ -42,15 +42,15 @@ const pageGoals = (): Goal[] =>
     rank: 0,
   }));
 
-async function loadSchedules(): Promise<Goal[]> {
-  const goals: Goal[] = [];
+async function loadSchedules(): Promise<SearchEntry[]> {
+  const entries: SearchEntry[] = [];
   let token = '';
   do {
     const page = await call('ScheduleService/ListSchedules', { page_size: 1_000, page_token: token });
     for (const { job = {}, state } of page.schedules ?? []) {
       const kind = state === 'SCHEDULE_STATE_SUSPENDED' ? t.suspendedSchedule : t.schedule;
       const { task_id: task = '', node_group: group = '' } = job;
-      goals.push({
+      entries.push({
         icon: 'calendar',
         text: task,
         kind: `${kind} · ${group}`,
@@ -59,11 +59,11 @@ async function loadSchedules(): Promise<Goal[]> {
       });
     }
     token = page.next_page_token ?? '';
-  } while (token !== '' && goals.length < 5_000);
-  return goals;
+  } while (token !== '' && entries.length < 5_000);
+  return entries;
 }
 
-async function loadGroups(): Promise<Goal[]> {
+async function loadGroups(): Promise<SearchEntry[]> {
   const { queues = [] } = await call('AdminService/ListQueues', {});
   return queues.map(({ node_group: group = '' }) => ({
     icon: 'groups',
@@ -74,7 +74,7 @@ async function loadGroups(): Promise<Goal[]> {
   }));
 }
 
-async function loadNodes(): Promise<Goal[]> {
+async function loadNodes(): Promise<SearchEntry[]> {
   const { nodes = [] } = await call('AdminService/ListNodes', {});
   return nodes
     .filter(({ kind }) => kind === 'NODE_KIND_TASK_TRACKER')
@@ -88,15 +88,21 @@ async function loadNodes(): Promise<Goal[]> {
 }
 
 /** Loads entries for the types of the newest runs, and for the newest run of each task. */
-async function loadRuns(): Promise<Goal[]> {
+async function loadRuns(): Promise<SearchEntry[]> {
   const { instances = [] } = await call('AdminService/ListInstances', { page_size: 200 });
   const newest = new Map(instances.toReversed().map((run) => [`${run.job?.node_group} ${run.job?.task_id}`, run]));
   const types = new Set(instances.map(({ job }) => job?.type ?? ''));
   return [
     ...[...types]
       .filter((type) => type !== '')
-      .map((type): Goal => ({ icon: 'list', text: type, kind: t.type, href: addressOf('runs', { type }), rank: 1 })),
-    ...[...newest.values()].map((run): Goal => ({
+      .map((type): SearchEntry => ({
+        icon: 'list',
+        text: type,
+        kind: t.type,
+        href: addressOf('runs', { type }),
+        rank: 1,
+      })),
+    ...[...newest.values()].map((run): SearchEntry => ({
       icon: stateIcons[stateOf(run)],
       text: run.job?.task_id ?? '',
       kind: `${t.run} · ${t.states[stateOf(run)]}`,
@@ -107,22 +113,22 @@ async function loadRuns(): Promise<Goal[]> {
 }
 
 /** Returns the entries that contain every word. Those that begin with the first word come first. */
-function fitting(goals: readonly Goal[], text: string): Goal[] {
+function matching(entries: readonly SearchEntry[], text: string): SearchEntry[] {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   const [first = ''] = words;
-  const found = goals.filter((goal) => {
-    const all = `${goal.text} ${goal.kind}`.toLowerCase();
+  const found = entries.filter((entry) => {
+    const all = `${entry.text} ${entry.kind}`.toLowerCase();
     return words.every((word) => all.includes(word));
   });
-  const rank = (goal: Goal): number => {
-    const at = goal.text.toLowerCase().indexOf(first);
-    return 2 * goal.rank + (at === 0 ? 0 : at > 0 ? 1 : 10);
+  const rank = (entry: SearchEntry): number => {
+    const at = entry.text.toLowerCase().indexOf(first);
+    return 2 * entry.rank + (at === 0 ? 0 : at > 0 ? 1 : 10);
   };
-  return found.toSorted((a, b) => rank(a) - rank(b)).slice(0, mostShown);
+  return found.toSorted((a, b) => rank(a) - rank(b)).slice(0, maxResults);
 }
 
 /** Search actions for free text. */
-function ownGoals(text: string): Goal[] {
+function searchActions(text: string): SearchEntry[] {
   if (text === '') return [];
   if (idPattern.test(text)) return [{ icon: 'play', text, kind: t.run, href: runAddress(text.toLowerCase()), rank: 0 }];
   return [
@@ -134,20 +140,20 @@ function ownGoals(text: string): Goal[] {
 
 function Search({ close }: { close: () => void }): JSX.Element {
   const [text, setText] = useState('');
-  const [goals, setGoals] = useState<readonly Goal[]>(pageGoals);
+  const [entries, setEntries] = useState<readonly SearchEntry[]>(pageEntries);
   const [chosen, choose] = useState(0);
   useEffect(() => {
     for (const load of [loadSchedules, loadGroups, loadNodes, loadRuns])
       void load().then(
-        (found) => setGoals((known) => [...known, ...found]),
+        (found) => setEntries((known) => [...known, ...found]),
         () => undefined,
       );
   }, []);
-  const shown = useMemo(() => [...fitting(goals, text.trim()), ...ownGoals(text.trim())], [goals, text]);
-  const follow = (goal: Goal | undefined): void => {
-    if (goal === undefined) return;
+  const shown = useMemo(() => [...matching(entries, text.trim()), ...searchActions(text.trim())], [entries, text]);
+  const follow = (entry: SearchEntry | undefined): void => {
+    if (entry === undefined) return;
     close();
-    go(goal.href);
+    navigate(entry.href);
   };
   const onKey = (event: KeyboardEvent): void => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
@@ -175,31 +181,31 @@ function Search({ close }: { close: () => void }): JSX.Element {
         }}
         onKeyDown={onKey}
       />
-      <Goals goals={shown} chosen={chosen} choose={choose} follow={follow} />
+      <SearchResults entries={shown} chosen={chosen} choose={choose} follow={follow} />
     </Dialog>
   );
 }
 
-function Goals(props: {
-  goals: readonly Goal[];
+function SearchResults(props: {
+  entries: readonly SearchEntry[];
   chosen: number;
   choose: (index: number) => void;
-  follow: (goal: Goal) => void;
+  follow: (entry: SearchEntry) => void;
 }): JSX.Element {
   return (
     <ul id="goals" role="listbox" aria-label={t.results}>
-      {props.goals.map((goal, index) => (
+      {props.entries.map((entry, index) => (
         <li
-          key={`${goal.href} ${index}`}
+          key={`${entry.href} ${index}`}
           id={`goal-${index}`}
           role="option"
           aria-selected={index === props.chosen}
-          onClick={() => props.follow(goal)}
+          onClick={() => props.follow(entry)}
           onMouseMove={() => props.choose(index)}
         >
-          <Icon name={goal.icon} />
-          <span class="name">{goal.text}</span>
-          <span class="soft">{goal.kind}</span>
+          <Icon name={entry.icon} />
+          <span class="name">{entry.text}</span>
+          <span class="soft">{entry.kind}</span>
         </li>
       ))}
     </ul>

@@ -5,7 +5,7 @@ import { t } from '../texts/texts.js';
 import { whyGroupWaits } from './run-table.js';
 
 /** Wait reasons that are only consequences of another cause, and say nothing about the group. */
-const followers = ['WAIT_REASON_BEHIND_OTHERS', 'WAIT_REASON_SAME_TASK_RUNNING'];
+const secondaryReasons = ['WAIT_REASON_BEHIND_OTHERS', 'WAIT_REASON_SAME_TASK_RUNNING'];
 
 /** Shows why the ready runs of a group do not start. If the queue's numbers do not tell, it has one run explained. */
 export function GroupCause({ queue }: { queue: Queue }): JSX.Element | null {
@@ -23,7 +23,7 @@ export function GroupCause({ queue }: { queue: Queue }): JSX.Element | null {
   );
   if (known !== undefined) return <>{known}</>;
   const list = causes.data?.causes ?? [];
-  const cause = list.find(({ reason = '' }) => !followers.includes(reason)) ?? list[0];
+  const cause = list.find(({ reason = '' }) => !secondaryReasons.includes(reason)) ?? list[0];
   if (cause === undefined) return null;
   const name = (cause.reason ?? '').replace('WAIT_REASON_', '') as keyof typeof t.reasons;
   return <span title={cause.message}>{t.reasons[name] ?? cause.message}</span>;

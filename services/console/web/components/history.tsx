@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { formatCount, formatDuration, formatTime } from '../format.js';
-import { addressOf, place, setQuery } from '../state/address.js';
+import { addressOf, route, setQuery } from '../state/address.js';
 import { num, type Response } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { now } from '../state/time.js';
@@ -21,14 +21,14 @@ type Range = keyof typeof ranges;
 const [width, height] = [960, 120] as const;
 
 /** One time bucket of the chart. */
-interface Step {
+interface Bucket {
   at: number;
   numbers: Numbers;
 }
 
 /** Returns the time range from the URL. */
 export function rangeOf(): Range {
-  const given = place.value.query.get('range') ?? '';
+  const given = route.value.query.get('range') ?? '';
   return given in ranges ? (given as Range) : '1h';
 }
 
@@ -47,11 +47,11 @@ function seriesOf(range: Range, which: { group?: string | undefined; type?: stri
 /** Number of runs that failed in the last hour, as in that hour's chart. Undefined until it is loaded. */
 export function useFailedLastHour(): number | undefined {
   const series = useWatch('StatisticsService/GetSeries', seriesOf('1h', {})).data;
-  return series && (series.points ?? []).reduce((sum, { numbers = {} }) => sum + failuresOf(runsOf(numbers)), 0);
+  return series && (series.points ?? []).reduce((sum, { numbers = {} }) => sum + failuresOf(withoutParts(numbers)), 0);
 }
 
 /** Subtracts parts from the numbers, so that a run with a thousand parts counts once. */
-function runsOf(numbers: Numbers): Numbers {
+function withoutParts(numbers: Numbers): Numbers {
   return {
     ...numbers,
     succeeded: num(numbers.succeeded) - num(numbers.parts_succeeded),
@@ -81,7 +81,7 @@ export function History({ group, type }: { group?: string; type?: string }): JSX
         </nav>
       </div>
       <Loaded watched={found}>
-        {(series) => <Picture series={series} from={request.time_from} count={span / step} which={{ group, type }} />}
+        {(series) => <Chart series={series} from={request.time_from} count={span / step} which={{ group, type }} />}
       </Loaded>
     </section>
   );
@@ -95,7 +95,7 @@ function endedOf(numbers: Numbers): number {
   return num(numbers.succeeded) + failuresOf(numbers);
 }
 
-function Picture(props: {
+function Chart(props: {
   series: Series;
   from: number;
   count: number;
@@ -105,13 +105,13 @@ function Picture(props: {
   const [chosen, choose] = useState<number | undefined>(undefined);
   const stepMs = num(series.step) || minute;
   const known = new Map(series.points?.map((point) => [num(point.at), point.numbers ?? {}]));
-  const steps: Step[] = Array.from({ length: count }, (_, i) => {
+  const steps: Bucket[] = Array.from({ length: count }, (_, i) => {
     const at = from + i * stepMs;
     const numbers = known.get(at) ?? {};
     // A type's chart includes parts, because a type that only runs as parts would otherwise have an empty one.
-    return { at, numbers: which.type === undefined ? runsOf(numbers) : numbers };
+    return { at, numbers: which.type === undefined ? withoutParts(numbers) : numbers };
   });
-  const most = Math.max(1, ...steps.map(({ numbers }) => endedOf(numbers)));
+  const maxCount = Math.max(1, ...steps.map(({ numbers }) => endedOf(numbers)));
   const shown = chosen === undefined ? undefined : steps[chosen];
   const open = (): void => {
     if (shown === undefined) return;
@@ -146,7 +146,14 @@ function Picture(props: {
       >
         <svg viewBox={`0 0 ${width} ${height}`} preserveAspectRatio="none" aria-hidden="true">
           {steps.map(({ numbers }, i) => (
-            <Bar key={i} numbers={numbers} x={i * stepWidth} width={stepWidth} most={most} isChosen={i === chosen} />
+            <Bar
+              key={i}
+              numbers={numbers}
+              x={i * stepWidth}
+              width={stepWidth}
+              maxCount={maxCount}
+              isChosen={i === chosen}
+            />
           ))}
         </svg>
         <Releases series={series} from={from} until={from + count * stepMs} />
@@ -165,9 +172,9 @@ function Picture(props: {
 }
 
 /** Bar of one bucket, with successes above failures. A few failures among many runs stay visible. */
-function Bar(props: { numbers: Numbers; x: number; width: number; most: number; isChosen: boolean }): JSX.Element {
-  const { numbers, x, most, isChosen } = props;
-  const lengthOf = (count: number): number => (count === 0 ? 0 : Math.max(3, (count / most) * (height - 4)));
+function Bar(props: { numbers: Numbers; x: number; width: number; maxCount: number; isChosen: boolean }): JSX.Element {
+  const { numbers, x, maxCount, isChosen } = props;
+  const lengthOf = (count: number): number => (count === 0 ? 0 : Math.max(3, (count / maxCount) * (height - 4)));
   const failed = lengthOf(num(numbers.failed));
   const lost = lengthOf(num(numbers.lost));
   const bad = failed + lost;
@@ -202,7 +209,7 @@ function Releases({ series, from, until }: { series: Series; from: number; until
 }
 
 /** Describes one bucket, or the sum of all. */
-function describe(step: Step | undefined, steps: readonly Step[]): string {
+function describe(step: Bucket | undefined, steps: readonly Bucket[]): string {
   const sum = (field: 'succeeded' | 'failed' | 'lost'): number =>
     (step === undefined ? steps : [step]).reduce((all, { numbers }) => all + num(numbers[field]), 0);
   const counts = t.endedAs(formatCount(sum('succeeded')), formatCount(sum('failed')), formatCount(sum('lost')));

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { formatCount, formatDuration } from '../format.js';
 import { type Job, num } from '../state/calls.js';
-import { whyNot } from '../state/session.js';
+import { denialReason } from '../state/session.js';
 import { t } from '../texts/texts.js';
 import { Payload } from './payload.js';
 import { Time } from './text.js';
@@ -37,7 +37,7 @@ export function JobDetails({ job }: { job: Job }): JSX.Element {
     <section class="details">
       <div>
         <h2>{t.payload}</h2>
-        {whyNot('payloads', job.node_group) === undefined ? (
+        {denialReason('payloads', job.node_group) === undefined ? (
           <Payload base64={job.payload ?? ''} />
         ) : (
           <p class="hint">{t.hiddenPayload}</p>

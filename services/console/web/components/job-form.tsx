@@ -1,10 +1,10 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { doubtsAbout, type Draft } from '../draft.js';
+import { warningsFor, type Draft } from '../draft.js';
 import { preferences } from '../state/preferences.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
-import { ask, textOf } from './dialog.js';
+import { ask, errorText } from './dialog.js';
 import { CronField } from './cron-field.js';
 import { TextField } from './field.js';
 import { PayloadField } from './payload.js';
@@ -26,11 +26,11 @@ export function JobForm(props: {
   const change: Change = (changed) => setDraft({ ...draft, ...changed });
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
-    const doubts = doubtsAbout(draft, props.start, Date.now()).concat(props.warning ?? []);
-    if (doubts.length > 0)
+    const warnings = warningsFor(draft, props.start, Date.now()).concat(props.warning ?? []);
+    if (warnings.length > 0)
       return ask({
         title: t.areYouSure,
-        body: doubts.map((doubt) => <p key={doubt}>{doubt}</p>),
+        body: warnings.map((warning) => <p key={warning}>{warning}</p>),
         button: props.button,
         run: () => props.submit(draft).then(() => undefined),
       });
@@ -39,14 +39,14 @@ export function JobForm(props: {
       await props.submit(draft);
       setState({ isBusy: false, failure: '' });
     } catch (error) {
-      setState({ isBusy: false, failure: error instanceof Error ? error.message : textOf(error) });
+      setState({ isBusy: false, failure: error instanceof Error ? error.message : errorText(error) });
     }
   };
   return (
     <form class="job-form" onSubmit={(event) => void submit(event)}>
-      <What draft={draft} change={change} isFixed={props.isSchedule === true} />
-      <When draft={draft} change={change} isSchedule={props.isSchedule === true} />
-      <How draft={draft} change={change} />
+      <JobFields draft={draft} change={change} isFixed={props.isSchedule === true} />
+      <TimingFields draft={draft} change={change} isSchedule={props.isSchedule === true} />
+      <PolicyFields draft={draft} change={change} />
       {props.warning !== undefined && (
         <p class="warn" role="status">
           {props.warning}
@@ -66,7 +66,7 @@ export function JobForm(props: {
   );
 }
 
-function What({ draft, change, isFixed }: { draft: Draft; change: Change; isFixed: boolean }): JSX.Element {
+function JobFields({ draft, change, isFixed }: { draft: Draft; change: Change; isFixed: boolean }): JSX.Element {
   const groups = useWatch('AdminService/ListQueues', {}).data?.queues?.map((queue) => queue.node_group ?? '') ?? [];
   return (
     <fieldset>
@@ -90,7 +90,7 @@ function What({ draft, change, isFixed }: { draft: Draft; change: Change; isFixe
         hint={groups.length > 0 && draft.group !== '' && !groups.includes(draft.group) ? t.form.newGroup : t.form.group}
         onChange={(group) => change({ group })}
       />
-      {!isFixed && <Kind draft={draft} change={change} />}
+      {!isFixed && <KindChoice draft={draft} change={change} />}
       {draft.kind === 'workflow' ? (
         <WithWorkflows>
           {({ WorkflowForm }) => <WorkflowForm draft={draft} groups={groups} change={change} />}
@@ -115,7 +115,7 @@ function What({ draft, change, isFixed }: { draft: Draft; change: Change; isFixe
 }
 
 /** Choice between a runner job and a workflow. A schedule keeps its kind, because most other fields depend on it. */
-function Kind({ draft, change }: { draft: Draft; change: Change }): JSX.Element {
+function KindChoice({ draft, change }: { draft: Draft; change: Change }): JSX.Element {
   return (
     <div class="choices" role="radiogroup" aria-label={t.workflow.kind}>
       {(['runner', 'workflow'] as const).map((kind) => (
@@ -128,7 +128,15 @@ function Kind({ draft, change }: { draft: Draft; change: Change }): JSX.Element 
   );
 }
 
-function When({ draft, change, isSchedule }: { draft: Draft; change: Change; isSchedule: boolean }): JSX.Element {
+function TimingFields({
+  draft,
+  change,
+  isSchedule,
+}: {
+  draft: Draft;
+  change: Change;
+  isSchedule: boolean;
+}): JSX.Element {
   const ways = isSchedule ? (['cron', 'every'] as const) : (['now', 'at', 'cron', 'every'] as const);
   return (
     <fieldset>
@@ -199,7 +207,7 @@ function Choice(props: {
 }
 
 /** Fields that apply only to schedules. */
-function Repeated({ draft, change }: { draft: Draft; change: Change }): JSX.Element | null {
+function ScheduleFields({ draft, change }: { draft: Draft; change: Change }): JSX.Element | null {
   if (draft.when !== 'cron' && draft.when !== 'every') return null;
   return (
     <>
@@ -219,7 +227,7 @@ function Repeated({ draft, change }: { draft: Draft; change: Change }): JSX.Elem
   );
 }
 
-function Retries({ draft, change }: { draft: Draft; change: Change }): JSX.Element {
+function RetryFields({ draft, change }: { draft: Draft; change: Change }): JSX.Element {
   return (
     <>
       <TextField
@@ -242,11 +250,11 @@ function Retries({ draft, change }: { draft: Draft; change: Change }): JSX.Eleme
   );
 }
 
-function How({ draft, change }: { draft: Draft; change: Change }): JSX.Element {
+function PolicyFields({ draft, change }: { draft: Draft; change: Change }): JSX.Element {
   return (
     <fieldset key={preferences.value.language}>
       <legend>{t.howItRuns}</legend>
-      {draft.kind === 'runner' && <Retries draft={draft} change={change} />}
+      {draft.kind === 'runner' && <RetryFields draft={draft} change={change} />}
       <TextField
         name="timeout"
         label={t.timeout}
@@ -262,7 +270,7 @@ function How({ draft, change }: { draft: Draft; change: Change }): JSX.Element {
         hint={t.form.priority}
         onChange={(priority) => change({ priority })}
       />
-      <Repeated draft={draft} change={change} />
+      <ScheduleFields draft={draft} change={change} />
       <label class="wide">
         <span>{t.parameters}</span>
         <textarea

@@ -1,10 +1,10 @@
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { go } from '../state/address.js';
+import { navigate } from '../state/address.js';
 import { connection, pause, refresh } from '../state/live.js';
 import { t } from '../texts/texts.js';
 import { Dialog } from './dialog.js';
-import { openJump } from './global-search.js';
+import { openGlobalSearch } from './global-search.js';
 
 const isHelpOpen = signal(false);
 
@@ -20,8 +20,8 @@ const pages: Readonly<Record<string, string>> = {
   a: 'audit',
 };
 /** Timeout for the second key of a shortcut. */
-const togetherMs = 1_500;
-let leader = 0;
+const secondKeyTimeoutMs = 1_500;
+let leaderPressedAt = 0;
 
 function isTyping(target: EventTarget | null): boolean {
   return target instanceof Element && target.closest('input:not([type=checkbox]), textarea, select, dialog') !== null;
@@ -40,7 +40,7 @@ function moveRow(step: number): void {
 const actions: Readonly<Record<string, () => void>> = {
   '/': () => {
     const field = document.querySelector<HTMLInputElement>('main [data-search]');
-    if (field === null) openJump();
+    if (field === null) openGlobalSearch();
     else field.focus();
   },
   '?': () => (isHelpOpen.value = true),
@@ -49,7 +49,7 @@ const actions: Readonly<Record<string, () => void>> = {
   x: () => document.activeElement?.closest('[data-row]')?.querySelector<HTMLElement>('input[type=checkbox]')?.click(),
   r: refresh,
   p: () => pause(connection.value.state !== 'paused'),
-  g: () => (leader = Date.now()),
+  g: () => (leaderPressedAt = Date.now()),
 };
 
 /** Installs the keyboard shortcuts. */
@@ -57,13 +57,13 @@ export function listenToKeys(): void {
   document.addEventListener('keydown', (event) => {
     if ((event.ctrlKey || event.metaKey) && event.key.toLowerCase() === 'k') {
       event.preventDefault();
-      openJump();
+      openGlobalSearch();
       return;
     }
     if (event.ctrlKey || event.metaKey || event.altKey || isTyping(event.target)) return;
-    const page = Date.now() - leader < togetherMs ? pages[event.key] : undefined;
-    leader = 0;
-    const action = page === undefined ? actions[event.key] : () => go(page);
+    const page = Date.now() - leaderPressedAt < secondKeyTimeoutMs ? pages[event.key] : undefined;
+    leaderPressedAt = 0;
+    const action = page === undefined ? actions[event.key] : () => navigate(page);
     if (action === undefined) return;
     event.preventDefault();
     action();

@@ -1,5 +1,5 @@
 import type { ComponentChildren, JSX } from 'preact';
-import { place } from '../state/address.js';
+import { route } from '../state/address.js';
 import type { Watched } from '../state/live.js';
 import { t } from '../texts/texts.js';
 import { Icon } from './icon.js';
@@ -7,11 +7,11 @@ import { timeOf } from './run-filters.js';
 import { Time } from './text.js';
 
 /** Codes of transient failures. All others are final answers, such as that there is no such run. */
-const passing = ['unavailable', 'deadline_exceeded', 'resource_exhausted', 'unknown', 'internal'];
+const transientCodes = ['unavailable', 'deadline_exceeded', 'resource_exhausted', 'unknown', 'internal'];
 
 /** Returns a translated reason why the page's time range is refused. */
-function faultOfTimes(): string | undefined {
-  const { from, to } = Object.fromEntries(place.value.query);
+function timeRangeError(): string | undefined {
+  const { from, to } = Object.fromEntries(route.value.query);
   if (from === undefined) return undefined;
   if (to !== undefined) return from >= to ? t.search.swapped : undefined;
   return timeOf(from) > Date.now() ? t.search.future : undefined;
@@ -26,11 +26,11 @@ export function Loaded<T>({
   children: (data: T) => ComponentChildren;
 }): JSX.Element {
   const { data, failure, failedAt, isOld } = watched;
-  if (failure !== undefined && !passing.includes(failure.code))
+  if (failure !== undefined && !transientCodes.includes(failure.code))
     return (
       <p class="failure" role="alert">
         <Icon name="warning" />
-        <span>{(failure.code === 'invalid_argument' ? faultOfTimes() : undefined) ?? failure.message}</span>
+        <span>{(failure.code === 'invalid_argument' ? timeRangeError() : undefined) ?? failure.message}</span>
       </p>
     );
   return (

@@ -1,12 +1,12 @@
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { formatCount, formatExactly, formatLogTime } from '../format.js';
-import { place, setQuery } from '../state/address.js';
+import { formatCount, formatFullTime, formatLogTime } from '../format.js';
+import { route, setQuery } from '../state/address.js';
 import { type LogLine, num } from '../state/calls.js';
 import { t } from '../texts/texts.js';
-import { textOf } from './dialog.js';
+import { errorText } from './dialog.js';
 import { useFollowEnd } from '../state/follow-end.js';
-import { earlierLines, type LogOf, useLogPages, wholeLog } from '../state/log-pages.js';
+import { earlierLines, type LogSelector, useLogPages, wholeLog } from '../state/log-pages.js';
 
 /** Pages kept while a log grows: when it is followed, when it is also filtered, and when the user has scrolled up. */
 const keptPages = { followed: 2, filtered: 5, read: 100 };
@@ -23,7 +23,7 @@ function levelOf({ level }: LogLine): Level {
 
 /** Live log of a run. */
 export function Log({ id, attempts, isLive }: { id: string; attempts: number; isLive: boolean }): JSX.Element {
-  const { query } = place.value;
+  const { query } = route.value;
   const attempt = Number(query.get('attempt') ?? 0);
   const level = levels.indexOf((query.get('level') ?? 'DEBUG') as Level);
   const find = (query.get('find') ?? '').toLowerCase();
@@ -49,7 +49,7 @@ export function Log({ id, attempts, isLive }: { id: string; attempts: number; is
     <section class="log">
       <div class="section-head">
         <h2>{t.log}</h2>
-        <Tools attempts={attempts} save={() => download(log, fits)} isEmpty={loaded === 0} />
+        <LogToolbar attempts={attempts} save={() => download(log, fits)} isEmpty={loaded === 0} />
       </div>
       {failure !== '' && <p class="failure">{failure}</p>}
       {earlier && (
@@ -108,11 +108,11 @@ function Line({ line, hasAttempt }: { line: LogLine; hasAttempt: boolean }): JSX
   const level = levelOf(line);
   return (
     <div class={`line level-${level.toLowerCase()}`}>
-      <time title={formatExactly(num(line.at))}>{formatLogTime(num(line.at))}</time>
+      <time title={formatFullTime(num(line.at))}>{formatLogTime(num(line.at))}</time>
       {hasAttempt && <span class="number">{line.attempt}</span>}
       <span class="level">{level}</span>
       <span class="text">
-        {colouredParts(line.text ?? '').map(({ text, colour }, index) =>
+        {colouredSpans(line.text ?? '').map(({ text, colour }, index) =>
           colour === '' ? (
             text
           ) : (
@@ -128,7 +128,7 @@ function Line({ line, hasAttempt }: { line: LogLine; hasAttempt: boolean }): JSX
 }
 
 /** Saves all lines that match the filter, also those that the page has not loaded. */
-async function download(log: LogOf, fits: (line: LogLine) => boolean): Promise<void> {
+async function download(log: LogSelector, fits: (line: LogLine) => boolean): Promise<void> {
   const texts: string[] = [];
   for await (const lines of wholeLog(log))
     for (const line of lines.filter(fits))
@@ -138,7 +138,7 @@ async function download(log: LogOf, fits: (line: LogLine) => boolean): Promise<v
   URL.revokeObjectURL(url);
 }
 
-function Tools({
+function LogToolbar({
   attempts,
   isEmpty,
   save,
@@ -147,13 +147,13 @@ function Tools({
   isEmpty: boolean;
   save: () => Promise<void>;
 }): JSX.Element {
-  const { query } = place.value;
+  const { query } = route.value;
   const [saving, setSaving] = useState<{ isBusy?: boolean; failure?: string }>({});
   const onSave = (): void => {
     setSaving({ isBusy: true });
     save().then(
       () => setSaving({}),
-      (error: unknown) => setSaving({ failure: textOf(error) }),
+      (error: unknown) => setSaving({ failure: errorText(error) }),
     );
   };
   return (
@@ -216,7 +216,7 @@ const escape = /\p{Cc}\[([\d;]*)([A-Za-z])/gu;
 const colours = ['black', 'red', 'green', 'yellow', 'blue', 'magenta', 'cyan', 'white'];
 
 /** Splits a line with ANSI colours into spans, each with its CSS class. Other escape codes are dropped. */
-function colouredParts(line: string): { text: string; colour: string }[] {
+function colouredSpans(line: string): { text: string; colour: string }[] {
   const parts: { text: string; colour: string }[] = [];
   let colour = '';
   let at = 0;

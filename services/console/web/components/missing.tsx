@@ -3,7 +3,7 @@ import { t } from '../texts/texts.js';
 import { Icon } from './icon.js';
 
 /** Warning that the data of some trackers is missing, because they did not answer. */
-export function Missing({ addresses }: { addresses: readonly string[] }): JSX.Element | null {
+export function MissingTrackers({ addresses }: { addresses: readonly string[] }): JSX.Element | null {
   if (addresses.length === 0) return null;
   return (
     <p class="failure" role="alert">

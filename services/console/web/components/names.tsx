@@ -3,10 +3,10 @@ import type { Run } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 
 /** A run or a schedule. */
-export type Named = Pick<Run, 'job'>;
+export type WithJob = Pick<Run, 'job'>;
 
 /** Lists the names of the first runs or schedules, for confirmation dialogs. */
-export function Names({ of }: { of: readonly Named[] }): JSX.Element {
+export function Names({ of }: { of: readonly WithJob[] }): JSX.Element {
   return (
     <ul class="names">
       {of.slice(0, 5).map(({ job }, index) => (
@@ -18,6 +18,6 @@ export function Names({ of }: { of: readonly Named[] }): JSX.Element {
 }
 
 /** Returns the distinct groups of runs or schedules. */
-export function groupsOf(all: readonly Named[]): string[] {
+export function groupsOf(all: readonly WithJob[]): string[] {
   return [...new Set(all.map(({ job }) => job?.node_group ?? ''))];
 }

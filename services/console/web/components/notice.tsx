@@ -11,14 +11,14 @@ export interface Notice {
 }
 
 const notices = signal<readonly (Notice & { id: number })[]>([]);
-const shownMs = 8_000;
+const noticeDurationMs = 8_000;
 let count = 0;
 
 /** Shows a notification at the bottom of the page. Failures stay until they are closed. */
 export function notify(notice: Notice): void {
   const id = ++count;
   notices.value = [...notices.value.slice(-2), { ...notice, id }];
-  if (notice.isBad !== true) setTimeout(() => close(id), shownMs);
+  if (notice.isBad !== true) setTimeout(() => close(id), noticeDurationMs);
 }
 
 function close(id: number): void {

@@ -3,10 +3,10 @@ import { useState } from 'preact/hooks';
 import { formatSize } from '../format.js';
 import { fromBase64, hexOf, jsonProblem, looksLikeJson, prettyJson, textOfBytes } from '../payload.js';
 import { t } from '../texts/texts.js';
-import { Block, Copy } from './text.js';
+import { Block, CopyButton } from './text.js';
 
 /** Maximum bytes shown. Longer payloads are cut. */
-const mostShown = 64 * 1_024;
+const maxShownBytes = 64 * 1_024;
 
 /** The payload of a job as JSON, text or bytes. */
 export function Payload({ base64 }: { base64: string }): JSX.Element {
@@ -16,7 +16,8 @@ export function Payload({ base64 }: { base64: string }): JSX.Element {
   const forms = [...(json === undefined ? [] : ['JSON']), ...(text === undefined ? [] : [t.text]), 'Hex'];
   const [chosen, choose] = useState('');
   const form = forms.includes(chosen) ? chosen : (forms[0] ?? '');
-  const whole = form === 'JSON' ? (json ?? '') : form === 'Hex' ? hexOf(bytes.subarray(0, mostShown)) : (text ?? '');
+  const whole =
+    form === 'JSON' ? (json ?? '') : form === 'Hex' ? hexOf(bytes.subarray(0, maxShownBytes)) : (text ?? '');
   if (bytes.length === 0) return <p class="hint">{t.noPayload}</p>;
   return (
     <>
@@ -27,10 +28,10 @@ export function Payload({ base64 }: { base64: string }): JSX.Element {
           </button>
         ))}
         <span class="hint">{formatSize(bytes.length)}</span>
-        {text !== undefined && <Copy text={text} />}
+        {text !== undefined && <CopyButton text={text} />}
       </div>
-      <Block text={whole.slice(0, mostShown * 5)} />
-      {bytes.length > mostShown && form === 'Hex' && <p class="hint">{t.shownInPart(formatSize(mostShown))}</p>}
+      <Block text={whole.slice(0, maxShownBytes * 5)} />
+      {bytes.length > maxShownBytes && form === 'Hex' && <p class="hint">{t.shownInPart(formatSize(maxShownBytes))}</p>}
     </>
   );
 }

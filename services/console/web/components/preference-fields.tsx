@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { prefer, preferences } from '../state/preferences.js';
+import { setPreferences, preferences } from '../state/preferences.js';
 import { t } from '../texts/texts.js';
 
 /** Fields for the user's theme, language and time zone. */
@@ -9,7 +9,10 @@ export function PreferenceFields(): JSX.Element {
     <>
       <label>
         <span>{t.theme}</span>
-        <select value={theme} onChange={(event) => prefer({ theme: event.currentTarget.value as typeof theme })}>
+        <select
+          value={theme}
+          onChange={(event) => setPreferences({ theme: event.currentTarget.value as typeof theme })}
+        >
           <option value="auto">{t.themes.auto}</option>
           <option value="light">{t.themes.light}</option>
           <option value="dark">{t.themes.dark}</option>
@@ -20,7 +23,7 @@ export function PreferenceFields(): JSX.Element {
         <select
           value={language}
           onChange={(event) => {
-            prefer({ language: event.currentTarget.value as typeof language });
+            setPreferences({ language: event.currentTarget.value as typeof language });
             location.reload();
           }}
         >
@@ -30,7 +33,7 @@ export function PreferenceFields(): JSX.Element {
       </label>
       <label>
         <span>{t.timesIn}</span>
-        <select value={zone} onChange={(event) => prefer({ zone: event.currentTarget.value as typeof zone })}>
+        <select value={zone} onChange={(event) => setPreferences({ zone: event.currentTarget.value as typeof zone })}>
           <option value="local">{Intl.DateTimeFormat().resolvedOptions().timeZone}</option>
           <option value="utc">UTC</option>
         </select>

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { formatCount } from '../format.js';
-import { addressOf, place, setQuery } from '../state/address.js';
+import { addressOf, route, setQuery } from '../state/address.js';
 import { num, type Queue, type Request, type Run } from '../state/calls.js';
 import { preferences } from '../state/preferences.js';
 import { t } from '../texts/texts.js';
@@ -39,8 +39,8 @@ export function minuteText(at: number): string {
 
 /** Reads the time range from the URL. `usual` is the default span. */
 export function timesOf(query: URLSearchParams, usual = ''): { time_from: number; time_before: number } {
-  const isOwn = query.has('from') || query.has('to');
-  const span = spans[query.get('last') ?? (isOwn ? '' : usual)];
+  const isCustom = query.has('from') || query.has('to');
+  const span = spans[query.get('last') ?? (isCustom ? '' : usual)];
   if (span === undefined) return { time_from: timeOf(query.get('from')), time_before: timeOf(query.get('to')) };
   // Round to full minutes, so that browsers which ask within the same minute share one poll.
   return { time_from: Math.floor((Date.now() - span) / 60_000) * 60_000, time_before: 0 };
@@ -90,7 +90,7 @@ function countOf(choice: Choice, queues: readonly Queue[]): string {
 
 /** Filter bar of the run list. Each filter is a query parameter. */
 export function Filters({ queues, first }: { queues: readonly Queue[]; first: Run | undefined }): JSX.Element {
-  const { query } = place.value;
+  const { query } = route.value;
   const rest = { ...Object.fromEntries(query), before: undefined };
   const chosen = query.get('state') ?? '';
   const group = query.get('group');
@@ -119,7 +119,7 @@ export function Filters({ queues, first }: { queues: readonly Queue[]; first: Ru
         <Field name="type" label={t.type} />
         <Field name="group" label={t.group} values={queues.map((queue) => queue.node_group ?? '')} />
         <Field name="worker" label={t.worker} />
-        <Span />
+        <TimeRangeSelect />
         {(query.has('text') || group !== null) && (
           <a class="quiet" href={addressOf('schedules', { text: query.get('text') ?? '', group: group ?? '' })}>
             {query.has('payloads') ? t.search.butNoPayloads : t.search.itsSchedules}
@@ -145,7 +145,7 @@ export function Filters({ queues, first }: { queues: readonly Queue[]; first: Ru
 
 /** Fields of the text search: the text, and whether to search payloads. */
 function TextFields(): JSX.Element {
-  const { query } = place.value;
+  const { query } = route.value;
   return (
     <>
       <Field name="text" label={t.search.contains} hint={t.search.inRuns} isSearch />
@@ -174,7 +174,7 @@ export function Field(props: {
   isSearch?: boolean;
 }): JSX.Element {
   const { name, label, values } = props;
-  const value = place.value.query.get(name) ?? '';
+  const value = route.value.query.get(name) ?? '';
   // Keep the typed text in state, so that a render with new data does not reset it.
   const [typed, setTyped] = useState<string | undefined>(undefined);
   return (
@@ -207,10 +207,10 @@ export function Field(props: {
 }
 
 /** Selector of a time range. With a default range, it does not offer "any time". */
-export function Span({ usual }: { usual?: string }): JSX.Element {
-  const { query } = place.value;
-  const isOwn = query.has('from') || query.has('to');
-  const value = isOwn ? 'own' : (query.get('last') ?? usual ?? '');
+export function TimeRangeSelect({ usual }: { usual?: string }): JSX.Element {
+  const { query } = route.value;
+  const isCustom = query.has('from') || query.has('to');
+  const value = isCustom ? 'own' : (query.get('last') ?? usual ?? '');
   const choose = (next: string): void => {
     const from = next === 'own' ? new Date(Date.now() - 24 * hour).toISOString().slice(0, 11) + '00:00' : undefined;
     setQuery({ last: next === 'own' ? undefined : next, from, to: undefined, before: undefined });
@@ -229,15 +229,15 @@ export function Span({ usual }: { usual?: string }): JSX.Element {
           <option value="own">{t.ownTime}</option>
         </select>
       </label>
-      {isOwn && <Bound name="from" label={t.from} />}
-      {isOwn && <Bound name="to" label={t.to} />}
+      {isCustom && <TimeBoundInput name="from" label={t.from} />}
+      {isCustom && <TimeBoundInput name="to" label={t.to} />}
     </>
   );
 }
 
 /** Input for one end of a time range. An incomplete time is ignored: read as no bound, it would widen bulk actions. */
-function Bound({ name, label }: { name: 'from' | 'to'; label: string }): JSX.Element {
-  const value = place.value.query.get(name) ?? '';
+function TimeBoundInput({ name, label }: { name: 'from' | 'to'; label: string }): JSX.Element {
+  const value = route.value.query.get(name) ?? '';
   const [isIncomplete, setIncomplete] = useState(false);
   const take = ({ value: typed, validity }: HTMLInputElement): void => {
     if (!validity.badInput && typed !== value) setQuery({ [name]: typed, before: undefined });

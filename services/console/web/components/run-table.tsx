@@ -6,10 +6,10 @@ import { now } from '../state/time.js';
 import { t } from '../texts/texts.js';
 import { badStates, liveStates, stateOf, StateMark } from './state.js';
 import { type Column, Table } from './table.js';
-import { Ago, Lasted, Time } from './text.js';
+import { RelativeTime, Elapsed, Time } from './text.js';
 
 /** Time after which a ready run says why it still waits. */
-const patienceMs = 10_000;
+const explainAfterMs = 10_000;
 
 /** Whether a group is paused, explicitly or by a limit of 0. */
 export function isHeld({ limits }: Queue): boolean {
@@ -21,13 +21,14 @@ export function whyGroupWaits(queue: Queue | undefined): string | undefined {
   if (queue === undefined) return undefined;
   if (isHeld(queue)) return t.why.held;
   if (num(queue.workers) === 0) return t.why.noWorker;
-  const most = queue.limits?.max_running;
-  if (most !== undefined && num(queue.executing) >= num(most)) return t.why.limit(formatCount(num(most)));
+  const maxRunning = queue.limits?.max_running;
+  if (maxRunning !== undefined && num(queue.executing) >= num(maxRunning))
+    return t.why.limit(formatCount(num(maxRunning)));
   return num(queue.free_slots) === 0 ? t.why.noSlot : undefined;
 }
 
 /** Selection of runs for an action, by id. */
-export interface Picks {
+export interface RunSelection {
   picked: ReadonlySet<string>;
   toggle: (id: string) => void;
 }
@@ -43,33 +44,33 @@ function Details({ run, queue }: { run: Run; queue: Queue | undefined }): JSX.El
       </>
     );
   }
-  const why = state === 'READY' && now.value - num(run.due_at) > patienceMs ? whyGroupWaits(queue) : undefined;
+  const why = state === 'READY' && now.value - num(run.due_at) > explainAfterMs ? whyGroupWaits(queue) : undefined;
   if (why !== undefined) return <span class="warn">{why}</span>;
   return <>{shortened(run.message ?? '')}</>;
 }
 
 /** Shows when a run ended, began or will begin, depending on its state. */
-function When({ run }: { run: Run }): JSX.Element {
+function RunTime({ run }: { run: Run }): JSX.Element {
   const ended = num(run.ended_at);
   return stateOf(run) === 'WAITING' ? (
-    <Ago at={num(run.due_at)} />
+    <RelativeTime at={num(run.due_at)} />
   ) : (
     <Time at={ended === 0 ? num(run.due_at) : ended} />
   );
 }
 
-function Took({ run }: { run: Run }): JSX.Element | null {
+function RunDuration({ run }: { run: Run }): JSX.Element | null {
   const state = stateOf(run);
   if (state === 'WAITING' || state === 'MISSED' || state === 'DISCARDED') return null;
   // A run can be due before it was created.
-  return <Lasted from={Math.max(num(run.due_at), num(run.created_at))} to={num(run.ended_at)} />;
+  return <Elapsed from={Math.max(num(run.due_at), num(run.created_at))} to={num(run.ended_at)} />;
 }
 
 const nameOfTask = ({ job }: Run): string => job?.task_id ?? '';
 
 const columns = (
   queues: ReadonlyMap<string, Queue>,
-  picks: Picks | undefined,
+  picks: RunSelection | undefined,
   nameOf: (run: Run) => string,
   title: string,
 ): Column<Run>[] => [
@@ -117,8 +118,8 @@ const columns = (
       </a>
     ),
   },
-  { name: 'when', title: t.when, cell: (run) => <When run={run} /> },
-  { name: 'took', title: t.took, cell: (run) => <Took run={run} /> },
+  { name: 'when', title: t.when, cell: (run) => <RunTime run={run} /> },
+  { name: 'took', title: t.took, cell: (run) => <RunDuration run={run} /> },
   { name: 'tries', title: t.tries, cell: ({ attempt }) => (num(attempt) > 1 ? formatCount(num(attempt)) : '') },
   {
     name: 'message',
@@ -132,7 +133,7 @@ export function RunTable(props: {
   runs: readonly Run[];
   label?: string;
   queues?: readonly Queue[] | undefined;
-  picks?: Picks;
+  picks?: RunSelection;
   /** Names a run in a table of one task's runs. Type and group are then left out. */
   nameOf?: (run: Run) => string;
   /** Heading of the name column. */

@@ -1,29 +1,29 @@
 import type { JSX } from 'preact';
 import { formatCount } from '../format.js';
-import { go, runAddress, scheduleAddress } from '../state/address.js';
+import { navigate, runAddress, scheduleAddress } from '../state/address.js';
 import { call } from '../state/call.js';
 import { num, type Schedule } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 import { askBackfill } from './backfill.js';
-import { Action, ask, textOf } from './dialog.js';
+import { ActionButton, ask, errorText } from './dialog.js';
 import { notify } from './notice.js';
 
-interface Which {
+interface ScheduleKey {
   node_group: string;
   task_id: string;
 }
 
-async function trigger(which: Which): Promise<void> {
+async function trigger(which: ScheduleKey): Promise<void> {
   const { instance_id: id = '', waits } = await call('ScheduleService/TriggerSchedule', which);
   notify({ text: waits === true ? t.startsAfter : t.started, link: { href: runAddress(id), text: t.openRun } });
 }
 
-async function resume(which: Which): Promise<void> {
+async function resume(which: ScheduleKey): Promise<void> {
   await call('ScheduleService/ResumeSchedule', which);
   notify({ text: t.resumed(which.task_id) });
 }
 
-function suspend(which: Which): void {
+function suspend(which: ScheduleKey): void {
   const name = which.task_id;
   ask({
     title: t.suspendTitle(name),
@@ -39,7 +39,7 @@ function suspend(which: Which): void {
   });
 }
 
-function remove(which: Which): void {
+function remove(which: ScheduleKey): void {
   const name = which.task_id;
   ask({
     title: t.deleteTitle(name),
@@ -48,7 +48,7 @@ function remove(which: Which): void {
     isDangerous: true,
     run: async () => {
       await call('ScheduleService/DeleteSchedule', which);
-      go('schedules');
+      navigate('schedules');
       return { text: t.deleted(name) };
     },
   });
@@ -58,47 +58,57 @@ function remove(which: Which): void {
 export function ScheduleButtons({ schedule, isSmall = false }: { schedule: Schedule; isSmall?: boolean }): JSX.Element {
   const which = { node_group: schedule.job?.node_group ?? '', task_id: schedule.job?.task_id ?? '' };
   const isSuspended = schedule.state === 'SCHEDULE_STATE_SUSPENDED';
-  const attempt = (run: (which: Which) => Promise<void>) => (): void =>
-    void run(which).catch((error: unknown) => notify({ text: textOf(error), isBad: true }));
+  const attempt = (run: (which: ScheduleKey) => Promise<void>) => (): void =>
+    void run(which).catch((error: unknown) => notify({ text: errorText(error), isBad: true }));
   const size = isSmall ? 'small' : '';
   return (
     <div class="buttons">
-      <Action method="ScheduleService/TriggerSchedule" group={which.node_group} class={size} onClick={attempt(trigger)}>
+      <ActionButton
+        method="ScheduleService/TriggerSchedule"
+        group={which.node_group}
+        class={size}
+        onClick={attempt(trigger)}
+      >
         {t.runNow}
-      </Action>
+      </ActionButton>
       {isSuspended ? (
-        <Action method="ScheduleService/ResumeSchedule" group={which.node_group} class={size} onClick={attempt(resume)}>
+        <ActionButton
+          method="ScheduleService/ResumeSchedule"
+          group={which.node_group}
+          class={size}
+          onClick={attempt(resume)}
+        >
           {t.resume}
-        </Action>
+        </ActionButton>
       ) : (
-        <Action
+        <ActionButton
           method="ScheduleService/SuspendSchedule"
           group={which.node_group}
           class={size}
           onClick={() => suspend(which)}
         >
           {t.suspend}
-        </Action>
+        </ActionButton>
       )}
       {!isSmall && (
         <>
-          <Action
+          <ActionButton
             method="ScheduleService/BackfillSchedule"
             group={which.node_group}
             onClick={() => askBackfill(which, schedule.job?.rely_on_prev_cycle === false)}
           >
             {t.backfill}
-          </Action>
-          <Action method="ScheduleService/DeleteSchedule" group={which.node_group} onClick={() => remove(which)}>
+          </ActionButton>
+          <ActionButton method="ScheduleService/DeleteSchedule" group={which.node_group} onClick={() => remove(which)}>
             {t.delete}
-          </Action>
-          <Action
+          </ActionButton>
+          <ActionButton
             method="ScheduleService/UpdateSchedule"
             group={which.node_group}
-            onClick={() => go(`${scheduleAddress(which.node_group, which.task_id)}/edit`)}
+            onClick={() => navigate(`${scheduleAddress(which.node_group, which.task_id)}/edit`)}
           >
             {t.edit}
-          </Action>
+          </ActionButton>
         </>
       )}
     </div>

@@ -9,7 +9,7 @@ export interface Column<T> {
 }
 
 /** Number of rows that fit on a screen. They are rendered first, and the others right after. */
-const firstRows = 40;
+const firstRenderRows = 40;
 
 /** A table whose rows are links. On a phone its style puts a row into two lines. */
 export function Table<T>(props: {
@@ -21,9 +21,9 @@ export function Table<T>(props: {
   /** Returns the CSS class of a row, to mark those that need attention. */
   classOf?: (row: T) => string;
 }): JSX.Element {
-  const [isWhole, setWhole] = useState(props.rows.length <= firstRows);
+  const [showsAll, setShowsAll] = useState(props.rows.length <= firstRenderRows);
   useEffect(() => {
-    const timer = setTimeout(() => setWhole(true));
+    const timer = setTimeout(() => setShowsAll(true));
     return () => clearTimeout(timer);
   }, []);
   return (
@@ -35,7 +35,7 @@ export function Table<T>(props: {
           </div>
         ))}
       </div>
-      {(isWhole ? props.rows : props.rows.slice(0, firstRows)).map((row) => (
+      {(showsAll ? props.rows : props.rows.slice(0, firstRenderRows)).map((row) => (
         <div key={props.keyOf(row)} class={`row ${props.classOf?.(row) ?? ''}`} role="row" data-row>
           {props.columns.map(({ name, title, cell }) => (
             <div key={name} class={`cell ${name}`} role="cell" data-title={title}>

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { t } from '../texts/texts.js';
-import { type Named, Names } from './names.js';
+import { type WithJob, Names } from './names.js';
 
 /** The items that a confirmation applies to, and the list of their names. */
 export interface Chosen<T> {
@@ -14,8 +14,11 @@ export interface Chosen<T> {
  *
  * @param askAgain called when the choice has changed
  */
-export function textChoice(text: string, askAgain: () => void): <T extends Named>(found: readonly T[]) => Chosen<T> {
-  const begins = ({ job }: Named): boolean => (job?.task_id ?? '').toLowerCase().startsWith(text.toLowerCase());
+export function prefixChoice(
+  text: string,
+  askAgain: () => void,
+): <T extends WithJob>(found: readonly T[]) => Chosen<T> {
+  const begins = ({ job }: WithJob): boolean => (job?.task_id ?? '').toLowerCase().startsWith(text.toLowerCase());
   let withOthers = true;
   const toggle = (): void => {
     withOthers = !withOthers;

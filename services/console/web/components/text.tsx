@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { formatDuration, formatExactly, formatTime } from '../format.js';
+import { formatDuration, formatFullTime, formatTime } from '../format.js';
 import { now } from '../state/time.js';
 import { t } from '../texts/texts.js';
 import { notify } from './notice.js';
@@ -9,31 +9,31 @@ import { Icon } from './icon.js';
 export function Time({ at, zone }: { at: number; zone?: string | undefined }): JSX.Element | null {
   if (at === 0) return null;
   return (
-    <time dateTime={new Date(at).toISOString()} title={formatExactly(at, zone)}>
+    <time dateTime={new Date(at).toISOString()} title={formatFullTime(at, zone)}>
       {formatTime(at, zone)}
     </time>
   );
 }
 
 /** A time relative to now, past or future. */
-export function Ago({ at }: { at: number }): JSX.Element | null {
+export function RelativeTime({ at }: { at: number }): JSX.Element | null {
   if (at === 0) return null;
   const ms = now.value - at;
   const text = Math.abs(ms) < 1_500 ? t.now : ms > 0 ? t.ago(formatDuration(ms)) : t.in(formatDuration(-ms));
   return (
-    <time dateTime={new Date(at).toISOString()} title={formatExactly(at)}>
+    <time dateTime={new Date(at).toISOString()} title={formatFullTime(at)}>
       {text}
     </time>
   );
 }
 
 /** A duration that counts up until `to` is set. */
-export function Lasted({ from, to }: { from: number; to: number }): JSX.Element | null {
+export function Elapsed({ from, to }: { from: number; to: number }): JSX.Element | null {
   return from === 0 ? null : <>{formatDuration((to === 0 ? now.value : to) - from)}</>;
 }
 
 /** Button that copies a text to the clipboard. */
-export function Copy({ text, label = t.copy }: { text: string; label?: string }): JSX.Element {
+export function CopyButton({ text, label = t.copy }: { text: string; label?: string }): JSX.Element {
   const copy = async (): Promise<void> => {
     try {
       await navigator.clipboard.writeText(text);
@@ -54,17 +54,17 @@ export function Command({ text }: { text: string }): JSX.Element {
   return (
     <div class="command">
       <code>{text}</code>
-      <Copy text={text} />
+      <CopyButton text={text} />
     </div>
   );
 }
 
 /** Text length from which a block may scroll, and so must be focusable. */
-const longText = 1_000;
+const minScrollableLength = 1_000;
 
 /** Preformatted block of user text. */
 export function Block({ text }: { text: string }): JSX.Element {
-  const isLong = text.length > longText || text.split('\n').length > 20;
+  const isLong = text.length > minScrollableLength || text.split('\n').length > 20;
   return (
     <pre class="block" tabIndex={isLong ? 0 : undefined}>
       {text}

@@ -9,7 +9,7 @@ import { Icon } from './icon.js';
 import { Block, Time } from './text.js';
 
 /** Maximum attempts shown at first. Older ones are shown on request. */
-const mostShown = 10;
+const maxShownAttempts = 10;
 
 /** Returns the earliest time at which a run could have begun. */
 function startOf(run: Run): number {
@@ -18,8 +18,8 @@ function startOf(run: Run): number {
 
 /** Timeline of the attempts of a run. The gaps are waits. */
 export function Timeline({ run, attempts }: { run: Run; attempts: readonly Attempt[] }): JSX.Element {
-  const [isWhole, showAll] = useState(false);
-  const shown = isWhole ? attempts : attempts.slice(-mostShown);
+  const [showsAll, showAll] = useState(false);
+  const shown = showsAll ? attempts : attempts.slice(-maxShownAttempts);
   const isFirstShown = shown.length === attempts.length;
   const firstBegan = num(shown[0]?.assigned_at);
   const from = isFirstShown ? Math.min(startOf(run), firstBegan) : firstBegan;

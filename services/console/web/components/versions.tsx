@@ -7,11 +7,11 @@ import type { Job, Schedule } from '../state/calls.js';
 import { num } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
-import { Action, ask } from './dialog.js';
+import { ActionButton, ask } from './dialog.js';
 import { Time } from './text.js';
 
 /** Decodes the payload of a job to text, for comparison. */
-function readable({ payload = '', ...job }: Job): object {
+function withTextPayload({ payload = '', ...job }: Job): object {
   return { ...job, payload: payload === '' ? '' : (textOfBytes(fromBase64(payload)) ?? payload) };
 }
 
@@ -39,7 +39,7 @@ export function Versions({ schedule }: { schedule: Schedule }): JSX.Element | nu
   if (current?.job === undefined || versions.length < 2) return null;
   const now = current.job;
   const goBack = (job: Job): void => {
-    const fields = changedFields(readable(now), readable(job));
+    const fields = changedFields(withTextPayload(now), withTextPayload(job));
     ask({
       title: t.backTitle(task),
       body: <Changes fields={fields} />,
@@ -66,12 +66,17 @@ export function Versions({ schedule }: { schedule: Schedule }): JSX.Element | nu
               {before === undefined ? (
                 <span class="soft">{i === versions.length - 1 ? t.firstVersion : ''}</span>
               ) : (
-                <Changes fields={changedFields(readable(before), readable(job))} />
+                <Changes fields={changedFields(withTextPayload(before), withTextPayload(job))} />
               )}
               {i > 0 && (
-                <Action method="ScheduleService/UpdateSchedule" group={group} class="small" onClick={() => goBack(job)}>
+                <ActionButton
+                  method="ScheduleService/UpdateSchedule"
+                  group={group}
+                  class="small"
+                  onClick={() => goBack(job)}
+                >
                   {t.backToThis}…
-                </Action>
+                </ActionButton>
               )}
             </li>
           );

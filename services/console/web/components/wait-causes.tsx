@@ -4,10 +4,10 @@ import { num } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
 import { Icon } from './icon.js';
-import { Ago } from './text.js';
+import { RelativeTime } from './text.js';
 
 /** Page on which each wait reason can be fixed. */
-const places: Readonly<Record<string, string>> = {
+const pagesByReason: Readonly<Record<string, string>> = {
   NO_WORKER: 'nodes',
   NO_RUNNER: 'nodes',
   NO_FREE_SLOT: 'nodes',
@@ -21,26 +21,26 @@ const places: Readonly<Record<string, string>> = {
 };
 
 /** Wait reasons that resolve by themselves. */
-const patient = ['NOT_DUE', 'RETRY_BACKOFF', 'PARTS', 'BEHIND_OTHERS', 'SAME_TASK_RUNNING'];
+const transientReasons = ['NOT_DUE', 'RETRY_BACKOFF', 'PARTS', 'BEHIND_OTHERS', 'SAME_TASK_RUNNING'];
 
 /** Lists why a run does not start, the main cause first. */
-export function WaitCauses({ id, most = 5 }: { id: string; most?: number }): JSX.Element | null {
+export function WaitCauses({ id, maxCauses = 5 }: { id: string; maxCauses?: number }): JSX.Element | null {
   const causes = useWatch('AdminService/ExplainInstance', { instance_id: id }).data?.causes ?? [];
   if (causes.length === 0) return null;
   return (
     <ul class="causes">
-      {causes.slice(0, most).map(({ reason = '', message = '', until }) => {
+      {causes.slice(0, maxCauses).map(({ reason = '', message = '', until }) => {
         const name = reason.replace('WAIT_REASON_', '');
-        const place = places[name];
+        const place = pagesByReason[name];
         return (
-          <li key={reason} class={patient.includes(name) ? '' : 'warn'}>
-            <Icon name={patient.includes(name) ? 'waiting' : 'warning'} />
+          <li key={reason} class={transientReasons.includes(name) ? '' : 'warn'}>
+            <Icon name={transientReasons.includes(name) ? 'waiting' : 'warning'} />
             <span>
               <strong>{t.reasons[name as keyof typeof t.reasons] ?? name}</strong> {message}
               {num(until) > 0 && (
                 <>
                   {' '}
-                  (<Ago at={num(until)} />)
+                  (<RelativeTime at={num(until)} />)
                 </>
               )}
               {place !== undefined && (

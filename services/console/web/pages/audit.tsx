@@ -3,9 +3,9 @@ import { useMemo } from 'preact/hooks';
 import { shortened } from '../format.js';
 import { Loaded } from '../components/loaded.js';
 import { type CsvColumn, csvTime, saveCsv } from '../save-csv.js';
-import { Field, Span, timesOf } from '../components/run-filters.js';
+import { Field, TimeRangeSelect, timesOf } from '../components/run-filters.js';
 import { Time } from '../components/text.js';
-import { addressOf, place, runAddress, scheduleAddress, setQuery } from '../state/address.js';
+import { addressOf, route, runAddress, scheduleAddress, setQuery } from '../state/address.js';
 import { num, type Request, type Response } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
@@ -27,7 +27,7 @@ function filterOf(query: URLSearchParams): Request<'AdminService/ListAudit'> {
 }
 
 /** Fields that the CSV export writes unchanged. */
-const texts = [
+const plainCsvFields = [
   'caller',
   'address',
   'method',
@@ -40,12 +40,12 @@ const texts = [
 ] as const;
 
 /** Maximum fields shown for a change. Larger changes are only in the raw view. */
-const mostFields = 6;
+const maxShownFields = 6;
 
 function Fields({ entry }: { entry: Entry }): JSX.Element | null {
   const { old_value: before = '', new_value: after = '' } = entry;
   const fields = fieldsOf(before, after);
-  if (fields.length === 0 || fields.length > mostFields) return null;
+  if (fields.length === 0 || fields.length > maxShownFields) return null;
   const hasBefore = fields.some((field) => field.before !== '');
   const hasAfter = fields.some((field) => field.after !== '');
   return (
@@ -73,7 +73,7 @@ function Fields({ entry }: { entry: Entry }): JSX.Element | null {
 }
 
 /** Raw view of the recorded call, in the terms of the contract. */
-function Raw({ entry }: { entry: Entry }): JSX.Element {
+function RawEntry({ entry }: { entry: Entry }): JSX.Element {
   const { method, old_value: before = '', new_value: after = '' } = entry;
   return (
     <details class="raw">
@@ -123,15 +123,15 @@ function Change({ entry }: { entry: Entry }): JSX.Element {
         </p>
         {message !== '' && <p class="warn">{message}</p>}
         <Fields entry={entry} />
-        <Raw entry={entry} />
+        <RawEntry entry={entry} />
       </div>
     </li>
   );
 }
 
 /** Filter for the kind of change. */
-function Kind(): JSX.Element {
-  const chosen = place.value.query.get('call') ?? '';
+function KindFilter(): JSX.Element {
+  const chosen = route.value.query.get('call') ?? '';
   const names = Object.entries(t.changes).map(([method, { name }]): [string, string] => [method, name]);
   return (
     <label class={chosen === '' ? '' : 'used'}>
@@ -159,7 +159,7 @@ function saveChanges(request: Request<'AdminService/ListAudit'>): void {
     itemsOf: ({ entries }) => entries,
     columns: [
       ['at', ({ at }) => csvTime(at)],
-      ...texts.map((name): CsvColumn<Entry> => [name, (entry) => entry[name]]),
+      ...plainCsvFields.map((name): CsvColumn<Entry> => [name, (entry) => entry[name]]),
       ['jobs', ({ jobs }) => num(jobs)],
     ],
   });
@@ -167,7 +167,7 @@ function saveChanges(request: Request<'AdminService/ListAudit'>): void {
 
 /** Page of the audit trail. */
 export function Audit(): JSX.Element {
-  const { query } = place.value;
+  const { query } = route.value;
   const key = query.toString();
   const request = useMemo(() => filterOf(query), [key]);
   const found = useWatch('AdminService/ListAudit', request);
@@ -183,9 +183,9 @@ export function Audit(): JSX.Element {
         <form class="fields" onSubmit={(event) => event.preventDefault()}>
           <Field name="target" label={t.changedWhat} isSearch />
           <Field name="caller" label={t.caller} />
-          <Kind />
+          <KindFilter />
           <Field name="group" label={t.group} />
-          <Span />
+          <TimeRangeSelect />
           {key !== '' && (
             <a class="quiet" href="audit">
               {t.clearFilter}

@@ -1,4 +1,4 @@
-import { formatDuration, formatExactly } from '../format.js';
+import { formatDuration, formatFullTime } from '../format.js';
 import { t } from '../texts/texts.js';
 
 /** A changed field, with its text before and after. */
@@ -11,11 +11,11 @@ export interface FieldChange {
 type Fields = Readonly<Record<string, unknown>>;
 
 /** Technical fields that are not shown. */
-const ofPrograms = new Set(['instance_id', 'version', 'fields', 'task_id', 'node_group']);
+const technicalFields = new Set(['instance_id', 'version', 'fields', 'task_id', 'node_group']);
 /** Request fields whose subfields are shown one by one. */
-const inner = ['job', 'limits'];
-const earliest = 1e12;
-const durations = /timeout|interval|delay/;
+const nestedFields = ['job', 'limits'];
+const minTimestamp = 1e12;
+const durationFieldPattern = /timeout|interval|delay/;
 
 /** Parses a stored value. A value that was truncated on storage has no fields, only its raw form. */
 function parse(text: string): Fields {
@@ -29,8 +29,8 @@ function parse(text: string): Fields {
 
 function textOf(value: unknown, name = ''): string {
   if (value === undefined || value === null) return '';
-  if (typeof value === 'number' && durations.test(name)) return formatDuration(value);
-  if (typeof value === 'number') return value >= earliest ? formatExactly(value) : String(value);
+  if (typeof value === 'number' && durationFieldPattern.test(name)) return formatDuration(value);
+  if (typeof value === 'number') return value >= minTimestamp ? formatFullTime(value) : String(value);
   if (typeof value === 'string') {
     const state = value.replace('INSTANCE_STATE_', '');
     return state === value ? value : (t.states[state as 'FAILED'] ?? state);
@@ -44,13 +44,15 @@ export function fieldsOf(oldValue: string, newValue: string): FieldChange[] {
   const [before, asked] = [parse(oldValue), parse(newValue)];
   const after = Object.fromEntries(
     Object.entries(asked).flatMap(([name, value]) =>
-      inner.includes(name) && typeof value === 'object' && value !== null ? Object.entries(value) : [[name, value]],
+      nestedFields.includes(name) && typeof value === 'object' && value !== null
+        ? Object.entries(value)
+        : [[name, value]],
     ),
   ) as Fields;
   const reset = Array.isArray(asked['fields']) ? asked['fields'].map(String) : [];
   const names = new Set([...Object.keys(after), ...reset, ...Object.keys(before)]);
   return [...names]
-    .filter((name) => !ofPrograms.has(name))
+    .filter((name) => !technicalFields.has(name))
     .map((name) => ({
       name: t.changedFields[name] ?? name.replaceAll('_', ' '),
       before: textOf(before[name], name),

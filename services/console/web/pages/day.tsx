@@ -4,7 +4,7 @@ import { Bars } from '../components/bars.js';
 import { Loaded } from '../components/loaded.js';
 import { type Column, Table } from '../components/table.js';
 import { Time } from '../components/text.js';
-import { addressOf, place, scheduleAddress } from '../state/address.js';
+import { addressOf, route, scheduleAddress } from '../state/address.js';
 import { num, type Response } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
@@ -39,8 +39,8 @@ const columns = (): Column<Forecast>[] => [
 ];
 
 /** Day view of the schedules, which shows what fires when and where fires cluster. */
-export function Day(): JSX.Element {
-  const { query } = place.value;
+export function DayView(): JSX.Element {
+  const { query } = route.value;
   const chosen = Number(query.get('day') ?? 0);
   const start =
     chosen === 0 ? Math.floor(Date.now() / quarter) * quarter : new Date().setHours(0, 0, 0, 0) + chosen * day;

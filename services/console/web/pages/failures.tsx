@@ -2,20 +2,20 @@ import type { JSX } from 'preact';
 import { formatCount, formatDuration } from '../format.js';
 import { Bars } from '../components/bars.js';
 import { causeText } from '../components/cause-name.js';
-import { Action, textOf } from '../components/dialog.js';
+import { ActionButton, errorText } from '../components/dialog.js';
 import { Icon } from '../components/icon.js';
 import { Loaded } from '../components/loaded.js';
 import { notify } from '../components/notice.js';
-import { runAllAgain } from '../components/bulk-actions.js';
-import { Field, minuteText, Span, timesOf } from '../components/run-filters.js';
-import { Ago, Time } from '../components/text.js';
-import { addressOf, place, runAddress } from '../state/address.js';
+import { retryAll } from '../components/bulk-actions.js';
+import { Field, minuteText, TimeRangeSelect, timesOf } from '../components/run-filters.js';
+import { RelativeTime, Time } from '../components/text.js';
+import { addressOf, route, runAddress } from '../state/address.js';
 import { type Cause, num } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
 
 /** Maximum types that a cause lists. At this number, it may have more. */
-const mostTypes = 10;
+const maxListedTypes = 10;
 
 /** Filter of the failures page. Its links and buttons use the same one. */
 interface Filter {
@@ -26,11 +26,11 @@ interface Filter {
 }
 
 function runAgain({ type, time_from: from, time_before: before }: Filter, groups: readonly string[], cause = ''): void {
-  runAllAgain(groups.filter(Boolean), {
+  retryAll(groups.filter(Boolean), {
     filter: { task_id: '', type, task_tracker: '', cause },
     endedFrom: from,
     endedBefore: before,
-  }).catch((error: unknown) => notify({ text: textOf(error), isBad: true }));
+  }).catch((error: unknown) => notify({ text: errorText(error), isBad: true }));
 }
 
 function runsOf(
@@ -43,7 +43,7 @@ function runsOf(
 
 /** Page of failures, grouped by cause. */
 export function Failures(): JSX.Element {
-  const { query } = place.value;
+  const { query } = route.value;
   const queues = useWatch('AdminService/ListQueues', {}).data?.queues ?? [];
   const filter = { node_group: query.get('group') ?? '', type: query.get('type') ?? '', ...timesOf(query, '24h') };
   // Set the start explicitly: without one, the list covers the last 24 hours, but a retry would cover all time.
@@ -57,18 +57,18 @@ export function Failures(): JSX.Element {
     <>
       <header class="page-head">
         <h1>{t.pages.failures}</h1>
-        <Action
+        <ActionButton
           method="JobService/RetryJobs"
           group={filter.node_group || undefined}
           onClick={() => runAgain(filter, [filter.node_group])}
         >
           {t.allAgain}
-        </Action>
+        </ActionButton>
       </header>
       <form class="fields filters-row" onSubmit={(event) => event.preventDefault()}>
         <Field name="group" label={t.group} values={queues.map((queue) => queue.node_group ?? '')} />
         <Field name="type" label={t.type} />
-        <Span usual="24h" />
+        <TimeRangeSelect usual="24h" />
       </form>
       <Loaded watched={found}>
         {({ causes = [], more, searched_after: searched }) => (
@@ -90,7 +90,7 @@ export function Failures(): JSX.Element {
 
 /** Empty state of the page. With a filter it shows no all-clear, because a mistyped name finds nothing either. */
 function NoFailures({ filter }: { filter: Filter }): JSX.Element {
-  if (filter.node_group + filter.type !== '') return <NothingFits />;
+  if (filter.node_group + filter.type !== '') return <NoMatches />;
   return (
     <p class="all-clear">
       <Icon name="check" /> {t.noFailures}
@@ -99,7 +99,7 @@ function NoFailures({ filter }: { filter: Filter }): JSX.Element {
 }
 
 /** Empty state of a list that is filtered by group or type. */
-export function NothingFits(): JSX.Element {
+export function NoMatches(): JSX.Element {
   return (
     <div class="empty">
       <h2>{t.nothingFits}</h2>
@@ -124,7 +124,7 @@ function CauseRow({ cause, filter }: { cause: Cause; filter: Filter }): JSX.Elem
   const groups = [...new Set(types.map(({ node_group: group = '' }) => group))];
   const text = causeText({ state: `INSTANCE_STATE_${state as 'FAILED'}`, message });
   // If the list of types is cut, retry in all groups of the filter.
-  const again = (): void => runAgain(filter, types.length < mostTypes ? groups : [filter.node_group], id);
+  const again = (): void => runAgain(filter, types.length < maxListedTypes ? groups : [filter.node_group], id);
   return (
     <li data-row>
       <strong class="count">{formatCount(num(cause.count))}</strong>
@@ -139,32 +139,32 @@ function CauseRow({ cause, filter }: { cause: Cause; filter: Filter }): JSX.Elem
             .join(', ')}
           {types.length > 3 && ` ${t.andMore(types.length - 3)}`}
         </p>
-        <Began cause={cause} />
+        <CauseOnset cause={cause} />
       </div>
       <Bars failed={counts.map(Number)} label={t.developed} />
       <span class="when">
-        <Ago at={num(cause.last_at)} />
+        <RelativeTime at={num(cause.last_at)} />
       </span>
       {cause.parent !== undefined ? (
         <a class="button small" title={t.search.ofParts} href={runAddress(cause.parent)}>
           {t.openRun}
         </a>
       ) : (
-        <Action
+        <ActionButton
           method="JobService/RetryJobs"
           group={groups.length === 1 ? groups[0] : undefined}
           class="small"
           onClick={again}
         >
           {t.runAgain}…
-        </Action>
+        </ActionButton>
       )}
     </li>
   );
 }
 
 /** Shows when a cause first occurred, and the release or later successes that relate to it. */
-function Began({ cause }: { cause: Cause }): JSX.Element {
+function CauseOnset({ cause }: { cause: Cause }): JSX.Element {
   const { first_at: first, release, succeeded_since: succeeded, types: [type] = [] } = cause;
   const name = (type?.type ?? '') || t.standardType;
   const since = cause.parent === undefined ? t.succeededSince : t.partsSucceededSince;

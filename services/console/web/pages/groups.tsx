@@ -1,15 +1,15 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { formatCount, formatDuration } from '../format.js';
-import { Action, ask } from '../components/dialog.js';
+import { ActionButton, ask } from '../components/dialog.js';
 import { TextField } from '../components/field.js';
 import { FirstSteps } from '../components/first-steps.js';
 import { GroupCause } from '../components/group-cause.js';
 import { Loaded } from '../components/loaded.js';
-import { Missing } from '../components/missing.js';
+import { MissingTrackers } from '../components/missing.js';
 import { isHeld } from '../components/run-table.js';
 import { type Column, Table } from '../components/table.js';
-import { Ago, Time } from '../components/text.js';
+import { RelativeTime, Time } from '../components/text.js';
 import { addressOf, runAddress } from '../state/address.js';
 import { call, CallError } from '../state/call.js';
 import { num, type Queue } from '../state/calls.js';
@@ -27,7 +27,7 @@ export function waitOf(queue: Queue): number {
 }
 
 /** A count of runs that links to their list. */
-function Runs({
+function RunCount({
   queue,
   field,
   state,
@@ -42,21 +42,21 @@ function Runs({
 }
 
 function Running({ queue }: { queue: Queue }): JSX.Element {
-  const most = queue.limits?.max_running;
+  const maxRunning = queue.limits?.max_running;
   return (
     <>
-      <Runs queue={queue} field="executing" state="running" />
-      {most !== undefined && <span class="soft"> / {formatCount(num(most))}</span>}
+      <RunCount queue={queue} field="executing" state="running" />
+      {maxRunning !== undefined && <span class="soft"> / {formatCount(num(maxRunning))}</span>}
     </>
   );
 }
 
-function Oldest({ queue }: { queue: Queue }): JSX.Element | null {
+function OldestWait({ queue }: { queue: Queue }): JSX.Element | null {
   const wait = waitOf(queue);
   return wait === 0 ? null : <span class={wait > stuckMs ? 'warn' : ''}>{formatDuration(wait)}</span>;
 }
 
-function Owed({ queue }: { queue: Queue }): JSX.Element {
+function UndeliveredCount({ queue }: { queue: Queue }): JSX.Element {
   const [owed, dead, since] = [num(queue.feedback), num(queue.feedback_dead), num(queue.feedback_unclaimed_since)];
   if (owed === 0) return <span class="soft">0</span>;
   return (
@@ -76,14 +76,18 @@ const columns: () => Column<Queue>[] = () => [
       </a>
     ),
   },
-  { name: 'number', title: t.states.READY, cell: (queue) => <Runs queue={queue} field="ready" state="ready" /> },
+  { name: 'number', title: t.states.READY, cell: (queue) => <RunCount queue={queue} field="ready" state="ready" /> },
   {
     name: 'oldest',
     title: t.oldest,
-    cell: (queue) => <Oldest queue={queue} />,
+    cell: (queue) => <OldestWait queue={queue} />,
   },
   { name: 'number', title: t.states.EXECUTING, cell: (queue) => <Running queue={queue} /> },
-  { name: 'number', title: t.states.WAITING, cell: (queue) => <Runs queue={queue} field="waiting" state="waiting" /> },
+  {
+    name: 'number',
+    title: t.states.WAITING,
+    cell: (queue) => <RunCount queue={queue} field="waiting" state="waiting" />,
+  },
   {
     name: 'number workers',
     title: t.workers,
@@ -97,7 +101,7 @@ const columns: () => Column<Queue>[] = () => [
       </a>
     ),
   },
-  { name: 'number owed', title: t.owed, cell: (queue) => <Owed queue={queue} /> },
+  { name: 'number owed', title: t.owed, cell: (queue) => <UndeliveredCount queue={queue} /> },
   {
     name: 'message',
     title: t.cause,
@@ -123,12 +127,12 @@ function Buttons({ queue }: { queue: Queue }): JSX.Element {
     });
   return (
     <div class="buttons">
-      <Action method="AdminService/SetGroupLimits" group={name} class="small" onClick={() => askLimits(queue)}>
+      <ActionButton method="AdminService/SetGroupLimits" group={name} class="small" onClick={() => askLimits(queue)}>
         {t.limits}
-      </Action>
-      <Action method="AdminService/SetGroupLimits" group={name} class="small" onClick={toggle}>
+      </ActionButton>
+      <ActionButton method="AdminService/SetGroupLimits" group={name} class="small" onClick={toggle}>
         {wasHeld ? t.release : t.hold}
-      </Action>
+      </ActionButton>
     </div>
   );
 }
@@ -186,7 +190,7 @@ function LimitFields({ chosen }: { chosen: Limits }): JSX.Element {
 }
 
 /** Results that clients have not received yet. */
-function OwedResults(): JSX.Element | null {
+function UndeliveredResults(): JSX.Element | null {
   const entries = useWatch('AdminService/ListFeedback', { page_size: 50 }).data?.entries ?? [];
   if (entries.length === 0) return null;
   const resend = (group: string): void =>
@@ -205,9 +209,9 @@ function OwedResults(): JSX.Element | null {
       <div class="section-head">
         <h2>{t.owedResults}</h2>
         {dead.map((group) => (
-          <Action key={group} method="AdminService/ResendFeedback" class="small" onClick={() => resend(group)}>
+          <ActionButton key={group} method="AdminService/ResendFeedback" class="small" onClick={() => resend(group)}>
             {t.resendFor(group)}
-          </Action>
+          </ActionButton>
         ))}
       </div>
       <Table
@@ -231,7 +235,7 @@ function OwedResults(): JSX.Element | null {
           {
             name: 'next',
             title: t.nextTry,
-            cell: (entry) => (entry.dead ? t.gaveUp : <Ago at={num(entry.next_at)} />),
+            cell: (entry) => (entry.dead ? t.gaveUp : <RelativeTime at={num(entry.next_at)} />),
           },
           { name: 'message', title: t.message, cell: (entry) => entry.last_error ?? '' },
         ]}
@@ -251,7 +255,7 @@ export function Groups(): JSX.Element {
       <Loaded watched={found}>
         {({ queues = [], missing = [] }) => (
           <>
-            <Missing addresses={missing} />
+            <MissingTrackers addresses={missing} />
             {queues.length === 0 ? (
               <FirstSteps />
             ) : (
@@ -267,7 +271,7 @@ export function Groups(): JSX.Element {
           </>
         )}
       </Loaded>
-      <OwedResults />
+      <UndeliveredResults />
     </>
   );
 }

@@ -1,16 +1,19 @@
 import type { JSX } from 'preact';
-import { Ago, Lasted, Time } from '../components/text.js';
+import { RelativeTime, Elapsed, Time } from '../components/text.js';
 import { addressOf, runAddress, scheduleAddress } from '../state/address.js';
 import { num, type Response } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
 import { isOverdue } from './schedules.js';
 
-const shown = 8;
+const maxShownRows = 8;
 
 /** List of running jobs with their progress, newest first. */
 export function RunningNow(): JSX.Element {
-  const found = useWatch('AdminService/ListInstances', { states: ['INSTANCE_STATE_EXECUTING'], page_size: shown });
+  const found = useWatch('AdminService/ListInstances', {
+    states: ['INSTANCE_STATE_EXECUTING'],
+    page_size: maxShownRows,
+  });
   const runs = found.data?.instances ?? [];
   return (
     <section>
@@ -26,7 +29,7 @@ export function RunningNow(): JSX.Element {
             </a>
             <span class="soft">{num(run.progress) > 0 ? `${Math.round(num(run.progress) * 100)} %` : ''}</span>
             <span class="soft">
-              <Lasted from={Math.max(num(run.due_at), num(run.created_at))} to={0} />
+              <Elapsed from={Math.max(num(run.due_at), num(run.created_at))} to={0} />
             </span>
           </li>
         ))}
@@ -53,7 +56,7 @@ export function FiresNext({
         <a href="schedules?state=next">{t.pages.schedules}</a>
       </div>
       <ul class="brief">
-        {next.slice(0, shown).map((schedule) => {
+        {next.slice(0, maxShownRows).map((schedule) => {
           const { node_group: group = '', task_id: task = '' } = schedule.job ?? {};
           const at = num(schedule.next_fire_time);
           return (
@@ -65,7 +68,7 @@ export function FiresNext({
                 <Time at={at} />
               </span>
               <span class={isOverdue(schedule) ? 'warn' : 'soft'}>
-                {isOverdue(schedule) ? t.overdue : <Ago at={at} />}
+                {isOverdue(schedule) ? t.overdue : <RelativeTime at={at} />}
               </span>
             </li>
           );

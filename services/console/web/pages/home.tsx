@@ -5,20 +5,20 @@ import { FirstSteps } from '../components/first-steps.js';
 import { History, useFailedLastHour } from '../components/history.js';
 import { GroupCause } from '../components/group-cause.js';
 import { Icon } from '../components/icon.js';
-import { openJump } from '../components/global-search.js';
+import { openGlobalSearch } from '../components/global-search.js';
 import { Loaded } from '../components/loaded.js';
-import { Missing } from '../components/missing.js';
+import { MissingTrackers } from '../components/missing.js';
 import { stateOf, StateMark } from '../components/state.js';
-import { Ago } from '../components/text.js';
+import { RelativeTime } from '../components/text.js';
 import { addressOf, runAddress } from '../state/address.js';
 import { type Cluster, num, type Queue, type Response, type Run } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { now } from '../state/time.js';
 import { t } from '../texts/texts.js';
 import { FiresNext, RunningNow } from './home-lists.js';
-import { type Known, longestWait, mostSchedules, problemsOf } from './problems.js';
+import { type ClusterSnapshot, longestWait, maxCheckedSchedules, problemsOf } from './problems.js';
 
-const mostFailures = 100;
+const maxFailures = 100;
 
 /** Home page: current problems, key numbers, recent failures and next fires. */
 export function Home(): JSX.Element {
@@ -27,26 +27,26 @@ export function Home(): JSX.Element {
   const nodes = useWatch('AdminService/ListNodes', {});
   const failures = useWatch('AdminService/ListInstances', {
     states: ['INSTANCE_STATE_FAILED', 'INSTANCE_STATE_LOST', 'INSTANCE_STATE_MISSED'],
-    page_size: mostFailures,
+    page_size: maxFailures,
   });
   const newest = useNewest(queues.data?.queues);
   const schedules = useWatch('ScheduleService/ListSchedules', {
     state: 'SCHEDULE_STATE_ACTIVE',
     by_next_time: true,
-    page_size: mostSchedules,
+    page_size: maxCheckedSchedules,
   }).data;
   return (
     <>
       <header class="page-head">
         <h1>{t.pages.home}</h1>
-        <button type="button" class="search-box" onClick={openJump}>
+        <button type="button" class="search-box" onClick={openGlobalSearch}>
           <Icon name="search" /> {t.findAnything} <kbd>Ctrl K</kbd>
         </button>
       </header>
       <Loaded watched={queues}>
         {({ queues: list = [], missing = [] }) => (
           <>
-            <Missing addresses={missing} />
+            <MissingTrackers addresses={missing} />
             {cluster.data && nodes.data && (
               <Problems
                 cluster={cluster.data}
@@ -56,7 +56,7 @@ export function Home(): JSX.Element {
               />
             )}
             <Cards queues={list} nodes={nodes.data?.nodes ?? []} />
-            <IsNew queues={list} newest={newest} />
+            <FirstStepsIfEmpty queues={list} newest={newest} />
           </>
         )}
       </Loaded>
@@ -66,13 +66,13 @@ export function Home(): JSX.Element {
         <RunningNow />
         <FiresNext page={schedules} />
       </div>
-      <Suspended />
-      {cluster.data !== undefined && <Foot cluster={cluster.data} />}
+      <SuspendedReminder />
+      {cluster.data !== undefined && <Footer cluster={cluster.data} />}
     </>
   );
 }
 
-function Problems(known: Known): JSX.Element {
+function Problems(known: ClusterSnapshot): JSX.Element {
   const problems = problemsOf(known);
   if (problems.length === 0)
     return (
@@ -101,7 +101,7 @@ function Problems(known: Known): JSX.Element {
 }
 
 /** Cards with key numbers, each of which links to its list. */
-function Cards({ queues, nodes }: Pick<Known, 'queues' | 'nodes'>): JSX.Element {
+function Cards({ queues, nodes }: Pick<ClusterSnapshot, 'queues' | 'nodes'>): JSX.Element {
   const failed = useFailedLastHour();
   const sum = (field: 'ready' | 'executing' | 'free_slots' | 'workers' | 'feedback'): number =>
     queues.reduce((all, queue) => all + num(queue[field]), 0);
@@ -187,9 +187,9 @@ function Failures({ runs }: { runs: readonly Run[] }): JSX.Element | null {
               {(first.job?.type ?? '') || t.standardType} · {first.job?.node_group}
             </span>
             <span class="why">{stateOf(first) === 'MISSED' ? t.missedHelp : shortened(first.message ?? '', 160)}</span>
-            <More first={first} count={more.length} />
+            <MoreFailuresLink first={first} count={more.length} />
             <span class="when">
-              <Ago at={num(first.ended_at)} />
+              <RelativeTime at={num(first.ended_at)} />
             </span>
           </li>
         ))}
@@ -198,7 +198,7 @@ function Failures({ runs }: { runs: readonly Run[] }): JSX.Element | null {
   );
 }
 
-function More({ first, count }: { first: Run; count: number }): JSX.Element {
+function MoreFailuresLink({ first, count }: { first: Run; count: number }): JSX.Element {
   const { node_group: group, task_id: task, type } = first.job ?? {};
   const which = num(first.scheduled_time) > 0 ? { task } : { type };
   if (count === 0) return <span class="more" />;
@@ -210,7 +210,7 @@ function More({ first, count }: { first: Run; count: number }): JSX.Element {
 }
 
 /** Reminder of suspended schedules, which are easily forgotten. */
-function Suspended(): JSX.Element | null {
+function SuspendedReminder(): JSX.Element | null {
   const found = useWatch('ScheduleService/ListSchedules', { state: 'SCHEDULE_STATE_SUSPENDED', page_size: 100 }).data;
   const count = found?.schedules?.length ?? 0;
   if (count === 0) return null;
@@ -238,7 +238,7 @@ function useNewest(queues: readonly Queue[] | undefined): Response<'AdminService
 }
 
 /** Shows getting-started hints as long as nothing has ever run. */
-function IsNew(props: {
+function FirstStepsIfEmpty(props: {
   queues: readonly Queue[];
   newest: Response<'AdminService/ListInstances'> | undefined;
 }): JSX.Element | null {
@@ -247,7 +247,7 @@ function IsNew(props: {
   return isEmpty && queues.every((queue) => num(queue.waiting) === 0) ? <FirstSteps /> : null;
 }
 
-function Foot({ cluster }: { cluster: Cluster }): JSX.Element {
+function Footer({ cluster }: { cluster: Cluster }): JSX.Element {
   const { map, tzdata = [] } = cluster;
   return (
     <footer class="foot">

@@ -1,16 +1,16 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { textOf } from '../components/dialog.js';
+import { errorText } from '../components/dialog.js';
 import { PasswordField } from '../components/password-field.js';
 import { Command } from '../components/text.js';
-import { addressOf, place } from '../state/address.js';
+import { addressOf, route } from '../state/address.js';
 import { call, send } from '../state/call.js';
-import { type Session, session, whyNot } from '../state/session.js';
+import { type Session, session, denialReason } from '../state/session.js';
 import { t } from '../texts/texts.js';
-import { askNewPerson } from './user-form.js';
+import { askNewUser } from './user-form.js';
 
 /** The identity providers of the console, and why the last login through one has failed. */
-interface Offer {
+interface LoginOptions {
   providers: string[];
   failure?: string;
 }
@@ -20,7 +20,7 @@ export function Login(): JSX.Element {
   const [given, give] = useState({ name: '', password: '', token: '' });
   const [withToken, chooseToken] = useState(false);
   const [state, setState] = useState({ isBusy: false, failure: '' });
-  const offer = useOffer();
+  const offer = useLoginOptions();
   const hasProviders = offer.providers.length > 0;
   const logIn = async (event: Event): Promise<void> => {
     event.preventDefault();
@@ -28,9 +28,9 @@ export function Login(): JSX.Element {
     const { name, password, token } = given;
     try {
       session.value = (await send('POST', 'session', withToken ? { token } : { name, password })) as Session;
-      if (withToken) await offerFirstPerson();
+      if (withToken) await offerFirstUser();
     } catch (error) {
-      setState({ isBusy: false, failure: textOf(error) });
+      setState({ isBusy: false, failure: errorText(error) });
     }
   };
   return (
@@ -69,19 +69,19 @@ export function Login(): JSX.Element {
   );
 }
 
-function useOffer(): Offer {
-  const [offer, setOffer] = useState<Offer>({ providers: [] });
+function useLoginOptions(): LoginOptions {
+  const [offer, setOffer] = useState<LoginOptions>({ providers: [] });
   useEffect(() => {
     send('GET', 'session/providers').then(
-      (answer) => setOffer(answer as Offer),
+      (answer) => setOffer(answer as LoginOptions),
       () => undefined,
     );
   }, []);
   return offer;
 }
 
-function Providers({ providers, failure }: Offer): JSX.Element {
-  const next = addressOf(place.value.path, Object.fromEntries(place.value.query));
+function Providers({ providers, failure }: LoginOptions): JSX.Element {
+  const next = addressOf(route.value.path, Object.fromEntries(route.value.query));
   return (
     <>
       {providers.map((provider) => (
@@ -149,8 +149,8 @@ function TokenHelp(): JSX.Element {
 /**
  * Offers to create the first user. An administrator of a new cluster logs in with a token and may want a password next.
  */
-async function offerFirstPerson(): Promise<void> {
-  if (whyNot('UserService/ListUsers') !== undefined) return;
+async function offerFirstUser(): Promise<void> {
+  if (denialReason('UserService/ListUsers') !== undefined) return;
   const { users = [] } = await call('UserService/ListUsers', {}).catch(() => ({ users: undefined }));
-  if (users.length === 0) askNewPerson({ isFirst: true });
+  if (users.length === 0) askNewUser({ isFirst: true });
 }

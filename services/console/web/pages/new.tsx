@@ -4,16 +4,16 @@ import { changesOf, type Draft, draftOf, emptyDraft, jobOf } from '../draft.js';
 import { JobForm } from '../components/job-form.js';
 import { Loaded } from '../components/loaded.js';
 import { notify } from '../components/notice.js';
-import { go, place, runAddress, scheduleAddress } from '../state/address.js';
+import { navigate, route, runAddress, scheduleAddress } from '../state/address.js';
 import { call } from '../state/call.js';
 import type { Job, Schedule } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
-import { whyNot } from '../state/session.js';
+import { denialReason } from '../state/session.js';
 import { t } from '../texts/texts.js';
 
 /** Page that creates a job or a schedule. */
-export function New(): JSX.Element {
-  const { query } = place.value;
+export function NewJobPage(): JSX.Element {
+  const { query } = route.value;
   const when = query.get('when') === 'cron' ? 'cron' : 'now';
   const start = {
     ...emptyDraft,
@@ -22,15 +22,15 @@ export function New(): JSX.Element {
     task: query.get('task') ?? '',
     type: query.get('type') ?? '',
   } as const;
-  const why = whyNot('JobService/SubmitJob');
+  const why = denialReason('JobService/SubmitJob');
   const submit = async (draft: Draft): Promise<void> => {
     const { result = {} } = await call('JobService/SubmitJob', { job: jobOf(draft) });
     const isSchedule = draft.when === 'cron' || draft.when === 'every';
     if (result.outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED') throw new Error(t.taskWaits);
     if (result.outcome === 'SUBMIT_OUTCOME_STORED_LOCALLY') return notify({ text: t.storedLocally });
     notify({ text: isSchedule ? t.scheduleMade : t.jobMade });
-    if (isSchedule) go(scheduleAddress(draft.group.trim(), draft.task.trim()));
-    else go(runAddress(result.instance_id ?? ''));
+    if (isSchedule) navigate(scheduleAddress(draft.group.trim(), draft.task.trim()));
+    else navigate(runAddress(result.instance_id ?? ''));
   };
   return (
     <>
@@ -58,7 +58,7 @@ export function EditSchedule({ group, task }: { group: string; task: string }): 
         </a>
       </header>
       <Loaded watched={first === undefined ? found : { ...found, failure: undefined }}>
-        {({ schedule = {} }) => <Edit schedule={schedule} group={group} task={task} />}
+        {({ schedule = {} }) => <ScheduleEditor schedule={schedule} group={group} task={task} />}
       </Loaded>
     </>
   );
@@ -70,7 +70,7 @@ function changedFields({ job: before = {} }: Schedule, { job: after = {} }: Sche
   );
 }
 
-function Edit(props: { schedule: Schedule; group: string; task: string }): JSX.Element {
+function ScheduleEditor(props: { schedule: Schedule; group: string; task: string }): JSX.Element {
   const { group, task } = props;
   // Keep the schedule as it was when the form was opened.
   const [schedule] = useState(props.schedule);
@@ -82,7 +82,7 @@ function Edit(props: { schedule: Schedule; group: string; task: string }): JSX.E
     const request = { node_group: group, task_id: task, job, fields, version: props.schedule.version ?? 0 };
     await call('ScheduleService/UpdateSchedule', request);
     notify({ text: t.saved });
-    go(scheduleAddress(group, task));
+    navigate(scheduleAddress(group, task));
   };
   const warning =
     props.schedule.version === schedule.version

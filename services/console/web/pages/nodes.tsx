@@ -1,21 +1,21 @@
 import type { JSX } from 'preact';
 import { formatDuration, formatShare, shortened } from '../format.js';
-import { Action, ask } from '../components/dialog.js';
+import { ActionButton, ask } from '../components/dialog.js';
 import { Icon } from '../components/icon.js';
 import { Loaded } from '../components/loaded.js';
-import { Missing } from '../components/missing.js';
+import { MissingTrackers } from '../components/missing.js';
 import { type Column, Table } from '../components/table.js';
 import { Command, Time } from '../components/text.js';
-import { addressOf, place, setQuery } from '../state/address.js';
+import { addressOf, route, setQuery } from '../state/address.js';
 import { call } from '../state/call.js';
 import { type Node, num } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
 
 /** Maximum clock offset without a warning. More makes times and leases unreliable. */
-const offsetMs = 1_000;
+const maxClockOffsetMs = 1_000;
 /** Maximum rows of one kind, until the user asks for all. */
-const mostRows = 200;
+const maxRows = 200;
 
 function kindOf({ kind }: Node): keyof typeof t.kinds {
   return (kind ?? 'NODE_KIND_JOB_CLIENT').replace('NODE_KIND_', '') as keyof typeof t.kinds;
@@ -26,7 +26,7 @@ function stateOfNode({ state }: Node): keyof typeof t.nodeStates {
 }
 
 /** Whether a node needs attention. */
-export function isSick(node: Node): boolean {
+export function isUnhealthy(node: Node): boolean {
   return ['LOST', 'BLOCKED', 'UNREACHABLE'].includes(stateOfNode(node));
 }
 
@@ -41,7 +41,7 @@ function Load({ node }: { node: Node }): JSX.Element | null {
   );
 }
 
-function About({ node }: { node: Node }): JSX.Element {
+function NodeDetails({ node }: { node: Node }): JSX.Element {
   const offset = num(node.clock_offset);
   return (
     <>
@@ -55,7 +55,7 @@ function About({ node }: { node: Node }): JSX.Element {
       {num(node.load) > 0 && (
         <span class={num(node.load) >= 1 ? 'warn' : 'soft'}>{t.hostLoad(formatShare(num(node.load)))}</span>
       )}
-      {Math.abs(offset) > offsetMs && <span class="warn"> {t.clockOff(formatDuration(Math.abs(offset)))}</span>}
+      {Math.abs(offset) > maxClockOffsetMs && <span class="warn"> {t.clockOff(formatDuration(Math.abs(offset)))}</span>}
       {node.tzdata !== undefined && <span class="soft">tzdata {node.tzdata}</span>}
     </>
   );
@@ -67,9 +67,9 @@ const columns: () => Column<Node>[] = () => [
     title: t.state,
     cell: (node) => (
       <span
-        class={`state ${isSick(node) ? 'state-failed' : stateOfNode(node) === 'ONLINE' ? 'state-succeeded' : 'state-ready'}`}
+        class={`state ${isUnhealthy(node) ? 'state-failed' : stateOfNode(node) === 'ONLINE' ? 'state-succeeded' : 'state-ready'}`}
       >
-        <Icon name={isSick(node) ? 'warning' : stateOfNode(node) === 'ONLINE' ? 'check' : 'pause'} />
+        <Icon name={isUnhealthy(node) ? 'warning' : stateOfNode(node) === 'ONLINE' ? 'check' : 'pause'} />
         {t.nodeStates[stateOfNode(node)]}
       </span>
     ),
@@ -88,7 +88,7 @@ const columns: () => Column<Node>[] = () => [
   },
   { name: 'when', title: t.since, cell: (node) => <Time at={num(node.since)} /> },
   { name: 'version', title: t.version, cell: (node) => node.version },
-  { name: 'message', title: '', cell: (node) => <About node={node} /> },
+  { name: 'message', title: '', cell: (node) => <NodeDetails node={node} /> },
   { name: 'actions', title: '', cell: (node) => <Drain node={node} /> },
 ];
 
@@ -109,9 +109,9 @@ function Drain({ node }: { node: Node }): JSX.Element | null {
       },
     });
   return (
-    <Action method="AdminService/DrainNode" class="small" onClick={start}>
+    <ActionButton method="AdminService/DrainNode" class="small" onClick={start}>
       {isDrained ? t.undrain : t.drain}
-    </Action>
+    </ActionButton>
   );
 }
 
@@ -136,8 +136,8 @@ function hasWords(node: Node, words: readonly string[]): boolean {
 
 /** Table of the nodes of one kind, unhealthy ones first. */
 function NodeList({ title, nodes }: { title: string; nodes: readonly Node[] }): JSX.Element {
-  const sorted = nodes.toSorted((a, b) => Number(isSick(b)) - Number(isSick(a)));
-  const rows = place.value.query.has('all') ? sorted : sorted.slice(0, mostRows);
+  const sorted = nodes.toSorted((a, b) => Number(isUnhealthy(b)) - Number(isUnhealthy(a)));
+  const rows = route.value.query.has('all') ? sorted : sorted.slice(0, maxRows);
   return (
     <section>
       <h2>
@@ -149,7 +149,7 @@ function NodeList({ title, nodes }: { title: string; nodes: readonly Node[] }): 
         columns={columns()}
         rows={rows}
         keyOf={(node) => `${node.node_id} ${node.node_group} ${node.incarnation}`}
-        classOf={(node) => (isSick(node) ? 'bad' : '')}
+        classOf={(node) => (isUnhealthy(node) ? 'bad' : '')}
       />
       {rows.length < nodes.length && (
         <button type="button" class="quiet" onClick={() => setQuery({ all: '1' })}>
@@ -163,8 +163,8 @@ function NodeList({ title, nodes }: { title: string; nodes: readonly Node[] }): 
 /** Page of the nodes, with their state, load and version. */
 export function Nodes(): JSX.Element {
   const found = useWatch('AdminService/ListNodes', {});
-  const group = place.value.query.get('group');
-  const text = place.value.query.get('text') ?? '';
+  const group = route.value.query.get('group');
+  const text = route.value.query.get('text') ?? '';
   const words = text.toLowerCase().match(/\S+/g) ?? [];
   return (
     <>
@@ -186,15 +186,15 @@ export function Nodes(): JSX.Element {
       </div>
       <Loaded watched={found}>
         {({ nodes = [], missing = [] }) => {
-          const fitting = nodes.filter(
+          const matching = nodes.filter(
             (node) => (group === null || node.node_group === group) && hasWords(node, words),
           );
           return (
             <>
-              <Missing addresses={missing} />
-              {words.length > 0 && fitting.length === 0 && <p class="empty">{t.nothingFits}</p>}
+              <MissingTrackers addresses={missing} />
+              {words.length > 0 && matching.length === 0 && <p class="empty">{t.nothingFits}</p>}
               {(['JOB_TRACKER', 'TASK_TRACKER', 'JOB_CLIENT'] as const).map((kind) => {
-                const ofKind = fitting.filter((node) => kindOf(node) === kind);
+                const ofKind = matching.filter((node) => kindOf(node) === kind);
                 if (ofKind.length > 0) return <NodeList key={kind} title={t.kinds[kind]} nodes={ofKind} />;
                 return kind === 'TASK_TRACKER' && words.length === 0 && <NoWorker key={kind} group={group ?? 'demo'} />;
               })}

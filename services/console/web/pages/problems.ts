@@ -2,13 +2,13 @@ import { formatCount, formatDuration } from '../format.js';
 import { waitOf, stuckMs } from './groups.js';
 import { isHeld } from '../components/run-table.js';
 import { isOverdue } from './schedules.js';
-import { isSick } from './nodes.js';
+import { isUnhealthy } from './nodes.js';
 import { addressOf } from '../state/address.js';
 import { type Cluster, type Node, num, type Queue, type Schedule } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 
 /** Maximum schedules checked for overdue fires, the earliest next time first. */
-export const mostSchedules = 20;
+export const maxCheckedSchedules = 20;
 
 /** A current problem, as the home page lists it. */
 export interface Problem {
@@ -23,7 +23,7 @@ export interface Problem {
   queue?: Queue;
 }
 
-const from = (key: string, text: string, href: string, rest: Partial<Problem> = {}): Problem => ({
+const problem = (key: string, text: string, href: string, rest: Partial<Problem> = {}): Problem => ({
   key,
   text,
   href,
@@ -35,18 +35,18 @@ const from = (key: string, text: string, href: string, rest: Partial<Problem> = 
 /** Returns the problems of the store, the registry and the partitions. */
 function clusterProblems({ map, store, store_message: why = '', registry, ...cluster }: Cluster): Problem[] {
   const found: Problem[] = [];
-  if (store !== undefined && store !== 'OK') found.push(from('store', `${t.storeIs} ${store}. ${why}`, 'nodes'));
+  if (store !== undefined && store !== 'OK') found.push(problem('store', `${t.storeIs} ${store}. ${why}`, 'nodes'));
   if (registry !== undefined && registry !== 'CONNECTED' && registry !== 'LOCAL')
-    found.push(from('registry', `${t.registryIs} ${registry}`, 'nodes'));
+    found.push(problem('registry', `${t.registryIs} ${registry}`, 'nodes'));
   const unowned = num(map?.partitions) - (map?.owners?.length ?? 0);
-  if (map !== undefined && unowned > 0) found.push(from('owners', t.unowned(unowned), 'nodes'));
+  if (map !== undefined && unowned > 0) found.push(problem('owners', t.unowned(unowned), 'nodes'));
   for (const { reason = '', message = '' } of cluster.store_warnings ?? [])
-    found.push(from(`store ${reason}`, message, 'nodes', { isBad: reason.startsWith('DISK') }));
+    found.push(problem(`store ${reason}`, message, 'nodes', { isBad: reason.startsWith('DISK') }));
   for (const { reason = '', message = '' } of cluster.warnings ?? [])
-    found.push(from(`cluster ${reason}`, message, 'nodes', { isBad: false }));
-  if (cluster.drain_ignored) found.push(from('drain', t.drainIgnored, 'nodes', { isBad: false }));
+    found.push(problem(`cluster ${reason}`, message, 'nodes', { isBad: false }));
+  if (cluster.drain_ignored) found.push(problem('drain', t.drainIgnored, 'nodes', { isBad: false }));
   const rules = new Set(cluster.tzdata?.map(({ version }) => version ?? ''));
-  if (rules.size > 1) found.push(from('tzdata', t.differentRules([...rules].join(', ')), 'nodes', { isBad: false }));
+  if (rules.size > 1) found.push(problem('tzdata', t.differentRules([...rules].join(', ')), 'nodes', { isBad: false }));
   return found;
 }
 
@@ -55,7 +55,7 @@ function groupProblems(queue: Queue): Problem[] {
   const found: Problem[] = [];
   if (waitOf(queue) > stuckMs)
     found.push(
-      from(
+      problem(
         `wait ${group}`,
         t.groupWaits(group, formatCount(num(queue.ready))),
         addressOf('runs', { group, state: 'ready' }),
@@ -66,19 +66,20 @@ function groupProblems(queue: Queue): Problem[] {
         },
       ),
     );
-  else if (isHeld(queue)) found.push(from(`held ${group}`, t.isHeld(group), 'groups', { isBad: false }));
+  else if (isHeld(queue)) found.push(problem(`held ${group}`, t.isHeld(group), 'groups', { isBad: false }));
   const unclaimed = num(queue.feedback_unclaimed_since);
   if (unclaimed > 0)
-    found.push(from(`unclaimed ${group}`, t.unclaimed(group), 'groups', { since: unclaimed, isBad: false }));
+    found.push(problem(`unclaimed ${group}`, t.unclaimed(group), 'groups', { since: unclaimed, isBad: false }));
   const dead = num(queue.feedback_dead);
-  if (dead > 0) found.push(from(`dead ${group}`, t.deadResults(group, formatCount(dead)), 'groups', { isBad: false }));
+  if (dead > 0)
+    found.push(problem(`dead ${group}`, t.deadResults(group, formatCount(dead)), 'groups', { isBad: false }));
   return found;
 }
 
 function nodeProblems(nodes: readonly Node[]): Problem[] {
-  return nodes.filter(isSick).map((node) => {
+  return nodes.filter(isUnhealthy).map((node) => {
     const state = t.nodeStates[(node.state ?? '').replace('NODE_STATE_', '') as keyof typeof t.nodeStates];
-    return from(
+    return problem(
       `node ${node.node_id} ${node.incarnation}`,
       t.nodeIs(node.node_id ?? node.address ?? '', state),
       'nodes',
@@ -87,7 +88,7 @@ function nodeProblems(nodes: readonly Node[]): Problem[] {
 }
 
 /** Cluster data from which problems are derived. */
-export interface Known {
+export interface ClusterSnapshot {
   cluster: Cluster | undefined;
   queues: readonly Queue[];
   nodes: readonly Node[];
@@ -95,16 +96,21 @@ export interface Known {
 }
 
 /** Returns all current problems, the worst first. */
-export function problemsOf({ cluster, queues, nodes, schedules }: Known): Problem[] {
+export function problemsOf({ cluster, queues, nodes, schedules }: ClusterSnapshot): Problem[] {
   const groups = queues.toSorted((a, b) => waitOf(b) - waitOf(a)).flatMap(groupProblems);
   const late = schedules.filter(isOverdue);
   const silent =
     late.length === 0
       ? []
       : [
-          from('late', t.overdueSchedules(late.length, late.length < mostSchedules), 'schedules?state=overdue', {
-            since: Math.min(...late.map((each) => num(each.next_fire_time))),
-          }),
+          problem(
+            'late',
+            t.overdueSchedules(late.length, late.length < maxCheckedSchedules),
+            'schedules?state=overdue',
+            {
+              since: Math.min(...late.map((each) => num(each.next_fire_time))),
+            },
+          ),
         ];
   const all = [
     ...silent,

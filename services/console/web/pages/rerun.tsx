@@ -2,16 +2,16 @@ import type { JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 import { formatCount } from '../format.js';
 import { CauseName } from '../components/cause-name.js';
-import { Action, textOf } from '../components/dialog.js';
+import { ActionButton, errorText } from '../components/dialog.js';
 import { Loaded } from '../components/loaded.js';
 import { notify } from '../components/notice.js';
 import { minuteText } from '../components/run-filters.js';
 import { RunTable } from '../components/run-table.js';
 import type { StateName } from '../components/state.js';
-import { addressOf, place, setQuery } from '../state/address.js';
+import { addressOf, route, setQuery } from '../state/address.js';
 import { num, type Response } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
-import { failedStates, passing, progressOf, type Refused, type Rerun, startRuns } from '../state/reruns.js';
+import { failedStates, blockingReasons, progressOf, type Refused, type Rerun, startRuns } from '../state/reruns.js';
 import { t } from '../texts/texts.js';
 
 /** States of the new runs for each filter choice, by its name in the URL. */
@@ -51,7 +51,7 @@ const sum = (numbers: readonly number[]): number => numbers.reduce((all, each) =
 
 /** Page with the results of a bulk retry. */
 export function Reruns(): JSX.Element {
-  const { query } = place.value;
+  const { query } = route.value;
   const rerun = useMemo(() => readRerun(query), [query.toString()]);
   const show = query.get('state') as Choice | null;
   const found = useWatch('StatisticsService/GetRetries', {
@@ -73,8 +73,8 @@ export function Reruns(): JSX.Element {
     <>
       <header class="page-head">
         <h1>{t.rerun.title}</h1>
-        <a class="button" href={oldRuns(rerun)}>
-          {t.rerun.oldRuns}
+        <a class="button" href={failedRunsAddress(rerun)}>
+          {t.rerun.failedRunsAddress}
         </a>
       </header>
       <p>
@@ -96,7 +96,7 @@ export function Reruns(): JSX.Element {
 }
 
 /** Returns the URL of the original failed runs, which stay unchanged. */
-function oldRuns({ groups, filter, endedFrom, endedBefore }: Rerun): string {
+function failedRunsAddress({ groups, filter, endedFrom, endedBefore }: Rerun): string {
   const { task_id: task, type, task_tracker: worker, cause } = filter;
   const times = {
     from: endedFrom === 0 ? '' : minuteText(endedFrom),
@@ -124,9 +124,9 @@ function Results(props: {
   const counts = new Map(results.counts?.map(({ state = '', count }) => [state.slice(15), num(count)]));
   const countOf = (states: readonly StateName[]): number => sum(states.map((state) => counts.get(state) ?? 0));
   const again = sum([...counts.values()]);
-  const notRun = sum(Object.entries(refused).map(([reason, count]) => (passing.includes(reason) ? 0 : count)));
+  const notRun = sum(Object.entries(refused).map(([reason, count]) => (blockingReasons.includes(reason) ? 0 : count)));
   const left = isDone ? 0 : Math.max(0, rerun.count - again - notRun);
-  const query = Object.fromEntries(place.value.query);
+  const query = Object.fromEntries(route.value.query);
   const choice = (name: Choice | undefined, title: string, count: number): JSX.Element => (
     <a
       href={addressOf('again', { ...query, state: name })}
@@ -141,8 +141,8 @@ function Results(props: {
         <progress max={Math.max(1, again + left)} value={again - countOf(choices.live)} aria-label={t.progress} />
         {t.rerun.ended(formatCount(again - countOf(choices.live)), formatCount(again + left))}
       </p>
-      <NotRun refused={refused} />
-      {left > 0 && <Left rerun={rerun} left={left} refused={refused} />}
+      <RefusedRetries refused={refused} />
+      {left > 0 && <RemainingRetries rerun={rerun} left={left} refused={refused} />}
       <nav class="choices of-rerun" aria-label={t.state}>
         {choice(undefined, t.rerun.all, again)}
         {(Object.keys(choices) as Choice[]).map((name) => choice(name, t.rerun.choices[name], countOf(choices[name])))}
@@ -157,7 +157,7 @@ function Results(props: {
 }
 
 /** Lists the refused retries by reason. */
-function NotRun({ refused }: { refused: Refused }): JSX.Element | null {
+function RefusedRetries({ refused }: { refused: Refused }): JSX.Element | null {
   const reasons = Object.entries(refused);
   if (reasons.length === 0) return null;
   return (
@@ -172,21 +172,21 @@ function NotRun({ refused }: { refused: Refused }): JSX.Element | null {
 }
 
 /** Shows the retries that are still to be started, by this browser or by any other that continues. */
-function Left({ rerun, left, refused }: { rerun: Rerun; left: number; refused: Refused }): JSX.Element {
+function RemainingRetries({ rerun, left, refused }: { rerun: Rerun; left: number; refused: Refused }): JSX.Element {
   if (progressOf.value.get(rerun.since)?.state === 'starting')
     return <p class="hint">{t.rerun.starting(formatCount(left))}</p>;
   // Carry over only TASK_WAITS. All other refused jobs are tried once more.
   const { TASK_WAITS: waiting = 0 } = refused;
   const goOn = (): void =>
     void startRuns(rerun, waiting > 0 ? { TASK_WAITS: waiting } : {}).catch((error: unknown) =>
-      notify({ text: textOf(error), isBad: true }),
+      notify({ text: errorText(error), isBad: true }),
     );
   return (
     <p class="hint">
       {t.rerun.left(formatCount(left))}{' '}
-      <Action method="JobService/RetryJobs" class="small" onClick={goOn}>
+      <ActionButton method="JobService/RetryJobs" class="small" onClick={goOn}>
         {t.rerun.goOn}
-      </Action>
+      </ActionButton>
     </p>
   );
 }

@@ -1,19 +1,19 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { filterOf } from '../components/run-filters.js';
-import { place } from '../state/address.js';
+import { route } from '../state/address.js';
 import { call } from '../state/call.js';
 import { num, type Run } from '../state/calls.js';
 import { requireSearched } from '../state/find-all.js';
 
 /** Minimum runs on a page. With fewer, the search continues. */
-const enough = 30;
+const minRunsOnPage = 30;
 /** Maximum further calls, after which the user must ask for more. */
-const mostCalls = 40;
+const maxFurtherCalls = 40;
 /** Maximum number of runs that a page gathers while it stays open. */
-const mostKept = 500;
+const maxKeptRuns = 500;
 
 /** Results of the search beyond the first page. */
-export interface Further {
+export interface ContinuedSearch {
   runs: readonly Run[];
   next: string;
   /** Search boundary: all runs accepted after this time have been searched. */
@@ -23,25 +23,29 @@ export interface Further {
 }
 
 /** Continues the search while the first page is nearly empty, because matching runs can lie far back. */
-export function useFurther(first: readonly Run[], next: string, searched: number): Further {
+export function useContinuedSearch(first: readonly Run[], next: string, searched: number): ContinuedSearch {
   const [found, setFound] = useState<{ runs: Run[]; next: string; searched: number } | undefined>(undefined);
   const [isStopped, stop] = useState(false);
-  const isNeeded = next !== '' && first.length < enough;
+  const isNeeded = next !== '' && first.length < minRunsOnPage;
   const [begun, begin] = useState(false);
   if (isNeeded && !begun) begin(true);
   useEffect(() => {
     if (!begun || isStopped) return undefined;
-    let isLeft = false;
+    let isUnmounted = false;
     const search = async (): Promise<void> => {
-      const filter = filterOf(place.value.query);
+      const filter = filterOf(route.value.query);
       let state = found ?? { runs: [], next, searched };
       for (
         let calls = 0;
-        calls < mostCalls && state.next !== '' && first.length + state.runs.length < enough;
+        calls < maxFurtherCalls && state.next !== '' && first.length + state.runs.length < minRunsOnPage;
         calls++
       ) {
-        const page = await call('AdminService/ListInstances', { ...filter, page_token: state.next, page_size: enough });
-        if (isLeft) return;
+        const page = await call('AdminService/ListInstances', {
+          ...filter,
+          page_token: state.next,
+          page_size: minRunsOnPage,
+        });
+        if (isUnmounted) return;
         requireSearched(page, filter);
         state = {
           runs: [...state.runs, ...(page.instances ?? [])],
@@ -54,10 +58,10 @@ export function useFurther(first: readonly Run[], next: string, searched: number
     };
     search().catch(() => stop(true));
     return () => {
-      isLeft = true;
+      isUnmounted = true;
     };
   }, [begun, isStopped]);
-  const recent = useKept(first, searched);
+  const recent = useKeptRuns(first, searched);
   const runs = useMemo(() => {
     const known = new Set(recent.map((run) => run.instance_id));
     return [...recent, ...(found?.runs.filter((run) => !known.has(run.instance_id)) ?? [])];
@@ -72,17 +76,17 @@ export function useFurther(first: readonly Run[], next: string, searched: number
 }
 
 /** Keeps runs that newer ones have pushed out of the first page, which searches only the newest runs. */
-function useKept(first: readonly Run[], searched: number): readonly Run[] {
+function useKeptRuns(first: readonly Run[], searched: number): readonly Run[] {
   const kept = useRef(first);
   return useMemo(() => {
     const known = new Set(first.map((run) => run.instance_id));
     const passed = kept.current.filter((run) => !known.has(run.instance_id) && num(run.created_at) <= searched);
-    return (kept.current = [...first, ...passed].slice(0, mostKept));
+    return (kept.current = [...first, ...passed].slice(0, maxKeptRuns));
   }, [first, searched]);
 }
 
 /** Holds new runs back while the user has scrolled down or selected some, so that nothing moves under the pointer. */
-export function useHeld(
+export function useHeldBackRuns(
   runs: readonly Run[],
   hasPicks: boolean,
 ): { shown: readonly Run[]; held: number; release: () => void } {

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { formatExactly } from '../format.js';
-import { Action, ask } from '../components/dialog.js';
+import { formatFullTime } from '../format.js';
+import { ActionButton, ask } from '../components/dialog.js';
 import { Icon } from '../components/icon.js';
 import { Fact } from '../components/fact.js';
 import { Loaded } from '../components/loaded.js';
@@ -12,27 +12,27 @@ import { PayloadField } from '../components/payload.js';
 import { cancelRuns, runAgain } from '../components/run-actions.js';
 import { isLive, RunTable } from '../components/run-table.js';
 import { badStates, stateOf, StateMark } from '../components/state.js';
-import { Ago, Block, Copy, Time } from '../components/text.js';
+import { RelativeTime, Block, CopyButton, Time } from '../components/text.js';
 import { Timeline } from '../components/timeline.js';
 import { WaitCauses } from '../components/wait-causes.js';
 import { WithWorkflows } from '../components/on-demand.js';
-import { textOf } from '../components/dialog.js';
+import { errorText } from '../components/dialog.js';
 import { addressOf, runAddress, scheduleAddress } from '../state/address.js';
 import { type Job, num, type Run as RunData } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { fromBase64, textOfBytes, toBase64 } from '../payload.js';
-import { whyNot } from '../state/session.js';
+import { denialReason } from '../state/session.js';
 import { t } from '../texts/texts.js';
 
 /** Page of one run: wait causes, attempts, log and actions. */
 export function Run({ id }: { id: string }): JSX.Element {
   const found = useWatch('AdminService/GetInstance', { instance_id: id });
   return (
-    <Loaded watched={found}>{({ instance }) => (instance === undefined ? null : <Whole run={instance} />)}</Loaded>
+    <Loaded watched={found}>{({ instance }) => (instance === undefined ? null : <RunDetails run={instance} />)}</Loaded>
   );
 }
 
-function Whole({ run }: { run: RunData }): JSX.Element {
+function RunDetails({ run }: { run: RunData }): JSX.Element {
   const id = run.instance_id ?? '';
   const job = run.job ?? {};
   const attempts = useWatch('AdminService/ListAttempts', { instance_id: id });
@@ -63,7 +63,7 @@ function Whole({ run }: { run: RunData }): JSX.Element {
         {({ attempts: list = [] }) => (list.length === 0 ? null : <Timeline run={run} attempts={list} />)}
       </Loaded>
       {mayHaveParts && <Parts id={id} sharding={job.sharding} />}
-      {num(run.attempt) > 0 && whyNot('AdminService/ListLogs', job.node_group) === undefined && (
+      {num(run.attempt) > 0 && denialReason('AdminService/ListLogs', job.node_group) === undefined && (
         <Log key={id} id={id} attempts={num(run.attempt)} isLive={isLive(run)} />
       )}
       <JobDetails job={job} />
@@ -83,7 +83,7 @@ function Facts({ run }: { run: RunData }): JSX.Element {
       <Fact name={t.type}>{(job.type ?? '') || t.standardType}</Fact>
       {scheduled > 0 && (
         <Fact name={t.scheduledFor}>
-          <a href={scheduleAddress(group, task)} title={formatExactly(scheduled)}>
+          <a href={scheduleAddress(group, task)} title={formatFullTime(scheduled)}>
             <Time at={scheduled} />
           </a>
         </Fact>
@@ -95,7 +95,7 @@ function Facts({ run }: { run: RunData }): JSX.Element {
         <Fact name={t.ended}>
           <Time at={num(run.ended_at)} />{' '}
           <span class="soft">
-            (<Ago at={num(run.ended_at)} />)
+            (<RelativeTime at={num(run.ended_at)} />)
           </span>
         </Fact>
       )}
@@ -114,7 +114,7 @@ function Facts({ run }: { run: RunData }): JSX.Element {
       </Fact>
       <Fact name="Id" class="code">
         {id}
-        <Copy text={id} />
+        <CopyButton text={id} />
       </Fact>
     </dl>
   );
@@ -136,13 +136,13 @@ function Buttons({ run }: { run: RunData }): JSX.Element {
   if (isLive(run))
     return (
       <div class="buttons">
-        <Action method="JobService/CancelJob" group={run.job?.node_group} onClick={() => cancelRuns([run])}>
+        <ActionButton method="JobService/CancelJob" group={run.job?.node_group} onClick={() => cancelRuns([run])}>
           {t.cancel}
-        </Action>
+        </ActionButton>
       </div>
     );
   const again = (change: Parameters<typeof runAgain>[1] = {}): void => {
-    runAgain(run, change).then(notify, (error: unknown) => notify({ text: textOf(error), isBad: true }));
+    runAgain(run, change).then(notify, (error: unknown) => notify({ text: errorText(error), isBad: true }));
   };
   const { sharding, workflow } = run.job ?? {};
   // A part that is retried on its own reuses no results.
@@ -150,22 +150,22 @@ function Buttons({ run }: { run: RunData }): JSX.Element {
   return (
     <div class="buttons">
       {hasParts && (
-        <Action
+        <ActionButton
           method="JobService/RetryJobs"
           group={run.job?.node_group}
           onClick={() => again({ only_failed: true })}
           title={t.failedPartsHelp}
         >
           {t.failedPartsAgain}
-        </Action>
+        </ActionButton>
       )}
-      <Action method="JobService/RetryJobs" group={run.job?.node_group} onClick={() => askPayload(run)}>
+      <ActionButton method="JobService/RetryJobs" group={run.job?.node_group} onClick={() => askPayload(run)}>
         {t.withOtherPayload}
-      </Action>
-      <Action method="JobService/RetryJobs" group={run.job?.node_group} class="primary" onClick={() => again()}>
+      </ActionButton>
+      <ActionButton method="JobService/RetryJobs" group={run.job?.node_group} class="primary" onClick={() => again()}>
         <Icon name="again" />
         {t.runAgain}
-      </Action>
+      </ActionButton>
     </div>
   );
 }
@@ -176,13 +176,13 @@ function askPayload(run: RunData): void {
   const chosen = { text: text ?? '' };
   ask({
     title: t.withOtherPayload,
-    body: <AskedPayload chosen={chosen} isBinary={text === undefined} />,
+    body: <PayloadEditor chosen={chosen} isBinary={text === undefined} />,
     button: t.runAgain,
     run: () => runAgain(run, { payload: toBase64(chosen.text) }),
   });
 }
 
-function AskedPayload({ chosen, isBinary }: { chosen: { text: string }; isBinary: boolean }): JSX.Element {
+function PayloadEditor({ chosen, isBinary }: { chosen: { text: string }; isBinary: boolean }): JSX.Element {
   const [text, setText] = useState(chosen.text);
   const change = (next: string): void => {
     chosen.text = next;

@@ -1,36 +1,36 @@
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { formatCount } from '../format.js';
-import { Action, changesMade } from '../components/dialog.js';
+import { ActionButton, confirmedActionCount } from '../components/dialog.js';
 import { Filters, filterOf, hasFilter } from '../components/run-filters.js';
-import { cancelAll, cancelFound, runAllAgain, runFoundAgain } from '../components/bulk-actions.js';
+import { cancelAll, cancelFound, retryAll, retryFound } from '../components/bulk-actions.js';
 import { cancelRuns, runSeveralAgain } from '../components/run-actions.js';
 import { isLive, RunTable } from '../components/run-table.js';
 import { FirstSteps } from '../components/first-steps.js';
 import { Loaded } from '../components/loaded.js';
 import { Time } from '../components/text.js';
-import { textOf } from '../components/dialog.js';
+import { errorText } from '../components/dialog.js';
 import { notify } from '../components/notice.js';
-import { addressOf, place } from '../state/address.js';
+import { addressOf, route } from '../state/address.js';
 import type { Queue, Run } from '../state/calls.js';
-import { ifSearched } from '../state/find-all.js';
+import { failIfSearchIgnored } from '../state/find-all.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
-import { type Further, useFurther, useHeld } from './run-search.js';
+import { type ContinuedSearch, useContinuedSearch, useHeldBackRuns } from './run-search.js';
 import { saveRuns } from './save-runs.js';
 
 /** Page with the searchable list of runs. */
 export function Runs(): JSX.Element {
-  const { query } = place.value;
+  const { query } = route.value;
   const key = query.toString();
   const filter = useMemo(() => filterOf(query), [key]);
-  const found = ifSearched(useWatch('AdminService/ListInstances', { ...filter, page_size: 100 }), filter);
+  const found = failIfSearchIgnored(useWatch('AdminService/ListInstances', { ...filter, page_size: 100 }), filter);
   const queues = useWatch('AdminService/ListQueues', {}).data?.queues ?? [];
   return (
     <>
       <header class="page-head">
         <h1>{t.pages.runs}</h1>
-        <ForAll />
+        <BulkActionButton />
         <button type="button" onClick={saveRuns}>
           {t.saveCsv}
         </button>
@@ -40,7 +40,7 @@ export function Runs(): JSX.Element {
         {({ instances = [], next_page_token: next = '', searched_after: searched }) => (
           // The page token of the former filter is not valid for this one.
           <Results
-            key={`${key} ${found.isOld} ${changesMade.value}`}
+            key={`${key} ${found.isOld} ${confirmedActionCount.value}`}
             isOld={found.isOld}
             first={instances}
             next={found.isOld ? '' : next}
@@ -54,28 +54,26 @@ export function Runs(): JSX.Element {
 }
 
 /** Button that retries or cancels all runs that match the filter. */
-function ForAll(): JSX.Element | null {
-  const { query } = place.value;
+function BulkActionButton(): JSX.Element | null {
+  const { query } = route.value;
   const filter = filterOf(query);
   const group = filter.node_group ?? '';
   const choice = query.get('state') ?? '';
   const attempt = (work: Promise<void>): void =>
-    void work.catch((error: unknown) => notify({ text: textOf(error), isBad: true }));
+    void work.catch((error: unknown) => notify({ text: errorText(error), isBad: true }));
   const [from, before] = [Number(filter.time_from ?? 0), Number(filter.time_before ?? 0)];
   if (query.has('parent') || query.has('parts')) return null;
   if (choice === 'failed') {
     const { task_id = '', type = '', task_tracker = '', cause = '' } = filter;
     const which = { filter: { task_id, type, task_tracker, cause }, endedFrom: from, endedBefore: before };
     return (
-      <Action
+      <ActionButton
         method="JobService/RetryJobs"
         group={group}
-        onClick={() =>
-          attempt(filter.text ? runFoundAgain(filter, which) : runAllAgain(group === '' ? [] : [group], which))
-        }
+        onClick={() => attempt(filter.text ? retryFound(filter, which) : retryAll(group === '' ? [] : [group], which))}
       >
         {t.allAgain}
-      </Action>
+      </ActionButton>
     );
   }
   const usual = { '': ['WAITING', 'READY'], waiting: ['WAITING'], ready: ['READY'], running: ['EXECUTING'] }[choice];
@@ -83,13 +81,13 @@ function ForAll(): JSX.Element | null {
   const isById = Boolean(filter.text || filter.task_id || filter.task_tracker);
   const live = { type: filter.type ?? '', due_from: from, due_before: before };
   return (
-    <Action
+    <ActionButton
       method="JobService/CancelJobs"
       group={group}
       onClick={() => attempt(isById ? cancelFound(filter, usual) : cancelAll(group, live, usual))}
     >
       {t.cancelAll}
-    </Action>
+    </ActionButton>
   );
 }
 
@@ -100,10 +98,10 @@ function Results(props: {
   searched: number;
   queues: readonly Queue[];
 }): JSX.Element {
-  const { query } = place.value;
+  const { query } = route.value;
   const [picked, setPicked] = useState<ReadonlySet<string>>(new Set());
-  const further = useFurther(props.first, props.next, props.searched);
-  const { shown, held, release } = useHeld(further.runs, picked.size > 0);
+  const further = useContinuedSearch(props.first, props.next, props.searched);
+  const { shown, held, release } = useHeldBackRuns(further.runs, picked.size > 0);
   const toggle = (id: string): void => {
     const next = new Set(picked);
     if (!next.delete(id)) next.add(id);
@@ -114,7 +112,7 @@ function Results(props: {
     return hasFilter(query) ? <NothingFound next={further.next} searched={further.searched} /> : <FirstSteps />;
   return (
     <>
-      <Picked
+      <SelectionBar
         runs={shown.filter(({ instance_id: id = '' }) => picked.has(id))}
         pickAll={() => setPicked(new Set(shown.map(({ instance_id: id = '' }) => id)))}
         clear={() => setPicked(new Set())}
@@ -126,7 +124,7 @@ function Results(props: {
       )}
       <p class="hint order">{t.orderOfRuns}</p>
       <RunTable runs={shown} queues={props.queues} picks={{ picked, toggle }} />
-      <Reach {...further} />
+      <SearchProgress {...further} />
       <nav class="pager" aria-label={t.otherPages}>
         {query.has('before') && (
           <a href={addressOf('runs', { ...Object.fromEntries(query), before: undefined })}>{t.newest}</a>
@@ -140,7 +138,7 @@ function Results(props: {
 }
 
 /** Shows how far back an incomplete search has got. */
-function Reach({ isSearching, next, searched, stop }: Further): JSX.Element | null {
+function SearchProgress({ isSearching, next, searched, stop }: ContinuedSearch): JSX.Element | null {
   if (next === '' || searched === 0) return null;
   return (
     <p class="hint" role="status">
@@ -154,7 +152,7 @@ function Reach({ isSearching, next, searched, stop }: Further): JSX.Element | nu
   );
 }
 
-function Picked({
+function SelectionBar({
   runs,
   pickAll,
   clear,
@@ -170,14 +168,14 @@ function Picked({
     <div class="picked" role="region" aria-label={t.picked(runs.length)}>
       <strong>{t.picked(runs.length)}</strong>
       {ended.length > 0 && (
-        <Action method="JobService/RetryJobs" onClick={() => runSeveralAgain(ended, clear)}>
+        <ActionButton method="JobService/RetryJobs" onClick={() => runSeveralAgain(ended, clear)}>
           {t.runAgain} ({ended.length})
-        </Action>
+        </ActionButton>
       )}
       {live.length > 0 && (
-        <Action method="JobService/CancelJob" onClick={() => cancelRuns(live, clear)}>
+        <ActionButton method="JobService/CancelJob" onClick={() => cancelRuns(live, clear)}>
           {t.cancel} ({live.length})
-        </Action>
+        </ActionButton>
       )}
       <button type="button" class="quiet" onClick={pickAll}>
         {t.pickAll}
@@ -190,7 +188,7 @@ function Picked({
 }
 
 function NothingFound({ next, searched }: { next: string; searched: number }): JSX.Element {
-  const query = Object.fromEntries(place.value.query);
+  const query = Object.fromEntries(route.value.query);
   return (
     <div class="empty">
       <h2>{t.nothingFits}</h2>

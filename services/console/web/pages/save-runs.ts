@@ -1,7 +1,7 @@
 import { filterOf } from '../components/run-filters.js';
 import { type CsvColumn, csvTime, saveCsv } from '../save-csv.js';
 import { stateOf } from '../components/state.js';
-import { place } from '../state/address.js';
+import { route } from '../state/address.js';
 import { num, type Run } from '../state/calls.js';
 import { requireSearched } from '../state/find-all.js';
 
@@ -22,7 +22,7 @@ const columns: readonly CsvColumn<Run>[] = [
 
 /** Saves all runs that match the page's filter as CSV. */
 export function saveRuns(): void {
-  const request = filterOf(place.value.query);
+  const request = filterOf(route.value.query);
   saveCsv({
     name: 'runs',
     method: 'AdminService/ListInstances',

@@ -7,7 +7,7 @@ import { Loaded } from '../components/loaded.js';
 import { RunTable } from '../components/run-table.js';
 import { ScheduleButtons } from '../components/schedule-actions.js';
 import { ScheduleMark } from '../components/state.js';
-import { Ago, Time } from '../components/text.js';
+import { RelativeTime, Time } from '../components/text.js';
 import { Versions } from '../components/versions.js';
 import { WithWorkflows } from '../components/on-demand.js';
 import { addressOf } from '../state/address.js';
@@ -78,7 +78,7 @@ function Facts({ schedule, group }: { schedule: ScheduleData; group: string }): 
       </Fact>
       <Fact name={t.zone}>{job.time_zone ?? 'UTC'}</Fact>
       <Fact name={t.nextTime} class={isOverdue(schedule) ? 'warn' : ''}>
-        {next === 0 ? t.noNextTime : <Ago at={next} />} {isOverdue(schedule) && t.overdue}
+        {next === 0 ? t.noNextTime : <RelativeTime at={next} />} {isOverdue(schedule) && t.overdue}
       </Fact>
       <Fact name={t.group}>
         <a href={addressOf('runs', { group })}>{group}</a>
@@ -114,7 +114,7 @@ function NextTimes({ schedule }: { schedule: ScheduleData }): JSX.Element {
             <li key={at}>
               {formatFire(at, zone)}{' '}
               <span class="soft">
-                <Ago at={at} />
+                <RelativeTime at={at} />
               </span>
             </li>
           ))}

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { shortened } from '../format.js';
 import { firesWhen } from '../firing.js';
-import { ChangeAll } from '../components/all-schedules.js';
+import { ChangeAllButton } from '../components/all-schedules.js';
 import { FirstSteps } from '../components/first-steps.js';
 import { Loaded } from '../components/loaded.js';
 import { RecentRuns } from '../components/recent-runs.js';
@@ -10,18 +10,18 @@ import { Field } from '../components/run-filters.js';
 import { ScheduleButtons } from '../components/schedule-actions.js';
 import { ScheduleMark } from '../components/state.js';
 import { type Column, Table } from '../components/table.js';
-import { Ago, Time } from '../components/text.js';
-import { addressOf, place, scheduleAddress, setQuery } from '../state/address.js';
+import { RelativeTime, Time } from '../components/text.js';
+import { addressOf, route, scheduleAddress, setQuery } from '../state/address.js';
 import { num, type Request, type Schedule } from '../state/calls.js';
-import { ifSearched } from '../state/find-all.js';
+import { failIfSearchIgnored } from '../state/find-all.js';
 import { useWatch } from '../state/live.js';
-import { Day } from './day.js';
+import { DayView } from './day.js';
 import { now } from '../state/time.js';
 import { t } from '../texts/texts.js';
 
 const pageSize = 200;
 /** Delay after which a fire is overdue. */
-const lateMs = 60_000;
+const overdueAfterMs = 60_000;
 
 function keyOf({ job }: Schedule): string {
   return `${job?.node_group} ${job?.task_id}`;
@@ -30,7 +30,7 @@ function keyOf({ job }: Schedule): string {
 /** Whether a schedule should have fired already. */
 export function isOverdue(schedule: Schedule): boolean {
   const next = num(schedule.next_fire_time);
-  return next > 0 && next < now.value - lateMs;
+  return next > 0 && next < now.value - overdueAfterMs;
 }
 
 const columns: () => Column<Schedule>[] = () => [
@@ -66,7 +66,7 @@ const columns: () => Column<Schedule>[] = () => [
       if (next === 0) return <span class="soft">{t.noNextTime}</span>;
       return (
         <span class={isOverdue(schedule) ? 'warn' : ''}>
-          <Time at={next} /> <span class="soft">{isOverdue(schedule) ? t.overdue : <Ago at={next} />}</span>
+          <Time at={next} /> <span class="soft">{isOverdue(schedule) ? t.overdue : <RelativeTime at={next} />}</span>
         </span>
       );
     },
@@ -81,7 +81,7 @@ const columns: () => Column<Schedule>[] = () => [
 
 /** Page of the schedules, as a list or a day view. */
 export function Schedules(): JSX.Element {
-  const { query } = place.value;
+  const { query } = route.value;
   const isDay = query.get('view') === 'day';
   const group = query.get('group') ?? '';
   return (
@@ -103,7 +103,7 @@ export function Schedules(): JSX.Element {
           </a>
         </nav>
       </header>
-      {isDay ? <Day /> : <List />}
+      {isDay ? <DayView /> : <List />}
     </>
   );
 }
@@ -120,14 +120,14 @@ export const scheduleChoices = (): { name: string; title: string; filter: Filter
 ];
 
 function List(): JSX.Element {
-  const { query } = place.value;
+  const { query } = route.value;
   const filter: Filter = {
     node_group: query.get('group') ?? '',
     text: query.get('text') ?? '',
     ...scheduleChoices().find(({ name }) => name === query.get('state'))?.filter,
   };
   const request = { ...filter, page_size: pageSize, page_token: query.get('after') ?? '' };
-  const found = ifSearched(useWatch('ScheduleService/ListSchedules', request), filter);
+  const found = failIfSearchIgnored(useWatch('ScheduleService/ListSchedules', request), filter);
   // A search among very many schedules takes several calls.
   const onward = found.isOld || found.data?.schedules !== undefined ? undefined : found.data?.next_page_token;
   useEffect(() => {
@@ -137,14 +137,20 @@ function List(): JSX.Element {
     <>
       <ScheduleFilters filter={filter} />
       <Loaded watched={found}>
-        {({ schedules = [], next_page_token: next }) => <Found schedules={schedules} next={next} />}
+        {({ schedules = [], next_page_token: next }) => <ScheduleResults schedules={schedules} next={next} />}
       </Loaded>
     </>
   );
 }
 
-function Found({ schedules, next }: { schedules: readonly Schedule[]; next: string | undefined }): JSX.Element {
-  const { query } = place.value;
+function ScheduleResults({
+  schedules,
+  next,
+}: {
+  schedules: readonly Schedule[];
+  next: string | undefined;
+}): JSX.Element {
+  const { query } = route.value;
   if (schedules.length === 0 && query.size === 0) return <FirstSteps />;
   return (
     <>
@@ -169,7 +175,7 @@ function Found({ schedules, next }: { schedules: readonly Schedule[]; next: stri
 }
 
 function ScheduleFilters({ filter }: { filter: Filter }): JSX.Element {
-  const { query } = place.value;
+  const { query } = route.value;
   const chosen = query.get('state') ?? '';
   const rest = { ...Object.fromEntries(query), after: undefined };
   return (
@@ -188,8 +194,8 @@ function ScheduleFilters({ filter }: { filter: Filter }): JSX.Element {
       <form class="fields" onSubmit={(event) => event.preventDefault()}>
         <Field name="text" label={t.search.contains} hint={t.search.inSchedules} isSearch />
         <Field name="group" label={t.group} />
-        <ChangeAll change="suspend" filter={filter} />
-        <ChangeAll change="resume" filter={filter} />
+        <ChangeAllButton change="suspend" filter={filter} />
+        <ChangeAllButton change="resume" filter={filter} />
         {(filter.text || filter.node_group) && (
           <a class="quiet" href={addressOf('runs', { text: filter.text, group: filter.node_group })}>
             {t.search.itsRuns}

@@ -1,14 +1,14 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { Action, ask } from '../components/dialog.js';
+import { ActionButton, ask } from '../components/dialog.js';
 import { Loaded } from '../components/loaded.js';
 import { notify } from '../components/notice.js';
 import { type Column, Table } from '../components/table.js';
-import { Ago, Time } from '../components/text.js';
+import { RelativeTime, Time } from '../components/text.js';
 import { call } from '../state/call.js';
 import { num, type Response } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
-import { whyNot } from '../state/session.js';
+import { denialReason } from '../state/session.js';
 import { t } from '../texts/texts.js';
 
 type Session = NonNullable<Response<'UserService/ListSessions'>['sessions']>[number];
@@ -38,14 +38,14 @@ const columns: () => Column<Session>[] = () => [
   },
   { name: 'address', title: t.address, cell: ({ address }) => address },
   { name: 'when', title: t.loggedInAt, cell: (session) => <Time at={num(session.created_at)} /> },
-  { name: 'used', title: t.lastUsed, cell: (session) => <Ago at={num(session.used_at)} /> },
+  { name: 'used', title: t.lastUsed, cell: (session) => <RelativeTime at={num(session.used_at)} /> },
   {
     name: 'actions',
     title: '',
     cell: (session) => (
-      <Action method="UserService/EndSession" class="small" onClick={() => askEnd(session)}>
+      <ActionButton method="UserService/EndSession" class="small" onClick={() => askEnd(session)}>
         {t.endSession}
-      </Action>
+      </ActionButton>
     ),
   },
 ];
@@ -53,7 +53,7 @@ const columns: () => Column<Session>[] = () => [
 /** List of login sessions. */
 export function Sessions(): JSX.Element {
   const [everyone, choose] = useState(false);
-  const why = whyNot('UserService/ListUsers');
+  const why = denialReason('UserService/ListUsers');
   const found = useWatch('UserService/ListSessions', { everyone });
   return (
     <section>

@@ -8,7 +8,7 @@ import { Command } from '../components/text.js';
 import { call } from '../state/call.js';
 import { session } from '../state/session.js';
 import { t } from '../texts/texts.js';
-import { People } from './users.js';
+import { Users } from './users.js';
 import { Sessions } from './sessions.js';
 
 /** Settings page: preferences, users and sessions. */
@@ -38,21 +38,21 @@ export function Settings(): JSX.Element {
       </section>
       {login ? (
         <>
-          <People />
+          <Users />
           <Sessions />
         </>
       ) : (
-        <NoPeople />
+        <NoUsers />
       )}
     </>
   );
 }
 
-function NoPeople(): JSX.Element {
+function NoUsers(): JSX.Element {
   return (
     <div class="empty">
-      <h2>{t.noPeople}</h2>
-      <p>{t.noPeopleHelp}</p>
+      <h2>{t.noUsers}</h2>
+      <p>{t.noUsersHelp}</p>
       <Command text="npx lts access init" />
       <Command text="npx lts standalone --access access" />
     </div>
@@ -76,7 +76,7 @@ function PasswordFields({ chosen }: { chosen: { before: string; after: string } 
   const [shown, show] = useState(chosen);
   const change = (changed: Partial<typeof chosen>): void => show({ ...Object.assign(chosen, changed) });
   return (
-    <div class="person-form">
+    <div class="user-form">
       <p>{t.changePasswordHelp}</p>
       {/* Password managers store the new password for this name. */}
       <input name="username" autocomplete="username" value={session.value?.name} hidden readOnly />

@@ -4,14 +4,14 @@ import { Bars } from '../components/bars.js';
 import { FirstSteps } from '../components/first-steps.js';
 import { History, rangeOf } from '../components/history.js';
 import { Loaded } from '../components/loaded.js';
-import { Field, Span, timesOf } from '../components/run-filters.js';
+import { Field, TimeRangeSelect, timesOf } from '../components/run-filters.js';
 import { RunTable } from '../components/run-table.js';
 import { type Column, Table } from '../components/table.js';
-import { addressOf, place } from '../state/address.js';
+import { addressOf, route } from '../state/address.js';
 import { num, type TypeNumbers } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
-import { CauseList, NothingFits } from './failures.js';
+import { CauseList, NoMatches } from './failures.js';
 
 /** Returns the URL of a type. All names get the prefix "=", because the default type has an empty one. */
 export function typeAddress(group: string, type: string): string {
@@ -28,7 +28,7 @@ function Failed({ row }: { row: TypeNumbers }): JSX.Element {
   if (failed === 0) return <span class="soft">0</span>;
   return (
     <a
-      href={addressOf('failures', { group: row.node_group, type: row.type, last: place.value.query.get('last') ?? '' })}
+      href={addressOf('failures', { group: row.node_group, type: row.type, last: route.value.query.get('last') ?? '' })}
     >
       {formatCount(failed)} <span class="soft">{formatShare(failed / ended)}</span>
     </a>
@@ -36,11 +36,11 @@ function Failed({ row }: { row: TypeNumbers }): JSX.Element {
 }
 
 /** Shows the median and the 99th percentile of a duration. */
-function Durations({ usual, longest }: { usual: unknown; longest: unknown }): JSX.Element | null {
-  if (longest === undefined) return null;
+function Durations({ median, p99 }: { median: unknown; p99: unknown }): JSX.Element | null {
+  if (p99 === undefined) return null;
   return (
-    <span title={t.medianAndMost}>
-      {formatDuration(Number(usual ?? 0))} <span class="soft">/ {formatDuration(Number(longest ?? 0))}</span>
+    <span title={t.medianAndP99}>
+      {formatDuration(Number(median ?? 0))} <span class="soft">/ {formatDuration(Number(p99 ?? 0))}</span>
     </span>
   );
 }
@@ -68,18 +68,18 @@ const columns = (): Column<TypeNumbers>[] => [
   {
     name: 'number waited',
     title: t.waitedFor,
-    cell: ({ numbers }) => <Durations usual={numbers?.waited_median} longest={numbers?.waited_p99} />,
+    cell: ({ numbers }) => <Durations median={numbers?.waited_median} p99={numbers?.waited_p99} />,
   },
   {
     name: 'number took',
     title: t.took,
-    cell: ({ numbers }) => <Durations usual={numbers?.ran_median} longest={numbers?.ran_p99} />,
+    cell: ({ numbers }) => <Durations median={numbers?.ran_median} p99={numbers?.ran_p99} />,
   },
 ];
 
 /** Page with statistics for each job type. */
 export function Types(): JSX.Element {
-  const { query } = place.value;
+  const { query } = route.value;
   const queues = useWatch('AdminService/ListQueues', {}).data?.queues ?? [];
   const found = useWatch('StatisticsService/ListTypes', {
     node_group: query.get('group') ?? '',
@@ -92,13 +92,13 @@ export function Types(): JSX.Element {
       </header>
       <form class="fields filters-row" onSubmit={(event) => event.preventDefault()}>
         <Field name="group" label={t.group} values={queues.map((queue) => queue.node_group ?? '')} />
-        <Span usual="24h" />
+        <TimeRangeSelect usual="24h" />
       </form>
       <Loaded watched={found}>
         {({ types = [], more }) =>
           types.length === 0 ? (
             query.has('group') ? (
-              <NothingFits />
+              <NoMatches />
             ) : (
               <FirstSteps />
             )

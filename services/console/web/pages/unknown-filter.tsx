@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { choiceNames, spans, timeOf } from '../components/run-filters.js';
-import { addressOf, type Place, place } from '../state/address.js';
+import { addressOf, type Route, route } from '../state/address.js';
 import { t } from '../texts/texts.js';
 import { scheduleChoices } from './schedules.js';
 
@@ -30,7 +30,7 @@ const checks = new Map<string, Record<string, Check>>([
  * Returns the name of a filter with an invalid value. Ignoring it would make the page show and change more than was
  * meant.
  */
-export function unknownFilter({ path, query }: Place): string | undefined {
+export function unknownFilter({ path, query }: Route): string | undefined {
   return Object.entries(checks.get(path.replace(/\/$/, '')) ?? {}).find(([name, isKnown]) => {
     const value = query.get(name) ?? '';
     return value !== '' && !isKnown(value);
@@ -39,7 +39,7 @@ export function unknownFilter({ path, query }: Place): string | undefined {
 
 /** Error page for an invalid filter. */
 export function UnknownFilter({ name }: { name: string }): JSX.Element {
-  const { path, query } = place.value;
+  const { path, query } = route.value;
   return (
     <div class="empty">
       <h1>{t.search.unknown}</h1>

@@ -8,56 +8,56 @@ import { call } from '../state/call.js';
 import type { Response } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 
-export type Person = NonNullable<Response<'UserService/ListUsers'>['users']>[number];
+export type User = NonNullable<Response<'UserService/ListUsers'>['users']>[number];
 
 /** Values of the user form. */
-interface Chosen extends ChosenRights {
+interface UserFormValues extends ChosenRights {
   name: string;
   password: string;
 }
 
 /** Opens the dialog that creates a user. */
-export function askNewPerson({ isFirst = false } = {}): void {
-  const chosen: Chosen = { name: '', password: '', ...toChoice([isFirst ? 'administer' : 'read']) };
+export function askNewUser({ isFirst = false } = {}): void {
+  const chosen: UserFormValues = { name: '', password: '', ...toChoice([isFirst ? 'administer' : 'read']) };
   ask({
-    title: isFirst ? t.firstPersonTitle : t.newPersonTitle,
+    title: isFirst ? t.firstUserTitle : t.newUserTitle,
     body: (
       <>
-        {isFirst && <p>{t.firstPersonHelp}</p>}
-        <PersonFields chosen={chosen} isNew />
+        {isFirst && <p>{t.firstUserHelp}</p>}
+        <UserFields chosen={chosen} isNew />
       </>
     ),
-    button: t.makePerson,
+    button: t.createUser,
     run: async () => {
       const { name, password } = chosen;
       await call('UserService/SetUser', { name: name.trim(), password, roles: toRoles(chosen), must_be_new: true });
-      return { text: t.personMade(name.trim()) };
+      return { text: t.userCreated(name.trim()) };
     },
   });
 }
 
 /** Opens the dialog that edits a user. */
-export function askChange({ name = '', roles = [] }: Person): void {
-  const chosen: Chosen = { name, password: '', ...toChoice(roles) };
+export function askEditUser({ name = '', roles = [] }: User): void {
+  const chosen: UserFormValues = { name, password: '', ...toChoice(roles) };
   ask({
-    title: t.changePersonTitle(name),
-    body: <PersonFields chosen={chosen} isNew={false} />,
+    title: t.changeUserTitle(name),
+    body: <UserFields chosen={chosen} isNew={false} />,
     button: t.save,
     run: async () => {
       const change = toRoles(chosen);
       const isSame = chosen.password === '' && change.toSorted().join(' ') === roles.toSorted().join(' ');
       if (isSame) return { text: t.nothingChanged };
       await call('UserService/SetUser', { name, password: chosen.password, roles: change });
-      return { text: t.personChanged(name) };
+      return { text: t.userChanged(name) };
     },
   });
 }
 
-function PersonFields({ chosen, isNew }: { chosen: Chosen; isNew: boolean }): JSX.Element {
+function UserFields({ chosen, isNew }: { chosen: UserFormValues; isNew: boolean }): JSX.Element {
   const [shown, show] = useState(chosen);
-  const change = (changed: Partial<Chosen>): void => show({ ...Object.assign(chosen, changed) });
+  const change = (changed: Partial<UserFormValues>): void => show({ ...Object.assign(chosen, changed) });
   return (
-    <div class="person-form">
+    <div class="user-form">
       {/* Password managers store the password for this name. */}
       <input name="username" autocomplete="username" value={shown.name} hidden readOnly />
       {isNew && (

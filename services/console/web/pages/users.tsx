@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { Action, ask } from '../components/dialog.js';
+import { ActionButton, ask } from '../components/dialog.js';
 import { Loaded } from '../components/loaded.js';
 import { type Column, Table } from '../components/table.js';
 import { Time } from '../components/text.js';
@@ -7,11 +7,11 @@ import { toChoice } from '../rights.js';
 import { call } from '../state/call.js';
 import { num } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
-import { whyNot } from '../state/session.js';
+import { denialReason } from '../state/session.js';
 import { t } from '../texts/texts.js';
-import { askChange, askNewPerson, type Person } from './user-form.js';
+import { askEditUser, askNewUser, type User } from './user-form.js';
 
-function Rights({ roles = [] }: Person): JSX.Element {
+function Rights({ roles = [] }: User): JSX.Element {
   const { kind, groups } = toChoice(roles);
   return (
     <span title={roles.join(' ')}>
@@ -21,49 +21,49 @@ function Rights({ roles = [] }: Person): JSX.Element {
   );
 }
 
-function Buttons({ person }: { person: Person }): JSX.Element {
-  const { name = '' } = person;
+function Buttons({ user }: { user: User }): JSX.Element {
+  const { name = '' } = user;
   const remove = (): void =>
     ask({
-      title: t.deletePersonTitle(name),
-      body: <p>{t.deletePersonHelp}</p>,
+      title: t.deleteUserTitle(name),
+      body: <p>{t.deleteUserHelp}</p>,
       button: t.delete,
       isDangerous: true,
       run: async () => {
         await call('UserService/DeleteUser', { name });
-        return { text: t.personDeleted(name) };
+        return { text: t.userDeleted(name) };
       },
     });
   return (
     <div class="buttons">
-      <Action method="UserService/SetUser" class="small" onClick={() => askChange(person)}>
-        {t.changePerson}
-      </Action>
-      <Action method="UserService/DeleteUser" class="small" onClick={remove}>
+      <ActionButton method="UserService/SetUser" class="small" onClick={() => askEditUser(user)}>
+        {t.changeUser}
+      </ActionButton>
+      <ActionButton method="UserService/DeleteUser" class="small" onClick={remove}>
         {t.delete}
-      </Action>
+      </ActionButton>
     </div>
   );
 }
 
-const columns: () => Column<Person>[] = () => [
+const columns: () => Column<User>[] = () => [
   { name: 'task', title: t.userName, cell: ({ name = '' }) => name },
-  { name: 'rights', title: t.rights, cell: (person) => <Rights {...person} /> },
-  { name: 'when', title: t.changed, cell: (person) => <Time at={num(person.changed_at)} /> },
-  { name: 'actions', title: '', cell: (person) => <Buttons person={person} /> },
+  { name: 'rights', title: t.rights, cell: (user) => <Rights {...user} /> },
+  { name: 'when', title: t.changed, cell: (user) => <Time at={num(user.changed_at)} /> },
+  { name: 'actions', title: '', cell: (user) => <Buttons user={user} /> },
 ];
 
 /** List of the users who log in with a password. */
-export function People(): JSX.Element {
-  const mayList = whyNot('UserService/ListUsers') === undefined;
+export function Users(): JSX.Element {
+  const mayList = denialReason('UserService/ListUsers') === undefined;
   const found = useWatch('UserService/ListUsers', mayList ? {} : undefined);
   return (
     <section>
       <div class="section-head">
-        <h2>{t.people}</h2>
-        <Action method="UserService/SetUser" onClick={() => askNewPerson()}>
-          {t.newPerson}
-        </Action>
+        <h2>{t.users}</h2>
+        <ActionButton method="UserService/SetUser" onClick={() => askNewUser()}>
+          {t.newUser}
+        </ActionButton>
       </div>
       {mayList ? (
         <Loaded watched={found}>
@@ -71,7 +71,7 @@ export function People(): JSX.Element {
             users.length === 0 ? (
               <p class="hint">{t.nobodyYet}</p>
             ) : (
-              <Table label={t.people} class="people" columns={columns()} rows={users} keyOf={({ name = '' }) => name} />
+              <Table label={t.users} class="users" columns={columns()} rows={users} keyOf={({ name = '' }) => name} />
             )
           }
         </Loaded>

@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals';
 
 /** The current route. The URL holds the state of the page. */
-export interface Place {
+export interface Route {
   /** Path below the console's base path, such as runs/ID. Empty means the home page. */
   path: string;
   query: URLSearchParams;
@@ -21,13 +21,13 @@ export const mainPages = [
 
 const base = new URL(document.baseURI);
 
-function read(): Place {
+function read(): Route {
   const { pathname, search } = location;
   return { path: pathname.slice(base.pathname.length), query: new URLSearchParams(search) };
 }
 
-export const place = signal(read());
-addEventListener('popstate', () => (place.value = read()));
+export const route = signal(read());
+addEventListener('popstate', () => (route.value = read()));
 
 /** Builds the URL of a page, relative to the console. Empty filters are left out. */
 export function addressOf(path: string, query: Readonly<Record<string, string | undefined>> = {}): string {
@@ -45,22 +45,22 @@ export function scheduleAddress(group: string, task: string): string {
 }
 
 /** Opens a page. `replace` is for changes of the same page that "back" should skip. */
-export function go(to: string, { replace = false }: { replace?: boolean } = {}): void {
+export function navigate(to: string, { replace = false }: { replace?: boolean } = {}): void {
   const target = new URL(to, base);
   if (target.href === location.href) return;
   if (replace) history.replaceState(null, '', target);
   else history.pushState(null, '', target);
-  const before = place.value.path;
-  place.value = read();
-  if (before === place.value.path) return;
+  const before = route.value.path;
+  route.value = read();
+  if (before === route.value.path) return;
   scrollTo(0, 0);
   document.querySelector('main')?.focus({ preventScroll: true });
 }
 
 /** Changes query parameters of the current URL. */
 export function setQuery(change: Readonly<Record<string, string | undefined>>): void {
-  const { path, query } = place.value;
-  go(addressOf(path, { ...Object.fromEntries(query), ...change }), { replace: true });
+  const { path, query } = route.value;
+  navigate(addressOf(path, { ...Object.fromEntries(query), ...change }), { replace: true });
 }
 
 /** Handles links within the console without a page load. */
@@ -72,6 +72,6 @@ export function followLinks(): void {
       return;
     if (link.origin !== base.origin || !link.pathname.startsWith(base.pathname)) return;
     event.preventDefault();
-    go(link.href);
+    navigate(link.href);
   });
 }

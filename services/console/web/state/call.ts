@@ -1,5 +1,5 @@
 import type { Method, Request, Response } from './calls.js';
-import { loggedOut } from './session.js';
+import { clearSession } from './session.js';
 
 /** Error body of a failed call. */
 export interface Failure {
@@ -38,7 +38,7 @@ export async function send(method: string, path: string, body?: unknown): Promis
   if (response.status === 204) return undefined;
   const answer: unknown = await response.json().catch(() => undefined);
   if (response.ok) return answer;
-  if (response.status === 401) loggedOut();
+  if (response.status === 401) clearSession();
   const fallback = { code: 'unavailable', reason: 'PROXY', message: `HTTP ${response.status}` };
   throw new CallError((answer as Failure | undefined) ?? fallback);
 }

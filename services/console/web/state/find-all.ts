@@ -4,7 +4,7 @@ import type { Request, Run, Schedule } from './calls.js';
 import type { Watched } from './live.js';
 
 /** Maximum number of runs or schedules that a page changes one by one. */
-const mostFound = 10_000;
+const maxFoundItems = 10_000;
 
 type Search = Pick<Request<'ScheduleService/ListSchedules'>, 'text' | 'overdue' | 'by_next_time'>;
 
@@ -14,22 +14,22 @@ interface Page {
 }
 
 /** Returns a failure if the server ignored the search, as older servers do for some filters. */
-function ignoredIn(page: Page, { text, overdue, by_next_time: byTime }: Search): Failure | undefined {
+function ignoredSearchFailure(page: Page, { text, overdue, by_next_time: byTime }: Search): Failure | undefined {
   const isIgnored = page.filtered !== true && Boolean(text || overdue || byTime);
   return isIgnored ? { code: 'unimplemented', reason: 'UNSUPPORTED', message: t.search.tooOld } : undefined;
 }
 
 /** Returns the page. Throws if its server has ignored the search. */
 export function requireSearched<P extends Page>(page: P, search: Search): P {
-  const failure = ignoredIn(page, search);
+  const failure = ignoredSearchFailure(page, search);
   if (failure !== undefined) throw new CallError(failure);
   return page;
 }
 
 /** Turns a page whose server has ignored the search into a failure. */
-export function ifSearched<P extends Page>(watched: Watched<P>, search: Search): Watched<P> {
+export function failIfSearchIgnored<P extends Page>(watched: Watched<P>, search: Search): Watched<P> {
   const { data, isOld, failure } = watched;
-  return data === undefined || isOld ? watched : { ...watched, failure: failure ?? ignoredIn(data, search) };
+  return data === undefined || isOld ? watched : { ...watched, failure: failure ?? ignoredSearchFailure(data, search) };
 }
 
 async function findAll<T>(read: (token: string) => Promise<Page & { items: readonly T[] }>): Promise<T[]> {
@@ -38,11 +38,11 @@ async function findAll<T>(read: (token: string) => Promise<Page & { items: reado
   do {
     const page = await read(token);
     found.push(...page.items);
-    if (found.length > mostFound)
+    if (found.length > maxFoundItems)
       throw new CallError({
         code: 'invalid_argument',
         reason: 'INVALID_ARGUMENT',
-        message: t.search.tooMany(mostFound),
+        message: t.search.tooMany(maxFoundItems),
       });
     token = page.next_page_token ?? '';
   } while (token !== '');

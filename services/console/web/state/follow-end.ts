@@ -1,7 +1,7 @@
 import { useCallback, useState } from 'preact/hooks';
 
 /** Distance from the end, in pixels, that still counts as the end. */
-const near = 30;
+const endTolerancePx = 30;
 
 /**
  * Keeps a box scrolled to its end until the user scrolls up. Give `content` as `ref` to the only child of the box: its
@@ -19,8 +19,9 @@ export function useFollowEnd(): {
     let followedTo = 0;
     setFollowing(true);
     box.onscroll = (): void => {
-      if (box.scrollHeight - box.scrollTop - box.clientHeight < near) [follows, followedTo] = [true, box.scrollTop];
-      else if (box.scrollTop < followedTo - near) follows = false;
+      if (box.scrollHeight - box.scrollTop - box.clientHeight < endTolerancePx)
+        [follows, followedTo] = [true, box.scrollTop];
+      else if (box.scrollTop < followedTo - endTolerancePx) follows = false;
       setFollowing(follows);
     };
     const toEnd = (): void => {

@@ -19,8 +19,8 @@ export interface Watched<T> {
 interface Watch {
   call: [Method, unknown];
   /** Number of components that use the watch. */
-  users: number;
-  seen: Signal<Watched<unknown>>;
+  subscribers: number;
+  result: Signal<Watched<unknown>>;
   /** Last answer as JSON, to detect its repetition on a new stream. */
   text: string;
 }
@@ -37,39 +37,39 @@ type Connection = { state: 'connecting' | 'live' | 'paused' } | { state: 'away';
 /** State of the event stream. */
 export const connection = signal<Connection>({ state: 'connecting' });
 
-const nothing: Watched<unknown> = { data: undefined, failure: undefined, failedAt: 0, isOld: false };
+const emptyResult: Watched<unknown> = { data: undefined, failure: undefined, failedAt: 0, isOld: false };
 const watches = new Map<string, Watch>();
 // Clear on logout, so that the next user of this tab sees no old data.
 session.subscribe((who) => who === undefined && watches.clear());
 /** Maximum watches kept. Unused ones stay cached, so that "back" shows them at once. */
-const mostKept = 60;
+const maxKeptWatches = 60;
 
 let source: EventSource | undefined;
 let sourceKeys = '';
 let retry: ReturnType<typeof setTimeout> | undefined;
-let isPlanned = false;
+let isConnectScheduled = false;
 let isPaused = false;
 
-function take(watch: Watch, answer: Answer): void {
+function applyAnswer(watch: Watch, answer: Answer): void {
   const text = JSON.stringify(answer);
   if (watch.text === text) return;
   watch.text = text;
   const { data, error } = answer;
-  const before = watch.seen.value;
+  const before = watch.result.value;
   // The session was ended elsewhere. Requesting it again shows the login.
   if (error?.reason === 'TOKEN_INVALID') void send('GET', 'session').catch(() => undefined);
-  watch.seen.value =
+  watch.result.value =
     error === undefined
-      ? { ...nothing, data }
+      ? { ...emptyResult, data }
       : { ...before, failure: error, failedAt: before.failure === undefined ? Date.now() : before.failedAt };
 }
 
 /** Opens the page's single event stream, for all current watches. */
 function connect(): void {
-  isPlanned = false;
+  isConnectScheduled = false;
   clearTimeout(retry);
   retry = undefined;
-  const used = [...watches].filter(([, { users }]) => users > 0).slice(0, 20);
+  const used = [...watches].filter(([, { subscribers }]) => subscribers > 0).slice(0, 20);
   const keys = used.map(([key]) => key).join('\n');
   const isNeeded = used.length > 0 && !document.hidden && !isPaused;
   if (isNeeded && keys === sourceKeys && source !== undefined && source.readyState !== EventSource.CLOSED) return;
@@ -94,7 +94,7 @@ function connect(): void {
     opened.addEventListener(String(index), (event) => {
       const answer = JSON.parse((event as MessageEvent<string>).data) as Answer;
       last = answer.patch === undefined ? answer : (patched(last, answer.patch) as Answer);
-      take(watch, last);
+      applyAnswer(watch, last);
     });
   }
 }
@@ -111,18 +111,18 @@ function onLost(lost: EventSource, former: EventSource | undefined): void {
 }
 
 /** Schedules one reconnect for all watches of a new page, before the browser paints it. */
-function plan(): void {
-  if (isPlanned) return;
-  isPlanned = true;
+function scheduleConnect(): void {
+  if (isConnectScheduled) return;
+  isConnectScheduled = true;
   queueMicrotask(connect);
 }
-document.addEventListener('visibilitychange', plan);
+document.addEventListener('visibilitychange', scheduleConnect);
 
 /** Pauses or resumes live updates. */
 export function pause(paused: boolean): void {
   isPaused = paused;
   connection.value = { state: paused ? 'paused' : 'connecting' };
-  plan();
+  scheduleConnect();
 }
 
 /** Reconnects, which requests all data again. */
@@ -130,25 +130,26 @@ export function refresh(): void {
   source?.close();
   source = undefined;
   isPaused = false;
-  plan();
+  scheduleConnect();
 }
 
 function watchOf(key: string, call: [Method, unknown]): Watch {
   const known = watches.get(key);
   if (known !== undefined) return known;
-  for (const [old, { users }] of watches) {
-    if (watches.size < mostKept) break;
-    if (users === 0) watches.delete(old);
+  for (const [old, { subscribers }] of watches) {
+    if (watches.size < maxKeptWatches) break;
+    if (subscribers === 0) watches.delete(old);
   }
-  const made: Watch = { call, users: 0, seen: signal(nothing), text: '' };
+  const made: Watch = { call, subscribers: 0, result: signal(emptyResult), text: '' };
   watches.set(key, made);
   return made;
 }
 
 /** Loads the answers embedded in the document, so that the page has them before it watches. */
-export function takeFirst(): void {
+export function loadPrefetched(): void {
   const answers = JSON.parse(document.querySelector('#first')?.textContent ?? '{}') as Record<string, Answer>;
-  for (const [key, answer] of Object.entries(answers)) take(watchOf(key, JSON.parse(key) as [Method, unknown]), answer);
+  for (const [key, answer] of Object.entries(answers))
+    applyAnswer(watchOf(key, JSON.parse(key) as [Method, unknown]), answer);
 }
 
 /** Polls a call while the component is mounted. An undefined request makes no call. */
@@ -159,19 +160,19 @@ export function useWatch<M extends Method>(method: M, request: Request<M> | unde
   useLayoutEffect(() => {
     if (key === '') return undefined;
     const watch = watchOf(key, JSON.parse(key) as [Method, unknown]);
-    watch.users += 1;
-    plan();
+    watch.subscribers += 1;
+    scheduleConnect();
     return () => {
-      watch.users -= 1;
+      watch.subscribers -= 1;
       // Do not cache log pages: a growing log leaves many large ones behind.
-      if (watch.users === 0 && method === 'AdminService/ListLogs') watches.delete(key);
-      plan();
+      if (watch.subscribers === 0 && method === 'AdminService/ListLogs') watches.delete(key);
+      scheduleConnect();
     };
   }, [key]);
-  if (key === '') return nothing as Watched<Response<M>>;
-  const seen = watchOf(key, [method, request]).seen.value;
-  if (seen.data !== undefined) last.current = seen.data;
+  if (key === '') return emptyResult as Watched<Response<M>>;
+  const result = watchOf(key, [method, request]).result.value;
+  if (result.data !== undefined) last.current = result.data;
   return (
-    seen.data === undefined && last.current !== undefined ? { ...seen, data: last.current, isOld: true } : seen
+    result.data === undefined && last.current !== undefined ? { ...result, data: last.current, isOld: true } : result
   ) as Watched<Response<M>>;
 }

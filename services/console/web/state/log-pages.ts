@@ -2,17 +2,17 @@ import { useEffect, useState } from 'preact/hooks';
 import { call } from './call.js';
 import type { LogLine } from './calls.js';
 import { useWatch } from './live.js';
-import { textOf } from '../components/dialog.js';
+import { errorText } from '../components/dialog.js';
 
 /** Number of lines in the first load, and in the watched page. */
 const pageSize = 1_000;
 /** Number of earlier lines loaded per request. */
 export const earlierLines = 5_000;
-const longestPage = 10_000;
+const maxPageSize = 10_000;
 const retryMs = 2_000;
 
 /** Selector of a log. Attempt 0 means all attempts. */
-export interface LogOf {
+export interface LogSelector {
   instance_id: string;
   attempt: number;
 }
@@ -24,12 +24,12 @@ interface LogPage {
 }
 
 /** The complete pages, and the token of the growing page. The token is undefined until the end of the log is found. */
-interface Known {
+interface LoadedLog {
   pages: readonly LogPage[];
   token: string | undefined;
 }
 
-const startOf = ({ pages, token }: Known): string => pages[0]?.token ?? token ?? '';
+const startOf = ({ pages, token }: LoadedLog): string => pages[0]?.token ?? token ?? '';
 
 /**
  * Watches the end of a growing log, and loads earlier pages on request.
@@ -37,20 +37,20 @@ const startOf = ({ pages, token }: Known): string => pages[0]?.token ?? token ??
  * @param keptPages number of complete pages kept as the log grows
  */
 export function useLogPages(
-  log: LogOf,
+  log: LogSelector,
   keptPages: number,
 ): { pages: readonly LogPage[]; isLoaded: boolean; failure: string; earlier: (() => void) | undefined } {
-  const [known, setKnown] = useState<Known>({ pages: [], token: undefined });
+  const [known, setKnown] = useState<LoadedLog>({ pages: [], token: undefined });
   const [failure, setFailure] = useState('');
-  const fail = (error: unknown): void => setFailure(textOf(error));
+  const fail = (error: unknown): void => setFailure(errorText(error));
   useEffect(() => {
-    let isLeft = false;
+    let isUnmounted = false;
     const findEnd = (): unknown =>
-      isLeft ||
+      isUnmounted ||
       call('AdminService/ListLogs', { ...log, page_size: 1, last: pageSize }).then(
         ({ start_token: token = '' }) => {
           setFailure('');
-          if (!isLeft) setKnown({ pages: [], token });
+          if (!isUnmounted) setKnown({ pages: [], token });
         },
         (error: unknown) => {
           fail(error);
@@ -59,7 +59,7 @@ export function useLogPages(
       );
     findEnd();
     return () => {
-      isLeft = true;
+      isUnmounted = true;
     };
   }, [log.instance_id, log.attempt]);
   const { token } = known;
@@ -87,18 +87,18 @@ export function useLogPages(
   };
 }
 
-async function pageBefore(log: LogOf, token: string, last = earlierLines): Promise<LogPage> {
-  const page = await call('AdminService/ListLogs', { ...log, page_size: longestPage, page_token: token, last });
+async function pageBefore(log: LogSelector, token: string, last = earlierLines): Promise<LogPage> {
+  const page = await call('AdminService/ListLogs', { ...log, page_size: maxPageSize, page_token: token, last });
   // Very long lines may not fit into one page.
   if (page.next_page_token !== undefined && last > 1) return pageBefore(log, token, Math.ceil(last / 10));
   return { token: page.start_token ?? '', lines: page.lines ?? [] };
 }
 
 /** Reads a whole log, page by page. */
-export async function* wholeLog(log: LogOf): AsyncGenerator<readonly LogLine[]> {
+export async function* wholeLog(log: LogSelector): AsyncGenerator<readonly LogLine[]> {
   let token = '';
   do {
-    const page = await call('AdminService/ListLogs', { ...log, page_size: longestPage, page_token: token });
+    const page = await call('AdminService/ListLogs', { ...log, page_size: maxPageSize, page_token: token });
     yield page.lines ?? [];
     token = page.next_page_token ?? '';
   } while (token !== '');

@@ -21,7 +21,7 @@ function read(): Preferences {
 
 export const preferences = signal(read());
 
-export function prefer(change: Partial<Preferences>): void {
+export function setPreferences(change: Partial<Preferences>): void {
   preferences.value = { ...preferences.value, ...change };
   try {
     localStorage.setItem(key, JSON.stringify(preferences.value));

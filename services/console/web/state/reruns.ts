@@ -30,7 +30,7 @@ export const progressOf = signal<ReadonlyMap<number, Progress>>(new Map());
 /** States that count as failed, as in the list of failed runs. */
 export const failedStates = ['INSTANCE_STATE_FAILED', 'INSTANCE_STATE_LOST', 'INSTANCE_STATE_MISSED'] as const;
 /** Refusal reasons that would hit all further jobs too, until the condition clears. */
-export const passing: readonly string[] = ['BACKLOG_FULL', 'DISK_LOW', 'TOO_MANY_CALLS'];
+export const blockingReasons: readonly string[] = ['BACKLOG_FULL', 'DISK_LOW', 'TOO_MANY_CALLS'];
 
 /** Builds the RetryJobs request for one group. */
 export function requestOf(
@@ -66,10 +66,10 @@ export async function eachPage(
 export async function startRuns(rerun: Rerun, before: Refused = {}): Promise<void> {
   const { since, groups } = rerun;
   const refused: Record<string, number> = { ...before };
-  const note = (state: Progress['state']): void => {
+  const setProgress = (state: Progress['state']): void => {
     progressOf.value = new Map([...progressOf.value, [since, { state, refused: { ...refused } }]]);
   };
-  note('starting');
+  setProgress('starting');
   try {
     for (const group of groups) {
       const isDone = await eachPage(requestOf(rerun, group), ({ jobs = [] }) => {
@@ -81,14 +81,14 @@ export async function startRuns(rerun: Rerun, before: Refused = {}): Promise<voi
               : [],
         );
         for (const reason of reasons) refused[reason] = (refused[reason] ?? 0) + 1;
-        note('starting');
-        return !reasons.some((reason) => passing.includes(reason));
+        setProgress('starting');
+        return !reasons.some((reason) => blockingReasons.includes(reason));
       });
-      if (!isDone) return note('stopped');
+      if (!isDone) return setProgress('stopped');
     }
-    note('done');
+    setProgress('done');
   } catch (error) {
-    note('stopped');
+    setProgress('stopped');
     throw error;
   }
 }

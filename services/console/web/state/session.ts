@@ -21,25 +21,25 @@ export interface Session {
 export const session = signal<Session | undefined>(undefined);
 
 /** Minimum interval between renewals of the session. */
-const noteEveryMs = 600_000;
+const renewIntervalMs = 600_000;
 
 /** Renews the session on user input. A page that is merely open does not count as activity. */
-export function noteUse(renew: () => Promise<unknown>): void {
-  let notedAt = Date.now();
-  const note = (): void => {
-    if (session.value?.login !== true || Date.now() - notedAt < noteEveryMs) return;
-    notedAt = Date.now();
+export function renewOnActivity(renew: () => Promise<unknown>): void {
+  let renewedAt = Date.now();
+  const onActivity = (): void => {
+    if (session.value?.login !== true || Date.now() - renewedAt < renewIntervalMs) return;
+    renewedAt = Date.now();
     void renew().catch(() => undefined);
   };
-  for (const event of ['pointerdown', 'keydown']) document.addEventListener(event, note);
+  for (const event of ['pointerdown', 'keydown']) document.addEventListener(event, onActivity);
 }
 
-export function loggedOut(): void {
+export function clearSession(): void {
   session.value = undefined;
 }
 
 /** Returns why the user may not call a method, for a group if one is given. Undefined if it is allowed. */
-export function whyNot(method: Method | 'payloads', group?: string): string | undefined {
+export function denialReason(method: Method | 'payloads', group?: string): string | undefined {
   const limit = session.value?.limits[method];
   if (limit === undefined) return undefined;
   const { roles, groups } = limit;

@@ -1,7 +1,7 @@
 import { counted } from './en-counted.js';
 
 /** Target and group of an audited change. */
-export interface Changed {
+export interface ChangeTarget {
   target: string;
   group: string;
   /** Whether the target is one job, not a filter. */
@@ -9,24 +9,24 @@ export interface Changed {
 }
 
 /** Texts of one kind of change: sentences without a subject, and the label in the filter. */
-interface Words {
+interface ChangeTexts {
   name: string;
-  done: (what: Changed) => string;
-  failed: (what: Changed) => string;
+  done: (what: ChangeTarget) => string;
+  failed: (what: ChangeTarget) => string;
 }
 
-const words = (name: string, past: string, base: string, object: (what: Changed) => string): Words => ({
+const words = (name: string, past: string, base: string, object: (what: ChangeTarget) => string): ChangeTexts => ({
   name,
   done: (what) => `${past} ${object(what)}`,
   failed: (what) => `could not ${base} ${object(what)}`,
 });
 
 const ofGroup = (group: string): string => (group === '' ? '' : ` of group ${group}`);
-const schedule = ({ target, group }: Changed): string => `schedule ${target}${ofGroup(group)}`;
-const jobs = ({ target, group, isJob }: Changed): string =>
+const schedule = ({ target, group }: ChangeTarget): string => `schedule ${target}${ofGroup(group)}`;
+const jobs = ({ target, group, isJob }: ChangeTarget): string =>
   isJob ? `job ${target}${ofGroup(group)}` : `all jobs that fit${ofGroup(group)}`;
-const node = ({ target }: Changed): string => `node ${target}`;
-const person = ({ target }: Changed): string => target;
+const node = ({ target }: ChangeTarget): string => `node ${target}`;
+const user = ({ target }: ChangeTarget): string => target;
 
 const timesOf = (count: number): string => (count === 1 ? 'once' : `${count.toLocaleString('en')} times`);
 
@@ -48,12 +48,12 @@ export const enAudit = {
     UndrainNode: words('Undrain a node', 'let', 'let', (what) => `${node(what)} work again`),
     ResendFeedback: words('Send results again', 'sent', 'send', ({ target }) => `results again ${target}`.trim()),
     RevokeTokens: words('Revoke tokens', 'revoked', 'revoke', ({ target }) => `tokens of ${target}`),
-    SetUser: words('Change a person', 'changed', 'change', (what) => `the account of ${person(what)}`),
-    DeleteUser: words('Delete a person', 'deleted', 'delete', (what) => `the account of ${person(what)}`),
+    SetUser: words('Change a person', 'changed', 'change', (what) => `the account of ${user(what)}`),
+    DeleteUser: words('Delete a person', 'deleted', 'delete', (what) => `the account of ${user(what)}`),
     ChangePassword: words('Change a password', 'changed', 'change', () => 'the own password'),
     EndSession: words('End a session', 'ended', 'end', () => 'a session'),
     LogIn: words('Log in', 'logged in', 'log in', () => ''),
-  } as Readonly<Record<string, Words>>,
+  } as Readonly<Record<string, ChangeTexts>>,
   submitted: 'Submit jobs',
   didSubmit: (count: number, group: string): string =>
     `submitted ${counted(count, 'job')}${ofGroup(group).replace(' of', ' to')}`,

@@ -5,7 +5,7 @@ export const enReruns = {
   rerun: {
     title: 'Run again',
     ofCause: 'Failed runs of this cause:',
-    oldRuns: 'The failed runs',
+    failedRunsAddress: 'The failed runs',
     shares: 'Whoever gets the address of this page sees the same.',
     ended: (ended: string, all: string): string => `${ended} of ${all} have ended`,
     all: 'Started',

@@ -30,8 +30,8 @@ export const enSearch = {
     swapped: '"To" must be later than "From". For a night, set "From" to the day before.',
     ofParts: 'A part runs again with its run.',
     tooOld: 'This search needs JobTrackers and gateways of version 0.14.0 or newer.',
-    tooMany: (most: number): string =>
-      `More than ${most.toLocaleString('en')} fit. Nothing was changed: narrow the filter.`,
+    tooMany: (max: number): string =>
+      `More than ${max.toLocaleString('en')} fit. Nothing was changed: narrow the filter.`,
   },
   changeAll: {
     suspend: {

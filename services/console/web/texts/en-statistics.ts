@@ -24,5 +24,5 @@ export const enStatistics = {
   ofCause: 'Cause',
   anyCause: 'Any cause',
   waitedFor: 'Waited',
-  medianAndMost: 'Half of them were quicker, and 99 of 100',
+  medianAndP99: 'Half of them were quicker, and 99 of 100',
 };

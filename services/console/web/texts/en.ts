@@ -5,7 +5,7 @@ import { enPeriods } from './en-periods.js';
 import { enReruns } from './en-reruns.js';
 import { enSearch } from './en-search.js';
 import { enStatistics } from './en-statistics.js';
-import { enPeople } from './en-users.js';
+import { enUsers } from './en-users.js';
 import { enWorkflow } from './en-workflow.js';
 
 const list = new Intl.ListFormat('en');
@@ -134,7 +134,7 @@ export const en = {
     held: 'The group is on hold',
     noWorker: 'No worker is connected',
     noSlot: 'All workers are busy',
-    limit: (most: string): string => `The group has reached its limit of ${most}`,
+    limit: (max: string): string => `The group has reached its limit of ${max}`,
   },
   reasons: {
     NO_WORKER: 'No worker is connected',
@@ -437,6 +437,6 @@ export const en = {
   ...enSearch,
   ...enPeriods,
   ...enFrame,
-  ...enPeople,
+  ...enUsers,
   ...enWorkflow,
 };

@@ -5,7 +5,7 @@ import { zhSearch } from './zh-search.js';
 import { zhStatistics } from './zh-statistics.js';
 import type { Texts } from './texts.js';
 import { zhFrame } from './zh-frame.js';
-import { zhPeople } from './zh-users.js';
+import { zhUsers } from './zh-users.js';
 import { zhWorkflow } from './zh-workflow.js';
 
 const list = new Intl.ListFormat('zh-CN');
@@ -136,7 +136,7 @@ export const zhCN = {
     held: '分组已被挂起',
     noWorker: '没有已连接的执行节点',
     noSlot: '所有执行节点都在忙',
-    limit: (most) => `分组已达到上限 ${most}`,
+    limit: (max) => `分组已达到上限 ${max}`,
   },
   reasons: {
     NO_WORKER: '没有已连接的执行节点',
@@ -419,6 +419,6 @@ export const zhCN = {
   noWorkers: '没有已连接的执行节点',
   noWorkersHelp: '任务会一直等待。用您的处理函数启动一个执行节点：',
   ...zhFrame,
-  ...zhPeople,
+  ...zhUsers,
   ...zhWorkflow,
 } satisfies Texts;

@@ -1,17 +1,17 @@
-import type { Changed, enAudit } from './en-audit.js';
+import type { ChangeTarget, enAudit } from './en-audit.js';
 
-const words = (name: string, verb: string, object: (what: Changed) => string) => ({
+const words = (name: string, verb: string, object: (what: ChangeTarget) => string) => ({
   name,
-  done: (what: Changed) => `${verb}了${object(what)}`,
-  failed: (what: Changed) => `未能${verb}${object(what)}`,
+  done: (what: ChangeTarget) => `${verb}了${object(what)}`,
+  failed: (what: ChangeTarget) => `未能${verb}${object(what)}`,
 });
 
 const ofGroup = (group: string): string => (group === '' ? '' : `分组 ${group} 的`);
-const schedule = ({ target, group }: Changed): string => `${ofGroup(group)}定时计划 ${target}`;
-const jobs = ({ target, group, isJob }: Changed): string =>
+const schedule = ({ target, group }: ChangeTarget): string => `${ofGroup(group)}定时计划 ${target}`;
+const jobs = ({ target, group, isJob }: ChangeTarget): string =>
   isJob ? `${ofGroup(group)}任务 ${target}` : `${ofGroup(group)}所有符合条件的任务`;
-const node = ({ target }: Changed): string => `节点 ${target}`;
-const account = ({ target }: Changed): string => ` ${target} 的账户`;
+const node = ({ target }: ChangeTarget): string => `节点 ${target}`;
+const account = ({ target }: ChangeTarget): string => ` ${target} 的账户`;
 
 /** Simplified Chinese texts of the audit page. */
 export const zhAudit = {

@@ -5,7 +5,7 @@ export const zhReruns = {
   rerun: {
     title: '重新运行',
     ofCause: '由此原因失败的运行：',
-    oldRuns: '失败的运行',
+    failedRunsAddress: '失败的运行',
     shares: '把本页地址发给他人，他们看到的内容相同。',
     ended: (ended, all) => `${all} 个中已结束 ${ended} 个`,
     all: '已启动',

@@ -25,5 +25,5 @@ export const zhStatistics = {
   ofCause: '原因',
   anyCause: '任意原因',
   waitedFor: '等待',
-  medianAndMost: '一半更快；99% 更快',
+  medianAndP99: '一半更快；99% 更快',
 } satisfies typeof enStatistics;

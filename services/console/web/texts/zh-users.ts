@@ -1,7 +1,7 @@
-import type { enPeople } from './en-users.js';
+import type { enUsers } from './en-users.js';
 
 /** Simplified Chinese texts for login, users and settings. */
-export const zhPeople = {
+export const zhUsers = {
   logIn: '登录',
   logOut: (name) => `退出 ${name}`,
   token: '令牌',
@@ -14,7 +14,7 @@ export const zhPeople = {
   withProvider: (name) => `使用 ${name} 登录`,
   firstLogin: '还没有人有密码？请用 access/admin 中的令牌登录，然后创建第一个用户。',
 
-  peopleAndSessions: '用户和会话',
+  usersAndSessions: '用户和会话',
   allSettings: '全部设置',
   settings: '设置',
   theme: '主题',
@@ -22,8 +22,8 @@ export const zhPeople = {
   language: '语言',
   timesIn: '时间显示为',
   mySettings: '个人设置',
-  noPeople: '此处无需登录',
-  noPeopleHelp: '能打开此页面的人都可以执行任何操作。集群使用访问文件夹后，需要登录：',
+  noUsers: '此处无需登录',
+  noUsersHelp: '能打开此页面的人都可以执行任何操作。集群使用访问文件夹后，需要登录：',
   myPassword: '密码',
   changePassword: '修改密码…',
   changePasswordTitle: '修改您的密码？',
@@ -35,20 +35,20 @@ export const zhPeople = {
   providerHasPassword: (name) => `您通过 ${name} 登录，请在那里修改密码。`,
   tokenHasNone: '您使用令牌登录，令牌没有密码。',
 
-  people: '用户',
-  newPerson: '新建用户…',
-  newPersonTitle: '新建用户',
-  firstPersonTitle: '创建第一个用户？',
-  firstPersonHelp: '目前还没有人可以用用户名和密码登录。',
-  makePerson: '创建用户',
-  personMade: (name) => `${name} 现在可以登录。`,
-  changePerson: '修改…',
-  changePersonTitle: (name) => `修改 ${name}`,
+  users: '用户',
+  newUser: '新建用户…',
+  newUserTitle: '新建用户',
+  firstUserTitle: '创建第一个用户？',
+  firstUserHelp: '目前还没有人可以用用户名和密码登录。',
+  createUser: '创建用户',
+  userCreated: (name) => `${name} 现在可以登录。`,
+  changeUser: '修改…',
+  changeUserTitle: (name) => `修改 ${name}`,
   keepPassword: '留空则保持不变',
-  personChanged: (name) => `${name} 已修改，需要重新登录。`,
-  deletePersonTitle: (name) => `删除 ${name}？`,
-  deletePersonHelp: '该用户的所有会话也会结束。',
-  personDeleted: (name) => `${name} 已删除。`,
+  userChanged: (name) => `${name} 已修改，需要重新登录。`,
+  deleteUserTitle: (name) => `删除 ${name}？`,
+  deleteUserHelp: '该用户的所有会话也会结束。',
+  userDeleted: (name) => `${name} 已删除。`,
   nobodyYet: '还没有用户。在此之前使用令牌登录。',
   onlyAdministrators: '管理员可以查看和修改谁能登录。',
 
@@ -78,4 +78,4 @@ export const zhPeople = {
   endSessionHelp: '使用它的人需要重新登录。',
   sessionEnded: '会话已结束。',
   noSessions: '没有会话。令牌没有会话。',
-} satisfies typeof enPeople;
+} satisfies typeof enUsers;

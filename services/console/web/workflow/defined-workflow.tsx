@@ -3,18 +3,18 @@ import { useState } from 'preact/hooks';
 import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
 import type { Job } from '../state/calls.js';
 import { t } from '../texts/texts.js';
-import { definedSteps, type SeenStep } from './shown-steps.js';
+import { definedSteps, type ShownStep } from './shown-steps.js';
 import { StepDetails } from './step-details.js';
 import { Steps } from './steps-view.js';
 
 /** Shows the steps of a workflow definition, without a run. */
 export function DefinedWorkflow({ job }: { job: Job }): JSX.Element {
-  const [opened, open] = useState<SeenStep | undefined>(undefined);
+  const [opened, open] = useState<ShownStep | undefined>(undefined);
   return (
     <section>
       <h2>{t.workflow.steps}</h2>
       <Steps steps={definedSteps((job.workflow as Workflow | undefined) ?? {})} open={open} />
-      {opened && <StepDetails seen={opened} group={job.node_group ?? ''} close={() => open(undefined)} />}
+      {opened && <StepDetails shown={opened} group={job.node_group ?? ''} close={() => open(undefined)} />}
     </section>
   );
 }

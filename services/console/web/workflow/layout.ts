@@ -3,7 +3,7 @@ import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
 /** Size of the box of a step, in pixels. */
 export const boxSize = { width: 176, height: 50 };
 /** Horizontal gap between two layers, where edges bend and have their labels. */
-const acrossGap = 98;
+const layerGap = 98;
 /** Half of the height reserved for a box, and for a passing edge. */
 const halfBox = 38;
 const halfLine = 9;
@@ -72,9 +72,9 @@ export function layOut(steps: readonly Step[]): Layout {
   const all = layers.flat();
   const top = Math.min(...all.map(({ y, half }) => y - half));
   for (const point of all) point.y = Math.round(point.y - top);
-  const xOf = (layer: number): number => layer * (boxSize.width + acrossGap);
+  const xOf = (layer: number): number => layer * (boxSize.width + layerGap);
   return {
-    width: Math.max(0, xOf(layers.length) - acrossGap),
+    width: Math.max(0, xOf(layers.length) - layerGap),
     height: Math.max(0, ...all.map(({ y, half }) => y + half)),
     boxes: new Map(
       names.map(([name, layer]) => [name, { x: xOf(layer), y: (points.get(name)?.y ?? 0) - boxSize.height / 2 }]),
@@ -92,7 +92,7 @@ function link(before: Point, after: Point): void {
 
 /** Assigns each step to the layer after its last predecessor. */
 function layersOf(steps: readonly Step[]): Map<string, number> {
-  const back = linesBack(steps);
+  const back = backEdges(steps);
   const before = new Map(
     steps.map(({ name = '', after = [] }) => {
       const names = after.map(({ step = '' }) => step);
@@ -111,7 +111,7 @@ function layersOf(steps: readonly Step[]): Map<string, number> {
 }
 
 /** Finds the back edges by depth-first search. Without them the graph is acyclic. */
-function linesBack(steps: readonly Step[]): Set<string> {
+function backEdges(steps: readonly Step[]): Set<string> {
   const followers = new Map<string, string[]>(steps.map(({ name = '' }) => [name, []]));
   for (const { name = '', after = [] } of steps) for (const { step = '' } of after) followers.get(step)?.push(name);
   const back = new Set<string>();
@@ -136,8 +136,8 @@ function meanOf(values: readonly number[], otherwise: number): number {
 /** Orders each layer by the mean position of its neighbours, so that few edges cross. */
 function order(layers: Point[][]): void {
   const places = new Map<Point, number>();
-  const note = (layer: readonly Point[]): void => layer.forEach((point, place) => places.set(point, place));
-  layers.forEach(note);
+  const recordPositions = (layer: readonly Point[]): void => layer.forEach((point, place) => places.set(point, place));
+  layers.forEach(recordPositions);
   for (let sweep = 0; sweep < sweeps; sweep++) {
     const isForward = sweep % 2 === 0;
     for (const layer of isForward ? layers : layers.toReversed()) {
@@ -154,7 +154,7 @@ function order(layers: Point[][]): void {
         }),
       );
       layer.sort((a, b) => (wanted.get(a) ?? 0) - (wanted.get(b) ?? 0));
-      note(layer);
+      recordPositions(layer);
     }
   }
 }
@@ -197,9 +197,9 @@ function lineOf(from: string, to: string, way: readonly Point[], start: number, 
     path += `C${target - backSwing} ${top} ${target - backSwing} ${end.y} ${target} ${end.y}`;
     return { from, to, path, middle: { x: (x + target) / 2, y: top }, end };
   }
-  const middle = { x: x + acrossGap / 2, y: (y + (way[1]?.y ?? 0)) / 2 };
+  const middle = { x: x + layerGap / 2, y: (y + (way[1]?.y ?? 0)) / 2 };
   for (const point of way.slice(1)) {
-    const [bend, next] = [x + acrossGap / 2, x + acrossGap];
+    const [bend, next] = [x + layerGap / 2, x + layerGap];
     path += `${x === start + boxSize.width ? '' : `H${x}`}C${bend} ${y} ${bend} ${point.y} ${next} ${point.y}`;
     [x, y] = [next + boxSize.width, point.y];
   }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { BegunStep } from '../../../../shared/workflow/plan-steps.js';
-import { stepsAgain, stepsFromNow } from './predict-steps.js';
+import { stepsOfRetry, remainingSteps } from './predict-steps.js';
 
 const step = (name: string, ...after: object[]): object => ({ name, after });
 const done: BegunStep = { end: 'SUCCEEDED', result: '{"rows":2}' };
@@ -27,20 +27,20 @@ const begun = new Map([
 
 describe('what runs if a run of a workflow is run again', () => {
   it('is what failed and all that comes after it, with the results of the others', () => {
-    expect(stepsAgain(workflow, begun, { from_steps: ['pay'] }, {})).toEqual(['pay', 'send', 'report']);
-    expect(stepsAgain(workflow, begun, { from_steps: ['count'] }, {})).toEqual(['count', 'pay', 'send', 'report']);
+    expect(stepsOfRetry(workflow, begun, { from_steps: ['pay'] }, {})).toEqual(['pay', 'send', 'report']);
+    expect(stepsOfRetry(workflow, begun, { from_steps: ['count'] }, {})).toEqual(['count', 'pay', 'send', 'report']);
   });
 
   it('follows what a person decides about a step', () => {
-    expect(stepsAgain(workflow, begun, { succeeded_steps: ['pay'] }, {})).toEqual(['send', 'report']);
-    expect(stepsAgain(workflow, begun, { skipped_steps: ['pay'] }, {})).toEqual(['report']);
+    expect(stepsOfRetry(workflow, begun, { succeeded_steps: ['pay'] }, {})).toEqual(['send', 'report']);
+    expect(stepsOfRetry(workflow, begun, { skipped_steps: ['pay'] }, {})).toEqual(['report']);
   });
 
   it('keeps what was decided before about other steps', () => {
     const earlier = new Map([...begun].filter(([name]) => name !== 'count'));
     const before = { skipped_steps: ['count'] };
-    expect(stepsAgain(workflow, earlier, { succeeded_steps: ['pay'] }, before)).toEqual(['send', 'report']);
-    expect(stepsAgain(workflow, earlier, { from_steps: ['count'], succeeded_steps: ['pay'] }, before)).toEqual([
+    expect(stepsOfRetry(workflow, earlier, { succeeded_steps: ['pay'] }, before)).toEqual(['send', 'report']);
+    expect(stepsOfRetry(workflow, earlier, { from_steps: ['count'], succeeded_steps: ['pay'] }, before)).toEqual([
       'count',
       'send',
       'report',
@@ -52,8 +52,8 @@ describe('what still runs in a run that goes on', () => {
   it('is what follows from a decision, and from the steps that run now', () => {
     const now = new Map([...begun, ['count', { end: undefined, result: '' }]] as const);
     const steps = [...workflow.steps, step('print', { step: 'count' })];
-    expect(stepsFromNow({ steps }, now, { succeeded_steps: ['pay'] }, {})).toEqual(['print', 'send']);
-    expect(stepsFromNow({ steps }, now, { from_steps: ['pay'] }, {})).toEqual(['pay', 'print', 'send']);
-    expect(stepsFromNow({ steps }, now, { skipped_steps: ['pay'] }, {})).toEqual(['print']);
+    expect(remainingSteps({ steps }, now, { succeeded_steps: ['pay'] }, {})).toEqual(['print', 'send']);
+    expect(remainingSteps({ steps }, now, { from_steps: ['pay'] }, {})).toEqual(['pay', 'print', 'send']);
+    expect(remainingSteps({ steps }, now, { skipped_steps: ['pay'] }, {})).toEqual(['print']);
   });
 });

@@ -9,14 +9,14 @@ type Begun = ReadonlyMap<string, BegunStep>;
  * Predicts the steps that run when an ended run is retried, assuming that each succeeds. A step keeps its result if it
  * succeeded and follows no step that runs again.
  */
-export function stepsAgain(workflow: Workflow, begun: Begun, asked: Rerun, before: Rerun): string[] {
+export function stepsOfRetry(workflow: Workflow, begun: Begun, asked: Rerun, before: Rerun): string[] {
   const failed = [...begun].filter(([, { end }]) => end !== 'SUCCEEDED').map(([name]) => name);
   const again = withFollowers(workflow.steps ?? [], [...(asked.from_steps ?? []), ...failed]);
   return stepsThatRun(workflow, new Map([...begun].filter(([name]) => !again.has(name))), decisions(asked, before));
 }
 
 /** Predicts the steps that still run in a live run, assuming that each succeeds, as do those that run now. */
-export function stepsFromNow(workflow: Workflow, begun: Begun, asked: Rerun, before: Rerun): string[] {
+export function remainingSteps(workflow: Workflow, begun: Begun, asked: Rerun, before: Rerun): string[] {
   const named = new Set(Object.values(asked).flat());
   const ended = [...begun].filter(([name, { end }]) => end !== undefined && !named.has(name));
   const going = [...begun].flatMap(([name, { end }]) => (end === undefined ? [name] : []));

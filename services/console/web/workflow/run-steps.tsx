@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { onlyStepElsewhere } from '../../../../shared/workflow/step-elsewhere.js';
-import { Action, textOf } from '../components/dialog.js';
+import { ActionButton, errorText } from '../components/dialog.js';
 import { Icon } from '../components/icon.js';
 import { Loaded } from '../components/loaded.js';
 import { notify } from '../components/notice.js';
@@ -14,24 +14,24 @@ import { addressOf, runAddress } from '../state/address.js';
 import type { Run } from '../state/calls.js';
 import { useWatch, type Watched } from '../state/live.js';
 import { t } from '../texts/texts.js';
-import { askAbout, changeWorkflow, methodFor, type StepChoice } from './step-actions.js';
-import { knownSteps, type KnownSteps, runningSteps, type SeenStep } from './shown-steps.js';
+import { confirmStepAction, changeWorkflow, methodFor, type StepChoice } from './step-actions.js';
+import { knownSteps, type KnownSteps, runningSteps, type ShownStep } from './shown-steps.js';
 import { StepDetails } from './step-details.js';
 import { Steps } from './steps-view.js';
 
 /** Maximum pages of parts. Long results can fill a page before its row limit. */
-const mostPages = 4;
+const maxPartPages = 4;
 /** Maximum failures shown in full. Further ones appear only in the drawing. */
-const mostFailures = 5;
+const maxShownFailures = 5;
 
 /** Watches the parts of a workflow run and derives the states of its steps. */
-function useKnownSteps(run: Run): { watched: Watched<unknown>; known: KnownSteps; isWhole: boolean } {
+function useKnownSteps(run: Run): { watched: Watched<unknown>; known: KnownSteps; isComplete: boolean } {
   const id = run.instance_id ?? '';
   const request = { parent: id, page_size: 1_000 };
   const first = useWatch('AdminService/ListInstances', request);
   const parts = [...(first.data?.instances ?? [])];
   let next = first.data?.next_page_token;
-  for (let page = 1; page < mostPages; page++) {
+  for (let page = 1; page < maxPartPages; page++) {
     const further = useWatch('AdminService/ListInstances', next ? { ...request, page_token: next } : undefined);
     parts.push(...(further.data?.instances ?? []));
     next = next && further.data?.next_page_token;
@@ -42,12 +42,12 @@ function useKnownSteps(run: Run): { watched: Watched<unknown>; known: KnownSteps
   const there = { node_group: step?.job?.node_group ?? '', task_id: `${run.parent ?? id}/${name}`, page_size: 1 };
   for (const job of useWatch('AdminService/ListInstances', step && there).data?.instances ?? [])
     parts.push({ ...job, job: { ...job.job, task_id: name } });
-  return { watched: first, known: knownSteps(parts, run.job?.rerun), isWhole: !next };
+  return { watched: first, known: knownSteps(parts, run.job?.rerun), isComplete: !next };
 }
 
 /** Shows the failed steps with their actions, then all steps of the run with their states. */
 export function RunSteps({ run }: { run: Run }): JSX.Element {
-  const { watched, known, isWhole } = useKnownSteps(run);
+  const { watched, known, isComplete } = useKnownSteps(run);
   const workflow = (run.job?.workflow as Workflow | undefined) ?? {};
   const { steps, failed } = runningSteps(workflow, known, isLive(run));
   const { message = '' } = run;
@@ -56,7 +56,7 @@ export function RunSteps({ run }: { run: Run }): JSX.Element {
   // An ended part is retried only through its parent run.
   const mayDecide = isLive(run) || (run.parent === undefined && run.retried_as === undefined);
   const decide: Decide | undefined = mayDecide
-    ? (choice, name) => askAbout(run, workflow, known, choice, name)
+    ? (choice, name) => confirmStepAction(run, workflow, known, choice, name)
     : undefined;
   return (
     <Loaded watched={watched}>
@@ -70,14 +70,14 @@ export function RunSteps({ run }: { run: Run }): JSX.Element {
           {isLive(run) && failed.length > 0 && workflow.on_failure === 'FAILURE_ACTION_HOLD' && (
             <p class="warn">{t.workflow.waitsForDecision}</p>
           )}
-          {failed.slice(0, mostFailures).map((each) => (
-            <Failure key={each.name} seen={each} run={run} decide={decide} />
+          {failed.slice(0, maxShownFailures).map((each) => (
+            <Failure key={each.name} shown={each} run={run} decide={decide} />
           ))}
-          {failed.length > mostFailures && <p class="hint">{t.andMore(failed.length - mostFailures)}</p>}
+          {failed.length > maxShownFailures && <p class="hint">{t.andMore(failed.length - maxShownFailures)}</p>}
           <section>
             <h2>{t.workflow.steps}</h2>
             <Tally run={run} known={known} />
-            {!isWhole && <p class="hint">{t.workflow.notAll}</p>}
+            {!isComplete && <p class="hint">{t.workflow.notAll}</p>}
             <AllSteps run={run} steps={steps} known={known} decide={decide} />
           </section>
         </>
@@ -94,15 +94,15 @@ interface DecideProps {
   decide: Decide | undefined;
 }
 
-function AllSteps(props: DecideProps & { steps: readonly SeenStep[]; known: KnownSteps }): JSX.Element {
+function AllSteps(props: DecideProps & { steps: readonly ShownStep[]; known: KnownSteps }): JSX.Element {
   const { run, steps, known, decide } = props;
   const [opened, open] = useState<string | undefined>(undefined);
   const decided = new Set([...(known.rerun.succeeded_steps ?? []), ...(known.rerun.skipped_steps ?? [])]);
-  const seen = steps.find(({ name }) => name === opened);
+  const shown = steps.find(({ name }) => name === opened);
   // In a live run only failed steps can be retried, and these have buttons of their own.
-  const again = ({ name }: SeenStep): JSX.Element | null =>
+  const again = ({ name }: ShownStep): JSX.Element | null =>
     decide === undefined || isLive(run) || !(known.runs.has(name) || decided.has(name)) ? null : (
-      <Action
+      <ActionButton
         method="JobService/RetryJobs"
         group={run.job?.node_group}
         class="quiet icon-only"
@@ -111,12 +111,12 @@ function AllSteps(props: DecideProps & { steps: readonly SeenStep[]; known: Know
       >
         <Icon name="again" />
         <span class="unseen">{t.workflow.fromHereTitle(name)}</span>
-      </Action>
+      </ActionButton>
     );
   return (
     <>
       <Steps steps={steps} open={({ name }) => open(name)} action={again} />
-      {seen && <StepDetails seen={seen} group={run.job?.node_group ?? ''} close={() => open(undefined)} />}
+      {shown && <StepDetails shown={shown} group={run.job?.node_group ?? ''} close={() => open(undefined)} />}
     </>
   );
 }
@@ -127,7 +127,7 @@ function Tally({ run, known: { runs, isHeld } }: { run: Run; known: KnownSteps }
   for (const each of runs.values()) byState.set(stateOf(each), [...(byState.get(stateOf(each)) ?? []), each]);
   const change = isHeld ? 'WORKFLOW_CHANGE_RELEASE' : 'WORKFLOW_CHANGE_HOLD';
   const toggle = (): void => {
-    changeWorkflow(run, { change }).then(notify, (error: unknown) => notify({ text: textOf(error), isBad: true }));
+    changeWorkflow(run, { change }).then(notify, (error: unknown) => notify({ text: errorText(error), isBad: true }));
   };
   return (
     <div class="tally">
@@ -139,7 +139,7 @@ function Tally({ run, known: { runs, isHeld } }: { run: Run; known: KnownSteps }
       {runs.size > 1 && <a href={addressOf('runs', { parent: run.instance_id })}>{t.allParts}</a>}
       {isLive(run) && isHeld && <span class="warn">{t.workflow.isHeld}</span>}
       {stateOf(run) === 'EXECUTING' && (
-        <Action
+        <ActionButton
           method="JobService/ChangeWorkflow"
           group={run.job?.node_group}
           class="small"
@@ -147,14 +147,14 @@ function Tally({ run, known: { runs, isHeld } }: { run: Run; known: KnownSteps }
           onClick={toggle}
         >
           {isHeld ? t.release : t.hold}
-        </Action>
+        </ActionButton>
       )}
     </div>
   );
 }
 
-function Failure({ seen, run, decide }: DecideProps & { seen: SeenStep }): JSX.Element {
-  const { name, error = '', run: failed = { state: 'INSTANCE_STATE_FAILED', message: error } } = seen;
+function Failure({ shown, run, decide }: DecideProps & { shown: ShownStep }): JSX.Element {
+  const { name, error = '', run: failed = { state: 'INSTANCE_STATE_FAILED', message: error } } = shown;
   return (
     <section class="failed-step result bad">
       <h2>
@@ -165,7 +165,7 @@ function Failure({ seen, run, decide }: DecideProps & { seen: SeenStep }): JSX.E
       {decide && (
         <div class="buttons">
           {(['fromHere', 'assume', 'passOver'] as const).map((choice) => (
-            <Action
+            <ActionButton
               key={choice}
               method={methodFor(run)}
               group={run.job?.node_group}
@@ -173,7 +173,7 @@ function Failure({ seen, run, decide }: DecideProps & { seen: SeenStep }): JSX.E
               onClick={() => decide(choice, name)}
             >
               {t.workflow[choice]}…
-            </Action>
+            </ActionButton>
           ))}
         </div>
       )}

@@ -20,7 +20,7 @@ const run = (state: string, message = ''): Run => ({
   ...(state === 'EXECUTING' ? {} : { ended_at: '1' }),
 });
 
-function seen(runs: Record<string, Run>, isLive: boolean): string[] {
+function shown(runs: Record<string, Run>, isLive: boolean): string[] {
   const parts = Object.entries(runs).map(([name, each]) => ({ ...each, job: { task_id: name } }));
   const { steps, failed } = runningSteps(workflow, knownSteps(parts, undefined), isLive);
   return [...steps.map(({ name, state }) => `${name} ${state}`), ...failed.map(({ name }) => `${name} fails it`)];
@@ -29,19 +29,19 @@ function seen(runs: Record<string, Run>, isLive: boolean): string[] {
 describe('the steps of a run', () => {
   it('have the states of their runs, and otherwise wait or do not run', () => {
     const runs = { load: run('SUCCEEDED'), pay: run('EXECUTING') };
-    expect(seen(runs, true)).toEqual([
+    expect(shown(runs, true)).toEqual([
       'load SUCCEEDED',
       'off ASSUMED',
       'pay EXECUTING',
       'extra WAITING',
       'end WAITING',
     ]);
-    expect(seen({ load: run('SUCCEEDED') }, false)).toContain('end SKIPPED');
+    expect(shown({ load: run('SUCCEEDED') }, false)).toContain('end SKIPPED');
   });
 
   it('names those whose failure counts', () => {
     const runs = { load: run('SUCCEEDED'), pay: run('FAILED', 'no money'), extra: run('FAILED') };
-    expect(seen(runs, false)).toEqual([
+    expect(shown(runs, false)).toEqual([
       'load SUCCEEDED',
       'off ASSUMED',
       'pay FAILED',
@@ -58,7 +58,7 @@ describe('the steps of a run', () => {
       pay: run('FAILED'),
       'pay@succeeded': run('WAITING'),
     };
-    expect(seen(runs, true)).toEqual(['load SUCCEEDED', 'off ASSUMED', 'pay ASSUMED', 'extra WAITING', 'end WAITING']);
+    expect(shown(runs, true)).toEqual(['load SUCCEEDED', 'off ASSUMED', 'pay ASSUMED', 'extra WAITING', 'end WAITING']);
   });
 
   it('say what they wait for', () => {

@@ -13,7 +13,7 @@ import { t } from '../texts/texts.js';
 export type StepState = StateName | 'SKIPPED' | 'ASSUMED';
 
 /** A step as the page shows it. */
-export interface SeenStep {
+export interface ShownStep {
   name: string;
   step: Step;
   /** State of the step. Undefined in a definition, which has no run. */
@@ -25,7 +25,7 @@ export interface SeenStep {
 }
 
 /** Returns the steps of a definition in topological order, unless they form a cycle. */
-export function definedSteps({ steps = [] }: Workflow): SeenStep[] {
+export function definedSteps({ steps = [] }: Workflow): ShownStep[] {
   return (orderSteps(steps).steps ?? steps).map((step) => ({ name: step.name ?? '', step }));
 }
 
@@ -60,15 +60,15 @@ export function runningSteps(
   workflow: Workflow,
   { runs, begun, rerun }: KnownSteps,
   isLive: boolean,
-): { steps: SeenStep[]; failed: SeenStep[] } {
+): { steps: ShownStep[]; failed: ShownStep[] } {
   const { states, ends, failures } = planSteps(workflow, begun, rerun);
-  const steps = definedSteps(workflow).map((seen): SeenStep => {
-    const run = runs.get(seen.name);
-    if (run !== undefined) return { ...seen, run, state: stateOf(run) };
-    const planned = states.get(seen.name);
-    if (planned === 'FAILED') return { ...seen, state: planned, error: ends.get(seen.name)?.result ?? '' };
-    if (planned === 'ASSUMED' || planned === 'SKIPPED') return { ...seen, state: planned };
-    return { ...seen, state: isLive ? 'WAITING' : 'SKIPPED' };
+  const steps = definedSteps(workflow).map((shown): ShownStep => {
+    const run = runs.get(shown.name);
+    if (run !== undefined) return { ...shown, run, state: stateOf(run) };
+    const planned = states.get(shown.name);
+    if (planned === 'FAILED') return { ...shown, state: planned, error: ends.get(shown.name)?.result ?? '' };
+    if (planned === 'ASSUMED' || planned === 'SKIPPED') return { ...shown, state: planned };
+    return { ...shown, state: isLive ? 'WAITING' : 'SKIPPED' };
   });
   const names = new Set(failures);
   // Leave out cancelled steps, which result from other failures or from a user.
@@ -90,7 +90,7 @@ function conditionsOf({ conditions = [] }: Edge): string {
 }
 
 /** Returns the label of an edge. Empty if it simply waits for success. */
-export function edgeWords(edge: Edge): string {
+export function edgeLabel(edge: Edge): string {
   const { when } = edge;
   const end = when === 'EDGE_WHEN_FAILURE' ? t.workflow.failure : when === 'EDGE_WHEN_ALWAYS' ? t.workflow.anyEnd : '';
   return [end, conditionsOf(edge)].filter(Boolean).join(', ');
@@ -102,13 +102,13 @@ export function edgeWords(edge: Edge): string {
  */
 export function waitsFor({ after = [], any }: Step, nameOf = (name: string): string => name): string {
   if (after.length === 0) return '';
-  const parts = after.slice(0, mostNamed).map((edge) => {
-    const [name, words] = [nameOf(edge.step ?? ''), edgeWords(edge)];
+  const parts = after.slice(0, maxListedPredecessors).map((edge) => {
+    const [name, words] = [nameOf(edge.step ?? ''), edgeLabel(edge)];
     return words === '' ? name : `${name} (${words})`;
   });
-  if (after.length > mostNamed) parts.push(t.workflow.more(after.length - mostNamed));
+  if (after.length > maxListedPredecessors) parts.push(t.workflow.more(after.length - maxListedPredecessors));
   return any === true ? t.workflow.afterAny(parts) : t.workflow.after(parts);
 }
 
 /** Maximum predecessors that are named. Further ones are only counted. */
-const mostNamed = 8;
+const maxListedPredecessors = 8;

@@ -7,7 +7,7 @@ import { call } from '../state/call.js';
 import type { Request, Run } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 import type { KnownSteps } from './shown-steps.js';
-import { stepsAgain, stepsFromNow } from './predict-steps.js';
+import { stepsOfRetry, remainingSteps } from './predict-steps.js';
 
 /** Actions on a step: the RetryJobs field for an ended run, and the ChangeWorkflow value for a live one. */
 const choices = {
@@ -17,7 +17,7 @@ const choices = {
 } as const;
 export type StepChoice = keyof typeof choices;
 
-const mostNamed = 12;
+const maxListedSteps = 12;
 
 /** Returns the RPC that changes the steps of this run. */
 export function methodFor(run: Run): 'JobService/ChangeWorkflow' | 'JobService/RetryJobs' {
@@ -35,20 +35,26 @@ export async function changeWorkflow(
 }
 
 /** Confirms an action on a step and lists the steps that will run. It changes a live run, or starts a new one. */
-export function askAbout(run: Run, workflow: Workflow, known: KnownSteps, choice: StepChoice, step: string): void {
+export function confirmStepAction(
+  run: Run,
+  workflow: Workflow,
+  known: KnownSteps,
+  choice: StepChoice,
+  step: string,
+): void {
   const { field, change } = choices[choice];
   const asked = { [field]: [step] };
-  const names = (isLive(run) ? stepsFromNow : stepsAgain)(workflow, known.begun, asked, known.rerun);
+  const names = (isLive(run) ? remainingSteps : stepsOfRetry)(workflow, known.begun, asked, known.rerun);
   ask({
     title: t.workflow[`${choice}Title`](step),
     body: (
       <>
         <p>{names.length === 0 ? t.workflow.nothingRuns : t.workflow.willRun(names.length)}</p>
         <ul class="names">
-          {names.slice(0, mostNamed).map((name) => (
+          {names.slice(0, maxListedSteps).map((name) => (
             <li key={name}>{name}</li>
           ))}
-          {names.length > mostNamed && <li>{t.andMore(names.length - mostNamed)}</li>}
+          {names.length > maxListedSteps && <li>{t.andMore(names.length - maxListedSteps)}</li>}
         </ul>
         <p>{t.workflow.keepsResults}</p>
       </>

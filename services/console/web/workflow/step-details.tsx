@@ -5,11 +5,11 @@ import { Fact } from '../components/fact.js';
 import { JobDetails } from '../components/job-details.js';
 import type { Job } from '../state/calls.js';
 import { t } from '../texts/texts.js';
-import { type SeenStep, waitsFor } from './shown-steps.js';
+import { type ShownStep, waitsFor } from './shown-steps.js';
 
 /** Dialog with the job of a step that has no run yet. */
-export function StepDetails(props: { seen: SeenStep; group: string; close: () => void }): JSX.Element {
-  const { name, step, error } = props.seen;
+export function StepDetails(props: { shown: ShownStep; group: string; close: () => void }): JSX.Element {
+  const { name, step, error } = props.shown;
   // The step's job is in its JSON form.
   const job = { ...(step.job as Job | undefined), node_group: step.job?.node_group ?? props.group };
   const foot = useRef<HTMLDivElement>(null);

@@ -81,7 +81,7 @@ export function hasHiddenValues({ job }: Step): boolean {
 }
 
 /** Returns the names of the steps in a cycle, from the first one back to it. */
-export function circleOf(drafts: readonly StepDraft[]): string[] {
+export function cycleOf(drafts: readonly StepDraft[]): string[] {
   return orderSteps(drafts.map(({ step }) => step)).circle ?? [];
 }
 
@@ -96,6 +96,6 @@ export function problemOf(drafts: readonly StepDraft[]): string | undefined {
     names.add(given);
   }
   const nameOf = new Map(drafts.map(({ name, step }) => [step.name, name]));
-  const circle = circleOf(drafts).map((first) => nameOf.get(first) ?? first);
+  const circle = cycleOf(drafts).map((first) => nameOf.get(first) ?? first);
   return circle.length === 0 ? undefined : t.workflow.circle(circle.join(' → '));
 }

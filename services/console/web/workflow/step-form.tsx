@@ -5,7 +5,7 @@ import { Icon } from '../components/icon.js';
 import { PayloadField } from '../components/payload.js';
 import { fromBase64, textOfBytes, toBase64 } from '../payload.js';
 import { t } from '../texts/texts.js';
-import { edgeWords } from './shown-steps.js';
+import { edgeLabel } from './shown-steps.js';
 import { hasHiddenValues, type StepDraft, withJob, withoutEdge, withWhen } from './step-drafts.js';
 
 interface StepFormProps {
@@ -51,7 +51,7 @@ export function StepForm(props: StepFormProps): JSX.Element {
         hint={isBuiltIn ? t.workflow.keepsWork : t.form.type}
         onChange={(type) => change({ ...draft, step: withJob(step, { type }) })}
       />
-      <Before {...props} />
+      <PredecessorFields {...props} />
       <StepPayload {...props} />
       <Flags {...props} />
       <button type="button" onClick={remove}>
@@ -81,7 +81,7 @@ function Flags({ draft, change }: StepFormProps): JSX.Element {
 }
 
 /** Fields for the predecessors of a step, each with the awaited outcome. */
-function Before({ draft, steps, change }: StepFormProps): JSX.Element {
+function PredecessorFields({ draft, steps, change }: StepFormProps): JSX.Element {
   const { step } = draft;
   const { after = [] } = step;
   const names = new Map(steps.map((each) => [each.step.name ?? '', each.name]));
@@ -105,7 +105,7 @@ function Before({ draft, steps, change }: StepFormProps): JSX.Element {
               </option>
             ))}
           </select>
-          <span class="hint">{edgeWords({ conditions })}</span>
+          <span class="hint">{edgeLabel({ conditions })}</span>
           <button
             type="button"
             class="quiet icon-only"

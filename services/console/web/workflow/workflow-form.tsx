@@ -4,7 +4,7 @@ import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow
 import type { Draft } from '../draft.js';
 import { Icon } from '../components/icon.js';
 import { t } from '../texts/texts.js';
-import { circleOf, problemOf, withNewStep, withoutStep } from './step-drafts.js';
+import { cycleOf, problemOf, withNewStep, withoutStep } from './step-drafts.js';
 import { StepForm } from './step-form.js';
 import { Steps } from './steps-view.js';
 
@@ -33,7 +33,7 @@ export function WorkflowForm(props: {
           open={({ step }) => choose(step.name ?? '')}
           opened={chosen}
           nameOf={nameOf}
-          circle={circleOf(steps)}
+          cycle={cycleOf(steps)}
         />
       )}
       {problem !== undefined && (
