@@ -9,13 +9,7 @@ import { describeSettings, type SettingDescription } from '../../shared/config/d
 import type { AnySettings, SettingFields } from '../../shared/config/settings.js';
 import { reasons } from '../../shared/errors/reasons.js';
 import { events } from '../../shared/log/events.js';
-
-/** A Markdown table; bars within cells are escaped. */
-function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  const line = (cells: readonly string[]): string =>
-    `| ${cells.map((cell) => cell.replaceAll('|', String.raw`\|`)).join(' | ')} |`;
-  return [line(head), `|${head.map(() => '---').join('|')}|`, ...rows.map(line)].join('\n');
-}
+import { table } from './markdown.js';
 
 /** Returns the limits in the description of a value, such as "at least 1s", or ''. */
 function limitOf({ form, isList }: SettingDescription): string {

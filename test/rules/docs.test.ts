@@ -8,13 +8,14 @@ import { packageRoot } from '../../shared/package-root.js';
 import { allBlocks, pictures } from './blocks.js';
 import { definitionsSchema, schemaFile } from './definitions-schema.js';
 import { tables, tablesIn, withTables } from './doc-tables.js';
+import { linksIn, prose, slug } from './markdown.js';
 import { pageNames, readPage } from './pages.js';
 
 const read = (name: string): string => readFileSync(join(packageRoot, name), 'utf8');
 const pages = [...pageNames, 'CHANGELOG.md'].map((name): [name: string, text: string] => [name, read(name)]);
 const everything = pageNames.map(readPage).join('\n');
 
-const folders = ['.ci', 'deploy', 'docs', 'proto', 'services', 'shared', 'test'];
+const folders = ['.ci', '.github', 'deploy', 'docs', 'proto', 'services', 'shared', 'test'];
 /** All files and folders of the repository. Folders end with a slash. */
 const entries = [
   ...readdirSync(packageRoot),
@@ -27,19 +28,10 @@ const entries = [
 ];
 const withSlash = entries.map((entry) => `/${entry}`);
 
-/** The text without its blocks of code. */
-const prose = (text: string): string => text.replaceAll(/^```[\s\S]*?^```/gm, '');
-const slug = (heading: string): string =>
-  heading
-    .toLowerCase()
-    .replaceAll(/[^\w\- ]/g, '')
-    .replaceAll(' ', '-');
 const all = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map((match) => match[1] ?? '');
 
 const anchorsOf = (text: string): Set<string> => new Set(all(text, /^#+ (.+)$/gm).map(slug));
 
-const linksIn = (text: string): string[] =>
-  all(prose(text), /\]\(([^)]+)\)/g).filter((link) => !link.startsWith('http'));
 const filesNamedIn = (text: string): string[] =>
   all(prose(text), /`([\w./-]+(?:\.(?:ts|mjs|py|proto|sql|md|json|binpb)|\/))`/g);
 
@@ -65,15 +57,6 @@ describe.each(pages)('%s', (name, text) => {
       return !existsSync(join(packageRoot, path)) || (anchor !== undefined && !anchorsOf(read(path)).has(anchor));
     });
     expect(dead).toEqual([]);
-  });
-
-  it('links only to files that the installed package has, too', () => {
-    const { files } = JSON.parse(read('package.json')) as { files: string[] };
-    const packed = [...files, 'README.md', 'LICENSE', 'package.json'];
-    const paths = linksIn(text).flatMap((link) =>
-      link.startsWith('#') ? [] : join(dirname(name), link.split('#')[0] ?? ''),
-    );
-    expect(paths.filter((path) => !packed.some((entry) => `${path}/`.startsWith(`${entry}/`)))).toEqual([]);
   });
 
   it('names files and folders that exist, by the end of their paths', () => {

@@ -1,9 +1,11 @@
-// `npm run docs`: writes the tables of the documentation that follow from the code.
+// `npm run docs`: writes the tables and pages of the documentation that follow from the code.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageRoot } from '../../shared/package-root.js';
+import { contractPage } from './contract-page.js';
 import { definitionsSchema, schemaFile } from './definitions-schema.js';
 import { withTables } from './doc-tables.js';
+import { libraryPages } from './library-pages.js';
 import { pageNames } from './pages.js';
 
 for (const name of pageNames) {
@@ -14,3 +16,4 @@ for (const name of pageNames) {
 }
 
 writeFileSync(join(packageRoot, schemaFile), definitionsSchema());
+for (const [name, text] of [contractPage(), ...libraryPages()]) writeFileSync(join(packageRoot, name), text);

@@ -1,0 +1,33 @@
+import { execFileSync } from 'node:child_process';
+import { dirname, join } from 'node:path';
+import { expect, it } from 'vitest';
+import { packageRoot } from '../../shared/package-root.js';
+import { contractPage } from './contract-page.js';
+import { libraryPages } from './library-pages.js';
+import { linksIn } from './markdown.js';
+import { pageNames, readPage } from './pages.js';
+
+it('the reference of the libraries and of the contract equals what the code says; after a change: npm run docs', () => {
+  const pages = [contractPage(), ...libraryPages()];
+  expect(pages).toHaveLength(3);
+  for (const [name, text] of pages) expect(readPage(name)).toBe(text);
+});
+
+it('the installed package has every page, and every file to which a page links', () => {
+  const json = execFileSync('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], {
+    cwd: packageRoot,
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'pipe'],
+    maxBuffer: Infinity,
+  });
+  const [{ files }] = JSON.parse(json) as [{ files: { path: string }[] }];
+  const isPacked = (wanted: string): boolean => files.some(({ path }) => `${path}/`.startsWith(`${wanted}/`));
+  const pages = [...pageNames, 'CHANGELOG.md'];
+  const targets = pages.flatMap((page) =>
+    linksIn(readPage(page))
+      .filter((link) => !link.startsWith('#'))
+      .map((link) => join(dirname(page), link.replace(/\/?(#.*)?$/, ''))),
+  );
+  expect(targets.length).toBeGreaterThan(100);
+  expect([...new Set([...pages, ...targets])].filter((path) => !isPacked(path))).toEqual([]);
+});

@@ -1,0 +1,139 @@
+import { basename } from 'node:path';
+import { type Node, SyntaxKind } from 'typescript/unstable/ast';
+import { type Checker, type Symbol as TypeSymbol, SymbolFlags } from 'typescript/unstable/sync';
+import { packageRoot } from '../../shared/package-root.js';
+import { readLibraries } from '../kit/read-libraries.js';
+import { generatedPage, inline, slug, table } from './markdown.js';
+
+const introductions: Record<string, string> = {
+  client:
+    'It submits jobs, manages schedules and receives results. [Getting started](../guides/getting-started.md) has examples.',
+  worker: 'It runs jobs. [Workers](../guides/workers.md) has examples.',
+};
+
+const namedTypes = SymbolFlags.Class | SymbolFlags.Interface | SymbolFlags.TypeAlias;
+
+const pathOf = (symbol: TypeSymbol): string => symbol.declarations[0]?.path ?? '';
+const isOurs = (symbol: TypeSymbol): boolean => pathOf(symbol).startsWith('/dist/', packageRoot.length);
+const isOfContract = (symbol: TypeSymbol): boolean => pathOf(symbol).includes('/grpc/generated/');
+const nodesOf = (symbol: TypeSymbol): Node[] => symbol.declarations.flatMap((handle) => handle.resolve() ?? []);
+
+/** Returns a declaration on one line, without comments and without the affixes of generated names. */
+function signatureOf(node: Node): string {
+  return node
+    .getText()
+    .replaceAll(/\/\*\*[\s\S]*?\*\/|^export (declare )?|;$|_lts_v1_|__Output/g, '')
+    .replaceAll(/\s+/g, ' ')
+    .replaceAll('; }', ' }')
+    .replace(/^'(\w+)'/, '$1')
+    .replace(/^(\w+\??: )\(([^()]+)\)$/, '$1$2')
+    .replace(/\((\w+)\)\[\]$/, '$1[]');
+}
+
+const code = (text: string): string => (text.includes('`') ? `\`\` ${text} \`\`` : `\`${text}\``);
+
+/** The reference of one library: its exports, then the unexported types that their signatures name. */
+class LibraryPage {
+  private readonly checker: Checker;
+  private readonly exported: readonly TypeSymbol[];
+  /** All symbols that get a section. Grows while the sections are written. */
+  private readonly symbols: Set<TypeSymbol>;
+
+  constructor(checker: Checker, exports: readonly TypeSymbol[]) {
+    this.checker = checker;
+    this.exported = exports.map((each) => this.resolve(each)).toSorted((a, b) => a.name.localeCompare(b.name, 'en'));
+    this.symbols = new Set(this.exported);
+  }
+
+  blocks(): string[] {
+    const values = this.exported.filter(({ flags }) => flags & SymbolFlags.Value);
+    const types = this.exported.filter((symbol) => !values.includes(symbol));
+    const blocks = [
+      `Classes and functions: ${values.map((symbol) => this.link(symbol)).join(', ')}.`,
+      '## Classes and functions',
+      ...values.flatMap((symbol) => this.section(symbol)),
+      '## Types',
+      ...types.flatMap((symbol) => this.section(symbol)),
+      '## Supporting types',
+      'The signatures above use these types. They cannot be imported by name.',
+    ];
+    for (const symbol of this.symbols) if (!this.exported.includes(symbol)) blocks.push(...this.section(symbol));
+    return blocks;
+  }
+
+  private resolve(symbol: TypeSymbol): TypeSymbol {
+    return symbol.flags & SymbolFlags.Alias ? this.checker.getAliasedSymbol(symbol) : symbol;
+  }
+
+  private section(symbol: TypeSymbol): string[] {
+    const members = this.membersOf(symbol);
+    // The table of members says all about an interface, and about another name for a message of the contract.
+    const heads = nodesOf(symbol).filter(
+      (node) =>
+        !(symbol.flags & (SymbolFlags.Class | SymbolFlags.Interface)) && !/= \w+__Output;$/.test(node.getText()),
+    );
+    const [base] = /^[^{]*?\bclass \w+ (extends \w+)/.exec(nodesOf(symbol)[0]?.getText() ?? '')?.slice(1) ?? [];
+    const shown = members.length > 0 ? members.map(([node]) => node) : heads;
+    const links = new Set(shown.flatMap((node) => this.typesIn(node)).map((type) => this.link(type)));
+    links.delete(this.link(symbol));
+    const rows = members.map(([node, comment]) => [code(signatureOf(node)), inline(comment)]);
+    return [
+      `### ${symbol.name}`,
+      base === undefined ? '' : code(`class ${symbol.name} ${base}`),
+      ...heads.map((node) => code(signatureOf(node))),
+      symbol.getDocumentationComment(this.checker).replaceAll(/^```\w/gm, '<!-- not run: part of a comment -->\n$&'),
+      rows.length === 0 ? '' : table(['member', 'meaning'], rows),
+      links.size === 0 ? '' : `Uses ${[...links].join(', ')}.`,
+    ];
+  }
+
+  /** Returns the declarations of the public members, inherited ones included, each with its comment. */
+  private membersOf(symbol: TypeSymbol): [Node, string][] {
+    if (!(symbol.flags & namedTypes)) return [];
+    const type = this.checker.getDeclaredTypeOfSymbol(symbol);
+    if (type.isUnionType()) return [];
+    // Users construct only the classes that they can import.
+    const isConstructed = symbol.flags & SymbolFlags.Class && this.exported.includes(symbol);
+    const statics = isConstructed ? [...symbol.getMembers().values(), ...symbol.getExports().values()] : [];
+    const members = [
+      ...statics.filter((each) => nodesOf(each).some((node) => /^(constructor\(|static )/.test(node.getText()))),
+      ...this.checker.getPropertiesOfType(type).filter(isOurs),
+    ];
+    return members.flatMap((member) =>
+      nodesOf(member)
+        .filter((node) => !/^(private |protected |#|'_)/.test(node.getText()))
+        .map((node): [Node, string] => [node, member.getDocumentationComment(this.checker)]),
+    );
+  }
+
+  /** Returns the types of this package that a declaration names. */
+  private typesIn(node: Node): TypeSymbol[] {
+    // `Pick` takes a few members of a type that is internal as a whole.
+    if (node.getText().startsWith('Pick<')) return [];
+    const found: TypeSymbol[] = [];
+    node.forEachChild((child) => void found.push(...this.typesIn(child)));
+    const named = node.kind === SyntaxKind.Identifier ? this.checker.getSymbolAtLocation(node) : undefined;
+    const symbol = named && this.resolve(named);
+    return symbol !== undefined && symbol.flags & namedTypes && isOurs(symbol) ? [symbol] : found;
+  }
+
+  /** Returns a link to the section of a symbol, and queues that section. */
+  private link(symbol: TypeSymbol): string {
+    const name = symbol.name.replace('__Output', '');
+    if (isOfContract(symbol) && !this.exported.includes(symbol)) return `[${name}](contract.md#${slug(name)})`;
+    this.symbols.add(symbol);
+    return `[${name}](#${slug(name)})`;
+  }
+}
+
+/** Returns the path and the text of the reference of each library. Reads the .d.ts files of the build. */
+export function libraryPages(): [name: string, text: string][] {
+  return readLibraries(packageRoot, (library, exports, checker): [string, string] => {
+    const name = basename(library);
+    const text = generatedPage(`The ${name} library`, [
+      `All exports of \`${library}\`. ${introductions[name] ?? ''}`,
+      ...new LibraryPage(checker, exports).blocks(),
+    ]);
+    return [`docs/reference/${name}.md`, text];
+  });
+}
