@@ -44,7 +44,7 @@ export function idMaker(fill: (bytes: Buffer) => void): (nowMs?: number) => stri
   };
 }
 
-/** A UUIDv7 of this process. */
+/** Generates a UUIDv7, such as for the `instance_id` of a job. */
 export const newId: (nowMs?: number) => string = idMaker(randomFillSync);
 
 const uuidV7 = /^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/;

@@ -40,27 +40,33 @@ import type { NewJob } from './submit/new-job.js';
 import { fromValues } from './submit/pending-job.js';
 import { refusedValue, ResultList } from './submit/submitter.js';
 
-/** How a JobClient finds the scheduler and what it keeps. Give `trackers`, `registry`, both, or `gateway`. */
+/** Options of a JobClient. Set `trackers`, `registry`, both, or `gateway`. */
 export interface JobClientOptions {
-  /** host:port of JobTrackers. One that answers is enough, because it names the others. */
+  /** host:port of JobTrackers. One reachable tracker is enough, because it reports the others. */
   trackers?: readonly string[] | undefined;
-  /** Names trackers that come later. It is not closed with the client. */
+  /** Registry that discovers trackers which start later. It is not closed with the client. */
   registry?: Pick<Registry, 'watchMembers'> | undefined;
-  /** host:port of a JobClient gateway; everything then goes through it. */
+  /** host:port of a gateway. All calls then go through it. */
   gateway?: string | undefined;
-  /** The JobClient group: receives results of jobs with `need_feedback` that name no other. */
+  /** JobClient group of this client. It receives the results of jobs with `need_feedback` that name no other group. */
   nodeGroup?: string | undefined;
-  /** Folder on a local disk. With it, jobs that no tracker takes in time are kept there and sent later. */
+  /** Folder of the FailStore, on a local disk. Jobs that no tracker accepts in time are stored there and sent later. */
   dataDir?: string | undefined;
-  /** Stable name of this process, unique in its `dataDir`. Default: host name and group; without a `dataDir` they get a random end. */
+  /**
+   * Stable name of this process, unique in its `dataDir`. Default: host name and group, plus a random suffix without a
+   * `dataDir`.
+   */
   nodeId?: string | undefined;
   /** Folder with the certificates and the token of this process, made by `lts access init` or `lts token create`. Default: plain text. */
   access?: string | undefined;
-  /** How long a call may take before it fails, or its job is stored. Default 3,000 ms; 10,000 ms with a gateway, which needs time of its own. */
+  /**
+   * Timeout of a call in milliseconds, after which it fails or its job is stored locally. Default 3,000; 10,000 with a
+   * gateway, which has its own timeout.
+   */
   submitTimeout?: number | undefined;
-  /** Limit of the FailStore in bytes. Default 256 MiB. */
+  /** Maximum size of the FailStore in bytes. Default 256 MiB. */
   failStoreSize?: number | undefined;
-  /** A logger of `createLogger`, or of pino. Default: nothing is logged. */
+  /** Logger from `createLogger` or pino. Default: nothing is logged. */
   log?: Logger | PinoLogger | undefined;
 }
 
@@ -77,21 +83,21 @@ const known = [
   'log',
 ] satisfies (keyof JobClientOptions)[];
 
-/** A run of a job, as the scheduler knows it. */
+/** A run of a job. */
 export type Instance = Instance__Output;
 
-/** What became of a submit. */
+/** Outcome of a submit. */
 export type SubmittedJob = SubmitResult__Output;
 
-/** What became of a cancel. */
+/** Outcome of a cancel. */
 export type CancelledJobs = CancelJobResponse__Output;
 
 /** A search looks at much. */
 const searchWithinMs = 10_000;
 
-/** How results are received. */
+/** Options of `onResult`. */
 export interface ResultOptions {
-  /** How many handlers run at once, and how many results a tracker may send ahead. Default 100. */
+  /** Maximum number of concurrent handlers, and of results that a tracker may send ahead. Default 100. */
   maxInFlight?: number | undefined;
 }
 
@@ -105,7 +111,7 @@ export interface ResultOptions {
  * ```
  */
 export class JobClient {
-  /** Jobs with a schedule: list, get, update, suspend, resume, delete, trigger, preview. They are submitted as any job. */
+  /** Manages existing schedules. To create one, submit it like any job. */
   readonly schedules: Schedules;
   readonly #parts: ClientParts;
   readonly #nodeGroup: string;
@@ -119,7 +125,7 @@ export class JobClient {
   readonly #waiter: EndWaiter;
   #closed: Promise<void> | undefined;
 
-  /** Connects in the background. Throws INVALID_ARGUMENT, or what opening the FailStore throws. */
+  /** Connects in the background. Throws INVALID_ARGUMENT, or an error from opening the FailStore. */
   constructor(options: JobClientOptions) {
     const { nodeGroup = '' } = options;
     const log = loggerOf(options.log);
@@ -179,9 +185,9 @@ export class JobClient {
   }
 
   /**
-   * Submits any number of jobs; gives one result per job in their order. Throws only when the client is closed: a job
-   * that is not confirmed has the outcome REJECTED with its reason. With `may_be_stored` it may run all the same: send
-   * it again with its `instance_id`. Waits while too many are on their way.
+   * Submits any number of jobs and returns one result per job, in order. Throws only if the client is closed: an
+   * unconfirmed job has the outcome REJECTED and a reason. With `may_be_stored` it may run anyway: send it again with
+   * its `instance_id`. Applies backpressure while too many jobs are in flight.
    */
   async submitMany(jobs: readonly NewJob[]): Promise<SubmittedJob[]> {
     this.#requireOpen();
@@ -200,8 +206,9 @@ export class JobClient {
   }
 
   /**
-   * Cancels by `instance_id`, or by `task_id` and `node_group`. STORED_LOCALLY when the job itself still waits in this
-   * FailStore, where only the group finds it. Throws LtsError: INSTANCE_NOT_FOUND, INVALID_ARGUMENT, NO_TRACKER.
+   * Cancels a job by `instance_id`, or by `task_id` and `node_group`. The outcome is STORED_LOCALLY if the job is still
+   * in this FailStore; finding it there needs `node_group`. Throws LtsError: INSTANCE_NOT_FOUND, INVALID_ARGUMENT,
+   * NO_TRACKER.
    */
   async cancel(request: JobName): Promise<CancelledJobs> {
     this.#requireOpen();
@@ -215,9 +222,9 @@ export class JobClient {
   }
 
   /**
-   * Submits a job and resolves with its run when that has SUCCEEDED: `message` is what the runner returned; its job comes
-   * without payload. Rejects with JobFailed when it ended otherwise, with DUPLICATE_IGNORED when another job of its task
-   * waits, and as `submit` does. Trackers may fail over meanwhile. What ends the wait does not end the job.
+   * Submits a job and resolves with its run once that has SUCCEEDED, even across a failover. `message` is the runner's
+   * result, and the job has no payload. Rejects with JobFailed on any other end, with DUPLICATE_IGNORED if another job
+   * of the task is waiting, and with the errors of `submit`. A timeout or abort ends the wait, not the job.
    */
   async run(job: NewJob, options: RunOptions = {}): Promise<Instance> {
     this.#requireOpen();
@@ -258,9 +265,9 @@ export class JobClient {
   }
 
   /**
-   * Receives results of the client's group (`nodeGroup`) until it is closed. Each is acked after the handler has
-   * resolved; when it throws, the result comes again after a while. At least once: keep `feedback_id` where a repeat
-   * would hurt.
+   * Receives the results of the client's group (`nodeGroup`) until the subscription is closed. A result is acknowledged
+   * when the handler resolves, and redelivered later if it throws. Delivery is at-least-once, so deduplicate by
+   * `feedback_id` if necessary.
    */
   onResult(handler: ResultHandler, options: ResultOptions = {}): ResultSubscription {
     this.#requireOpen();
@@ -296,9 +303,9 @@ export class JobClient {
   }
 
   /**
-   * Calls at each change of who the master of the client's group is; at once when that is known. A client is a member
-   * of its group while it receives results (`onResult`), and one member is the master. A process that stood still may
-   * take itself for the master a moment too long: keep the token with what the master writes, and refuse smaller ones.
+   * Calls the listener whenever the master of the client's group changes, and at once if it is already known. A client
+   * is a member of its group while it receives results (`onResult`). A paused process may briefly still believe that it
+   * is the master, so store the token with the master's writes and refuse smaller ones.
    */
   onMaster(listener: MasterListener): { close(): void } {
     this.#requireOpen();
@@ -307,7 +314,10 @@ export class JobClient {
     return { close: () => void this.#masterListeners.delete(listener) };
   }
 
-  /** Waits for running handlers (at most 10 s), until their acks are stored (3 s) and for the answers of what was submitted, then disconnects. */
+  /**
+   * Disconnects gracefully. First waits for running handlers (at most 10 s), for their acknowledgements to be stored (3
+   * s), and for the replies to pending submits.
+   */
   close(): Promise<void> {
     // What the close causes must find the client closed.
     return (this.#closed ??= Promise.resolve().then(() => this.#close()));

@@ -24,7 +24,7 @@ import type { ToMain } from './session/messages.js';
 import { StreamThread } from './session/stream-thread.js';
 
 /**
- * A worker: gets tasks of its group from JobTrackers and runs them.
+ * A worker, which gets the jobs of its group from JobTrackers and runs them.
  *
  *     const worker = new TaskTracker({
  *       trackers: ['127.0.0.1:7401'],
@@ -34,7 +34,7 @@ import { StreamThread } from './session/stream-thread.js';
  *     await worker.run();
  */
 export class TaskTracker {
-  /** Fresh id of this process start. */
+  /** Unique id of this process start. */
   readonly incarnation: string = newId();
   readonly #options: CheckedOptions;
   readonly #log: Logger;
@@ -54,7 +54,7 @@ export class TaskTracker {
   #draining: Promise<void> | undefined;
   #failure: LtsError | undefined;
 
-  /** Errors: CONFIG_INVALID, with every problem at once. */
+  /** Checks the options. Throws CONFIG_INVALID, with all problems. */
   constructor(options: TaskTrackerOptions) {
     this.#options = checkOptions(options);
     this.#log = loggerOf(options.log);
@@ -72,9 +72,9 @@ export class TaskTracker {
   }
 
   /**
-   * Calls at each change of who the master of the group is; at once when that is known. One worker of a group is its
-   * master. A process that stood still may take itself for the master a moment too long: keep the token with what the
-   * master writes, and refuse smaller ones.
+   * Calls the listener whenever the master of the group changes, and at once if it is already known. A paused process
+   * may briefly still believe that it is the master, so store the token with the master's writes and refuse smaller
+   * ones.
    */
   onMaster(listener: MasterListener): { close(): void } {
     this.#masterListeners.add(listener);
@@ -82,27 +82,27 @@ export class TaskTracker {
     return { close: () => void this.#masterListeners.delete(listener) };
   }
 
-  /** How many tasks run now. */
+  /** Number of attempts that are running. */
   get running(): number {
     return this.#pool?.running ?? 0;
   }
 
   /**
-   * Resolves when this worker has left, after drain(). Rejects when it fails for good: INCARNATION_SUPERSEDED (a
-   * newer process has its data folder), INTERNAL.
+   * Resolves when this worker has shut down after drain(). Rejects on a fatal error: INCARNATION_SUPERSEDED (a newer
+   * process has its data folder) or INTERNAL.
    */
   get closed(): Promise<void> {
     return this.#closed.promise;
   }
 
-  /** Resolves when an owner of the group has taken this worker for the first time. Rejects if the worker leaves before. */
+  /** Resolves when the owner of the group first accepts this worker. Rejects if the worker shuts down before that. */
   get connected(): Promise<void> {
     return this.#connected.promise;
   }
 
   /**
-   * Begins to work; resolves when runners and FailStore are ready, whether or not a tracker can be reached yet.
-   * Errors: CONFIG_INVALID (runners and files), STORE_FAILED and others of the FailStore, CANCELLED after drain().
+   * Starts the worker. Resolves when the runners and the FailStore are ready, even if no tracker is reachable yet.
+   * Errors: CONFIG_INVALID (runners and files), STORE_FAILED and other FailStore errors, CANCELLED after drain().
    */
   async start(): Promise<void> {
     if (this.#begun) throw new LtsError('INVALID_ARGUMENT', 'the worker was already started once; make a new one');
@@ -152,7 +152,7 @@ export class TaskTracker {
     await this.#started.promise;
   }
 
-  /** start(), then works until SIGTERM or SIGINT, drains, and resolves. Rejects like start() and `closed`. */
+  /** Starts the worker, runs until SIGTERM or SIGINT, drains, and resolves. Rejects like start() and `closed`. */
   async run(): Promise<void> {
     if (untilSignal.size === 0) process.on('SIGTERM', leaveAll).on('SIGINT', leaveAll);
     untilSignal.add(this);
@@ -169,8 +169,8 @@ export class TaskTracker {
   }
 
   /**
-   * Leaves: takes no more tasks, lets runs finish for `graceMs`, aborts the rest (reason shutdown), delivers or stores
-   * all results, and says goodbye. Never rejects. Later calls wait for the first.
+   * Shuts down gracefully: accepts no more jobs, gives running attempts `graceMs` to finish, aborts the rest (reason
+   * shutdown), delivers or stores all results, and disconnects. Never rejects. Later calls wait for the first.
    */
   drain(graceMs: number = this.#options.graceMs): Promise<void> {
     this.#draining ??= this.#drain(graceMs);

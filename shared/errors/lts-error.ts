@@ -1,27 +1,30 @@
 import type { Reason } from './reasons.js';
 
-/** Additional facts of an error. */
+/** Options of an LtsError. */
 export interface LtsErrorOptions {
-  /** The error that led here; logged, never sent. */
+  /** Underlying error. It is logged, but never sent to a caller. */
   cause?: unknown;
   /** NOT_OWNER: host:port of the owner. */
   owner?: string;
-  /** How long the caller should wait before it calls again. */
+  /** Delay before the caller should try again, in milliseconds. */
   retryAfterMs?: number;
-  /** A submit whose outcome is unknown. */
+  /** Whether the outcome of a submit is unknown. */
   mayBeStored?: boolean;
   /** Id of the submitted job. */
   instanceId?: string;
 }
 
-/** The one error family. The message names what was wrong, with the value, and what to do next. */
+/** The error class of LTS. The message has the problem, the offending value and the remedy. */
 export class LtsError extends Error {
   readonly reason: Reason;
   readonly owner: string | undefined;
   readonly retryAfterMs: number | undefined;
-  /** After a submit: the job may be stored and run. Send it again with `instanceId`, never with a new id. */
+  /**
+   * Whether the job of a failed submit may be stored and run. If so, send it again with `instanceId`, never with a new
+   * id.
+   */
   readonly mayBeStored: boolean;
-  /** After a submit: the id of the job. */
+  /** Id of the job of a failed submit. */
   readonly instanceId: string | undefined;
 
   constructor(reason: Reason, message: string, options: LtsErrorOptions = {}) {

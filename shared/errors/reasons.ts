@@ -123,7 +123,7 @@ export const reasons = {
   },
 } as const satisfies Record<string, { code: status; action: string }>;
 
-/** The name of a reason. */
+/** Stable reason of an error. docs/reference/errors.md lists all. */
 export type Reason = keyof typeof reasons;
 
 const passingCodes = new Set([

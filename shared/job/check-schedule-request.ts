@@ -19,7 +19,7 @@ import {
   texts,
 } from './field-checks.js';
 
-/** Which schedule: its group and its task. */
+/** Identifies a schedule by its group and task. */
 export interface ScheduleName {
   node_group: string;
   task_id: string;

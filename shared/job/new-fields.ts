@@ -7,43 +7,43 @@ import type { Sharding } from '../grpc/generated/lts/v1/Sharding.js';
  * Fields of jobs as programs write them: with short names of enums and other convenient values, which checkJob accepts.
  */
 
-/** Optional members may also be undefined, as variables are. */
+/** `T`, with optional members that also accept undefined. */
 export type OrUndefined<T> = { [K in keyof T]: Record<never, never> extends Pick<T, K> ? T[K] | undefined : T[K] };
 
-/** A name of the contract's enums, with or without its prefix. */
+/** An enum value of the contract, with or without its prefix. */
 export type EnumName<Prefix extends string, Name extends string> = Name | `${Prefix}_${Name | 'UNSPECIFIED'}`;
 
-/** How retries of a job are timed: see RetryPolicy in job.proto. Milliseconds. */
+/** Backoff between the attempts of a job: see RetryPolicy in job.proto. Durations are in milliseconds. */
 export interface NewRetryPolicy {
-  /** Default FIXED. */
+  /** Rule for the delays. Default FIXED. */
   law?: EnumName<'RETRY_LAW', 'FIXED' | 'EXPONENTIAL' | 'LIST'>;
-  /** FIXED: every delay; EXPONENTIAL: the first. Default 30,000. */
+  /** FIXED: delay before each retry. EXPONENTIAL: delay before the first. Default 30,000. */
   delay?: number;
-  /** EXPONENTIAL: the longest. Default 3,600,000. */
+  /** EXPONENTIAL: maximum delay. Default 3,600,000. */
   max_delay?: number;
   /** LIST: the delay of each retry; the last one repeats. */
   delays?: number[];
 }
 
-/** Which nodes may run a job, and which of them comes first: see Placement in job.proto. */
+/** Rules for choosing the node that runs a job: see Placement in job.proto. */
 export interface NewPlacement extends Omit<Placement, 'order'> {
-  /** Default: the next free worker. */
+  /** Order in which the eligible nodes are tried. Default: the next free worker. */
   order?: EnumName<
     'NODE_ORDER',
     'FIRST' | 'LAST' | 'TURN' | 'RANDOM' | 'HASH' | 'LEAST_USED' | 'LONGEST_UNUSED' | 'LEAST_LOADED'
   >;
 }
 
-/** How a job is cut into shards: see Sharding in job.proto. */
+/** The shards of a job: see Sharding in job.proto. */
 export interface NewSharding extends Omit<Sharding, 'allocation'> {
-  /** Which worker runs which shard. Default: the next free one. */
+  /** Strategy that assigns shards to workers. Default: the next free worker. */
   allocation?: EnumName<'SHARD_ALLOCATION', 'AVERAGE' | 'ODD_EVEN' | 'ROTATED' | 'CONTIGUOUS' | 'BALANCED'>;
 }
 
-/** What a step waits for: see Edge in job.proto. */
+/** A dependency on another step: see Edge in job.proto. */
 export interface NewEdge {
   step: string;
-  /** Default SUCCESS. */
+  /** Outcome that the dependent step waits for. Default SUCCESS. */
   when?: EnumName<'EDGE_WHEN', 'SUCCESS' | 'FAILURE' | 'ALWAYS'>;
   /** Comparisons with the result of the step. All must hold. */
   conditions?: (Pick<Condition, 'path' | 'above' | 'below'> & { equals?: string | number | boolean })[];
@@ -63,19 +63,19 @@ export interface CommonFields extends Pick<
   | 'web_call'
   | 'grpc_call'
 > {
-  /** Bytes, or a text that is sent as UTF-8. At most 1 MiB. */
+  /** Data for the runner: bytes, or a string that is sent as UTF-8. Maximum 1 MiB. */
   payload?: Uint8Array | string;
-  /** Longest run of one attempt in milliseconds. 0: no limit. */
+  /** Timeout of one attempt in milliseconds. 0 means no limit. */
   execution_timeout?: number;
   retry_policy?: NewRetryPolicy | null;
-  /** What happens to a running attempt whose worker is lost. Default REQUEUE. */
+  /** Handling of a running attempt whose worker is lost. Default REQUEUE. */
   on_worker_loss?: EnumName<'ON_WORKER_LOSS', 'REQUEUE' | 'FAIL'>;
   placement?: NewPlacement | null;
 }
 
-/** What a step does: a job without the fields that belong to its workflow. */
+/** Job of a step, without the fields that belong to its workflow. */
 export interface NewStepJob extends CommonFields {
-  /** Default: the group of the workflow. */
+  /** Group that runs the step. Default: that of the workflow. */
   node_group?: string;
   sharding?: NewSharding | null;
   workflow?: NewWorkflow | null;
@@ -85,9 +85,9 @@ export interface NewStepJob extends CommonFields {
 export interface NewStep {
   name: string;
   job?: OrUndefined<NewStepJob> | null;
-  /** The steps before it. A name alone stands for one that must have succeeded. */
+  /** Dependencies of the step. A bare name means a step that must succeed. */
   after?: string | (string | NewEdge)[];
-  /** Begins as soon as one of them has ended as it asks. */
+  /** Starts the step as soon as one dependency is met. */
   any?: boolean;
   optional?: boolean;
   disabled?: boolean;
@@ -95,9 +95,9 @@ export interface NewStep {
   input?: string;
 }
 
-/** Steps that follow each other. */
+/** A graph of dependent steps. */
 export interface NewWorkflow {
   steps: OrUndefined<NewStep>[];
-  /** Default GO_ON. */
+  /** Action after an unhandled failure of a step. Default GO_ON. */
   on_failure?: EnumName<'FAILURE_ACTION', 'GO_ON' | 'STOP' | 'HOLD'>;
 }

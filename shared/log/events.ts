@@ -82,5 +82,5 @@ export const events = {
   'task.refused': 'The worker refused a task because its epoch is old.',
 } as const;
 
-/** The name of an event. */
+/** Name of a log event. docs/reference/log-events.md lists all. */
 export type LogEvent = keyof typeof events;

@@ -1,27 +1,27 @@
 import { pino } from 'pino';
 import type { LogEvent } from './events.js';
 
-/** Fields of a line; times end in Ms, sizes in Bytes. No payloads, no secrets. */
+/** Fields of a log line. Names of durations end in Ms, and of sizes in Bytes. Never include payloads or secrets. */
 export type LogFields = Record<string, unknown> & { error?: unknown };
 
-/** Writes lines that each name one event of the list. */
+/** A structured logger. Each line names one log event. */
 export interface Logger {
   debug(event: LogEvent, fields?: LogFields): void;
   info(event: LogEvent, fields?: LogFields): void;
-  /** Degraded, or a job finally failed. */
+  /** Logs a degraded state, or the final failure of a job. */
   warn(event: LogEvent, fields?: LogFields): void;
-  /** A person must act. */
+  /** Logs a problem that needs an operator. */
   error(event: LogEvent, fields?: LogFields): void;
   child(fields: LogFields): Logger;
 }
 
-/** A logger of pino, of any version. */
+/** A pino logger of any version. */
 export interface PinoLogger extends Record<'debug' | 'info' | 'warn' | 'error', (fields: object) => void> {
   bindings(): object;
   child(fields: LogFields): PinoLogger;
 }
 
-/** How much is written. */
+/** Log level. */
 export type LogLevelName = 'silent' | 'error' | 'warn' | 'info' | 'debug';
 
 function wrap(target: PinoLogger): Logger {
@@ -40,7 +40,7 @@ function wrap(target: PinoLogger): Logger {
   };
 }
 
-/** The root logger of a process: JSON lines on standard error. */
+/** Creates the root logger of a process, which writes JSON lines to standard error. */
 export function createLogger(service: string, level: LogLevelName, fields: LogFields = {}): Logger {
   return wrap(
     pino(

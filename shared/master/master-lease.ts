@@ -4,15 +4,15 @@ import type { Clock, Timer } from '../time/clock.js';
 
 /** The master of a group, as one of its nodes sees it. */
 export interface Mastership {
-  /** Whether it is this node. */
+  /** Whether this node is the master. */
   master: boolean;
-  /** The node that is it; empty when that is not known. */
+  /** Node id of the master, or empty if it is unknown. */
   nodeId: string;
-  /** Grows with every change: store it with what the master writes, and refuse smaller ones. */
+  /** Fencing token, which grows with every change. Store it with the master's writes and refuse smaller ones. */
   token: number;
 }
 
-/** Called at each change. */
+/** Listener for changes of the master. */
 export type MasterListener = (mastership: Mastership) => void;
 
 /** Tells listeners of a change. The error of one is logged. */

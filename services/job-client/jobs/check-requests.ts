@@ -33,32 +33,35 @@ const finalNames: readonly FinalName[] = [
 ];
 const stateNames: readonly StateName[] = ['WAITING', 'READY', 'EXECUTING', 'CANCELLING', ...finalNames];
 
-/** Which job: by its `instance_id`, or the newest of a task by `task_id` and `node_group`. */
+/** Identifies a run: by its `instance_id`, or as the newest run of a task by `task_id` and `node_group`. */
 export interface JobName {
   instance_id?: string | undefined;
   task_id?: string | undefined;
-  /** Finds an `instance_id` with a single call. */
+  /** Group of the job. With an `instance_id` it is optional, but finds the run in a single call. */
   node_group?: string | undefined;
 }
 
-/** Which jobs, and which page of them. All that is given has to fit. */
+/** Filter and page of `list`. A run must match every field that is set. */
 export interface JobFilter extends Omit<ListInstancesRequest, 'states' | 'time_from' | 'time_before'> {
   states?: EnumName<'INSTANCE_STATE', StateName>[];
-  /** Ended at this time or later; while it has not, is due then: milliseconds since 1970 UTC, or a Date. */
+  /**
+   * Start of the time range, inclusive: milliseconds since 1970 UTC, or a Date. Ended runs are compared by their end,
+   * live ones by their due time.
+   */
   time_from?: number | Date;
-  /** The same before this time. */
+  /** End of the time range, exclusive. */
   time_before?: number | Date;
 }
 
-/** Which ended jobs run again: one by its `instance_id`, or all that fit. */
+/** Selects ended jobs to run again: one by its `instance_id`, or all that match the filter. */
 export interface JobRetry extends Omit<RetryJobsRequest, 'states' | 'ended_from' | 'ended_before' | 'payload'> {
   node_group: string;
-  /** Default FAILED and LOST. */
+  /** Final states of the jobs. Default FAILED and LOST. */
   states?: EnumName<'INSTANCE_STATE', FinalName>[];
-  /** Milliseconds since 1970 UTC, or a Date. */
+  /** Earliest end, inclusive: milliseconds since 1970 UTC, or a Date. */
   ended_from?: number | Date;
   ended_before?: number | Date;
-  /** Replaces the jobs' payload: bytes, or text that is sent as UTF-8. */
+  /** New payload for the jobs: bytes, or a string that is sent as UTF-8. */
   payload?: Uint8Array | string;
 }
 

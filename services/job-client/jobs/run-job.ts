@@ -6,20 +6,20 @@ import type { Clock } from '../../../shared/time/clock.js';
 import type { NewJob } from '../submit/new-job.js';
 import { type EndWaiter, unlessAborted } from './wait-for-end.js';
 
-/** How long `run` waits. */
+/** Options of `run`. */
 export interface RunOptions {
   /**
-   * Maximum wait in milliseconds. Then the promise rejects with DEADLINE_PASSED, and the job continues. Default: no
+   * Timeout in milliseconds, after which the promise rejects with DEADLINE_PASSED. The job continues. Default: no
    * limit.
    */
   timeout?: number | undefined;
-  /** Ends the wait: the promise rejects with the signal's reason, and the job continues. */
+  /** Signal that ends the wait: the promise rejects with its reason. The job continues. */
   signal?: AbortSignal | undefined;
 }
 
-/** The job ended otherwise than SUCCEEDED. */
+/** Error of `run` for a job that ended in any state but SUCCEEDED. */
 export class JobFailed extends Error {
-  /** The run as it ended, with its state, its message and its attempts, but without the payload of its job. */
+  /** The ended run, with its state, message and number of attempts, but without its job's payload. */
   readonly instance: Instance__Output;
 
   constructor(instance: Instance__Output) {

@@ -7,12 +7,17 @@ import { type FeedbackParts, FeedbackStreams } from './feedback-streams.js';
 /** The final result of one job. Delivered at least once: `feedback_id` is the same at every delivery. */
 export type JobResult = JobResult__Output;
 
-/** Takes one result. The result is acked when the handler has returned or resolved, whatever that gives, and comes again when it threw. */
+/**
+ * Handler of one result. The result is acknowledged when the handler returns or resolves, and redelivered if it throws.
+ */
 export type ResultHandler = (result: JobResult) => unknown;
 
-/** A receiver of results. */
+/** A subscription to results. */
 export interface ResultSubscription {
-  /** Takes no more, waits for handlers that run (at most 10 s) and sends their acks; resolves when these are stored, or 3 s later. */
+  /**
+   * Stops receiving, waits for running handlers (at most 10 s) and sends their acknowledgements. Resolves when these
+   * are stored, or after 3 s.
+   */
   close(): Promise<void>;
 }
 

@@ -21,46 +21,48 @@ import {
 import { type CallParts, callOwner } from '../discover/call-owner.js';
 import type { CronReading, EnumName, NewJob } from '../submit/new-job.js';
 
-/** Which schedules, and how many at once. */
+/** Filter and page of `schedules.list`. */
 export interface ScheduleFilter extends Omit<ListSchedulesRequest, 'state'> {
   state?: EnumName<'SCHEDULE_STATE', 'ACTIVE' | 'SUSPENDED'>;
 }
 
-/** A run by hand, and what it is given in place of what the job has. */
+/** A manual run of a schedule, with optional overrides of the job's values. */
 export interface NewTrigger extends ScheduleName {
-  /** UUIDv7 of the run, so that the call can be repeated. Default: made here. */
+  /** UUIDv7 of the run, which makes the call idempotent. Default: generated. */
   instance_id?: string;
   ext_params?: Record<string, string>;
-  /** Bytes, or a text that is sent as UTF-8. */
+  /** Payload for this run: bytes, or a string that is sent as UTF-8. */
   payload?: Uint8Array | string;
-  /** Stands for this scheduled time, such as one that was missed. Milliseconds since 1970 UTC, or a Date. Default: now. */
+  /** Scheduled time of the run, such as a missed one: milliseconds since 1970 UTC, or a Date. Default: now. */
   scheduled_time?: number | Date;
 }
 
 type Fixed = 'task_id' | 'node_group' | 'instance_id' | 'replace_on_exist';
 
-/** What changes of a schedule: fields that are left out stay as they are, null gives a field its default again. */
+/**
+ * Changes to a schedule, with the fields of NewJob. An omitted field keeps its value, and null restores its default.
+ */
 export type ScheduleChange = ScheduleName & {
   [K in Exclude<keyof NewJob, Fixed>]?: NewJob[K] | null;
 } & {
-  /** UUIDv7 of the change, so that the call can be repeated. Default: made here. */
+  /** UUIDv7 of the change, which makes the call idempotent. Default: generated. */
   instance_id?: string;
-  /** Only while the schedule has this version: throws VERSION_CONFLICT otherwise. */
+  /** Expected version of the schedule. If it has another one, the call throws VERSION_CONFLICT. */
   version?: number;
 };
 
-/** An expression to look at. */
+/** A cron expression to preview. */
 export interface NewPreview extends CronReading {
   cron_expression: string;
   /** First instant of the preview, inclusive: milliseconds since 1970 UTC, or a Date. Default: now. */
   from?: number | Date;
-  /** 1 to 1,000. Default 10. */
+  /** Number of fire times, 1 to 1,000. Default 10. */
   count?: number;
 }
 
 /**
- * Jobs with a schedule, once they are submitted: what ScheduleService does, with its answers. All throw LtsError:
- * INVALID_ARGUMENT, NOT_FOUND, NO_TRACKER, DEADLINE_PASSED.
+ * Manages existing schedules through ScheduleService. All methods throw LtsError: INVALID_ARGUMENT, NOT_FOUND,
+ * NO_TRACKER, DEADLINE_PASSED.
  */
 export class Schedules {
   readonly #parts: CallParts;
@@ -89,8 +91,8 @@ export class Schedules {
   }
 
   /**
-   * Changes what is given and keeps the rest, a pause too. Never overwrites a change that it has not seen. Throws
-   * VERSION_CONFLICT, and NEVER_FIRES when no time would come.
+   * Changes the given fields and keeps the rest, including a suspension. Never overwrites a concurrent change. Throws
+   * VERSION_CONFLICT, or NEVER_FIRES if the schedule would never fire again.
    */
   async update(change: ScheduleChange): Promise<Schedule__Output> {
     const { task_id, node_group, instance_id = newId(), version = 0, ...job } = change;
@@ -120,7 +122,10 @@ export class Schedules {
     return this.#call('ScheduleService/SuspendSchedule', request);
   }
 
-  /** Fires again from now on; times in between are passed over. Throws FAILED_PRECONDITION when none would come. */
+  /**
+   * Resumes firing from now on, and skips the times in between. Throws FAILED_PRECONDITION if the schedule would never
+   * fire again.
+   */
   async resume(name: ScheduleName): Promise<ResumeScheduleResponse__Output> {
     const request = checkScheduleName(name);
     return this.#call('ScheduleService/ResumeSchedule', request);
@@ -135,14 +140,14 @@ export class Schedules {
     return this.#call('ScheduleService/DeleteSchedule', request);
   }
 
-  /** Starts a run beside the scheduled ones, even if the schedule is suspended. */
+  /** Starts an extra run, even if the schedule is suspended. */
   async trigger(trigger: NewTrigger): Promise<TriggerScheduleResponse__Output> {
     const checked = checkTrigger(trigger);
     const request = { ...checked, instance_id: checked.instance_id || newId() };
     return this.#call('ScheduleService/TriggerSchedule', request);
   }
 
-  /** When an expression fires. */
+  /** Returns the fire times of a cron expression. */
   async preview(preview: NewPreview): Promise<PreviewScheduleResponse__Output> {
     const request = checkPreview(preview);
     return this.#call('ScheduleService/PreviewSchedule', request);

@@ -10,35 +10,41 @@ import type {
 
 export type { EnumName, NewPlacement, NewRetryPolicy } from '../../../shared/job/new-fields.js';
 
-/** What becomes of scheduled times at which nobody could fire: see MisfirePolicy in job.proto. Milliseconds. */
+/** Policy for scheduled times at which no JobTracker could fire: see MisfirePolicy in job.proto. */
 export interface NewMisfirePolicy {
-  /** Default FIRE_ONCE. */
+  /** Selects the missed times that run. Default FIRE_ONCE. */
   action?: EnumName<'MISFIRE_ACTION', 'SKIP' | 'FIRE_ONCE' | 'FIRE_ALL'>;
-  /** A fire that is less late is not missed. Default 60,000. */
+  /** Maximum delay of a fire that still counts as on time, in milliseconds. Default 60,000. */
   threshold?: number;
   /** FIRE_ALL: maximum missed times that run, newest first. Default 100. */
   newest?: number;
-  /** FIRE_ALL: only those run that are no older. Default: of any age. */
+  /** FIRE_ALL: maximum age of missed times that run, in milliseconds. Default: no limit. */
   window?: number;
 }
 
-/** What becomes of a fire that finds runs still going: see BlockingPolicy in job.proto. */
+/** Policy for a fire while earlier runs of the schedule are live: see BlockingPolicy in job.proto. */
 export interface NewBlockingPolicy {
-  /** Default DISCARD_LATER; CONCURRENT with `rely_on_prev_cycle: false`. */
+  /** Strategy for the fire. Default DISCARD_LATER; CONCURRENT with `rely_on_prev_cycle: false`. */
   strategy?: EnumName<'BLOCKING_STRATEGY', 'SERIAL' | 'DISCARD_LATER' | 'COVER_EARLY' | 'CONCURRENT'>;
-  /** SERIAL: how many wait, default 1. CONCURRENT: how many run at once, default any number. */
+  /**
+   * SERIAL: maximum number of waiting runs, default 1. CONCURRENT: maximum number of concurrent runs, default
+   * unlimited.
+   */
   limit?: number;
 }
 
-/** How a cron expression is read. */
+/** Options for interpreting a cron expression. */
 export interface CronReading {
-  /** Default AUTO: by the form of the expression, where there is no doubt. */
+  /** Dialect of the expression. Default AUTO, which detects it and refuses ambiguous expressions. */
   cron_dialect?: EnumName<'CRON_DIALECT', 'AUTO' | 'UNIX' | 'QUARTZ'>;
-  /** IANA name. Default UTC. */
+  /** IANA time zone. Default UTC. */
   time_zone?: string;
-  /** A local time that the clock skips. Default: once a day, at the first instant after it. */
+  /**
+   * Handling of a local time that the clock skips. Default: a daily expression fires at the first instant after the
+   * gap.
+   */
   dst_gap?: EnumName<'DST_GAP_POLICY', 'SKIP' | 'RUN_BEFORE' | 'RUN_AFTER'>;
-  /** A local time that comes twice. Default: once a day, at the first one. */
+  /** Handling of a local time that occurs twice. Default: a daily expression fires at the first occurrence. */
   dst_overlap?: EnumName<'DST_OVERLAP_POLICY', 'FIRST' | 'SECOND' | 'BOTH'>;
 }
 
@@ -66,36 +72,36 @@ type ConvenientTimes =
 interface JobMembers extends Omit<Job, Convenient | ConvenientTimes>, CronReading {
   task_id: string;
   node_group: string;
-  /** Bytes, or a text that is sent as UTF-8. At most 1 MiB. */
+  /** Data for the runner: bytes, or a string that is sent as UTF-8. Maximum 1 MiB. */
   payload?: Uint8Array | string;
   /** Earliest start: milliseconds since 1970 UTC, or a Date. */
   trigger_time?: number | Date;
-  /** Longest run of one attempt in milliseconds. 0: no limit. */
+  /** Timeout of one attempt in milliseconds. 0 means no limit. */
   execution_timeout?: number;
   retry_policy?: NewRetryPolicy | null;
-  /** What happens to a running attempt whose worker is lost. Default REQUEUE. */
+  /** Handling of a running attempt whose worker is lost. Default REQUEUE. */
   on_worker_loss?: EnumName<'ON_WORKER_LOSS', 'REQUEUE' | 'FAIL'>;
   /** Interval between fires in milliseconds. */
   repeat_interval?: number;
-  /** Whether the interval counts from fire to fire or from the end of a run. Default FIXED_RATE. */
+  /** Way to measure the interval: from fire to fire (FIXED_RATE, the default), or from the end of a run. */
   repeat_mode?: EnumName<'REPEAT_MODE', 'FIXED_RATE' | 'FIXED_DELAY'>;
   misfire_policy?: NewMisfirePolicy | null;
   blocking_policy?: NewBlockingPolicy | null;
-  /** Default: the next free worker runs it. */
+  /** Nodes that may run the job. Default: the next free worker. */
   placement?: NewPlacement | null;
-  /** Runs the job in pieces, or once on each worker. */
+  /** Splits the job into shards, or runs it once on each worker. */
   sharding?: NewSharding | null;
-  /** Steps that follow each other, in place of a runner. */
+  /** Steps to run instead of a runner. */
   workflow?: NewWorkflow | null;
-  /** Nothing fires before: milliseconds since 1970 UTC, or a Date. */
+  /** Earliest fire time of the schedule: milliseconds since 1970 UTC, or a Date. */
   start_time?: number | Date;
-  /** Nothing fires after: milliseconds since 1970 UTC, or a Date. */
+  /** Latest fire time of the schedule: milliseconds since 1970 UTC, or a Date. */
   end_time?: number | Date;
 }
 
 /**
- * A job to submit: the fields of lts.v1.Job with their names and limits, and some more convenient values. Values are
- * checked, not coerced: "5" is no number. With a `cron_expression`, or a `repeat_interval` and a `repeat_count` or
- * `daily_window`, it is a schedule.
+ * A job to submit. It has the fields and limits of lts.v1.Job, and also accepts strings, dates and short enum names.
+ * Values are checked, not coerced: "5" is not a number. With a `cron_expression`, or a `repeat_interval` and a
+ * `repeat_count` or `daily_window`, it is a schedule.
  */
 export type NewJob = OrUndefined<JobMembers>;

@@ -1,4 +1,4 @@
-/** The lists of a worker. Apart from their settings, so that the public types do not need those of zod. */
+/** Allowlists of a worker for scripts and calls. */
 export interface Allowed {
   readonly programs: readonly string[];
   readonly folders: readonly string[];

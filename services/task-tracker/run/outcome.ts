@@ -3,10 +3,10 @@ import { parseDuration } from '../../../shared/time/duration.js';
 import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
 import { shareClass } from './share-class.js';
 
-/** When a retry should run: a Date, milliseconds from now, or a duration such as "30s". */
+/** Time of a retry: a Date, milliseconds from now, or a duration such as "30s". */
 export type RetryWhen = Date | number | string;
 
-/** Throw it to end the job as FAILED: no retry follows. */
+/** Error that a runner throws to end the job as FAILED, without a retry. */
 export class DoNotRetry extends Error {
   constructor(message: string, options?: { cause?: unknown }) {
     super(message, options);
@@ -14,9 +14,9 @@ export class DoNotRetry extends Error {
   }
 }
 
-/** Throw it to run again later: at `when`, or by the job's retry policy. Uses one retry. */
+/** Error that a runner throws to run again at `when`, or by the job's retry policy. Uses one retry. */
 export class RetryLater extends Error {
-  /** Milliseconds since 1970 UTC; 0: by the job's policy. */
+  /** Time of the retry in milliseconds since 1970 UTC. 0 means by the job's retry policy. */
   readonly at: number;
 
   constructor(when?: RetryWhen, message = 'asked to run again later', options?: { cause?: unknown }) {
@@ -30,7 +30,7 @@ export class RetryLater extends Error {
 export class Outcome {
   readonly outcome: AttemptOutcome__Output;
   readonly message: string;
-  /** Milliseconds since 1970 UTC; 0: by the job's policy. */
+  /** Time of the retry in milliseconds since 1970 UTC. 0 means by the job's retry policy. */
   readonly retryAt: number;
 
   private constructor(outcome: AttemptOutcome__Output, message: string, retryAt: number) {
@@ -39,12 +39,12 @@ export class Outcome {
     this.retryAt = retryAt;
   }
 
-  /** Done. */
+  /** Ends the job as SUCCEEDED. */
   static success(message = ''): Outcome {
     return new Outcome('ATTEMPT_OUTCOME_SUCCESS', message, 0);
   }
 
-  /** Failed; no retry follows. */
+  /** Ends the job as FAILED, without a retry. */
   static failed(message: string): Outcome {
     return new Outcome('ATTEMPT_OUTCOME_FAILED', message, 0);
   }

@@ -8,39 +8,39 @@ import { shareClass } from './share-class.js';
 
 /** The job that a runner gets, as it was submitted. */
 export interface RunnerJob {
-  /** The user's id, unique with the group while the job lives. */
+  /** Your name for the job, unique in its group while the job is live. */
   readonly taskId: string;
   readonly nodeGroup: string;
-  /** The runner that was asked for; empty means "default". */
+  /** Job type, which selects the runner. Empty means "default". */
   readonly type: string;
-  /** The bytes that were submitted. Shares memory with its batch: copy it before you change it. */
+  /** Payload as submitted. It shares memory with other jobs, so copy it before you change it. */
   readonly payload: Buffer;
   /** Media type of the payload, or empty. */
   readonly contentType: string;
   readonly extParams: Readonly<Record<string, string>>;
-  /** Smaller runs first. */
+  /** Priority. Smaller numbers run first. */
   readonly priority: number;
-  /** How many retries the job has in all. */
+  /** Maximum number of retries. */
   readonly maxRetryTimes: number;
-  /** Longest run in milliseconds; 0 means no limit. */
+  /** Timeout of one attempt in milliseconds. 0 means no limit. */
   readonly executionTimeoutMs: number;
   /** Group that receives the result, or empty. */
   readonly submitNodeGroup: string;
-  /** What a job without a runner of its own does: see Job in job.proto. */
+  /** Script of a job that needs no runner: see Job in job.proto. */
   readonly script?: Script__Output | null | undefined;
   readonly webCall?: WebCall__Output | null | undefined;
   readonly grpcCall?: GrpcCall__Output | null | undefined;
-  /** Names of the secrets to which these refer. */
+  /** Names of the secrets that the script or call refers to. */
   readonly secrets?: readonly string[] | undefined;
   /** The payload as UTF-8. */
   text(): string;
-  /** The payload as JSON; undefined when it is empty. Throws SyntaxError when it is none. */
+  /** The payload parsed as JSON, or undefined if it is empty. Throws SyntaxError for invalid JSON. */
   json<T = unknown>(): T;
 }
 
 /**
- * Lines that a runner writes end up in the scheduler's store, by instance and attempt. Kept to 64 KiB each. A line is a text,
- * an object, which becomes JSON, or both in either order.
+ * Log of an attempt, which the scheduler stores. A line is a string, an object (logged as JSON), or both in either
+ * order. Lines are truncated at 64 KiB.
  */
 export interface RunnerLog {
   debug(line: string | object, more?: unknown): void;
@@ -50,111 +50,117 @@ export interface RunnerLog {
 }
 
 interface PartMembers extends CommonFields {
-  /** Unique within the run; adding the same name again finds the first one. Default: 1, 2, 3, … in the order of adding. */
+  /**
+   * Name of the part, unique within the run. Adding the same name again reuses the first part. Default: 1, 2, 3, … in
+   * the order of adding.
+   */
   name?: string;
   /** Earliest start: milliseconds since 1970 UTC, or a Date. */
   trigger_time?: number | Date;
 }
 
-/** A part to add: a job of the same group, without what its run decides. */
+/** A part to add: a job in the same group, without the fields that it inherits from its run. */
 export type NewPart = OrUndefined<PartMembers>;
 
-/** How a part has ended. */
+/** Result of one part. */
 export interface PartResult {
   name: string;
   instanceId: string;
   succeeded: boolean;
-  /** What its runner has returned, or the error. */
+  /** Return value of its runner, or the error. */
   result: string;
-  /** Whether `result` is only the beginning of a text above 64 KiB. */
+  /** Whether `result` was truncated at 64 KiB. */
   truncated: boolean;
 }
 
-/** The parts of a run after the end of the last one. */
+/** The parts of a run, after all of them have ended. */
 export interface EndedParts {
-  /** How many did not succeed. */
+  /** Number of parts that did not succeed. */
   failed: number;
-  /** Reads how each part has ended, in the order of adding. */
+  /** Yields the result of each part, in the order of adding. */
   results: () => AsyncIterable<PartResult>;
 }
 
-/** One of the shards into which a job is cut. */
+/** One shard of a job. */
 export interface Shard {
-  /** From 0. */
+  /** Index of the shard, from 0. */
   index: number;
-  /** How many there are, including disabled ones. */
+  /** Total number of shards, including disabled ones. */
   count: number;
-  /** The text for this shard, or empty. */
+  /** Parameter of this shard, or empty. */
   parameter: string;
 }
 
-/** What a runner gets. Members may be taken apart: `({ job, signal, log, progress }) => …`. */
+/** The argument of a runner. It can be destructured: `({ job, signal, log, progress }) => …`. */
 export interface RunnerContext {
   readonly job: RunnerJob;
-  /** Aborts when the run should stop. Its reason is a `RunAborted` that says why. */
+  /** Signal that aborts when the attempt should stop. Its reason is a `RunAborted`. */
   readonly signal: AbortSignal;
   readonly log: RunnerLog;
-  /** Tells how far the run is, 0 to 1, with a text of at most 1,024 characters. The newest call counts. */
+  /** Reports progress from 0 to 1, with a text of at most 1,024 characters. The latest call wins. */
   progress(fraction: number, text?: string): void;
-  /** The run that is owed; the same in every attempt. */
+  /** Id of the run, the same in every attempt. */
   readonly instanceId: string;
-  /** Number of this try, from 1. */
+  /** Number of this attempt, from 1. */
   readonly attempt: number;
   /**
-   * When the run was due at first, retries not counted; of a run of a schedule the time for which it stands. Steps, shards and
-   * parts have the time of their outermost run.
+   * Time at which the run was first due, ignoring retries; for a schedule, its scheduled time. Steps, shards and parts
+   * have the time of their outermost run.
    */
   readonly scheduledTime: Date;
   /**
-   * Whether this is a run of a schedule, or a step, shard or part of one. `rootTaskId` and `scheduledTime` then identify the
-   * scheduled time, also if the run was triggered by hand for it.
+   * Whether this is a run of a schedule, or a step, shard or part of one. `rootTaskId` and `scheduledTime` then
+   * identify the scheduled time, even if the run was triggered manually for it.
    */
   readonly scheduled: boolean;
-  /** For a step, shard or part, the task id of its outermost run. Otherwise `job.taskId`. */
+  /** Task id of the outermost run for a step, shard or part, otherwise `job.taskId`. */
   readonly rootTaskId: string;
-  /** Grows with every attempt of the same task. Store it with your writes and refuse smaller ones. */
+  /**
+   * Fencing token, which grows with every attempt of the same task. Store it with your writes and refuse smaller ones.
+   */
   readonly fencingToken: number;
-  /** Retries that were used before this attempt. */
+  /** Number of retries used before this attempt. */
   readonly retryTimes: number;
-  /** Results of the steps of a workflow that this one follows, by their names. Errors of those that failed. */
+  /** Results of the preceding steps of a workflow by name, or their errors if they failed. */
   readonly inputs: Readonly<Record<string, string>>;
-  /** Names of the `inputs` that are only the beginning of a result above 64 KiB. */
+  /** Names of the `inputs` that were truncated at 64 KiB. */
   readonly truncatedInputs: readonly string[];
-  /** Which part of the job's work to do. A job without shards is number 0 of 1. */
+  /** Shard to process. A job without shards is shard 0 of 1. */
   readonly shard: Shard;
   /**
-   * Adds parts: jobs of this group that run on any of its workers. Resolves with their number when they are stored. An
-   * attempt that follows this one adds them again, and finds what has run. Not in a thread of its own.
+   * Adds parts: jobs in this group that run on any of its workers. Resolves with their number when they are stored. A
+   * later attempt that adds them again reuses the existing ones. Not available with `thread: true`.
    */
   readonly addParts: (parts: Iterable<NewPart> | AsyncIterable<NewPart>) => Promise<number>;
   /**
-   * Waits until all parts of the run have ended, also those that parts have added. Meanwhile the run occupies no slot. A run
-   * that returns without waiting is waited for, and fails if a part did not succeed.
+   * Waits until all parts of the run have ended, including those that parts have added. The run occupies no slot
+   * meanwhile. If a runner returns without waiting, its run still ends with the last part, and fails if a part did not
+   * succeed.
    */
   readonly waitForParts: () => Promise<EndedParts>;
-  /** The present master of the group. In a thread of its own: the master when the run started. */
+  /** Current master of the group. With `thread: true`, the master when the attempt started. */
   readonly mastership: Mastership;
 }
 
 /**
- * User code that runs a task. What it returns is the result: nothing, a text, a value that JSON can hold, or an Outcome.
- * What it throws is a failure: any error is retried by the job's policy; see DoNotRetry and RetryLater.
+ * A function that runs a job. Its return value is the result: nothing, a string, a JSON value or an Outcome. If it
+ * throws, the job is retried by its policy; see also DoNotRetry and RetryLater.
  */
 export type Runner = (context: RunnerContext) => unknown;
 
-/** A runner with wishes. */
+/** A runner with options. */
 export interface RunnerWithOptions {
   run: Runner;
   /**
-   * Runs in a thread of its own, where it may block. Needs runners that are given as a module, which is loaded again in
-   * each such thread. A run that does not stop within 2 s after its abort loses its thread.
+   * Runs the runner in its own thread, where it may block. `runners` must then be the path of a module, which each such
+   * thread loads. If an attempt does not stop within 2 s of its abort, its thread is terminated.
    */
   thread?: boolean;
-  /** Runs before the first shard of a job with shards begins. Runs again only while no shard exists. */
+  /** Hook that runs before the first shard of a job starts. It runs again only if no shard exists yet. */
   before?: Runner;
   /**
-   * Runs after the last shard of a job with shards has ended. What it returns or throws is the result of the job, also
-   * if shards have failed.
+   * Hook that runs after the last shard of a job has ended. Its return value or error is the result of the job, even if
+   * shards have failed.
    */
   after?: (context: RunnerContext, shards: EndedParts) => unknown;
 }

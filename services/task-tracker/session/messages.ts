@@ -11,7 +11,7 @@ import type { TaskBatch } from './task-batch.js';
  * the number of an attempt of one worker; it is given by the stream thread and never used twice.
  */
 
-/** Why a run is asked to stop. */
+/** Reason why an attempt is asked to stop. */
 export type AbortReason = 'cancelled' | 'timeout' | 'lost' | 'shutdown';
 
 /** A run with a time limit has begun. */

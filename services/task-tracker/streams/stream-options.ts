@@ -5,49 +5,58 @@ import { checkNumber } from '../check-options.js';
 import type { RunnerContext } from '../run/runner.js';
 import { type OpensIn, readWindows, type StreamWindow } from './windows.js';
 
-/** What identifies an item. */
+/** Key that identifies an item. */
 export type StreamKey = string | number | bigint;
 
-/** What a stream asks for. */
+/** Request that a stream passes to `fetch`. */
 export interface FetchRequest {
-  /** How many items to return at most: `fetchSize`, and one more for each key of `exclude`. */
+  /** Maximum number of items to return: `fetchSize`, plus one for each key in `exclude`. */
   limit: number;
-  /** Keys of items that are in work or have failed in this run. They are left out anyway; a query may leave them out, too. */
+  /**
+   * Keys of items that are in progress or have failed in this run. The stream skips them anyway; your query may filter
+   * them out, too.
+   */
   exclude: readonly StreamKey[];
 }
 
-/** Items, or nothing. */
+/** Return value of `fetch`: items, or nothing. */
 export type Fetched<Item> = readonly Item[] | null | undefined;
 
 interface CommonOptions<Item> {
-  /** Returns items that are to be processed. It gets the context of the run, with its `shard`. */
+  /** Returns the next items to process. It gets the runner context, with its `shard`. */
   fetch: (context: RunnerContext, request: FetchRequest) => Fetched<Item> | Promise<Fetched<Item>>;
-  /** Identifies an item, so that it is not processed twice at the same time, nor again at once when it has failed. */
+  /**
+   * Returns the key of an item, so that it is neither processed twice at the same time nor retried at once after a
+   * failure.
+   */
   key?: (item: Item) => StreamKey;
-  /** Calls of `process` at the same time. Default 5. */
+  /** Number of concurrent calls of `process`. Default 5. */
   threads?: number;
-  /** Items to fetch at once. Default 500. */
+  /** Number of items per fetch. Default 500. */
   fetchSize?: number;
   /**
-   * When to fetch again: `empty` (default), when all fetched items are done; `low`, when the last one has begun, which
-   * needs `key`.
+   * Moment of the next fetch: `empty` (default) when all fetched items are done, `low` when the last one has started.
+   * `low` needs `key`.
    */
   refill?: 'empty' | 'low';
-  /** When there is nothing to do: `end` (default) ends the run, `wait` fetches again after `idleMs`. */
+  /** Behaviour when no item is left: `end` (default) ends the run, `wait` polls again after `idleMs`. */
   idle?: 'end' | 'wait';
-  /** Pause after a fetch without new items, in milliseconds. Default 500. */
+  /** Poll interval after a fetch without new items, in milliseconds. Default 500. */
   idleMs?: number;
-  /** When to work. The stream rests at all other times. Default: always. */
+  /** Time windows in which the stream works. Default: always. */
   windows?: readonly StreamWindow[];
-  /** Time zone of `windows`, a name of the IANA list. Default: UTC. */
+  /** IANA time zone of `windows`. Default UTC. */
   timeZone?: string;
-  /** Ends the run when so many items have failed; with 1 at the first one. Default 1,000. */
+  /** Number of failed items at which the run ends. Default 1,000. */
   maxFailed?: number;
-  /** Tries failed items again after this time, in milliseconds. Default: 10 minutes with `idle: 'wait'`, else not in this run. */
+  /**
+   * Delay before a failed item is retried, in milliseconds. Default: 10 minutes with `idle: 'wait'`, otherwise no retry
+   * in this run.
+   */
   retryFailedMs?: number;
 }
 
-/** Options of a stream. With `batch`, `process` gets up to so many items in an array, also if there is only one. */
+/** Options of a stream. With `batch`, `process` always gets an array of at most that many items. */
 export type StreamOptions<Item> = CommonOptions<Item> &
   (
     | { batch?: undefined; process: (item: Item, context: RunnerContext) => unknown }

@@ -4,8 +4,7 @@ import { checkStream, type StreamOptions } from './stream-options.js';
 import { StreamRun } from './stream-run.js';
 
 /**
- * Makes a runner that fetches items and processes them until nothing is left. Errors: CONFIG_INVALID, with every problem
- * at once.
+ * Creates a runner that fetches and processes items until none is left. Throws CONFIG_INVALID, with all problems.
  *
  *     export const runners = {
  *       orders: stream({

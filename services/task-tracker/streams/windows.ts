@@ -5,11 +5,11 @@ import type { Timetable } from '../../../shared/schedule/timetable.js';
 import { parseTimeOfDay } from '../../../shared/schedule/window-text.js';
 import { parseDuration } from '../../../shared/time/duration.js';
 
-/** A part of the day, such as 22:00 to 06:00. */
+/** A daily time window, such as 22:00 to 06:00. */
 export interface DailyStreamWindow {
-  /** HH:MM or HH:MM:SS, in local time. */
+  /** Start in local time: HH:MM or HH:MM:SS. */
   from: string;
-  /** The end, exclusive: 24:00 is the end of the day. Before `from`, it is on the next day. */
+  /** End, exclusive. 24:00 is the end of the day, and a time before `from` is on the next day. */
   to: string;
   /** Days on which the window begins, from 1 (Monday) to 7 (Sunday). Default: all. */
   weekdays?: readonly number[];
@@ -18,7 +18,7 @@ export interface DailyStreamWindow {
 /** A window that opens by a cron expression, such as on the last Friday of the month. */
 export interface CronStreamWindow {
   cron: string;
-  /** How long it is open, such as "8h". */
+  /** Duration of the window, such as "8h". */
   lasts: string;
 }
 
