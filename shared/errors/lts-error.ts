@@ -16,8 +16,11 @@ export interface LtsErrorOptions {
 
 /** The error class of LTS. The message has the problem, the offending value and the remedy. */
 export class LtsError extends Error {
+  /** Stable reason, for code that handles the error. */
   readonly reason: Reason;
+  /** NOT_OWNER: host:port of the owner. */
   readonly owner: string | undefined;
+  /** Delay before the caller should try again, in milliseconds. */
   readonly retryAfterMs: number | undefined;
   /**
    * Whether the job of a failed submit may be stored and run. If so, send it again with `instanceId`, never with a new

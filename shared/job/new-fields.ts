@@ -83,13 +83,16 @@ export interface NewStepJob extends CommonFields {
 
 /** A step of a workflow: see Step in job.proto. */
 export interface NewStep {
+  /** Name of the step, unique in the workflow. */
   name: string;
   job?: OrUndefined<NewStepJob> | null;
   /** Dependencies of the step. A bare name means a step that must succeed. */
   after?: string | (string | NewEdge)[];
   /** Starts the step as soon as one dependency is met. */
   any?: boolean;
+  /** Ignores a failure of the step: the next steps start as after a success. */
   optional?: boolean;
+  /** Disables the step. It counts as succeeded when it would start. */
   disabled?: boolean;
   /** The step in `after` whose result becomes the payload. */
   input?: string;

@@ -60,6 +60,7 @@ export interface JobRetry extends Omit<RetryJobsRequest, 'states' | 'ended_from'
   states?: EnumName<'INSTANCE_STATE', FinalName>[];
   /** Earliest end, inclusive: milliseconds since 1970 UTC, or a Date. */
   ended_from?: number | Date;
+  /** Latest end, exclusive. */
   ended_before?: number | Date;
   /** New payload for the jobs: bytes, or a string that is sent as UTF-8. */
   payload?: Uint8Array | string;

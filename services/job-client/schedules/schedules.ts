@@ -30,6 +30,7 @@ export interface ScheduleFilter extends Omit<ListSchedulesRequest, 'state'> {
 export interface NewTrigger extends ScheduleName {
   /** UUIDv7 of the run, which makes the call idempotent. Default: generated. */
   instance_id?: string;
+  /** Parameters for this run, in place of all parameters of the job. */
   ext_params?: Record<string, string>;
   /** Payload for this run: bytes, or a string that is sent as UTF-8. */
   payload?: Uint8Array | string;

@@ -70,7 +70,9 @@ type ConvenientTimes =
 
 /** The members of a job. */
 interface JobMembers extends Omit<Job, Convenient | ConvenientTimes>, CronReading {
+  /** Your name for the job, unique in its group while the job is live. */
   task_id: string;
+  /** TaskTracker group that runs the job. */
   node_group: string;
   /** Data for the runner: bytes, or a string that is sent as UTF-8. Maximum 1 MiB. */
   payload?: Uint8Array | string;
@@ -78,6 +80,7 @@ interface JobMembers extends Omit<Job, Convenient | ConvenientTimes>, CronReadin
   trigger_time?: number | Date;
   /** Timeout of one attempt in milliseconds. 0 means no limit. */
   execution_timeout?: number;
+  /** Backoff between attempts. Default: 30 s before each retry. */
   retry_policy?: NewRetryPolicy | null;
   /** Handling of a running attempt whose worker is lost. Default REQUEUE. */
   on_worker_loss?: EnumName<'ON_WORKER_LOSS', 'REQUEUE' | 'FAIL'>;
@@ -85,7 +88,9 @@ interface JobMembers extends Omit<Job, Convenient | ConvenientTimes>, CronReadin
   repeat_interval?: number;
   /** Way to measure the interval: from fire to fire (FIXED_RATE, the default), or from the end of a run. */
   repeat_mode?: EnumName<'REPEAT_MODE', 'FIXED_RATE' | 'FIXED_DELAY'>;
+  /** Handling of missed times. Default: FIRE_ONCE after 60 s. */
   misfire_policy?: NewMisfirePolicy | null;
+  /** Handling of a fire while earlier runs of the schedule are live. */
   blocking_policy?: NewBlockingPolicy | null;
   /** Nodes that may run the job. Default: the next free worker. */
   placement?: NewPlacement | null;
