@@ -140,7 +140,7 @@ function scalarOf(scalar: Scalar, expected: Expected): unknown {
   const { value, source = '' } = scalar;
   if (value === null || typeof value === 'string') return value;
   const isNumber = typeof value === 'number' || typeof value === 'bigint';
-  // Where a message is expected, a scalar can only be the bare name of a step.
+  // A scalar in place of a message can only be the bare name of a step.
   if ((expected !== 'json' && expected !== 'any') || !(isNumber || typeof value === 'boolean')) return source;
   if (!isNumber) return value;
   if (expected === 'any') return Number(value);
