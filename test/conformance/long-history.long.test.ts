@@ -19,7 +19,7 @@ async function findBehind(open: OpenStore, addRows: (after: number) => Promise<v
   const seq = await open.running(job);
   await open.one(finish(seq));
   await addRows(seq);
-  return Promise.all(['first', 'none'].map((taskId) => open.store.findInstance({ nodeGroup: 'group', taskId })));
+  return Promise.all(['first', 'none'].map((taskId) => open.store.status.findInstance({ nodeGroup: 'group', taskId })));
 }
 
 const found = [expect.objectContaining({ taskId: 'first', state: 'SUCCEEDED' }), undefined];

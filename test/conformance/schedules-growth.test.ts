@@ -55,11 +55,13 @@ const works: Record<string, (open: OpenStore, taskId: string) => Promise<void>> 
     expect(await open.one(last)).toMatchObject({ applied: true });
   },
   async 'lists the definitions of'(open, taskId) {
-    expect(await open.store.listDefinitions('group', taskId)).toHaveLength(1);
+    expect(await open.store.status.listDefinitions('group', taskId)).toHaveLength(1);
   },
   async 'lists the page after'(open, taskId) {
     const after = { nodeGroup: 'group', taskId };
-    expect(await open.store.listSchedules({ nodeGroup: '', state: undefined, after, limit: 10 })).toHaveLength(10);
+    expect(await open.store.status.listSchedules({ nodeGroup: '', state: undefined, after, limit: 10 })).toHaveLength(
+      10,
+    );
   },
 };
 

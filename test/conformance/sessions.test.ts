@@ -3,7 +3,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { usersBehind } from '../../services/job-tracker/store/user-store.js';
 import type { OpenSession } from '../../services/job-tracker/users/sessions.js';
 import { type Users, wireUsers } from '../../services/job-tracker/users/wire-users.js';
 import { unverifiedClaims } from '../../shared/access/tokens/claims.js';
@@ -12,7 +11,7 @@ import { TokenChecks } from '../../shared/access/tokens/token-checks.js';
 import { silentLogger } from '../../shared/log/logger.js';
 import { TokenIssuer } from '../kit/token-issuer.js';
 import { VirtualClock } from '../kit/virtual-clock.js';
-import { MemoryUsers } from '../simulation/store/memory-users.js';
+import { MemoryUsers, userStoreOf } from '../simulation/store/memory-users.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-sessions-'));
 const clock = new VirtualClock();
@@ -30,7 +29,7 @@ beforeAll(async () => {
 });
 beforeEach(async () => {
   const memory = new MemoryUsers();
-  const store = { users: usersBehind(async (name, args) => Reflect.apply(memory[name].bind(memory), undefined, args)) };
+  const store = { users: userStoreOf(memory) };
   const tokens = new TokenChecks(folder, clock);
   users = wireUsers({
     store,

@@ -28,7 +28,8 @@ describe('a tracker whose clock is set', () => {
     );
     await bench.until(() => ids.every((id) => worker.has.has(id)), 'they run');
     worker.finish(ids);
-    const owed = (): Promise<number> => bench.store.listFeedback('clients', false, 10).then(({ length }) => length);
+    const owed = (): Promise<number> =>
+      bench.store.status.listFeedback('clients', false, 10).then(({ length }) => length);
     await eventually(async () => (await owed()) === 3);
     // The tracker trusts a clock that has been steady for this time.
     await bench.clock.advance(2 * hour);
@@ -36,7 +37,7 @@ describe('a tracker whose clock is set', () => {
     await jumped();
     await bench.ticks(130);
     expect(await owed()).toBe(3);
-    expect((await bench.store.findInstance({ id: ids[0] ?? '' }))?.state).toBe('SUCCEEDED');
+    expect((await bench.store.status.findInstance({ id: ids[0] ?? '' }))?.state).toBe('SUCCEEDED');
     await bench.clock.advance(hour);
     await bench.ticks(61);
     await eventually(async () => (await owed()) === 0, { what: 'the retention goes on' });
@@ -47,7 +48,7 @@ describe('a tracker whose clock is set', () => {
     bench.clock.step(month);
     await jumped();
     expect(await bench.submit({ instance_id: id })).not.toBe('');
-    expect((await bench.store.findInstance({ id }))?.state).toBe('READY');
+    expect((await bench.store.status.findInstance({ id }))?.state).toBe('READY');
   });
 
   it('does not time out a run that has run for only a second', async () => {
@@ -57,10 +58,10 @@ describe('a tracker whose clock is set', () => {
     bench.clock.step(hour);
     await jumped();
     await bench.ticks(5);
-    expect((await bench.store.findInstance({ id }))?.state).toBe('EXECUTING');
+    expect((await bench.store.status.findInstance({ id }))?.state).toBe('EXECUTING');
     // The tracker does not wait for ever for a worker that never reports the timeout.
     await bench.until(() => !bench.parts.groups.executions.has(id), 'it is given up', 300);
-    expect(await bench.store.findInstance({ id })).toMatchObject({
+    expect(await bench.store.status.findInstance({ id })).toMatchObject({
       state: 'FAILED',
       message: expect.stringContaining('did not report'),
     });

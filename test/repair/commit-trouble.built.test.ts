@@ -1,6 +1,6 @@
 import { clusterStatus } from '../../services/job-tracker/status/cluster-status.js';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { CommitFailed } from '../../services/job-tracker/store/queue-store.js';
+import { CommitFailed } from '../../services/job-tracker/store/commit-failed.js';
 import { RepairBench } from './repair-bench.js';
 
 let bench: RepairBench;

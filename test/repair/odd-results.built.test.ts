@@ -48,7 +48,7 @@ describe('a worker that reports its results with odd values', () => {
   it('may leave out its incarnation', async () => {
     await report({ incarnation: '' });
     expect(acks[0]?.refusals).toEqual([]);
-    expect((await bench.store.findInstance({ id }))?.state).toBe('SUCCEEDED');
+    expect((await bench.store.status.findInstance({ id }))?.state).toBe('SUCCEEDED');
   });
 
   it('learns that it has named a wrong incarnation, which is also logged', async () => {
@@ -56,7 +56,7 @@ describe('a worker that reports its results with odd values', () => {
     const message = expect.stringMatching(/^worker .* reports attempt 1 under incarnation "worker-7", but runs as /);
     expect(acks[0]?.refusals).toMatchObject([{ instance_id: id, message }]);
     expect(bench.lines).toContainEqual(['result.odd', expect.objectContaining({ instanceId: id, message })]);
-    const row = await bench.store.findInstance({ id });
+    const row = await bench.store.status.findInstance({ id });
     if (row === undefined) throw new Error('it is gone');
     const { parts, store, clock } = bench;
     const explained = await explainInstance(store, row, parts.groups, parts.directory.ofGroup('g'), [], clock);
@@ -64,12 +64,12 @@ describe('a worker that reports its results with odd values', () => {
     // The tracker still accepts the right incarnation.
     acks.length = 0;
     await report({});
-    expect((await bench.store.findInstance({ id }))?.state).toBe('SUCCEEDED');
+    expect((await bench.store.status.findInstance({ id }))?.state).toBe('SUCCEEDED');
   });
 
   it('ends a run as an exception that says so when it gives no outcome', async () => {
     await report({ outcome: 'ATTEMPT_OUTCOME_UNSPECIFIED', message: 'done' });
-    expect(await bench.store.findInstance({ id })).toMatchObject({
+    expect(await bench.store.status.findInstance({ id })).toMatchObject({
       state: 'FAILED',
       message: 'the worker reported no outcome: set the field outcome of TaskResult; done',
     });

@@ -52,7 +52,7 @@ describe('the owner mends', () => {
     expect(worker.got).toEqual([id]);
     worker.finish([id]);
     await bench.until(() => group().executing === 0, 'it ends');
-    expect((await bench.store.findInstance({ id }))?.state).toBe('SUCCEEDED');
+    expect((await bench.store.status.findInstance({ id }))?.state).toBe('SUCCEEDED');
   });
 
   it('an attempt whose worker is gone: it is lost after the grace time, and the job runs again', async () => {
@@ -80,7 +80,7 @@ describe('the owner mends', () => {
     expect(await bench.repairs()).toEqual({ ATTEMPT_RESENT: 1 });
     worker.finish(ids);
     await bench.until(() => group().executing === 0, 'both end');
-    expect(await bench.store.listAttempts(ids[0] ?? '')).toMatchObject([{ attempt: 1, outcome: 'SUCCESS' }]);
+    expect(await bench.store.status.listAttempts(ids[0] ?? '')).toMatchObject([{ attempt: 1, outcome: 'SUCCESS' }]);
   });
 
   it('a timer that is set too late', async () => {

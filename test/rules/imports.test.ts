@@ -20,6 +20,13 @@ const violations: Record<string, [path: string, source: string][]> = {
     ['services/job-tracker/admit/a.ts', "import { x } from '../store/sqlite/store.js';"],
     ['services/job-tracker/lead/a.ts', "import { x } from '../../../shared/registry/registries/local.js';"],
   ],
+  'imports within the JobTracker run one way, from rpc/ down to store/': [
+    ['services/job-tracker/store/a.ts', "import type { x } from '../queue/owned-groups.js';"],
+    ['services/job-tracker/status/a.ts', "import { x } from '../manage/backfill.js';"],
+    ['services/job-tracker/queue/follow-commits.ts', "import { x } from '../dispatch/reservation.js';"],
+    ['services/job-tracker/admit/a.ts', "import type { x } from '../wire-tracker.js';"],
+    ['services/job-tracker/unlisted/a.ts', "import { x } from '../store/page.js';"],
+  ],
   'each outside package stays in the folder that wraps it': [
     ['services/job-client/a.ts', "import Database from 'better-sqlite3';"],
     ['shared/registry/a.ts', "import zookeeper from 'node-zookeeper-client';"],

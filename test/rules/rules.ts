@@ -30,6 +30,46 @@ const packageOwners: Record<string, string[]> = {
   preact: ['services/console/web/'],
 };
 
+/** The folders of the JobTracker, from the top down. A folder imports only those after it. */
+const trackerLayers: readonly string[] = [
+  'rpc',
+  // Requests of users.
+  'audit',
+  'users',
+  'manage',
+  'statistics',
+  'status',
+  // The life of a job.
+  'recover',
+  'admit',
+  'complete',
+  'schedule',
+  'dispatch',
+  'masters',
+  'feedback',
+  'lead',
+  // The owner's memory, and the database.
+  'queue',
+  'store',
+];
+/** Imports of types against that order, with the reason. */
+const upwardImports: Record<string, string> = {
+  'queue/follow-commits.ts > dispatch/reservation.ts': 'a committed start is handed back with its reservation',
+  'queue/follow-commits.ts > statistics/run-counter.ts': 'runs are counted where their commits arrive',
+  'complete/followers.ts > manage/schedule-control.ts': 'a follower is triggered as a user would trigger it',
+};
+const tracker = 'services/job-tracker/';
+
+function isUpward(from: string, to: string, typeOnly: boolean): boolean {
+  const [importer = '', imported = ''] = [from, to].map((path) => path.slice(tracker.length));
+  // The files beside the folders wire them together.
+  if (!to.startsWith(tracker) || !importer.includes('/')) return false;
+  if (!imported.includes('/')) return !importer.startsWith('rpc/');
+  if (typeOnly && `${importer} > ${imported}` in upwardImports) return false;
+  const [above = -1, below = -1] = [importer, imported].map((path) => trackerLayers.indexOf(path.replace(/\/.*/, '')));
+  return above === -1 || below < above;
+}
+
 /** This file ends the timers of the library that it wraps, but starts none. */
 const zooKeeperLink = 'shared/registry/registries/zookeeper/library-link.ts';
 
@@ -142,6 +182,13 @@ export const rules: Rule[] = [
         return [];
       return importsWhere(module, (path, typeOnly) => !typeOnly && implementation.test(path));
     },
+  },
+  {
+    name: 'imports within the JobTracker run one way, from rpc/ down to store/',
+    broken: (module) =>
+      module.path.startsWith(tracker) && !isTest(module.path)
+        ? importsWhere(module, (path, typeOnly) => isUpward(module.path, path, typeOnly))
+        : [],
   },
   {
     name: 'each outside package stays in the folder that wraps it',

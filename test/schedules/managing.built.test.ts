@@ -244,7 +244,7 @@ describe('managing a schedule', () => {
       expect(answer).toMatchObject({ instance_count: 1_001, more: true });
       const { groups } = bench.bench.parts;
       await bench.until(() => groups.group('g', 0).readyCount === 0 && !groups.hasHalted('g'), 'all have ended');
-      const { rows } = await bench.bench.store.listInstances({
+      const { rows } = await bench.bench.store.status.listInstances({
         nodeGroup: 'g',
         taskId: 'task',
         states: ['CANCELLED', 'CANCELLING'],
@@ -280,7 +280,7 @@ describe('managing a schedule', () => {
     it('searches for an ended schedule only when no other search runs', async () => {
       const { store } = bench.bench;
       const begun: (() => void)[] = [];
-      store.findPastSchedule = () => new Promise((resolve) => begun.push(() => resolve(undefined)));
+      store.status.findPastSchedule = () => new Promise((resolve) => begun.push(() => resolve(undefined)));
       const answers = ['one', 'two'].map((taskId) =>
         bench.control.get({ nodeGroup: 'g', taskId }).catch((error: unknown) => error),
       );

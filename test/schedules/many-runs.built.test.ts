@@ -49,7 +49,7 @@ describe('a schedule of which very many runs wait', () => {
   const cancelledRuns = async () => {
     let [count, before]: [number, number | undefined] = [0, undefined];
     do {
-      const page = await bench.bench.store.listInstances({
+      const page = await bench.bench.store.status.listInstances({
         nodeGroup: 'g',
         taskId: 'task',
         states: ['CANCELLED'],

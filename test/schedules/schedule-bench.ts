@@ -4,7 +4,7 @@ import type { WaitCause } from '../../shared/grpc/generated/lts/v1/WaitCause.js'
 import type { Schedule } from '../../shared/grpc/generated/lts/v1/Schedule.js';
 import { idMaker } from '../../shared/ids.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
-import type { Fire, FireRun, ScheduleRow } from '../../services/job-tracker/store/queue-store.js';
+import type { Fire, FireRun, ScheduleRow } from '../../services/job-tracker/store/schedule-store.js';
 import type { InstanceRow } from '../../services/job-tracker/store/status-store.js';
 import { runKey } from '../../services/job-tracker/store/task-key.js';
 import { toPastSchedule, toSchedule } from '../../services/job-tracker/status/schedule-views.js';
@@ -45,12 +45,12 @@ export class ScheduleBench {
 
   /** Returns the live schedule. */
   row(): Promise<ScheduleRow | undefined> {
-    return this.bench.store.findSchedule('g', 'task');
+    return this.bench.store.status.findSchedule('g', 'task');
   }
 
   /** Returns its runs and passed times, oldest scheduled time first. */
   async runs(): Promise<InstanceRow[]> {
-    const { rows } = await this.bench.store.listInstances({
+    const { rows } = await this.bench.store.status.listInstances({
       nodeGroup: 'g',
       taskId: 'task',
       states: [],
@@ -99,7 +99,7 @@ export class ScheduleBench {
   }
 
   async instance(id: string): Promise<InstanceRow> {
-    const row = await this.bench.store.findInstance({ id });
+    const row = await this.bench.store.status.findInstance({ id });
     if (row === undefined) throw new Error(`there is no instance ${id}`);
     return row;
   }

@@ -37,8 +37,8 @@ async function start() {
 /** Delays searches by task until the test releases them. Those by id are not delayed. */
 function holdSearches({ store }: RepairBench): { task: string; goOn: () => void }[] {
   const begun: { task: string; goOn: () => void }[] = [];
-  const findInstance = store.findInstance.bind(store);
-  store.findInstance = (target) =>
+  const findInstance = store.status.findInstance.bind(store);
+  store.status.findInstance = (target) =>
     'id' in target
       ? findInstance(target)
       : new Promise<InstanceRow | undefined>((resolve) =>
@@ -69,7 +69,7 @@ describe('GetInstance', () => {
     const id = await bench.submit();
     const begun = holdSearches(bench);
     let found: (() => void) | undefined;
-    bench.store.findPastSchedule = () => new Promise((resolve) => (found = () => resolve(undefined)));
+    bench.store.status.findPastSchedule = () => new Promise((resolve) => (found = () => resolve(undefined)));
     const past = bench.parts.schedules.get({ nodeGroup: 'g', taskId: 'none' }).catch((error: unknown) => error);
     // The call first searches for a live schedule.
     await bench.until(() => found !== undefined, 'the search for the schedule begins');

@@ -1,4 +1,5 @@
-import type { CommitBatch, Outcome, Transition } from '../../services/job-tracker/store/queue-store.js';
+import type { CommitBatch } from '../../services/job-tracker/store/queue-store.js';
+import type { Outcome, Transition } from '../../services/job-tracker/store/transitions.js';
 import type { World } from './world.js';
 
 /** Time after which a killed process starts again. */

@@ -1,7 +1,8 @@
 import { checkHistory, type Violation } from '../checker/check-history.js';
 import { epochOf, type Event } from '../checker/history.js';
 import type { AttemptOutcome } from '../../services/job-tracker/store/instance-state.js';
-import type { CommitBatch, Finish, Outcome } from '../../services/job-tracker/store/queue-store.js';
+import type { CommitBatch } from '../../services/job-tracker/store/queue-store.js';
+import type { Finish, Outcome } from '../../services/job-tracker/store/transitions.js';
 import { LimitChecks } from './limit-checks.js';
 import { PlacementChecks } from './placements.js';
 import { RefusalChecks } from './refusal-checks.js';

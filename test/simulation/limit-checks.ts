@@ -1,4 +1,6 @@
-import type { CommitBatch, GroupLimits, Outcome } from '../../services/job-tracker/store/queue-store.js';
+import type { GroupLimits } from '../../services/job-tracker/store/group-limits.js';
+import type { CommitBatch } from '../../services/job-tracker/store/queue-store.js';
+import type { Outcome } from '../../services/job-tracker/store/transitions.js';
 import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { partCount } from './sim-parts.js';
 import type { Row, Tables } from './store/rows.js';

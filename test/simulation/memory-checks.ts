@@ -1,4 +1,4 @@
-import type { GroupLimits } from '../../services/job-tracker/store/queue-store.js';
+import type { GroupLimits } from '../../services/job-tracker/store/group-limits.js';
 import { isGuarded } from '../../services/job-tracker/store/task-key.js';
 import type { SimTracker } from './sim-tracker.js';
 import type { World } from './world.js';

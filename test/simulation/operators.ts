@@ -1,4 +1,4 @@
-import type { LimitChange } from '../../services/job-tracker/manage/limit-setting.js';
+import type { LimitChange } from '../../services/job-tracker/store/group-limits.js';
 import type { Random } from './random.js';
 import type { SimTracker } from './sim-tracker.js';
 import type { World } from './world.js';

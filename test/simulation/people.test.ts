@@ -3,14 +3,13 @@ import { beforeEach, expect, it } from 'vitest';
 import type { Asker } from '../../shared/access/passed-caller.js';
 import { toLtsError } from '../../shared/errors/lts-error.js';
 import { silentLogger } from '../../shared/log/logger.js';
-import { usersBehind } from '../../services/job-tracker/store/user-store.js';
 import { LoginKeys } from '../../services/job-tracker/users/login-keys.js';
 import { PasswordCheck } from '../../services/job-tracker/users/password-check.js';
 import { Passwords } from '../../services/job-tracker/users/passwords.js';
 import { People } from '../../services/job-tracker/users/people.js';
 import { Sessions } from '../../services/job-tracker/users/sessions.js';
 import { VirtualClock } from '../kit/virtual-clock.js';
-import { MemoryUsers } from './store/memory-users.js';
+import { MemoryUsers, userStoreOf } from './store/memory-users.js';
 
 const hour = 3_600_000;
 const password = 'correct horse';
@@ -25,9 +24,7 @@ let sessions: Sessions;
 beforeEach(async () => {
   clock = new VirtualClock();
   const memory = new MemoryUsers();
-  const users = usersBehind(async (name, args) =>
-    (memory[name] as (...given: readonly unknown[]) => unknown).apply(memory, [...args]),
-  );
+  const users = userStoreOf(memory);
   const parts = { store: { users }, clock, log: silentLogger, revoked: { refresh: async () => undefined } };
   const loginKeys = new LoginKeys(parts);
   await loginKeys.follow({ learnKeys: () => undefined });

@@ -1,5 +1,6 @@
 import { mayRun } from '../../services/job-tracker/dispatch/choose-worker.js';
-import type { CommitBatch, Outcome } from '../../services/job-tracker/store/queue-store.js';
+import type { CommitBatch } from '../../services/job-tracker/store/queue-store.js';
+import type { Outcome } from '../../services/job-tracker/store/transitions.js';
 import type { Placement } from '../../shared/grpc/generated/lts/v1/Placement.js';
 import { Random } from './random.js';
 import type { Row, Tables } from './store/rows.js';

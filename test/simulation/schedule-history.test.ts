@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import type { Fire, Outcome, PassedTime, Transition } from '../../services/job-tracker/store/queue-store.js';
+import type { Fire, PassedTime } from '../../services/job-tracker/store/schedule-store.js';
+import type { Outcome, Transition } from '../../services/job-tracker/store/transitions.js';
 import { runKey } from '../../services/job-tracker/store/task-key.js';
 import { Random } from './random.js';
 import { ScheduleHistory } from './schedule-history.js';

@@ -1,14 +1,12 @@
-import type {
-  Alter,
-  AlterOutcome,
-  Cancel,
-  Enroll,
-  Fire,
-  Outcome,
-  PassedTime,
-  Transition,
-} from '../../services/job-tracker/store/queue-store.js';
-import { heldUntil } from '../../services/job-tracker/store/queue-store.js';
+import {
+  type Alter,
+  type AlterOutcome,
+  type Enroll,
+  type Fire,
+  heldUntil,
+  type PassedTime,
+} from '../../services/job-tracker/store/schedule-store.js';
+import type { Cancel, Outcome, Transition } from '../../services/job-tracker/store/transitions.js';
 import { isByHand, isGuarded, isRunKey } from '../../services/job-tracker/store/task-key.js';
 import type { Process } from './scheduler.js';
 import type { SimSchedule } from './make-schedule.js';

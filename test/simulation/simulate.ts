@@ -1,4 +1,4 @@
-import { heldUntil } from '../../services/job-tracker/store/queue-store.js';
+import { heldUntil } from '../../services/job-tracker/store/schedule-store.js';
 import type { Violation } from '../checker/check-history.js';
 import { Faults } from './faults.js';
 import { compareMemory, leftovers } from './memory-checks.js';

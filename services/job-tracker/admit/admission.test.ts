@@ -44,7 +44,9 @@ function open(
     ownership: { serving: true, require: () => 0 } as unknown as Ownership,
     disk: { requireRoom: nothing } as unknown as DiskGuard,
     enrollment: { toEnroll: nothing } as unknown as Enrollment,
-    store: { findInstance: () => Promise.resolve(undefined), findSchedule: () => Promise.resolve(undefined) } as never,
+    store: {
+      status: { findInstance: () => Promise.resolve(undefined), findSchedule: () => Promise.resolve(undefined) },
+    } as never,
     backlog: new Backlog(3),
     retentionMs: () => 1_000,
     clock,

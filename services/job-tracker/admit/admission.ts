@@ -15,8 +15,7 @@ import type { Backlog } from '../queue/backlog.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { GroupQueue, OwnedGroups } from '../queue/owned-groups.js';
-import type { Admit } from '../store/queue-store.js';
-import type { StatusStore } from '../store/status-store.js';
+import type { Admit } from '../store/transitions.js';
 import { refusal, toResult } from './answers.js';
 import { checkIdTime } from './check-id.js';
 import type { DiskGuard } from '../queue/disk-guard.js';
@@ -24,6 +23,7 @@ import type { Enrollment } from './enrollment.js';
 import { refuseCircle } from './follower-circle.js';
 import { KnownResults, type KnownResultStore } from './known-result.js';
 import { keepsPartsSince, requireUpdated } from '../lead/require-updated.js';
+import type { WithStatus } from '../store/status-store.js';
 import { toAdmit } from './to-admit.js';
 import { toPart } from './to-part.js';
 
@@ -44,7 +44,7 @@ export class Admission {
   readonly #disk: DiskGuard;
   readonly #enrollment: Enrollment;
   readonly #backlog: Backlog;
-  readonly #instances: Pick<StatusStore, 'findInstance' | 'findSchedule'>;
+  readonly #instances: WithStatus<'findInstance' | 'findSchedule'>;
   readonly #knownResults: KnownResults;
   readonly #retentionMs: () => number;
   readonly #clock: Clock;
@@ -61,7 +61,7 @@ export class Admission {
     disk: DiskGuard;
     enrollment: Enrollment;
     backlog: Backlog;
-    store: KnownResultStore & Pick<StatusStore, 'findSchedule'>;
+    store: KnownResultStore & WithStatus<'findSchedule'>;
     /** Minimum time for which ended instances are kept. */
     retentionMs: () => number;
     clock: Clock;
@@ -221,7 +221,7 @@ export class Admission {
     settle: (result: SubmitResult) => void,
   ): Promise<void> {
     try {
-      const known = admit.clientId && (await this.#instances.findInstance({ id: admit.id })) !== undefined;
+      const known = admit.clientId && (await this.#instances.status.findInstance({ id: admit.id })) !== undefined;
       if (known) return this.#store(group, admit, settle);
       throw refusalOf();
     } catch (error) {

@@ -2,7 +2,8 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { rejectedResult } from '../../../shared/grpc/submit-refusal.js';
 import { CommitFailed } from '../store/commit-failed.js';
-import type { AdmitOutcome, EnrollOutcome } from '../store/queue-store.js';
+import type { EnrollOutcome } from '../store/schedule-store.js';
+import type { AdmitOutcome } from '../store/transitions.js';
 import { forgottenId } from './check-id.js';
 
 /** Makes the answer for a job that was not accepted. */

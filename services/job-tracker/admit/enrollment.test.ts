@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { VirtualClock } from '../../../test/kit/virtual-clock.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
-import type { Admit } from '../store/queue-store.js';
+import type { Admit } from '../store/transitions.js';
 import { Enrollment } from './enrollment.js';
 
 it('warns in which zone a schedule fires that names it by an abbreviation', () => {

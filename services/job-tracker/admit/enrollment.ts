@@ -1,7 +1,6 @@
-import { toLtsError } from '../../../shared/errors/lts-error.js';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
 import { timeOfId } from '../../../shared/ids.js';
 import { formatInstant } from '../../../shared/schedule/instant.js';
 import {
@@ -14,7 +13,8 @@ import {
 import { unclearZone } from '../../../shared/schedule/zone-names.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
-import type { Admit, Enroll, ScheduleRow } from '../store/queue-store.js';
+import type { Enroll, ScheduleRow } from '../store/schedule-store.js';
+import type { Admit } from '../store/transitions.js';
 import { taskName } from '../schedule/guarded-runs.js';
 import type { Scheduler } from '../schedule/scheduler.js';
 import { refusal, toResult } from './answers.js';

@@ -1,20 +1,20 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import type { StatusStore } from '../store/status-store.js';
+import type { WithStatus } from '../store/status-store.js';
 
 /** Followers of followers beyond this number are not looked at. */
 const mostLooked = 1_000;
 
 /** Refuses a schedule that would follow itself, since it would run for ever. Throws INVALID_ARGUMENT. */
 export async function refuseCircle(
-  store: Pick<StatusStore, 'findSchedule'>,
+  store: WithStatus<'findSchedule'>,
   { task_id: task, node_group: group, followers }: Pick<Job__Output, 'task_id' | 'node_group' | 'followers'>,
 ): Promise<void> {
   /** By task: the one that it follows. */
   const before = new Map(followers.map((each) => [each, task]));
   for (const each of before.keys()) {
-    const { job } = (await store.findSchedule(group, each)) ?? {};
+    const { job } = (await store.status.findSchedule(group, each)) ?? {};
     const next = decodeJob(job ?? Buffer.alloc(0)).followers;
     if (next.includes(task)) {
       const way = [task, each];

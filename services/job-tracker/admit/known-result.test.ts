@@ -28,12 +28,14 @@ function resultsOf(parts: readonly Job[], state: InstanceRow['state'] = 'SUCCEED
     rows.find(({ id }) => 'id' in target && id === target.id);
   let turns = 100;
   return new KnownResults({
-    findInstance: async (target) => {
-      for (let turn = (turns -= 20); turn > 0; turn--) await Promise.resolve();
-      return rowOf(target);
+    status: {
+      findInstance: async (target) => {
+        for (let turn = (turns -= 20); turn > 0; turn--) await Promise.resolve();
+        return rowOf(target);
+      },
+      listByIds: () => Promise.resolve({ rows, nextBefore: undefined }),
+      findJobs: ([id = '']) => Promise.resolve([rowOf({ id })?.job ?? Buffer.alloc(0)]),
     },
-    listByIds: () => Promise.resolve({ rows, nextBefore: undefined }),
-    findJobs: ([id = '']) => Promise.resolve([rowOf({ id })?.job ?? Buffer.alloc(0)]),
   });
 }
 

@@ -6,12 +6,12 @@ import { fieldsWhere } from '../../../shared/job/job-fields.js';
 import { maxRepeats } from '../../../shared/job/repeats.js';
 import { partIdOf } from '../store/part-id.js';
 import { partPages } from '../queue/part-pages.js';
-import type { InstanceRow, StatusStore } from '../store/status-store.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
 const content = fieldsWhere(({ kind }) => kind === 'content');
 
 /** The reads that known results need. */
-export type KnownResultStore = Pick<StatusStore, 'findInstance' | 'listByIds' | 'findJobs'>;
+export type KnownResultStore = WithStatus<'findInstance' | 'listByIds' | 'findJobs'>;
 
 /** A run that others repeat. Its members are undefined until they are needed. */
 interface EarlierRun {
@@ -56,7 +56,7 @@ export class KnownResults {
     const run = this.#run(runId);
     // The worker of a workflow names the run that has the result, and the parts that a step adds are its own.
     const isStep = job.parent?.step === true;
-    const earlier = await this.#store.findInstance({ id: partIdOf(runId, job.task_id) });
+    const earlier = await this.#store.status.findInstance({ id: partIdOf(runId, job.task_id) });
     if (earlier !== undefined && earlier.nodeGroup !== job.node_group) return undefined;
     const stored = decodeJob(earlier?.job ?? Buffer.alloc(0));
     if (earlier?.state !== 'SUCCEEDED') {
@@ -72,14 +72,14 @@ export class KnownResults {
   }
 
   async #repeatedBy(id: string): Promise<string> {
-    return readGivenFields((await this.#store.findInstance({ id }))?.job ?? Buffer.alloc(0)).repeats;
+    return readGivenFields((await this.#store.status.findInstance({ id }))?.job ?? Buffer.alloc(0)).repeats;
   }
 
   async #addersOf(run: Pick<InstanceRow, 'id' | 'nodeGroup'>): Promise<ReadonlySet<string>> {
     const adders = new Set<string>();
     for await (const rows of partPages(this.#store, run))
       for (let ids = rows.map(({ id }) => id); ids.length > 0;) {
-        const jobs = await this.#store.findJobs(ids);
+        const jobs = await this.#store.status.findJobs(ids);
         for (const job of jobs) adders.add(readGivenFields(job).parent?.added_by ?? '');
         ids = ids.slice(jobs.length);
       }

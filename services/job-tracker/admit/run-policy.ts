@@ -1,7 +1,7 @@
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { RetryPolicy__Output } from '../../../shared/grpc/generated/lts/v1/RetryPolicy.js';
 import { defaultRetryDelayMs } from '../complete/retry-delay.js';
-import type { RetryLaw, RunPolicy } from '../store/queue-store.js';
+import type { RetryLaw, RunPolicy } from '../store/queue-rows.js';
 import { placementOf } from './placement-of.js';
 
 /** The part of a job that decides what follows an attempt. */

@@ -1,5 +1,5 @@
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import type { Admit } from '../store/queue-store.js';
+import type { Admit } from '../store/transitions.js';
 import { policyOf } from './run-policy.js';
 
 /** Converts a submitted job to the transition that stores it. */

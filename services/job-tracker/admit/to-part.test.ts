@@ -4,7 +4,7 @@ import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import { readJob } from '../../../shared/job/read-job.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { Admit } from '../store/queue-store.js';
+import type { Admit } from '../store/transitions.js';
 import { toPart } from './to-part.js';
 
 const runId = newId();

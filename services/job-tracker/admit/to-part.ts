@@ -2,7 +2,9 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { asPartOf, decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { Admit, RunPolicy } from '../store/queue-store.js';
+import { ownsParts } from '../queue/running-parts.js';
+import type { RunPolicy } from '../store/queue-rows.js';
+import type { Admit } from '../store/transitions.js';
 import { partKey } from '../store/task-key.js';
 import { partIdOf } from '../store/part-id.js';
 import { toAdmit } from './to-admit.js';
@@ -42,11 +44,6 @@ export function toPart(
     replaceOnExist: false,
     policy: partPolicy(admit.policy, runId, isStep || undefined),
   };
-}
-
-/** Whether parts that an attempt adds belong to its own run, and not to the run of which it is a part. */
-export function ownsParts({ policy }: Pick<Execution, 'policy'>): boolean {
-  return policy.parent === undefined || policy.step === true;
 }
 
 /**

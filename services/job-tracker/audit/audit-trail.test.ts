@@ -27,8 +27,8 @@ beforeEach(() => {
   };
   const parts = {
     store: {
-      appendAudit: async (given: readonly Row[]) => void rows.push(...given),
-      findSchedule: async () => ({ job: encodeJob(job) }),
+      audit: { appendAudit: async (given: readonly Row[]) => void rows.push(...given) },
+      status: { findSchedule: async () => ({ job: encodeJob(job) }) },
     },
     groups: { groups: new Map([['g', { gate: { limits: { maxRunning: 3 } } }]]) },
     clock,

@@ -9,15 +9,15 @@ import type { CallEnd, IncomingCall } from '../../../shared/grpc/handlers.js';
 import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { AuditRow, AuditStore } from '../store/audit-store.js';
+import type { AuditRow, WithAudit } from '../store/audit-store.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { ScheduleQueries } from '../store/queue-store.js';
 import { toLimits } from '../status/limit-views.js';
+import type { WithStatus } from '../store/status-store.js';
 import { type FormerUsers, formerUser, ofUsers } from './former-user.js';
 
 /** What the trail works with. */
 export interface AuditParts {
-  store: Pick<AuditStore, 'appendAudit'> & Pick<ScheduleQueries, 'findSchedule'> & { users: FormerUsers };
+  store: WithAudit<'appendAudit'> & WithStatus<'findSchedule'> & { users: FormerUsers };
   groups: Pick<OwnedGroups, 'groups'>;
   clock: Clock;
   log: Logger;
@@ -96,7 +96,7 @@ export class AuditTrail {
     if (method === 'SetGroupLimits') return JSON.stringify(toLimits(groups.groups.get(nodeGroup)?.gate.limits) ?? {});
     if (ofUsers.has(method)) return formerUser(store.users, request).catch(() => '');
     if (method !== 'UpdateSchedule' && method !== 'DeleteSchedule') return '';
-    const found = await store.findSchedule(nodeGroup, taskId).catch(() => undefined);
+    const found = await store.status.findSchedule(nodeGroup, taskId).catch(() => undefined);
     if (found?.job === undefined) return '';
     const job = Object.entries(readGivenFields(found.job));
     const { job: change, fields = [] } = request as { job?: object | null; fields?: string[] };
@@ -110,7 +110,7 @@ export class AuditTrail {
     this.#rows = [];
     this.#writing = undefined;
     try {
-      await this.#parts.store.appendAudit(rows);
+      await this.#parts.store.audit.appendAudit(rows);
     } catch (error) {
       this.#parts.log.error('audit.failed', { lost: rows.length, error });
     }

@@ -2,7 +2,7 @@ import type { Revocation, Revocations } from '../../../shared/access/tokens/revo
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { AuditStore } from '../store/audit-store.js';
+import type { WithAudit } from '../store/audit-store.js';
 import type { UserStore } from '../store/user-store.js';
 
 /** Maximum number of revocations. All servers keep them in memory. */
@@ -10,7 +10,7 @@ const mostRevocations = 10_000;
 
 const textForm = /^\P{C}{0,256}$/u;
 
-type RevocationStore = Pick<AuditStore, 'revoke' | 'listRevocations'> & { users: Pick<UserStore, 'listSessions'> };
+type RevocationStore = WithAudit<'revoke' | 'listRevocations'> & { users: Pick<UserStore, 'listSessions'> };
 
 /** The revoked tokens of the cluster. They are in the store, because they must outlive every process. */
 export class RevokedTokens {
@@ -46,7 +46,7 @@ export class RevokedTokens {
     const sessions = await this.#store.users.listSessions();
     const over = sessions.filter(({ isOver, endsAt }) => isOver && endsAt > this.#clock.now());
     const ended = over.map(({ id, usedAt }) => ({ name: '', tokenId: id, revokedAt: usedAt }));
-    return [...(await this.#store.listRevocations()), ...ended].toSorted((a, b) => b.revokedAt - a.revokedAt);
+    return [...(await this.#store.audit.listRevocations()), ...ended].toSorted((a, b) => b.revokedAt - a.revokedAt);
   }
 
   /** Throws INVALID_ARGUMENT. */
@@ -58,13 +58,13 @@ export class RevokedTokens {
         'INVALID_ARGUMENT',
         'name and token_id have at most 256 characters, without control characters',
       );
-    if ((await this.#store.listRevocations()).length >= mostRevocations)
+    if ((await this.#store.audit.listRevocations()).length >= mostRevocations)
       throw new LtsError(
         'INVALID_ARGUMENT',
         `${mostRevocations.toLocaleString('en-US')} tokens are revoked already; make a new authority with "lts access init"`,
       );
     const revocation = { name, tokenId, revokedAt: this.#clock.now() };
-    await this.#store.revoke(revocation);
+    await this.#store.audit.revoke(revocation);
     await this.refresh();
     return revocation;
   }

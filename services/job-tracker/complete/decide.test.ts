@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type AttemptOutcome, mayFollow } from '../store/instance-state.js';
-import type { RunPolicy } from '../store/queue-store.js';
+import type { RunPolicy } from '../store/queue-rows.js';
 import { decide, type EndHints, type FinishedRun } from './decide.js';
 
 const policy: RunPolicy = { maxRetryTimes: 2, timeoutMs: 0, maxLost: 3, failOnLoss: false };

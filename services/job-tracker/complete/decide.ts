@@ -1,5 +1,6 @@
 import type { AttemptOutcome } from '../store/instance-state.js';
-import type { Finish, RunPolicy } from '../store/queue-store.js';
+import type { RunPolicy } from '../store/queue-rows.js';
+import type { Finish } from '../store/transitions.js';
 import { retryDelay } from './retry-delay.js';
 
 /** What the decision looks at. */

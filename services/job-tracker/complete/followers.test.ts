@@ -4,7 +4,7 @@ import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import { silentLogger } from '../../../shared/log/logger.js';
 import type { Execution } from '../queue/owned-groups.js';
-import type { ScheduleRow } from '../store/queue-store.js';
+import type { ScheduleRow } from '../store/schedule-store.js';
 import type { InstanceFilter, InstanceRow } from '../store/status-store.js';
 import { Followers } from './followers.js';
 
@@ -23,15 +23,17 @@ function open(schedules: Record<string, Job>): {
   };
   const followers = new Followers({
     store: {
-      findInstance: async (target) => runs.find((run) => 'id' in target && run.id === target.id),
-      listInstances: async ({ taskId }: InstanceFilter) => ({
-        rows: runs.filter((run) => run.taskId === taskId).slice(-1),
-        nextBefore: undefined,
-      }),
-      findSchedule: async (nodeGroup, taskId) => {
-        const job = schedules[taskId];
-        if (job === undefined) return undefined;
-        return { job: encodeJob({ task_id: taskId, node_group: nodeGroup, ...job }) } as ScheduleRow;
+      status: {
+        findInstance: async (target) => runs.find((run) => 'id' in target && run.id === target.id),
+        listInstances: async ({ taskId }: InstanceFilter) => ({
+          rows: runs.filter((run) => run.taskId === taskId).slice(-1),
+          nextBefore: undefined,
+        }),
+        findSchedule: async (nodeGroup, taskId) => {
+          const job = schedules[taskId];
+          if (job === undefined) return undefined;
+          return { job: encodeJob({ task_id: taskId, node_group: nodeGroup, ...job }) } as ScheduleRow;
+        },
       },
     },
     schedules: () => ({

@@ -5,11 +5,11 @@ import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { ScheduleControl } from '../manage/schedule-control.js';
 import type { Execution } from '../queue/owned-groups.js';
-import type { InstanceRow, StatusStore } from '../store/status-store.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
 /** What followers need. */
 export interface FollowerPorts {
-  store: Pick<StatusStore, 'findInstance' | 'listInstances' | 'findSchedule'>;
+  store: WithStatus<'findInstance' | 'listInstances' | 'findSchedule'>;
   schedules: () => Pick<ScheduleControl, 'trigger'>;
   clock: Pick<Clock, 'now'>;
   log: Logger;
@@ -53,7 +53,7 @@ export class Followers {
   async #start(run: Execution, taskId: string): Promise<void> {
     const { store, schedules, log } = this.#ports;
     const { nodeGroup } = run;
-    const schedule = await store.findSchedule(nodeGroup, taskId);
+    const schedule = await store.status.findSchedule(nodeGroup, taskId);
     const joined = schedule === undefined ? undefined : await this.#joined(run, taskId, schedule.job);
     if (schedule === undefined) log.warn('follower.missing', { group: nodeGroup, task: taskId, instanceId: run.id });
     if (joined === undefined) return;
@@ -73,7 +73,7 @@ export class Followers {
   async #joined(run: Execution, follower: string, job: Buffer | undefined): Promise<string[] | undefined> {
     const { follows_all: all } = decodeJob(job ?? Buffer.alloc(0));
     if (all.length === 0) return [run.id];
-    const own = await this.#ports.store.findInstance({ id: run.id });
+    const own = await this.#ports.store.status.findInstance({ id: run.id });
     const since = (await this.#newest(run.nodeGroup, follower))?.createdAt ?? 0;
     const others = await Promise.all(
       all.filter((task) => task !== own?.taskId).map((task) => this.#newest(run.nodeGroup, task)),
@@ -84,6 +84,6 @@ export class Followers {
 
   async #newest(nodeGroup: string, taskId: string): Promise<InstanceRow | undefined> {
     const filter = { nodeGroup, taskId, states: [], before: undefined, limit: 1 };
-    return (await this.#ports.store.listInstances(filter)).rows[0];
+    return (await this.#ports.store.status.listInstances(filter)).rows[0];
   }
 }

@@ -1,4 +1,4 @@
-import type { RetryLaw } from '../store/queue-store.js';
+import type { RetryLaw } from '../store/queue-rows.js';
 
 export const defaultRetryDelayMs = 30_000;
 

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { VirtualClock } from '../../../test/kit/virtual-clock.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { Admit, Cancel } from '../store/queue-store.js';
+import type { Admit, Cancel } from '../store/transitions.js';
 import { RunningParts } from '../queue/running-parts.js';
 import type { InstanceRow } from '../store/status-store.js';
 import type { EndingRuns } from '../schedule/ending-runs.js';
@@ -31,7 +31,7 @@ function open(find = (): Promise<Partial<InstanceRow>> => Promise.resolve({ ende
     } as unknown as OwnedGroups,
     () => ending as unknown as EndingRuns,
     { cancelled: () => undefined } as unknown as FollowCommits,
-    { findInstance: () => find() as Promise<InstanceRow> },
+    { status: { findInstance: () => find() as Promise<InstanceRow> } },
     clock,
     2,
   );

@@ -4,11 +4,12 @@ import type { PartitionListener } from '../lead/ownership-ports.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { Execution, GroupQueue, OwnedGroups } from '../queue/owned-groups.js';
 import { partPrefixOf, prefixOf } from '../store/part-id.js';
-import type { Admit, Cancel, RunPolicy } from '../store/queue-store.js';
-import type { StatusStore } from '../store/status-store.js';
-import { ownsParts } from '../admit/to-part.js';
+import type { RunPolicy } from '../store/queue-rows.js';
+import type { Admit, Cancel } from '../store/transitions.js';
+import { ownsParts } from '../queue/running-parts.js';
 import { partsTask } from '../store/task-key.js';
 import type { EndingRuns } from '../schedule/ending-runs.js';
+import type { WithStatus } from '../store/status-store.js';
 
 const retryMs = 1_000;
 /** Maximum number of runs that are remembered as cleared. */
@@ -37,7 +38,7 @@ export class RunParts implements PartitionListener {
   readonly #groups: OwnedGroups;
   readonly #ending: () => EndingRuns;
   readonly #follow: FollowCommits;
-  readonly #store: Pick<StatusStore, 'findInstance'>;
+  readonly #store: WithStatus<'findInstance'>;
   readonly #clock: Clock;
   readonly #maxParts: number;
   /** Live runs that have had parts since their partition was taken over. */
@@ -55,7 +56,7 @@ export class RunParts implements PartitionListener {
     groups: OwnedGroups,
     ending: () => EndingRuns,
     follow: FollowCommits,
-    store: Pick<StatusStore, 'findInstance'>,
+    store: WithStatus<'findInstance'>,
     clock: Clock,
     maxParts: number,
   ) {
@@ -200,7 +201,7 @@ export class RunParts implements PartitionListener {
   async #clearIfOver(runId: string, place: Place): Promise<void> {
     const owned = this.#groups.partitions.get(place.partition);
     try {
-      const run = await this.#store.findInstance({ id: runId });
+      const run = await this.#store.status.findInstance({ id: runId });
       if (run?.endedAt === 0 && run.state !== 'CANCELLING') return;
     } catch {
       // The next check asks again.

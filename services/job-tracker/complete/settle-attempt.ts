@@ -3,7 +3,7 @@ import type { Clock } from '../../../shared/time/clock.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { AttemptEnd } from '../store/queue-store.js';
+import type { AttemptEnd } from '../store/transitions.js';
 import { decide, type EndHints } from './decide.js';
 import type { Followers } from './followers.js';
 import type { RunParts } from './run-parts.js';

@@ -2,7 +2,8 @@ import type { Logs__Output } from '../../../shared/grpc/generated/lts/v1/Logs.js
 import { isId } from '../../../shared/ids.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { WorkerSession } from '../dispatch/worker-session.js';
-import type { LogRow, QueueStore } from '../store/queue-store.js';
+import type { LogRow } from '../store/log-and-feedback-rows.js';
+import type { QueueStore } from '../store/queue-store.js';
 import { storable, storableTime } from './storable.js';
 
 const levels: ReadonlyMap<unknown, LogRow['level']> = new Map(

@@ -13,7 +13,7 @@ import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { AttemptOutcome } from '../store/instance-state.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import type { LostAttempts } from './lost-attempts.js';
-import type { AttemptEnd } from '../store/queue-store.js';
+import type { AttemptEnd } from '../store/transitions.js';
 import { storableTime } from './storable.js';
 import type { AttemptSettlement } from './settle-attempt.js';
 

@@ -1,17 +1,23 @@
 import type { Clock } from '../../../shared/time/clock.js';
-import type { RunParts } from '../complete/run-parts.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { DemandsRead } from '../queue/further-rows.js';
 import { busyOf, type Execution, type GroupQueue, type OwnedGroups } from '../queue/owned-groups.js';
 import { type Demanding, readDemand } from '../store/placement-rule.js';
-import type { QueueStore, ReadyRow } from '../store/queue-store.js';
+import type { ReadyRow, RunPolicy } from '../store/queue-rows.js';
+import type { QueueStore } from '../store/queue-store.js';
 import { justBefore } from '../store/ready-key.js';
 import type { GroupWorkers } from './group-workers.js';
 import { Reservation } from './reservation.js';
 import type { Worker } from './worker.js';
 import type { WorkerDirectory } from './worker-directory.js';
 import type { WorkerSession } from './worker-session.js';
+
+/** The checks of parts and their runs before a start. `complete/run-parts.ts` implements them. */
+interface PartChecks {
+  check(place: Pick<Execution, 'partition' | 'nodeGroup'>, policy: RunPolicy): Promise<void> | undefined;
+  hasParts(runId: string): boolean;
+}
 
 /** Pause of a group after the store refused a start. */
 const restMs = 500;
@@ -30,7 +36,7 @@ export class Dispatcher {
   readonly #follow: FollowCommits;
   readonly #store: Pick<QueueStore, 'readReady' | 'seekReady' | 'readDemands'>;
   readonly #clock: Clock;
-  readonly #runParts: Pick<RunParts, 'check' | 'hasParts'>;
+  readonly #runParts: PartChecks;
   readonly #resting = new Set<string>();
   #stopped = false;
 
@@ -41,7 +47,7 @@ export class Dispatcher {
     follow: FollowCommits,
     store: Pick<QueueStore, 'readReady' | 'seekReady' | 'readDemands'>,
     clock: Clock,
-    runParts: Pick<RunParts, 'check' | 'hasParts'>,
+    runParts: PartChecks,
   ) {
     this.#groups = groups;
     this.#workers = workers;

@@ -1,5 +1,5 @@
 import type { GroupQueue } from '../queue/owned-groups.js';
-import type { WorkerIdentity } from '../store/queue-store.js';
+import type { WorkerIdentity } from '../store/queue-rows.js';
 import type { Taken } from './group-workers.js';
 import type { Worker } from './worker.js';
 import type { WorkerSession } from './worker-session.js';

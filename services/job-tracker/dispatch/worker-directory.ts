@@ -6,7 +6,7 @@ import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { GroupMasters } from '../masters/group-masters.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { ExecutingRow, WorkerIdentity } from '../store/queue-store.js';
+import type { ExecutingRow, WorkerIdentity } from '../store/queue-rows.js';
 import { GroupWorkers } from './group-workers.js';
 import { Worker } from './worker.js';
 import { WorkerClocks } from './worker-clocks.js';

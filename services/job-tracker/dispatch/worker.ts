@@ -1,7 +1,7 @@
 import type { Hello__Output } from '../../../shared/grpc/generated/lts/v1/Hello.js';
 import type { Timer } from '../../../shared/time/clock.js';
 import type { Execution } from '../queue/owned-groups.js';
-import type { WorkerIdentity } from '../store/queue-store.js';
+import type { WorkerIdentity } from '../store/queue-rows.js';
 import type { WorkerSession } from './worker-session.js';
 
 /** Maximum length of a worker's descriptive texts. */

@@ -3,7 +3,7 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import { silentLogger } from '../../../shared/log/logger.js';
 import { VirtualClock } from '../../../test/kit/virtual-clock.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { FeedbackRow, FeedbackSettlement } from '../store/queue-store.js';
+import type { FeedbackRow, FeedbackSettlement } from '../store/log-and-feedback-rows.js';
 import { FeedbackDelivery, mostFailures } from './feedback-delivery.js';
 import type { Receiver } from './receiver.js';
 

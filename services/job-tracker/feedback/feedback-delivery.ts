@@ -3,7 +3,8 @@ import type { Logger } from '../../../shared/log/logger.js';
 import { backoffMs } from '../../../shared/time/backoff.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { FeedbackRow, FeedbackSettlement, QueueStore } from '../store/queue-store.js';
+import type { FeedbackRow, FeedbackSettlement } from '../store/log-and-feedback-rows.js';
+import type { QueueStore } from '../store/queue-store.js';
 import type { Receiver } from './receiver.js';
 
 /** Rows of one group that are read ahead. */

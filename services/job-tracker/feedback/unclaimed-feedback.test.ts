@@ -19,7 +19,7 @@ it('reports a group without a receiver once after five minutes, and again only a
     warn: (event: string, fields: object = {}) => void told.push({ event, ...fields }),
   };
   const unclaimed = new UnclaimedFeedback(
-    { countFeedback: () => Promise.resolve(counts) },
+    { status: { countFeedback: () => Promise.resolve(counts) } },
     { hasReceiver: (group) => receivers.has(group) },
     clock,
     log,
@@ -51,7 +51,7 @@ it('forgets its reports when another tracker takes over', async () => {
   const clock = new VirtualClock();
   const counts = [{ submitNodeGroup: 'lonely', owed: 5, dead: 0 }];
   const unclaimed = new UnclaimedFeedback(
-    { countFeedback: () => Promise.resolve(counts) },
+    { status: { countFeedback: () => Promise.resolve(counts) } },
     { hasReceiver: () => false },
     clock,
     silentLogger,
@@ -68,7 +68,7 @@ it('continues after a failed read', async () => {
   const told: string[] = [];
   const log: Logger = { ...silentLogger, warn: (event: string) => void told.push(event) };
   const unclaimed = new UnclaimedFeedback(
-    { countFeedback: () => Promise.reject(new Error('no')) },
+    { status: { countFeedback: () => Promise.reject(new Error('no')) } },
     { hasReceiver: () => false },
     new VirtualClock(),
     log,

@@ -1,6 +1,6 @@
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { QueueStore } from '../store/queue-store.js';
+import type { WithStatus } from '../store/status-store.js';
 import type { FeedbackDelivery } from './feedback-delivery.js';
 
 /** How long a group may be without a receiver before it is reported, in milliseconds. */
@@ -20,7 +20,7 @@ export interface Unclaimed {
  * receiver was connected in between.
  */
 export class UnclaimedFeedback {
-  readonly #store: Pick<QueueStore, 'countFeedback'>;
+  readonly #store: WithStatus<'countFeedback'>;
   readonly #delivery: Pick<FeedbackDelivery, 'hasReceiver'>;
   readonly #clock: Clock;
   readonly #log: Logger;
@@ -28,7 +28,7 @@ export class UnclaimedFeedback {
   #looking = false;
 
   constructor(
-    store: Pick<QueueStore, 'countFeedback'>,
+    store: WithStatus<'countFeedback'>,
     delivery: Pick<FeedbackDelivery, 'hasReceiver'>,
     clock: Clock,
     log: Logger,
@@ -51,7 +51,7 @@ export class UnclaimedFeedback {
     if (this.#looking) return;
     this.#looking = true;
     try {
-      this.#note(await this.#store.countFeedback());
+      this.#note(await this.#store.status.countFeedback());
     } catch (error) {
       this.#log.warn('store.failed', { operation: 'countFeedback', error });
     } finally {

@@ -2,7 +2,8 @@ import type { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { DisplacementPorts } from './displacement.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { LoadedSchedules, OwnerIdentity, QueueStore } from '../store/queue-store.js';
+import type { OwnerIdentity, QueueStore } from '../store/queue-store.js';
+import type { LoadedSchedules } from '../store/schedule-store.js';
 
 /** A part of the tracker that works on the partitions it owns. */
 export interface PartitionListener {

@@ -7,17 +7,17 @@ import { refuseSeconds } from '../../../shared/job/field-checks.js';
 import { spreadOf, timesWithoutBounds } from '../../../shared/schedule/schedule-plan.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { InstanceState } from '../store/instance-state.js';
-import type { QueueStore, ScheduleRow } from '../store/queue-store.js';
-import type { StatusStore } from '../store/status-store.js';
+import type { ScheduleRow } from '../store/schedule-store.js';
 import type { PlanCache } from '../schedule/plan-cache.js';
 import type { Searches } from '../status/searches.js';
+import type { WithStatus } from '../store/status-store.js';
 import type { ScheduleControl } from './schedule-control.js';
 
 /** What a backfill works with. */
 export interface BackfillParts {
   schedules: Pick<ScheduleControl, 'trigger'>;
   scheduler: { plans: PlanCache };
-  store: Pick<StatusStore, 'listInstances'> & Pick<QueueStore, 'findSchedule'>;
+  store: WithStatus<'listInstances' | 'findSchedule'>;
   searches: Searches;
   clock: Clock;
   /** Limits the jobs that the caller may start. */
@@ -44,7 +44,7 @@ export async function backfill(
   const { node_group: nodeGroup, task_id: taskId, at_once: atOnce, again } = request;
   const now = clock.now();
   const { from, until } = periodOf(request, now);
-  const row = await store.findSchedule(nodeGroup, taskId);
+  const row = await store.status.findSchedule(nodeGroup, taskId);
   if (row === undefined)
     throw new LtsError('NOT_FOUND', `group ${nodeGroup} has no live schedule ${taskId}; check the task and the group`);
   const times = timesOf(parts, row, from, until);
@@ -117,7 +117,7 @@ async function answeredTimes(
   do {
     const place = before;
     const page = await searches.run(() =>
-      store.listInstances({ nodeGroup, taskId, states: [], before: place, limit: pageRows }),
+      store.status.listInstances({ nodeGroup, taskId, states: [], before: place, limit: pageRows }),
     );
     for (const { scheduledAt, state } of page.rows) if (!unanswered.includes(state)) answered.add(scheduledAt);
     // Runs are made after their time.

@@ -6,8 +6,8 @@ import { refuseSeconds } from '../../../shared/job/field-checks.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { isHoldPart } from '../../../shared/workflow/changed-steps.js';
 import type { Ownership } from '../lead/ownership.js';
-import { heldUntil } from '../store/queue-store.js';
-import type { InstanceRow, StatusStore } from '../store/status-store.js';
+import { heldUntil } from '../store/schedule-store.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { Cancellation } from './cancellation.js';
 
 /** Tasks that one call looks at: as many as one commit ends. */
@@ -18,7 +18,7 @@ const tokenForm = /^\P{Cc}{0,1000}$/u;
 /** What a cancel by filter works with. */
 export interface CancelManyParts {
   ownership: Ownership;
-  store: Pick<StatusStore, 'listLive'>;
+  store: WithStatus<'listLive'>;
   cancellation: Cancellation;
   clock: Clock;
 }
@@ -43,7 +43,7 @@ export async function cancelMany(parts: CancelManyParts, request: CancelJobsRequ
     throw new LtsError('INVALID_ARGUMENT', 'page_token is not from an earlier answer; start without one');
   const fits = filterOf(request);
   const partition = parts.ownership.require(nodeGroup);
-  const page = await parts.store.listLive(nodeGroup, token, size === 0 ? mostTasks : size);
+  const page = await parts.store.status.listLive(nodeGroup, token, size === 0 ? mostTasks : size);
   // A hold ends with its run. Alone, its cancel would release that run.
   const found = page.rows.filter((row) => fits(row) && !(row.parent !== undefined && isHoldPart(row.taskId)));
   const rows = request.dry_run ? found : await cancelAll(parts, partition, found);

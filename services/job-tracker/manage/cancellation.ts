@@ -9,7 +9,7 @@ import type { RunParts } from '../complete/run-parts.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { Ownership } from '../lead/ownership.js';
 import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
-import type { Cancel, CancelOutcome } from '../store/queue-store.js';
+import type { Cancel, CancelOutcome } from '../store/transitions.js';
 import type { Scheduler } from '../schedule/scheduler.js';
 
 /** Takes jobs back: what waits ends at once, what runs is asked to stop, a schedule fires no more. */

@@ -23,15 +23,15 @@ import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { Ownership } from '../lead/ownership.js';
 import { isFinal } from '../store/instance-state.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { StatusStore } from '../store/status-store.js';
 import type { Cancellation } from './cancellation.js';
 import { type StepPart, storedSteps } from '../status/stored-steps.js';
+import type { WithStatus } from '../store/status-store.js';
 
 /** What changes of workflows work with. */
 export interface ChangeParts {
   ownership: Pick<Ownership, 'require'>;
   groups: Pick<OwnedGroups, 'executions'>;
-  store: Pick<StatusStore, 'findInstance' | 'listByIds'>;
+  store: WithStatus<'findInstance' | 'listByIds'>;
   admission: Pick<Admission, 'submit'>;
   cancellation: Pick<Cancellation, 'cancel'>;
   directory: Pick<WorkerDirectory, 'find' | 'touched' | 'flush'>;
@@ -50,7 +50,7 @@ export async function changeWorkflow(parts: ChangeParts, request: ChangeWorkflow
   check(request);
   const { instance_id: id, node_group: group } = request;
   parts.ownership.require(group);
-  const row = await parts.store.findInstance({ id });
+  const row = await parts.store.status.findInstance({ id });
   if (row?.nodeGroup !== group)
     throw new LtsError('INSTANCE_NOT_FOUND', `group ${group} has no instance ${id}; check the id and the group`);
   const job = decodeJob(row.job ?? Buffer.alloc(0));
@@ -93,9 +93,9 @@ export async function changeWorkflow(parts: ChangeParts, request: ChangeWorkflow
 
 /** Throws NOT_PERMITTED if a cancel of this instance would release a workflow that the caller may not start. */
 export async function requireNoRelease({ store, checkStart }: ChangeParts, id: string): Promise<void> {
-  const row = checkStart !== undefined && isId(id) ? await store.findInstance({ id }) : undefined;
+  const row = checkStart !== undefined && isId(id) ? await store.status.findInstance({ id }) : undefined;
   if (row?.parent === undefined || !isHoldPart(row.taskId)) return;
-  const { job = Buffer.alloc(0) } = (await store.findInstance({ id: row.parent })) ?? {};
+  const { job = Buffer.alloc(0) } = (await store.status.findInstance({ id: row.parent })) ?? {};
   checkStart?.({ workflow: decodeJob(job).workflow });
 }
 
@@ -111,7 +111,7 @@ async function partsToRun(
   const isDecided = rerun.succeeded_steps.includes(step) || rerun.skipped_steps.includes(step);
   const undone = isDecided ? [waiting(decisionPart(step, 'undecided', decisions), never)] : [];
   if (part !== undefined && hasFailed(part)) {
-    const { job } = (await store.findInstance({ id: part.id })) ?? {};
+    const { job } = (await store.status.findInstance({ id: part.id })) ?? {};
     return [...undone, { ...decodeJob(job ?? Buffer.alloc(0)), task_id: repeatPart(step, count), repeats: part.id }];
   }
   if (part === undefined ? isDecided || decisions > 0 : part.ended_at === 0 && count > 1) return undone;

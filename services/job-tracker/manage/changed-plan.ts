@@ -8,7 +8,7 @@ import {
   spreadOf,
   timetableOf,
 } from '../../../shared/schedule/schedule-plan.js';
-import type { ScheduleRow } from '../store/queue-store.js';
+import type { ScheduleRow } from '../store/schedule-store.js';
 import type { ChangedJob } from './changed-job.js';
 import { replacedSeries } from '../store/ran-record.js';
 import { RanTimes } from '../schedule/ran-times.js';

@@ -1,4 +1,4 @@
-import type { InstanceRow, StatusStore } from '../store/status-store.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
 const pageRows = 1_000;
 
@@ -14,16 +14,16 @@ interface ScheduleRuns {
  * scheduled time. To be used for one step, since it remembers what it has read.
  */
 export class LaterRuns {
-  readonly #store: Pick<StatusStore, 'findInstance' | 'listInstances'>;
+  readonly #store: WithStatus<'findInstance' | 'listInstances'>;
   readonly #schedules = new Map<string, Promise<ScheduleRuns>>();
 
-  constructor(store: Pick<StatusStore, 'findInstance' | 'listInstances'>) {
+  constructor(store: WithStatus<'findInstance' | 'listInstances'>) {
     this.#store = store;
   }
 
   /** Runs that only wait count as well. */
   async has({ nodeGroup, taskId, scheduledAt, seq }: InstanceRow): Promise<boolean> {
-    if (scheduledAt === 0) return ((await this.#store.findInstance({ nodeGroup, taskId }))?.seq ?? 0) > seq;
+    if (scheduledAt === 0) return ((await this.#store.status.findInstance({ nodeGroup, taskId }))?.seq ?? 0) > seq;
     const before = this.#schedules.get(taskId) ?? Promise.resolve({ newest: new Map(), reached: Infinity });
     const runs = before.then((read) => this.#readTo(seq, read, { nodeGroup, taskId }));
     this.#schedules.set(taskId, runs);
@@ -38,7 +38,7 @@ export class LaterRuns {
     let place = reached;
     while (place !== undefined && place > seq) {
       const before = place === Infinity ? undefined : place;
-      const page = await this.#store.listInstances({ ...task, states: [], before, limit: pageRows });
+      const page = await this.#store.status.listInstances({ ...task, states: [], before, limit: pageRows });
       for (const run of page.rows) if (!newest.has(run.scheduledAt)) newest.set(run.scheduledAt, run.seq);
       place = page.nextBefore;
     }

@@ -1,11 +1,8 @@
 import type { Ownership } from '../lead/ownership.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import { type GroupLimits, pausedLimit, splitPause } from '../store/group-limits.js';
+import { type GroupLimits, type LimitChange, pausedLimit, splitPause } from '../store/group-limits.js';
 import type { Dispatcher } from '../dispatch/dispatcher.js';
-
-/** Limits to set; null removes one, what is not named stays. */
-export type LimitChange = { [name in keyof GroupLimits]?: number | null } & { isPaused?: boolean };
 
 /** Changes the limits of groups: stored first, then followed. */
 export class LimitSetting {

@@ -18,7 +18,7 @@ import type { Ownership } from '../lead/ownership.js';
 import { isFinal, type FinalState } from '../store/instance-state.js';
 import { hasParts } from '../status/list-parts.js';
 import type { Searches } from '../status/searches.js';
-import type { InstanceRow, StatusStore } from '../store/status-store.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { ScheduleControl } from './schedule-control.js';
 import type { Admission } from '../admit/admission.js';
 import { causeOf } from '../status/failure-cause.js';
@@ -33,7 +33,7 @@ const failedStates: readonly FinalState[] = ['FAILED', 'LOST', 'CANCELLED'];
 /** What retries work with. */
 export interface RetryParts {
   ownership: Pick<Ownership, 'require'>;
-  store: Pick<StatusStore, 'findInstance' | 'listInstances' | 'listByIds' | 'findSchedule'>;
+  store: WithStatus<'findInstance' | 'listInstances' | 'listByIds' | 'findSchedule'>;
   admission: Pick<Admission, 'retry'>;
   schedules: Pick<ScheduleControl, 'trigger'>;
   searches: Searches;
@@ -75,7 +75,7 @@ export async function retryMany(parts: RetryParts, request: RetryJobsRequest__Ou
   const later = new LaterRuns(store);
   const done: RetriedPage = { retried: [], skipped: 0, nextToken: request.page_token };
   do {
-    const found = await searches.run(() => store.listInstances({ ...filter, before: placeOf(done.nextToken) }));
+    const found = await searches.run(() => store.status.listInstances({ ...filter, before: placeOf(done.nextToken) }));
     const page = { ...found, rows: found.rows.filter((row) => request.cause === '' || causeOf(row) === request.cause) };
     // A part runs again with its run.
     const isOpen = await Promise.all(
@@ -107,7 +107,7 @@ function isExhausted({ retried }: RetriedPage): boolean {
 /** The run that is named, whatever ran of its task since. A refusal is the error of the call. */
 async function retryOne(parts: RetryParts, request: RetryJobsRequest__Output): Promise<RetriedPage> {
   const { instance_id: id, node_group: nodeGroup } = request;
-  const row = await parts.store.findInstance({ id });
+  const row = await parts.store.status.findInstance({ id });
   if (row === undefined || row.nodeGroup !== nodeGroup)
     throw new LtsError(
       'INSTANCE_NOT_FOUND',
@@ -127,7 +127,7 @@ async function retryOne(parts: RetryParts, request: RetryJobsRequest__Output): P
     );
   const retryId = retryIdOf(row);
   const [retried] =
-    (await parts.store.findInstance({ id: retryId })) !== undefined
+    (await parts.store.status.findInstance({ id: retryId })) !== undefined
       ? [{ row, ...alreadyRetried(retryId) }]
       : request.dry_run
         ? [{ row }]
@@ -139,7 +139,7 @@ async function retryOne(parts: RetryParts, request: RetryJobsRequest__Output): P
 
 /** Whether nothing has run in place of this run since. */
 async function isStillOwed({ store }: RetryParts, later: LaterRuns, row: InstanceRow): Promise<boolean> {
-  return (await store.findInstance({ id: retryIdOf(row) })) === undefined && !(await later.has(row));
+  return (await store.status.findInstance({ id: retryIdOf(row) })) === undefined && !(await later.has(row));
 }
 
 /** Retries in the order of arrival, the reverse of the list. */
@@ -148,7 +148,7 @@ async function retryAll(
   rows: readonly InstanceRow[],
   request: RetryJobsRequest__Output,
 ): Promise<Retried[]> {
-  const jobs = await Promise.all(rows.map(({ id }) => parts.store.findInstance({ id })));
+  const jobs = await Promise.all(rows.map(({ id }) => parts.store.status.findInstance({ id })));
   const retried = rows
     .map((row, i) => ({ row, job: jobs[i]?.job ?? Buffer.alloc(0) }))
     .toReversed()
@@ -172,7 +172,7 @@ async function runAgain(
     const again = await againOf(parts, row, job, request);
     if (row.scheduledAt > 0) {
       const { nodeGroup, taskId } = row;
-      if ((await parts.store.findSchedule(nodeGroup, taskId)) !== undefined)
+      if ((await parts.store.status.findSchedule(nodeGroup, taskId)) !== undefined)
         return await trigger(parts, row, job, payload, again);
       if (job.length === 0)
         throw new LtsError(

@@ -18,14 +18,14 @@ import type { Ownership } from '../lead/ownership.js';
 import type { Backlog } from '../queue/backlog.js';
 import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
+import type { QueueStore } from '../store/queue-store.js';
 import {
   type Alter,
   type AlterOutcome,
   heldUntil,
   type PastSchedule,
-  type QueueStore,
   type ScheduleRow,
-} from '../store/queue-store.js';
+} from '../store/schedule-store.js';
 import { newSeries } from '../store/ran-record.js';
 import type { Searches } from '../status/searches.js';
 import type { GuardedRuns } from '../schedule/guarded-runs.js';
@@ -33,6 +33,7 @@ import { RanTimes } from '../schedule/ran-times.js';
 import { resumedTime } from '../schedule/resumed-time.js';
 import { ScheduleEdits, type UpdateOrder } from './schedule-edits.js';
 import type { Scheduler } from '../schedule/scheduler.js';
+import type { WithStatus } from '../store/status-store.js';
 
 /** A schedule by its task. */
 export interface ScheduleName {
@@ -78,7 +79,7 @@ export interface ScheduleControlParts {
   guarded: GuardedRuns;
   groups: OwnedGroups;
   backlog: Backlog;
-  store: Pick<QueueStore, 'readSchedule' | 'findSchedule' | 'findPastSchedule' | 'findInstance'>;
+  store: Pick<QueueStore, 'readSchedule'> & WithStatus<'findSchedule' | 'findPastSchedule' | 'findInstance'>;
   searches: Searches;
   disk: DiskGuard;
   retentionMs: () => number;
@@ -123,10 +124,10 @@ export class ScheduleControl {
     this.#require(name);
     const { nodeGroup, taskId } = name;
     const { store } = this.#parts;
-    const row = await store.findSchedule(nodeGroup, taskId);
+    const row = await store.status.findSchedule(nodeGroup, taskId);
     if (row !== undefined) return this.#show(row);
     if (liveOnly) throw notFound(name);
-    const past = await this.#parts.searches.run(() => store.findPastSchedule(nodeGroup, taskId));
+    const past = await this.#parts.searches.run(() => store.status.findPastSchedule(nodeGroup, taskId));
     if (past !== undefined) return past;
     throw new LtsError(
       'NOT_FOUND',
@@ -244,7 +245,7 @@ export class ScheduleControl {
       const job = await this.#jobOf(order);
       const group = groups.group(nodeGroup, this.#require(order));
       if (backlog.room(group) <= 0) {
-        if (instanceId !== '' && (await this.#parts.store.findInstance({ id })) !== undefined)
+        if (instanceId !== '' && (await this.#parts.store.status.findInstance({ id })) !== undefined)
           return this.#again(order, id);
         throw backlog.refusal(group);
       }
@@ -263,7 +264,7 @@ export class ScheduleControl {
 
   /** The same call was made before. */
   async #again({ nodeGroup, taskId }: ScheduleName, id: string): Promise<{ instanceId: string; waits: boolean }> {
-    const known = await this.#parts.store.findInstance({ id });
+    const known = await this.#parts.store.status.findInstance({ id });
     if (known !== undefined && known.nodeGroup === nodeGroup && known.taskId === taskId)
       return { instanceId: id, waits: known.dueAt === heldUntil };
     throw new LtsError(
@@ -294,7 +295,7 @@ export class ScheduleControl {
 
   /** Reads the schedule with its job. */
   async #find(name: ScheduleName): Promise<ScheduleRow> {
-    const row = await this.#parts.store.findSchedule(name.nodeGroup, name.taskId);
+    const row = await this.#parts.store.status.findSchedule(name.nodeGroup, name.taskId);
     if (row === undefined) throw notFound(name);
     return row;
   }

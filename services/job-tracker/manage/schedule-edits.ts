@@ -17,11 +17,13 @@ import type { ClusterView } from '../lead/cluster-view.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { Ownership } from '../lead/ownership.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
-import type { Alter, Enroll, EnrollOutcome, QueueStore, ScheduleRow } from '../store/queue-store.js';
+import type { QueueStore } from '../store/queue-store.js';
+import type { Alter, Enroll, EnrollOutcome, ScheduleRow } from '../store/schedule-store.js';
 import { changedJob } from './changed-job.js';
 import { changedPlan } from './changed-plan.js';
 import { taskName } from '../schedule/guarded-runs.js';
 import type { Scheduler } from '../schedule/scheduler.js';
+import type { WithStatus } from '../store/status-store.js';
 
 /** A change of some fields of a schedule's job. */
 export interface UpdateOrder {
@@ -45,7 +47,7 @@ export interface ScheduleEditParts {
   pipeline: CommitPipeline;
   follow: FollowCommits;
   scheduler: Scheduler;
-  store: Pick<QueueStore, 'readSchedule' | 'findSchedule' | 'findInstance'>;
+  store: Pick<QueueStore, 'readSchedule'> & WithStatus<'findSchedule' | 'findInstance'>;
   retentionMs: () => number;
   newId: (now: number) => string;
   view: Pick<ClusterView, 'older'>;
@@ -168,7 +170,7 @@ export class ScheduleEdits {
         `group ${nodeGroup} has no live schedule ${taskId}; check the task and the group, and see with "lts schedule get" whether it has ended`,
       );
     // A large job is not among what the owner reads.
-    const full = row.job === undefined ? await store.findSchedule(nodeGroup, taskId) : row;
+    const full = row.job === undefined ? await store.status.findSchedule(nodeGroup, taskId) : row;
     if (full?.job === undefined || full.id !== row.id) return undefined;
     return { row, job: decodeJob(full.job), isCurrent: () => !watch.hasChanged(row.sched) };
   }
@@ -202,7 +204,7 @@ export class ScheduleEdits {
       case 'again':
       case 'conflict':
         // The change was made before, and others have changed the schedule since.
-        if ((await this.#parts.store.findInstance({ id: enroll.id })) === undefined) return true;
+        if ((await this.#parts.store.status.findInstance({ id: enroll.id })) === undefined) return true;
         throw new LtsError(
           'INSTANCE_ID_CONFLICT',
           `instance_id ${enroll.id} was already used for a job; use a new id for the change`,

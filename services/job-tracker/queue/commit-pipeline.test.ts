@@ -3,13 +3,9 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { settle } from '../../../test/kit/virtual-clock.js';
 import { CommitPipeline } from './commit-pipeline.js';
-import {
-  type CommitBatch,
-  CommitFailed,
-  type Outcome,
-  type QueueStore,
-  type Transition,
-} from '../store/queue-store.js';
+import { CommitFailed } from '../store/commit-failed.js';
+import type { CommitBatch, QueueStore } from '../store/queue-store.js';
+import type { Outcome, Transition } from '../store/transitions.js';
 
 const promote = (partition: number, limit = 1): Transition => ({ kind: 'promote', partition, now: 0, limit });
 

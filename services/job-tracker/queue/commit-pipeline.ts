@@ -1,14 +1,9 @@
 import type { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { FairQueue, type Queued } from './fair-queue.js';
-import {
-  CommitFailed,
-  type HeldEpoch,
-  type Outcome,
-  type OutcomeOf,
-  type QueueStore,
-  type Transition,
-} from '../store/queue-store.js';
+import { CommitFailed } from '../store/commit-failed.js';
+import type { HeldEpoch, QueueStore } from '../store/queue-store.js';
+import type { Outcome, OutcomeOf, Transition } from '../store/transitions.js';
 
 /** Called once, with the outcome or with the error that kept the transition from the store. */
 export type Settle<T extends Transition> = (

@@ -3,7 +3,7 @@ import { followCommits } from '../../../test/kit/follow-commits.js';
 import { VirtualClock } from '../../../test/kit/virtual-clock.js';
 import type { CommitPipeline } from './commit-pipeline.js';
 import { OwnedGroups } from './owned-groups.js';
-import type { Promote } from '../store/queue-store.js';
+import type { Promote } from '../store/transitions.js';
 import { DueTimer } from './due-timer.js';
 
 const hour = 3_600_000;

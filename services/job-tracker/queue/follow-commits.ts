@@ -3,18 +3,16 @@ import type { Reservation } from '../dispatch/reservation.js';
 import type { RunCounter } from '../statistics/run-counter.js';
 import type { FinalState } from '../store/instance-state.js';
 import type { Execution, GroupQueue, OwnedGroups } from './owned-groups.js';
+import type { ExecutingRow, NewlyReady, ReadyRow } from '../store/queue-rows.js';
 import type {
   Admit,
   AdmitOutcome,
   CancelOutcome,
-  ExecutingRow,
   Finish,
   FinishOutcome,
-  NewlyReady,
   Placement,
   PromoteOutcome,
-  ReadyRow,
-} from '../store/queue-store.js';
+} from '../store/transitions.js';
 
 /** Jobs above this size are read from the store again when they start. */
 const smallJobBytes = 4_096;

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { sized } from '../../../test/kit/sized.js';
 import type { DemandsRead, FurtherSizes, RowsRead, SeekRead } from './further-rows.js';
-import type { ReadyChoice, ReadyKey, ReadyRow } from '../store/queue-store.js';
+import type { ReadyChoice, ReadyKey, ReadyRow } from '../store/queue-rows.js';
 import { compareReady, endOfOrder } from '../store/ready-key.js';
 import { ReadySet } from './ready-set.js';
 

@@ -1,5 +1,5 @@
 import { demandOf, readDemand } from '../store/placement-rule.js';
-import type { ReadyChoice, ReadyDemands, ReadyKey, ReadyRow } from '../store/queue-store.js';
+import type { ReadyChoice, ReadyDemands, ReadyKey, ReadyRow } from '../store/queue-rows.js';
 import { compareReady, endOfOrder, justBefore, keyOf, startOfOrder } from '../store/ready-key.js';
 import { ReadyStretches, type Stretch } from './ready-stretches.js';
 

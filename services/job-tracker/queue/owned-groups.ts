@@ -1,6 +1,8 @@
 import { partitionOf } from '../../../shared/partition.js';
 import type { FurtherSizes } from './further-rows.js';
-import type { ExecutingRow, GroupLimits, HeldEpoch, LoadedPartition } from '../store/queue-store.js';
+import type { GroupLimits } from '../store/group-limits.js';
+import type { ExecutingRow } from '../store/queue-rows.js';
+import type { HeldEpoch, LoadedPartition } from '../store/queue-store.js';
 import { ReadySet } from './ready-set.js';
 import { RunningParts } from './running-parts.js';
 import { StartGate } from './start-gate.js';

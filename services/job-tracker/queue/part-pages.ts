@@ -1,11 +1,11 @@
 import type { InstanceState } from '../store/instance-state.js';
 import { partIds } from '../store/part-id.js';
-import type { IdPage, InstanceRow, StatusStore } from '../store/status-store.js';
+import type { IdPage, InstanceRow, WithStatus } from '../store/status-store.js';
 import { partsTask } from '../store/task-key.js';
 
 /** Reads the parts of a run that are in these states, or all. A page without rows may have a next one. */
 export async function* partPages(
-  store: Pick<StatusStore, 'listByIds'>,
+  store: WithStatus<'listByIds'>,
   { id, nodeGroup }: Pick<InstanceRow, 'id' | 'nodeGroup'>,
   states: readonly InstanceState[] = [],
   limit = 1_000,
@@ -13,7 +13,7 @@ export async function* partPages(
   const filter = { nodeGroup, taskId: partsTask(id), states, limit };
   const { from, before } = partIds(id);
   for (let end: string | undefined = before; end !== undefined;) {
-    const { rows, nextBefore }: IdPage = await store.listByIds(filter, { from, before: end });
+    const { rows, nextBefore }: IdPage = await store.status.listByIds(filter, { from, before: end });
     yield rows;
     end = nextBefore;
   }

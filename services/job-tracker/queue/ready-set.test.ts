@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { ReadyRow } from '../store/queue-store.js';
+import type { ReadyRow } from '../store/queue-rows.js';
 import { compareReady } from '../store/ready-key.js';
 import { ReadySet } from './ready-set.js';
 

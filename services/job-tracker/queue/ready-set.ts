@@ -1,6 +1,6 @@
 import { FurtherRows, type FurtherSizes } from './further-rows.js';
 import { demandOf } from '../store/placement-rule.js';
-import type { ReadyKey, ReadyRow } from '../store/queue-store.js';
+import type { ReadyKey, ReadyRow } from '../store/queue-rows.js';
 import { compareReady } from '../store/ready-key.js';
 
 const never = (): boolean => false;

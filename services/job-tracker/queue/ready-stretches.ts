@@ -1,4 +1,4 @@
-import type { ReadyDemands, ReadyKey } from '../store/queue-store.js';
+import type { ReadyDemands, ReadyKey } from '../store/queue-rows.js';
 import { compareReady, endOfOrder, justBefore, keyOf, startOfOrder } from '../store/ready-key.js';
 
 /** Size of a stretch whose rows are unknown. */

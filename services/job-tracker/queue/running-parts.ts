@@ -1,3 +1,5 @@
+import type { Execution } from './owned-groups.js';
+
 /** Counts the parts of each run that are on workers. */
 export class RunningParts {
   readonly #counts = new Map<string, number>();
@@ -25,4 +27,9 @@ export class RunningParts {
     if (!this.has(runId)) return Promise.resolve();
     return new Promise((resolve) => this.#waiting.set(runId, [...(this.#waiting.get(runId) ?? []), resolve]));
   }
+}
+
+/** Whether parts that an attempt adds belong to its own run, and not to the run of which it is a part. */
+export function ownsParts({ policy }: Pick<Execution, 'policy'>): boolean {
+  return policy.parent === undefined || policy.step === true;
 }

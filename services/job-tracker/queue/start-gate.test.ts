@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import type { GroupLimits } from '../store/queue-store.js';
+import type { GroupLimits } from '../store/group-limits.js';
 import { StartGate } from './start-gate.js';
 
 function open(limits: GroupLimits): { gate: StartGate; clock: VirtualClock; startAll: (executing?: number) => number } {

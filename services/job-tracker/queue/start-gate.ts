@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '../../../shared/time/clock.js';
-import type { GroupLimits } from '../store/queue-store.js';
+import type { GroupLimits } from '../store/group-limits.js';
 
 /** The limit that prevents starts of a group. */
 export type ReachedLimit = 'maxRunning' | 'startsPerSecond';

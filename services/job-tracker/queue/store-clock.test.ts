@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import type { StoreHealth } from '../store/queue-store.js';
+import type { StoreHealth } from '../store/store-health.js';
 import { StoreClock } from './store-clock.js';
 
 const hour = 3_600_000;

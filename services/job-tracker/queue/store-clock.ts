@@ -1,5 +1,6 @@
 import type { Clock, Timer } from '../../../shared/time/clock.js';
-import type { QueueStore, StoreHealth } from '../store/queue-store.js';
+import type { QueueStore } from '../store/queue-store.js';
+import type { StoreHealth } from '../store/store-health.js';
 
 /** Difference from which a measurement counts as a jump. */
 const jumpMs = 1_000;

@@ -3,6 +3,7 @@ import type { QueueStore } from '../store/queue-store.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { countUnheld, type GuardedRuns, type GuardedTask } from '../schedule/guarded-runs.js';
 import type { Scheduler } from '../schedule/scheduler.js';
+import type { WithStatus } from '../store/status-store.js';
 import type { Repairs } from './repairs.js';
 import { RepeatedFindings } from './repeated-findings.js';
 
@@ -18,7 +19,7 @@ export class ScheduleCheck {
   readonly #groups: OwnedGroups;
   readonly #scheduler: Scheduler;
   readonly #guarded: GuardedRuns;
-  readonly #store: Pick<QueueStore, 'readSchedules' | 'findInstance'>;
+  readonly #store: Pick<QueueStore, 'readSchedules'> & WithStatus<'findInstance'>;
   readonly #clock: Clock;
   readonly #repairs: Repairs;
   readonly #findings = new RepeatedFindings();
@@ -29,7 +30,7 @@ export class ScheduleCheck {
     groups: OwnedGroups,
     scheduler: Scheduler,
     guarded: GuardedRuns,
-    store: Pick<QueueStore, 'readSchedules' | 'findInstance'>,
+    store: Pick<QueueStore, 'readSchedules'> & WithStatus<'findInstance'>,
     clock: Clock,
     repairs: Repairs,
   ) {
@@ -69,7 +70,7 @@ export class ScheduleCheck {
   async #checkHeld(task: GuardedTask): Promise<void> {
     for (const { id, seq, phase } of task.runs) {
       if (phase === 'held' || seq === undefined || this.#groups.runningParts.has(id)) continue;
-      const row = await this.#store.findInstance({ id });
+      const row = await this.#store.status.findInstance({ id });
       if (row !== undefined && row.endedAt === 0) continue;
       this.#findings.add(`ended ${id}`, () => {
         this.#repairs.note('HELD_RUN', { group: task.nodeGroup, taskId: task.taskId, behind: id });

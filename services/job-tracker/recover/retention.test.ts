@@ -18,8 +18,8 @@ describe('the retention', () => {
       ...(expires && {
         expire: async (before: number, waitMs?: number) => void asked.push(`expire ${before} ${waitMs}`),
       }),
-      forgetAudit: async () => 0,
-      size: async () => 990,
+      audit: { forgetAudit: async () => 0 },
+      status: { size: async () => 990 },
     };
     await new Retention({
       store,

@@ -1,6 +1,8 @@
 import type { Logger } from '../../../shared/log/logger.js';
 import type { QueueStore } from '../store/queue-store.js';
 import type { StoreClock } from '../queue/store-clock.js';
+import type { WithAudit } from '../store/audit-store.js';
+import type { WithStatus } from '../store/status-store.js';
 
 /** Time between two rounds. Short, because removing much at once would delay commits. */
 export const retentionRoundMs = 10_000;
@@ -24,7 +26,7 @@ const mostAudited = 1_000_000;
 
 /** What retention works with. */
 export interface RetentionOptions {
-  store: Pick<QueueStore, 'purge' | 'expire' | 'shrink' | 'size' | 'forgetAudit'>;
+  store: Pick<QueueStore, 'purge' | 'expire' | 'shrink'> & WithStatus<'size'> & WithAudit<'forgetAudit'>;
   retentionMs: number;
   /** Retention of the audit. */
   auditMs: number;
@@ -67,7 +69,8 @@ export class Retention {
     for (let gone = purgeAtOnce; gone >= purgeAtOnce && mayPurge();)
       gone = await store.purge(clock.now() - ageMs, purgeAtOnce, waitMs);
     if (mayPurge()) await store.expire?.(clock.now() - retentionMs, waitMs);
-    for (let gone = 1; gone > 0 && mayPurge();) gone = await store.forgetAudit(clock.now() - auditMs, mostAudited);
+    for (let gone = 1; gone > 0 && mayPurge();)
+      gone = await store.audit.forgetAudit(clock.now() - auditMs, mostAudited);
   }
 
   async #shrink(maxBytes: number): Promise<void> {
@@ -75,7 +78,7 @@ export class Retention {
     let gone: number;
     do gone = await store.shrink(maxBytes * fullFrom, clock.now() - leastKeptMs, purgeAtOnce);
     while (gone > 0 && isMine());
-    const bytes = await store.size();
+    const bytes = await store.status.size();
     const isTooLarge = bytes > maxBytes;
     if (isTooLarge && !this.#isTooLarge) log.warn('store.too_large', { bytes, limit: maxBytes });
     this.#isTooLarge = isTooLarge;

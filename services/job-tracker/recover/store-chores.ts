@@ -1,7 +1,8 @@
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import { LogThrottle } from '../../../shared/log/log-throttle.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { QueueStore, StoreWarning } from '../store/queue-store.js';
+import type { QueueStore } from '../store/queue-store.js';
+import type { StoreWarning } from '../store/store-health.js';
 import { Retention, type RetentionOptions, retentionRoundMs } from './retention.js';
 
 const noteRoundMs = 1_000;

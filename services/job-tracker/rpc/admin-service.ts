@@ -13,6 +13,7 @@ import type { AuditTrail } from '../audit/audit-trail.js';
 import type { RevokedTokens } from '../audit/revoked-tokens.js';
 import type { FeedbackDelivery } from '../feedback/feedback-delivery.js';
 import type { LimitSetting } from '../manage/limit-setting.js';
+import type { NodeDrain } from '../manage/node-drain.js';
 import type { ClientMasters } from '../masters/client-masters.js';
 import { listAudit, toRecords } from '../status/audit-views.js';
 import { type ClusterParts, clusterStatus } from '../status/cluster-status.js';
@@ -33,6 +34,7 @@ import type { LoginKeys } from '../users/login-keys.js';
 export interface AdminParts extends ClusterParts, ExplainParts, QueueParts {
   ownership: ClusterParts['ownership'];
   store: ClusterParts['store'];
+  drain: NodeDrain;
   clock: ClusterParts['clock'];
   delivery: FeedbackDelivery;
   clientMasters: ClientMasters;
@@ -103,7 +105,7 @@ async function listAttempts(
   { instance_id }: ListAttemptsRequest__Output,
 ): Promise<ListAttemptsResponse> {
   const { id } = await findInstance(parts, { instance_id, task_id: '', node_group: '' });
-  const rows = await parts.store.listAttempts(id);
+  const rows = await parts.store.status.listAttempts(id);
   const most = textLimit(2 * rows.length);
   return { attempts: rows.map((row) => toAttempt(row, most)) };
 }

@@ -9,7 +9,7 @@ import { VirtualClock } from '../../../test/kit/virtual-clock.js';
 import { ClientMasters } from '../masters/client-masters.js';
 import { FeedbackDelivery } from '../feedback/feedback-delivery.js';
 import type { Ownership } from '../lead/ownership.js';
-import type { FeedbackRow } from '../store/queue-store.js';
+import type { FeedbackRow } from '../store/log-and-feedback-rows.js';
 import { OwnedGroups } from '../queue/owned-groups.js';
 import { feedbackService } from './feedback-service.js';
 

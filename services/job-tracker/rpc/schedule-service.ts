@@ -27,19 +27,20 @@ import { cronTimes } from '../../../shared/schedule/schedule-plan.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { mostNamed } from '../manage/cancellation.js';
 import type { Ownership } from '../lead/ownership.js';
-import type { ScheduleQueries } from '../store/queue-store.js';
-import type { AuditStore } from '../store/audit-store.js';
+import type { ScheduleQueries } from '../store/schedule-store.js';
 import { backfill, type BackfillParts } from '../manage/backfill.js';
 import { forecastSchedules } from '../status/forecast-schedules.js';
 import { listVersions } from '../status/schedule-versions.js';
 import type { ScheduleControl, ScheduleName, StartedSchedule, StoppedRuns } from '../manage/schedule-control.js';
 import { listSchedules } from '../status/list-schedules.js';
 import { toPastSchedule, toSchedule } from '../status/schedule-views.js';
+import type { WithAudit } from '../store/audit-store.js';
+import type { WithStatus } from '../store/status-store.js';
 
 /** What the service is drawn from. */
 export interface ScheduleParts extends BackfillParts {
   schedules: ScheduleControl;
-  store: BackfillParts['store'] & ScheduleQueries & Pick<AuditStore, 'listAudit'>;
+  store: BackfillParts['store'] & WithStatus<keyof ScheduleQueries> & WithAudit<'listAudit'>;
   ownership: Pick<Ownership, 'requireAccepting' | 'require'>;
   clock: Clock;
 }

@@ -34,7 +34,7 @@ export function serve(
   tokens?: TokenChecks,
 ): Health {
   const guard = new GroupGuard(async (id) =>
-    isId(id) ? (await parts.store.findInstance({ id }))?.nodeGroup : undefined,
+    isId(id) ? (await parts.store.status.findInstance({ id }))?.nodeGroup : undefined,
   );
   const handlers = createHandlers(log, {
     authorize: tokens && exceptPlainText(tokens.authorize),

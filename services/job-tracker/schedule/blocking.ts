@@ -1,5 +1,5 @@
 import type { SchedulePlan } from '../../../shared/schedule/schedule-plan.js';
-import type { GuardedRun } from '../store/queue-store.js';
+import type { GuardedRun } from '../store/schedule-store.js';
 import { isByHand } from '../store/task-key.js';
 
 /** A live run of a schedule that limits its simultaneous runs. */

@@ -7,7 +7,7 @@ import { planOf, planToText, type SchedulePlan, timetableOf } from '../../../sha
 import type { Timetable } from '../../../shared/schedule/timetable.js';
 import { changedJob } from '../manage/changed-job.js';
 import { changedPlan } from '../manage/changed-plan.js';
-import type { ScheduleRow } from '../store/queue-store.js';
+import type { ScheduleRow } from '../store/schedule-store.js';
 import { newSeries, replacedSeries, setBackTo } from '../store/ran-record.js';
 import { decideFire } from './decide-fire.js';
 import { RanTimes } from './ran-times.js';

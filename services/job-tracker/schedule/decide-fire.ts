@@ -1,6 +1,6 @@
 import type { SchedulePlan } from '../../../shared/schedule/schedule-plan.js';
 import type { Timetable } from '../../../shared/schedule/timetable.js';
-import type { Fire, FireRun, PassedTime, ScheduleRow } from '../store/queue-store.js';
+import type { Fire, FireRun, PassedTime, ScheduleRow } from '../store/schedule-store.js';
 import { oneTime } from '../store/ran-record.js';
 import { runKey } from '../store/task-key.js';
 import { coveredBy, type GivesWay, type LiveRun, applyBlockingPolicy, type NamedRun } from './blocking.js';

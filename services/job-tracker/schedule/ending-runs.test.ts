@@ -5,7 +5,8 @@ import { VirtualClock } from '../../../test/kit/virtual-clock.js';
 import type { Dispatcher } from '../dispatch/dispatcher.js';
 import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
 import { OwnedGroups, type OwnedPartition } from '../queue/owned-groups.js';
-import type { EndRuns, EndRunsOutcome, LeftRuns, Transition } from '../store/queue-store.js';
+import type { EndRuns, EndRunsOutcome, LeftRuns } from '../store/schedule-store.js';
+import type { Transition } from '../store/transitions.js';
 import { EndingRuns } from './ending-runs.js';
 
 const left: LeftRuns = { nodeGroup: 'g', taskId: 't', by: 'delete' };

@@ -3,7 +3,8 @@ import type { FollowCommits } from '../queue/follow-commits.js';
 import type { Dispatcher } from '../dispatch/dispatcher.js';
 import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
 import type { OwnedGroups, OwnedPartition } from '../queue/owned-groups.js';
-import type { Alter, AlterOutcome, Cancel, CancelOutcome, LeftRuns } from '../store/queue-store.js';
+import type { Alter, AlterOutcome, LeftRuns } from '../store/schedule-store.js';
+import type { Cancel, CancelOutcome } from '../store/transitions.js';
 
 /** Maximum number of runs in one transition, because more would delay all other commits. */
 const mostAtOnce = 1_000;

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { silentLogger } from '../../../shared/log/logger.js';
 import { VirtualClock } from '../../../test/kit/virtual-clock.js';
 import { OwnedGroups } from '../queue/owned-groups.js';
-import type { ScheduleKey, ScheduleRow } from '../store/queue-store.js';
+import type { ScheduleKey, ScheduleRow } from '../store/schedule-store.js';
 import { FireTimer } from './fire-timer.js';
 import type { Firing } from './firing.js';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { ScheduleRow } from '../store/queue-store.js';
+import type { ScheduleRow } from '../store/schedule-store.js';
 import { FireWindow } from './fire-window.js';
 
 function row(sched: number, nextAt: number | undefined, version = 1): ScheduleRow {

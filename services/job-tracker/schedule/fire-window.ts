@@ -1,4 +1,4 @@
-import type { ScheduleKey, ScheduleRow } from '../store/queue-store.js';
+import type { ScheduleKey, ScheduleRow } from '../store/schedule-store.js';
 import { taskName } from './guarded-runs.js';
 
 /** A schedule that fires. */

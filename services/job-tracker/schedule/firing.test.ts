@@ -7,7 +7,7 @@ import { VirtualClock } from '../../../test/kit/virtual-clock.js';
 import { Backlog } from '../queue/backlog.js';
 import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
 import { OwnedGroups } from '../queue/owned-groups.js';
-import type { Fire, FireRun, ScheduleRow } from '../store/queue-store.js';
+import type { Fire, FireRun, ScheduleRow } from '../store/schedule-store.js';
 import { runKey } from '../store/task-key.js';
 import { Firing } from './firing.js';
 import { GuardedRuns } from './guarded-runs.js';

@@ -1,4 +1,4 @@
-import type { GuardedRun } from '../store/queue-store.js';
+import type { GuardedRun } from '../store/schedule-store.js';
 import { isByHand, isGuarded, taskIdOf, type TaskKey } from '../store/task-key.js';
 
 /** A live run in the memory of the owner. */

@@ -1,4 +1,4 @@
-import type { ScheduleKey, ScheduleRow } from '../store/queue-store.js';
+import type { ScheduleKey, ScheduleRow } from '../store/schedule-store.js';
 import { type FiringRow, isFiring, type UpcomingFire } from './fire-window.js';
 import { taskName } from './guarded-runs.js';
 

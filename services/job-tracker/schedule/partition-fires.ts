@@ -1,5 +1,5 @@
 import type { OwnedPartition } from '../queue/owned-groups.js';
-import type { ScheduleRow } from '../store/queue-store.js';
+import type { ScheduleRow } from '../store/schedule-store.js';
 import { LateFires } from './late-fires.js';
 import { type FiringRow, FireWindow, isFiring, type UpcomingFire } from './fire-window.js';
 import { taskName } from './guarded-runs.js';

@@ -1,7 +1,7 @@
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { timeOfId } from '../../../shared/ids.js';
 import { planOf, spreadOf, timetableOf } from '../../../shared/schedule/schedule-plan.js';
-import type { PastSchedule } from '../store/queue-store.js';
+import type { PastSchedule } from '../store/schedule-store.js';
 
 /**
  * Returns how a schedule has ended. The store does not keep that, so it follows from whether the schedule had a time

@@ -1,7 +1,7 @@
 import { LRUCache } from 'lru-cache';
 import { planFromText, type SchedulePlan, spreadOf, timetableOf } from '../../../shared/schedule/schedule-plan.js';
 import type { Timetable } from '../../../shared/schedule/timetable.js';
-import type { ScheduleRow } from '../store/queue-store.js';
+import type { ScheduleRow } from '../store/schedule-store.js';
 import { taskName } from './guarded-runs.js';
 
 /** A parsed plan with its timetable. */

@@ -1,6 +1,6 @@
 import { type SchedulePlan, spreadOf, timesWithoutBounds } from '../../../shared/schedule/schedule-plan.js';
 import type { Timetable } from '../../../shared/schedule/timetable.js';
-import type { ScheduleRow } from '../store/queue-store.js';
+import type { ScheduleRow } from '../store/schedule-store.js';
 import { type RanRecord, setBackMark } from '../store/ran-record.js';
 
 /** Successive scheduled times that have run. */

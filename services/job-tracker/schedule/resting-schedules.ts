@@ -1,7 +1,7 @@
 import type { Clock } from '../../../shared/time/clock.js';
 import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { Alter, Fire, ScheduleRow } from '../store/queue-store.js';
+import type { Alter, Fire, ScheduleRow } from '../store/schedule-store.js';
 import { oneTime } from '../store/ran-record.js';
 import { type GuardedRuns, hasScheduledRun, taskName } from './guarded-runs.js';
 import type { PlanCache } from './plan-cache.js';

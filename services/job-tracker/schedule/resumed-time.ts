@@ -1,6 +1,6 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Timetable } from '../../../shared/schedule/timetable.js';
-import type { ScheduleRow } from '../store/queue-store.js';
+import type { ScheduleRow } from '../store/schedule-store.js';
 import type { ReadPlan } from './plan-cache.js';
 import { RanTimes } from './ran-times.js';
 

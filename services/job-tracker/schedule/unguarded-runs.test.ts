@@ -3,7 +3,7 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import { silentLogger } from '../../../shared/log/logger.js';
 import { VirtualClock } from '../../../test/kit/virtual-clock.js';
 import { OwnedGroups } from '../queue/owned-groups.js';
-import type { GuardedRun } from '../store/queue-store.js';
+import type { GuardedRun } from '../store/schedule-store.js';
 import { runKey } from '../store/task-key.js';
 import { UnguardedRuns } from './unguarded-runs.js';
 import { GuardedRuns } from './guarded-runs.js';

@@ -4,7 +4,7 @@ import { retryIdOf } from '../status/retry-id.js';
 import { endedFilter } from '../status/ended-filter.js';
 import type { InstanceState } from '../store/instance-state.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { InstanceRow, StatusStore } from '../store/status-store.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { chosenGroups } from '../status/chosen-groups.js';
 import { toInstance } from '../status/instance-views.js';
 import { toState } from '../status/list-instances.js';
@@ -14,7 +14,7 @@ import { causeOf } from '../status/failure-cause.js';
 
 /** What retries are read from. */
 export interface RetriesParts {
-  store: Pick<StatusStore, 'listInstances' | 'findStates' | 'findInstance'>;
+  store: WithStatus<'listInstances' | 'findStates' | 'findInstance'>;
   searches: Searches;
   groups: OwnedGroups;
 }
@@ -40,9 +40,9 @@ export async function getRetries(
   let before: number | undefined;
   let searchedAfter = 0;
   for (let pages = 1; ; pages++) {
-    const page = await searches.run(() => store.listInstances({ ...filter, before }));
+    const page = await searches.run(() => store.status.listInstances({ ...filter, before }));
     const ended = page.rows.filter((row) => isOf(row, request.cause));
-    for (const { id, state, createdAt } of await store.findStates(ended.map(retryIdOf))) {
+    for (const { id, state, createdAt } of await store.status.findStates(ended.map(retryIdOf))) {
       if (createdAt < request.retried_from) continue;
       counts.set(state, (counts.get(state) ?? 0) + 1);
       if (listed.length < limit && (wanted.size === 0 || wanted.has(state))) listed.push(id);
@@ -52,7 +52,7 @@ export async function getRetries(
     searchedAfter = page.rows.at(-1)?.createdAt ?? searchedAfter;
     if (pages === mostPages) break;
   }
-  const rows = await Promise.all(listed.map((id) => store.findInstance({ id })));
+  const rows = await Promise.all(listed.map((id) => store.status.findInstance({ id })));
   return {
     counts: [...counts].map(([state, count]) => ({ state: `INSTANCE_STATE_${state}` as const, count })),
     instances: rows.flatMap((row) => (row === undefined ? [] : [toInstance({ ...row, job: undefined }, groups)])),

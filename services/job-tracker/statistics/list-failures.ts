@@ -2,24 +2,22 @@ import type { FailureCause } from '../../../shared/grpc/generated/lts/v1/Failure
 import type { ListFailuresRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListFailuresRequest.js';
 import type { ListFailuresResponse } from '../../../shared/grpc/generated/lts/v1/ListFailuresResponse.js';
 import { hourMs, type StatisticsStore } from '../store/statistics-store.js';
-import type { InstanceRow, StatusStore } from '../store/status-store.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { chosenGroups } from '../status/chosen-groups.js';
 import { fitText } from '../status/fit-texts.js';
 import { pageSize } from '../status/paging.js';
 import type { Searches } from '../status/searches.js';
-import { causeOf } from '../status/failure-cause.js';
+import { causeOf, failedStates } from '../status/failure-cause.js';
 import { type Evidence, evidenceOf } from './release-evidence.js';
 import { toRelease } from './series.js';
 import { partAt, partsOfRange, type TimeRange, timeRange } from './time-range.js';
 
 /** What failures are read from. */
 export interface FailureParts {
-  store: Pick<StatusStore, 'listInstances'> & { statistics: StatisticsStore };
+  store: WithStatus<'listInstances'> & { statistics: StatisticsStore };
   searches: Searches;
 }
 
-/** States in which a run did not do its work, and nobody wanted that. */
-export const failedStates = ['FAILED', 'LOST', 'MISSED'] as const;
 const pageRows = 1_000;
 /** Maximum number of failed runs that one call reads. */
 const mostRuns = 30_000;
@@ -57,7 +55,7 @@ export async function listFailures(
   let before: number | undefined;
   let searchedAfter = 0;
   for (let pages = 1; ; pages++) {
-    const page = await searches.run(() => store.listInstances({ ...filter, before }));
+    const page = await searches.run(() => store.status.listInstances({ ...filter, before }));
     for (const row of page.rows) add(causes, row, range);
     before = page.nextBefore;
     if (before === undefined) break;

@@ -1,5 +1,5 @@
 import { hourMs, minuteMs, type SeenRelease, type StatisticsStore, type Stretch } from '../store/statistics-store.js';
-import type { StatusStore } from '../store/status-store.js';
+import type { WithStatus } from '../store/status-store.js';
 import { RunCounts } from './run-counts.js';
 
 /** How long minutes are kept, with some room for clocks that differ. */
@@ -9,7 +9,7 @@ const soonMs = hourMs;
 /** How long before a release runs must have succeeded, by the stretches that are read. */
 const beforeMs: Readonly<Record<Stretch, number>> = { [minuteMs]: 2 * hourMs, [hourMs]: 24 * hourMs };
 
-type Store = Pick<StatusStore, 'listInstances'> & { statistics: StatisticsStore };
+type Store = WithStatus<'listInstances'> & { statistics: StatisticsStore };
 
 /** Failures of one cause, by the type that fails most often. */
 export interface Failing {
@@ -81,7 +81,7 @@ async function hadWorked(
   if (failed > 0 && knownFrom > from) return false;
   if (succeeded > 0) return true;
   // Nightly work last ran long before the release, and the numbers leave out the minute of the release.
-  const { rows } = await store.listInstances({
+  const { rows } = await store.status.listInstances({
     ...{ nodeGroup: type.nodeGroup, type: type.type, taskId: '', states: ['SUCCEEDED', 'FAILED', 'LOST'] },
     ...{ until: at, before: undefined, limit: 1 },
   });

@@ -3,7 +3,7 @@ import type { AuditEntry, AuditEntry__Output } from '../../../shared/grpc/genera
 import type { ListAuditRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListAuditRequest.js';
 import type { ListAuditResponse } from '../../../shared/grpc/generated/lts/v1/ListAuditResponse.js';
 import { refuseSeconds } from '../../../shared/job/field-checks.js';
-import type { AuditRow, AuditStore } from '../store/audit-store.js';
+import type { AuditRow, WithAudit } from '../store/audit-store.js';
 import { chosenGroups } from './chosen-groups.js';
 import { pageSize, pageToken } from './paging.js';
 
@@ -12,13 +12,13 @@ const mostRecorded = 1_000;
 
 /** Returns a page of the matching records. */
 export async function listAudit(
-  store: Pick<AuditStore, 'listAudit'>,
+  store: WithAudit<'listAudit'>,
   request: ListAuditRequest__Output,
 ): Promise<ListAuditResponse> {
   const { caller, method, target, time_from: from, time_before: until } = request;
   refuseSeconds('time_from', from);
   refuseSeconds('time_before', until);
-  const { rows, nextBefore } = await store.listAudit({
+  const { rows, nextBefore } = await store.audit.listAudit({
     ...{ caller, method, target },
     nodeGroup: chosenGroups(request.node_group, request.node_groups),
     from: Math.min(from, Number.MAX_SAFE_INTEGER),

@@ -10,7 +10,7 @@ describe('the forecast of the disk', () => {
   async function after(freeGb: readonly number[], retentionMs = 168 * hourMs, maxBytes?: number): Promise<string[]> {
     const clock = new VirtualClock();
     const oldest = clock.now() - hourMs;
-    const store = { oldestArrival: () => Promise.resolve(oldest), size: () => Promise.resolve(40 * gb) };
+    const store = { status: { oldestArrival: () => Promise.resolve(oldest), size: () => Promise.resolve(40 * gb) } };
     const forecast = new DiskForecast({ store, clock, retentionMs, maxBytes, reserveBytes: gb });
     for (const free of freeGb) {
       forecast.note({ freeBytes: free * gb });

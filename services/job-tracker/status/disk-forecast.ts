@@ -1,8 +1,8 @@
 import { formatSize } from '../../../shared/config/kinds.js';
 import { formatDuration } from '../../../shared/time/duration.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { StoreHealth, StoreWarning } from '../store/queue-store.js';
-import type { StatusStore } from '../store/status-store.js';
+import type { StoreHealth, StoreWarning } from '../store/store-health.js';
+import type { WithStatus } from '../store/status-store.js';
 
 /** The pace is that of the last hour, and known after ten minutes. */
 const sampleEveryMs = 10 * 60_000;
@@ -12,7 +12,7 @@ const hourMs = 60 * minuteMs;
 
 /** What the forecast works with. */
 export interface DiskForecastOptions {
-  store: Pick<StatusStore, 'oldestArrival' | 'size'>;
+  store: WithStatus<'oldestArrival' | 'size'>;
   clock: Pick<Clock, 'now' | 'monotonic'>;
   retentionMs: number;
   /** What the store may take; undefined: no limit. */
@@ -52,9 +52,9 @@ export class DiskForecast {
     }
     const lastsMs = this.#lastsMs();
     if (lastsMs === undefined || lastsMs > retentionMs) return [];
-    const oldest = await store.oldestArrival().catch(() => undefined);
+    const oldest = await store.status.oldestArrival().catch(() => undefined);
     if (oldest === undefined || lastsMs >= retentionMs - (clock.now() - oldest)) return [];
-    if (maxBytes !== undefined && maxBytes - (await store.size()) <= this.#room) return [];
+    if (maxBytes !== undefined && maxBytes - (await store.status.size()) <= this.#room) return [];
     const limit =
       maxBytes === undefined
         ? {

@@ -8,9 +8,11 @@ import type { GroupWorkers } from '../dispatch/group-workers.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { Ownership } from '../lead/ownership.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { QueueStore, ScheduleRow, StoreHealth } from '../store/queue-store.js';
+import type { QueueStore } from '../store/queue-store.js';
+import type { ScheduleRow } from '../store/schedule-store.js';
+import type { StoreHealth } from '../store/store-health.js';
 import { partsTask } from '../store/task-key.js';
-import type { InstanceRow, StatusStore } from '../store/status-store.js';
+import type { InstanceRow } from '../store/status-store.js';
 import type { Scheduler } from '../schedule/scheduler.js';
 import { explainParts } from './explain-parts.js';
 import { explainWorkflow } from './explain-workflow.js';
@@ -39,7 +41,7 @@ export async function explainTarget(parts: ExplainParts, request: Target): Promi
     return { instance_id: request.instance_id, state: 'INSTANCE_STATE_UNSPECIFIED', causes: [cause] };
   checkTarget(request);
   const { instance_id: id, node_group: named, task_id: taskId } = request;
-  const schedule = id === '' ? await store.findSchedule(named, taskId) : undefined;
+  const schedule = id === '' ? await store.status.findSchedule(named, taskId) : undefined;
   const row = await (schedule === undefined ? findInstance(parts, request) : newestOf(parts, request));
   if (schedule !== undefined && (row === undefined || row.endedAt !== 0)) return explainSchedule(schedule, clock.now());
   const instance = row as InstanceRow;
@@ -111,7 +113,7 @@ export function explainSchedule(
 
 /** The answer for one instance. */
 export async function explainInstance(
-  store: StatusStore,
+  store: Pick<QueueStore, 'status'>,
   instance: InstanceRow,
   groups: OwnedGroups,
   workers: GroupWorkers,
@@ -119,7 +121,7 @@ export async function explainInstance(
   clock: Clock,
 ): Promise<ExplainInstanceResponse> {
   const { nodeGroup, taskId, parent } = instance;
-  const before = instance.state === 'READY' ? await store.countBefore(nodeGroup, instance, mostCounted) : 0;
+  const before = instance.state === 'READY' ? await store.status.countBefore(nodeGroup, instance, mostCounted) : 0;
   const limit = holdingLimit(groups.groups.get(nodeGroup), clock);
   const causes = explain({
     instance,

@@ -1,6 +1,6 @@
 import type { ExplainInstanceResponse } from '../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
 import type { WaitCause } from '../../../shared/grpc/generated/lts/v1/WaitCause.js';
-import type { InstanceRow, StatusStore } from '../store/status-store.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { partKey } from '../store/task-key.js';
 
 /** Live parts that one explanation looks at: as many as a job has shards. */
@@ -13,12 +13,12 @@ const maxParts = 1_000;
  * @param explainPart explains one part
  */
 export async function explainParts(
-  store: Pick<StatusStore, 'listLive'>,
+  store: WithStatus<'listLive'>,
   { id, nodeGroup }: InstanceRow,
   noun: 'shard' | 'part',
   explainPart: (id: string) => Promise<ExplainInstanceResponse>,
 ): Promise<WaitCause[]> {
-  const { rows } = await store.listLive(nodeGroup, partKey(id, ''), maxParts);
+  const { rows } = await store.status.listLive(nodeGroup, partKey(id, ''), maxParts);
   const live = rows.filter(({ parent }) => parent === id).toSorted((a, b) => a.seq - b.seq);
   const causes: WaitCause[] = [];
   for (const state of ['READY', 'WAITING', 'CANCELLING'] as const) {

@@ -6,7 +6,7 @@ import { planSteps } from '../../../shared/workflow/plan-steps.js';
 import { proxiedStep } from '../../../shared/workflow/step-elsewhere.js';
 import { storedSteps } from './stored-steps.js';
 import type { Execution } from '../queue/owned-groups.js';
-import type { InstanceRow, StatusStore } from '../store/status-store.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
 /** Steps that one explanation looks at. */
 const mostSteps = 5;
@@ -17,7 +17,7 @@ const mostSteps = 5;
  * @param explainStep explains the run of a step
  */
 export async function explainWorkflow(
-  store: Pick<StatusStore, 'listByIds'>,
+  store: WithStatus<'listByIds'>,
   instance: InstanceRow,
   job: Job__Output,
   run: Pick<Execution, 'scheduledAt'>,

@@ -36,3 +36,6 @@ export function causeOf({ state, message }: Pick<InstanceRow, 'state' | 'message
   const text = state === 'FAILED' ? `FAILED ${commonText(message)}` : state;
   return createHash('sha256').update(text).digest('hex').slice(0, 16);
 }
+
+/** States in which a run did not do its work, and nobody wanted that. */
+export const failedStates = ['FAILED', 'LOST', 'MISSED'] as const;

@@ -9,8 +9,7 @@ import type { Ownership } from '../lead/ownership.js';
 import { retryIdOf } from './retry-id.js';
 import { isFinal } from '../store/instance-state.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { ScheduleQueries } from '../store/queue-store.js';
-import type { InstanceRow, StatusStore } from '../store/status-store.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { toInstance } from './instance-views.js';
 import type { Searches } from './searches.js';
 
@@ -19,7 +18,7 @@ export type Target = Pick<GetInstanceRequest__Output, 'instance_id' | 'task_id' 
 
 /** What instances are found with. */
 export interface FindParts {
-  store: Pick<StatusStore, 'findInstance'> & Pick<ScheduleQueries, 'findSchedule'>;
+  store: WithStatus<'findInstance' | 'findSchedule'>;
   searches: Searches;
   ownership: Ownership;
   groups: OwnedGroups;
@@ -30,7 +29,7 @@ export interface FindParts {
 export async function getInstance(parts: FindParts, request: GetInstanceRequest__Output): Promise<GetInstanceResponse> {
   const { store, groups } = parts;
   const row = await findEnded(parts, request);
-  const retry = row.endedAt > 0 ? await store.findInstance({ id: retryIdOf(row) }) : undefined;
+  const retry = row.endedAt > 0 ? await store.status.findInstance({ id: retryIdOf(row) }) : undefined;
   const instance = toInstance(row, groups);
   if (request.without_payload && instance.job) {
     instance.job = { ...instance.job, payload: Buffer.alloc(0) };
@@ -72,9 +71,9 @@ export async function findInstance(
   ownership.requireAccepting();
   checkTarget(request);
   const { instance_id, task_id, node_group } = request;
-  const row = await (instance_id === '' ? newestOf(parts, request) : store.findInstance({ id: instance_id }));
+  const row = await (instance_id === '' ? newestOf(parts, request) : store.status.findInstance({ id: instance_id }));
   if (row !== undefined) return row;
-  if (instance_id === '' && (await store.findSchedule(node_group, task_id)) !== undefined) {
+  if (instance_id === '' && (await store.status.findSchedule(node_group, task_id)) !== undefined) {
     throw new LtsError(
       'INSTANCE_NOT_FOUND',
       `task ${task_id} of group ${node_group} is a schedule without a run so far; see "lts schedule get"`,
@@ -92,7 +91,7 @@ export function newestOf(
   { store, searches }: Pick<FindParts, 'store' | 'searches'>,
   { task_id, node_group }: Target,
 ): Promise<InstanceRow | undefined> {
-  return searches.run(() => store.findInstance({ taskId: task_id, nodeGroup: node_group }));
+  return searches.run(() => store.status.findInstance({ taskId: task_id, nodeGroup: node_group }));
 }
 
 /** Throws NOT_OWNER when the group is another tracker's, so that the caller goes there. */

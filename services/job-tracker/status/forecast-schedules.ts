@@ -6,9 +6,10 @@ import type { SchedulePlan } from '../../../shared/schedule/schedule-plan.js';
 import { isSpread } from '../../../shared/schedule/spread.js';
 import type { Timetable } from '../../../shared/schedule/timetable.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { ScheduleQueries, ScheduleRow } from '../store/queue-store.js';
+import type { ScheduleRow } from '../store/schedule-store.js';
 import type { PlanCache } from '../schedule/plan-cache.js';
 import { RanTimes } from '../schedule/ran-times.js';
+import type { WithStatus } from '../store/status-store.js';
 import { chosenGroups } from './chosen-groups.js';
 import { pageSize } from './paging.js';
 
@@ -37,7 +38,7 @@ interface Fires {
 
 /** Which schedules will fire how often. */
 export async function forecastSchedules(
-  { store, plans, clock }: { store: Pick<ScheduleQueries, 'listSchedules'>; plans: PlanCache; clock: Clock },
+  { store, plans, clock }: { store: WithStatus<'listSchedules'>; plans: PlanCache; clock: Clock },
   request: ForecastSchedulesRequest__Output,
 ): Promise<ForecastSchedulesResponse> {
   const steps = stepsOf(request, clock.now());
@@ -51,7 +52,7 @@ export async function forecastSchedules(
   let rest = forecaster.left - timesAtOnce;
   let [read, after] = [0, undefined as ScheduleRow | undefined];
   for (let isLast = false; !isLast && read < mostRead && forecaster.left > 0;) {
-    const rows = await store.listSchedules({ nodeGroup, state: 'ACTIVE', after, limit: pageRows });
+    const rows = await store.status.listSchedules({ nodeGroup, state: 'ACTIVE', after, limit: pageRows });
     for (const row of rows) {
       if (forecaster.left < rest) {
         // Calls of others come in between.

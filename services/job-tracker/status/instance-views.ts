@@ -9,7 +9,7 @@ import { isTruncated } from '../../../shared/text/truncated.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { AttemptOutcome } from '../store/instance-state.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { FeedbackRow, LogRow } from '../store/queue-store.js';
+import type { FeedbackRow, LogRow } from '../store/log-and-feedback-rows.js';
 import { heldUntil } from '../store/schedule-store.js';
 import type { AttemptRow, InstanceRow } from '../store/status-store.js';
 import { fitText } from './fit-texts.js';

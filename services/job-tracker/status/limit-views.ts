@@ -3,8 +3,7 @@ import { quoted } from '../../../shared/errors/quoted.js';
 import type { GroupLimits as GroupLimitsView } from '../../../shared/grpc/generated/lts/v1/GroupLimits.js';
 import type { SetGroupLimitsRequest__Output } from '../../../shared/grpc/generated/lts/v1/SetGroupLimitsRequest.js';
 import { groupForm } from '../../../shared/job/job-names.js';
-import type { LimitChange } from '../manage/limit-setting.js';
-import { type GroupLimits, splitPause } from '../store/group-limits.js';
+import { type GroupLimits, type LimitChange, splitPause } from '../store/group-limits.js';
 
 /** Removes a limit. */
 const remove = -1;

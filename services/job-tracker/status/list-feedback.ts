@@ -3,7 +3,7 @@ import type { ListFeedbackResponse } from '../../../shared/grpc/generated/lts/v1
 import type { UnclaimedFeedback } from '../feedback/unclaimed-feedback.js';
 import type { Ownership } from '../lead/ownership.js';
 import { isChosen } from '../store/group-choice.js';
-import type { StatusStore } from '../store/status-store.js';
+import type { WithStatus } from '../store/status-store.js';
 import { chosenGroups } from './chosen-groups.js';
 import { fitText, textLimit } from './fit-texts.js';
 import { toJobResult } from './instance-views.js';
@@ -11,7 +11,7 @@ import { pageSize } from './paging.js';
 
 /** What owed results are listed from. */
 export interface FeedbackListParts {
-  store: Pick<StatusStore, 'listFeedback'>;
+  store: WithStatus<'listFeedback'>;
   ownership: Pick<Ownership, 'requireAccepting'>;
   unclaimed: UnclaimedFeedback;
 }
@@ -23,7 +23,7 @@ export async function listFeedback(
 ): Promise<ListFeedbackResponse> {
   ownership.requireAccepting();
   const choice = chosenGroups(request.submit_node_group, request.submit_node_groups);
-  const rows = await store.listFeedback(choice, request.dead_only, pageSize(request.page_size, 100, 1_000));
+  const rows = await store.status.listFeedback(choice, request.dead_only, pageSize(request.page_size, 100, 1_000));
   const most = textLimit(rows.length);
   return {
     entries: rows.map((row) => ({

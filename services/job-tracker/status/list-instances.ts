@@ -10,10 +10,9 @@ import { type InstanceState, states } from '../store/instance-state.js';
 import { isChosen } from '../store/group-choice.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import { partsTask } from '../store/task-key.js';
-import type { InstanceFilter, InstanceRow, StatusStore } from '../store/status-store.js';
+import type { InstanceFilter, InstanceRow, StatusStore, WithStatus } from '../store/status-store.js';
 import { page } from '../store/page.js';
-import { causeOf } from './failure-cause.js';
-import { failedStates } from '../statistics/list-failures.js';
+import { causeOf, failedStates } from './failure-cause.js';
 import { toInstance } from './instance-views.js';
 import { chosenGroups } from './chosen-groups.js';
 import { isPartsToken, listParts, type TokenPage } from './list-parts.js';
@@ -23,7 +22,7 @@ import { listed, withJobs } from './with-jobs.js';
 
 /** What instances are listed from. */
 export interface ListParts {
-  store: Pick<StatusStore, 'findInstance' | 'listInstances' | 'listByIds' | 'listLive' | 'findJobs'>;
+  store: WithStatus<'findInstance' | 'listInstances' | 'listByIds' | 'listLive' | 'findJobs'>;
   ownership: Pick<Ownership, 'requireAccepting'>;
   groups: OwnedGroups;
 }
@@ -43,7 +42,9 @@ export async function listInstances(
   const limit = pageSize(request.page_size, 50, 1_000);
   const filter = { ...instanceFilter(request), limit };
   const found = await (request.parent === '' ? search(store, request, filter) : partsOf(store, request, filter));
-  const rows = request.with_jobs ? await withJobs(found.rows, ({ id }) => store.findInstance({ id })) : found.rows;
+  const rows = request.with_jobs
+    ? await withJobs(found.rows, ({ id }) => store.status.findInstance({ id }))
+    : found.rows;
   const last = rows.at(-1);
   const isCut = rows.length < found.rows.length && last !== undefined;
   const next = isCut ? found.tokenOf(last) : found.next;
@@ -64,7 +65,9 @@ async function search(
 ): Promise<TokenPage> {
   const placed = { ...filter, before: pageToken(request.page_token) };
   const wantsAll = (request.parent !== '' || request.with_parts) && request.cause + request.text === '';
-  const { rows, nextBefore } = await (wantsAll ? store.listInstances(placed) : listWanted(store, placed, request));
+  const { rows, nextBefore } = await (wantsAll
+    ? store.status.listInstances(placed)
+    : listWanted(store, placed, request));
   return { rows, next: nextBefore === undefined ? '' : String(nextBefore), tokenOf: ({ seq }) => String(seq) };
 }
 
@@ -74,7 +77,7 @@ async function partsOf(
   filter: Omit<InstanceFilter, 'before'>,
 ): Promise<TokenPage> {
   const { parent, page_token: token } = request;
-  const nodeGroup = (await store.findInstance({ id: parent }))?.nodeGroup;
+  const nodeGroup = (await store.status.findInstance({ id: parent }))?.nodeGroup;
   if (nodeGroup === undefined || !isChosen(nodeGroup, filter.nodeGroup))
     return { rows: [], next: '', tokenOf: () => '' };
   const found =
@@ -96,7 +99,7 @@ async function listWanted(
   const runs: InstanceRow[] = [];
   let { before } = filter;
   for (let pages = 0; pages < mostPages; pages++) {
-    const read = await store.listInstances({ ...filter, before, limit: pages === 0 ? filter.limit : mostRows });
+    const read = await store.status.listInstances({ ...filter, before, limit: pages === 0 ? filter.limit : mostRows });
     const found = await wantedOf(store, read, request);
     runs.push(...found.rows);
     const { rows, full } = page(runs, filter.limit, ({ message }) => message);
@@ -122,7 +125,7 @@ async function wantedOf(
   const hasText = ({ id, taskId, type, message }: InstanceRow): boolean =>
     id === text || wanted.isIn(taskId, type, request.not_in_output ? withoutOutput(message) : message);
   if (!inPayloads) return { rows: fitting.filter(hasText), nextBefore };
-  const jobs = await store.findJobs(fitting.map(({ id }) => id));
+  const jobs = await store.status.findJobs(fitting.map(({ id }) => id));
   const read = fitting.slice(0, jobs.length);
   return {
     rows: read.filter((row, i) => hasText(row) || wanted.isInJob(jobs[i] as Buffer)),
@@ -154,9 +157,9 @@ function instanceFilter(request: ListInstancesRequest__Output): Omit<InstanceFil
 }
 
 /** Arrival time of the instance at which the search continues. 0 means the search is complete. */
-async function arrivalAt(store: Pick<StatusStore, 'listInstances'>, seq: number | undefined): Promise<number> {
+async function arrivalAt(store: WithStatus<'listInstances'>, seq: number | undefined): Promise<number> {
   if (seq === undefined) return 0;
-  const { rows } = await store.listInstances({ nodeGroup: '', taskId: '', states: [], before: seq, limit: 1 });
+  const { rows } = await store.status.listInstances({ nodeGroup: '', taskId: '', states: [], before: seq, limit: 1 });
   return rows[0]?.createdAt ?? 0;
 }
 

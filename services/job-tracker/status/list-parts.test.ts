@@ -9,10 +9,12 @@ it('finds a failed part behind pages without any', async () => {
   const ends = [partIdOf(run.id, '20000'), partIdOf(run.id, '10000')];
   const asked: string[] = [];
   const storeWith = (last: IdPage) => ({
-    listByIds: async (_filter: object, { before }: IdRange): Promise<IdPage> => {
-      asked.push(before);
-      const nextBefore = ends[asked.length - 1];
-      return nextBefore === undefined ? last : { rows: [], nextBefore };
+    status: {
+      listByIds: async (_filter: object, { before }: IdRange): Promise<IdPage> => {
+        asked.push(before);
+        const nextBefore = ends[asked.length - 1];
+        return nextBefore === undefined ? last : { rows: [], nextBefore };
+      },
     },
   });
   const failed = { id: partIdOf(run.id, '7') } as InstanceRow;

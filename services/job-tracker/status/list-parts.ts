@@ -2,7 +2,7 @@ import { isId } from '../../../shared/ids.js';
 import { partIds } from '../store/part-id.js';
 import type { InstanceState } from '../store/instance-state.js';
 import { partPages } from '../queue/part-pages.js';
-import type { InstanceFilter, InstanceRow, StatusStore } from '../store/status-store.js';
+import type { InstanceFilter, InstanceRow, WithStatus } from '../store/status-store.js';
 import { partKey } from '../store/task-key.js';
 
 /** A page of instances, and the token of the next one. */
@@ -28,7 +28,7 @@ export function isPartsToken(token: string): boolean {
  * may have parts of version 0.7.0, whose ids are spread.
  */
 export async function listParts(
-  store: Pick<StatusStore, 'listByIds' | 'listLive'>,
+  store: WithStatus<'listByIds' | 'listLive'>,
   runId: string,
   filter: Omit<InstanceFilter, 'before'>,
   token: string,
@@ -38,7 +38,7 @@ export async function listParts(
   if (token.startsWith(liveMark) || (token === '' && hasOnlyStates && areLive(states))) {
     const first = partKey(runId, '');
     const after = token === '' ? first : token.slice(liveMark.length);
-    const { rows, nextAfter } = await store.listLive(nodeGroup, after, limit);
+    const { rows, nextAfter } = await store.status.listLive(nodeGroup, after, limit);
     return {
       rows: rows.filter(({ parent, state }) => parent === runId && states.includes(state)),
       next: nextAfter?.startsWith(first) === true ? liveMark + nextAfter : '',
@@ -46,16 +46,22 @@ export async function listParts(
     };
   }
   const ids = partIds(runId);
-  const { rows, nextBefore = '' } = await store.listByIds(filter, token === '' ? ids : { ...ids, before: token });
+  const { rows, nextBefore = '' } = await store.status.listByIds(
+    filter,
+    token === '' ? ids : { ...ids, before: token },
+  );
   const hasFound = token !== '' || nextBefore !== '' || rows.length > 0;
-  if (!hasFound && (await store.listByIds({ nodeGroup, taskId: '', states: [], limit: 1 }, ids)).rows.length === 0)
+  if (
+    !hasFound &&
+    (await store.status.listByIds({ nodeGroup, taskId: '', states: [], limit: 1 }, ids)).rows.length === 0
+  )
     return undefined;
   return { rows, next: nextBefore, tokenOf: ({ id }) => id };
 }
 
 /** Whether a run has a part in one of these states. */
 export async function hasParts(
-  store: Pick<StatusStore, 'listByIds'>,
+  store: WithStatus<'listByIds'>,
   run: Pick<InstanceRow, 'id' | 'nodeGroup'>,
   states: readonly InstanceState[],
 ): Promise<boolean> {

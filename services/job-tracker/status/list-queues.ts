@@ -4,12 +4,12 @@ import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { UnclaimedFeedback } from '../feedback/unclaimed-feedback.js';
 import type { Ownership } from '../lead/ownership.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { StatusStore } from '../store/status-store.js';
+import type { WithStatus } from '../store/status-store.js';
 import { toQueue } from './instance-views.js';
 
 /** What queues are listed from. */
 export interface QueueParts {
-  store: Pick<StatusStore, 'countFeedback'>;
+  store: WithStatus<'countFeedback'>;
   ownership: Pick<Ownership, 'requireAccepting'>;
   groups: OwnedGroups;
   directory: WorkerDirectory;
@@ -22,7 +22,7 @@ export async function listQueues(
   { node_group }: ListQueuesRequest__Output,
 ): Promise<Queue[]> {
   ownership.requireAccepting();
-  const feedback = await store.countFeedback();
+  const feedback = await store.status.countFeedback();
   const names = new Set([
     ...groups.groups.keys(),
     ...feedback.map((row) => row.submitNodeGroup),

@@ -4,13 +4,14 @@ import { quoted } from '../../../shared/errors/quoted.js';
 import type { ListSchedulesRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListSchedulesRequest.js';
 import type { ListSchedulesResponse } from '../../../shared/grpc/generated/lts/v1/ListSchedulesResponse.js';
 import type { GroupChoice } from '../store/group-choice.js';
-import type { ScheduleQueries, ScheduleRow } from '../store/queue-store.js';
+import type { ScheduleRow } from '../store/schedule-store.js';
+import type { WithStatus } from '../store/status-store.js';
 import { chosenGroups } from './chosen-groups.js';
 import { fromPageToken, toListedSchedule, toPageToken } from './schedule-views.js';
 import { TextSearch } from './text-search.js';
 import { withJobs } from './with-jobs.js';
 
-type Store = Pick<ScheduleQueries, 'listSchedules' | 'listNextSchedules' | 'findSchedule'>;
+type Store = WithStatus<'listSchedules' | 'listNextSchedules' | 'findSchedule'>;
 
 /** Pages that one call reads to pass over what is not wanted, and their rows. */
 const mostPages = 20;
@@ -58,7 +59,7 @@ export async function listSchedules(
   }
   const first = found.slice(0, limit);
   const shown = request.with_jobs
-    ? await withJobs(first, ({ nodeGroup, taskId }) => store.findSchedule(nodeGroup, taskId))
+    ? await withJobs(first, ({ nodeGroup, taskId }) => store.status.findSchedule(nodeGroup, taskId))
     : first;
   const last = shown.at(-1);
   return {
@@ -70,7 +71,7 @@ export async function listSchedules(
 
 function byName(store: Store, nodeGroup: GroupChoice, state: ScheduleRow['state'] | undefined): Order {
   return {
-    read: (token, limit) => store.listSchedules({ nodeGroup, state, after: fromPageToken(token), limit }),
+    read: (token, limit) => store.status.listSchedules({ nodeGroup, state, after: fromPageToken(token), limit }),
     tokenOf: toPageToken,
   };
 }
@@ -84,7 +85,7 @@ function byTime(store: Store, nodeGroup: GroupChoice, before: number): Order {
           `page_token is ${quoted(token)}; use next_page_token of the page before`,
         );
       const [nextAt = 0, sched = 0] = token.split('/').map(Number);
-      const rows = await store.listNextSchedules(nodeGroup, { nextAt, sched }, limit);
+      const rows = await store.status.listNextSchedules(nodeGroup, { nextAt, sched }, limit);
       return rows.filter((row) => (row.nextAt ?? Infinity) < before);
     },
     tokenOf: ({ nextAt, sched }) => `${nextAt}/${sched}`,

@@ -3,8 +3,9 @@ import type { ListScheduleVersionsRequest__Output } from '../../../shared/grpc/g
 import type { ListScheduleVersionsResponse } from '../../../shared/grpc/generated/lts/v1/ListScheduleVersionsResponse.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { withoutSecrets } from '../../../shared/job/built-in-jobs.js';
-import type { AuditStore } from '../store/audit-store.js';
-import type { PastDefinition, ScheduleQueries } from '../store/queue-store.js';
+import type { WithAudit } from '../store/audit-store.js';
+import type { PastDefinition } from '../store/schedule-store.js';
+import type { WithStatus } from '../store/status-store.js';
 
 /** Records of the audit that are read to find out who made a change. */
 const mostRecords = 1_000;
@@ -13,12 +14,12 @@ const mostBytes = 2 * 1024 * 1024;
 
 /** What a schedule is and was, with who changed it. */
 export async function listVersions(
-  store: Pick<ScheduleQueries, 'findSchedule' | 'listDefinitions'> & Pick<AuditStore, 'listAudit'>,
+  store: WithStatus<'findSchedule' | 'listDefinitions'> & WithAudit<'listAudit'>,
   { node_group: nodeGroup, task_id: taskId }: ListScheduleVersionsRequest__Output,
 ): Promise<ListScheduleVersionsResponse> {
   const [now, before, callers] = await Promise.all([
-    store.findSchedule(nodeGroup, taskId),
-    store.listDefinitions(nodeGroup, taskId),
+    store.status.findSchedule(nodeGroup, taskId),
+    store.status.listDefinitions(nodeGroup, taskId),
     callersOf(store, nodeGroup, taskId),
   ]);
   if (now?.job === undefined)
@@ -39,11 +40,11 @@ export async function listVersions(
 
 /** Who made the changes of a schedule, by the ids of the changes. */
 async function callersOf(
-  store: Pick<AuditStore, 'listAudit'>,
+  store: WithAudit<'listAudit'>,
   nodeGroup: string,
   taskId: string,
 ): Promise<Map<string, string>> {
-  const { rows } = await store.listAudit({
+  const { rows } = await store.audit.listAudit({
     ...{ caller: '', method: '', nodeGroup, target: taskId, from: 0, until: 0 },
     ...{ before: undefined, limit: mostRecords },
   });

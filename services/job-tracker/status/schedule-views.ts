@@ -6,7 +6,7 @@ import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { withoutSecrets } from '../../../shared/job/built-in-jobs.js';
 import { groupForm, taskIdForm } from '../../../shared/job/job-names.js';
 import { planFromText, type SchedulePlan } from '../../../shared/schedule/schedule-plan.js';
-import type { PastSchedule, ScheduleRow } from '../store/queue-store.js';
+import type { PastSchedule, ScheduleRow } from '../store/schedule-store.js';
 import { pastState } from '../schedule/past-state.js';
 
 /** A stored schedule in the words of the contract; without its job's bytes only what names the job and when it fires. */

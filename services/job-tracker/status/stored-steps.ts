@@ -1,14 +1,14 @@
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import { type PartState, readSteps, type StoredSteps } from '../../../shared/workflow/changed-steps.js';
 import { partPages } from '../queue/part-pages.js';
-import type { InstanceRow, StatusStore } from '../store/status-store.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
 /** A part of a workflow. */
 export type StepPart = PartState & { id: string };
 
 /** Reads the steps of a workflow, with what people have decided about them. */
 export async function storedSteps(
-  store: Pick<StatusStore, 'listByIds'>,
+  store: WithStatus<'listByIds'>,
   run: Pick<InstanceRow, 'id' | 'nodeGroup'>,
   rerun: Rerun | null,
 ): Promise<StoredSteps<StepPart>> {

@@ -1,7 +1,6 @@
 import type { CallRecord } from '../../../shared/access/call-records.js';
 import type { Revocation } from '../../../shared/access/tokens/revocations.js';
 import type { GroupChoice } from './group-choice.js';
-import type { UserStore } from './user-store.js';
 
 /** A change that somebody made, or tried to make. */
 export interface AuditRow extends CallRecord {
@@ -25,9 +24,8 @@ export interface AuditFilter {
   limit: number;
 }
 
-/** Records of changes, the revoked tokens, and people who log in. All calls run beside the commits. */
+/** The audit records and the revoked tokens. All calls run beside the commits. */
 export interface AuditStore {
-  readonly users: UserStore;
   /** Appends records. They never change. */
   appendAudit(rows: readonly Omit<AuditRow, 'seq'>[]): Promise<void>;
   /** Lists records, newest first. A page may be short although there is a next one, because it looks at few records. */
@@ -39,6 +37,9 @@ export interface AuditStore {
   /** Returns all revocations, the newest first. */
   listRevocations(): Promise<Revocation[]>;
 }
+
+/** A store with some calls of its audit facet. */
+export type WithAudit<K extends keyof AuditStore> = { readonly audit: Pick<AuditStore, K> };
 
 /** Records that one page looks at. */
 export const auditLooked = 20_000;

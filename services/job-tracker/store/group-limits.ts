@@ -34,3 +34,6 @@ export interface Limit {
 export interface LimitOutcome {
   kind: 'limit';
 }
+
+/** Limits to set; null removes one, what is not named stays. */
+export type LimitChange = { [name in keyof GroupLimits]?: number | null } & { isPaused?: boolean };

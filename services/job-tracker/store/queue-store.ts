@@ -7,72 +7,7 @@ import type { StatisticsStore } from './statistics-store.js';
 import type { StatusStore } from './status-store.js';
 import type { StoreHealth } from './store-health.js';
 import type { Transition, Outcome } from './transitions.js';
-
-export { CommitFailed } from './commit-failed.js';
-export type { GroupLimits, Limit, LimitOutcome } from './group-limits.js';
-export type { GroupCounts, LoadedGroup } from './loaded-group.js';
-export type { FeedbackRow, FeedbackSettlement, LogRow } from './log-and-feedback-rows.js';
-export type { StoreHealth, StoreWarning } from './store-health.js';
-export type {
-  Transition,
-  Admit,
-  Start,
-  Finish,
-  AttemptEnd,
-  Reassign,
-  Cancel,
-  Promote,
-  Late,
-  Outcomes,
-  OutcomeOf,
-  Outcome,
-  RefusedOutcome,
-  Placement,
-  AdmitOutcome,
-  StartOutcome,
-  FinishOutcome,
-  ReassignOutcome,
-  CancelOutcome,
-  PromoteOutcome,
-  LateOutcome,
-} from './transitions.js';
-export type {
-  EndedQueued,
-  ExecutingRow,
-  NewlyReady,
-  ReadyChoice,
-  ReadyDemands,
-  ReadyKey,
-  ReadyRow,
-  RetryLaw,
-  RunPolicy,
-  WorkerIdentity,
-} from './queue-rows.js';
-export { heldUntil } from './schedule-store.js';
-export type {
-  Alter,
-  AlterOutcome,
-  Bounded,
-  EndRuns,
-  EndRunsOutcome,
-  Enroll,
-  EnrollOutcome,
-  Fire,
-  FireOutcome,
-  FireRun,
-  GuardedRun,
-  LeftRuns,
-  LoadedSchedules,
-  PassedTime,
-  PastDefinition,
-  PastSchedule,
-  Release,
-  ReleaseOutcome,
-  ScheduleKey,
-  ScheduleQueries,
-  ScheduleReads,
-  ScheduleRow,
-} from './schedule-store.js';
+import type { UserStore } from './user-store.js';
 
 /**
  * The port to the durable queues. One conformance suite runs on every adapter.
@@ -88,8 +23,10 @@ export type {
  * Failure: a CommitFailed with rolledBack means that nothing of the batch was stored. Without it the outcome is
  * unknown, and the owner takes and loads its partitions again.
  */
-export interface QueueStore extends StatusStore, ScheduleReads, AuditStore {
-  /** Numbers of runs, for people. */
+export interface QueueStore extends ScheduleReads {
+  readonly status: StatusStore;
+  readonly audit: AuditStore;
+  readonly users: UserStore;
   readonly statistics: StatisticsStore;
   /**
    * Opens the store, or creates it. Rejects with STORE_LOCKED, STORE_FOREIGN, STORE_NEWER, STORE_DAMAGED, STORE_UNSAFE,

@@ -1,6 +1,6 @@
 import type { GroupChoice } from './group-choice.js';
 import type { EndedQueued, NewlyReady, RunPolicy, WorkerIdentity } from './queue-rows.js';
-import type { Admit, Placement } from './queue-store.js';
+import type { Admit, Placement } from './transitions.js';
 import type { RanRecord } from './ran-record.js';
 import type { TaskKey } from './task-key.js';
 

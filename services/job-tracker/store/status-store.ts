@@ -47,6 +47,9 @@ export interface StatusStore extends ScheduleQueries {
   countBefore(nodeGroup: string, key: { priority: number; dueAt: number; seq: number }, most: number): Promise<number>;
 }
 
+/** A store with some calls of its status facet. */
+export type WithStatus<K extends keyof StatusStore> = { readonly status: Pick<StatusStore, K> };
+
 /** A page of live instances of a group. */
 export interface LivePage {
   rows: InstanceRow[];

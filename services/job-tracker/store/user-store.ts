@@ -63,16 +63,3 @@ export interface UserStore {
   /** Returns all sessions, the last used ones first, and whether each is over although its tokens have not expired. */
   listSessions(): Promise<(SessionRow & { isOver: boolean })[]>;
 }
-
-const calls: Readonly<Record<keyof UserStore, true>> = {
-  ...{ keepKey: true, findUser: true, listUsers: true, saveUser: true, deleteUser: true },
-  ...{ addSession: true, useSession: true, endSession: true, listSessions: true },
-};
-
-/** Returns a UserStore whose calls all go through one function, such as to another thread. */
-export function usersBehind(call: (name: keyof UserStore, args: readonly unknown[]) => Promise<unknown>): UserStore {
-  const names = Object.keys(calls) as (keyof UserStore)[];
-  return Object.fromEntries(
-    names.map((name) => [name, (...args: readonly unknown[]) => call(name, args)]),
-  ) as unknown as UserStore;
-}

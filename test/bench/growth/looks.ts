@@ -1,10 +1,9 @@
-import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
-import type { InstanceFilter } from '../../../services/job-tracker/store/status-store.js';
+import type { InstanceFilter, WithStatus } from '../../../services/job-tracker/store/status-store.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { history } from './history.js';
 
 /** The part of the store that queries need. */
-export type Asked = Pick<QueueStore, 'listInstances'>;
+export type Asked = WithStatus<'listInstances'>;
 
 /** A query, and the number of runs it finds. */
 export interface Look {
@@ -83,7 +82,7 @@ export async function firstPage(store: Asked, filter: Partial<InstanceFilter>): 
   let found = 0;
   let before: number | undefined;
   do {
-    const answer = await store.listInstances({
+    const answer = await store.status.listInstances({
       nodeGroup: '',
       taskId: '',
       states: [],

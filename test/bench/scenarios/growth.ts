@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { QueueStore, Transition } from '../../../services/job-tracker/store/queue-store.js';
+import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
+import type { Transition } from '../../../services/job-tracker/store/transitions.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { admit, alter, enroll, finish, OpenStore } from '../../conformance/store/fixture.js';
 import { startPostgres } from '../../kit/postgres.js';
@@ -116,7 +117,7 @@ function operations(): Operation[] {
     {
       name: 'suspended schedules of very many',
       run: async ({ open }) => {
-        const rows = await open.store.listSchedules({
+        const rows = await open.store.status.listSchedules({
           nodeGroup: '',
           state: 'SUSPENDED',
           after: undefined,
@@ -127,7 +128,7 @@ function operations(): Operation[] {
     },
     {
       name: 'the next 1,000 jobs for a cancel by filter',
-      run: async ({ open }) => void (await open.store.listLive('backlog', '', 1_000)),
+      run: async ({ open }) => void (await open.store.status.listLive('backlog', '', 1_000)),
     },
     { name: 'note what has arrived', run: ({ open }) => open.store.noteArrivals() },
     {

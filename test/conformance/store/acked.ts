@@ -8,7 +8,7 @@ import type { SqliteBench } from './sqlite/fixture.js';
 async function allInstances(store: QueueStore): Promise<InstanceRow[]> {
   const all: InstanceRow[] = [];
   for (let before: number | undefined = Number.MAX_SAFE_INTEGER; before !== undefined;) {
-    const page: Awaited<ReturnType<QueueStore['listInstances']>> = await store.listInstances({
+    const page: Awaited<ReturnType<QueueStore['status']['listInstances']>> = await store.status.listInstances({
       nodeGroup: '',
       taskId: '',
       states: [],

@@ -98,7 +98,7 @@ export function admission(bench: () => StoreBench): void {
       existingPlacement: placement,
     });
     expect(await open.stateOf(first.id)).toBe('REPLACED');
-    expect(await open.store.countFeedback()).toEqual([]);
+    expect(await open.store.status.countFeedback()).toEqual([]);
     expect(await open.one(second)).toEqual({ kind: 'admit', result: 'again', first: 'replaced', existingId: first.id });
     expect(await open.one(first)).toEqual({ kind: 'admit', result: 'again', first: 'accepted', existingId: '' });
     expect(await open.load(0)).toMatchObject({ groups: [{ waiting: 1, ready: 0 }], nextDueAt: t0 + 5 });
@@ -122,7 +122,7 @@ export function admission(bench: () => StoreBench): void {
     const next = admit();
     expect(await open.one(next)).toMatchObject({ result: 'accepted', placement: 'blocked' });
     expect(await open.one(admit())).toEqual({ kind: 'admit', result: 'duplicate', existingId: next.id });
-    expect(await open.store.findInstance({ id: next.id })).toMatchObject({ state: 'WAITING', blocked: true });
+    expect(await open.store.status.findInstance({ id: next.id })).toMatchObject({ state: 'WAITING', blocked: true });
     const third = admit({ replaceOnExist: true });
     expect(await open.one(third)).toMatchObject({
       result: 'replaced',
@@ -147,7 +147,7 @@ export function admission(bench: () => StoreBench): void {
       existingSeq: seq,
       existingPlacement: 'waiting',
     });
-    expect(await open.store.findInstance({ id: first.id })).toMatchObject({
+    expect(await open.store.status.findInstance({ id: first.id })).toMatchObject({
       state: 'REPLACED',
       attempts: 1,
       retryTimes: 1,
@@ -281,7 +281,7 @@ export function admission(bench: () => StoreBench): void {
     expect(outcomes.every((outcome) => 'placement' in outcome && outcome.placement === 'ready')).toBe(true);
     const large = admit({ taskId: 'large', priority: 1, job: Buffer.alloc(1_048_576, 0xfe) });
     await open.one(large);
-    const found = await open.store.findInstance({ id: large.id });
+    const found = await open.store.status.findInstance({ id: large.id });
     expect(found?.job?.equals(large.job)).toBe(true);
   });
 
@@ -289,7 +289,10 @@ export function admission(bench: () => StoreBench): void {
     const open = await opened();
     const job = admit({ taskId: `o'brien "x"`, nodeGroup: 'group', type: '日本語 🙂' });
     await open.one(job);
-    expect(await open.store.findInstance({ id: job.id })).toMatchObject({ taskId: `o'brien "x"`, type: '日本語 🙂' });
+    expect(await open.store.status.findInstance({ id: job.id })).toMatchObject({
+      taskId: `o'brien "x"`,
+      type: '日本語 🙂',
+    });
   });
 
   it('promotes due jobs, oldest first, up to the limit', async () => {

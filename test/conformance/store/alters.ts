@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { newId } from '../../../shared/ids.js';
-import type { Finish, FireRun } from '../../../services/job-tracker/store/queue-store.js';
+import type { FireRun } from '../../../services/job-tracker/store/schedule-store.js';
+import type { Finish } from '../../../services/job-tracker/store/transitions.js';
 import { runKey } from '../../../services/job-tracker/store/task-key.js';
 import {
   admit,
@@ -96,7 +97,7 @@ export function alters(bench: () => StoreBench): void {
     expect(await open.store.readSchedules(0, undefined, t0 + 9_000, 10)).toEqual([]);
     expect((await open.load(0)).schedules.resting).toEqual([]);
     expect(await open.stateOf(at(0).id)).toBe('CANCELLED');
-    expect(await open.store.findInstance({ id: at(2).id })).toMatchObject({
+    expect(await open.store.status.findInstance({ id: at(2).id })).toMatchObject({
       state: 'CANCELLED',
       attempts: 1,
       retryTimes: 1,
@@ -275,7 +276,7 @@ export function alters(bench: () => StoreBench): void {
       ],
     });
     expect(await open.store.readSchedule('group', 'task')).toBeUndefined();
-    expect(await open.store.findSchedule('group', 'task')).toBeUndefined();
+    expect(await open.store.status.findSchedule('group', 'task')).toBeUndefined();
     expect(await open.one(alter('delete'))).toEqual(unknown);
     expect(await open.one(fire({ sched, version: 1 }, { from: undefined, runs: [byHand(t0)] }))).toMatchObject({
       applied: false,

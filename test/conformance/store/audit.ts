@@ -23,10 +23,10 @@ export function audit(bench: () => StoreBench): void {
       record({ method: 'SubmitJobs', jobs: 12, nodeGroup: 'other', at: t0 + 2 }),
       record({ target: 'last', reason: 'NOT_FOUND', message: 'no', at: t0 + 3 }),
     ];
-    await store.appendAudit(rows);
+    await store.audit.appendAudit(rows);
     const places = async (change: Partial<AuditFilter>): Promise<number[]> =>
-      (await store.listAudit(filter(change))).rows.map(({ at }) => at - t0);
-    const all = await store.listAudit(filter());
+      (await store.audit.listAudit(filter(change))).rows.map(({ at }) => at - t0);
+    const all = await store.audit.listAudit(filter());
     expect(all.rows.map(({ seq: _seq, ...row }) => row)).toEqual(rows.toReversed());
     expect(all.nextBefore).toBeUndefined();
     expect(await places({ caller: 'ben' })).toEqual([1]);
@@ -35,25 +35,25 @@ export function audit(bench: () => StoreBench): void {
     expect(await places({ nodeGroup: 'x,g*' })).toEqual(await places({ nodeGroup: 'g' }));
     expect(await places({ nodeGroup: 'x,y*' })).toEqual([]);
     expect(await places({ from: t0 + 1, until: t0 + 3 })).toEqual([2, 1]);
-    const first = await store.listAudit(filter({ limit: 3 }));
+    const first = await store.audit.listAudit(filter({ limit: 3 }));
     expect(await places({ before: first.nextBefore ?? 0 })).toEqual([0]);
   });
 
   it('forgets records by their age and by their number', async () => {
     const { store } = await OpenStore.of(bench().connect());
-    await store.appendAudit(Array.from({ length: 10 }, (_, i) => record({ at: t0 + i })));
-    expect(await store.forgetAudit(t0 + 2, 100)).toBe(2);
-    expect(await store.forgetAudit(t0 + 2, 5)).toBe(3);
-    expect((await store.listAudit(filter())).rows.map(({ at }) => at - t0)).toEqual([9, 8, 7, 6, 5]);
+    await store.audit.appendAudit(Array.from({ length: 10 }, (_, i) => record({ at: t0 + i })));
+    expect(await store.audit.forgetAudit(t0 + 2, 100)).toBe(2);
+    expect(await store.audit.forgetAudit(t0 + 2, 5)).toBe(3);
+    expect((await store.audit.listAudit(filter())).rows.map(({ at }) => at - t0)).toEqual([9, 8, 7, 6, 5]);
   });
 
   it('keeps revocations, the latest one of a name', async () => {
     const { store } = await OpenStore.of(bench().connect());
-    await store.revoke({ name: 'anna', tokenId: '', revokedAt: t0 });
-    await store.revoke({ name: '', tokenId: 'x', revokedAt: t0 + 1 });
-    await store.revoke({ name: 'anna', tokenId: '', revokedAt: t0 + 2 });
+    await store.audit.revoke({ name: 'anna', tokenId: '', revokedAt: t0 });
+    await store.audit.revoke({ name: '', tokenId: 'x', revokedAt: t0 + 1 });
+    await store.audit.revoke({ name: 'anna', tokenId: '', revokedAt: t0 + 2 });
     const again = (await OpenStore.of(bench().connect())).store;
-    expect(await again.listRevocations()).toEqual([
+    expect(await again.audit.listRevocations()).toEqual([
       { name: 'anna', tokenId: '', revokedAt: t0 + 2 },
       { name: '', tokenId: 'x', revokedAt: t0 + 1 },
     ]);

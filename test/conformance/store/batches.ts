@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Admit, Outcome, Transition } from '../../../services/job-tracker/store/queue-store.js';
+import type { Admit, Outcome, Transition } from '../../../services/job-tracker/store/transitions.js';
 import {
   admit,
   allPartitions,
@@ -126,7 +126,7 @@ async function played(
   await play({ open, nodeGroup, jobs, another: () => make(odd), commit });
   const found = {
     outcomes,
-    instances: await Promise.all(jobs.map(({ id }) => open.store.findInstance({ id }))),
+    instances: await Promise.all(jobs.map(({ id }) => open.store.status.findInstance({ id }))),
     ready: await open.store.readReady(nodeGroup, undefined, 2 * count),
     counts: await open.store.recount(nodeGroup, 10_000),
     owed: await open.store.readFeedback(nodeGroup, allPartitions, 0, t0 + 1_000, count),

@@ -26,7 +26,7 @@ export function cancelling(bench: () => StoreBench): void {
     const job = admit({ dueAt });
     const seq = await open.admitted(job);
     expect(await open.one(cancel({ id: job.id }))).toEqual({ ...nothing, cancelled: [{ id: job.id, seq, placement }] });
-    expect(await open.store.findInstance({ id: job.id })).toMatchObject({
+    expect(await open.store.status.findInstance({ id: job.id })).toMatchObject({
       state: 'CANCELLED',
       endedAt: t0 + 4,
       attempts: 0,
@@ -64,7 +64,7 @@ export function cancelling(bench: () => StoreBench): void {
     ]);
     expect(await open.stateOf(job.id)).toBe('CANCELLING');
     expect(await open.one(finish(seq, { next: { state: 'CANCELLED' } }))).toEqual({ kind: 'finish', applied: true });
-    expect((await open.store.listAttempts(job.id)).map((row) => row.attempt)).toEqual([1]);
+    expect((await open.store.status.listAttempts(job.id)).map((row) => row.attempt)).toEqual([1]);
   });
 
   it('ends a job that waits for its retry, and the next one of the task', async () => {
@@ -76,12 +76,12 @@ export function cancelling(bench: () => StoreBench): void {
       ...nothing,
       cancelled: [{ id: job.id, seq, placement: 'waiting', attempts: 1, owedTo: 'clients' }],
     });
-    expect(await open.store.findInstance({ id: job.id })).toMatchObject({
+    expect(await open.store.status.findInstance({ id: job.id })).toMatchObject({
       state: 'CANCELLED',
       attempts: 1,
       retryTimes: 1,
     });
-    expect((await open.store.listAttempts(job.id)).map((row) => row.attempt)).toEqual([1]);
+    expect((await open.store.status.listAttempts(job.id)).map((row) => row.attempt)).toEqual([1]);
   });
 
   it('owes the result of a cancelled job that wants one', async () => {
@@ -122,7 +122,7 @@ export function cancelling(bench: () => StoreBench): void {
     expect(outcome).toMatchObject({ cancelled: [{ id: current.id, placement: 'waiting' }] });
     if (place === 'ready') expect(outcome.ready).toMatchObject({ id: next.id, dueAt });
     else expect(outcome.waitingUntil).toBe(dueAt);
-    expect(await open.store.findInstance({ id: next.id })).toMatchObject({
+    expect(await open.store.status.findInstance({ id: next.id })).toMatchObject({
       state: place === 'ready' ? 'READY' : 'WAITING',
       blocked: false,
     });

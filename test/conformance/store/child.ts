@@ -1,6 +1,7 @@
 import { writeSync } from 'node:fs';
 import { newId } from '../../../shared/ids.js';
-import { CommitFailed, type QueueStore } from '../../../services/job-tracker/store/queue-store.js';
+import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.js';
+import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
 import { createPostgresStore } from '../../../services/job-tracker/store/postgres/postgres-store.js';
 import { createSqliteStore } from '../../../services/job-tracker/store/sqlite/sqlite-store.js';
 import { admit, finish, OpenStore, owner, start, t0 } from './fixture.js';

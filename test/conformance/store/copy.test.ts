@@ -45,7 +45,7 @@ const copied = (ended: Ended): Record<string, number> =>
 
 /** Reads everything that people and trackers can read from a store. */
 async function contentOf(store: QueueStore): Promise<unknown> {
-  const { rows } = await store.listInstances({
+  const { rows } = await store.status.listInstances({
     nodeGroup: '',
     taskId: '',
     states: [],
@@ -56,11 +56,14 @@ async function contentOf(store: QueueStore): Promise<unknown> {
   return {
     // Ignores sizes, which only the store uses.
     rows: rows.map((row) => ({ ...row, bytes: undefined })),
-    jobs: await Promise.all(rows.map(({ id }) => store.findInstance({ id }))),
-    attempts: await Promise.all(rows.map(({ id }) => store.listAttempts(id))),
-    logs: await Promise.all(rows.map(({ id }) => store.listLogs(id, 0, 0, 100))),
-    schedules: await store.listSchedules({ nodeGroup: '', state: undefined, after: undefined, limit: 100 }),
-    feedback: [await store.listFeedback('clients', false, 100), await store.listFeedback('clients', true, 100)],
+    jobs: await Promise.all(rows.map(({ id }) => store.status.findInstance({ id }))),
+    attempts: await Promise.all(rows.map(({ id }) => store.status.listAttempts(id))),
+    logs: await Promise.all(rows.map(({ id }) => store.status.listLogs(id, 0, 0, 100))),
+    schedules: await store.status.listSchedules({ nodeGroup: '', state: undefined, after: undefined, limit: 100 }),
+    feedback: [
+      await store.status.listFeedback('clients', false, 100),
+      await store.status.listFeedback('clients', true, 100),
+    ],
     groups: loaded.flatMap(({ groups }) => groups).toSorted((a, b) => (a.nodeGroup < b.nodeGroup ? -1 : 1)),
   };
 }

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { demandOf, ruleOf, type StoredRule } from '../../../services/job-tracker/store/placement-rule.js';
-import type { RunPolicy } from '../../../services/job-tracker/store/queue-store.js';
+import type { RunPolicy } from '../../../services/job-tracker/store/queue-rows.js';
 import { endOfOrder, keyOf, startOfOrder } from '../../../services/job-tracker/store/ready-key.js';
 import {
   admit,

@@ -133,7 +133,7 @@ export function failures(bench: () => StoreBench): void {
     const open = await OpenStore.of(bench().connect());
     for (const task of ['a', 'b', 'c', 'd']) await failed(open, task, t0 + 10);
     await failed(open, 'e', t0 + 10, 'no such table');
-    const { rows } = await open.store.listInstances({
+    const { rows } = await open.store.status.listInstances({
       ...{ nodeGroup: 'group', taskId: '', states: ['FAILED'], before: undefined, limit: 10 },
     });
     const again = async (task: string, createdAt: number): Promise<number> => {

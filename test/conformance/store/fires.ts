@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { newId } from '../../../shared/ids.js';
-import { type FireRun, heldUntil } from '../../../services/job-tracker/store/queue-store.js';
+import { type FireRun, heldUntil } from '../../../services/job-tracker/store/schedule-store.js';
 import { runKey } from '../../../services/job-tracker/store/task-key.js';
 import {
   admit,
@@ -50,7 +50,7 @@ export function fires(bench: () => StoreBench): void {
       fires: 1,
       lastAt: t0 + 1_000,
     });
-    expect(await open.store.findInstance({ id: run.id })).toEqual({
+    expect(await open.store.status.findInstance({ id: run.id })).toEqual({
       seq,
       id: run.id,
       nodeGroup: 'group',
@@ -140,7 +140,7 @@ export function fires(bench: () => StoreBench): void {
     expect((await open.load(0)).executing).toMatchObject([
       { id: started.id, attempt: 1, fence: 7, worker, assignedAt: t0 + 1_001, scheduledAt: t0 + 1 },
     ]);
-    expect(await open.store.listAttempts(held.id)).toEqual([]);
+    expect(await open.store.status.listAttempts(held.id)).toEqual([]);
   });
 
   it('stores times that do not run as ended, without a job and without a result', async () => {
@@ -156,7 +156,7 @@ export function fires(bench: () => StoreBench): void {
       again: false,
       runs: [],
     });
-    expect(await open.store.findInstance({ id: missed.id })).toMatchObject({
+    expect(await open.store.status.findInstance({ id: missed.id })).toMatchObject({
       state: 'MISSED',
       message: 'nobody was there',
       taskId: 'task',
@@ -168,12 +168,12 @@ export function fires(bench: () => StoreBench): void {
       attempts: 0,
       job: Buffer.alloc(0),
     });
-    expect(await open.store.findInstance({ id: discarded.id })).toMatchObject({
+    expect(await open.store.status.findInstance({ id: discarded.id })).toMatchObject({
       state: 'DISCARDED',
       message: 'another run goes on',
     });
-    expect(await open.store.listAttempts(missed.id)).toEqual([]);
-    expect(await open.store.countFeedback()).toEqual([]);
+    expect(await open.store.status.listAttempts(missed.id)).toEqual([]);
+    expect(await open.store.status.countFeedback()).toEqual([]);
     expect(await open.one(cancel({ id: missed.id }))).toMatchObject({ ended: [missed.id] });
     expect(await open.load(0)).toMatchObject({ groups: [{ waiting: 0, ready: 0 }], schedules: { guarded: [] } });
     expect(await open.store.readSchedule('group', 'task')).toMatchObject({
@@ -182,8 +182,15 @@ export function fires(bench: () => StoreBench): void {
       lastAt: undefined,
     });
     expect(
-      (await open.store.listInstances({ nodeGroup: '', taskId: '', states: ['MISSED'], before: undefined, limit: 10 }))
-        .rows,
+      (
+        await open.store.status.listInstances({
+          nodeGroup: '',
+          taskId: '',
+          states: ['MISSED'],
+          before: undefined,
+          limit: 10,
+        })
+      ).rows,
     ).toMatchObject([{ id: missed.id }]);
   });
 
@@ -201,7 +208,7 @@ export function fires(bench: () => StoreBench): void {
     );
     expect(
       (
-        await open.store.listInstances({
+        await open.store.status.listInstances({
           nodeGroup: '',
           taskId: '',
           states: ['MISSED'],
@@ -246,7 +253,10 @@ export function fires(bench: () => StoreBench): void {
     expect(await open.store.readReady('group', undefined, 10)).toMatchObject([
       { seq, dueAt: t0 + 50, scheduledAt: t0 + 1_000 },
     ]);
-    expect(await open.store.findInstance({ id: run.id })).toMatchObject({ dueAt: t0 + 50, scheduledAt: t0 + 1_000 });
+    expect(await open.store.status.findInstance({ id: run.id })).toMatchObject({
+      dueAt: t0 + 50,
+      scheduledAt: t0 + 1_000,
+    });
   });
 
   it('makes runs by hand without changing the next time, also of a suspended schedule', async () => {
@@ -259,7 +269,7 @@ export function fires(bench: () => StoreBench): void {
       runs: [{ placement: 'ready' }],
     });
     expect(await open.store.readSchedule('group', 'task')).toEqual(before);
-    expect(await open.store.findInstance({ id: run.id })).toMatchObject({
+    expect(await open.store.status.findInstance({ id: run.id })).toMatchObject({
       state: 'READY',
       scheduledAt: t0 + 77,
       job: Buffer.from('other'),
@@ -352,7 +362,7 @@ export function fires(bench: () => StoreBench): void {
       },
     });
     expect(await open.store.recount('group', 10)).toEqual({ waiting: 1, ready: 0 });
-    expect(await open.store.findInstance({ id: run.id })).toMatchObject({
+    expect(await open.store.status.findInstance({ id: run.id })).toMatchObject({
       state: 'WAITING',
       blocked: false,
       dueAt: heldUntil,
@@ -380,7 +390,7 @@ export function fires(bench: () => StoreBench): void {
       },
     });
     expect(await open.one(release(seq))).toEqual({ kind: 'release', ready: undefined });
-    expect(await open.store.findInstance({ id: run.id })).toMatchObject({ state: 'READY', dueAt: t0 + 1_000 });
+    expect(await open.store.status.findInstance({ id: run.id })).toMatchObject({ state: 'READY', dueAt: t0 + 1_000 });
     expect(await open.one(start(seq))).toMatchObject({ started: true });
   });
 
@@ -480,9 +490,17 @@ export function fires(bench: () => StoreBench): void {
       { ...nothing, cancelled: [{ id: readyId, seq: ready, placement: 'ready', owedTo: 'clients' }] },
       { ...nothing, ended: [heldId] },
     ]);
-    expect(await open.store.findInstance({ id: heldId })).toMatchObject({ ...discarded, endedAt: t0 + 4, attempts: 0 });
-    expect(await open.store.findInstance({ id: waitingId })).toMatchObject({ ...failed, attempts: 1, retryTimes: 1 });
-    expect(await open.store.findInstance({ id: readyId })).toMatchObject(cancelled);
+    expect(await open.store.status.findInstance({ id: heldId })).toMatchObject({
+      ...discarded,
+      endedAt: t0 + 4,
+      attempts: 0,
+    });
+    expect(await open.store.status.findInstance({ id: waitingId })).toMatchObject({
+      ...failed,
+      attempts: 1,
+      retryTimes: 1,
+    });
+    expect(await open.store.status.findInstance({ id: readyId })).toMatchObject(cancelled);
     expect(await open.stateOf(runningId)).toBe('EXECUTING');
     expect((await open.load(0)).schedules.guarded).toMatchObject([{ id: runningId }]);
     expect(await open.store.readFeedback('clients', allPartitions, 0, t0, 10)).toMatchObject([

@@ -1,38 +1,40 @@
 import { newId } from '../../../shared/ids.js';
+import type { GroupLimits, Limit } from '../../../services/job-tracker/store/group-limits.js';
+import type { RunPolicy, WorkerIdentity } from '../../../services/job-tracker/store/queue-rows.js';
 import type {
-  Admit,
-  AdmitOutcome,
+  HeldEpoch,
+  LoadedPartition,
+  OwnerIdentity,
+  QueueStore,
+} from '../../../services/job-tracker/store/queue-store.js';
+import type {
   Alter,
   AlterOutcome,
-  Cancel,
-  CancelOutcome,
   EndRuns,
   EndRunsOutcome,
   Enroll,
   EnrollOutcome,
-  Finish,
-  FinishOutcome,
   Fire,
   FireOutcome,
   FireRun,
-  GroupLimits,
-  HeldEpoch,
-  LoadedPartition,
-  Limit,
-  Outcome,
-  OwnerIdentity,
   PassedTime,
-  Promote,
-  PromoteOutcome,
-  QueueStore,
   Release,
   ReleaseOutcome,
-  RunPolicy,
+} from '../../../services/job-tracker/store/schedule-store.js';
+import type {
+  Admit,
+  AdmitOutcome,
+  Cancel,
+  CancelOutcome,
+  Finish,
+  FinishOutcome,
+  Outcome,
+  Promote,
+  PromoteOutcome,
   Start,
   StartOutcome,
   Transition,
-  WorkerIdentity,
-} from '../../../services/job-tracker/store/queue-store.js';
+} from '../../../services/job-tracker/store/transitions.js';
 import { runKey } from '../../../services/job-tracker/store/task-key.js';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 
@@ -306,6 +308,6 @@ export class OpenStore {
   }
 
   async stateOf(id: string): Promise<string | undefined> {
-    return (await this.store.findInstance({ id }))?.state;
+    return (await this.store.status.findInstance({ id }))?.state;
   }
 }

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { newId } from '../../../shared/ids.js';
-import type { FireRun } from '../../../services/job-tracker/store/queue-store.js';
+import type { FireRun } from '../../../services/job-tracker/store/schedule-store.js';
 import { runKey } from '../../../services/job-tracker/store/task-key.js';
 import {
   admit,
@@ -115,7 +115,7 @@ export function leftRuns(bench: () => StoreBench): void {
     });
     expect((await open.load(0)).schedules.left).toEqual([]);
     expect(await open.one(endRuns('delete'))).toEqual({ kind: 'endRuns', cancelled: [], left: false });
-    expect(await open.store.findInstance({ id: id(1).id })).toMatchObject({
+    expect(await open.store.status.findInstance({ id: id(1).id })).toMatchObject({
       state: 'CANCELLED',
       endedAt: t0 + 5,
       message: expect.stringMatching(/its schedule was deleted/),
@@ -166,7 +166,9 @@ export function leftRuns(bench: () => StoreBench): void {
       cancelled: [ended(0, 'waiting'), ended(1), ended(3), ended(4)],
       left: false,
     });
-    expect(await open.store.findInstance({ id: id(0).id })).toMatchObject({ message: 'cancelled before its retry' });
+    expect(await open.store.status.findInstance({ id: id(0).id })).toMatchObject({
+      message: 'cancelled before its retry',
+    });
   });
 
   it('ends only runs from before the request', async () => {

@@ -7,8 +7,8 @@ import type {
   LeftRuns,
   PassedTime,
   ScheduleRow,
-  Transition,
-} from '../../../services/job-tracker/store/queue-store.js';
+} from '../../../services/job-tracker/store/schedule-store.js';
+import type { Transition } from '../../../services/job-tracker/store/transitions.js';
 import { runKey } from '../../../services/job-tracker/store/task-key.js';
 import { alter, endRuns, enroll, fire, t0, worker } from './fixture.js';
 

@@ -3,15 +3,9 @@ import { deepStrictEqual as same } from 'node:assert';
 import { expect, it } from 'vitest';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
-import type {
-  Admit,
-  Bounded,
-  Enroll,
-  GroupLimits,
-  Outcome,
-  ScheduleRow,
-  Transition,
-} from '../../../services/job-tracker/store/queue-store.js';
+import type { GroupLimits } from '../../../services/job-tracker/store/group-limits.js';
+import type { Bounded, Enroll, ScheduleRow } from '../../../services/job-tracker/store/schedule-store.js';
+import type { Admit, Outcome, Transition } from '../../../services/job-tracker/store/transitions.js';
 import type { InstanceRow } from '../../../services/job-tracker/store/status-store.js';
 import {
   admit,
@@ -222,7 +216,7 @@ class Side {
     const ofGroup = <T extends { nodeGroup: string }>(all: readonly T[]): T[] =>
       all.filter((each) => each.nodeGroup === nodeGroup);
     const all = { before: undefined, limit: 1_000 };
-    const { rows: instances } = await store.listInstances({ nodeGroup, taskId: '', states: [], ...all });
+    const { rows: instances } = await store.status.listInstances({ nodeGroup, taskId: '', states: [], ...all });
     // Outcomes do not contain the numbers of times that did not run.
     for (const { id, seq } of instances) this.#learn(id, seq);
     const loaded = await this.open.load(0);
@@ -241,7 +235,7 @@ class Side {
       nextDueAt: loaded.nextDueAt,
       counts,
       executing: loaded.executing,
-      schedules: await store.listSchedules({ nodeGroup, state: undefined, after: undefined, limit: 1_000 }),
+      schedules: await store.status.listSchedules({ nodeGroup, state: undefined, after: undefined, limit: 1_000 }),
       due: ofGroup(await store.readSchedules(0, undefined, Number.MAX_SAFE_INTEGER, 1_000)),
       resting: ofGroup(resting).toSorted(byTask),
       // Of one task, they are in no order.

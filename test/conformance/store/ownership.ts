@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { CommitFailed } from '../../../services/job-tracker/store/queue-store.js';
+import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.js';
 import { admit, OpenStore, owner, start, t0, type StoreBench, worker } from './fixture.js';
 
 /** Identity, epochs, and the data for a new owner. */
@@ -79,7 +79,7 @@ export function ownership(bench: () => StoreBench): void {
     const epochs = held.filter(({ partition }) => partition === 0);
     const job = admit({ partition: 1, nodeGroup: 'group-1' });
     await expect(store.commit({ epochs, transitions: [admit(), job] })).rejects.toMatchObject({ rolledBack: true });
-    expect(await store.findInstance({ id: job.id })).toBeUndefined();
+    expect(await store.status.findInstance({ id: job.id })).toBeUndefined();
   });
 
   it('changes no instance of another partition than the named one', async () => {
@@ -176,7 +176,7 @@ export function ownership(bench: () => StoreBench): void {
     await open.store.close();
     expect(await open.store.health()).toMatchObject({ state: 'CLOSED' });
     await expect(open.one(admit())).rejects.toBeInstanceOf(CommitFailed);
-    await expect(open.store.findInstance({ id: admit().id })).rejects.toMatchObject({ reason: 'STORE_FAILED' });
+    await expect(open.store.status.findInstance({ id: admit().id })).rejects.toMatchObject({ reason: 'STORE_FAILED' });
   });
 
   it('settles calls in their order', async () => {

@@ -28,10 +28,10 @@ export function purging(bench: () => StoreBench): void {
     );
     expect(await open.one({ ...ignored, taskId: 'ready' })).toMatchObject({ result: 'accepted' });
     expect(await open.store.purge(t0 + 20, 100)).toBe(1);
-    expect(await open.store.findInstance({ id: gone })).toBeUndefined();
-    expect(await open.store.listAttempts(gone)).toEqual([]);
-    expect((await open.store.listLogs(gone, 0, 0, 10)).rows).toEqual([]);
-    expect((await open.store.listLogs(young, 0, 0, 10)).rows).toHaveLength(1);
+    expect(await open.store.status.findInstance({ id: gone })).toBeUndefined();
+    expect(await open.store.status.listAttempts(gone)).toEqual([]);
+    expect((await open.store.status.listLogs(gone, 0, 0, 10)).rows).toEqual([]);
+    expect((await open.store.status.listLogs(young, 0, 0, 10)).rows).toHaveLength(1);
     expect(await open.store.readFeedback('clients', allPartitions, 0, t0 + 99, 10)).toMatchObject([{ id: young }]);
     expect(await open.stateOf(young)).toBe('SUCCEEDED');
     expect(await open.stateOf(live)).toBe('EXECUTING');
@@ -50,7 +50,7 @@ export function purging(bench: () => StoreBench): void {
     await open.admitted({ taskId: 'waits', dueAt: t0 + 1_000 });
     await open.one(admit({ id: oldId(t0), taskId: 'waits' }));
     expect(await open.store.purge(t0 + 1_000, 120)).toBe(120);
-    const { rows } = await open.store.listInstances({
+    const { rows } = await open.store.status.listInstances({
       nodeGroup: 'group',
       taskId: '',
       states: ['SUCCEEDED'],
@@ -83,9 +83,9 @@ export function purging(bench: () => StoreBench): void {
         await open.commit(executing.splice(0, 500).map(({ seq }) => finish(seq, { at: at + 10 })));
       return jobs.filter(({ dueAt }) => dueAt !== at).map(({ id }) => id);
     };
-    expect(await open.store.oldestArrival()).toBeUndefined();
+    expect(await open.store.status.oldestArrival()).toBeUndefined();
     const waiting = await arrive(2_500, 'a', t0);
-    expect(await open.store.oldestArrival()).toBe(t0);
+    expect(await open.store.status.oldestArrival()).toBe(t0);
     expect(await open.store.purge(t0 + 20, 10_000)).toBe(2_000);
     await arrive(1_000, 'b', t0 + 100);
     const late = owing('late', { id: oldId(t0 + 100), createdAt: t0 + 100 });

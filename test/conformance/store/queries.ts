@@ -14,7 +14,7 @@ export function queries(bench: () => StoreBench): void {
     const open = await opened();
     const job = admit({ type: 'mail', priority: -5, dueAt: t0 + 9 });
     const seq = await open.admitted(job);
-    expect(await open.store.findInstance({ id: job.id })).toEqual({
+    expect(await open.store.status.findInstance({ id: job.id })).toEqual({
       seq,
       id: job.id,
       nodeGroup: 'group',
@@ -34,19 +34,19 @@ export function queries(bench: () => StoreBench): void {
       message: '',
       job: job.job,
     });
-    expect(await open.store.findInstance({ id: newId() })).toBeUndefined();
+    expect(await open.store.status.findInstance({ id: newId() })).toBeUndefined();
   });
 
   it('names the worker of a running instance', async () => {
     const open = await opened();
     const job = admit();
     await open.running(job);
-    expect(await open.store.findInstance({ id: job.id })).toMatchObject({
+    expect(await open.store.status.findInstance({ id: job.id })).toMatchObject({
       state: 'EXECUTING',
       worker: 'worker-1',
       attempts: 1,
     });
-    expect(await open.store.listAttempts(job.id)).toMatchObject([
+    expect(await open.store.status.listAttempts(job.id)).toMatchObject([
       { attempt: 1, worker: 'worker-1', endedAt: 0, startedAt: 0, outcome: undefined, fence: 1 },
     ]);
   });
@@ -55,16 +55,20 @@ export function queries(bench: () => StoreBench): void {
     const open = await opened();
     const target = { taskId: 'task', nodeGroup: 'group' };
     const [first, second] = [admit(), admit()];
-    expect(await open.store.findInstance(target)).toBeUndefined();
+    expect(await open.store.status.findInstance(target)).toBeUndefined();
     const seq = await open.running(first);
     await open.admitted({ nodeGroup: 'second' });
-    expect(await open.store.findInstance(target)).toMatchObject({ id: first.id });
+    expect(await open.store.status.findInstance(target)).toMatchObject({ id: first.id });
     await open.one(second);
-    expect(await open.store.findInstance(target)).toMatchObject({ id: second.id, blocked: true });
+    expect(await open.store.status.findInstance(target)).toMatchObject({ id: second.id, blocked: true });
     await open.one(finish(seq));
     await open.one(cancel({ id: second.id }));
     await open.admitted({ taskId: 'other' });
-    expect(await open.store.findInstance(target)).toMatchObject({ id: second.id, state: 'CANCELLED', job: second.job });
+    expect(await open.store.status.findInstance(target)).toMatchObject({
+      id: second.id,
+      state: 'CANCELLED',
+      job: second.job,
+    });
   });
 
   it('lists instances newest first, by group, task and state', async () => {
@@ -77,7 +81,7 @@ export function queries(bench: () => StoreBench): void {
     await open.admitted({ taskId: 'c', dueAt: t0 + 10 });
     await open.admitted({ nodeGroup: 'second', taskId: 'a' });
     const list = async (filter: Partial<InstanceFilter>) =>
-      (await open.store.listInstances({ ...all, ...filter })).rows.map(
+      (await open.store.status.listInstances({ ...all, ...filter })).rows.map(
         (row) => `${row.nodeGroup}/${row.taskId} ${row.state}${row.blocked ? ' blocked' : ''}`,
       );
     expect(await list({})).toEqual([
@@ -103,7 +107,7 @@ export function queries(bench: () => StoreBench): void {
     const seen: string[] = [];
     let before: number | undefined;
     for (let page = 0; page < 10; page++) {
-      const { rows, nextBefore } = await open.store.listInstances({ ...all, before, limit: 10 });
+      const { rows, nextBefore } = await open.store.status.listInstances({ ...all, before, limit: 10 });
       seen.push(...rows.map((row) => row.taskId));
       expect(rows.every((row) => row.job === undefined)).toBe(true);
       before = nextBefore;
@@ -120,11 +124,16 @@ export function queries(bench: () => StoreBench): void {
     await open.commit(Array.from({ length: 30 }, (_, i) => admit({ taskId: `over${i}`, start: { worker, fence: 1 } })));
     const { executing } = await open.load(0);
     await open.commit(executing.slice(5).map(({ seq }) => finish(seq)));
-    const first = await open.store.listInstances({ ...all, states: ['EXECUTING', 'CANCELLING'], limit: 3 });
-    const then = await open.store.listInstances({ ...all, states: ['EXECUTING'], before: first.nextBefore, limit: 3 });
+    const first = await open.store.status.listInstances({ ...all, states: ['EXECUTING', 'CANCELLING'], limit: 3 });
+    const then = await open.store.status.listInstances({
+      ...all,
+      states: ['EXECUTING'],
+      before: first.nextBefore,
+      limit: 3,
+    });
     expect([...first.rows, ...then.rows].map(({ taskId }) => taskId)).toEqual([4, 3, 2, 1, 0].map((i) => `runs${i}`));
     expect(then.nextBefore).toBeUndefined();
-    const waits = await open.store.listInstances({ ...all, states: ['WAITING', 'EXECUTING'], taskId: 'waits' });
+    const waits = await open.store.status.listInstances({ ...all, states: ['WAITING', 'EXECUTING'], taskId: 'waits' });
     expect(waits.rows).toMatchObject([{ taskId: 'waits', state: 'WAITING' }]);
   });
 
@@ -135,7 +144,7 @@ export function queries(bench: () => StoreBench): void {
     const names = ['7', 'Berlin', '300', '12'];
     const parts = names.map((name) => admit({ id: partIdOf(run, name), taskId: partKey(run, name) }));
     await open.commit([...parts, admit({ taskId: 'other' })]);
-    const { rows: all50 } = await open.store.listByIds({ ...all, limit: 50 }, { from, before });
+    const { rows: all50 } = await open.store.status.listByIds({ ...all, limit: 50 }, { from, before });
     expect(all50.map(({ id }) => id)).toEqual(
       parts
         .map(({ id }) => id)
@@ -144,15 +153,18 @@ export function queries(bench: () => StoreBench): void {
     );
     expect(all50.map(({ taskId }) => taskId).filter((name) => name !== 'Berlin')).toEqual(['300', '12', '7']);
     expect(all50.every(({ parent }) => parent === run)).toBe(true);
-    const first = await open.store.listByIds({ ...all, limit: 3 }, { from, before });
-    const second = await open.store.listByIds({ ...all, limit: 3 }, { from, before: first.nextBefore ?? '' });
+    const first = await open.store.status.listByIds({ ...all, limit: 3 }, { from, before });
+    const second = await open.store.status.listByIds({ ...all, limit: 3 }, { from, before: first.nextBefore ?? '' });
     expect([...first.rows, ...second.rows].map(({ id }) => id)).toEqual(all50.map(({ id }) => id));
     expect(second.nextBefore).toBeUndefined();
     const seq = await open.running({ id: partIdOf(run, '8'), taskId: partKey(run, '8') });
     await open.one(finish(seq));
-    const ended = await open.store.listByIds({ ...all, states: ['SUCCEEDED', 'LOST'], limit: 3 }, { from, before });
+    const ended = await open.store.status.listByIds(
+      { ...all, states: ['SUCCEEDED', 'LOST'], limit: 3 },
+      { from, before },
+    );
     expect(ended.rows.map(({ taskId }) => taskId)).toEqual(['8']);
-    const none = await open.store.listByIds({ ...all, states: ['FAILED'], limit: 3 }, { from, before });
+    const none = await open.store.status.listByIds({ ...all, states: ['FAILED'], limit: 3 }, { from, before });
     expect(none).toEqual({ rows: [], nextBefore: undefined });
   });
 
@@ -165,7 +177,7 @@ export function queries(bench: () => StoreBench): void {
     await open.admitted({ nodeGroup: 'second', taskId: 'a' });
     await open.one(finish(await open.running({ taskId: 'over' })));
     const shown = async (after: string, limit: number): Promise<unknown[]> => {
-      const { rows, nextAfter } = await open.store.listLive('group', after, limit);
+      const { rows, nextAfter } = await open.store.status.listLive('group', after, limit);
       return [
         ...rows.map(({ taskId, state, job }) => `${taskId} ${state}${job === undefined ? '' : ' with its job'}`),
         nextAfter,
@@ -174,7 +186,7 @@ export function queries(bench: () => StoreBench): void {
     const first = await shown('', 2);
     expect(first).toEqual(['a READY', 'b EXECUTING', 'b WAITING', expect.any(String)]);
     expect(await shown(String(first.at(-1)), 2)).toEqual(['c WAITING', undefined]);
-    expect(await open.store.listLive('nobody', '', 2)).toEqual({ rows: [], nextAfter: undefined });
+    expect(await open.store.status.listLive('nobody', '', 2)).toEqual({ rows: [], nextAfter: undefined });
   });
 
   it('finds rare instances behind many rows', async () => {
@@ -187,7 +199,7 @@ export function queries(bench: () => StoreBench): void {
     }
     let found: string[] = [];
     for (let before: number | undefined = Number.MAX_SAFE_INTEGER; before !== undefined && found.length === 0;) {
-      const page: Awaited<ReturnType<typeof open.store.listInstances>> = await open.store.listInstances({
+      const page: Awaited<ReturnType<typeof open.store.status.listInstances>> = await open.store.status.listInstances({
         ...all,
         taskId: 'rare',
         before,
@@ -202,7 +214,7 @@ export function queries(bench: () => StoreBench): void {
     const open = await opened();
     const job = admit();
     await open.one(retry(await open.running(job), t0 + 99));
-    const { rows } = await open.store.listInstances({ ...all, states: ['WAITING'] });
+    const { rows } = await open.store.status.listInstances({ ...all, states: ['WAITING'] });
     expect(rows).toMatchObject([{ id: job.id, message: 'not now', attempts: 1, retryTimes: 1, dueAt: t0 + 99 }]);
   });
 
@@ -211,9 +223,9 @@ export function queries(bench: () => StoreBench): void {
     await open.commit([1, 2, 2, 3].map((priority, i) => admit({ taskId: `t${i}`, priority })));
     const rows = await open.store.readReady('group', undefined, 10);
     const before = (i: number, most = 10) =>
-      open.store.countBefore('group', rows[i] ?? { priority: 0, dueAt: 0, seq: 0 }, most);
+      open.store.status.countBefore('group', rows[i] ?? { priority: 0, dueAt: 0, seq: 0 }, most);
     expect(await Promise.all([before(0), before(1), before(2), before(3), before(3, 2)])).toEqual([0, 1, 2, 3, 2]);
-    expect(await open.store.countBefore('nobody', { priority: 1_000, dueAt: t0, seq: 1 }, 10)).toBe(0);
+    expect(await open.store.status.countBefore('nobody', { priority: 1_000, dueAt: t0, seq: 1 }, 10)).toBe(0);
   });
 
   it('answers during a commit, with the state before or after it', async () => {

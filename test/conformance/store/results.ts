@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { newId } from '../../../shared/ids.js';
-import type { LogRow } from '../../../services/job-tracker/store/queue-store.js';
+import type { LogRow } from '../../../services/job-tracker/store/log-and-feedback-rows.js';
 import { admit, allPartitions, finish, OpenStore, retry, t0, type StoreBench } from './fixture.js';
 
 /** The feedback queue, log lines and the purge. */
@@ -47,7 +47,9 @@ export function results(bench: () => StoreBench): void {
     expect(await open.store.readFeedback('clients', allPartitions, 0, t0 + 9, 1)).toHaveLength(1);
     expect(await open.store.readFeedback('clients', [1, 2, 3], 0, t0 + 9, 10)).toEqual([]);
     expect(await open.store.readFeedback('others', allPartitions, 0, t0 + 9, 10)).toEqual([]);
-    expect((await open.store.countFeedback()).map(({ submitNodeGroup }) => submitNodeGroup)).toEqual(['clients']);
+    expect((await open.store.status.countFeedback()).map(({ submitNodeGroup }) => submitNodeGroup)).toEqual([
+      'clients',
+    ]);
   });
 
   it('owes no result of a live instance, or of one that wants none', async () => {
@@ -61,7 +63,7 @@ export function results(bench: () => StoreBench): void {
       kind: 'finish',
       applied: true,
     });
-    expect((await open.store.countFeedback()).map(({ submitNodeGroup }) => submitNodeGroup)).toEqual([]);
+    expect((await open.store.status.countFeedback()).map(({ submitNodeGroup }) => submitNodeGroup)).toEqual([]);
   });
 
   it('never uses a number of an owed result again, even after all were acknowledged or after a restart', async () => {
@@ -70,7 +72,7 @@ export function results(bench: () => StoreBench): void {
     await first.one(finish(await first.running(one)));
     const [row] = await first.store.readFeedback('clients', allPartitions, 0, t0, 1);
     await first.store.settleFeedback({ taken: [one.id], failed: [] });
-    expect((await first.store.countFeedback()).map(({ submitNodeGroup }) => submitNodeGroup)).toEqual([]);
+    expect((await first.store.status.countFeedback()).map(({ submitNodeGroup }) => submitNodeGroup)).toEqual([]);
     await first.store.close();
     const second = await opened();
     await second.one(finish(await second.running(two)));
@@ -95,15 +97,15 @@ export function results(bench: () => StoreBench): void {
     expect(await open.store.readFeedback('clients', allPartitions, 0, t0 + 100, 10)).toMatchObject([
       { id: a, deliveries: 1, lastError: 'busy', dead: false },
     ]);
-    expect(await open.store.countFeedback()).toEqual([{ submitNodeGroup: 'clients', owed: 2, dead: 1 }]);
-    expect((await open.store.listFeedback('', false, 10)).map((row) => [row.id, row.dead])).toEqual([
+    expect(await open.store.status.countFeedback()).toEqual([{ submitNodeGroup: 'clients', owed: 2, dead: 1 }]);
+    expect((await open.store.status.listFeedback('', false, 10)).map((row) => [row.id, row.dead])).toEqual([
       [b, true],
       [a, false],
     ]);
-    expect(await open.store.listFeedback('clients', true, 10)).toMatchObject([{ id: b, lastError: 'broken' }]);
-    expect(await open.store.listFeedback('clients', false, 1)).toMatchObject([{ id: b }]);
-    expect(await open.store.listFeedback('others,cl*', true, 10)).toMatchObject([{ id: b }]);
-    expect(await open.store.listFeedback('others,x*', false, 10)).toEqual([]);
+    expect(await open.store.status.listFeedback('clients', true, 10)).toMatchObject([{ id: b, lastError: 'broken' }]);
+    expect(await open.store.status.listFeedback('clients', false, 1)).toMatchObject([{ id: b }]);
+    expect(await open.store.status.listFeedback('others,cl*', true, 10)).toMatchObject([{ id: b }]);
+    expect(await open.store.status.listFeedback('others,x*', false, 10)).toEqual([]);
     expect(await open.store.resendFeedback([a, b, newId()], '', t0 + 7)).toBe(1);
     expect(await open.store.readFeedback('clients', allPartitions, 0, t0 + 7, 10)).toMatchObject([
       { id: b, dead: false, nextAt: t0 + 7, deliveries: 0 },
@@ -125,7 +127,7 @@ export function results(bench: () => StoreBench): void {
       failed: [...ids, other.id].map((id) => ({ id, message: 'x', nextAt: t0, dead: true })),
     });
     expect(await open.store.resendFeedback([], 'clients', t0)).toBe(450);
-    expect(await open.store.countFeedback()).toEqual([
+    expect(await open.store.status.countFeedback()).toEqual([
       { submitNodeGroup: 'clients', owed: 450, dead: 0 },
       { submitNodeGroup: 'others', owed: 1, dead: 1 },
     ]);
@@ -139,7 +141,7 @@ export function results(bench: () => StoreBench): void {
       taken: [job.id, newId()],
       failed: [{ id: newId(), message: '', nextAt: 0, dead: false }],
     });
-    expect(await open.store.countFeedback()).toEqual([]);
+    expect(await open.store.status.countFeedback()).toEqual([]);
   });
 
   it('returns log lines in order, by attempt and page by page', async () => {
@@ -165,7 +167,7 @@ export function results(bench: () => StoreBench): void {
       line(job.id, 1, 'late', 'WARN'),
     ]);
     await open.store.appendLogs('other', [line(job.id, 1, 'of another group')]);
-    const all = await open.store.listLogs(job.id, 0, 0, 100);
+    const all = await open.store.status.listLogs(job.id, 0, 0, 100);
     expect(all.rows.map((row) => [row.id, row.attempt, row.text, row.level, row.truncated])).toEqual([
       [job.id, 1, 'a', 'INFO', false],
       [job.id, 1, 'b', 'ERROR', false],
@@ -173,21 +175,21 @@ export function results(bench: () => StoreBench): void {
       [job.id, 1, 'late', 'WARN', false],
     ]);
     expect(all.nextAfter).toBeUndefined();
-    const page = await open.store.listLogs(job.id, 1, 0, 2);
+    const page = await open.store.status.listLogs(job.id, 1, 0, 2);
     expect(page.rows.map((row) => row.text)).toEqual(['a', 'b']);
-    const rest = await open.store.listLogs(job.id, 1, page.nextAfter ?? 0, 2);
+    const rest = await open.store.status.listLogs(job.id, 1, page.nextAfter ?? 0, 2);
     expect(rest.rows.map((row) => row.text)).toEqual(['late']);
-    expect(await open.store.listLogs(newId(), 0, 0, 10)).toEqual({ rows: [], nextAfter: undefined });
-    const last = await open.store.lastLogLine(job.id, 0, 0);
+    expect(await open.store.status.listLogs(newId(), 0, 0, 10)).toEqual({ rows: [], nextAfter: undefined });
+    const last = await open.store.status.lastLogLine(job.id, 0, 0);
     expect(last).toBe(all.rows.length);
-    expect((await open.store.listLogs(job.id, 0, last - 2, 10, last - 1)).rows).toEqual([all.rows.at(-2)]);
-    expect(await open.store.lastLogLine(newId(), 0, 0)).toBe(0);
+    expect((await open.store.status.listLogs(job.id, 0, last - 2, 10, last - 1)).rows).toEqual([all.rows.at(-2)]);
+    expect(await open.store.status.lastLogLine(newId(), 0, 0)).toBe(0);
     const back = (attempt: number, lastLine?: number): Promise<number[]> =>
-      Promise.all([0, 1, 2].map((skipped) => open.store.lastLogLine(job.id, attempt, skipped, lastLine)));
+      Promise.all([0, 1, 2].map((skipped) => open.store.status.lastLogLine(job.id, attempt, skipped, lastLine)));
     expect(await back(1)).toEqual([4, 2, 1]);
     expect(await back(1, 3)).toEqual([2, 1, 0]);
     expect(await back(2, 2 ** 40)).toEqual([3, 0, 0]);
-    expect((await open.store.listLogs(job.id, 0, 2 ** 40, 10, 2 ** 41)).rows).toEqual([]);
+    expect((await open.store.status.listLogs(job.id, 0, 2 ** 40, 10, 2 ** 41)).rows).toEqual([]);
   });
 
   it('appends thousands of lines during commits', async () => {
@@ -208,7 +210,7 @@ export function results(bench: () => StoreBench): void {
       open.one(admit({ taskId: 'beside' })).then(() => order.push('commit')),
     ]);
     expect(order).toEqual(['commit', 'logs']);
-    const { rows } = await open.store.listLogs(job.id, 1, 0, 10_000);
+    const { rows } = await open.store.status.listLogs(job.id, 1, 0, 10_000);
     expect(rows.map((row) => row.at - t0)).toEqual(Array.from({ length: 3_000 }, (_, i) => i));
   });
 }

@@ -29,7 +29,7 @@ export function runs(bench: () => StoreBench): void {
       admit({ nodeGroup: 'second' }),
     ]);
     const names = async (rows: { id: string }[]) =>
-      Promise.all(rows.map(async ({ id }) => (await open.store.findInstance({ id }))?.taskId));
+      Promise.all(rows.map(async ({ id }) => (await open.store.status.findInstance({ id }))?.taskId));
     const first = await open.store.readReady('group', undefined, 3);
     expect(await names(first)).toEqual(['a', 'b', 'c']);
     const rest = await open.store.readReady('group', first.at(-1), 10);
@@ -119,7 +119,7 @@ export function runs(bench: () => StoreBench): void {
       kind: 'finish',
       applied: true,
     });
-    expect(await open.store.findInstance({ id: job.id })).toMatchObject({
+    expect(await open.store.status.findInstance({ id: job.id })).toMatchObject({
       state,
       message: 'why',
       endedAt: t0 + 8,
@@ -129,7 +129,7 @@ export function runs(bench: () => StoreBench): void {
     expect(await open.one(finish(seq))).toEqual({ kind: 'finish', applied: false });
     expect(await open.one(cancel({ id: job.id }))).toMatchObject({ ended: [job.id], cancelled: [], cancelling: [] });
     expect(await open.stateOf(job.id)).toBe(state);
-    expect(await open.store.listAttempts(job.id)).toEqual([
+    expect(await open.store.status.listAttempts(job.id)).toEqual([
       {
         attempt: 1,
         worker: 'worker-1',
@@ -157,7 +157,7 @@ export function runs(bench: () => StoreBench): void {
       start(seq, { attempt: 2 }),
       finish(seq, { attempt: 2, end, next: { state: 'LOST' } }),
     ]);
-    expect(await open.store.findInstance({ id: job.id })).toMatchObject({
+    expect(await open.store.status.findInstance({ id: job.id })).toMatchObject({
       state: 'LOST',
       lostTimes: 2,
       retryTimes: 0,
@@ -186,7 +186,7 @@ export function runs(bench: () => StoreBench): void {
       applied: true,
       waitingUntil: t0 + 50,
     });
-    expect(await open.store.findInstance({ id: job.id })).toMatchObject({
+    expect(await open.store.status.findInstance({ id: job.id })).toMatchObject({
       state: 'WAITING',
       blocked: false,
       dueAt: t0 + 50,
@@ -203,10 +203,12 @@ export function runs(bench: () => StoreBench): void {
       { attempt: 2, retryTimes: 1, dueAt: t0 + 50, worker: otherWorker, fence: 2 },
     ]);
     await open.one(finish(seq, { attempt: 2 }));
-    expect((await open.store.listAttempts(job.id)).map((row) => [row.attempt, row.outcome, row.worker])).toEqual([
-      [1, 'LATER', 'worker-1'],
-      [2, 'SUCCESS', 'worker-2'],
-    ]);
+    expect((await open.store.status.listAttempts(job.id)).map((row) => [row.attempt, row.outcome, row.worker])).toEqual(
+      [
+        [1, 'LATER', 'worker-1'],
+        [2, 'SUCCESS', 'worker-2'],
+      ],
+    );
   });
 
   it('makes an instance ready at once whose retry is due', async () => {
@@ -256,7 +258,7 @@ export function runs(bench: () => StoreBench): void {
         ready: { id: next.id, nodeGroup: 'group', priority: 7, type: 'mail', attempts: 0, job: next.job },
       });
     else expect(outcome).toEqual({ kind: 'finish', applied: true, waitingUntil: dueAt });
-    expect(await open.store.findInstance({ id: next.id })).toMatchObject({
+    expect(await open.store.status.findInstance({ id: next.id })).toMatchObject({
       state: place === 'ready' ? 'READY' : 'WAITING',
       blocked: false,
     });
@@ -269,7 +271,7 @@ export function runs(bench: () => StoreBench): void {
     const next = admit();
     await open.one(next);
     expect(await open.one(retry(seq, t0 + 50))).toEqual({ kind: 'finish', applied: true, waitingUntil: t0 + 50 });
-    expect(await open.store.findInstance({ id: next.id })).toMatchObject({ state: 'WAITING', blocked: true });
+    expect(await open.store.status.findInstance({ id: next.id })).toMatchObject({ state: 'WAITING', blocked: true });
     await open.one(promote(t0 + 60));
     await open.one(start(seq, { attempt: 2 }));
     expect(await open.one(finish(seq, { attempt: 2 }))).toMatchObject({ ready: { id: next.id } });
@@ -287,7 +289,7 @@ export function runs(bench: () => StoreBench): void {
     expect(await open.one({ ...reassign, attempt: 2 })).toMatchObject({ applied: false });
     await open.one(finish(seq));
     expect(await open.one(reassign)).toMatchObject({ applied: false });
-    expect(await open.store.listAttempts(job.id)).toMatchObject([{ attempt: 1, worker: 'worker-2' }]);
+    expect(await open.store.status.listAttempts(job.id)).toMatchObject([{ attempt: 1, worker: 'worker-2' }]);
   });
 
   it('records the first late result of an attempt, and changes nothing else', async () => {
@@ -308,9 +310,9 @@ export function runs(bench: () => StoreBench): void {
     expect(await open.stateOf(job.id)).toBe('READY');
     await open.commit([start(seq, { attempt: 2 }), finish(seq, { attempt: 2, end: lost, next: { state: 'LOST' } })]);
     expect(await late(2, 'at last')).toEqual({ kind: 'late', known: true });
-    expect(await open.store.findInstance({ id: job.id })).toMatchObject({ state: 'LOST', message: 'gone' });
+    expect(await open.store.status.findInstance({ id: job.id })).toMatchObject({ state: 'LOST', message: 'gone' });
     expect(
-      (await open.store.listAttempts(job.id)).map((row) => [row.outcome, row.lateOutcome, row.lateMessage]),
+      (await open.store.status.listAttempts(job.id)).map((row) => [row.outcome, row.lateOutcome, row.lateMessage]),
     ).toEqual([
       ['LOST', 'SUCCESS', 'first'],
       ['LOST', 'SUCCESS', 'at last'],
@@ -330,7 +332,7 @@ export function runs(bench: () => StoreBench): void {
       outcome: 'SUCCESS',
     } as const;
     expect(await open.one({ ...late, message: 'again' })).toEqual({ kind: 'late', known: true });
-    expect(await open.store.listAttempts(job.id)).toMatchObject([{ lateOutcome: undefined, lateMessage: '' }]);
+    expect(await open.store.status.listAttempts(job.id)).toMatchObject([{ lateOutcome: undefined, lateMessage: '' }]);
   });
 
   it('applies the transitions of a commit in order', async () => {

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { randomFillSync } from 'node:crypto';
 import { idMaker, newId } from '../../../shared/ids.js';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import type { Enroll, ScheduleKey, ScheduleRow } from '../../../services/job-tracker/store/queue-store.js';
+import type { Enroll, ScheduleKey, ScheduleRow } from '../../../services/job-tracker/store/schedule-store.js';
 import { runKey } from '../../../services/job-tracker/store/task-key.js';
 import {
   admit,
@@ -69,14 +69,15 @@ export function schedules(bench: () => StoreBench): void {
     const row = await open.store.readSchedule('group', 'task');
     expect(row).toEqual(rowOf(sent, row?.sched ?? 0));
     expect(await open.store.readSchedules(0, undefined, t0 + 1_000, 10)).toEqual([row]);
-    expect(await open.store.findSchedule('group', 'task')).toEqual(row);
-    expect(await open.store.listSchedules({ nodeGroup: '', state: undefined, after: undefined, limit: 10 })).toEqual([
-      { ...row, job: undefined },
-    ]);
-    expect(await open.store.findInstance({ id: sent.id })).toBeUndefined();
-    expect(await open.store.findInstance({ taskId: 'task', nodeGroup: 'group' })).toBeUndefined();
+    expect(await open.store.status.findSchedule('group', 'task')).toEqual(row);
     expect(
-      (await open.store.listInstances({ nodeGroup: '', taskId: '', states: [], before: undefined, limit: 10 })).rows,
+      await open.store.status.listSchedules({ nodeGroup: '', state: undefined, after: undefined, limit: 10 }),
+    ).toEqual([{ ...row, job: undefined }]);
+    expect(await open.store.status.findInstance({ id: sent.id })).toBeUndefined();
+    expect(await open.store.status.findInstance({ taskId: 'task', nodeGroup: 'group' })).toBeUndefined();
+    expect(
+      (await open.store.status.listInstances({ nodeGroup: '', taskId: '', states: [], before: undefined, limit: 10 }))
+        .rows,
     ).toEqual([]);
     expect(await open.load(0)).toMatchObject({
       groups: [{ waiting: 0, ready: 0 }],
@@ -90,11 +91,11 @@ export function schedules(bench: () => StoreBench): void {
   it('stores the JobClient group also of a schedule without feedback', async () => {
     const open = await opened();
     await open.one(enroll({ needFeedback: false, submitNodeGroup: 'clients' }));
-    expect(await open.store.findSchedule('group', 'task')).toMatchObject({
+    expect(await open.store.status.findSchedule('group', 'task')).toMatchObject({
       needFeedback: false,
       submitNodeGroup: 'clients',
     });
-    expect(await open.store.countFeedback()).toEqual([]);
+    expect(await open.store.status.countFeedback()).toEqual([]);
   });
 
   it('repeats its answer for a known id, also within one commit and after the schedule was replaced or has ended', async () => {
@@ -157,7 +158,7 @@ export function schedules(bench: () => StoreBench): void {
     expect(await open.one(third)).toEqual(duplicate);
     expect(await open.one(third)).toEqual(duplicate);
     expect(await open.store.readSchedule('group', 'task')).toEqual(rowOf(first, sched));
-    expect(await open.store.findInstance({ id: second.id })).toBeUndefined();
+    expect(await open.store.status.findInstance({ id: second.id })).toBeUndefined();
   });
 
   it('replaces a schedule, which keeps only its number, without changing its runs', async () => {
@@ -193,7 +194,7 @@ export function schedules(bench: () => StoreBench): void {
       rowOf(second, sched, { version: 3, lastAt: t0 + 1_000, ran }),
     );
     expect(await open.stateOf(run.id)).toBe('CANCELLED');
-    expect(await open.store.findInstance({ id: byHand.id })).toMatchObject({
+    expect(await open.store.status.findInstance({ id: byHand.id })).toMatchObject({
       state: 'READY',
       type: 'default',
       priority: 100,
@@ -358,7 +359,7 @@ export function schedules(bench: () => StoreBench): void {
     ]);
     expect((await open.store.readSchedule('group', 'large'))?.job).toBeUndefined();
     expect((await open.store.readSchedule('group', 'small'))?.job).toEqual(small.job);
-    expect((await open.store.findSchedule('group', 'large'))?.job).toEqual(large.job);
+    expect((await open.store.status.findSchedule('group', 'large'))?.job).toEqual(large.job);
   });
 
   it('lists schedules by group and task, page by page, and by state', async () => {
@@ -368,8 +369,8 @@ export function schedules(bench: () => StoreBench): void {
     );
     await open.commit([alter('suspend', { taskId: 'b' }), alter('suspend', { taskId: 'a', nodeGroup: 'second' })]);
     const all = { nodeGroup: '', state: undefined, after: undefined, limit: 10 };
-    const names = async (filter: Partial<Parameters<typeof open.store.listSchedules>[0]>) =>
-      (await open.store.listSchedules({ ...all, ...filter })).map(
+    const names = async (filter: Partial<Parameters<typeof open.store.status.listSchedules>[0]>) =>
+      (await open.store.status.listSchedules({ ...all, ...filter })).map(
         ({ nodeGroup, taskId, state }) => `${nodeGroup}/${taskId} ${state}`,
       );
     const [groupB, groupa, groupb] = ['group/B ACTIVE', 'group/a ACTIVE', 'group/b SUSPENDED'];
@@ -382,7 +383,7 @@ export function schedules(bench: () => StoreBench): void {
     expect(await names({ nodeGroup: 'other,sec*' })).toEqual([secondB, seconda, secondb]);
     expect(await names({ state: 'SUSPENDED' })).toEqual([groupb, seconda]);
     expect(await names({ state: 'ACTIVE', after: { nodeGroup: 'group', taskId: 'b' } })).toEqual([secondB, secondb]);
-    expect(await open.store.findSchedule('group', 'nothing')).toBeUndefined();
+    expect(await open.store.status.findSchedule('group', 'nothing')).toBeUndefined();
   });
 
   it('keeps what a schedule was before each change, until it ends', async () => {
@@ -393,7 +394,7 @@ export function schedules(bench: () => StoreBench): void {
       return { ...next, job: Buffer.from(`${text} ${next.id}`) };
     };
     const kept = async (): Promise<string[]> =>
-      (await open.store.listDefinitions('group', 'task')).map(
+      (await open.store.status.listDefinitions('group', 'task')).map(
         ({ version, job }) => `${version} ${job.toString().slice(0, 2)}`,
       );
     const first = define('a1');
@@ -405,8 +406,8 @@ export function schedules(bench: () => StoreBench): void {
     await open.one(alter('suspend'));
     await open.enrolled(define('a3'));
     expect(await kept()).toEqual(['4 a2', '2 a1']);
-    expect((await open.store.listDefinitions('group', 'task'))[0]).toMatchObject({ createdAt: t0 + 5 });
-    expect(await open.store.listDefinitions('group', 'other')).toEqual([]);
+    expect((await open.store.status.listDefinitions('group', 'task'))[0]).toMatchObject({ createdAt: t0 + 5 });
+    expect(await open.store.status.listDefinitions('group', 'other')).toEqual([]);
     for (let i = 10; i < 50; i++) await open.enrolled(define(String(i)));
     expect(await kept()).toHaveLength(30);
     expect((await kept())[0]).toMatch(/ 48$/);
@@ -417,7 +418,7 @@ export function schedules(bench: () => StoreBench): void {
 
   it('finds the schedule of a task that ended last, with the last times of its task', async () => {
     const open = await opened();
-    const find = (taskId = 'task') => open.store.findPastSchedule('group', taskId);
+    const find = (taskId = 'task') => open.store.status.findPastSchedule('group', taskId);
     const [first, second, third] = [
       enroll(),
       enroll({ replaceOnExist: true }),
@@ -458,7 +459,7 @@ export function schedules(bench: () => StoreBench): void {
     // A one-shot job of that task is not a schedule.
     await open.one(admit({ taskId: 'task' }));
     expect(await find()).toEqual(past);
-    expect(await open.store.findPastSchedule('nobody', 'task')).toBeUndefined();
+    expect(await open.store.status.findPastSchedule('nobody', 'task')).toBeUndefined();
     await open.one(alter('delete', { taskId: 'other', at: t0 + 2_000 }));
     await open.one(third);
     await open.one(cancel({ taskId: 'other' }, { at: t0 + 3_000 }));
@@ -486,16 +487,17 @@ export function schedules(bench: () => StoreBench): void {
     const [firstSeq = 0] = await open.made(schedule, [first, second], { passed: [passed(t0)] });
     const other = await open.store.readSchedule('group', 'task2');
     await open.made(other ?? schedule, [fireRun(t0 + 1, { taskKey: runKey('task2', true, t0 + 1) })]);
-    expect(await open.store.findInstance(target)).toMatchObject({
+    expect(await open.store.status.findInstance(target)).toMatchObject({
       id: second.id,
       taskId: 'task',
       scheduledAt: t0 + 2,
       dueAt: t0 + 2,
     });
     await open.made(schedule, [free]);
-    expect(await open.store.findInstance(target)).toMatchObject({ id: free.id, taskId: 'task' });
+    expect(await open.store.status.findInstance(target)).toMatchObject({ id: free.id, taskId: 'task' });
     const list = async (taskId: string) =>
-      (await open.store.listInstances({ nodeGroup: 'group', taskId, states: [], before: undefined, limit: 10 })).rows;
+      (await open.store.status.listInstances({ nodeGroup: 'group', taskId, states: [], before: undefined, limit: 10 }))
+        .rows;
     expect((await list('task')).map(({ taskId, scheduledAt, state }) => [taskId, scheduledAt - t0, state])).toEqual([
       ['task', 3, 'READY'],
       ['task', 0, 'MISSED'],
@@ -504,9 +506,9 @@ export function schedules(bench: () => StoreBench): void {
     ]);
     expect(await list('tas')).toEqual([]);
     await open.commit([cancel({ id: second.id }), cancel({ id: free.id }), start(firstSeq)]);
-    expect(await open.store.findInstance(target)).toMatchObject({ id: first.id, state: 'EXECUTING' });
+    expect(await open.store.status.findInstance(target)).toMatchObject({ id: first.id, state: 'EXECUTING' });
     await open.one(finish(firstSeq));
-    expect(await open.store.findInstance(target)).toMatchObject({ id: free.id, state: 'CANCELLED' });
+    expect(await open.store.status.findInstance(target)).toMatchObject({ id: free.id, state: 'CANCELLED' });
   });
 
   it('purges ended schedules and their ended runs, but no live ones', async () => {

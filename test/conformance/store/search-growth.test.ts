@@ -59,7 +59,14 @@ async function newest(store: Asked, filter: Partial<InstanceFilter>, count: numb
   const rows: InstanceRow[] = [];
   let before: number | undefined;
   do {
-    const page = await store.listInstances({ nodeGroup: '', taskId: '', states: [], ...filter, before, limit: 150 });
+    const page = await store.status.listInstances({
+      nodeGroup: '',
+      taskId: '',
+      states: [],
+      ...filter,
+      before,
+      limit: 150,
+    });
     rows.push(...page.rows);
     before = page.nextBefore;
   } while (before !== undefined && rows.length < count);
@@ -99,7 +106,9 @@ it('an SQLite store with ten times the history reads as many pages for the same 
     db.pragma('cache_size = 100');
     const reads = new SqliteReads(db);
     const pages = async (): Promise<number> => filePages();
-    seen.push(await pagesOfLooks(runs, { listInstances: async (filter) => reads.list(filter) }, pages));
+    seen.push(
+      await pagesOfLooks(runs, { status: { listInstances: async (filter) => reads.listInstances(filter) } }, pages),
+    );
     db.close();
   }
   rmSync(folder, { recursive: true });
@@ -132,7 +141,13 @@ it('an SQLite store finds and counts blocked jobs without reading the other task
   db.exec(`WITH RECURSIVE n(s) AS (SELECT 1000 UNION ALL SELECT s + 1 FROM n WHERE s < 200000)
     INSERT INTO task (group_id, task_id, seq, due_at) SELECT 1, 'task-' || s, s, 0 FROM n`);
   const before = filePages();
-  new SqliteReads(db).list({ nodeGroup: 'group-1', taskId: '', states: ['WAITING'], before: undefined, limit: 50 });
+  new SqliteReads(db).listInstances({
+    nodeGroup: 'group-1',
+    taskId: '',
+    states: ['WAITING'],
+    before: undefined,
+    limit: 50,
+  });
   const owner = new OwnerReads({
     db,
     sql: prepareWriterSql(db),
@@ -165,7 +180,7 @@ it('a PostgreSQL store with ten times the history reads as many pages for the sa
         );
         return rows[0]?.pages ?? 0;
       };
-      seen.push(await pagesOfLooks(runs, { listInstances: (filter) => reads.list(filter) }, pages));
+      seen.push(await pagesOfLooks(runs, { status: reads }, pages));
       const lastBlock = "SELECT lts.last_block_on('{7}', NULL, 'type-4', 10) AS block";
       expect((await connection.query(lastBlock, undefined)).rows).toEqual([{ block: null }]);
       // As an earlier release wrote the notes.

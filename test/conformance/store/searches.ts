@@ -1,7 +1,8 @@
 import { randomFillSync } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
-import type { Admit, QueueStore } from '../../../services/job-tracker/store/queue-store.js';
+import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
+import type { Admit } from '../../../services/job-tracker/store/transitions.js';
 import type { InstanceFilter } from '../../../services/job-tracker/store/status-store.js';
 import { idMaker } from '../../../shared/ids.js';
 import { Random } from '../../simulation/random.js';
@@ -168,7 +169,14 @@ async function found(store: QueueStore, filter: Wanted): Promise<number[]> {
   const seqs: number[] = [];
   let before: number | undefined;
   do {
-    const page = await store.listInstances({ nodeGroup: '', taskId: '', states: [], ...filter, before, limit: 500 });
+    const page = await store.status.listInstances({
+      nodeGroup: '',
+      taskId: '',
+      states: [],
+      ...filter,
+      before,
+      limit: 500,
+    });
     seqs.push(...page.rows.map(({ seq }) => seq));
     before = page.nextBefore;
   } while (before !== undefined);

@@ -76,7 +76,10 @@ export function shrinking(bench: () => StoreBench): void {
     const found = new Set<string>();
     for (let before: number | undefined = Infinity; before !== undefined;) {
       const filter = { nodeGroup: 'group', taskId: '', states: [], limit: 500 };
-      const page = await open.store.listInstances({ ...filter, before: before === Infinity ? undefined : before });
+      const page = await open.store.status.listInstances({
+        ...filter,
+        before: before === Infinity ? undefined : before,
+      });
       for (const { id } of page.rows) found.add(id);
       before = page.nextBefore;
     }
@@ -85,10 +88,10 @@ export function shrinking(bench: () => StoreBench): void {
 
   it('deletes the oldest runs until the rest fits, and not many more', async () => {
     const jobs = await fill();
-    const full = await open.store.size();
+    const full = await open.store.status.size();
     expect(await open.store.shrink(full, until, 10_000)).toBe(0);
     await shrinkTo(full * 0.6);
-    const left = await open.store.size();
+    const left = await open.store.status.size();
     expect(left).toBeLessThanOrEqual(full * 0.6);
     expect(left).toBeGreaterThan(full * 0.5);
     const kept = await areKept(jobs);
@@ -101,7 +104,7 @@ export function shrinking(bench: () => StoreBench): void {
 
   it('refuses only ids that it may have deleted, also when clocks of clients are ahead', async () => {
     const jobs = await fill((n) => ({ id: idAt(t0 + Math.floor(n / perMinute) * minuteMs + 5_000) }));
-    await shrinkTo((await open.store.size()) * 0.7);
+    await shrinkTo((await open.store.status.size()) * 0.7);
     const kept = await areKept(jobs);
     const first = kept.indexOf(true);
     expect(first).toBeGreaterThan(0);

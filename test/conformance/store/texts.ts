@@ -54,8 +54,8 @@ export function textSearches(bench: () => StoreBench): void {
     const open = await OpenStore.of(bench().connect());
     const [a, b] = [admit({ taskId: 'a' }), admit({ taskId: 'b' })];
     await open.commit([a, b]);
-    expect(await open.store.findJobs([b.id, newId(), a.id])).toEqual([b.job, Buffer.alloc(0), a.job]);
-    expect(await open.store.findJobs([])).toEqual([]);
+    expect(await open.store.status.findJobs([b.id, newId(), a.id])).toEqual([b.job, Buffer.alloc(0), a.job]);
+    expect(await open.store.status.findJobs([])).toEqual([]);
   });
 
   it('searches large payloads in steps that say how far they got, and skips none', async () => {

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { FinalState } from '../../../services/job-tracker/store/instance-state.js';
-import type { EndedQueued, NewlyReady } from '../../../services/job-tracker/store/queue-store.js';
+import type { EndedQueued, NewlyReady } from '../../../services/job-tracker/store/queue-rows.js';
 import { isRunKey } from '../../../services/job-tracker/store/task-key.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newlyReady, type Row, type Tables, taskKey } from './rows.js';

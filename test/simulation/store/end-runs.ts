@@ -4,7 +4,7 @@ import type {
   EndRuns,
   EndRunsOutcome,
   LeftRuns,
-} from '../../../services/job-tracker/store/queue-store.js';
+} from '../../../services/job-tracker/store/schedule-store.js';
 import { isByHand, isRunKey } from '../../../services/job-tracker/store/task-key.js';
 import { advance, cancelIdle, runs } from './changes.js';
 import { type Row, type Tables, taskKey } from './rows.js';

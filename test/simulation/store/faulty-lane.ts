@@ -1,5 +1,5 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
-import { CommitFailed } from '../../../services/job-tracker/store/queue-store.js';
+import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.js';
 import { type Process, Queue, type Scheduler } from '../scheduler.js';
 import type { StatementLane } from './memory-store.js';
 

@@ -1,30 +1,35 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
 import { demandOf } from '../../../services/job-tracker/store/placement-rule.js';
+import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.js';
+import type { GroupCounts } from '../../../services/job-tracker/store/loaded-group.js';
+import type {
+  FeedbackRow,
+  FeedbackSettlement,
+  LogRow,
+} from '../../../services/job-tracker/store/log-and-feedback-rows.js';
+import type {
+  ExecutingRow,
+  ReadyChoice,
+  ReadyDemands,
+  ReadyKey,
+  ReadyRow,
+} from '../../../services/job-tracker/store/queue-rows.js';
+import type {
+  CommitBatch,
+  HeldEpoch,
+  LoadedPartition,
+  OwnerIdentity,
+} from '../../../services/job-tracker/store/queue-store.js';
 import {
-  type CommitBatch,
-  CommitFailed,
-  type ExecutingRow,
-  type FeedbackRow,
-  type FeedbackSettlement,
-  type GroupCounts,
   type GuardedRun,
-  type HeldEpoch,
   heldUntil,
-  type LoadedPartition,
-  type LogRow,
-  type Outcome,
-  type OwnerIdentity,
   type PastSchedule,
-  type ReadyChoice,
-  type ReadyDemands,
-  type ReadyKey,
-  type ReadyRow,
   type ScheduleKey,
   type ScheduleQueries,
   type ScheduleRow,
-  type Transition,
-} from '../../../services/job-tracker/store/queue-store.js';
+} from '../../../services/job-tracker/store/schedule-store.js';
+import type { Outcome, Transition } from '../../../services/job-tracker/store/transitions.js';
 import { isByHand, isGuarded, isRunKey, namesOf } from '../../../services/job-tracker/store/task-key.js';
 import { timeOfId } from '../../../shared/ids.js';
 import { runsOf } from './end-runs.js';

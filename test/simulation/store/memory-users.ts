@@ -1,3 +1,4 @@
+import { forward } from '../../../services/job-tracker/store/common/facets.js';
 import type {
   SessionLimits,
   SessionRow,
@@ -71,4 +72,9 @@ export class MemoryUsers implements Sync<UserStore> {
       .toSorted((a, b) => b.usedAt - a.usedAt || (a.id < b.id ? -1 : 1))
       .map((row) => ({ ...row, isOver: this.#users.get(row.name)?.stamp !== row.stamp }));
   }
+}
+
+/** Returns a UserStore that calls these users at once. */
+export function userStoreOf(users: MemoryUsers): UserStore {
+  return forward<MemoryUsers>(async (name, args) => Reflect.apply(users[name as keyof UserStore], users, args));
 }

@@ -1,21 +1,21 @@
 import { timeOfId } from '../../../shared/ids.js';
 import type { AttemptOutcome, FinalState } from '../../../services/job-tracker/store/instance-state.js';
+import type { GroupLimits } from '../../../services/job-tracker/store/group-limits.js';
+import type { FeedbackRow, LogRow } from '../../../services/job-tracker/store/log-and-feedback-rows.js';
 import type {
-  PastDefinition,
-  FeedbackRow,
-  GroupLimits,
-  HeldEpoch,
-  LeftRuns,
-  LogRow,
   NewlyReady,
   ReadyKey,
   ReadyRow,
   RunPolicy,
-  ScheduleRow,
-  StoredOwner,
   WorkerIdentity,
-} from '../../../services/job-tracker/store/queue-store.js';
-import { heldUntil } from '../../../services/job-tracker/store/queue-store.js';
+} from '../../../services/job-tracker/store/queue-rows.js';
+import type { HeldEpoch, StoredOwner } from '../../../services/job-tracker/store/queue-store.js';
+import {
+  heldUntil,
+  type LeftRuns,
+  type PastDefinition,
+  type ScheduleRow,
+} from '../../../services/job-tracker/store/schedule-store.js';
 import type { AttemptRow } from '../../../services/job-tracker/store/status-store.js';
 import type { TaskKey } from '../../../services/job-tracker/store/task-key.js';
 

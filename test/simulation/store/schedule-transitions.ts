@@ -1,19 +1,17 @@
-import type {
-  Alter,
-  AlterOutcome,
-  Cancel,
-  CancelOutcome,
-  Enroll,
-  EnrollOutcome,
-  Fire,
-  FireOutcome,
-  FireRun,
-  PassedTime,
-  RefusedOutcome,
-  Release,
-  ReleaseOutcome,
-} from '../../../services/job-tracker/store/queue-store.js';
-import { heldUntil } from '../../../services/job-tracker/store/queue-store.js';
+import {
+  type Alter,
+  type AlterOutcome,
+  type Enroll,
+  type EnrollOutcome,
+  type Fire,
+  type FireOutcome,
+  type FireRun,
+  heldUntil,
+  type PassedTime,
+  type Release,
+  type ReleaseOutcome,
+} from '../../../services/job-tracker/store/schedule-store.js';
+import type { Cancel, CancelOutcome, RefusedOutcome } from '../../../services/job-tracker/store/transitions.js';
 import { newSeries, oneTime, replacedSeries } from '../../../services/job-tracker/store/ran-record.js';
 import { isGuarded, type TaskKey } from '../../../services/job-tracker/store/task-key.js';
 import { isId } from '../../../shared/ids.js';

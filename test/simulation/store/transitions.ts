@@ -16,7 +16,7 @@ import type {
   Start,
   StartOutcome,
   Transition,
-} from '../../../services/job-tracker/store/queue-store.js';
+} from '../../../services/job-tracker/store/transitions.js';
 import { isPartKey, taskIdOf } from '../../../services/job-tracker/store/task-key.js';
 import { isId } from '../../../shared/ids.js';
 import { advance, cancelIdle, end, enqueue, keep, runs, sameJob } from './changes.js';

@@ -1,4 +1,4 @@
-import { heldUntil } from '../../../services/job-tracker/store/queue-store.js';
+import { heldUntil } from '../../../services/job-tracker/store/schedule-store.js';
 import { setBackTo } from '../../../services/job-tracker/store/ran-record.js';
 import type { StoredSchedule, Tables } from './rows.js';
 

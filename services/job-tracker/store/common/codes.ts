@@ -1,5 +1,6 @@
 import type { AttemptOutcome, FinalState, InstanceState } from '../instance-state.js';
-import type { LeftRuns, LogRow } from '../queue-store.js';
+import type { LogRow } from '../log-and-feedback-rows.js';
+import type { LeftRuns } from '../schedule-store.js';
 
 /** Stored numbers of the states. They equal those of the contract's InstanceState. */
 export const stateCodes: Record<InstanceState, number> = {

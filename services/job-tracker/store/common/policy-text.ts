@@ -1,5 +1,5 @@
 import { ruleOf } from '../placement-rule.js';
-import type { RetryLaw, RunPolicy } from '../queue-store.js';
+import type { RetryLaw, RunPolicy } from '../queue-rows.js';
 
 const defaults: RunPolicy = Object.freeze({ maxRetryTimes: 0, timeoutMs: 0, maxLost: 3, failOnLoss: false });
 

@@ -1,4 +1,4 @@
-import { heldUntil } from '../queue-store.js';
+import { heldUntil } from '../schedule-store.js';
 
 /**
  * A column of a PostgreSQL table: the type in which it is sent, and the stored expression if it differs from the value.

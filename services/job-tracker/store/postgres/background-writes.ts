@@ -1,4 +1,4 @@
-import type { FeedbackSettlement, LogRow } from '../queue-store.js';
+import type { FeedbackSettlement, LogRow } from '../log-and-feedback-rows.js';
 import { levelCodes } from '../common/codes.js';
 import type { RunStatement } from './connections/ordered-calls.js';
 import { PgFailure } from './pg-errors.js';

@@ -12,48 +12,28 @@
  * Failures: an error of the server ends the statement, and nothing of it is stored. After a lost connection or a passed
  * deadline the outcome is unknown. functions/commit/commit.sql describes the part that runs in the server.
  */
-import type { Revocation } from '../../../../shared/access/tokens/revocations.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import { type Clock, systemClock } from '../../../../shared/time/clock.js';
-import type { AuditFilter, AuditRow, AuditStore } from '../audit-store.js';
-import {
-  type CommitBatch,
-  CommitFailed,
-  type ExecutingRow,
-  type FeedbackRow,
-  type FeedbackSettlement,
-  type GroupCounts,
-  type GuardedRun,
-  type HeldEpoch,
-  type LoadedPartition,
-  type LogRow,
-  type Outcome,
-  type OwnerIdentity,
-  type QueueStore,
-  type ReadyChoice,
-  type ReadyDemands,
-  type ReadyKey,
-  type ReadyRow,
-  type PastDefinition,
-  type PastSchedule,
-  type ScheduleKey,
-  type ScheduleRow,
-  type StoredOwner,
-  type StoreHealth,
-  type StoreIdentity,
+import type { AuditStore } from '../audit-store.js';
+import { CommitFailed } from '../commit-failed.js';
+import { bindAll, methodsOf } from '../common/facets.js';
+import type { GroupCounts } from '../loaded-group.js';
+import type { ExecutingRow, ReadyChoice, ReadyKey, ReadyRow } from '../queue-rows.js';
+import type {
+  CommitBatch,
+  HeldEpoch,
+  LoadedPartition,
+  OwnerIdentity,
+  QueueStore,
+  StoredOwner,
+  StoreIdentity,
 } from '../queue-store.js';
+import type { GuardedRun, ScheduleKey, ScheduleRow } from '../schedule-store.js';
+import type { StoreHealth } from '../store-health.js';
+import type { Outcome } from '../transitions.js';
 import type { DurabilitySetting } from '../durability-settings.js';
 import type { StatisticsStore } from '../statistics-store.js';
-import type {
-  AttemptRow,
-  IdPage,
-  IdRange,
-  InstanceFilter,
-  InstanceRow,
-  InstanceTarget,
-  KnownState,
-  LivePage,
-} from '../status-store.js';
+import type { StatusStore } from '../status-store.js';
 import type { UserStore } from '../user-store.js';
 import { PostgresUsers } from './users.js';
 import { appendAudit, forgetAudit, listAudit, listRevocations, revoke } from './audit.js';
@@ -131,19 +111,41 @@ class PostgresStore implements QueueStore {
   readonly #lanes: Lanes;
   readonly #ordered: OrderedCalls;
   readonly #health: ServerHealth;
-  readonly #instances: InstanceReads;
-  readonly #feedback: FeedbackReads;
-  readonly #queues: QueueReads;
   readonly #purge: Purge;
-  readonly #notes: BlockNotes;
   readonly #shrinking: Shrinking;
   readonly #indexes: IndexRebuilds;
   readonly #clashes = new Clashes();
-  readonly statistics: StatisticsStore;
   #isOpen = false;
   #closed = false;
 
-  readonly users: UserStore = new PostgresUsers((text, values) => this.#low(text, values));
+  readonly #read: RunStatement = (text, values) =>
+    this.#isOpen ? this.#lanes.read(text, values) : Promise.reject(this.#notOpen());
+  readonly #low: RunStatement = (text, values) =>
+    this.#isOpen ? this.#lanes.low.query(text, values) : Promise.reject(this.#notOpen());
+
+  readonly #feedback = methodsOf(new FeedbackReads(this.#read));
+  readonly #queues = methodsOf(new QueueReads(this.#read));
+  readonly #searchIndex = new BlockNotes(this.#low);
+
+  readonly status: StatusStore = {
+    ...methodsOf(new InstanceReads(this.#read)),
+    ...this.#feedback,
+    ...this.#queues,
+    ...bindAll(this.#read, { listSchedules, listNextSchedules, listDefinitions, findSchedule, findPastSchedule }),
+    size: () => sizeOf(this.#read),
+  };
+  readonly audit: AuditStore = {
+    ...bindAll(this.#low, { appendAudit, forgetAudit, revoke }),
+    ...bindAll(this.#read, { listAudit, listRevocations }),
+  };
+  readonly statistics: StatisticsStore = new PostgresStatistics(this.#read, this.#low);
+  readonly users: UserStore = new PostgresUsers(this.#low);
+
+  readonly readDemands = this.#queues.readDemands;
+  readonly readFeedback = this.#feedback.readFeedback;
+  readonly appendLogs = appendLogs.bind(undefined, this.#low);
+  readonly settleFeedback = settleFeedback.bind(undefined, this.#low);
+  readonly resendFeedback = resendFeedback.bind(undefined, this.#low);
 
   constructor(options: PostgresStoreOptions) {
     this.#options = {
@@ -160,11 +162,6 @@ class PostgresStore implements QueueStore {
     this.#lanes = new Lanes(this.#options);
     this.#ordered = new OrderedCalls(this.#lanes.commits, clock, answerWithinMs);
     this.#health = new ServerHealth(this.#lanes, clock, requireSyncReplica, undefined, acceptOff);
-    this.#instances = new InstanceReads(this.#read);
-    this.#feedback = new FeedbackReads(this.#read);
-    this.#queues = new QueueReads(this.#read);
-    this.#notes = new BlockNotes(this.#low);
-    this.statistics = new PostgresStatistics(this.#read, this.#low);
     const forgetting = {
       low: this.#low,
       onConnection: <T>(work: (connection: Connection) => Promise<T>): Promise<T> =>
@@ -227,35 +224,9 @@ class PostgresStore implements QueueStore {
     return this.#run('read', (query) => seekReady(query, nodeGroup, after, types));
   }
 
-  readDemands(nodeGroup: string, after: ReadyKey | undefined, rows: number): Promise<ReadyDemands> {
-    return this.#queues.demands(nodeGroup, after, rows);
-  }
-
   commit(batch: CommitBatch): Promise<Outcome[]> {
     if (!this.#isOpen) return Promise.reject(new CommitFailed('STORE_FAILED', this.#notOpen().message, true));
     return this.#run('commit', (query) => commit(query, batch, this.#clashes));
-  }
-
-  appendLogs(nodeGroup: string, lines: readonly LogRow[]): Promise<void> {
-    return appendLogs(this.#low, nodeGroup, lines);
-  }
-
-  readFeedback(
-    submitNodeGroup: string,
-    partitions: readonly number[],
-    afterSeq: number,
-    now: number,
-    limit: number,
-  ): Promise<FeedbackRow[]> {
-    return this.#feedback.due(submitNodeGroup, partitions, afterSeq, now, limit);
-  }
-
-  settleFeedback(settled: FeedbackSettlement): Promise<void> {
-    return settleFeedback(this.#low, settled);
-  }
-
-  resendFeedback(ids: readonly string[], submitNodeGroup: string, now: number): Promise<number> {
-    return resendFeedback(this.#low, ids, submitNodeGroup, now);
   }
 
   purge(before: number, limit: number): Promise<number> {
@@ -267,93 +238,11 @@ class PostgresStore implements QueueStore {
   }
 
   noteArrivals(): Promise<void> {
-    return this.#notes.note();
+    return this.#searchIndex.note();
   }
 
   shrink(maxBytes: number, until: number, limit: number): Promise<number> {
     return this.#shrinking.run(maxBytes, until, limit);
-  }
-
-  appendAudit(rows: readonly Omit<AuditRow, 'seq'>[]): Promise<void> {
-    return appendAudit(this.#low, rows);
-  }
-
-  listAudit(filter: AuditFilter): ReturnType<AuditStore['listAudit']> {
-    return listAudit(this.#read, filter);
-  }
-
-  forgetAudit(before: number, keep: number): Promise<number> {
-    return forgetAudit(this.#low, before, keep);
-  }
-
-  revoke(revocation: Revocation): Promise<void> {
-    return revoke(this.#low, revocation);
-  }
-
-  listRevocations(): Promise<Revocation[]> {
-    return listRevocations(this.#read);
-  }
-
-  findInstance(target: InstanceTarget): Promise<InstanceRow | undefined> {
-    return this.#instances.find(target);
-  }
-
-  listInstances(filter: InstanceFilter): Promise<{ rows: InstanceRow[]; nextBefore: number | undefined }> {
-    return this.#instances.list(filter);
-  }
-
-  listByIds(filter: Omit<InstanceFilter, 'before'>, range: IdRange): Promise<IdPage> {
-    return this.#instances.byIds(filter, range);
-  }
-
-  findStates(ids: readonly string[]): Promise<KnownState[]> {
-    return this.#instances.states(ids);
-  }
-
-  findJobs(ids: readonly string[]): Promise<Buffer[]> {
-    return this.#instances.jobs(ids);
-  }
-
-  listLive(nodeGroup: string, afterKey: string, limit: number): Promise<LivePage> {
-    return this.#instances.live(nodeGroup, afterKey, limit);
-  }
-
-  oldestArrival(): Promise<number | undefined> {
-    return this.#instances.oldestArrival();
-  }
-
-  size(): Promise<number> {
-    return sizeOf(this.#read);
-  }
-
-  listAttempts(id: string): Promise<AttemptRow[]> {
-    return this.#instances.attempts(id);
-  }
-
-  listLogs(
-    id: string,
-    attempt: number,
-    afterLine: number,
-    limit: number,
-    lastLine?: number,
-  ): Promise<{ rows: LogRow[]; nextAfter: number | undefined }> {
-    return this.#queues.logs(id, attempt, afterLine, limit, lastLine);
-  }
-
-  lastLogLine(id: string, attempt: number, skipped: number, lastLine?: number): Promise<number> {
-    return this.#queues.lastLog(id, attempt, skipped, lastLine);
-  }
-
-  listFeedback(submitNodeGroup: string, deadOnly: boolean, limit: number): Promise<FeedbackRow[]> {
-    return this.#feedback.list(submitNodeGroup, deadOnly, limit);
-  }
-
-  countFeedback(): Promise<{ submitNodeGroup: string; owed: number; dead: number }[]> {
-    return this.#feedback.counts();
-  }
-
-  countBefore(nodeGroup: string, key: ReadyKey, most: number): Promise<number> {
-    return this.#queues.countBefore(nodeGroup, key, most);
   }
 
   readSchedules(
@@ -371,26 +260,6 @@ class PostgresStore implements QueueStore {
 
   readUnguardedRuns(nodeGroup: string, taskId: string, limit: number): Promise<GuardedRun[]> {
     return this.#run('read', (query) => readUnguardedRuns(query, nodeGroup, taskId, limit));
-  }
-
-  listSchedules(filter: Parameters<QueueStore['listSchedules']>[0]): Promise<ScheduleRow[]> {
-    return listSchedules(this.#read, filter);
-  }
-
-  listNextSchedules(...which: Parameters<QueueStore['listNextSchedules']>): Promise<ScheduleRow[]> {
-    return listNextSchedules(this.#read, ...which);
-  }
-
-  listDefinitions(nodeGroup: string, taskId: string): Promise<PastDefinition[]> {
-    return listDefinitions(this.#read, nodeGroup, taskId);
-  }
-
-  findSchedule(nodeGroup: string, taskId: string): Promise<ScheduleRow | undefined> {
-    return findSchedule(this.#read, nodeGroup, taskId);
-  }
-
-  findPastSchedule(nodeGroup: string, taskId: string): Promise<PastSchedule | undefined> {
-    return findPastSchedule(this.#read, nodeGroup, taskId);
   }
 
   async health(): Promise<StoreHealth> {
@@ -411,11 +280,6 @@ class PostgresStore implements QueueStore {
     if (!this.#isOpen) return Promise.reject(this.#notOpen());
     return this.#ordered.run(this.#options.pooled ? 'alone' : kind, work);
   }
-
-  readonly #read: RunStatement = (text, values) =>
-    this.#isOpen ? this.#lanes.read(text, values) : Promise.reject(this.#notOpen());
-  readonly #low: RunStatement = (text, values) =>
-    this.#isOpen ? this.#lanes.low.query(text, values) : Promise.reject(this.#notOpen());
 
   #notOpen(): LtsError {
     return new LtsError('STORE_FAILED', `store ${this.#lanes.server} is not open`);

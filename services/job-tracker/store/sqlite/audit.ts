@@ -1,10 +1,8 @@
 import type { Database } from 'better-sqlite3';
 import type { Revocation } from '../../../../shared/access/tokens/revocations.js';
 import { type AuditFilter, auditLooked, type AuditRow, auditStep } from '../audit-store.js';
-import type { UserStore } from '../user-store.js';
 import { hasChosen, patternsOf } from './reads/chosen-groups.js';
 import type { LowerLaneWork } from './background-writes.js';
-import { userCall } from './users.js';
 import type { Writer } from './threads/writer.js';
 
 const columns = `at, jobs, caller, via, address, method, node_group AS nodeGroup, target, old_value AS oldValue, new_value AS newValue,
@@ -12,17 +10,7 @@ const columns = `at, jobs, caller, via, address, method, node_group AS nodeGroup
 const addText = `INSERT INTO audit (at, jobs, caller, via, address, method, node_group, target, old_value, new_value, reason, message)
   VALUES (@at, @jobs, @caller, @via, @address, @method, @nodeGroup, @target, @oldValue, @newValue, @reason, @message)`;
 
-/** The calls that write, for the lower lane. */
-export function auditCalls(writer: Writer) {
-  return {
-    appendAudit: (rows: readonly Omit<AuditRow, 'seq'>[]): LowerLaneWork<void> => appendAudit(writer, rows),
-    forgetAudit: (before: number, keep: number): LowerLaneWork<number> => forgetAudit(writer, before, keep),
-    revoke: (revocation: Revocation): LowerLaneWork<void> => revoke(writer, revocation),
-    userCall: (name: keyof UserStore, args: readonly unknown[]): LowerLaneWork<unknown> => userCall(writer, name, args),
-  };
-}
-
-function* appendAudit(writer: Writer, rows: readonly Omit<AuditRow, 'seq'>[]): LowerLaneWork<void> {
+export function* appendAudit(writer: Writer, rows: readonly Omit<AuditRow, 'seq'>[]): LowerLaneWork<void> {
   for (let from = 0; from < rows.length; from += auditStep) {
     writer.transact(({ db }) => {
       const add = db.prepare(addText);
@@ -32,7 +20,7 @@ function* appendAudit(writer: Writer, rows: readonly Omit<AuditRow, 'seq'>[]): L
   }
 }
 
-function* forgetAudit(writer: Writer, before: number, keep: number): LowerLaneWork<number> {
+export function* forgetAudit(writer: Writer, before: number, keep: number): LowerLaneWork<number> {
   const text = `DELETE FROM audit WHERE seq IN (SELECT seq FROM audit ORDER BY seq LIMIT ${auditStep})
     AND (at < ? OR seq <= (SELECT max(seq) FROM audit) - ?)`;
   const forgotten = writer.transact(({ db }) => db.prepare(text).run(before, keep).changes);
@@ -40,7 +28,7 @@ function* forgetAudit(writer: Writer, before: number, keep: number): LowerLaneWo
   return forgotten;
 }
 
-function* revoke(writer: Writer, { name, tokenId, revokedAt }: Revocation): LowerLaneWork<void> {
+export function* revoke(writer: Writer, { name, tokenId, revokedAt }: Revocation): LowerLaneWork<void> {
   const text = 'INSERT OR REPLACE INTO revoked (name, token_id, revoked_at) VALUES (?, ?, ?)';
   writer.transact(({ db }) => db.prepare(text).run(name, tokenId, revokedAt));
   yield;

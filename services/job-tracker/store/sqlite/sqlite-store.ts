@@ -17,56 +17,26 @@
  */
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import type { Revocation } from '../../../../shared/access/tokens/revocations.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import { type Clock, systemClock } from '../../../../shared/time/clock.js';
-import type { AuditFilter, AuditRow, AuditStore } from '../audit-store.js';
-import {
-  type CommitBatch,
-  CommitFailed,
-  type ExecutingRow,
-  type FeedbackRow,
-  type FeedbackSettlement,
-  type GroupCounts,
-  type GuardedRun,
-  type HeldEpoch,
-  type LoadedPartition,
-  type LogRow,
-  type Outcome,
-  type OwnerIdentity,
-  type QueueStore,
-  type ReadyChoice,
-  type ReadyDemands,
-  type ReadyKey,
-  type ReadyRow,
-  type PastDefinition,
-  type PastSchedule,
-  type ScheduleKey,
-  type ScheduleRow,
-  type StoreHealth,
-  type StoredOwner,
-  type StoreIdentity,
-} from '../queue-store.js';
+import type { AuditStore } from '../audit-store.js';
+import { CommitFailed } from '../commit-failed.js';
+import type { ReadyChoice, ReadyKey, ReadyRow } from '../queue-rows.js';
+import type { CommitBatch, LoadedPartition, QueueStore, StoreIdentity } from '../queue-store.js';
+import type { PastSchedule, ScheduleKey, ScheduleRow } from '../schedule-store.js';
+import type { StoreHealth } from '../store-health.js';
+import type { Outcome } from '../transitions.js';
 import type { StatisticsStore } from '../statistics-store.js';
-import type {
-  AttemptRow,
-  IdPage,
-  IdRange,
-  InstanceFilter,
-  InstanceRow,
-  InstanceTarget,
-  KnownState,
-  LivePage,
-} from '../status-store.js';
-import { type UserStore, usersBehind } from '../user-store.js';
+import type { InstanceRow, InstanceTarget, StatusStore } from '../status-store.js';
+import type { UserStore } from '../user-store.js';
 import { transferList } from '../../../../shared/transfer.js';
+import { forward, pick } from '../common/facets.js';
 import { searchPast } from '../common/search-past.js';
 import { packBatch } from './threads/batch-codec.js';
 import { unpackOutcomes } from './threads/outcome-codec.js';
 import type { StoreFault } from './faults.js';
 import { jobsOf, type PackedRows } from './threads/packed-jobs.js';
 import type { ReaderCalls } from './threads/reader-thread.js';
-import type { ScheduleFilter } from './reads/schedule-reads.js';
 import { StoreThread, ThreadFailure } from './threads/store-thread.js';
 import type { WriterCalls } from './threads/writer-thread.js';
 import type { WriterNotice, WriterOptions } from './threads/writer.js';
@@ -103,7 +73,42 @@ class SqliteStore implements QueueStore {
   #isOpen = false;
   #closed = false;
 
-  readonly users: UserStore = usersBehind((name, args) => this.#writer.call('userCall', [name, args]));
+  readonly #writes = forward<WriterCalls>((name, args) => this.#writer.call(name as never, args as never));
+  readonly #reads = forward<ReaderCalls>((name, args) => this.#read(name, args));
+
+  readonly status: StatusStore = forward<ReaderCalls, Pick<StatusStore, 'findInstance' | 'findPastSchedule'>>(
+    (name, args) => this.#read(name, args),
+    {
+      findInstance: (target) => this.#findInstance(target),
+      findPastSchedule: (nodeGroup, taskId) => this.#findPastSchedule(nodeGroup, taskId),
+    },
+  );
+  readonly audit: AuditStore = {
+    ...pick(this.#writes, 'appendAudit', 'forgetAudit', 'revoke'),
+    ...pick(this.#reads, 'listAudit', 'listRevocations'),
+  };
+  readonly statistics: StatisticsStore = {
+    ...pick(this.#writes, 'writeCounts', 'forgetCounts', 'noteRelease'),
+    ...pick(this.#reads, 'readCounts', 'listReleases'),
+  };
+  readonly users: UserStore = this.#writes;
+
+  readonly take = this.#writes.take;
+  readonly release = this.#writes.release;
+  readonly readExecuting = this.#writes.readExecuting;
+  readonly recount = this.#writes.recount;
+  readonly nextDue = this.#writes.nextDue;
+  readonly seekReady = this.#writes.seekReady;
+  readonly appendLogs = this.#writes.appendLogs;
+  readonly settleFeedback = this.#writes.settleFeedback;
+  readonly resendFeedback = this.#writes.resendFeedback;
+  readonly noteArrivals = this.#writes.noteArrivals;
+  readonly shrink = this.#writes.shrink;
+  readonly readUnguardedRuns = this.#writes.readUnguardedRuns;
+  readonly owners = this.#reads.owners;
+  readonly fenced = this.#reads.fenced;
+  readonly readDemands = this.#reads.readDemands;
+  readonly readFeedback = this.#reads.readFeedback;
 
   constructor(options: SqliteStoreOptions) {
     this.#options = options;
@@ -119,43 +124,15 @@ class SqliteStore implements QueueStore {
     return identity;
   }
 
-  take(partitions: readonly number[], owner: OwnerIdentity, now: number): Promise<HeldEpoch[]> {
-    return this.#writer.call('take', [partitions, owner, now]);
-  }
-
-  release(held: readonly HeldEpoch[]): Promise<void> {
-    return this.#writer.call('release', [held]);
-  }
-
-  owners(): Promise<StoredOwner[]> {
-    return this.#read('owners', []);
-  }
-
-  fenced(held: readonly HeldEpoch[]): Promise<number[]> {
-    return this.#read('fenced', [held]);
-  }
-
   /** Loads one partition at a time, so that commits of others can run in between. */
   async load(partitions: readonly number[]): Promise<LoadedPartition[]> {
     const all: LoadedPartition[] = [];
     for (const partition of partitions) {
       const loaded = await this.#writer.call('load', [partition]);
-      loaded.schedules.resting.forEach(withBuffer);
+      withBuffers(loaded.schedules.resting);
       all.push(loaded);
     }
     return all;
-  }
-
-  readExecuting(partition: number, afterSeq: number, limit: number): Promise<ExecutingRow[]> {
-    return this.#writer.call('readExecuting', [partition, afterSeq, limit]);
-  }
-
-  recount(nodeGroup: string, most: number): Promise<GroupCounts> {
-    return this.#writer.call('recount', [nodeGroup, most]);
-  }
-
-  nextDue(partition: number): Promise<number | undefined> {
-    return this.#writer.call('nextDue', [partition]);
   }
 
   async readReady(
@@ -167,14 +144,6 @@ class SqliteStore implements QueueStore {
     return withJobs(await this.#writer.call('readReady', [nodeGroup, after, limit, only]));
   }
 
-  seekReady(nodeGroup: string, after: ReadyKey, types: readonly string[]): Promise<ReadyKey | undefined> {
-    return this.#writer.call('seekReady', [nodeGroup, after, types]);
-  }
-
-  readDemands(nodeGroup: string, after: ReadyKey | undefined, rows: number): Promise<ReadyDemands> {
-    return this.#read('readDemands', [nodeGroup, after, rows]);
-  }
-
   async commit(batch: CommitBatch): Promise<Outcome[]> {
     const packed = packBatch(batch);
     try {
@@ -184,142 +153,12 @@ class SqliteStore implements QueueStore {
     }
   }
 
-  appendLogs(nodeGroup: string, lines: readonly LogRow[]): Promise<void> {
-    return this.#writer.call('appendLogs', [nodeGroup, lines]);
-  }
-
-  readFeedback(
-    submitNodeGroup: string,
-    partitions: readonly number[],
-    afterSeq: number,
-    now: number,
-    limit: number,
-  ): Promise<FeedbackRow[]> {
-    return this.#read('readFeedback', [submitNodeGroup, partitions, afterSeq, now, limit]);
-  }
-
-  settleFeedback(settled: FeedbackSettlement): Promise<void> {
-    return this.#writer.call('settleFeedback', [settled]);
-  }
-
-  resendFeedback(ids: readonly string[], submitNodeGroup: string, now: number): Promise<number> {
-    return this.#writer.call('resendFeedback', [ids, submitNodeGroup, now]);
-  }
-
   purge(before: number, limit: number, waitMs = 0): Promise<number> {
     return this.#writer.call('purge', [before, limit, waitMs]);
   }
 
   expire(before: number, waitMs = 0): Promise<void> {
     return this.#writer.call('expire', [before, waitMs]);
-  }
-
-  noteArrivals(): Promise<void> {
-    return this.#writer.call('noteArrivals', []);
-  }
-
-  shrink(maxBytes: number, until: number, limit: number): Promise<number> {
-    return this.#writer.call('shrink', [maxBytes, until, limit]);
-  }
-
-  appendAudit(rows: readonly Omit<AuditRow, 'seq'>[]): Promise<void> {
-    return this.#writer.call('appendAudit', [rows]);
-  }
-
-  listAudit(filter: AuditFilter): ReturnType<AuditStore['listAudit']> {
-    return this.#read('listAudit', [filter]);
-  }
-
-  forgetAudit(before: number, keep: number): Promise<number> {
-    return this.#writer.call('forgetAudit', [before, keep]);
-  }
-
-  revoke(revocation: Revocation): Promise<void> {
-    return this.#writer.call('revoke', [revocation]);
-  }
-
-  listRevocations(): Promise<Revocation[]> {
-    return this.#read('listRevocations', []);
-  }
-
-  readonly statistics: StatisticsStore = {
-    writeCounts: (process, rows) => this.#writer.call('writeCounts', [process, rows]),
-    readCounts: (filter) => this.#read('readCounts', [filter]),
-    forgetCounts: (stretch, before) => this.#writer.call('forgetCounts', [stretch, before]),
-    noteRelease: (release) => this.#writer.call('noteRelease', [release]),
-    listReleases: (nodeGroup, until, limit) => this.#read('listReleases', [nodeGroup, until, limit]),
-  };
-
-  async findInstance(target: InstanceTarget): Promise<InstanceRow | undefined> {
-    if ('id' in target) return withBuffer(await this.#read('findById', [target.id]));
-    const { nodeGroup, taskId } = target;
-    const live = await this.#read('findLive', [nodeGroup, taskId]);
-    if (live !== undefined) return withBuffer(live);
-    let before: number | undefined = Number.MAX_SAFE_INTEGER;
-    while (before !== undefined) {
-      const found: ReturnType<ReaderCalls['searchTask']> = await this.#read('searchTask', [nodeGroup, taskId, before]);
-      if (found.row !== undefined) return withBuffer(found.row);
-      before = found.nextBefore;
-    }
-    return undefined;
-  }
-
-  listInstances(filter: InstanceFilter): Promise<{ rows: InstanceRow[]; nextBefore: number | undefined }> {
-    return this.#read('listInstances', [filter]);
-  }
-
-  listByIds(filter: Omit<InstanceFilter, 'before'>, range: IdRange): Promise<IdPage> {
-    return this.#read('listByIds', [filter, range]);
-  }
-
-  findStates(ids: readonly string[]): Promise<KnownState[]> {
-    return this.#read('findStates', [ids]);
-  }
-
-  async findJobs(ids: readonly string[]): Promise<Buffer[]> {
-    return (await this.#read('findJobs', [ids])).map((job) => withBuffer({ job }).job);
-  }
-
-  listLive(nodeGroup: string, afterKey: string, limit: number): Promise<LivePage> {
-    return this.#read('listLive', [nodeGroup, afterKey, limit]);
-  }
-
-  oldestArrival(): Promise<number | undefined> {
-    return this.#read('oldestArrival', []);
-  }
-
-  size(): Promise<number> {
-    return this.#read('size', []);
-  }
-
-  listAttempts(id: string): Promise<AttemptRow[]> {
-    return this.#read('listAttempts', [id]);
-  }
-
-  listLogs(
-    id: string,
-    attempt: number,
-    afterLine: number,
-    limit: number,
-    lastLine?: number,
-  ): Promise<{ rows: LogRow[]; nextAfter: number | undefined }> {
-    return this.#read('listLogs', [id, attempt, afterLine, limit, lastLine]);
-  }
-
-  lastLogLine(id: string, attempt: number, skipped: number, lastLine?: number): Promise<number> {
-    return this.#read('lastLogLine', [id, attempt, skipped, lastLine]);
-  }
-
-  listFeedback(submitNodeGroup: string, deadOnly: boolean, limit: number): Promise<FeedbackRow[]> {
-    return this.#read('listFeedback', [submitNodeGroup, deadOnly, limit]);
-  }
-
-  countFeedback(): Promise<{ submitNodeGroup: string; owed: number; dead: number }[]> {
-    return this.#read('countFeedback', []);
-  }
-
-  countBefore(nodeGroup: string, key: ReadyKey, most: number): Promise<number> {
-    return this.#read('countBefore', [nodeGroup, key, most]);
   }
 
   async readSchedules(
@@ -332,32 +171,7 @@ class SqliteStore implements QueueStore {
   }
 
   async readSchedule(nodeGroup: string, taskId: string): Promise<ScheduleRow | undefined> {
-    return withBuffer(await this.#writer.call('readSchedule', [nodeGroup, taskId]));
-  }
-
-  readUnguardedRuns(nodeGroup: string, taskId: string, limit: number): Promise<GuardedRun[]> {
-    return this.#writer.call('readUnguardedRuns', [nodeGroup, taskId, limit]);
-  }
-
-  listSchedules(filter: ScheduleFilter): Promise<ScheduleRow[]> {
-    return this.#read('listSchedules', [filter]);
-  }
-
-  listNextSchedules(...which: Parameters<QueueStore['listNextSchedules']>): Promise<ScheduleRow[]> {
-    return this.#read('listNextSchedules', which);
-  }
-
-  async listDefinitions(nodeGroup: string, taskId: string): Promise<PastDefinition[]> {
-    return (await this.#read('listDefinitions', [nodeGroup, taskId])).map(withBuffer);
-  }
-
-  async findSchedule(nodeGroup: string, taskId: string): Promise<ScheduleRow | undefined> {
-    return withBuffer(await this.#read('findSchedule', [nodeGroup, taskId]));
-  }
-
-  async findPastSchedule(nodeGroup: string, taskId: string): Promise<PastSchedule | undefined> {
-    const past = await searchPast((before) => this.#read('searchPast', [nodeGroup, taskId, before]));
-    return past === undefined ? undefined : { ...past, nodeGroup, taskId, job: Buffer.from(past.job) };
+    return withBuffers(await this.#writer.call('readSchedule', [nodeGroup, taskId]));
   }
 
   async health(): Promise<StoreHealth> {
@@ -387,17 +201,29 @@ class SqliteStore implements QueueStore {
     await thread.end();
   }
 
-  async #read<K extends keyof ReaderCalls>(
-    name: K,
-    args: Parameters<ReaderCalls[K]>,
-  ): Promise<ReturnType<ReaderCalls[K]>> {
+  async #findInstance(target: InstanceTarget): Promise<InstanceRow | undefined> {
+    if ('id' in target) return this.#reads.findById(target.id);
+    const { nodeGroup, taskId } = target;
+    let row = await this.#reads.findLive(nodeGroup, taskId);
+    let before: number | undefined = Number.MAX_SAFE_INTEGER;
+    while (row === undefined && before !== undefined)
+      ({ row, nextBefore: before } = await this.#reads.searchTask(nodeGroup, taskId, before));
+    return withBuffers(row);
+  }
+
+  async #findPastSchedule(nodeGroup: string, taskId: string): Promise<PastSchedule | undefined> {
+    const past = await searchPast((before) => this.#reads.searchPast(nodeGroup, taskId, before));
+    return past === undefined ? undefined : { ...past, nodeGroup, taskId, job: Buffer.from(past.job) };
+  }
+
+  async #read(name: string, args: unknown[]): Promise<unknown> {
     if (!this.#isOpen) throw new LtsError('STORE_FAILED', `store ${this.#options.file} is not open`);
     this.#reader ??= this.#thread<StoreThread<ReaderCalls, never>>(
       './threads/reader-thread.js',
       { file: this.#options.file },
       this.#options.answerWithinMs ?? 30_000,
     );
-    return this.#reader.call(name, args);
+    return withBuffers(await this.#reader.call(name as never, args as never));
   }
 
   #thread<T>(entry: string, data: unknown, deadlineMs: number): T {
@@ -421,10 +247,12 @@ function withJobs<T extends { job?: Buffer | undefined }>({ rows, jobLengths, jo
   return rows;
 }
 
-/** Converts the job to a Buffer, because buffers arrive from another thread as plain bytes. */
-function withBuffer<T extends { job: Buffer | undefined } | undefined>(row: T): T {
-  if (row?.job !== undefined) row.job = Buffer.from(row.job.buffer, row.job.byteOffset, row.job.length);
-  return row;
+/** Converts the jobs of a result (a job, a row, or a list of either) to Buffers: threads pass them as plain bytes. */
+function withBuffers<T>(result: T): T {
+  if (result instanceof Uint8Array) return Buffer.from(result.buffer, result.byteOffset, result.length) as T;
+  if (Array.isArray(result)) return result.map(withBuffers) as T;
+  if (typeof result === 'object' && result !== null && 'job' in result) result.job = withBuffers(result.job);
+  return result;
 }
 
 function commitFailed(error: unknown): CommitFailed {

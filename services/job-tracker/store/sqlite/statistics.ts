@@ -14,17 +14,7 @@ import { hasChosen, patternsOf } from './reads/chosen-groups.js';
 import type { LowerLaneWork } from './background-writes.js';
 import type { Writer } from './threads/writer.js';
 
-/** The calls that write, for the lower lane. */
-export function statisticsCalls(writer: Writer) {
-  return {
-    writeCounts: (process: number, rows: readonly CountedRuns[]): LowerLaneWork<void> =>
-      writeCounts(writer, process, rows),
-    forgetCounts: (stretch: Stretch, before: number): LowerLaneWork<number> => forgetCounts(writer, stretch, before),
-    noteRelease: (release: SeenRelease): LowerLaneWork<void> => noteRelease(writer, release),
-  };
-}
-
-function* writeCounts(writer: Writer, process: number, rows: readonly CountedRuns[]): LowerLaneWork<void> {
+export function* writeCounts(writer: Writer, process: number, rows: readonly CountedRuns[]): LowerLaneWork<void> {
   for (let from = 0; from < rows.length; from += statisticsStep) {
     writer.transact(({ db }) => {
       const use = db
@@ -43,7 +33,7 @@ function* writeCounts(writer: Writer, process: number, rows: readonly CountedRun
   }
 }
 
-function* forgetCounts(writer: Writer, stretch: Stretch, before: number): LowerLaneWork<number> {
+export function* forgetCounts(writer: Writer, stretch: Stretch, before: number): LowerLaneWork<number> {
   const forgotten = writer.transact(({ db }) => {
     const old = `SELECT n.counted_id, n.stretch, n.at, n.process FROM counted c CROSS JOIN run_count n
       ON n.counted_id = c.counted_id AND n.stretch = ? AND n.at < ? LIMIT ${statisticsStep}`;
@@ -57,7 +47,7 @@ function* forgetCounts(writer: Writer, stretch: Stretch, before: number): LowerL
   return forgotten;
 }
 
-function* noteRelease(writer: Writer, { nodeGroup, name, firstAt }: SeenRelease): LowerLaneWork<void> {
+export function* noteRelease(writer: Writer, { nodeGroup, name, firstAt }: SeenRelease): LowerLaneWork<void> {
   const text = 'INSERT OR IGNORE INTO release (node_group, name, first_at) VALUES (?, ?, ?)';
   writer.transact(({ db }) => db.prepare(text).run(nodeGroup, name, firstAt));
   yield;

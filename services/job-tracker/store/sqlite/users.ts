@@ -63,10 +63,17 @@ const calls = {
   },
 } satisfies { [K in keyof UserStore]: (db: Database, ...args: Parameters<UserStore[K]>) => unknown };
 
-/** Runs a call of a UserStore in the lower lane, in one transaction. */
-export function* userCall(writer: Writer, name: keyof UserStore, args: readonly unknown[]): LowerLaneWork<unknown> {
-  const run = calls[name] as (db: Database, ...args: readonly unknown[]) => unknown;
-  const result = writer.transact(({ db }) => run(db, ...args));
-  yield;
-  return result;
+type UserCalls = {
+  [K in keyof UserStore]: (...args: Parameters<UserStore[K]>) => LowerLaneWork<Awaited<ReturnType<UserStore[K]>>>;
+};
+
+/** Returns the calls of a UserStore for the background queue. Each runs in one transaction. */
+export function userCalls(writer: Writer): UserCalls {
+  function* transact(run: (db: Database, ...args: never[]) => unknown, ...args: never[]): LowerLaneWork<unknown> {
+    const result = writer.transact(({ db }) => run(db, ...args));
+    yield;
+    return result;
+  }
+  const bound = Object.entries(calls).map(([name, run]) => [name, transact.bind(undefined, run)]);
+  return Object.fromEntries(bound) as UserCalls;
 }

@@ -174,7 +174,7 @@ it('upgrades the schema of version 0.1: its data stays, and its trackers can sti
   expect(await bench.sql('SELECT lts.make_partitions(0, 0) AS made')).toEqual([{ made: 4 }]);
   const open = await OpenStore.of(next, { ...owner, nodeId: 'next' });
   for (const id of [old, during])
-    expect(await next.findInstance({ id })).toMatchObject({ state: 'READY', nodeGroup: 'g' });
+    expect(await next.status.findInstance({ id })).toMatchObject({ state: 'READY', nodeGroup: 'g' });
   expect(await open.one(admit({ taskId: 'after the roll' }))).toMatchObject({ result: 'accepted' });
   expect(await open.one(enroll({ taskId: 'a schedule' }))).toMatchObject({ result: 'accepted' });
 });

@@ -6,7 +6,8 @@ import pg from 'pg';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { newId } from '../../../../shared/ids.js';
 import { systemClock } from '../../../../shared/time/clock.js';
-import { CommitFailed, type QueueStore } from '../../../../services/job-tracker/store/queue-store.js';
+import { CommitFailed } from '../../../../services/job-tracker/store/commit-failed.js';
+import type { QueueStore } from '../../../../services/job-tracker/store/queue-store.js';
 import { ServerHealth } from '../../../../services/job-tracker/store/postgres/connections/health.js';
 import { Lanes } from '../../../../services/job-tracker/store/postgres/connections/lanes.js';
 import {

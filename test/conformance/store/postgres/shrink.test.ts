@@ -71,14 +71,14 @@ describe('a limit by size, while trackers commit', () => {
           .filter(({ id }) => id !== live.id)
           .map(({ seq }) => finish(seq, { at: then })),
       );
-    const before = await open.store.size();
+    const before = await open.store.status.size();
     expect(await open.store.shrink(before - 1_000_000, then + 10 * minuteMs, 100)).toBe(5_500);
-    expect(await open.store.size()).toBeLessThan(before - 4_000_000);
+    expect(await open.store.status.size()).toBeLessThan(before - 4_000_000);
     expect(await open.stateOf(over[0]?.id ?? '')).toBeUndefined();
     expect(await open.load(0)).toMatchObject({ groups: [{ waiting: 5_001 }], executing: [{ id: live.id }] });
-    expect(await open.store.listAttempts(owed.id)).toHaveLength(1);
-    expect((await open.store.listLogs(owed.id, 0, 0, 10)).rows).toHaveLength(1);
-    expect(await open.store.listFeedback('clients', false, 10)).toMatchObject([{ id: owed.id }]);
+    expect(await open.store.status.listAttempts(owed.id)).toHaveLength(1);
+    expect((await open.store.status.listLogs(owed.id, 0, 0, 10)).rows).toHaveLength(1);
+    expect(await open.store.status.listFeedback('clients', false, 10)).toMatchObject([{ id: owed.id }]);
     // The waiting jobs and the store work as before.
     expect(await open.one(cancel({ id: waiting[0]?.id ?? '' }))).toMatchObject({ cancelled: [{}] });
     expect(await open.stateOf(waiting[0]?.id ?? '')).toBe('CANCELLED');

@@ -134,8 +134,8 @@ describe('the days of the histories', () => {
     expect(await rows('log')).toBe(2);
     expect(await open.stateOf(live)).toBe('EXECUTING');
     expect(await open.stateOf(late)).toBe('SUCCEEDED');
-    expect((await open.store.listLogs(live, 0, 0, 10)).rows.map(({ text }) => text)).toEqual([`of ${live}`]);
-    expect((await open.store.listFeedback('clients', false, 1_000)).map(({ id }) => id)).toEqual([late]);
+    expect((await open.store.status.listLogs(live, 0, 0, 10)).rows.map(({ text }) => text)).toEqual([`of ${live}`]);
+    expect((await open.store.status.listFeedback('clients', false, 1_000)).map(({ id }) => id)).toEqual([late]);
     expect(await open.one(job('t0'))).toMatchObject({ result: 'accepted', placement: 'blocked' });
     const [running] = (await open.load(0)).executing;
     expect(await open.one(finish(running?.seq ?? 0, { at: noon + 3 * dayMs }))).toMatchObject({
@@ -180,7 +180,7 @@ describe('the days of the histories', () => {
     expect([await tables(), await rows(`instance_${date}`)]).toEqual([expect.objectContaining({ length: 4 }), 5_006]);
     expect(await open.stateOf(waiting[5_000]?.id ?? '')).toBe('WAITING');
     expect(await open.load(0)).toMatchObject({ groups: [{ waiting: 5_001 }], executing: [{}] });
-    expect(await open.store.listFeedback('clients', false, 10)).toHaveLength(1);
+    expect(await open.store.status.listFeedback('clients', false, 10)).toHaveLength(1);
     for (const id of parts) expect(await open.stateOf(id)).toBe('SUCCEEDED');
   });
 

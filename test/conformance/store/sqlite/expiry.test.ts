@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { Admit } from '../../../../services/job-tracker/store/queue-store.js';
+import type { Admit } from '../../../../services/job-tracker/store/transitions.js';
 import { partKey } from '../../../../services/job-tracker/store/task-key.js';
 import { newId } from '../../../../shared/ids.js';
 import { systemClock } from '../../../../shared/time/clock.js';

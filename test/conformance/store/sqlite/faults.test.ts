@@ -153,6 +153,6 @@ describe('faults of SQLite', () => {
     await expect(logs).resolves.toBeUndefined();
     const again = bench.connect();
     await again.open();
-    expect((await again.listLogs(job.id, 1, 999, 10)).rows).toHaveLength(1);
+    expect((await again.status.listLogs(job.id, 1, 999, 10)).rows).toHaveLength(1);
   });
 });

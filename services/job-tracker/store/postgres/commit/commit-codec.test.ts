@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import type { Admit, Enroll, Fire, Finish, Start, Transition } from '../../queue-store.js';
+import type { Enroll, Fire } from '../../schedule-store.js';
+import type { Admit, Finish, Start, Transition } from '../../transitions.js';
 import { BatchPacker } from './commit-codec.js';
 
 const policy = { maxRetryTimes: 0, timeoutMs: 0, maxLost: 3, failOnLoss: false };

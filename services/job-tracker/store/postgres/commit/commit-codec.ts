@@ -1,4 +1,7 @@
-import { type Alter, type CommitBatch, heldUntil, type Transition, type WorkerIdentity } from '../../queue-store.js';
+import type { WorkerIdentity } from '../../queue-rows.js';
+import type { CommitBatch } from '../../queue-store.js';
+import { type Alter, heldUntil } from '../../schedule-store.js';
+import type { Transition } from '../../transitions.js';
 import { leftCodes, outcomeCodes, stateCodes } from '../../common/codes.js';
 import { policyText } from '../../common/policy-text.js';
 import { numbersBytes } from './array-bytes.js';

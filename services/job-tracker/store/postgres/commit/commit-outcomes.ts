@@ -1,22 +1,24 @@
+import type { NewlyReady } from '../../queue-rows.js';
+import type { CommitBatch } from '../../queue-store.js';
+import {
+  type AlterOutcome,
+  type EndRunsOutcome,
+  type Enroll,
+  type EnrollOutcome,
+  type FireOutcome,
+  heldUntil,
+  type ReleaseOutcome,
+} from '../../schedule-store.js';
 import type {
   Admit,
   AdmitOutcome,
-  AlterOutcome,
   CancelOutcome,
-  CommitBatch,
-  EndRunsOutcome,
-  Enroll,
-  EnrollOutcome,
   FinishOutcome,
-  FireOutcome,
-  NewlyReady,
   Outcome,
   Placement,
   PromoteOutcome,
-  ReleaseOutcome,
   Transition,
-} from '../../queue-store.js';
-import { heldUntil } from '../../queue-store.js';
+} from '../../transitions.js';
 import { policyOf } from '../../common/policy-text.js';
 import { sameJob } from '../../common/same-job.js';
 

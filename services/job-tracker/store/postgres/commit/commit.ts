@@ -1,5 +1,7 @@
 import { messageOf } from '../../../../../shared/errors/lts-error.js';
-import { type CommitBatch, CommitFailed, type Outcome, type Transition } from '../../queue-store.js';
+import { CommitFailed } from '../../commit-failed.js';
+import type { CommitBatch } from '../../queue-store.js';
+import type { Outcome, Transition } from '../../transitions.js';
 import { BatchPacker, commitText, mostTransitions } from './commit-codec.js';
 import { isClash, outcomesOf, type OutcomeRow } from './commit-outcomes.js';
 import type { RunStatement } from '../connections/ordered-calls.js';

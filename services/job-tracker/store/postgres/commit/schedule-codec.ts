@@ -1,4 +1,4 @@
-import type { Enroll, Fire, FireRun, PassedTime } from '../../queue-store.js';
+import type { Enroll, Fire, FireRun, PassedTime } from '../../schedule-store.js';
 import { stateCodes } from '../../common/codes.js';
 import { policyText } from '../../common/policy-text.js';
 import { ArrayText } from './array-text.js';

@@ -1,4 +1,4 @@
-import type { WorkerIdentity } from '../../queue-store.js';
+import type { WorkerIdentity } from '../../queue-rows.js';
 import { ArrayText } from './array-text.js';
 import { Places } from './places.js';
 

@@ -2,7 +2,7 @@ import type pg from 'pg';
 import { formatDuration } from '../../../../../shared/time/duration.js';
 import type { Clock } from '../../../../../shared/time/clock.js';
 import { ClockEstimate } from '../../../../../shared/time/clock-estimate.js';
-import type { StoreHealth, StoreWarning } from '../../queue-store.js';
+import type { StoreHealth, StoreWarning } from '../../store-health.js';
 import type { DurabilitySetting } from '../../durability-settings.js';
 import { acksNotDurable } from './durability.js';
 import type { Lanes } from './lanes.js';

@@ -1,5 +1,5 @@
 import type { GroupChoice } from '../../group-choice.js';
-import type { FeedbackRow } from '../../queue-store.js';
+import type { FeedbackRow } from '../../log-and-feedback-rows.js';
 import { isRunKey, taskIdOf } from '../../task-key.js';
 import { finalStateOf, outcomeOf } from '../../common/codes.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
@@ -52,7 +52,7 @@ export class FeedbackReads {
     this.#read = read;
   }
 
-  async due(
+  async readFeedback(
     submitNodeGroup: string,
     partitions: readonly number[],
     afterSeq: number,
@@ -65,11 +65,11 @@ export class FeedbackReads {
   }
 
   /** Lists dead results first, then the oldest. */
-  async list(submitNodeGroup: GroupChoice, deadOnly: boolean, limit: number): Promise<FeedbackRow[]> {
+  async listFeedback(submitNodeGroup: GroupChoice, deadOnly: boolean, limit: number): Promise<FeedbackRow[]> {
     return (await this.#read<FeedbackData>(listSelect, [submitNodeGroup, deadOnly, limit])).rows.map(feedbackRow);
   }
 
-  async counts(): Promise<{ submitNodeGroup: string; owed: number; dead: number }[]> {
+  async countFeedback(): Promise<{ submitNodeGroup: string; owed: number; dead: number }[]> {
     return (await this.#read<{ submitNodeGroup: string; owed: number; dead: number }>(countSelect)).rows;
   }
 }

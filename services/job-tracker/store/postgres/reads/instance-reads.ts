@@ -124,21 +124,21 @@ export class InstanceReads {
     this.#read = read;
   }
 
-  async find(target: InstanceTarget): Promise<InstanceRow | undefined> {
+  async findInstance(target: InstanceTarget): Promise<InstanceRow | undefined> {
     if ('id' in target) return this.#one('$1', [target.id]);
     const { nodeGroup, taskId } = target;
     const { rows } = await this.#read<{ id: string }>(liveSelect, [nodeGroup, taskId]);
     if (rows[0] !== undefined) return this.#one('$1', [rows[0].id]);
     let before: number | undefined = Number.MAX_SAFE_INTEGER;
     while (before !== undefined) {
-      const page: InstancePage = await this.list({ nodeGroup, taskId, states: [], before, limit: 1 });
+      const page: InstancePage = await this.listInstances({ nodeGroup, taskId, states: [], before, limit: 1 });
       if (page.rows[0] !== undefined) return this.#one('$1', [page.rows[0].id]);
       before = page.nextBefore;
     }
     return undefined;
   }
 
-  async list(filter: InstanceFilter): Promise<InstancePage> {
+  async listInstances(filter: InstanceFilter): Promise<InstancePage> {
     const { before = Number.MAX_SAFE_INTEGER, limit } = filter;
     if (!isOpen(filter)) return this.#search(filter, before);
     const from = await this.#scanEnd(before);
@@ -165,7 +165,7 @@ export class InstanceReads {
   }
 
   /** Lists the instances of a range of ids, of which it looks at a bounded number. */
-  async byIds(filter: Omit<InstanceFilter, 'before'>, range: IdRange): Promise<IdPage> {
+  async listByIds(filter: Omit<InstanceFilter, 'before'>, range: IdRange): Promise<IdPage> {
     const { nodeGroup, taskId, type = '', worker = '', from = 0, until = Number.MAX_SAFE_INTEGER, limit } = filter;
     const states = codesOf(filter);
     if (states.every((state) => state > stateCodes.CANCELLING)) return this.#endedByIds(filter, range);
@@ -206,16 +206,16 @@ export class InstanceReads {
     return rows[0]?.seq;
   }
 
-  async states(ids: readonly string[]): Promise<KnownState[]> {
+  async findStates(ids: readonly string[]): Promise<KnownState[]> {
     const { rows } = await this.#read<Pick<InstanceData, 'id' | 'createdAt' | 'state'>>(statesSelect, [ids]);
     return rows.map((row) => ({ ...row, state: stateOf(row.state) }));
   }
 
-  async jobs(ids: readonly string[]): Promise<Buffer[]> {
+  async findJobs(ids: readonly string[]): Promise<Buffer[]> {
     return (await this.#read<{ job: Buffer }>(jobsSelect, [ids])).rows.map(({ job }) => job);
   }
 
-  async live(nodeGroup: string, after: string, limit: number): Promise<LivePage> {
+  async listLive(nodeGroup: string, after: string, limit: number): Promise<LivePage> {
     const { rows } = await this.#read<InstanceData & { taskKey: string }>(liveOfGroup, [nodeGroup, after, limit]);
     return pageByTask(rows, limit, instanceRow);
   }
@@ -225,7 +225,7 @@ export class InstanceReads {
     return rows[0]?.at;
   }
 
-  async attempts(id: string): Promise<AttemptRow[]> {
+  async listAttempts(id: string): Promise<AttemptRow[]> {
     const { rows } = await this.#read<AttemptData>(attemptSelect, [id]);
     return rows.map((row) => ({ ...row, outcome: outcomeOf(row.outcome), lateOutcome: outcomeOf(row.lateOutcome) }));
   }

@@ -1,13 +1,8 @@
-import {
-  type ExecutingRow,
-  type GroupCounts,
-  type GroupLimits,
-  heldUntil,
-  type LoadedPartition,
-  type ReadyChoice,
-  type ReadyKey,
-  type ReadyRow,
-} from '../../queue-store.js';
+import type { GroupLimits } from '../../group-limits.js';
+import type { GroupCounts } from '../../loaded-group.js';
+import type { ExecutingRow, ReadyChoice, ReadyKey, ReadyRow } from '../../queue-rows.js';
+import type { LoadedPartition } from '../../queue-store.js';
+import { heldUntil } from '../../schedule-store.js';
 import { startOfOrder } from '../../ready-key.js';
 import { taskIdOf } from '../../task-key.js';
 import { policyOf } from '../../common/policy-text.js';

@@ -1,4 +1,5 @@
-import type { LogRow, ReadyDemands, ReadyKey } from '../../queue-store.js';
+import type { LogRow } from '../../log-and-feedback-rows.js';
+import type { ReadyDemands, ReadyKey } from '../../queue-rows.js';
 import { startOfOrder } from '../../ready-key.js';
 import { levelOf } from '../../common/codes.js';
 import { page } from '../../page.js';
@@ -47,7 +48,7 @@ export class QueueReads {
     this.#read = read;
   }
 
-  async logs(
+  async listLogs(
     id: string,
     attempt: number,
     afterLine: number,
@@ -67,7 +68,7 @@ export class QueueReads {
     return { rows: lines, nextAfter: full ? found.at(-1)?.line : undefined };
   }
 
-  async lastLog(id: string, attempt: number, skipped: number, lastLine = 2 ** 31 - 1): Promise<number> {
+  async lastLogLine(id: string, attempt: number, skipped: number, lastLine = 2 ** 31 - 1): Promise<number> {
     const text =
       'SELECT line FROM lts.log WHERE id = $1 AND line <= $4::bigint AND ($2 = 0 OR attempt = $2) ORDER BY line DESC LIMIT 1 OFFSET $3';
     return (await this.#read<{ line: number }>(text, [id, attempt, skipped, lastLine])).rows[0]?.line ?? 0;
@@ -84,7 +85,7 @@ export class QueueReads {
     return rows[0]?.rows ?? 0;
   }
 
-  async demands(nodeGroup: string, after: ReadyKey = startOfOrder, count: number): Promise<ReadyDemands> {
+  async readDemands(nodeGroup: string, after: ReadyKey = startOfOrder, count: number): Promise<ReadyDemands> {
     const { rows } = await this.#read<{ demands: string[]; more: boolean } & ReadyKey>(demandsSelect, [
       nodeGroup,
       after.priority,

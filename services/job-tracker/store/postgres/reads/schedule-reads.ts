@@ -8,7 +8,7 @@ import {
   type ScheduleKey,
   type ScheduleQueries,
   type ScheduleRow,
-} from '../../queue-store.js';
+} from '../../schedule-store.js';
 import type { GroupChoice } from '../../group-choice.js';
 import { leftBy, stateCodes as instanceStates } from '../../common/codes.js';
 import { unguardedRunKeys } from '../../task-key.js';

@@ -1,5 +1,5 @@
 import type { Clock } from '../../../../../shared/time/clock.js';
-import { heldUntil } from '../../queue-store.js';
+import { heldUntil } from '../../schedule-store.js';
 import type { Cutting } from './cutting.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 import { keptParts } from './kept-parts.js';

@@ -1,5 +1,5 @@
 import { idToBytes } from '../../../../../shared/ids.js';
-import type { Admit, AdmitOutcome, Placement } from '../../queue-store.js';
+import type { Admit, AdmitOutcome, Placement } from '../../transitions.js';
 import { isPartKey } from '../../task-key.js';
 import { stateCodes } from '../../common/codes.js';
 import { policyText } from '../../common/policy-text.js';

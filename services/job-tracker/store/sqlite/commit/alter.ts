@@ -1,4 +1,4 @@
-import type { Alter, AlterOutcome } from '../../queue-store.js';
+import type { Alter, AlterOutcome } from '../../schedule-store.js';
 import { oneTime } from '../../ran-record.js';
 import { areTooMany, stopRuns } from './end-runs.js';
 import { endSchedule, allowRetries, newSeriesOf, scheduleOf } from './live-schedules.js';

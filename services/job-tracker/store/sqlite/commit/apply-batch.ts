@@ -1,4 +1,5 @@
-import type { CommitBatch, HeldEpoch, Outcome, Transition } from '../../queue-store.js';
+import type { CommitBatch, HeldEpoch } from '../../queue-store.js';
+import type { Outcome, Transition } from '../../transitions.js';
 import { admit } from './admit.js';
 import { alter } from './alter.js';
 import { applyBulk, bulkLength, fewestInBulk } from './bulk.js';

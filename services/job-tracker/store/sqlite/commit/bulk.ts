@@ -1,4 +1,4 @@
-import type { Admit, Finish, Outcome, Placement, Start, Transition } from '../../queue-store.js';
+import type { Admit, Finish, Outcome, Placement, Start, Transition } from '../../transitions.js';
 import { outcomeCodes, stateCodes } from '../../common/codes.js';
 import { policyText } from '../../common/policy-text.js';
 import { factsOfAdmit, isForgottenJob } from './admit.js';

@@ -1,4 +1,4 @@
-import type { Cancel, CancelOutcome } from '../../queue-store.js';
+import type { Cancel, CancelOutcome } from '../../transitions.js';
 import { ignoredCode } from '../../common/codes.js';
 import { endCurrent, endNext, type QueuedEnd } from './end-queued.js';
 import { areTooMany, stopRuns } from './end-runs.js';

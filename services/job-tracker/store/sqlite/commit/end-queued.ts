@@ -1,5 +1,5 @@
 import type { FinalState } from '../../instance-state.js';
-import type { EndedQueued } from '../../queue-store.js';
+import type { EndedQueued } from '../../queue-rows.js';
 import { stateCodes } from '../../common/codes.js';
 import { endWaiting } from './ended-row.js';
 import type { Facts } from './facts-cache.js';

@@ -1,4 +1,4 @@
-import type { AlterOutcome, Bounded, EndRuns, EndRunsOutcome, LeftRuns } from '../../queue-store.js';
+import type { AlterOutcome, Bounded, EndRuns, EndRunsOutcome, LeftRuns } from '../../schedule-store.js';
 import { isByHand } from '../../task-key.js';
 import { leftCodes } from '../../common/codes.js';
 import { endCurrent } from './end-queued.js';

@@ -1,5 +1,5 @@
 import { idToBytes } from '../../../../../shared/ids.js';
-import type { Enroll, EnrollOutcome } from '../../queue-store.js';
+import type { Enroll, EnrollOutcome } from '../../schedule-store.js';
 import { unguardedRunKeys } from '../../task-key.js';
 import { policyText } from '../../common/policy-text.js';
 import { answerAgain, answers, forget, ignore, isForgotten, keepIdOnly, storedId } from './known-ids.js';

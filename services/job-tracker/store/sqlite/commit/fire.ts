@@ -1,4 +1,4 @@
-import { type Fire, type FireOutcome, type FireRun, heldUntil, type PassedTime } from '../../queue-store.js';
+import { type Fire, type FireOutcome, type FireRun, heldUntil, type PassedTime } from '../../schedule-store.js';
 import { stateCodes } from '../../common/codes.js';
 import { endWaiting } from './ended-row.js';
 import type { Facts } from './facts-cache.js';

@@ -1,4 +1,4 @@
-import type { Limit, LimitOutcome } from '../../queue-store.js';
+import type { Limit, LimitOutcome } from '../../group-limits.js';
 import type { WriterState } from './writer-state.js';
 
 /** Sets the limits of a group. A new group is created. */

@@ -1,4 +1,4 @@
-import { heldUntil, type Release, type ReleaseOutcome } from '../../queue-store.js';
+import { heldUntil, type Release, type ReleaseOutcome } from '../../schedule-store.js';
 import { factsOf, newlyReady, noCounts, type WriterState } from './writer-state.js';
 
 /** Makes a held run ready at its scheduled time. */

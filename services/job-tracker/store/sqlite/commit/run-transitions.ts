@@ -1,18 +1,18 @@
-import {
-  type Finish,
-  type FinishOutcome,
-  heldUntil,
-  type Late,
-  type LateOutcome,
-  type Promote,
-  type PromoteOutcome,
-  type Reassign,
-  type ReassignOutcome,
-  type Start,
-  type StartOutcome,
-} from '../../queue-store.js';
+import { heldUntil } from '../../schedule-store.js';
+import type {
+  Finish,
+  FinishOutcome,
+  Late,
+  LateOutcome,
+  NextAttempt,
+  Promote,
+  PromoteOutcome,
+  Reassign,
+  ReassignOutcome,
+  Start,
+  StartOutcome,
+} from '../../transitions.js';
 import { isByHand, isRunKey, taskIdOf } from '../../task-key.js';
-import type { NextAttempt } from '../../transitions.js';
 import { outcomeCodes, stateCodes } from '../../common/codes.js';
 import { noteEnd } from './ended-row.js';
 import type { Facts } from './facts-cache.js';

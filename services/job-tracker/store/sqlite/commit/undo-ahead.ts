@@ -1,5 +1,5 @@
 import type { Database } from 'better-sqlite3';
-import { heldUntil } from '../../queue-store.js';
+import { heldUntil } from '../../schedule-store.js';
 import { setBackTo } from '../../ran-record.js';
 import type { WriterState } from './writer-state.js';
 

@@ -1,5 +1,5 @@
 import type { Database, Statement } from 'better-sqlite3';
-import { heldUntil } from '../../queue-store.js';
+import { heldUntil } from '../../schedule-store.js';
 import { smallJobBytes } from '../../common/small-jobs.js';
 
 /** Finds the ready row of an instance by its key: group, priority, due time, seq. */

@@ -1,5 +1,5 @@
 import type { Database } from 'better-sqlite3';
-import type { NewlyReady } from '../../queue-store.js';
+import type { NewlyReady } from '../../queue-rows.js';
 import { idFromBytes } from '../../../../../shared/ids.js';
 import type { BulkSql } from './bulk-sql.js';
 import type { Facts, FactsCache } from './facts-cache.js';

@@ -1,7 +1,7 @@
 import type { Database, Statement } from 'better-sqlite3';
 import { idFromBytes } from '../../../../../shared/ids.js';
 import { type GroupChoice, isChosen } from '../../group-choice.js';
-import type { FeedbackRow } from '../../queue-store.js';
+import type { FeedbackRow } from '../../log-and-feedback-rows.js';
 import { isRunKey, taskIdOf } from '../../task-key.js';
 import { finalStateOf, outcomeOf } from '../../common/codes.js';
 
@@ -40,7 +40,7 @@ export class FeedbackReads {
       .pluck();
   }
 
-  due(
+  readFeedback(
     submitNodeGroup: string,
     partitions: readonly number[],
     afterSeq: number,
@@ -51,7 +51,7 @@ export class FeedbackReads {
   }
 
   /** Lists owed results, dead ones first, then oldest first. */
-  list(submitNodeGroup: GroupChoice, deadOnly: boolean, limit: number): FeedbackRow[] {
+  listFeedback(submitNodeGroup: GroupChoice, deadOnly: boolean, limit: number): FeedbackRow[] {
     const groups = this.#groups.all().filter((group) => isChosen(group, submitNodeGroup));
     const of = (dead: 0 | 1) =>
       groups.flatMap((group) => this.#ofGroup.all(group, dead, limit)).toSorted((a, b) => a.seq - b.seq);
@@ -59,7 +59,7 @@ export class FeedbackReads {
     return rows.slice(0, limit).map(feedbackRow);
   }
 
-  counts(): { submitNodeGroup: string; owed: number; dead: number }[] {
+  countFeedback(): { submitNodeGroup: string; owed: number; dead: number }[] {
     return this.#counts.all();
   }
 }

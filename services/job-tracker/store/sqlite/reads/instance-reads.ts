@@ -159,12 +159,12 @@ export class InstanceReads {
     this.#seqById = db.prepare<[string], number>("SELECT seq FROM instance WHERE id = unhex(?, '-')").pluck();
   }
 
-  byId(id: string): InstanceRow | undefined {
+  findById(id: string): InstanceRow | undefined {
     return instanceRow(this.#byId.get(id));
   }
 
   /** Finds the newest live instance of a task. */
-  liveOfTask(nodeGroup: string, taskId: string): InstanceRow | undefined {
+  findLive(nodeGroup: string, taskId: string): InstanceRow | undefined {
     const seq = this.#liveTask.get({ nodeGroup, taskId });
     return seq === undefined || seq === null ? undefined : instanceRow(this.#bySeq.get(seq));
   }
@@ -175,13 +175,13 @@ export class InstanceReads {
     taskId: string,
     before: number,
   ): { row: InstanceRow | undefined; nextBefore: number | undefined } {
-    const { rows, nextBefore } = this.list({ nodeGroup, taskId, states: [], before, limit: 1 });
+    const { rows, nextBefore } = this.listInstances({ nodeGroup, taskId, states: [], before, limit: 1 });
     return { row: rows[0] && instanceRow(this.#bySeq.get(rows[0].seq)), nextBefore };
   }
 
   /** Lists instances in one transaction. Otherwise a run that moves between tables could appear in neither. */
-  list(filter: InstanceFilter): { rows: InstanceRow[]; nextBefore: number | undefined } {
-    return this.#atOnce(() => this.#list(filter)) as ReturnType<InstanceReads['list']>;
+  listInstances(filter: InstanceFilter): { rows: InstanceRow[]; nextBefore: number | undefined } {
+    return this.#atOnce(() => this.#list(filter)) as ReturnType<InstanceReads['listInstances']>;
   }
 
   #list(filter: InstanceFilter): { rows: InstanceRow[]; nextBefore: number | undefined } {
@@ -218,7 +218,7 @@ export class InstanceReads {
   }
 
   /** Lists the instances of a range of ids, of which it looks at a bounded number. */
-  byIds(filter: Omit<InstanceFilter, 'before'>, range: IdRange): IdPage {
+  listByIds(filter: Omit<InstanceFilter, 'before'>, range: IdRange): IdPage {
     const { nodeGroup, taskId, type = '', worker = '', from = -Infinity, until = Infinity, limit } = filter;
     const last = idToBytes(range.before);
     // All rows in the range are joined before the page is cut off.
@@ -232,16 +232,16 @@ export class InstanceReads {
     return { rows: rows.map((row) => instanceRow(row)), nextBefore: next && idFromBytes(next) };
   }
 
-  states(ids: readonly string[]): KnownState[] {
+  findStates(ids: readonly string[]): KnownState[] {
     const found = this.#states.all(JSON.stringify(ids));
     return found.map(({ id, createdAt, state }) => ({ id: idFromBytes(id), createdAt, state: stateOf(state) }));
   }
 
-  jobs(ids: readonly string[]): Buffer[] {
+  findJobs(ids: readonly string[]): Buffer[] {
     return page(this.#jobs.iterate(JSON.stringify(ids)), ids.length, (job) => job).rows;
   }
 
-  live(nodeGroup: string, after: string, limit: number): LivePage {
+  listLive(nodeGroup: string, after: string, limit: number): LivePage {
     return pageByTask(this.#live.all({ nodeGroup, after, limit }), limit, (row) => instanceRow(row));
   }
 
@@ -250,7 +250,7 @@ export class InstanceReads {
     return this.#oldest.get();
   }
 
-  attempts(id: string): AttemptRow[] {
+  listAttempts(id: string): AttemptRow[] {
     const seq = this.#seqById.get(id);
     if (seq === undefined) return [];
     return this.#attempts.all({ seq }).map((row) => ({

@@ -1,14 +1,9 @@
 import type { Statement } from 'better-sqlite3';
 import { idFromBytes } from '../../../../../shared/ids.js';
-import type {
-  ExecutingRow,
-  GroupCounts,
-  GroupLimits,
-  LoadedPartition,
-  ReadyChoice,
-  ReadyKey,
-  ReadyRow,
-} from '../../queue-store.js';
+import type { GroupLimits } from '../../group-limits.js';
+import type { GroupCounts } from '../../loaded-group.js';
+import type { ExecutingRow, ReadyChoice, ReadyKey, ReadyRow } from '../../queue-rows.js';
+import type { LoadedPartition } from '../../queue-store.js';
 import { compareReady, startOfOrder } from '../../ready-key.js';
 import { taskIdOf } from '../../task-key.js';
 import { policyOf } from '../../common/policy-text.js';

@@ -7,7 +7,7 @@ import {
   type LoadedSchedules,
   type ScheduleKey,
   type ScheduleRow,
-} from '../../queue-store.js';
+} from '../../schedule-store.js';
 import { leftBy } from '../../common/codes.js';
 import { unguardedRunKeys } from '../../task-key.js';
 import { smallJobBytes } from '../../common/small-jobs.js';

@@ -1,5 +1,7 @@
 import type { Database, Statement } from 'better-sqlite3';
-import type { HeldEpoch, LogRow, ReadyDemands, ReadyKey, StoredOwner } from '../../queue-store.js';
+import type { LogRow } from '../../log-and-feedback-rows.js';
+import type { ReadyDemands, ReadyKey } from '../../queue-rows.js';
+import type { HeldEpoch, StoredOwner } from '../../queue-store.js';
 import { startOfOrder } from '../../ready-key.js';
 import { levelOf } from '../../common/codes.js';
 import { page } from '../../page.js';
@@ -59,7 +61,7 @@ export class QueueReads {
     );
   }
 
-  logs(
+  listLogs(
     id: string,
     attempt: number,
     afterLine: number,
@@ -80,7 +82,7 @@ export class QueueReads {
     return { rows, nextAfter: full ? found.at(-1)?.line : undefined };
   }
 
-  lastLog(id: string, attempt: number, skipped: number, lastLine = Number.MAX_SAFE_INTEGER): number {
+  lastLogLine(id: string, attempt: number, skipped: number, lastLine = Number.MAX_SAFE_INTEGER): number {
     return this.#lastLog.get({ id, attempt, skipped, lastLine }) ?? 0;
   }
 
@@ -92,7 +94,7 @@ export class QueueReads {
    * Finds the last key first and reads up to it. Rows that are committed in between are therefore included or come
    * later.
    */
-  demands(nodeGroup: string, after: ReadyKey = startOfOrder, rows: number): ReadyDemands {
+  readDemands(nodeGroup: string, after: ReadyKey = startOfOrder, rows: number): ReadyDemands {
     const group = this.#group.get(nodeGroup);
     if (group === undefined) return { demands: [], last: undefined, more: false };
     const from: Key = [after.priority, after.dueAt, after.seq];

@@ -1,7 +1,7 @@
 import type { Database, Statement } from 'better-sqlite3';
 import { idFromBytes } from '../../../../../shared/ids.js';
 import type { GroupChoice } from '../../group-choice.js';
-import type { PastDefinition, ScheduleKey, ScheduleQueries, ScheduleRow } from '../../queue-store.js';
+import type { PastDefinition, ScheduleKey, ScheduleQueries, ScheduleRow } from '../../schedule-store.js';
 import { stateCodes } from '../../common/codes.js';
 import type { PastStep } from '../../common/search-past.js';
 import { ChosenGroups } from './chosen-groups.js';
@@ -92,7 +92,7 @@ export class ScheduleReads {
     this.#atOnce = db.transaction((read: () => unknown) => read());
   }
 
-  list({ nodeGroup, state, after, limit }: ScheduleFilter): ScheduleRow[] {
+  listSchedules({ nodeGroup, state, after, limit }: ScheduleFilter): ScheduleRow[] {
     const list = state === undefined ? this.#all : state === 'ACTIVE' ? this.#active : this.#suspended;
     return list
       .all({
@@ -104,15 +104,15 @@ export class ScheduleReads {
       .map(scheduleRow);
   }
 
-  next(nodeGroup: GroupChoice, { nextAt, sched }: ScheduleKey, limit: number): ScheduleRow[] {
+  listNextSchedules(nodeGroup: GroupChoice, { nextAt, sched }: ScheduleKey, limit: number): ScheduleRow[] {
     return this.#next.all({ groups: this.#groups.ids(nodeGroup), nextAt, sched, limit }).map(scheduleRow);
   }
 
-  definitions(nodeGroup: string, taskId: string): PastDefinition[] {
+  listDefinitions(nodeGroup: string, taskId: string): PastDefinition[] {
     return this.#definitions.all(nodeGroup, taskId).map((row) => ({ ...row, id: idFromBytes(row.id) }));
   }
 
-  find(nodeGroup: string, taskId: string): ScheduleRow | undefined {
+  findSchedule(nodeGroup: string, taskId: string): ScheduleRow | undefined {
     const found = this.#find.get(nodeGroup, taskId);
     return found === undefined ? undefined : scheduleRow(found);
   }

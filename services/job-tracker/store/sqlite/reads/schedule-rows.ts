@@ -1,5 +1,5 @@
 import { idFromBytes } from '../../../../../shared/ids.js';
-import type { ScheduleRow } from '../../queue-store.js';
+import type { ScheduleRow } from '../../schedule-store.js';
 import { policyOf } from '../../common/policy-text.js';
 
 /** A schedule as the statements return it. */

@@ -1,6 +1,6 @@
 import type { Database } from 'better-sqlite3';
 import { systemClock } from '../../../../../shared/time/clock.js';
-import type { Transition } from '../../queue-store.js';
+import type { Transition } from '../../transitions.js';
 import { type Cutoff, lastOfNext, leastOwed, removeRange, stepArrivals } from './purge.js';
 
 /** Minimum number of new jobs with which a commit deletes old ones. For fewer, the statements cost more than they save. */

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { CommitBatch, Outcome, Transition } from '../../queue-store.js';
+import type { CommitBatch } from '../../queue-store.js';
+import type { Outcome, Transition } from '../../transitions.js';
 import { packBatch, unpackBatch } from './batch-codec.js';
 import { packOutcomes, unpackOutcomes } from './outcome-codec.js';
 

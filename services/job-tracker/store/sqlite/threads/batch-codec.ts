@@ -1,4 +1,8 @@
-import type { Bounded, CommitBatch, GroupLimits, HeldEpoch, Transition, WorkerIdentity } from '../../queue-store.js';
+import type { GroupLimits } from '../../group-limits.js';
+import type { WorkerIdentity } from '../../queue-rows.js';
+import type { CommitBatch, HeldEpoch } from '../../queue-store.js';
+import type { Bounded } from '../../schedule-store.js';
+import type { Transition } from '../../transitions.js';
 import { finalStateOf, outcomeCodes, outcomeOf, stateCodes } from '../../common/codes.js';
 import { JobPacker } from './packed-jobs.js';
 import { policyOf, policyText } from '../../common/policy-text.js';

@@ -1,4 +1,5 @@
-import type { NewlyReady, Outcome, Placement } from '../../queue-store.js';
+import type { NewlyReady } from '../../queue-rows.js';
+import type { Outcome, Placement } from '../../transitions.js';
 import { JobPacker, jobsOf } from './packed-jobs.js';
 
 /**

@@ -1,4 +1,5 @@
-import type { Alter, EndRuns, Enroll, Fire, FireRun, PassedTime, Release, Transition } from '../../queue-store.js';
+import type { Alter, EndRuns, Enroll, Fire, FireRun, PassedTime, Release } from '../../schedule-store.js';
+import type { Transition } from '../../transitions.js';
 import { finalStateOf, stateCodes } from '../../common/codes.js';
 import { policyOf, policyText } from '../../common/policy-text.js';
 import type { BatchPacker, BatchReader } from './batch-codec.js';

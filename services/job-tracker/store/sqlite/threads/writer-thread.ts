@@ -1,16 +1,17 @@
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import { systemClock } from '../../../../../shared/time/clock.js';
 import { transferList } from '../../../../../shared/transfer.js';
-import type { FeedbackSettlement, HeldEpoch, LogRow, OwnerIdentity } from '../../queue-store.js';
+import { bindAll, methodsOf } from '../../common/facets.js';
 import { type PackedBatch, unpackBatch } from './batch-codec.js';
 import { packOutcomes } from './outcome-codec.js';
-import { auditCalls } from '../audit.js';
+import { appendAudit, forgetAudit, revoke } from '../audit.js';
 import { appendLogs, type LowerLaneWork, resendFeedback, settleFeedback } from '../background-writes.js';
 import { noteBlocks } from '../search/index-blocks.js';
 import { purge } from '../retention/purge.js';
 import { answer, servedBy } from './serve-calls.js';
 import { Shrinking } from '../retention/shrink.js';
-import { statisticsCalls } from '../statistics.js';
+import { forgetCounts, noteRelease, writeCounts } from '../statistics.js';
+import { userCalls } from '../users.js';
 import type { CallMessage } from './store-thread.js';
 import { type PackedRows, packRows } from './packed-jobs.js';
 import { Writer, type WriterOptions } from './writer.js';
@@ -26,21 +27,10 @@ const shrinking = new Shrinking(writer);
 
 /** Calls that are answered at once, in their order. */
 const served = {
-  open: () => writer.open(),
-  take: (partitions: readonly number[], owner: OwnerIdentity, now: number) => writer.take(partitions, owner, now),
-  release: (held: readonly HeldEpoch[]) => writer.release(held),
-  load: (partition: number) => writer.load(partition),
+  ...methodsOf(writer),
   readReady: (...which: Parameters<Writer['readReady']>) => packRows(writer.readReady(...which)),
-  seekReady: (...which: Parameters<Writer['seekReady']>) => writer.seekReady(...which),
   readSchedules: (...which: Parameters<Writer['readSchedules']>) => packRows(writer.readSchedules(...which)),
-  readSchedule: (group: string, taskId: string) => writer.readSchedule(group, taskId),
-  readUnguardedRuns: (group: string, taskId: string, limit: number) => writer.readUnguardedRuns(group, taskId, limit),
-  readExecuting: (partition: number, afterSeq: number, limit: number) =>
-    writer.readExecuting(partition, afterSeq, limit),
-  recount: (group: string, most: number) => writer.recount(group, most),
-  nextDue: (partition: number) => writer.nextDue(partition),
   commit: (packed: PackedBatch) => packOutcomes(writer.commit(unpackBatch(packed))),
-  expire: (before: number, waitMs: number) => writer.expire(before, waitMs),
   close: () => {
     while (lane.length > 0) runStep();
     writer.close();
@@ -49,13 +39,9 @@ const served = {
 
 /** Calls of the lower lane. It runs step by step, between the other calls. */
 const lower = {
-  appendLogs: (nodeGroup: string, lines: readonly LogRow[]) => appendLogs(writer, nodeGroup, lines),
-  settleFeedback: (settled: FeedbackSettlement) => settleFeedback(writer, settled),
-  resendFeedback: (ids: readonly string[], group: string, now: number) => resendFeedback(writer, ids, group, now),
-  purge: (before: number, limit: number, waitMs: number) => purge(writer, before, limit, waitMs),
-  noteArrivals: () => noteBlocks(writer),
-  ...auditCalls(writer),
-  ...statisticsCalls(writer),
+  ...bindAll(writer, { appendLogs, settleFeedback, resendFeedback, purge, noteArrivals: noteBlocks }),
+  ...bindAll(writer, { appendAudit, forgetAudit, revoke, writeCounts, forgetCounts, noteRelease }),
+  ...userCalls(writer),
   shrink: (maxBytes: number, until: number, limit: number) => shrinking.run(maxBytes, until, limit),
 };
 

@@ -1,19 +1,8 @@
-import type {
-  CommitBatch,
-  ExecutingRow,
-  GroupCounts,
-  GuardedRun,
-  HeldEpoch,
-  LoadedPartition,
-  Outcome,
-  OwnerIdentity,
-  ReadyChoice,
-  ReadyKey,
-  ReadyRow,
-  ScheduleKey,
-  ScheduleRow,
-  StoreIdentity,
-} from '../../queue-store.js';
+import type { GroupCounts } from '../../loaded-group.js';
+import type { ExecutingRow, ReadyChoice, ReadyKey, ReadyRow } from '../../queue-rows.js';
+import type { CommitBatch, HeldEpoch, LoadedPartition, OwnerIdentity, StoreIdentity } from '../../queue-store.js';
+import type { GuardedRun, ScheduleKey, ScheduleRow } from '../../schedule-store.js';
+import type { Outcome } from '../../transitions.js';
 import { recogniseFullDisk } from '../../../../../shared/disk/why-full.js';
 import { applyBatch, applyOneByOne } from '../commit/apply-batch.js';
 import { prepareBulkSql } from '../commit/bulk-sql.js';

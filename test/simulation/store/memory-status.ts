@@ -1,0 +1,264 @@
+import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
+import type { InstanceState } from '../../../services/job-tracker/store/instance-state.js';
+import type { FeedbackRow, LogRow } from '../../../services/job-tracker/store/log-and-feedback-rows.js';
+import { page } from '../../../services/job-tracker/store/page.js';
+import type { ReadyKey } from '../../../services/job-tracker/store/queue-rows.js';
+import type {
+  PastDefinition,
+  PastSchedule,
+  ScheduleKey,
+  ScheduleRow,
+} from '../../../services/job-tracker/store/schedule-store.js';
+import type {
+  AttemptRow,
+  IdPage,
+  IdRange,
+  InstanceFilter,
+  InstanceRow,
+  InstanceTarget,
+  KnownState,
+  LivePage,
+  StatusStore,
+} from '../../../services/job-tracker/store/status-store.js';
+import { namesOf } from '../../../services/job-tracker/store/task-key.js';
+import type { MemoryDatabase } from './memory-database.js';
+import { attemptOf, isBefore, type Row, taskKey } from './rows.js';
+
+/** Number of instances that one page of a list looks at. */
+const scanRows = 5_000;
+
+type Run = <T>(name: string, statement: (db: MemoryDatabase) => T) => Promise<T>;
+
+/** The status reads of the store in memory. */
+export class MemoryStatus implements StatusStore {
+  readonly #run: Run;
+
+  constructor(run: Run) {
+    this.#run = run;
+  }
+
+  findInstance(target: InstanceTarget): Promise<InstanceRow | undefined> {
+    return this.#run('findInstance', (db) => {
+      const row = db.tables.byId.get(('id' in target ? target.id : db.newestOf(target)) ?? '');
+      return row === undefined || row.state === 'IGNORED' ? undefined : instanceRow(row, row.job);
+    });
+  }
+
+  listInstances({
+    nodeGroup,
+    taskId,
+    states,
+    type = '',
+    worker = '',
+    from = -Infinity,
+    until = Infinity,
+    before,
+    limit,
+  }: InstanceFilter): Promise<{ rows: InstanceRow[]; nextBefore: number | undefined }> {
+    return this.#run('listInstances', ({ tables }) => {
+      const older = [...tables.rows.values()].reverse().filter(({ seq }) => seq < (before ?? Number.MAX_SAFE_INTEGER));
+      const scanned = older.slice(0, scanRows);
+      const found = scanned.filter(
+        (row) =>
+          row.state !== 'IGNORED' &&
+          isChosen(row.nodeGroup, nodeGroup) &&
+          (taskId === '' || row.taskId === taskId) &&
+          (states.length === 0 || states.includes(stateOf(row))) &&
+          (type === '' || row.type === type) &&
+          (worker === '' || workerOf(row) === worker) &&
+          (row.endedAt || row.dueAt) >= from &&
+          (row.endedAt || row.dueAt) < until,
+      );
+      const rows = found.slice(0, limit).map((row) => instanceRow(row, undefined));
+      const last = rows.length === limit ? rows.at(-1) : older.length > scanRows ? scanned.at(-1) : undefined;
+      return { rows, nextBefore: last?.seq };
+    });
+  }
+
+  async listByIds(filter: Omit<InstanceFilter, 'before'>, { from, before }: IdRange): Promise<IdPage> {
+    const all = await this.listInstances({ ...filter, before: undefined, limit: Number.MAX_SAFE_INTEGER });
+    const found = all.rows.filter(({ id }) => id >= from && id < before).toSorted((a, b) => (a.id < b.id ? 1 : -1));
+    const rows = found.slice(0, filter.limit);
+    return { rows, nextBefore: rows.length === filter.limit ? rows.at(-1)?.id : undefined };
+  }
+
+  findStates(ids: readonly string[]): Promise<KnownState[]> {
+    return this.#run('findStates', ({ tables }) =>
+      ids.flatMap((id) => {
+        const row = tables.byId.get(id);
+        return row === undefined || row.state === 'IGNORED' ? [] : [instanceRow(row, undefined)];
+      }),
+    );
+  }
+
+  findJobs(ids: readonly string[]): Promise<Buffer[]> {
+    return this.#run(
+      'findJobs',
+      ({ tables }) =>
+        page(
+          ids.map((id) => tables.byId.get(id)?.job ?? Buffer.alloc(0)),
+          ids.length,
+          (job) => job,
+        ).rows,
+    );
+  }
+
+  listLive(nodeGroup: string, afterKey: string, limit: number): Promise<LivePage> {
+    return this.#run('listLive', ({ tables }) => {
+      const alive = [...tables.live.values()].filter((row) => row.nodeGroup === nodeGroup && row.key > afterKey);
+      const keys = [...new Set(alive.map(({ key }) => key))].toSorted((a, b) => (a < b ? -1 : 1)).slice(0, limit);
+      const rows = keys.flatMap((key) =>
+        alive.filter((row) => row.key === key).map((row) => instanceRow(row, undefined)),
+      );
+      return { rows, nextAfter: keys.length < limit ? undefined : keys.at(-1) };
+    });
+  }
+
+  oldestArrival(): Promise<number | undefined> {
+    return this.#run('oldestArrival', ({ tables }) => [...tables.rows.values()][0]?.createdAt);
+  }
+
+  size(): Promise<number> {
+    return this.#run('size', (db) => db.bytes);
+  }
+
+  listAttempts(id: string): Promise<AttemptRow[]> {
+    return this.#run('listAttempts', ({ tables }) => {
+      const row = tables.byId.get(id);
+      if (row === undefined) return [];
+      const running = row.state === 'EXECUTING' || row.state === 'CANCELLING' ? [attemptOf(row)] : [];
+      return [...row.records, ...running].map((record) => ({ ...record }));
+    });
+  }
+
+  listLogs(
+    id: string,
+    attempt: number,
+    afterLine: number,
+    limit: number,
+    lastLine = Infinity,
+  ): Promise<{ rows: LogRow[]; nextAfter: number | undefined }> {
+    return this.#run('listLogs', ({ tables }) => {
+      const numbered = (tables.logs.get(id) ?? []).map((row, index) => ({ row, line: index + 1 }));
+      const found = numbered.filter(
+        ({ row, line }) => line > afterLine && line <= lastLine && (attempt === 0 || row.attempt === attempt),
+      );
+      const page = found.slice(0, limit);
+      return { rows: page.map(({ row }) => row), nextAfter: found.length > limit ? page.at(-1)?.line : undefined };
+    });
+  }
+
+  lastLogLine(id: string, attempt: number, skipped: number, lastLine?: number): Promise<number> {
+    return this.#run('lastLogLine', ({ tables }) => {
+      const rows = (tables.logs.get(id) ?? []).slice(0, lastLine);
+      return (
+        rows.flatMap((row, index) => (attempt === 0 || row.attempt === attempt ? [index + 1] : [])).at(-1 - skipped) ??
+        0
+      );
+    });
+  }
+
+  listFeedback(submitNodeGroup: string, deadOnly: boolean, limit: number): Promise<FeedbackRow[]> {
+    return this.#run('listFeedback', (db) => {
+      const rows = db.owed(submitNodeGroup);
+      const alive = deadOnly ? [] : rows.filter(({ dead }) => !dead);
+      return [...rows.filter(({ dead }) => dead), ...alive].slice(0, limit);
+    });
+  }
+
+  countFeedback(): Promise<{ submitNodeGroup: string; owed: number; dead: number }[]> {
+    return this.#run('countFeedback', (db) => {
+      const rows = db.owed('');
+      return [...new Set(rows.map((row) => row.submitNodeGroup))].sort().map((submitNodeGroup) => {
+        const ofGroup = rows.filter((row) => row.submitNodeGroup === submitNodeGroup);
+        return { submitNodeGroup, owed: ofGroup.length, dead: ofGroup.filter(({ dead }) => dead).length };
+      });
+    });
+  }
+
+  countBefore(nodeGroup: string, key: ReadyKey, most: number): Promise<number> {
+    return this.#run('countBefore', ({ tables }) =>
+      Math.min(most, tables.in('READY').filter((row) => row.nodeGroup === nodeGroup && isBefore(row, key)).length),
+    );
+  }
+
+  listSchedules(filter: Parameters<StatusStore['listSchedules']>[0]): Promise<ScheduleRow[]> {
+    return this.#run('listSchedules', (db) => db.listSchedules(filter));
+  }
+
+  listNextSchedules(nodeGroup: string, after: ScheduleKey, limit: number): Promise<ScheduleRow[]> {
+    const behind = (row: ScheduleRow, key: Partial<ScheduleRow>): number =>
+      (row.nextAt ?? 0) - (key.nextAt ?? 0) || row.sched - (key.sched ?? 0);
+    return this.#run('listNextSchedules', (db) =>
+      db
+        .listSchedules({ nodeGroup, state: 'ACTIVE', after: undefined, limit: Infinity })
+        .filter((row) => row.nextAt !== undefined && behind(row, after) > 0)
+        .toSorted(behind)
+        .slice(0, limit),
+    );
+  }
+
+  listDefinitions(nodeGroup: string, taskId: string): Promise<PastDefinition[]> {
+    return this.#run('listDefinitions', ({ tables }) => [
+      ...(tables.definitions.get(taskKey({ nodeGroup, taskId })) ?? []),
+    ]);
+  }
+
+  findSchedule(nodeGroup: string, taskId: string): Promise<ScheduleRow | undefined> {
+    return this.#run('findSchedule', (db) => db.findSchedule(nodeGroup, taskId));
+  }
+
+  findPastSchedule(nodeGroup: string, taskId: string): Promise<PastSchedule | undefined> {
+    return this.#run('findPastSchedule', (db) => db.findPastSchedule(nodeGroup, taskId));
+  }
+}
+
+function stateOf({ state }: Row): InstanceState {
+  return state === 'BLOCKED' ? 'WAITING' : (state as InstanceState);
+}
+
+/** Returns the worker on which the instance runs or has ended. */
+function workerOf({ state, worker, endedAt, records }: Row): string | undefined {
+  if (state === 'EXECUTING' || state === 'CANCELLING') return worker.nodeId;
+  const last = records.at(-1);
+  return endedAt > 0 && last?.endedAt === endedAt ? last.worker : undefined;
+}
+
+function instanceRow(row: Row, job: Buffer | undefined): InstanceRow {
+  const {
+    seq,
+    id,
+    nodeGroup,
+    type,
+    priority,
+    createdAt,
+    dueAt,
+    key,
+    scheduledAt,
+    endedAt,
+    attempts,
+    retryTimes,
+    lostTimes,
+    message,
+    worker,
+  } = row;
+  return {
+    seq,
+    id,
+    nodeGroup,
+    type,
+    priority,
+    state: stateOf(row),
+    blocked: row.state === 'BLOCKED',
+    createdAt,
+    dueAt,
+    ...namesOf(key, scheduledAt),
+    endedAt,
+    attempts,
+    retryTimes,
+    lostTimes,
+    worker: row.state === 'EXECUTING' || row.state === 'CANCELLING' ? worker.nodeId : '',
+    message,
+    job,
+  };
+}
