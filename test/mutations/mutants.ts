@@ -73,7 +73,7 @@ export const mutants: readonly Mutant[] = [
   {
     guard: 'only the current attempt ends an instance (PostgreSQL)',
     file: `${postgresFunctions}/commit/finish.sql`,
-    from: '> 0 AND l.state >= 3 AND l.attempts = p_ends[(k - 1) * 12 + 4]',
+    from: '> 0 AND l.state >= 3 AND l.attempts = e.attempt',
     to: '> 0 AND l.state >= 3',
     proof: onPostgres('ends only the current attempt'),
   },

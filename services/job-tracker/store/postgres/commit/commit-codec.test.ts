@@ -1,7 +1,10 @@
+import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { Enroll, Fire } from '../../schedule-store.js';
 import type { Admit, Finish, Start, Transition } from '../../transitions.js';
-import { BatchPacker } from './commit-codec.js';
+import { functionFiles, functionTexts } from '../function-texts.js';
+import { aloneCodes, BatchPacker } from './commit-codec.js';
+import { outcomeKinds } from './commit-outcomes.js';
 
 const policy = { maxRetryTimes: 0, timeoutMs: 0, maxLost: 3, failOnLoss: false };
 const of = { partition: 0, nodeGroup: 'group' };
@@ -59,9 +62,6 @@ const fire = (sched: number, id: string): Fire => ({
   runs: [{ id, taskKey: `#task#${sched}`, scheduledAt: 1, held: false, counts: true }],
 });
 
-/** Kinds of transitions that run alone, by their numbers in functions/commit/commit.sql. */
-const aloneKinds: Record<number, string> = { 6: 'enrolls', 7: 'fires' };
-
 /** Reads the arguments p_rounds and p_alone of lts.commit as it does, and names its steps in their order. */
 function steps(...transitions: Transition[]): string[] {
   const values = BatchPacker.values({ epochs: [], transitions }, false);
@@ -73,7 +73,7 @@ function steps(...transitions: Transition[]): string[] {
     const counts = Object.entries({ admits, starts, ends }).filter(([, count]) => count !== 0);
     if (counts.length > 0) return counts.map(([name, count]) => `${name}: ${count}`).join(', ');
     const [, kind = 0] = alone.splice(0, 6);
-    return aloneKinds[kind] ?? `kind ${kind}`;
+    return Object.keys(aloneCodes)[kind - 1] ?? `kind ${kind}`;
   });
 }
 
@@ -100,4 +100,15 @@ it.each<[string, Transition[], string[]]>([
   ],
 ])('keeps the order in steps of their own when %s', (_, transitions, expected) => {
   expect(steps(...transitions)).toEqual(expected);
+});
+
+const quotedIn = (sql: string): string[] =>
+  Array.from(sql.replace(/--.*/g, '').matchAll(/'(\w+)'/g), ([, name = '']) => name);
+const sqlOf = (name: string): string => readFileSync(functionFiles.find((file) => file.endsWith(name)) ?? '', 'utf8');
+
+it('has the same codes as the SQL for transitions that run alone and for outcomes', () => {
+  expect(quotedIn(sqlOf('alone_row.sql')).map((kind, i) => [kind, i + 1])).toEqual(Object.entries(aloneCodes));
+  expect(quotedIn(sqlOf('outcome_kind.sql'))).toEqual(outcomeKinds);
+  const used = Array.from(functionTexts.sql.matchAll(/lts\.outcome_kind\('(\w+)'/g), ([, kind]) => kind);
+  expect(new Set(used)).toEqual(new Set(outcomeKinds));
 });

@@ -13,7 +13,7 @@ import { EnrollSet, FireSet } from './schedule-codec.js';
 /** The call of `lts.commit`. functions/commit/commit.sql describes its arguments. */
 export const commitText = `SELECT * FROM lts.commit(${Array.from({ length: 19 }, (_, i) => `$${i + 1}`).join(', ')})`;
 
-/** A commit has 8,192 numbers for owed results, two for each transition. */
+/** Maximum transitions of a commit. It has 8,192 numbers for owed results, two for each transition. */
 export const mostTransitions = 4_095;
 
 /** In a round, `ends` and `hands` name each arrival only once. */
@@ -23,7 +23,8 @@ interface Round {
   ends: number;
 }
 
-const aloneCodes = {
+/** Codes of the transitions that run alone, as functions/commit/alone_row.sql lists them. */
+export const aloneCodes = {
   cancelId: 1,
   cancelTask: 2,
   promote: 3,
@@ -56,9 +57,9 @@ export class BatchPacker {
   readonly #aloneTexts = new ArrayText();
   readonly #inRound = new Set<number>();
   #round: Round = { admits: 0, hands: 0, ends: 0 };
-  /** Applied after the round. */
+  /** Fires that are applied after the round. */
   #fires = new FireSet();
-  /** Applied after the fires. */
+  /** Enrolls that are applied after the fires. */
   #enrolls = new EnrollSet();
   #jobBytes = 0;
   #hasMessages = false;
@@ -276,7 +277,7 @@ export class BatchPacker {
     this.#enrolls = new EnrollSet();
   }
 
-  /** Partition -1 means that the group is looked up, but not created. */
+  /** Returns the index of a group. Partition -1 means that the group is not created if it is missing. */
   #group(name: string, partition: number): number {
     const place = this.#groups.of(name);
     if (partition >= 0 || place > this.#groupParts.length) this.#groupParts[place - 1] = partition;

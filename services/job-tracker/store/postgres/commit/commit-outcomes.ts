@@ -22,7 +22,7 @@ import type {
 import { policyOf } from '../../common/policy-text.js';
 import { sameJob } from '../../common/same-job.js';
 
-/** A row that `lts.commit` returns. functions/commit/commit.sql describes each kind. */
+/** A row that `lts.commit` returns. `what` is the code of its kind. */
 export interface OutcomeRow {
   what: number;
   ord: number;
@@ -33,6 +33,38 @@ export interface OutcomeRow {
   policy: string | null;
   job: Buffer | null;
 }
+
+/** The kinds of rows in the order of their codes. functions/commit/outcome_kind.sql describes each. */
+export const outcomeKinds = [
+  'admitted',
+  'handedOut',
+  'ended',
+  'clientName',
+  'job',
+  'ready',
+  'waiting',
+  'admittedBeside',
+  'replaced',
+  'duplicate',
+  'repeated',
+  'cancelled',
+  'cancelling',
+  'alreadyEnded',
+  'nextDue',
+  'lateKnown',
+  'scheduleStopped',
+  'enrolled',
+  'fired',
+  'runsMade',
+  'firedBefore',
+  'altered',
+  'scheduleCancelled',
+  'runsLeft',
+  'tooManyRuns',
+  'owesFire',
+] as const;
+
+const kindOf = ({ what }: OutcomeRow): (typeof outcomeKinds)[number] | undefined => outcomeKinds[what - 1];
 
 const placements = ['blocked', 'waiting', 'ready', 'started'] as const satisfies readonly Placement[];
 const firstAnswers = ['accepted', 'replaced', 'duplicate', 'accepted', 'replaced'] as const;
@@ -45,8 +77,9 @@ const alterResults = [
 ] as const satisfies readonly AlterOutcome['result'][];
 
 /** Whether the id or the task of an admit was in use. */
-export function isClash({ what }: OutcomeRow): boolean {
-  return what >= 8 && what <= 11;
+export function isClash(row: OutcomeRow): boolean {
+  const kind = kindOf(row);
+  return kind === 'admittedBeside' || kind === 'replaced' || kind === 'duplicate' || kind === 'repeated';
 }
 
 /** The outcomes of a batch, one for each transition. */
@@ -73,35 +106,35 @@ class Outcomes {
     const numbers = row.numbers ?? [];
     const [first = 0, second = 0, third = 0, fourth = 0] = numbers;
     const id = row.id ?? '';
-    switch (row.what) {
-      case 1:
+    switch (kindOf(row)) {
+      case 'admitted':
         return this.#eachPair(numbers, (ord, seq) =>
           this.#put(ord, { kind: 'admit', result: 'accepted', seq, placement: placementOf(this.#at<Admit>(ord)) }),
         );
-      case 2:
+      case 'handedOut':
         for (const ord of numbers) this.#take(ord);
         return;
-      case 3:
+      case 'ended':
         return this.#eachPair(numbers, (ord, client) => this.#finished(ord, client));
-      case 4:
+      case 'clientName':
         for (const { outcome, client } of this.#owed) if (client === row.ord) outcome.owedTo = row.name ?? '';
         return;
-      case 5:
+      case 'job':
         this.#change<{ job?: Buffer | undefined }>(row.ord, { job: row.job ?? undefined });
         return;
-      case 6:
+      case 'ready':
         return this.#ready(row);
-      case 7:
+      case 'waiting':
         this.#change<FinishOutcome | CancelOutcome>(row.ord, { waitingUntil: first });
         return;
-      case 8:
+      case 'admittedBeside':
         return this.#put(row.ord, {
           kind: 'admit',
           result: 'accepted',
           seq: first,
           placement: placements[second] ?? 'waiting',
         });
-      case 9:
+      case 'replaced':
         return this.#put(row.ord, {
           kind: 'admit',
           result: 'replaced',
@@ -111,15 +144,15 @@ class Outcomes {
           existingSeq: third,
           existingPlacement: placements[fourth] ?? 'waiting',
         });
-      case 10:
+      case 'duplicate':
         return this.#put(row.ord, {
           kind: this.#at<Admit | Enroll>(row.ord).kind,
           result: 'duplicate',
           existingId: id,
         });
-      case 11:
+      case 'repeated':
         return this.#put(row.ord, again(this.#at<Admit | Enroll>(row.ord), first, id, row.job));
-      case 12:
+      case 'cancelled':
         this.#of<CancelOutcome | AlterOutcome | EndRunsOutcome>(row.ord).cancelled.push({
           id,
           seq: first,
@@ -128,28 +161,29 @@ class Outcomes {
           ...(row.name === null ? {} : { owedTo: row.name }),
         });
         return;
-      case 13:
+      case 'cancelling':
         return this.#runs(this.#of<CancelOutcome | AlterOutcome>(row.ord), { id, seq: first, attempt: second });
-      case 14:
+      case 'alreadyEnded':
         this.#of<CancelOutcome>(row.ord).ended.push(id);
         return;
-      case 15:
+      case 'nextDue':
         this.#change<PromoteOutcome>(row.ord, { nextDueAt: first >= heldUntil ? undefined : numbers[0] });
         return;
-      case 16:
+      case 'lateKnown':
         return this.#put(row.ord, { kind: 'late', known: true });
       default:
         return this.#addOfSchedule(row, numbers, id);
     }
   }
 
-  #addOfSchedule({ what, ord, name }: OutcomeRow, numbers: readonly number[], id: string): void {
+  #addOfSchedule(row: OutcomeRow, numbers: readonly number[], id: string): void {
+    const { ord, name } = row;
     const [first = 0, second = 0, third = 0] = numbers;
-    switch (what) {
-      case 17:
+    switch (kindOf(row)) {
+      case 'scheduleStopped':
         for (const each of numbers) this.#change<FinishOutcome>(each, { scheduleStopped: true });
         return;
-      case 18:
+      case 'enrolled':
         if (id === '') return this.#put(ord, { kind: 'enroll', result: 'accepted', sched: first, version: second });
         return this.#put(ord, {
           kind: 'enroll',
@@ -160,30 +194,30 @@ class Outcomes {
           lastAt: numbers[2],
           ...(name === null ? {} : { ran: name }),
         });
-      case 19:
+      case 'fired':
         for (const each of numbers) this.#change<FireOutcome>(each, { applied: true });
         return;
-      case 20:
+      case 'runsMade':
         return this.#made(numbers);
-      case 21:
+      case 'firedBefore':
         for (const each of numbers) this.#change<FireOutcome>(each, { again: true });
         return;
-      case 22:
+      case 'altered':
         return this.#change<AlterOutcome>(ord, {
           result: alterResults[first] ?? 'unknown',
           sched: second,
           version: third,
         });
-      case 23:
+      case 'scheduleCancelled':
         return this.#change<CancelOutcome>(ord, { schedule: id });
-      case 24:
+      case 'runsLeft':
         return this.#change<CancelOutcome | AlterOutcome | EndRunsOutcome>(ord, { left: true });
-      case 25:
+      case 'tooManyRuns':
         return this.#change<CancelOutcome>(ord, { many: true });
-      case 26:
+      case 'owesFire':
         return this.#put(ord, { kind: 'enroll', result: 'owes' });
       default:
-        throw new Error(`the store answered a commit with a row of kind ${what}`);
+        throw new Error(`the store answered a commit with a row of kind ${row.what}`);
     }
   }
 

@@ -27,7 +27,7 @@ const carefulCommits = 100;
 
 /**
  * Remembers whether admits have recently found ids or tasks in use. Without such clashes the server inserts rows
- * without a look-up first; a clash then costs it a second insertion.
+ * without a lookup first; a clash then costs it a second insertion.
  */
 export class Clashes {
   #careful = 0;

@@ -3,28 +3,25 @@ CREATE OR REPLACE FUNCTION lts.admit_beside(
   p_row int, p_seq bigint, p_admits bigint[], p_id uuid, p_task text, p_jobs bytea, p_group int, p_part int, p_worker int
 ) RETURNS SETOF lts.outcome LANGUAGE plpgsql AS $$
 DECLARE
-  o CONSTANT int := (p_row - 1) * 13;
-  v_ord CONSTANT bigint := p_admits[o + 1];
-  v_due CONSTANT bigint := p_admits[o + 7];
-  v_created CONSTANT bigint := p_admits[o + 8];
-  v_flags CONSTANT int := p_admits[o + 9];
-  v_starts CONSTANT boolean := p_admits[o + 12] >= 0 AND v_due <= v_created;
-  v_state smallint := CASE WHEN v_starts THEN 3 WHEN v_due <= v_created THEN 2 ELSE 1 END;
+  v_admit record;
+  v_state smallint;
   v_mine record;
   v_old lts.live;
   v_schedule lts.schedule;
 BEGIN
+  SELECT * INTO v_admit FROM lts.admit_row(p_admits, p_row);
+  v_state := CASE WHEN v_admit.due_at > v_admit.created_at THEN 1 WHEN v_admit.fence >= 0 THEN 3 ELSE 2 END;
   SELECT * INTO v_schedule FROM lts.schedule WHERE id = p_id;
   IF FOUND THEN
     DELETE FROM lts.instance WHERE id = p_id;
-    RETURN NEXT lts.outcome(11, v_ord, ARRAY[CASE WHEN v_schedule.related_id IS NULL THEN 3 ELSE 4 END], v_schedule.related_id,
-      job => CASE WHEN v_schedule.job <> substring(p_jobs FROM p_admits[o + 10]::int FOR p_admits[o + 11]::int) THEN v_schedule.job END);
+    RETURN NEXT lts.outcome(lts.outcome_kind('repeated'), v_admit.ord, ARRAY[CASE WHEN v_schedule.related_id IS NULL THEN 3 ELSE 4 END], v_schedule.related_id,
+      job => CASE WHEN v_schedule.job <> substring(p_jobs FROM v_admit.job_offset FOR v_admit.job_length) THEN v_schedule.job END);
     RETURN;
   END IF;
-  SELECT seq, answer, related_id, client_id, priority, CASE WHEN job <> substring(p_jobs FROM p_admits[o + 10]::int FOR p_admits[o + 11]::int) THEN job END AS other, type
+  SELECT seq, answer, related_id, client_id, priority, CASE WHEN job <> substring(p_jobs FROM v_admit.job_offset FOR v_admit.job_length) THEN job END AS other, type
   INTO STRICT v_mine FROM lts.instance WHERE id = p_id;
   IF v_mine.seq <> p_seq THEN
-    RETURN NEXT lts.outcome(11, v_ord, ARRAY[v_mine.answer], v_mine.related_id, job => v_mine.other);
+    RETURN NEXT lts.outcome(lts.outcome_kind('repeated'), v_admit.ord, ARRAY[v_mine.answer], v_mine.related_id, job => v_mine.other);
     RETURN;
   END IF;
 
@@ -36,26 +33,26 @@ BEGIN
   IF v_schedule.sched IS NULL AND (v_old.seq IS NULL OR v_old.state >= 3) THEN
     -- The task is free, or its current instance runs and nothing waits behind it yet.
     v_state := CASE WHEN v_old.seq IS NULL THEN v_state ELSE 0 END;
-    RETURN NEXT lts.outcome(8, v_ord, ARRAY[p_seq, v_state]);
-  ELSIF v_schedule.sched IS NOT NULL OR v_flags & 4 = 0 OR (v_flags & 8 <> 0 AND p_id < v_old.id) THEN
+    RETURN NEXT lts.outcome(lts.outcome_kind('admittedBeside'), v_admit.ord, ARRAY[p_seq, v_state]);
+  ELSIF v_schedule.sched IS NOT NULL OR v_admit.flags & 4 = 0 OR (v_admit.flags & 8 <> 0 AND p_id < v_old.id) THEN
     -- Only an id that the client made can be sent again. It is stored in an ended row that is not an instance.
-    IF v_flags & 1 = 0 THEN
+    IF v_admit.flags & 1 = 0 THEN
       DELETE FROM lts.instance WHERE id = p_id;
     ELSE
       UPDATE lts.instance SET answer = 2, related_id = coalesce(v_schedule.id, v_old.id) WHERE id = p_id;
-      INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, message) VALUES (p_seq, v_created, p_id, 10, 0, 0, 0, '');
+      INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, message) VALUES (p_seq, v_admit.created_at, p_id, 10, 0, 0, 0, '');
     END IF;
-    RETURN NEXT lts.outcome(10, v_ord, NULL, coalesce(v_schedule.id, v_old.id));
+    RETURN NEXT lts.outcome(lts.outcome_kind('duplicate'), v_admit.ord, NULL, coalesce(v_schedule.id, v_old.id));
     RETURN;
   ELSE
     UPDATE lts.instance SET answer = 1, related_id = v_old.id WHERE id = p_id;
     DELETE FROM lts.live WHERE seq = v_old.seq;
     INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, message)
-    VALUES (v_old.seq, v_created, v_old.id, 8, v_old.attempts, v_old.retry_times, v_old.lost_times, 'replaced by ' || p_id);
+    VALUES (v_old.seq, v_admit.created_at, v_old.id, 8, v_old.attempts, v_old.retry_times, v_old.lost_times, 'replaced by ' || p_id);
     v_state := CASE WHEN v_old.state = 0 THEN 0 ELSE v_state END;
-    RETURN NEXT lts.outcome(9, v_ord, ARRAY[p_seq, v_state, v_old.seq, v_old.state], v_old.id);
+    RETURN NEXT lts.outcome(lts.outcome_kind('replaced'), v_admit.ord, ARRAY[p_seq, v_state, v_old.seq, v_old.state], v_old.id);
   END IF;
   INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type)
-  VALUES (p_seq, v_due, p_id, p_part, p_group, v_mine.priority, v_mine.client_id, v_state, CASE WHEN v_state = 3 THEN 1 ELSE 0 END, 0, 0,
-    CASE WHEN v_state = 3 THEN p_worker END, CASE WHEN v_state = 3 THEN p_admits[o + 12] END, CASE WHEN v_state = 3 THEN v_created END, p_task, v_mine.type);
+  VALUES (p_seq, v_admit.due_at, p_id, p_part, p_group, v_mine.priority, v_mine.client_id, v_state, CASE WHEN v_state = 3 THEN 1 ELSE 0 END, 0, 0,
+    CASE WHEN v_state = 3 THEN p_worker END, CASE WHEN v_state = 3 THEN v_admit.fence END, CASE WHEN v_state = 3 THEN v_admit.created_at END, p_task, v_mine.type);
 END $$;

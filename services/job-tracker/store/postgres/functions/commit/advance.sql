@@ -20,7 +20,7 @@ BEGIN
   IF v_ords IS NULL THEN
     RETURN;
   END IF;
-  RETURN QUERY SELECT (lts.outcome(7, v_ords[k], ARRAY[v_dues[k]])).* FROM generate_subscripts(v_ords, 1) k WHERE v_states[k] = 1;
+  RETURN QUERY SELECT (lts.outcome(lts.outcome_kind('waiting'), v_ords[k], ARRAY[v_dues[k]])).* FROM generate_subscripts(v_ords, 1) k WHERE v_states[k] = 1;
   RETURN QUERY SELECT * FROM lts.ready_rows(
     ARRAY(SELECT v_ords[k] FROM generate_subscripts(v_ords, 1) k WHERE v_states[k] = 2),
     ARRAY(SELECT v_seqs[k] FROM generate_subscripts(v_ords, 1) k WHERE v_states[k] = 2));

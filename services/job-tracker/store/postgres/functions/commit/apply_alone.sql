@@ -1,44 +1,52 @@
--- Applies a transition that runs alone. p_texts has two texts for each row.
+-- Applies a transition that runs alone. p_texts has two texts for each row. No two enrolls or fires of one row name the
+-- same task, schedule or id.
 CREATE OR REPLACE FUNCTION lts.apply_alone(p_row int, p_alone bigint[], p_texts text[], p_group_ids int[], p_owed bigint) RETURNS SETOF lts.outcome LANGUAGE plpgsql AS $$
 DECLARE
-  o CONSTANT int := (p_row - 1) * 6;
-  v_ord CONSTANT bigint := p_alone[o + 1];
-  v_part CONSTANT int := p_alone[o + 3];
-  v_group CONSTANT int := p_group_ids[p_alone[o + 4]];
+  t record;
   v_text CONSTANT text := p_texts[2 * p_row - 1];
   v_more CONSTANT text := p_texts[2 * p_row];
-  v_owed CONSTANT bigint := currval('lts.commits') * 8192 + 2 * v_ord;
 BEGIN
-  CASE p_alone[o + 2]
-    WHEN 1 THEN
-      RETURN QUERY SELECT * FROM lts.cancel(v_ord, v_part, v_group, v_text::uuid, NULL, p_alone[o + 5], v_owed, p_alone[o + 6]::int, v_more);
-    WHEN 2 THEN
-      IF p_alone[o + 6] = 0 THEN
-        RETURN QUERY SELECT * FROM lts.cancel(v_ord, v_part, v_group, NULL, v_text, p_alone[o + 5], v_owed, 0, NULL);
+  SELECT a.*, p_group_ids[a.group_index] AS group_id, currval('lts.commits') * 8192 + 2 * a.ord AS owed INTO t FROM lts.alone_row(p_alone, p_row) a;
+  CASE t.kind
+    WHEN 'cancelId' THEN
+      -- p_state and p_message: how a waiting run ends; 0 means CANCELLED.
+      RETURN QUERY SELECT * FROM lts.cancel(t.ord, t.part, t.group_id,
+        p_id => v_text::uuid, p_task => NULL, p_at => t.first_number, p_owed => t.owed, p_state => t.second_number::int, p_message => v_more);
+    WHEN 'cancelTask' THEN
+      IF t.second_number = 0 THEN
+        RETURN QUERY SELECT * FROM lts.cancel(t.ord, t.part, t.group_id,
+          p_id => NULL, p_task => v_text, p_at => t.first_number, p_owed => t.owed, p_state => 0, p_message => NULL);
       ELSE
-        RETURN QUERY SELECT * FROM lts.cancel_task(v_ord, v_part, v_group, v_text, p_alone[o + 5], v_owed, p_alone[o + 6]::int, v_more = 'halted');
+        RETURN QUERY SELECT * FROM lts.cancel_task(t.ord, t.part, t.group_id,
+          p_task => v_text, p_at => t.first_number, p_owed => t.owed, p_most => t.second_number::int, p_halted => v_more = 'halted');
       END IF;
-    WHEN 3 THEN
-      RETURN QUERY SELECT * FROM lts.promote(v_ord, v_part, p_alone[o + 5], p_alone[o + 6]::int);
-    WHEN 4 THEN
-      -- Trackers of releases before 0.9 name no group.
-      IF p_alone[o + 4] = 0 OR EXISTS (SELECT 1 FROM lts.instance WHERE id = v_text::uuid AND group_id = v_group) THEN
-        RETURN QUERY SELECT * FROM lts.late(v_ord, v_part, v_text::uuid, p_alone[o + 5]::int, p_alone[o + 6]::smallint, v_more);
+    WHEN 'promote' THEN
+      RETURN QUERY SELECT * FROM lts.promote(t.ord, t.part, p_now => t.first_number, p_limit => t.second_number::int);
+    WHEN 'late' THEN
+      -- Trackers of 0.1.0 name no group.
+      IF t.group_index = 0 OR EXISTS (SELECT 1 FROM lts.instance WHERE id = v_text::uuid AND group_id = t.group_id) THEN
+        RETURN QUERY SELECT * FROM lts.late(t.ord, t.part,
+          p_id => v_text::uuid, p_attempt => t.first_number::int, p_outcome => t.second_number::smallint, p_message => v_more);
       END IF;
-    WHEN 5 THEN
+    WHEN 'limit' THEN
       UPDATE lts.node_group SET backlog = (v_text::json ->> 'backlog')::bigint, max_running = (v_text::json ->> 'maxRunning')::bigint,
         starts_per_second = (v_text::json ->> 'startsPerSecond')::double precision
-      WHERE group_id = v_group;
-    WHEN 6 THEN
-      RETURN QUERY SELECT * FROM lts.enroll(v_text, v_more, p_group_ids);
-    WHEN 7 THEN
-      RETURN QUERY SELECT * FROM lts.fire(v_text, v_more, p_alone[o + 5], p_alone[o + 6]::int);
-    WHEN 8 THEN
-      RETURN QUERY SELECT * FROM lts.alter_schedule(v_ord, v_part, v_group, v_text, p_alone[o + 6]::int, (v_more::json ->> 'next')::bigint,
-        (v_more::json ->> 'version')::bigint, p_alone[o + 5], (v_more::json ->> 'most')::int, (v_more::json ->> 'halted')::boolean);
-    WHEN 9 THEN
-      RETURN QUERY SELECT * FROM lts.release_held(v_ord, v_part, p_alone[o + 5]);
-    WHEN 10 THEN
-      RETURN QUERY SELECT * FROM lts.end_left(v_ord, v_part, v_group, v_text, p_alone[o + 6]::int, p_alone[o + 5], v_more::int);
+      WHERE group_id = t.group_id;
+    WHEN 'enrolls' THEN
+      RETURN QUERY SELECT * FROM lts.enroll(p_enrolls => v_text, p_clients => v_more, p_group_ids => p_group_ids);
+    WHEN 'fires' THEN
+      -- p_most: the largest number of times in one fire.
+      RETURN QUERY SELECT * FROM lts.fire(p_fires => v_text, p_workers => v_more, p_used_at => t.first_number, p_most => t.second_number::int);
+    WHEN 'alter' THEN
+      -- p_change: 1 suspend, 2 resume, 3 next, 4 delete.
+      RETURN QUERY SELECT * FROM lts.alter_schedule(t.ord, t.part, t.group_id,
+        p_task => v_text, p_change => t.second_number::int, p_next => (v_more::json ->> 'next')::bigint, p_version => (v_more::json ->> 'version')::bigint,
+        p_at => t.first_number, p_most => (v_more::json ->> 'most')::int, p_halted => (v_more::json ->> 'halted')::boolean);
+    WHEN 'release' THEN
+      RETURN QUERY SELECT * FROM lts.release_held(t.ord, t.part, p_seq => t.first_number);
+    WHEN 'endRuns' THEN
+      -- p_by: 1 suspend, 2 delete, 3 cancel.
+      RETURN QUERY SELECT * FROM lts.end_left(t.ord, t.part, t.group_id,
+        p_task => v_text, p_by => t.second_number::int, p_at => t.first_number, p_most => v_more::int);
   END CASE;
 END $$;

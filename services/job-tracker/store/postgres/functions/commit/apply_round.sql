@@ -33,21 +33,21 @@ BEGIN
     IF v_placed IS NULL THEN
       WITH taken AS (
         INSERT INTO lts.instance (seq, created_at, due_at, id, group_id, priority, client_id, answer, task_id, type, policy, job)
-        SELECT v_seqs[k], p_admits[o + 8], p_admits[o + 7], p_ids[p_admit + k], p_group_ids[p_admits[o + 2]], p_admits[o + 6], p_client_ids[p_admits[o + 3]], 0,
-          p_tasks[p_admit + k], p_texts[p_admits[o + 4]], p_texts[p_admits[o + 5]], substring(p_jobs FROM p_admits[o + 10]::int FOR p_admits[o + 11]::int)
-        FROM (SELECT k, (p_admit + k - 1) * 13 AS o FROM generate_series(1, p_admit_count) k) a
+        SELECT v_seqs[k], a.created_at, a.due_at, p_ids[p_admit + k], p_group_ids[a.group_index], a.priority, p_client_ids[a.client_index], 0,
+          p_tasks[p_admit + k], p_texts[a.type_index], p_texts[a.policy_index], substring(p_jobs FROM a.job_offset FOR a.job_length)
+        FROM generate_subscripts(v_seqs, 1) k, lts.admit_row(p_admits, p_admit + k) a
         ON CONFLICT (id) DO NOTHING
         RETURNING seq, due_at, created_at, id, group_id, priority, client_id, task_id, type
       ), placed AS (
         INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type)
-        SELECT seq, due_at, id, p_group_parts[p_admits[o + 2]], group_id, priority, client_id,
-          CASE WHEN due_at > created_at THEN 1 WHEN p_admits[o + 12] < 0 THEN 2 ELSE 3 END,
+        SELECT seq, due_at, id, p_group_parts[group_index], group_id, priority, client_id,
+          CASE WHEN due_at > created_at THEN 1 WHEN fence < 0 THEN 2 ELSE 3 END,
           CASE WHEN starts THEN 1 ELSE 0 END, 0, 0,
-          CASE WHEN starts THEN p_worker_ids[p_admits[o + 13]] END, CASE WHEN starts THEN p_admits[o + 12] END, CASE WHEN starts THEN created_at END, task_id, type
+          CASE WHEN starts THEN p_worker_ids[worker_index] END, CASE WHEN starts THEN fence END, CASE WHEN starts THEN created_at END, task_id, type
         FROM (
-          SELECT *, due_at <= created_at AND p_admits[o + 12] >= 0 AS starts FROM (
-            SELECT *, (p_admit - 1 + CASE WHEN v_dense THEN seq - v_first + 1 ELSE array_position(v_seqs, seq) END)::int * 13 AS o FROM taken OFFSET 0
-          ) t
+          SELECT t.*, a.group_index, a.worker_index, a.fence, t.due_at <= t.created_at AND a.fence >= 0 AS starts
+          FROM (SELECT *, CASE WHEN v_dense THEN seq - v_first + 1 ELSE array_position(v_seqs, seq) END::int AS k FROM taken OFFSET 0) t,
+            lts.admit_row(p_admits, p_admit + t.k) a
         ) u
         WHERE NOT v_scheduled OR (
           (SELECT 1 FROM lts.schedule s WHERE s.group_id = u.group_id AND s.task_id = u.task_id LIMIT 1) IS NULL
@@ -58,36 +58,37 @@ BEGIN
       SELECT array_agg(seq) INTO v_placed FROM placed;
     END IF;
     IF cardinality(v_placed) = p_admit_count THEN
-      v_ords := ARRAY(SELECT p_admits[(p_admit + k - 1) * 13 + 1] FROM generate_series(1, p_admit_count) k);
+      v_ords := ARRAY(SELECT a.ord FROM generate_series(1, p_admit_count) k, lts.admit_row(p_admits, p_admit + k) a);
     ELSE
       v_beside := ARRAY(SELECT array_position(v_seqs, s) FROM (SELECT unnest(v_seqs) AS s EXCEPT SELECT unnest(v_placed)) l ORDER BY s);
-      v_ords := ARRAY(SELECT p_admits[(p_admit + array_position(v_seqs, s) - 1) * 13 + 1] FROM unnest(v_placed) s);
+      v_ords := ARRAY(SELECT a.ord FROM unnest(v_placed) s, lts.admit_row(p_admits, p_admit + array_position(v_seqs, s)) a);
     END IF;
     IF v_placed IS NOT NULL THEN
-      RETURN NEXT lts.outcome(1, 0, v_ords || v_placed);
+      RETURN NEXT lts.outcome(lts.outcome_kind('admitted'), 0, v_ords || v_placed);
     END IF;
   END IF;
 
   IF cardinality(v_beside) > 0 AND p_hand_count + p_end_count > 0 THEN
     v_ordered := lts.live_among(
-      ARRAY(SELECT p_group_ids[p_admits[(p_admit + k - 1) * 13 + 2]] FROM unnest(v_beside) k), ARRAY(SELECT p_tasks[p_admit + k] FROM unnest(v_beside) k));
+      ARRAY(SELECT p_group_ids[a.group_index] FROM unnest(v_beside) k, lts.admit_row(p_admits, p_admit + k) a),
+      ARRAY(SELECT p_tasks[p_admit + k] FROM unnest(v_beside) k));
   END IF;
 
   IF p_hand_count > 0 THEN
-    v_hands := ARRAY(SELECT k FROM generate_series(p_hand + 1, p_hand + p_hand_count) k WHERE p_hands[(k - 1) * 8 + 3] <> ALL (v_ordered));
+    v_hands := ARRAY(SELECT k FROM generate_series(p_hand + 1, p_hand + p_hand_count) k, lts.hand_row(p_hands, k) h WHERE h.seq <> ALL (v_ordered));
     FOR v_out IN SELECT * FROM lts.hand_out(v_hands, p_hands, p_worker_ids) LOOP
       RETURN NEXT v_out;
-      v_handed := v_handed + CASE WHEN v_out.what = 2 THEN cardinality(v_out.numbers) ELSE 0 END;
+      v_handed := v_handed + CASE WHEN v_out.what = lts.outcome_kind('handedOut') THEN cardinality(v_out.numbers) ELSE 0 END;
     END LOOP;
     IF v_handed < cardinality(v_hands) AND p_end_count > 0 THEN
       -- A blocked instance starts only after the changes of this round to the one before it.
       SELECT v_ordered || lts.live_among(array_agg(b.group_id), array_agg(b.task_id)) INTO v_ordered
-      FROM unnest(v_hands) k, LATERAL (SELECT group_id, task_id, state FROM lts.live WHERE seq = p_hands[(k - 1) * 8 + 3] OFFSET 0) b
+      FROM unnest(v_hands) k, lts.hand_row(p_hands, k) h, LATERAL (SELECT group_id, task_id, state FROM lts.live WHERE seq = h.seq OFFSET 0) b
       WHERE b.state = 0;
     END IF;
   END IF;
   IF p_end_count > 0 THEN
-    v_ends := ARRAY(SELECT k FROM generate_series(p_end + 1, p_end + p_end_count) k WHERE p_ends[(k - 1) * 12 + 3] <> ALL (v_ordered));
+    v_ends := ARRAY(SELECT k FROM generate_series(p_end + 1, p_end + p_end_count) k, lts.end_row(p_ends, k) e WHERE e.seq <> ALL (v_ordered));
     RETURN QUERY SELECT * FROM lts.finish(v_ends, p_ends, p_messages, v_owed);
   END IF;
   IF cardinality(v_beside) = 0 AND cardinality(v_ordered) = 0 THEN
@@ -95,18 +96,16 @@ BEGIN
   END IF;
 
   FOR v_one IN
-    SELECT 1 AS kind, k, p_admits[(p_admit + k - 1) * 13 + 1] AS ord FROM unnest(v_beside) k
-    UNION ALL SELECT 2, k, p_hands[(k - 1) * 8 + 1] FROM generate_series(p_hand + 1, p_hand + p_hand_count) k
-      WHERE p_hands[(k - 1) * 8 + 3] = ANY (v_ordered)
-    UNION ALL SELECT 3, k, p_ends[(k - 1) * 12 + 1] FROM generate_series(p_end + 1, p_end + p_end_count) k WHERE p_ends[(k - 1) * 12 + 3] = ANY (v_ordered)
-    ORDER BY 3
+    SELECT 'admit' AS kind, k, a.ord, a.group_index, a.worker_index FROM unnest(v_beside) k, lts.admit_row(p_admits, p_admit + k) a
+    UNION ALL SELECT 'hand', k, h.ord, 0, 0 FROM generate_series(p_hand + 1, p_hand + p_hand_count) k, lts.hand_row(p_hands, k) h WHERE h.seq = ANY (v_ordered)
+    UNION ALL SELECT 'end', k, e.ord, 0, 0 FROM generate_series(p_end + 1, p_end + p_end_count) k, lts.end_row(p_ends, k) e WHERE e.seq = ANY (v_ordered)
+    ORDER BY ord
   LOOP
     CASE v_one.kind
-      WHEN 1 THEN
+      WHEN 'admit' THEN
         RETURN QUERY SELECT * FROM lts.admit_beside(p_admit + v_one.k, v_seqs[v_one.k], p_admits, p_ids[p_admit + v_one.k], p_tasks[p_admit + v_one.k], p_jobs,
-          p_group_ids[p_admits[(p_admit + v_one.k - 1) * 13 + 2]], p_group_parts[p_admits[(p_admit + v_one.k - 1) * 13 + 2]],
-          p_worker_ids[p_admits[(p_admit + v_one.k - 1) * 13 + 13]]);
-      WHEN 2 THEN
+          p_group_ids[v_one.group_index], p_group_parts[v_one.group_index], p_worker_ids[v_one.worker_index]);
+      WHEN 'hand' THEN
         RETURN QUERY SELECT * FROM lts.hand_out(ARRAY[v_one.k], p_hands, p_worker_ids);
       ELSE
         RETURN QUERY SELECT * FROM lts.finish(ARRAY[v_one.k], p_ends, p_messages, v_owed);

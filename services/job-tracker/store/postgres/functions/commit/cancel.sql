@@ -23,12 +23,12 @@ BEGIN
   SELECT * INTO v_live FROM lts.live WHERE group_id = p_group AND task_id = v_task AND state > 0 AND part = p_part;
   IF NOT FOUND OR (p_id IS NOT NULL AND p_id <> v_live.id) THEN
     IF p_id IS NOT NULL THEN
-      RETURN NEXT lts.outcome(14, p_ord, NULL, p_id);
+      RETURN NEXT lts.outcome(lts.outcome_kind('alreadyEnded'), p_ord, NULL, p_id);
     END IF;
   ELSIF v_live.state >= 3 THEN
     IF p_state = 0 THEN
       UPDATE lts.live SET state = 4 WHERE seq = v_live.seq;
-      RETURN NEXT lts.outcome(13, p_ord, ARRAY[v_live.seq, v_live.attempts], v_live.id);
+      RETURN NEXT lts.outcome(lts.outcome_kind('cancelling'), p_ord, ARRAY[v_live.seq, v_live.attempts], v_live.id);
     END IF;
   ELSE
     RETURN NEXT lts.cancel_waiting(v_live, p_ord, p_at, p_owed + 1, p_state, p_message);
@@ -41,14 +41,14 @@ BEGIN
   SELECT sched, id INTO v_schedule FROM lts.schedule WHERE group_id = p_group AND task_id = p_task AND part = p_part;
   IF FOUND THEN
     PERFORM lts.retire(v_schedule.sched, p_at);
-    RETURN NEXT lts.outcome(23, p_ord, NULL, v_schedule.id);
+    RETURN NEXT lts.outcome(lts.outcome_kind('scheduleCancelled'), p_ord, NULL, v_schedule.id);
   END IF;
   FOR v_live IN SELECT * FROM lts.runs_of(p_group, p_task) LOOP
     IF v_live.state < 3 THEN
       RETURN NEXT lts.cancel_waiting(v_live, p_ord, p_at, nextval('lts.commits') * 8192, 0, NULL);
     ELSE
       UPDATE lts.live SET state = 4 WHERE seq = v_live.seq;
-      RETURN NEXT lts.outcome(13, p_ord, ARRAY[v_live.seq, v_live.attempts], v_live.id);
+      RETURN NEXT lts.outcome(lts.outcome_kind('cancelling'), p_ord, ARRAY[v_live.seq, v_live.attempts], v_live.id);
     END IF;
   END LOOP;
 END $$;

@@ -6,7 +6,7 @@ DECLARE
   v_schedule record;
 BEGIN
   IF NOT p_halted AND lts.has_more_runs(p_group, p_task, p_most) THEN
-    RETURN NEXT lts.outcome(25, p_ord, NULL);
+    RETURN NEXT lts.outcome(lts.outcome_kind('tooManyRuns'), p_ord, NULL);
     RETURN;
   END IF;
   FOR v_id IN
@@ -18,7 +18,7 @@ BEGIN
   SELECT sched, id INTO v_schedule FROM lts.schedule WHERE group_id = p_group AND task_id = p_task AND part = p_part;
   IF FOUND THEN
     PERFORM lts.retire(v_schedule.sched, p_at);
-    RETURN NEXT lts.outcome(23, p_ord, NULL, v_schedule.id);
+    RETURN NEXT lts.outcome(lts.outcome_kind('scheduleCancelled'), p_ord, NULL, v_schedule.id);
   END IF;
   RETURN QUERY SELECT * FROM lts.stop_runs(p_ord, p_part, p_group, p_task, 3, p_at, p_most);
 END $$;

@@ -11,5 +11,5 @@ BEGIN
     INSERT INTO lts.feedback (owed, next_at, id, client_id, part, deliveries, dead, last_error)
     VALUES (v_owed, 0, p_live.id, p_live.client_id, p_live.part, 0, false, '');
   END IF;
-  RETURN lts.outcome(12, p_ord, ARRAY[p_live.seq, p_live.state, p_live.attempts], p_live.id, (SELECT name FROM lts.client_group WHERE client_id = p_live.client_id));
+  RETURN lts.outcome(lts.outcome_kind('cancelled'), p_ord, ARRAY[p_live.seq, p_live.state, p_live.attempts], p_live.id, (SELECT name FROM lts.client_group WHERE client_id = p_live.client_id));
 END $$;

@@ -1,4 +1,4 @@
--- Refuses commits of former owners. The rows stay locked until the commit, so that a take-over waits for it.
+-- Refuses commits of former owners. The rows stay locked until the commit, so that a takeover waits for it.
 CREATE OR REPLACE FUNCTION lts.check_epochs(p_parts int[], p_epochs bigint[]) RETURNS boolean LANGUAGE plpgsql AS $$
 DECLARE
   v_row record;

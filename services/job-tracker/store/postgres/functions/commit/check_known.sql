@@ -1,5 +1,5 @@
 -- Raises 22LT1 with the ids in its detail when the store may have forgotten ids of this commit: those of jobs, of
--- schedules (6) and of runs by hand (7, without `was`). Ids of the last 30 s are never refused, since only a clock that
+-- schedules, and of triggered runs (fires without `was`). Ids of the last 30 s are never refused, since only a clock that
 -- was ahead can have set so late a bound.
 CREATE OR REPLACE FUNCTION lts.check_known(p_ids uuid[], p_alone bigint[], p_alone_texts text[]) RETURNS boolean LANGUAGE plpgsql AS $$
 DECLARE
@@ -14,12 +14,12 @@ BEGIN
   v_old := ARRAY(SELECT o.id FROM unnest(p_ids) o(id) WHERE o.id < v_least);
   IF p_alone <> '{}' THEN
     v_old := v_old || ARRAY(
-      SELECT i.id FROM generate_series(1, cardinality(p_alone) / 6) k, LATERAL (
+      SELECT i.id FROM generate_series(1, cardinality(p_alone) / 6) k, lts.alone_row(p_alone, k) a, LATERAL (
         SELECT (e ->> 'id')::uuid AS id
-        FROM json_array_elements(CASE WHEN p_alone[6 * k - 4] = 6 THEN p_alone_texts[2 * k - 1] ELSE '[]' END::json) e
+        FROM json_array_elements(CASE WHEN a.kind = 'enrolls' THEN p_alone_texts[2 * k - 1] ELSE '[]' END::json) e
         UNION ALL
         SELECT (t ->> 'id')::uuid
-        FROM json_array_elements(CASE WHEN p_alone[6 * k - 4] = 7 THEN p_alone_texts[2 * k - 1] ELSE '[]' END::json) f, json_array_elements(f -> 'times') t
+        FROM json_array_elements(CASE WHEN a.kind = 'fires' THEN p_alone_texts[2 * k - 1] ELSE '[]' END::json) f, json_array_elements(f -> 'times') t
         WHERE f ->> 'was' IS NULL) i
       WHERE i.id < v_least);
   END IF;

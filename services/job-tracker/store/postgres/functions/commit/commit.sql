@@ -10,48 +10,17 @@
 -- so that within a round no two hand-outs or ends name the same arrival. The order does not matter for an admit whose task
 -- is free. It does for admits whose task is in use, for starts of a blocked instance, and for the ends and hand-outs of the
 -- same tasks: these few run last, one by one in their order. So does an admit whose task or id belongs to a live schedule,
--- which is looked up only when the group has schedules.
+-- which is checked only when the group has schedules.
 --
 -- Plans. A session makes each plan once, so it must not depend on the statistics of that moment: a plan for an empty table
--- would scan the whole table later. Therefore LATERAL subqueries behind OFFSET 0 look up rows, which force the planner to use
+-- would scan the whole table later. Therefore LATERAL subqueries behind OFFSET 0 fetch rows, which force the planner to use
 -- their index, and rows are changed by their ctid. A ctid cannot change in between, because rows of a partition are changed
 -- only under the lock of its ownership. The settings of this function forbid scans of whole tables, and parallel workers,
 -- which take longer to start than any statement of a commit.
 --
--- All numbers of a kind are in one array, row after row:
---   admits  13: ord, group, client, type, policy, priority, due_at, created_at, flags, job at, job length, fence, worker
---               flags: 1 the client made the id, 4 replaces, 8 was kept in a FailStore. fence -1: not handed out
---   hands    8: ord, part, seq, attempt, fence, worker, at, flags (1 wants the job, 2 reassign)
---   ends    12: ord, part, seq, attempt, outcome, truncated, started_at, at, state, due_at, retry_times, lost_times
---               state 0: the instance continues, -1: also if its schedule is suspended
---   alone    6: ord, kind, part, group, a, b; with two texts each
--- ord is the place in the batch, from 1. group, client, type, policy and worker are places in arrays of names; 0 means none.
---
--- Kinds of transitions that run alone:
---   1 cancel by id     a: at, b and the second text: state and message of a waiting instance; 0: CANCELLED
---   2 cancel by task   a: at, b: maximum number of runs, 0: all; texts: task, "halted" or nothing
---   3 promote          a: now, b: maximum number
---   4 late             a: attempt, b: outcome; texts: id, message
---   5 limit            texts: JSON {backlog, maxRunning, startsPerSecond}
---   6 enrolls          texts: JSON (see lts.enrolling), names of clients
---   7 fires            a: used_at, b: greatest number of times in one fire; texts: JSON, names of workers
---   8 alter            a: at, b: 1 suspend, 2 resume, 3 next, 4 delete; texts: task, JSON {next, version, most, halted}
---   9 release          a: seq
---   10 ends runs       a: at, b: 1 suspend, 2 delete, 3 cancel; texts: task, maximum number of runs that are read
--- Neither two enrolls nor two fires of one row name the same task, schedule or id.
---
--- Outcomes:
---   1 admitted (ords, then seqs)   2 handed out (ords)   3 ended (ords, then clients)   4 name of client ord   5 job
---   6 ready (seq, priority, due_at, attempts, retry_times, lost_times, scheduled time)   7 waits (due_at)
---   8 admitted beside (seq, placement)   9 replaced (seq, placement, existing seq, its placement)   10 duplicate
---   11 again (answer; the stored job when its bytes differ)   12 cancelled (seq, placement, attempts; the client's name)
---   13 cancelling (seq, attempt)   14 was over   15 next due_at   16 known
---   17 not ended because its schedule is gone or suspended (ords)
---   18 enrolled (sched, version; after a replacement also the id and the last time of the former schedule and, as the name,
---      which times have run)   19 fired (ords)   20 runs made (ords, then seqs, then placements)   21 made before (ords)
---   22 altered (1 done 2 unchanged 3 stale 4 too many runs, sched, version)   23 the schedule that was cancelled
---   24 some runs are left   25 nothing is cancelled because there are too many runs
---   26 not enrolled because the schedule to replace has a due time
+-- Arguments. All numbers of a kind of transition are in one array, row after row. lts.admit_row, lts.hand_row, lts.end_row
+-- and lts.alone_row name their columns. `ord` is the position in the batch, from 1. An `…_index` points into an array of
+-- names; 0 means none. lts.outcome_kind lists the rows of the result.
 
 -- Applies a batch under these epochs, whose partitions are sorted. p_rounds: the numbers of admits, hand-outs and ends of
 -- each round; three zeros stand for the next row of p_alone. p_careful: an admit will probably find its id or task in use.

@@ -10,30 +10,31 @@ DECLARE
   v_any_blocked CONSTANT boolean := EXISTS (SELECT 1 FROM lts.live WHERE state = 0);
 BEGIN
   WITH gone AS (
-    SELECT k, (k - 1) * 12 AS o, l.* FROM unnest(p_rows) k, LATERAL (
+    SELECT k, e.ord, e.outcome, e.truncated, e.started_at, e.ended_at, e.final_state, l.*
+    FROM unnest(p_rows) k, lts.end_row(p_ends, k) e, LATERAL (
       SELECT ctid AS at, seq, id, part, group_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, client_id, task_id
-      FROM lts.live WHERE seq = p_ends[(k - 1) * 12 + 3] OFFSET 0) l
-    WHERE p_ends[(k - 1) * 12 + 9] > 0 AND l.state >= 3 AND l.attempts = p_ends[(k - 1) * 12 + 4] AND l.part = p_ends[(k - 1) * 12 + 2]
+      FROM lts.live WHERE seq = e.seq OFFSET 0) l
+    WHERE e.final_state > 0 AND l.state >= 3 AND l.attempts = e.attempt AND l.part = e.part
   ), deleted AS (
     -- A join would start a scan for each row, and each scan asks the system for the size of the file.
     DELETE FROM lts.live WHERE ctid = ANY (ARRAY(SELECT at FROM gone))
   ), kept AS (
     INSERT INTO lts.ended (seq, ended_at, id, state, outcome, truncated, attempts, retry_times, lost_times, worker_id, fence, assigned_at, started_at, owed, message)
-    SELECT seq, p_ends[o + 8], id, p_ends[o + 9], p_ends[o + 5], p_ends[o + 6] = 1, attempts, retry_times,
-      lost_times + CASE WHEN p_ends[o + 5] = 6 THEN 1 ELSE 0 END, worker_id, fence, assigned_at, p_ends[o + 7],
-      CASE WHEN client_id IS NOT NULL THEN p_owed + 2 * p_ends[o + 1] END, coalesce(p_messages[k], '')
+    SELECT seq, ended_at, id, final_state, outcome, truncated, attempts, retry_times,
+      lost_times + CASE WHEN outcome = 6 THEN 1 ELSE 0 END, worker_id, fence, assigned_at, started_at,
+      CASE WHEN client_id IS NOT NULL THEN p_owed + 2 * ord END, coalesce(p_messages[k], '')
     FROM gone
   ), owed AS (
     INSERT INTO lts.feedback (owed, next_at, id, client_id, part, deliveries, dead, last_error)
-    SELECT p_owed + 2 * p_ends[o + 1], 0, id, client_id, part, 0, false, '' FROM gone WHERE client_id IS NOT NULL
+    SELECT p_owed + 2 * ord, 0, id, client_id, part, 0, false, '' FROM gone WHERE client_id IS NOT NULL
   )
-  SELECT array_agg(p_ends[o + 1]), array_agg(coalesce(client_id, 0)), array_agg(group_id) FILTER (WHERE v_any_blocked),
-    array_agg(task_id) FILTER (WHERE v_any_blocked), array_agg(p_ends[o + 8]) FILTER (WHERE v_any_blocked)
+  SELECT array_agg(ord), array_agg(coalesce(client_id, 0)), array_agg(group_id) FILTER (WHERE v_any_blocked),
+    array_agg(task_id) FILTER (WHERE v_any_blocked), array_agg(ended_at) FILTER (WHERE v_any_blocked)
   INTO v_ords, v_clients, v_groups, v_tasks, v_ats FROM gone;
   IF v_ords IS NOT NULL THEN
-    RETURN NEXT lts.outcome(3, 0, v_ords || v_clients);
+    RETURN NEXT lts.outcome(lts.outcome_kind('ended'), 0, v_ords || v_clients);
     IF 0 < ANY (v_clients) THEN
-      RETURN QUERY SELECT (lts.outcome(4, c.id, NULL, name => g.name)).* FROM (SELECT DISTINCT unnest(v_clients) AS id) c,
+      RETURN QUERY SELECT (lts.outcome(lts.outcome_kind('clientName'), c.id, NULL, name => g.name)).* FROM (SELECT DISTINCT unnest(v_clients) AS id) c,
         LATERAL (SELECT name FROM lts.client_group WHERE client_id = c.id OFFSET 0) g;
     END IF;
     IF v_any_blocked THEN

@@ -1,4 +1,4 @@
--- Of the ids of a commit, those that the store may have forgotten. A run keeps its parts, so their ids are not among them.
+-- Returns the ids of a commit that the store may have forgotten. A run keeps its parts, so their ids are not among them.
 CREATE OR REPLACE FUNCTION lts.forgettable_ids(p_ids uuid[], p_tasks text[]) RETURNS uuid[] LANGUAGE plpgsql AS $$
 BEGIN
   IF (SELECT known_since FROM lts.meta) = 0 THEN

@@ -9,33 +9,33 @@ DECLARE
   v_over bigint[];
 BEGIN
   WITH found AS (
-    SELECT k, (k - 1) * 12 AS o, l.ctid AS at,
-      CASE WHEN l.is_last AND p_ends[(k - 1) * 12 + 9] < 0
+    SELECT k, e.ord, l.ctid AS at,
+      CASE WHEN l.is_last AND e.final_state < 0
         THEN NOT EXISTS (SELECT FROM lts.schedule s WHERE s.group_id = l.group_id AND s.task_id = split_part(substr(l.task_id, 2), '#', 1) OFFSET 0)
         ELSE l.is_last IS TRUE END AS is_last
-    FROM unnest(p_rows) k,
-      LATERAL (SELECT ctid, part, state, attempts, is_last, group_id, task_id FROM lts.live WHERE seq = p_ends[(k - 1) * 12 + 3] OFFSET 0) l
-    WHERE p_ends[(k - 1) * 12 + 9] <= 0 AND l.state = 3 AND l.attempts = p_ends[(k - 1) * 12 + 4] AND l.part = p_ends[(k - 1) * 12 + 2]
+    FROM unnest(p_rows) k, lts.end_row(p_ends, k) e,
+      LATERAL (SELECT ctid, part, state, attempts, is_last, group_id, task_id FROM lts.live WHERE seq = e.seq OFFSET 0) l
+    WHERE e.final_state <= 0 AND l.state = 3 AND l.attempts = e.attempt AND l.part = e.part
   ), moved AS (
-    UPDATE lts.live l SET due_at = p_ends[o + 10], retry_times = p_ends[o + 11], lost_times = p_ends[o + 12],
-      state = CASE WHEN p_ends[o + 10] <= p_ends[o + 8] THEN 2 ELSE 1 END
-    FROM found f WHERE l.ctid = f.at AND NOT f.is_last
-    RETURNING f.k, f.o, l.seq, l.id, l.due_at, l.state, l.attempts, l.worker_id, l.fence, l.assigned_at
+    UPDATE lts.live l SET due_at = e.due_at, retry_times = e.retry_times, lost_times = e.lost_times,
+      state = CASE WHEN e.due_at <= e.ended_at THEN 2 ELSE 1 END
+    FROM found f, lts.end_row(p_ends, f.k) e WHERE l.ctid = f.at AND NOT f.is_last
+    RETURNING f.k, e.ord, e.outcome, e.truncated, e.started_at, e.ended_at, l.seq, l.id, l.due_at, l.state, l.attempts, l.worker_id, l.fence, l.assigned_at
   ), kept AS (
     INSERT INTO lts.attempt (id, attempt, outcome, truncated, worker_id, fence, assigned_at, started_at, ended_at, message)
-    SELECT id, attempts, p_ends[o + 5], p_ends[o + 6] = 1, worker_id, fence, assigned_at, p_ends[o + 7], p_ends[o + 8], coalesce(p_messages[k], '')
+    SELECT id, attempts, outcome, truncated, worker_id, fence, assigned_at, started_at, ended_at, coalesce(p_messages[k], '')
     FROM moved
   )
-  SELECT array_agg(p_ends[o + 1]), array_agg(seq), array_agg(due_at), array_agg(state = 2), (SELECT array_agg(p_ends[o + 1]) FROM found WHERE is_last)
+  SELECT array_agg(ord), array_agg(seq), array_agg(due_at), array_agg(state = 2), (SELECT array_agg(ord) FROM found WHERE is_last)
   INTO v_ords, v_seqs, v_dues, v_ready, v_over FROM moved;
   IF v_over IS NOT NULL THEN
-    RETURN NEXT lts.outcome(17, 0, v_over);
+    RETURN NEXT lts.outcome(lts.outcome_kind('scheduleStopped'), 0, v_over);
   END IF;
   IF v_ords IS NULL THEN
     RETURN;
   END IF;
-  RETURN NEXT lts.outcome(3, 0, v_ords || array_fill(0::bigint, ARRAY[cardinality(v_ords)]));
-  RETURN QUERY SELECT (lts.outcome(7, v_ords[k], ARRAY[v_dues[k]])).* FROM generate_subscripts(v_ords, 1) k WHERE NOT v_ready[k];
+  RETURN NEXT lts.outcome(lts.outcome_kind('ended'), 0, v_ords || array_fill(0::bigint, ARRAY[cardinality(v_ords)]));
+  RETURN QUERY SELECT (lts.outcome(lts.outcome_kind('waiting'), v_ords[k], ARRAY[v_dues[k]])).* FROM generate_subscripts(v_ords, 1) k WHERE NOT v_ready[k];
   IF true = ANY (v_ready) THEN
     RETURN QUERY SELECT * FROM lts.ready_rows(
       ARRAY(SELECT v_ords[k]::int FROM generate_subscripts(v_ords, 1) k WHERE v_ready[k]),

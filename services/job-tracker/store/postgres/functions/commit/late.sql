@@ -15,6 +15,6 @@ BEGIN
   IF EXISTS (SELECT 1 FROM lts.attempt WHERE id = p_id AND attempt = p_attempt)
     OR EXISTS (SELECT 1 FROM lts.ended WHERE id = p_id AND attempts = p_attempt AND outcome IS NOT NULL)
     OR EXISTS (SELECT 1 FROM lts.live l WHERE l.seq = v_seq AND l.attempts = p_attempt AND l.state + 0 >= 3) THEN
-    RETURN NEXT lts.outcome(16, p_ord, NULL);
+    RETURN NEXT lts.outcome(lts.outcome_kind('lateKnown'), p_ord, NULL);
   END IF;
 END $$;

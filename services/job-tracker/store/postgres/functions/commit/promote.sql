@@ -12,5 +12,5 @@ BEGIN
   IF v_seqs IS NOT NULL THEN
     RETURN QUERY SELECT * FROM lts.ready_rows(array_fill(p_ord::int, ARRAY[cardinality(v_seqs)]), v_seqs);
   END IF;
-  RETURN NEXT lts.outcome(15, p_ord, ARRAY(SELECT due_at FROM lts.live WHERE part = p_part AND state = 1 ORDER BY due_at, seq LIMIT 1));
+  RETURN NEXT lts.outcome(lts.outcome_kind('nextDue'), p_ord, ARRAY(SELECT due_at FROM lts.live WHERE part = p_part AND state = 1 ORDER BY due_at, seq LIMIT 1));
 END $$;

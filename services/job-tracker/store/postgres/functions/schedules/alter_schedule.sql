@@ -13,15 +13,15 @@ BEGIN
   END IF;
   SELECT next_at INTO v_next FROM lts.schedule_next WHERE sched = v_schedule.sched;
   IF p_version <> v_schedule.version OR p_version IS NULL AND p_change IN (2, 3) THEN
-    RETURN NEXT lts.outcome(22, p_ord, ARRAY[3, v_schedule.sched, v_schedule.version]);
+    RETURN NEXT lts.outcome(lts.outcome_kind('altered'), p_ord, ARRAY[3, v_schedule.sched, v_schedule.version]);
     RETURN;
   END IF;
   IF p_change = 1 AND v_schedule.state = 2 OR p_change = 2 AND v_schedule.state = 1 OR p_change = 3 AND v_next IS DISTINCT FROM lts.end_of_time() THEN
-    RETURN NEXT lts.outcome(22, p_ord, ARRAY[2, v_schedule.sched, v_schedule.version]);
+    RETURN NEXT lts.outcome(lts.outcome_kind('altered'), p_ord, ARRAY[2, v_schedule.sched, v_schedule.version]);
     RETURN;
   END IF;
   IF p_change IN (1, 4) AND p_most > 0 AND NOT p_halted AND lts.has_more_runs(p_group, p_task, p_most) THEN
-    RETURN NEXT lts.outcome(22, p_ord, ARRAY[4, v_schedule.sched, v_schedule.version]);
+    RETURN NEXT lts.outcome(lts.outcome_kind('altered'), p_ord, ARRAY[4, v_schedule.sched, v_schedule.version]);
     RETURN;
   END IF;
 
@@ -38,7 +38,7 @@ BEGIN
       WHERE sched = v_schedule.sched;
     END IF;
   END IF;
-  RETURN NEXT lts.outcome(22, p_ord, ARRAY[1, v_schedule.sched, v_schedule.version]);
+  RETURN NEXT lts.outcome(lts.outcome_kind('altered'), p_ord, ARRAY[1, v_schedule.sched, v_schedule.version]);
   IF p_change = 2 THEN
     PERFORM lts.let_go_on(p_group, p_task);
   ELSIF p_change IN (1, 4) THEN

@@ -19,6 +19,6 @@ BEGIN
     DELETE FROM lts.left_runs WHERE part = p_part AND group_id = p_group AND task_id = p_task AND change = p_by;
   ELSE
     UPDATE lts.left_runs SET next_key = v_next WHERE part = p_part AND group_id = p_group AND task_id = p_task AND change = p_by;
-    RETURN NEXT lts.outcome(24, p_ord, NULL);
+    RETURN NEXT lts.outcome(lts.outcome_kind('runsLeft'), p_ord, NULL);
   END IF;
 END $$;

@@ -27,7 +27,7 @@ BEGIN
     INSERT INTO lts.schedule_next (sched, next_at, fires, part) SELECT sched, coalesce(next, lts.end_of_time()), 0, part FROM free
   )
   SELECT array_agg(ord), array_agg(sched), array_agg(version) INTO v_ords, v_scheds, v_versions FROM free;
-  RETURN QUERY SELECT (lts.outcome(18, v_ords[k], ARRAY[v_scheds[k], v_versions[k]])).* FROM generate_subscripts(v_ords, 1) k;
+  RETURN QUERY SELECT (lts.outcome(lts.outcome_kind('enrolled'), v_ords[k], ARRAY[v_scheds[k], v_versions[k]])).* FROM generate_subscripts(v_ords, 1) k;
   FOR v_one IN SELECT * FROM json_populate_recordset(NULL::lts.enrolling, p_enrolls::json) f WHERE v_ords IS NULL OR f.ord <> ALL (v_ords) LOOP
     RETURN NEXT lts.enroll_beside(v_one, p_group_ids[v_one."group"], v_client_ids[v_one.client]);
   END LOOP;

@@ -11,7 +11,7 @@ BEGIN
     SELECT answer, related_id, job FROM lts.instance WHERE id = e.id
     UNION ALL SELECT CASE WHEN related_id IS NULL THEN 3 ELSE 4 END, related_id, job FROM lts.schedule WHERE id = e.id) k;
   IF FOUND THEN
-    RETURN lts.outcome(11, e.ord, ARRAY[v_mine.answer], v_mine.related_id, job => CASE WHEN v_mine.job <> v_job THEN v_mine.job END);
+    RETURN lts.outcome(lts.outcome_kind('repeated'), e.ord, ARRAY[v_mine.answer], v_mine.related_id, job => CASE WHEN v_mine.job <> v_job THEN v_mine.job END);
   END IF;
   SELECT id INTO v_existing FROM (
     SELECT id, state FROM lts.live WHERE group_id = p_group AND task_id = e.task AND state = 0
@@ -23,11 +23,11 @@ BEGIN
     IF e.mine THEN
       PERFORM lts.keep_id(e.created, e.id, p_group, 2, v_existing, e.task, e.type, e.priority, v_job);
     END IF;
-    RETURN lts.outcome(10, e.ord, NULL, v_existing);
+    RETURN lts.outcome(lts.outcome_kind('duplicate'), e.ord, NULL, v_existing);
   END IF;
   SELECT * INTO v_next FROM lts.schedule_next WHERE sched = v_old.sched;
   IF e.waits AND v_next.next_at <= e.created THEN
-    RETURN lts.outcome(26, e.ord, NULL);
+    RETURN lts.outcome(lts.outcome_kind('owesFire'), e.ord, NULL);
   END IF;
   PERFORM lts.keep_schedule(v_old, e.created);
   UPDATE lts.schedule SET version = v_old.version + 1, created_at = e.created, updated_at = e.created, id = e.id, related_id = v_old.id, priority = e.priority,
@@ -37,5 +37,5 @@ BEGIN
     ran = lts.with_interval(lts.new_series(ran, v_old.created_at, last_at, e.created || '-'), v_old.plan, e.plan), last_at = CASE WHEN last_at <= e.created THEN last_at END
   WHERE sched = v_old.sched RETURNING * INTO v_next;
   PERFORM lts.let_go_on(p_group, e.task);
-  RETURN lts.outcome(18, e.ord, array_remove(ARRAY[v_old.sched, v_old.version + 1, v_next.last_at], NULL), v_old.id, v_next.ran);
+  RETURN lts.outcome(lts.outcome_kind('enrolled'), e.ord, array_remove(ARRAY[v_old.sched, v_old.version + 1, v_next.last_at], NULL), v_old.id, v_next.ran);
 END $$;

@@ -53,11 +53,11 @@ BEGIN
     (SELECT array_agg(d.ord::bigint) || array_agg(d.seq) || array_agg(d.state::bigint) FROM due d WHERE d.state < 5)
   INTO v_fired, v_again, v_over, v_over_at, v_runs FROM found f;
   IF v_fired IS NOT NULL THEN
-    RETURN NEXT lts.outcome(19, 0, v_fired);
-    RETURN NEXT lts.outcome(20, 0, v_runs);
+    RETURN NEXT lts.outcome(lts.outcome_kind('fired'), 0, v_fired);
+    RETURN NEXT lts.outcome(lts.outcome_kind('runsMade'), 0, v_runs);
   END IF;
   IF v_again IS NOT NULL THEN
-    RETURN NEXT lts.outcome(21, 0, v_again);
+    RETURN NEXT lts.outcome(lts.outcome_kind('firedBefore'), 0, v_again);
   END IF;
   PERFORM lts.retire(v_over[k], v_over_at[k]) FROM generate_subscripts(v_over, 1) k;
 END $$;

@@ -13,7 +13,7 @@ BEGIN
       RETURN NEXT lts.end_run(v_run, p_ord, p_by, p_at);
     ELSE
       UPDATE lts.live SET state = CASE WHEN p_by = 3 THEN 4 ELSE state END, is_last = CASE WHEN p_by < 3 THEN true ELSE is_last END WHERE seq = v_run.seq;
-      RETURN NEXT lts.outcome(13, p_ord, ARRAY[v_run.seq, v_run.attempts], v_run.id);
+      RETURN NEXT lts.outcome(lts.outcome_kind('cancelling'), p_ord, ARRAY[v_run.seq, v_run.attempts], v_run.id);
     END IF;
   END LOOP;
   IF v_many THEN

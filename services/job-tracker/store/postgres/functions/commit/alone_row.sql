@@ -1,0 +1,17 @@
+-- Names the columns of a transition that runs alone. Inlined like lts.admit_row.
+CREATE OR REPLACE FUNCTION lts.alone_row(p_alone bigint[], p_row int) RETURNS TABLE (
+  ord bigint,
+  kind text,
+  part int,
+  group_index bigint,
+  first_number bigint, -- lts.apply_alone says what the two numbers mean for each kind
+  second_number bigint
+) LANGUAGE sql IMMUTABLE AS $$
+  SELECT
+    p_alone[(p_row - 1) * 6 + 1] AS ord,
+    (ARRAY['cancelId', 'cancelTask', 'promote', 'late', 'limit', 'enrolls', 'fires', 'alter', 'release', 'endRuns'])[p_alone[(p_row - 1) * 6 + 2]] AS kind,
+    p_alone[(p_row - 1) * 6 + 3]::int AS part,
+    p_alone[(p_row - 1) * 6 + 4] AS group_index,
+    p_alone[(p_row - 1) * 6 + 5] AS first_number,
+    p_alone[(p_row - 1) * 6 + 6] AS second_number
+$$;
