@@ -40,19 +40,20 @@ import { serve } from './rpc/serve.js';
 import type { TrackerPorts } from './tracker-ports.js';
 import { Tracker } from './tracker.js';
 
-/** What surrounds a service. */
 export interface JobTrackerSurroundings {
   log: Logger;
   clock?: Clock;
 }
 
-/** A running JobTracker. */
 export interface RunningJobTracker {
-  /** host:port that it serves on. */
+  /** Address on which it listens, as host:port. */
   readonly address: string;
-  /** Rejects when the service cannot go on (its store has failed for good): end the process then, so that another takes over. */
+  /** Rejects when the store has failed permanently. End the process then, so that another tracker takes over. */
   readonly closed: Promise<void>;
-  /** A planned leave: stops admitting, flushes, releases, tells workers and clients, ends. Never rejects. */
+  /**
+   * Shuts down gracefully: stops admitting, flushes, releases its partitions and notifies workers and clients. Never
+   * rejects.
+   */
   drain(): Promise<void>;
 }
 
@@ -104,7 +105,7 @@ export async function startJobTracker(
   };
 }
 
-/** A tracker that answers calls and does not stand in the election yet. */
+/** A tracker that serves calls but has not joined the election yet. */
 interface OpenTracker {
   tracker: Tracker;
   registry: Registry;
@@ -147,7 +148,7 @@ async function open(
     lock?.release();
   };
   try {
-    // A start that is refused for these leaves no mark in the store.
+    // The port is checked first, so that a refused start leaves nothing in the store.
     await requireFree(config.listen.host, config.listen.port);
     if (!alone) await refuseSecondStore(registry, () => isStoreMissing(config, clock), clock);
     await tracker.parts.ownership.open();
@@ -167,7 +168,7 @@ async function open(
   }
 }
 
-/** A planned leave: others take over while this tracker still answers. */
+/** Shuts down gracefully: other trackers take over while this one still serves calls. */
 async function leave({ tracker, server, health, close }: OpenTracker, log: Logger, clock: Clock): Promise<void> {
   health.setServing(false);
   await tracker.handOver();
@@ -180,7 +181,7 @@ async function leave({ tracker, server, health, close }: OpenTracker, log: Logge
   await close();
 }
 
-/** A store that many hosts share is cut into more pieces, so that they can share the work. */
+/** A store that several hosts share has more partitions, so that they can share the work. */
 function partitionsOf({ partitions, store }: JobTrackerConfig): number {
   return partitions ?? (store === 'postgres' ? 64 : 1);
 }
@@ -203,7 +204,7 @@ function createStore(config: JobTrackerConfig, clock: Clock): QueueStore {
   return createSqliteStore({ file: join(config.dataDir, 'queue.db'), lockWaitMs: config.lockWait, ...wanted });
 }
 
-/** Whether there is no store yet where the settings say; false when that cannot be found out. */
+/** Whether the configured store does not exist yet. False if that cannot be determined. */
 async function isStoreMissing(config: JobTrackerConfig, clock: Clock): Promise<boolean> {
   const { store, dataDir, postgresUrl: url, postgresPooled: pooled } = config;
   if (store !== 'postgres' || url === undefined)
@@ -217,7 +218,7 @@ async function isStoreMissing(config: JobTrackerConfig, clock: Clock): Promise<b
   );
 }
 
-/** Tools for the store that the settings name. */
+/** Returns the tools for the configured store. */
 export function openStoreTools(config: JobTrackerConfig, clock: Clock = systemClock): StoreTools {
   const { cluster, partitions, postgresUrl, postgresPooled, requireSyncReplica, acceptOff } = config;
   if (config.store === 'postgres' && postgresUrl !== undefined) {
@@ -234,7 +235,7 @@ export function openStoreTools(config: JobTrackerConfig, clock: Clock = systemCl
   );
 }
 
-/** Runs work with a connection to the cluster's registry; undefined without a ZooKeeper. */
+/** Runs work with a connection to the cluster's registry. Returns undefined if no ZooKeeper is configured. */
 async function withRegistry<T>(
   config: JobTrackerConfig,
   log: Logger,
@@ -250,36 +251,42 @@ async function withRegistry<T>(
   }
 }
 
-/** Runs all migrations, unless a tracker needs what they take away. Tells their names. */
+/** Runs all migrations, unless a registered tracker needs what they remove. Returns their names. */
 export async function migrateStore(config: JobTrackerConfig, log: Logger): Promise<string[]> {
   await withRegistry(config, log, (registry) => refuseOlderTrackers(registry, version, systemClock));
-  // One that this makes is like one that a tracker makes.
+  // A store that is created here equals one that a tracker creates.
   const isNew = await isStoreMissing(config, systemClock);
   return openStoreTools(isNew ? { ...config, partitions: partitionsOf(config) } : config).migrate();
 }
 
-/** What an adoption did. */
+/** Result of an adoption. */
 export interface Adopted {
   storeId: string;
-  /** The cluster's store until then; undefined for none, or without a ZooKeeper, where nothing names it. */
+  /** Id of the cluster's previous store. Undefined if there was none, or without ZooKeeper. */
   before: string | undefined;
 }
 
-/** Makes the store of the settings the cluster's, and lets workers follow it that remember a later state of it. TRACKERS_RUNNING. */
+/**
+ * Makes the configured store the cluster's, and raises its epochs so that workers that remember a later state follow
+ * it. Throws TRACKERS_RUNNING.
+ */
 export async function adoptStoreOf(config: JobTrackerConfig, force: boolean, log: Logger): Promise<Adopted> {
   const tools = openStoreTools(config);
   const { storeId } = (await tools.check()).identity;
   if (config.zookeeper === undefined) await tools.raiseEpochs();
   const before = await withRegistry(config, log, async (registry) => {
     if (!force) await refuseTrackers(registry, systemClock);
-    // A tracker that stands from now on takes its partitions under the raised epochs.
+    // A tracker that starts from now on takes its partitions under the raised epochs.
     await tools.raiseEpochs();
     return adoptStore(registry, storeId);
   });
   return { storeId, before };
 }
 
-/** Copies the SQLite store of the settings into their PostgreSQL, while no tracker runs. STORE_LOCKED, TRACKERS_RUNNING. */
+/**
+ * Copies the configured SQLite store into the configured PostgreSQL while no tracker runs. Throws STORE_LOCKED or
+ * TRACKERS_RUNNING.
+ */
 export async function copyStoreOf(config: JobTrackerConfig, log: Logger): Promise<Copied> {
   const { cluster, dataDir, lockWait, postgresUrl: url, postgresPooled: pooled, acceptOff } = config;
   if (url === undefined)
@@ -318,12 +325,12 @@ function makeFolder(dataDir: string, log: Logger): void {
   const network = networkDiskOf(dataDir);
   if (network === undefined) return;
   const what = `${dataDir} is on ${network}, where the locks of SQLite do not protect against other hosts; use a local disk, or PostgreSQL`;
-  // Former releases took some of them: a store that is there goes on.
+  // Earlier releases accepted some of these folders, so an existing store is still opened.
   if (!existsSync(join(dataDir, 'queue.db'))) throw new LtsError('CONFIG_INVALID', `data-dir: ${what}`);
   log.warn('store.failed', { operation: 'open', what });
 }
 
-/** Without a registry nothing else keeps two trackers from fencing each other off in turns. */
+/** Locks the data folder. Without a registry, nothing else keeps two trackers from fencing each other in turn. */
 function lockAlone(dataDir: string): OwnerLock {
   const note = join(dataDir, 'owner.pid');
   const lock = takeOwnerLock(dataDir);
@@ -336,7 +343,7 @@ function lockAlone(dataDir: string): OwnerLock {
   return lock;
 }
 
-/** For people: the lock itself does not tell who has it. */
+/** Returns the holder for the error message, because the lock itself does not name it. */
 function holderIn(note: string): string {
   try {
     return readFileSync(note, 'utf8').trim();

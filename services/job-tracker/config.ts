@@ -26,7 +26,7 @@ import { defineSettings, type SettingsOf } from '../../shared/config/settings.js
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { durabilitySettings } from './store/durability-settings.js';
 
-/** A host that stands for every address of this one, 0.0.0.0 or ::; nobody elsewhere can call it. */
+/** Wildcard hosts, 0.0.0.0 or ::, which other hosts cannot call. */
 const wildcard = /^[0.:]+$/;
 
 /** Settings of the JobTracker. */
@@ -180,7 +180,7 @@ export const jobTrackerSettings = defineSettings(
   checkStore,
 );
 
-/** A store and its address go together: with one of them alone jobs would lie where nobody looks for them. */
+/** Requires the store and its address together. With only one of them, jobs would go to an unexpected store. */
 export function checkStore({ store, postgresUrl }: { store: string; postgresUrl: string | undefined }): void {
   if (store === 'postgres' && postgresUrl === undefined)
     throw new LtsError(
@@ -191,5 +191,4 @@ export function checkStore({ store, postgresUrl }: { store: string; postgresUrl:
     throw new LtsError('CONFIG_INVALID', `postgresUrl is given but store is ${store}; add --store postgres`);
 }
 
-/** The values of the settings. */
 export type JobTrackerConfig = SettingsOf<typeof jobTrackerSettings>;

@@ -29,13 +29,13 @@ export interface TrackerPorts {
   access?: Pick<ServerAccess, 'tokens' | 'warnings'> | undefined;
   /** Whether several trackers share the partitions: not on a store with one writer. */
   spread: boolean;
-  /** Nothing tells of other trackers, so there must be none. */
+  /** Whether there is no registry of other trackers, so that there must be none. */
   alone: boolean;
   incarnation: string;
   clock: Clock;
   /** Makes a UUIDv7 of this time. */
   newId: (now: number) => string;
   log: Logger;
-  /** The store has failed for good: this process can do nothing any more. */
+  /** Called when the store has failed permanently, so that this process cannot continue. */
   onFailed(error: LtsError): void;
 }

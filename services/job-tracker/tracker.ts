@@ -14,19 +14,22 @@ import { type TrackerParts, wireTracker } from './wire-tracker.js';
 
 const tickMs = 1_000;
 const askAgainMs = 2_000;
-/** Interval between looks at revoked tokens, and between records of submits. */
+/** Interval between polls of revoked tokens, and between records of submits. */
 const accessRoundMs = 10_000;
-/** In a planned leave: how long the next owners are waited for. */
+/** Maximum wait for the next owners in a graceful shutdown. */
 const handOverWithinMs = 3_000;
 
 /**
- * The life of a tracker: it stands in the election, takes and loses partitions, ticks, and leaves. Its server is not a part
- * of it, so that a simulation can run it as well.
+ * The life cycle of a tracker: it joins the election, takes and loses partitions, ticks, and shuts down. Its server is
+ * separate, so that a simulation can run it as well.
  */
 export class Tracker {
   readonly parts: TrackerParts;
   readonly #ports: TrackerPorts;
-  /** Those who work on the partitions, in the order in which they take them up; they let go in the opposite order. */
+  /**
+   * The components that work on partitions, in the order in which they adopt them. They drop them in the opposite
+   * order.
+   */
   readonly #listeners: readonly PartitionListener[];
   readonly #timers: Timer[] = [];
   readonly #servingListeners: ((serving: boolean) => void)[] = [];
@@ -58,7 +61,7 @@ export class Tracker {
     this.#listeners = [directory, delivery, clientMasters, dueTimer, scheduler, runParts, dispatcher];
   }
 
-  /** Stands in the election as this member. */
+  /** Joins the election as this member. */
   start(member: Member): void {
     const { registry, config, spread, log } = this.#ports;
     const { ownership, view, drained, directory, clock } = this.parts;
@@ -75,7 +78,7 @@ export class Tracker {
     this.parts.openServers.follow();
     registry.onState(() => this.#judgeMap());
     const agreed = agreeOnStore(registry, () => ownership.identify(), clock, log);
-    // Nothing is owned before the store's clock is known: what is due would be guessed.
+    // No partition is taken before the store's clock is known, because due times would be guessed.
     agreed
       .then(() => clock.known(this.#ports.store, () => this.#stopped))
       .then(
@@ -115,7 +118,7 @@ export class Tracker {
     listener(this.#isServing);
   }
 
-  /** Planned leave, at first: others are assigned what is owned here, and take it over one by one while it is served. */
+  /** Hands the partitions to other trackers one by one while still serving them: step 1 of a graceful shutdown. */
   async handOver(): Promise<void> {
     const { registry, clock, log } = this.#ports;
     if (this.parts.groups.partitions.size === 0 || !isGood(registry.state)) return;
@@ -127,7 +130,7 @@ export class Tracker {
     }
   }
 
-  /** Planned leave, then: nothing is admitted or dispatched any more. */
+  /** Stops admitting and dispatching: step 2 of a graceful shutdown. */
   stopTaking(): void {
     this.parts.ownership.drain();
     this.parts.dispatcher.stop();
@@ -135,12 +138,12 @@ export class Tracker {
     for (const { session } of this.parts.directory.all()) session?.drain('');
   }
 
-  /** Resolves when everything on its way is in the store. */
+  /** Resolves when all pending transitions are stored. */
   flushed(): Promise<void> {
     return this.parts.pipeline.idle();
   }
 
-  /** Planned leave, last part: the partitions are free for others. */
+  /** Releases the remaining partitions: the last step of a graceful shutdown. */
   async leave(): Promise<void> {
     const { ownership, delivery } = this.parts;
     this.#stopped = true;
@@ -151,7 +154,10 @@ export class Tracker {
     await this.#lead?.leave();
   }
 
-  /** Of two trackers that know nothing of each other the newer one stays: taking the partitions back and forth would be worse. */
+  /**
+   * Asks again for fenced partitions. Of two trackers that know nothing of each other the newer one stays, because
+   * taking partitions back and forth would be worse.
+   */
   async #askAgain(): Promise<void> {
     const { alone, store, incarnation } = this.#ports;
     const taker = alone
@@ -181,7 +187,7 @@ export class Tracker {
 
   #clockJumped(byMs: number): void {
     this.#ports.log.warn('clock.jumped', { byMs });
-    // Whoever takes a partition notes by which clock, and puts right what one that was ahead has put off.
+    // A takeover records its clock, and corrects the times that a clock that was ahead has postponed.
     this.parts.ownership.takeAgain();
   }
 

@@ -46,23 +46,26 @@ import { StoreClock } from './queue/store-clock.js';
 import type { TrackerPorts } from './tracker-ports.js';
 import { type Users, wireUsers } from './users/wire-users.js';
 
-/** What the life cycle of a tracker does for its parts. */
+/** Callbacks of a tracker's life cycle for its components. */
 export interface TrackerLife extends OwnershipEvents {
-  /** Undefined until the tracker stands in the election. */
+  /** Returns the member, or undefined until the tracker has joined the election. */
   member: () => Member | undefined;
   /** Whether the process with this incarnation is in the registry. */
   isLive(incarnation: string): boolean;
   clockJumped(byMs: number): void;
 }
 
-/** The parts of a tracker, in the order in which they are made. Parts that need a later one look it up here when they call it. */
+/**
+ * The components of a tracker, in the order of their creation. One that needs a later one reads it from here when it
+ * calls it.
+ */
 export interface TrackerParts {
   cluster: string;
-  /** Undefined until the tracker stands in the election. */
+  /** Returns the member, or undefined until the tracker has joined the election. */
   member: () => Member | undefined;
   registry: Registry;
   store: QueueStore;
-  /** Everything that is due or dated follows this clock. */
+  /** The clock for all due times and timestamps. */
   clock: StoreClock;
   groups: OwnedGroups;
   view: ClusterView;
@@ -108,7 +111,7 @@ export interface TrackerParts {
   repair: SelfRepair;
 }
 
-/** Makes the parts of a tracker. They start nothing by themselves. */
+/** Creates the components of a tracker. They start nothing by themselves. */
 export function wireTracker(ports: TrackerPorts, life: TrackerLife): TrackerParts {
   const { store, registry, config, access } = ports;
   const parts = { cluster: config.cluster, member: life.member, registry, store, access } as TrackerParts;
@@ -119,7 +122,7 @@ export function wireTracker(ports: TrackerPorts, life: TrackerLife): TrackerPart
   return parts;
 }
 
-/** What the tracker owns, and its way into the store. */
+/** Creates the ownership of partitions and the commit pipeline. */
 function wireOwnership(parts: TrackerParts, ports: TrackerPorts, life: TrackerLife): void {
   const { config, store, registry, incarnation, log } = ports;
   parts.clock = new StoreClock(ports.clock, (byMs) => life.clockJumped(byMs));
@@ -162,7 +165,7 @@ function wireOwnership(parts: TrackerParts, ports: TrackerPorts, life: TrackerLi
   );
 }
 
-/** The way of a run: from ready to its result. */
+/** Creates the components that take a run from ready to its result. */
 function wireRuns(parts: TrackerParts, ports: TrackerPorts, life: TrackerLife): void {
   const { config, store, log } = ports;
   const { clock, groups, pipeline, repairs } = parts;
@@ -239,7 +242,7 @@ function wireFollowers(parts: TrackerParts, { store, log }: TrackerPorts): Follo
   return new Followers({ store, schedules: () => parts.schedules, clock: parts.clock, log });
 }
 
-/** What clients and people ask for. */
+/** Creates the components that handle the requests of clients and users. */
 function wireRequests(parts: TrackerParts, { config, registry, newId, log }: TrackerPorts): void {
   parts.submitStreams = new SubmitStreams();
   const { clock, groups, pipeline, ownership, follow, dispatcher, directory } = parts;
@@ -263,7 +266,7 @@ function wireRequests(parts: TrackerParts, { config, registry, newId, log }: Tra
   });
 }
 
-/** What keeps the store small and the tracker right. */
+/** Creates the components for retention and self-repair. */
 function wireUpkeep(parts: TrackerParts, { config, registry, log }: TrackerPorts): void {
   const keeps = { retentionMs: config.retention, maxBytes: config.retentionSize };
   parts.forecast = new DiskForecast({ ...parts, ...keeps, reserveBytes: config.diskReserve });

@@ -30,7 +30,7 @@ export interface Origin {
 export function passCaller(metadata: Metadata, call: Pick<IncomingCall, 'getPeer'>): void {
   const caller = callerOf(call);
   const administers = administersAll(caller);
-  const named = administers ? textIn(metadata, addressKey) : '';
+  const named = administers ? headerOf(metadata, addressKey) : '';
   metadata.set(callerKey, encodeURIComponent(caller?.name ?? ''));
   metadata.set(addressKey, encodeURIComponent(named || call.getPeer()));
   metadata.set(tokenKey, encodeURIComponent(caller?.tokenId ?? ''));
@@ -68,12 +68,12 @@ export interface Asker {
 export function askerOf(call: Pick<IncomingCall, 'metadata' | 'getPeer'>): Asker {
   const caller = callerOf(call);
   const administers = administersAll(caller);
-  const address = textIn(call.metadata, addressKey);
+  const address = headerOf(call.metadata, addressKey);
   if (administers && address !== '')
     return {
-      name: textIn(call.metadata, callerKey),
-      tokenId: textIn(call.metadata, tokenKey),
-      administers: textIn(call.metadata, administersKey) === 'true',
+      name: headerOf(call.metadata, callerKey),
+      tokenId: headerOf(call.metadata, tokenKey),
+      administers: headerOf(call.metadata, administersKey) === 'true',
       address,
     };
   return { name: caller?.name ?? '', tokenId: caller?.tokenId ?? '', administers, address: call.getPeer() };
@@ -87,9 +87,9 @@ function administersAll(caller: Caller | undefined): boolean {
 export function originOf(call: Pick<IncomingCall, 'metadata' | 'getPeer'>): Origin {
   const caller = callerOf(call);
   const direct = { caller: caller?.name ?? '', via: '', address: call.getPeer() };
-  const address = textIn(call.metadata, addressKey);
+  const address = headerOf(call.metadata, addressKey);
   if (address === '' || caller?.rights.groupsOf(['administer']).isAll === false) return direct;
-  return { caller: textIn(call.metadata, callerKey), via: direct.caller, address };
+  return { caller: headerOf(call.metadata, callerKey), via: direct.caller, address };
 }
 
 /** Whether a gateway makes this call. It counts the jobs of its callers itself. */
@@ -97,11 +97,11 @@ export function isFromGateway(call: Pick<IncomingCall, 'metadata'>): boolean {
   const caller = callerOf(call);
   // Anyone can send that header.
   return (
-    textIn(call.metadata, 'user-agent').startsWith(gatewayAgent) && (caller === undefined || administersAll(caller))
+    headerOf(call.metadata, 'user-agent').startsWith(gatewayAgent) && (caller === undefined || administersAll(caller))
   );
 }
 
-function textIn(metadata: Metadata, key: string): string {
+function headerOf(metadata: Metadata, key: string): string {
   try {
     return decodeURIComponent(String(metadata.get(key)[0] ?? ''));
   } catch {

@@ -1,5 +1,6 @@
 import { isEmptyValue } from '../grpc/empty-value.js';
 import type { Job } from '../grpc/generated/lts/v1/Job.js';
+import type { RetryPolicy } from '../grpc/generated/lts/v1/RetryPolicy.js';
 import { inputsCheck, rerunCheck, workflowCheck } from '../workflow/workflow-fields.js';
 import { builtInFields, withBuiltInType } from './built-in-jobs.js';
 import { placementCheck } from './check-placement.js';
@@ -7,8 +8,10 @@ import { scheduleChecks as schedule } from './check-schedule.js';
 import { secretsCheck } from './check-secrets.js';
 import { checkWork } from './check-work.js';
 import {
+  delays,
   flag,
   listOf,
+  message,
   milliseconds,
   oneOf,
   params,
@@ -30,8 +33,21 @@ import {
   taskIdCheck,
 } from './job-names.js';
 import type { JobField, JobFieldName, JobFields } from './job-field.js';
-import { retryPolicyCheck } from './retry-policy.js';
 import { shardCheck, shardingCheck } from './sharding.js';
+
+const members = message({
+  law: oneOf(['FIXED', 'EXPONENTIAL', 'LIST'], 'RETRY_LAW_'),
+  delay: milliseconds,
+  max_delay: milliseconds,
+  delays,
+});
+
+function retryPolicyCheck(value: unknown, field: string): unknown {
+  const policy = members(value, field) as RetryPolicy;
+  if (policy.law === 'RETRY_LAW_LIST' && (policy.delays ?? []).length === 0)
+    refuse(`${field}.delays`, policy.delays, 'the law LIST needs 1 to 100 delays');
+  return policy;
+}
 
 const int32 = 2 ** 31;
 /** Maximum number of workflows in each other. */

@@ -1,7 +1,6 @@
 import { LRUCache } from 'lru-cache';
 import { LtsError } from '../errors/lts-error.js';
 import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.js';
-import { bounded } from './bounded.js';
 import { cron, type CronDialect, type GapPolicy, type OverlapPolicy } from './cron.js';
 import { dailyWindow } from './daily-window.js';
 import { grid } from './grid.js';
@@ -333,4 +332,15 @@ function timeOfDay(text: string): number {
 
 function refuse(message: string): never {
   throw new LtsError('INVALID_ARGUMENT', message);
+}
+
+/** Limits a timetable to the fires from `startAt` to `endAt`, both included. Undefined means no limit on that side. */
+export function bounded(timetable: Timetable, startAt: number | undefined, endAt: number | undefined): Timetable {
+  if (startAt === undefined && endAt === undefined) return timetable;
+  return {
+    next(from) {
+      const fire = timetable.next(startAt === undefined ? from : Math.max(from, startAt));
+      return fire === undefined || (endAt !== undefined && fire > endAt) ? undefined : fire;
+    },
+  };
 }

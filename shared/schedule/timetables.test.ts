@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { bounded } from './bounded.js';
+import { bounded } from './schedule-plan.js';
 import { grid } from './grid.js';
 import { NumberSet } from './number-set.js';
 

@@ -3,7 +3,8 @@ import { dirname, join, normalize, relative } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { clientCommands } from '../../services/cli/commands/client-commands.js';
 import { storeCommands } from '../../services/cli/commands/store/commands.js';
-import { mayFollow, states } from '../../services/job-tracker/store/instance-state.js';
+import { mayFollow } from '../../services/job-tracker/store/instance-state.js';
+import { runStates } from '../../shared/job/run-states.js';
 import { packageRoot } from '../../shared/package-root.js';
 import { allBlocks, pictures } from './blocks.js';
 import { definitionsSchema, schemaFile } from './definitions-schema.js';
@@ -107,7 +108,7 @@ describe('the fields of a job in docs/guides/jobs.md', () => {
 describe('the states in docs/guides/concepts.md', () => {
   it('are those of the code', () => {
     const section = /^## States of a run$([\s\S]*?)^##/m.exec(readPage('docs/guides/concepts.md'))?.[1] ?? '';
-    expect(all(section, /^\| ([A-Z]+) \|/gm).toSorted()).toEqual(states.toSorted());
+    expect(all(section, /^\| ([A-Z]+) \|/gm).toSorted()).toEqual(runStates.toSorted());
   });
 });
 
@@ -173,7 +174,9 @@ describe('the state machine in ARCHITECTURE.md', () => {
   it('is that of the code', () => {
     const diagram = /```mermaid\nstateDiagram-v2\n([\s\S]*?)```/.exec(readPage('ARCHITECTURE.md'))?.[1] ?? '';
     const drawn = [...diagram.matchAll(/^ *([A-Z]+) --> ([A-Z]+)/gm)].map(([, from, to]) => `${from} ${to}`);
-    const coded = states.flatMap((from) => states.filter((to) => mayFollow(from, to)).map((to) => `${from} ${to}`));
+    const coded = runStates.flatMap((from) =>
+      runStates.filter((to) => mayFollow(from, to)).map((to) => `${from} ${to}`),
+    );
     expect(drawn.toSorted()).toEqual(coded.toSorted());
   });
 });

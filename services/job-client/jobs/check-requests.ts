@@ -17,21 +17,11 @@ import {
   type Values,
   whole,
 } from '../../../shared/job/field-checks.js';
+import { finalStates, runStates } from '../../../shared/job/run-states.js';
 import type { EnumName } from '../submit/new-job.js';
 
-type FinalName = 'SUCCEEDED' | 'FAILED' | 'CANCELLED' | 'REPLACED' | 'LOST' | 'MISSED' | 'DISCARDED';
-type StateName = FinalName | 'WAITING' | 'READY' | 'EXECUTING' | 'CANCELLING';
-
-const finalNames: readonly FinalName[] = [
-  'SUCCEEDED',
-  'FAILED',
-  'CANCELLED',
-  'REPLACED',
-  'LOST',
-  'MISSED',
-  'DISCARDED',
-];
-const stateNames: readonly StateName[] = ['WAITING', 'READY', 'EXECUTING', 'CANCELLING', ...finalNames];
+type FinalName = (typeof finalStates)[number];
+type StateName = (typeof runStates)[number];
 
 /** Identifies a run: by its `instance_id`, or as the newest run of a task by `task_id` and `node_group`. */
 export interface JobName {
@@ -80,18 +70,44 @@ const pageSize = whole(0, 1_000, '');
 const nameFields = { instance_id: instanceIdCheck, task_id: taskIdCheck, node_group: groupCheck };
 // The type checker asks for new fields of the contract.
 const filterFields: Record<keyof ListInstancesRequest, FieldCheck> = {
-  ...{ node_group: groupCheck, task_id: taskIdCheck, type: shortText, task_tracker: shortText },
-  ...{ states: listOf(stateNames), time_from: time, time_before: time, page_size: pageSize, page_token: pageToken },
-  ...{ with_jobs: flag, parent: instanceIdCheck, with_parts: flag, node_groups: texts(1_000), cause: shortText },
-  ...{ text: shortText, in_payloads: flag, by_arrival: flag, not_in_output: flag },
+  node_group: groupCheck,
+  task_id: taskIdCheck,
+  type: shortText,
+  task_tracker: shortText,
+  states: listOf(runStates),
+  time_from: time,
+  time_before: time,
+  page_size: pageSize,
+  page_token: pageToken,
+  with_jobs: flag,
+  parent: instanceIdCheck,
+  with_parts: flag,
+  node_groups: texts(1_000),
+  cause: shortText,
+  text: shortText,
+  in_payloads: flag,
+  by_arrival: flag,
+  not_in_output: flag,
 };
 const stepNames = texts(1_000);
 const retryFields: Record<Exclude<keyof RetryJobsRequest, '_payload'>, FieldCheck> = {
   cause: shortText,
-  ...{ node_group: groupCheck, instance_id: instanceIdCheck, task_id: taskIdCheck, type: shortText },
-  ...{ states: listOf(finalNames), task_tracker: shortText, ended_from: time, ended_before: time, payload },
-  ...{ page_size: pageSize, page_token: pageToken, dry_run: flag, only_failed: flag },
-  ...{ from_steps: stepNames, succeeded_steps: stepNames, skipped_steps: stepNames },
+  node_group: groupCheck,
+  instance_id: instanceIdCheck,
+  task_id: taskIdCheck,
+  type: shortText,
+  states: listOf(finalStates),
+  task_tracker: shortText,
+  ended_from: time,
+  ended_before: time,
+  payload,
+  page_size: pageSize,
+  page_token: pageToken,
+  dry_run: flag,
+  only_failed: flag,
+  from_steps: stepNames,
+  succeeded_steps: stepNames,
+  skipped_steps: stepNames,
 };
 
 /*

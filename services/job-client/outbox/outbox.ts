@@ -1,11 +1,11 @@
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { NewEntry } from '../../../shared/failstore/entry.js';
 import type { FailStore } from '../../../shared/failstore/fail-store.js';
+import { newSubmitResult } from '../../../shared/grpc/codecs/hot-codecs.js';
 import type { CancelJobRequest } from '../../../shared/grpc/generated/lts/v1/CancelJobRequest.js';
 import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
-import { localResult } from '../submit/local-result.js';
 import { keyOf, type PendingJob } from '../submit/pending-job.js';
 import { rejected } from '../submit/send-batch.js';
 import { cancelEntry, submitEntry } from './entries.js';
@@ -164,4 +164,9 @@ function stored(job: PendingJob): SubmitResult__Output {
     message:
       'no JobTracker accepted the job in time: this JobClient keeps it on its disk and sends it later with the same id',
   });
+}
+
+/** An answer that no tracker has given. It has all fields, as those of trackers have. */
+function localResult(result: Partial<SubmitResult__Output>): SubmitResult__Output {
+  return Object.assign(newSubmitResult(), result);
 }

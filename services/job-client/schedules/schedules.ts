@@ -106,7 +106,9 @@ export class Schedules {
       );
     const given = Object.entries(job).filter(([, value]) => value !== undefined);
     const request = {
-      ...{ ...name, instance_id, version },
+      ...name,
+      instance_id,
+      version,
       job: checkJobFields(job),
       fields: given.map(([field]) => field),
     };

@@ -27,8 +27,11 @@ export class Canceller {
     await stored;
     const ids = request.instance_id ? [request.instance_id] : [];
     return {
-      ...{ outcome: 'CANCEL_OUTCOME_STORED_LOCALLY', instance_ids: ids, instance_count: ids.length },
-      ...{ more: false, schedule_id: '' },
+      outcome: 'CANCEL_OUTCOME_STORED_LOCALLY',
+      instance_ids: ids,
+      instance_count: ids.length,
+      more: false,
+      schedule_id: '',
     };
   }
 }

@@ -34,7 +34,7 @@ const batchJobs = 1_000;
 
 type NotedParts = Pick<RunParts, 'added' | 'notStored' | 'hasRoom' | 'refusal'>;
 
-/** Step 1: check, dedupe, one durable commit, then the answer. */
+/** Admits jobs (step 1): checks and deduplicates them, commits them durably, then replies. */
 export class Admission {
   readonly #groups: OwnedGroups;
   readonly #pipeline: CommitPipeline;
@@ -104,8 +104,8 @@ export class Admission {
   }
 
   /**
-   * Takes in a job that runs once more, under an id that follows from the run that ended. An ignored duplicate leaves no
-   * trace, so that the job can be tried again later, and a job that waits is never replaced. Throws as `submit` does.
+   * Admits the retry of an ended run, under an id derived from that run. An ignored duplicate leaves no trace, so that
+   * the job can be retried later, and a waiting job is never replaced. Throws as `submit` does.
    */
   retry(bytes: Buffer, id: string, dueAt: number): Promise<SubmitResult> {
     this.#requireRoom([bytes]);
@@ -141,7 +141,7 @@ export class Admission {
     );
   }
 
-  /** @param isChecked whether its followers are known to be in order */
+  /** @param isChecked whether its followers have been checked */
   #admit(bytes: Buffer, fromFailStore: boolean, settle: (result: SubmitResult) => void, isChecked = false): void {
     let id = '';
     try {
@@ -186,7 +186,7 @@ export class Admission {
 
   /** Parts do not count against the backlog: their run would wait for itself. */
   #admitPart(part: Admit, now: number, settle: (result: SubmitResult) => void): void {
-    // Its id is as old as its run, which keeps its parts. Only older trackers delete them earlier.
+    // The id of a part is as old as its run, which keeps its parts. Only older trackers delete them earlier.
     if (this.#view.older.some(({ version }) => isOlder(version, keepsPartsSince)))
       checkIdTime(part.id, now, this.#retentionMs());
     const hasRoom = this.#runParts.hasRoom(part);
@@ -213,7 +213,7 @@ export class Admission {
     }
   }
 
-  /** Answers while there is no room: a repeated job still gets its first answer, a new one is refused. */
+  /** Replies while the backlog is full: a repeated job still gets its first reply, a new one is refused. */
   async #admitKnown(
     group: GroupQueue,
     admit: Admit,

@@ -17,10 +17,8 @@ import type { Enroll, ScheduleRow } from '../store/schedule-store.js';
 import type { Admit } from '../store/transitions.js';
 import { taskName } from '../schedule/guarded-runs.js';
 import type { Scheduler } from '../schedule/scheduler.js';
+import { smallJobBytes } from '../store/queue-rows.js';
 import { refusal, toResult } from './answers.js';
-
-/** Maximum size of a job that is kept in memory with its schedule. */
-const smallJobBytes = 4_096;
 
 /** Maximum time for which a replaced schedule may catch up with its due times, and the interval between checks. */
 const longestWaitMs = 5_000;
@@ -28,12 +26,12 @@ const lookEveryMs = 100;
 
 type Settle = (result: SubmitResult) => void;
 
-/** Step 1 for schedules: one durable commit, then the answer; from then on they fire. */
+/** Admits schedules (step 1): commits them durably, then replies. From then on they fire. */
 export class Enrollment {
   readonly #pipeline: CommitPipeline;
   readonly #scheduler: Scheduler;
   readonly #clock: Clock;
-  /** By task: submissions that wait until an earlier one has replaced the schedule. */
+  /** Submissions that wait until an earlier one has replaced the schedule, by task. */
   readonly #behind = new Map<string, (() => void)[]>();
 
   constructor(pipeline: CommitPipeline, scheduler: Scheduler, clock: Clock) {
@@ -126,23 +124,21 @@ export function rowOf(
   const { id, nodeGroup, taskId, type, priority, needFeedback, submitNodeGroup, policy, plan, nextAt, job, createdAt } =
     enroll;
   return {
-    ...{
-      sched,
-      version,
-      id,
-      nodeGroup,
-      taskId,
-      type,
-      priority,
-      needFeedback,
-      submitNodeGroup,
-      policy,
-      plan,
-      nextAt,
-      lastAt,
-      ran,
-      createdAt,
-    },
+    sched,
+    version,
+    id,
+    nodeGroup,
+    taskId,
+    type,
+    priority,
+    needFeedback,
+    submitNodeGroup,
+    policy,
+    plan,
+    nextAt,
+    lastAt,
+    ran,
+    createdAt,
     state: 'ACTIVE',
     fires: 0,
     updatedAt: createdAt,

@@ -3,15 +3,15 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { WithStatus } from '../store/status-store.js';
 
-/** Followers of followers beyond this number are not looked at. */
+/** Maximum number of schedules that the search for a circle visits. */
 const mostLooked = 1_000;
 
-/** Refuses a schedule that would follow itself, since it would run for ever. Throws INVALID_ARGUMENT. */
+/** Refuses a schedule that would follow itself, since it would run forever. Throws INVALID_ARGUMENT. */
 export async function refuseCircle(
   store: WithStatus<'findSchedule'>,
   { task_id: task, node_group: group, followers }: Pick<Job__Output, 'task_id' | 'node_group' | 'followers'>,
 ): Promise<void> {
-  /** By task: the one that it follows. */
+  /** The task that each task follows. */
   const before = new Map(followers.map((each) => [each, task]));
   for (const each of before.keys()) {
     const { job } = (await store.status.findSchedule(group, each)) ?? {};

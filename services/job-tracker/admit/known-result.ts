@@ -10,7 +10,6 @@ import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
 const content = fieldsWhere(({ kind }) => kind === 'content');
 
-/** The reads that known results need. */
 export type KnownResultStore = WithStatus<'findInstance' | 'listByIds' | 'findJobs'>;
 
 /** A run that others repeat. Its members are undefined until they are needed. */
@@ -19,11 +18,11 @@ interface EarlierRun {
   repeats?: Promise<string>;
   /** Ids of its parts that have added parts. */
   adders?: Promise<ReadonlySet<string>>;
-  /** Settles after the newest answer. */
+  /** Promise of the newest answer. */
   answered?: Promise<unknown>;
 }
 
-/** Finds the results that parts had in the run that their run repeats, or in those before it that had got further. */
+/** Finds the result that a part had in an earlier run which its run repeats. */
 export class KnownResults {
   readonly #store: KnownResultStore;
   readonly #runs = new LRUCache<string, EarlierRun>({ max: 10 * maxRepeats });
@@ -33,15 +32,15 @@ export class KnownResults {
   }
 
   /**
-   * Undefined if the part did not succeed there, had other content, or added parts, which only it can add again: then it
-   * runs. The answers for one run come in the order of the calls, so that its parts are stored in that order.
+   * Returns undefined if the part must run: it did not succeed there, had other content, or added parts, which only it
+   * can add again. The answers for one run come in the order of the calls, so that its parts are stored in that order.
    */
   of(job: Job__Output): Promise<string | undefined> {
     const runId = job.parent?.repeats ?? '';
     const run = this.#run(runId);
     const found = this.#find(job, runId, 1);
     const answer = Promise.allSettled([run.answered, found]).then(() => found);
-    // No failed read is kept.
+    // A failed read is not cached.
     run.answered = answer.catch(() => this.#runs.clear());
     return answer;
   }

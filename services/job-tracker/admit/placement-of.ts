@@ -9,7 +9,7 @@ import { hashSlots, type NodeOrder, type PlacementRule, ruleOf, type StoredRule 
 /** Orders that count the starts of jobs with the same key. */
 const counting: ReadonlySet<NodeOrder> = new Set(['TURN', 'LEAST_USED', 'LONGEST_UNUSED'] as const);
 
-/** The rule of a job; undefined if it asks for nothing. */
+/** Returns the placement rule of a job, or undefined if it has none. */
 export function placementOf(job: Job__Output): PlacementRule | undefined {
   const rule: StoredRule = job.sharding || job.shard ? { shards: true } : {};
   if (job.workflow) rule.workflows = true;

@@ -4,19 +4,20 @@ import { defaultRetryDelayMs } from '../complete/retry-delay.js';
 import type { RetryLaw, RunPolicy } from '../store/queue-rows.js';
 import { placementOf } from './placement-of.js';
 
-/** The part of a job that decides what follows an attempt. */
+/** Returns the run policy of a job: the fields that decide about retries and timeouts. */
 export function policyOf(job: Job__Output): RunPolicy {
   const policy: RunPolicy = {
     maxRetryTimes: job.max_retry_times,
     timeoutMs: job.execution_timeout,
     maxLost: job.max_lost ?? 3,
     failOnLoss: job.on_worker_loss === 'ON_WORKER_LOSS_FAIL',
-    // The limits of a job with shards are for each shard. The run itself can always go on elsewhere.
+    // The limits of a job with shards apply to each shard. The run itself can always continue on another worker.
     ...(job.sharding ? { timeoutMs: 0, maxLost: 1_000, failOnLoss: false } : {}),
     ...(job.workflow ? { maxLost: 1_000, failOnLoss: false } : {}),
   };
   if (job.retry_policy) policy.retry = retryLaw(job.retry_policy);
-  // A workflow needs its own time for the ids of its steps in other groups, and reads the other from its job.
+  // A workflow needs its own scheduled time for the ids of its steps in other groups. It reads the root's time from its
+  // job.
   if (job.root_run && !job.workflow) policy.rootTime = job.root_run.scheduled_time;
   if (job.followers.length > 0) policy.followers = job.followers;
   const placement = placementOf(job);

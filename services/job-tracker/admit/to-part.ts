@@ -14,7 +14,8 @@ const firstPriority = -(2 ** 31);
 const lastPriority = 2 ** 31 - 1;
 
 /**
- * What the store is given of a part. Throws PARENT_OVER unless the attempt that adds it is the current one.
+ * Converts a part to the transition that stores it. Throws PARENT_OVER unless the attempt that adds it is the current
+ * one.
  *
  * @param knownResult result that the part had in the run that its run repeats
  */
@@ -31,7 +32,7 @@ export function toPart(
   const runId = ownsParts(adder) ? adder.id : (adder.policy.parent ?? adder.id);
   const addedBy = runId === adder.id ? undefined : adder.id;
   const stored = asPartOf(bytes, { runId, repeats: job.parent?.repeats ?? '', knownResult, isStep, addedBy });
-  // A known result needs no certain node.
+  // A part with a known result can run on any node.
   const placed = knownResult === undefined || !job.placement ? job : { ...decodeJob(bytes), placement: null };
   const admit = toAdmit(placed, partIdOf(runId, job.task_id), stored, partition, now, false);
   // Workers in other languages name no root run.
@@ -47,8 +48,8 @@ export function toPart(
 }
 
 /**
- * Parts run behind what was there before, so that a large run does not hold up the group. Steps run before it: a workflow
- * that has begun does not queue again for each of them.
+ * Parts get a lower priority than their run, so that a large run does not hold up the group. Steps get a higher one, so
+ * that a started workflow does not queue again for each step.
  */
 function priorityOf(adder: Execution, isStep: boolean): number {
   if (isStep) return Math.max(adder.priority - 1, firstPriority);

@@ -13,9 +13,25 @@ import type { AuditRow, WithAudit } from '../store/audit-store.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import { toLimits } from '../status/limit-views.js';
 import type { WithStatus } from '../store/status-store.js';
-import { type FormerUsers, formerUser, ofUsers } from './former-user.js';
+import type { UserStore } from '../store/user-store.js';
 
-/** What the trail works with. */
+/** The reads that fetch a user's state before a change. */
+export type FormerUsers = Pick<UserStore, 'findUser' | 'listSessions'>;
+
+/** RPCs that change a user or end a session. */
+const ofUsers: ReadonlySet<string> = new Set(['SetUser', 'DeleteUser', 'EndSession']);
+
+/** Returns the former roles of the user that a request names, or whose session it ends, as JSON. */
+async function formerUser(store: FormerUsers, request: Readonly<Record<string, unknown>>): Promise<string> {
+  const { session_id: id = '', name = '' } = request;
+  if (id !== '') {
+    const session = (await store.listSessions()).find((each) => each.id === id);
+    return session === undefined ? '' : JSON.stringify({ name: session.name, device: session.device });
+  }
+  const user = await store.findUser(String(name));
+  return user === undefined ? '' : JSON.stringify({ roles: user.roles.split(' ') });
+}
+
 export interface AuditParts {
   store: WithAudit<'appendAudit'> & WithStatus<'findSchedule'> & { users: FormerUsers };
   groups: Pick<OwnedGroups, 'groups'>;
@@ -29,7 +45,7 @@ type Row = Omit<AuditRow, 'seq'>;
 export class AuditTrail {
   readonly #parts: AuditParts;
   readonly #counts = new CallCounts();
-  /** Rows that the next write takes together. */
+  /** Rows for the next batched write. */
   #rows: Row[] = [];
   #writing: Promise<void> | undefined;
 
@@ -37,7 +53,7 @@ export class AuditTrail {
     this.#parts = parts;
   }
 
-  /** Hears of each call before it is handled. */
+  /** Called before each call is handled. */
   readonly observe = (call: IncomingCall): Promise<CallEnd> | undefined => {
     const { clock } = this.#parts;
     const record = recordOf(call, clock.now());
@@ -60,23 +76,27 @@ export class AuditTrail {
     if (record !== undefined) void this.append([{ ...noRow, ...record }]);
   };
 
-  /** Records that somebody has logged in. Failed tries are in the log alone, since anyone could fill the audit with them. */
+  /** Records a login. Failed attempts go only to the log, since anyone could fill the audit with them. */
   noteLogin(call: IncomingCall, name: string): Promise<void> {
     const { address } = askerOf(call);
     const via = callerOf(call)?.name ?? '';
     return this.append([{ ...noRow, at: this.#parts.clock.now(), caller: name, via, address, method: 'LogIn' }]);
   }
 
-  /** Stores the counts of the minutes that are over by then. */
+  /** Stores the counts of all minutes that have ended by `until`. */
   saveCounts(until = this.#parts.clock.now()): Promise<void> {
     return this.append(this.#counts.take(until).map((count) => ({ ...noRow, ...count })));
   }
 
-  /** Records who made schedules. */
+  /** Records the creators of schedules. */
   readonly noteSchedules = (made: readonly SubmittedSchedule[]): void => {
     const at = this.#parts.clock.now();
     const rows = made.map(({ taskId: target, value: newValue, ...row }) => ({
-      ...{ ...noRow, ...row, at, target, newValue },
+      ...noRow,
+      ...row,
+      at,
+      target,
+      newValue,
       method: 'SubmitJob',
     }));
     void this.append(rows);
@@ -90,7 +110,7 @@ export class AuditTrail {
     return this.#writing;
   }
 
-  /** What the change replaces. A failure to read it does not stop the change. */
+  /** Reads the value that a change replaces. A failed read does not stop the change. */
   async #oldValue({ method, nodeGroup, target: taskId }: CallRecord, request: Message): Promise<string> {
     const { store, groups } = this.#parts;
     if (method === 'SetGroupLimits') return JSON.stringify(toLimits(groups.groups.get(nodeGroup)?.gate.limits) ?? {});
@@ -122,14 +142,14 @@ const ofName = new Set(['task_id', 'node_group', 'instance_id']);
 
 const noRow: Row = { ...blankRecord, oldValue: '' };
 
-/** Maximum length of a text, apart from values, which are shorter than theirs. */
+/** Maximum length of a text column. Old and new values have their own limit. */
 const mostText = 1_000;
 
-/** The row without characters that a store refuses, and without endless texts. */
+/** Returns the row with its texts truncated, and without characters that a store refuses. */
 function storable(row: Row): Row {
   const fit = (name: string, text: string): string => {
     const cut = text.slice(0, name.endsWith('Value') ? mostCharacters : mostText);
-    // Halves of characters become U+FFFD on the way through bytes.
+    // Lone surrogates become U+FFFD in the conversion to bytes.
     return Buffer.from(cut).toString().replaceAll('\0', '\uFFFD');
   };
   const texts = Object.entries(row).map(([name, value]) => [

@@ -25,13 +25,13 @@ export class RevokedTokens {
     this.#log = log;
   }
 
-  /** Keeps these up to date, with which this server checks tokens. */
+  /** Keeps the revocations up to date with which this server checks tokens. */
   async follow(known: Revocations): Promise<void> {
     this.#known = known;
     known.set(await this.list());
   }
 
-  /** Reads what other trackers have revoked. */
+  /** Reads the revocations that other trackers have stored. */
   async refresh(): Promise<void> {
     if (this.#known === undefined) return;
     try {
@@ -41,7 +41,7 @@ export class RevokedTokens {
     }
   }
 
-  /** The revoked tokens, and those of sessions that are over. */
+  /** Returns the revoked tokens, including those of ended sessions. */
   async list(): Promise<Revocation[]> {
     const sessions = await this.#store.users.listSessions();
     const over = sessions.filter(({ isOver, endsAt }) => isOver && endsAt > this.#clock.now());

@@ -3,7 +3,7 @@ import type { RunPolicy } from '../store/queue-rows.js';
 import type { Finish } from '../store/transitions.js';
 import { retryDelay } from './retry-delay.js';
 
-/** What the decision looks at. */
+/** The facts of a run that the decision depends on. */
 export interface FinishedRun {
   policy: RunPolicy;
   retryTimes: number;
@@ -11,7 +11,7 @@ export interface FinishedRun {
   cancelling: boolean;
 }
 
-/** What else is known of the end. */
+/** Further facts about the end of an attempt. */
 export interface EndHints {
   /** LATER: when the runner wants the retry. 0 or unset: the job's retry policy decides. */
   retryAt?: number;
@@ -19,13 +19,13 @@ export interface EndHints {
   neverBegan?: boolean;
   /** The schedule was deleted or suspended, so the instance gets no further attempt. */
   scheduleStopped?: boolean;
-  /** The run only decides: its steps, shards or parts do the work. */
+  /** Whether the run only coordinates, while its steps, shards or parts do the work. */
   onlyDecides?: boolean;
-  /** When the run ended whose followers have begun. */
+  /** End time of a run whose followers have been started. */
   endedAt?: number;
 }
 
-/** A runner may ask for a time at most so far ahead. */
+/** Maximum delay of a retry that a runner may request. */
 const furthestRetryMs = 366 * 86_400_000;
 
 /**
@@ -35,7 +35,7 @@ const furthestRetryMs = 366 * 86_400_000;
  * - LATER and EXCEPTION use up a retry. A loss counts against max_lost. An interrupted attempt uses up nothing.
  * - A job that must not run twice ends LOST unless the attempt has certainly not begun.
  * - An instance whose schedule has stopped gets no further attempt: LATER and EXCEPTION end it FAILED, a loss LOST, an
- *   interruption CANCELLED. But a suspension lets a run that only decides go on after a loss or an interruption.
+ *   interruption CANCELLED. But a suspension lets a run that only coordinates continue after a loss or an interruption.
  */
 export function decide(run: FinishedRun, outcome: AttemptOutcome, hints: EndHints, now: number): Finish['next'] {
   const { policy, retryTimes, lostTimes } = run;

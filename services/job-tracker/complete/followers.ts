@@ -7,7 +7,6 @@ import type { ScheduleControl } from '../manage/schedule-control.js';
 import type { Execution } from '../queue/owned-groups.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
-/** What followers need. */
 export interface FollowerPorts {
   store: WithStatus<'findInstance' | 'listInstances' | 'findSchedule'>;
   schedules: () => Pick<ScheduleControl, 'trigger'>;
@@ -20,16 +19,16 @@ export interface FollowerPorts {
  *
  *   the runner has succeeded → make the runs of the followers → store the end of the run
  *
- * Their ids follow from the run. So if the tracker dies in between, the worker delivers its result to the next owner, which
- * finds the runs that are there: none is lost, and none is made twice. Runs with followers end one after the other in each
- * group, so the last one of a join sees that the others have ended. Each ends before its followers are made, and after all
- * earlier ones were: by these times, a join knows which ends are new.
+ * Their ids are derived from the run. So if the tracker dies in between, the worker delivers its result to the next
+ * owner, which finds the runs that are there: none is lost, and none is made twice. Runs with followers end one after
+ * the other in each group, so the last one of a join sees that the others have ended. Each ends before its followers
+ * are made, and after all earlier ones were: by these times, a join knows which ends are new.
  */
 export class Followers {
   readonly #ports: FollowerPorts;
-  /** The end of the last run with followers, by group. */
+  /** Promise of the last end of a run with followers, by group. */
   readonly #last = new Map<string, Promise<void>>();
-  /** When the last follower was made. */
+  /** Time at which the last follower was created. */
   #madeAt = 0;
 
   constructor(ports: FollowerPorts) {
@@ -69,7 +68,7 @@ export class Followers {
     }
   }
 
-  /** The runs that the follower follows, or undefined while it waits for others. */
+  /** Returns the runs that the follower follows, or undefined while it waits for others. */
   async #joined(run: Execution, follower: string, job: Buffer | undefined): Promise<string[] | undefined> {
     const { follows_all: all } = decodeJob(job ?? Buffer.alloc(0));
     if (all.length === 0) return [run.id];

@@ -6,21 +6,21 @@ import type { AttemptOutcome } from '../store/instance-state.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 
 const retryMs = 1_000;
-/** Workers report timeouts themselves. The owner steps in after this delay. */
+/** Delay after a timeout before the owner ends the attempt. Normally the worker reports the timeout itself. */
 const overdueMs = 30_000;
 /**
  * Minimum time for which the worker waits until the code of a timed-out run has ended, unless the worker names another.
  */
 const leastStopWaitMs = 60_000;
 
-/** Ends attempts that no worker will end: nothing runs for ever. */
+/** Ends attempts that no worker will end, so that nothing runs forever. */
 export class LostAttempts {
   readonly #groups: OwnedGroups;
   readonly #settlement: AttemptSettlement;
   readonly #workers: WorkerDirectory;
   readonly #clock: Clock;
   readonly #log: Logger;
-  /** Since when the owner knows an attempt. The clock is monotonic, because setting a clock must not end runs. */
+  /** Time since which the owner knows an attempt. It is monotonic, because setting a clock must not end runs. */
   readonly #knownSince = new WeakMap<Execution, number>();
 
   constructor(groups: OwnedGroups, settlement: AttemptSettlement, workers: WorkerDirectory, clock: Clock, log: Logger) {
@@ -31,7 +31,7 @@ export class LostAttempts {
     this.#log = log;
   }
 
-  /** The worker is lost: the instance gets a new attempt, or ends. */
+  /** Ends an attempt whose worker is lost. The run gets a new attempt, or ends. */
   lost(execution: Execution): void {
     this.#log.warn('run.lost', {
       instanceId: execution.id,
@@ -41,7 +41,10 @@ export class LostAttempts {
     this.#end(execution, 'LOST', `worker ${execution.worker.nodeId} (${execution.worker.incarnation}) was lost`);
   }
 
-  /** Another worker of the group holds the FailStore of these, and all that they had finished is settled: the rest is lost. */
+  /**
+   * Ends the remaining attempts of dead workers, after another worker has taken over their FailStore and delivered
+   * their results.
+   */
   ended(group: string, incarnations: readonly string[]): void {
     for (const incarnation of incarnations) {
       const worker = this.#workers.find({ nodeId: '', incarnation });
@@ -50,12 +53,12 @@ export class LostAttempts {
     }
   }
 
-  /** The attempt never started: the instance runs again, and neither a retry nor a loss is counted. */
+  /** Requeues an attempt that never started. Neither a retry nor a loss is counted. */
   unstarted(execution: Execution): void {
     this.#end(execution, 'INTERRUPTED', `worker ${execution.worker.nodeId} left before it began`, true);
   }
 
-  /** Ends attempts that are far beyond their time-out. To be called about every second. */
+  /** Ends attempts that are far beyond their timeout. Call this about every second. */
   sweep(): void {
     const now = this.#clock.monotonic();
     for (const execution of this.#groups.executions.values()) {

@@ -2,7 +2,7 @@ import type { RetryLaw } from '../store/queue-rows.js';
 
 export const defaultRetryDelayMs = 30_000;
 
-/** How long retry number `retry` (from 1) waits, in milliseconds. */
+/** Returns the delay before retry number `retry` (from 1), in milliseconds. */
 export function retryDelay(law: RetryLaw | undefined, retry: number): number {
   switch (law?.law) {
     case undefined:

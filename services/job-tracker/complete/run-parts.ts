@@ -15,7 +15,7 @@ const retryMs = 1_000;
 /** Maximum number of runs that are remembered as cleared. */
 const mostCleared = 1_000;
 
-/** Where the parts of a run are. */
+/** Partition and group of a run's parts. */
 type Place = Pick<Admit, 'partition' | 'nodeGroup'>;
 
 interface Run extends Place {
@@ -43,11 +43,11 @@ export class RunParts implements PartitionListener {
   readonly #maxParts: number;
   /** Live runs that have had parts since their partition was taken over. */
   readonly #runs = new Map<string, Run>();
-  /** The same runs, by the beginning of the ids of their parts. */
+  /** The same runs, by the prefix of their parts' ids. */
   readonly #byPrefix = new Map<string, string>();
-  /** Cancels on their way. */
+  /** Pending cancels. */
   readonly #cancels = new Set<Promise<void>>();
-  /** Checks on their way, by run. */
+  /** Pending checks, by run. */
   readonly #checks = new Map<string, { partition: number; done: Promise<void> }>();
   /** Runs whose parts a check has cancelled. Their outdated rows in memory may pass: the store refuses to start them. */
   readonly #cleared = new Set<string>();
@@ -73,14 +73,14 @@ export class RunParts implements PartitionListener {
     return this.#cancels.size === 0 ? undefined : Promise.all(this.#cancels);
   }
 
-  /** A part is on its way into the store. */
+  /** Counts a part that is being stored. */
   added({ partition, nodeGroup, policy: { parent } }: Admit): void {
     if (parent === undefined) return;
     this.#note(parent, partition, nodeGroup);
     this.#count(parent, 1);
   }
 
-  /** A part that was added is not new, or was refused. */
+  /** Takes back the count of a part that was a repeat or was refused. */
   notStored({ policy: { parent } }: Admit): void {
     if (parent !== undefined) this.#count(parent, -1);
   }
@@ -105,13 +105,13 @@ export class RunParts implements PartitionListener {
     return parent === undefined ? undefined : this.#check(parent, place);
   }
 
-  /** A run only waits for its parts, as its worker says. */
+  /** Records the worker's report that a run only waits for its parts. */
   waits(execution: Execution): void {
     this.#groups.waitForParts(execution);
     this.#note(execution.id, execution.partition, execution.nodeGroup).hasWaited = true;
   }
 
-  /** Whether the steps, shards or parts of a run do its work, so that an attempt only decides. */
+  /** Whether the steps, shards or parts of a run do its work, so that an attempt only coordinates. */
   onlyDecides(execution: Execution, neverBegan: boolean): boolean {
     const { id, attempt, policy } = execution;
     if (this.#runs.get(id)?.hasWaited === true || this.#groups.runningParts.has(id)) return true;
@@ -125,7 +125,7 @@ export class RunParts implements PartitionListener {
     return run !== undefined && (run.parts > 0 || run.hasWaited || this.#groups.runningParts.has(runId));
   }
 
-  /** The live run of which an instance may be a part. */
+  /** Returns the live run of which an instance may be a part. */
   runOf(id: string): string | undefined {
     return this.#byPrefix.size === 0 ? undefined : this.#byPrefix.get(prefixOf(id));
   }
@@ -156,8 +156,8 @@ export class RunParts implements PartitionListener {
   }
 
   /**
-   * A run has ended. If that was between two attempts, parts of it may be on workers: then the returned promise resolves
-   * when they have stopped.
+   * Call this when a run has ended. If it ended between two attempts, its parts may still be on workers: the returned
+   * promise then resolves when they have stopped.
    */
   ended(runId: string): Promise<void> | undefined {
     const place = this.#runs.size === 0 ? undefined : this.#runs.get(runId);
@@ -172,12 +172,15 @@ export class RunParts implements PartitionListener {
     return cancelled.then(() => runningParts.stopped(runId)).then(() => runningParts.remove(parent));
   }
 
-  /** A run was cancelled between two attempts. An earlier one may have added parts, perhaps under another owner. */
+  /**
+   * Call this when a run was cancelled between two attempts. An earlier attempt may have added parts, perhaps under
+   * another owner.
+   */
   retryCancelled({ name: nodeGroup, partition }: GroupQueue, runId: string): void {
     this.#note(runId, partition, nodeGroup);
   }
 
-  /** A run was told to stop. An earlier attempt may have added parts under another owner. */
+  /** Call this when a run was asked to stop. An earlier attempt may have added parts under another owner. */
   cancelling(execution: Execution): void {
     const { id, partition, nodeGroup, attempt } = execution;
     if (attempt > 1 && ownsParts(execution)) this.#note(id, partition, nodeGroup);
@@ -188,7 +191,7 @@ export class RunParts implements PartitionListener {
   #check(runId: string, { partition, nodeGroup }: Place): Promise<void> | undefined {
     const pending = this.#checks.get(runId)?.done;
     if (pending !== undefined || this.#runs.has(runId) || this.#cleared.has(runId)) return pending;
-    // Noted first, so that an end during the check is not missed.
+    // The run is tracked first, so that an end during the check is not missed.
     this.#note(runId, partition, nodeGroup);
     if (this.#groups.executions.get(runId)?.cancelling === false) return undefined;
     const done = this.#clearIfOver(runId, { partition, nodeGroup }).finally(() => {

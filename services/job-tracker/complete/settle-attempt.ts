@@ -15,7 +15,7 @@ export type Settled = (applied: boolean, error?: LtsError) => void;
 export interface SettleHints extends EndHints {
   /** Called if the end has to wait for parts that are on workers, which may take as long as their stop wait. */
   onDelayed?: () => void;
-  /** The parts of the run are cancelled, and none is on a worker. */
+  /** Whether the parts of the run are cancelled and none is on a worker. */
   partsStopped?: true;
 }
 
@@ -77,7 +77,9 @@ export class AttemptSettlement {
     );
   }
 
-  /** The run ends when its parts have stopped. Under another owner that begins again, with the result that its worker keeps. */
+  /**
+   * Ends the run after its parts have stopped. A new owner starts over, with the result that the worker still keeps.
+   */
   async #afterParts(execution: Execution, end: AttemptEnd, hints: SettleHints, settled: Settled): Promise<void> {
     const { executions, runningParts } = this.#deps.groups;
     const { id } = execution;
@@ -87,7 +89,7 @@ export class AttemptSettlement {
     else settled(false, new LtsError('LOADING', `the partition of run ${id} was released while its parts stopped`));
   }
 
-  /** The schedules that follow the run begin before its end is stored, so that none is forgotten. */
+  /** Starts the followers of the run before its end is stored, so that none is lost. */
   #afterFollowers(execution: Execution, end: AttemptEnd, hints: SettleHints, settled: Settled): void {
     const finish = (endedAt: number): Promise<void> =>
       new Promise((resolve) =>

@@ -3,12 +3,12 @@
  * is made harmless instead.
  */
 
-/** The text without NUL, which not every store takes. */
+/** Returns the text without NUL, which PostgreSQL refuses. */
 export function storable(text: string): string {
   return text.includes('\0') ? text.replaceAll('\0', '\uFFFD') : text;
 }
 
-/** A time in milliseconds since 1970 UTC; 0 when it can be none. */
+/** Returns a valid time in milliseconds since 1970 UTC, or 0 for an invalid one. */
 export function storableTime(ms: number): number {
   return Number.isSafeInteger(ms) && ms > 0 ? ms : 0;
 }

@@ -10,10 +10,13 @@ const levels: ReadonlyMap<unknown, LogRow['level']> = new Map(
   (['DEBUG', 'INFO', 'WARN', 'ERROR'] as const).map((level) => [`LOG_LEVEL_${level}`, level]),
 );
 const longestLine = 64 * 1024;
-/** Bytes of log text that may be on their way into the store; beyond that frames are not acked, and the worker sends them again. */
+/**
+ * Maximum bytes of log text that are being stored. Further frames are not acknowledged, and the worker sends them
+ * again.
+ */
 const mostInFlightBytes = 16 * 1024 * 1024;
 
-/** Lines that runners wrote go into the store by the second lane: they never delay a transition. */
+/** Stores the log lines of runners through the background queue, so that they never delay a transition. */
 export class LogIntake {
   readonly #store: Pick<QueueStore, 'appendLogs'>;
   readonly #touched: (session: WorkerSession) => void;

@@ -17,7 +17,7 @@ import type { AttemptEnd } from '../store/transitions.js';
 import { storableTime } from './storable.js';
 import type { AttemptSettlement } from './settle-attempt.js';
 
-/** What a worker may say. LOST is not for workers; an outcome that this version does not know counts as an exception. */
+/** Outcomes that a worker may report. LOST is not among them, and an unknown outcome counts as an exception. */
 const outcomes: ReadonlyMap<unknown, AttemptOutcome> = new Map(
   (['SUCCESS', 'FAILED', 'LATER', 'EXCEPTION', 'CANCELLED', 'INTERRUPTED'] as const).map((outcome) => [
     `ATTEMPT_OUTCOME_${outcome}`,
@@ -25,7 +25,7 @@ const outcomes: ReadonlyMap<unknown, AttemptOutcome> = new Map(
   ]),
 );
 
-/** Step 5: results come in. Each frame is acked once all of its results are stored or refused. */
+/** Takes results from workers (step 5). Each frame is acknowledged once all of its results are stored or refused. */
 export class ResultIntake {
   readonly #groups: OwnedGroups;
   readonly #pipeline: CommitPipeline;
@@ -66,18 +66,18 @@ export class ResultIntake {
     if (left === 0) session.ack({ sequence: frame.sequence, refusals }, count);
     this.#lost.ended(worker.group, frame.ended);
     for (const sent of frame.results) {
-      // A worker that leaves the incarnation out means its own.
+      // An empty incarnation means the worker's own.
       const result = sent.incarnation === '' ? { ...sent, incarnation: worker.identity.incarnation } : sent;
       this.#takeOne(worker, result, (reason) => settle(result, reason, this.#wrongIncarnation(worker, result)));
     }
     this.#workers.touched(session);
-    // Nothing of the frame waits for the store: no commit will come that writes the ack.
+    // No result of the frame waits for the store, so no commit will write the ack.
     if (left === 0) session.flush();
   }
 
   /**
-   * The worker reports its own current attempt under an incarnation that it may not speak for, and would repeat that for
-   * ever. Returns a message for the author of the worker, or ''.
+   * Detects a worker that reports its own current attempt under another incarnation, which it would repeat forever.
+   * Returns a message for the worker's author, or ''.
    */
   #wrongIncarnation(
     { identity, predecessors, delivers }: Worker,
@@ -148,12 +148,12 @@ export class ResultIntake {
   }
 }
 
-/** Fence: only the current attempt of the incarnation that has it can end it. */
+/** The fence: only the current attempt, from the incarnation that has it, can end a run. */
 function isCurrent(execution: Execution, result: TaskResult__Output): boolean {
   return execution.attempt === result.attempt && execution.worker.incarnation === result.incarnation;
 }
 
-/** A worker that is about to leave sends back what it has not begun, with no start. */
+/** A worker that shuts down returns attempts that it has not begun, without a start time. */
 function neverBegan(result: TaskResult__Output): boolean {
   return result.outcome === 'ATTEMPT_OUTCOME_INTERRUPTED' && result.started_at === 0;
 }
@@ -172,7 +172,7 @@ function endOf(result: TaskResult__Output): AttemptEnd {
   };
 }
 
-/** An outcome that no worker can mean. */
+/** Returns the name of an invalid outcome, for a message. */
 function nameOf(outcome: unknown): string {
   return outcome === 'ATTEMPT_OUTCOME_UNSPECIFIED'
     ? 'no outcome: set the field outcome of TaskResult'

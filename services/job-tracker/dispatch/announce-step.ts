@@ -20,7 +20,7 @@ export function announceStep(
   directory.touched(session);
 }
 
-/** Asks the worker of a run to list its steps or parts: a person has changed them, or the last one may have ended. */
+/** Asks the worker of a run to list its steps or parts: a user has changed them, or the last one may have ended. */
 export function announceChange(directory: Pick<WorkerDirectory, 'find' | 'touched'>, run: Execution | undefined): void {
   const session = sessionOf(run, directory);
   if (run === undefined || session === undefined) return;

@@ -5,7 +5,7 @@ import type { Worker } from './worker.js';
 /** Returns a negative number if a comes first. */
 type Compare = (a: Worker, b: Worker) => number;
 
-/** Orders that name one node, for which a job can wait. */
+/** Orders that select exactly one node, for which a job can wait. */
 const definite: ReadonlySet<NodeOrder> = new Set([
   'FIRST',
   'LAST',
@@ -40,7 +40,7 @@ export function firstNode(rule: PlacementRule, fitting: readonly Worker[], usage
   return definite.has(rule.order) || awaited.length === 1 ? firstOf(rule, awaited, usage) : undefined;
 }
 
-/** A job that waits leaves preferred nodes only when none of them is connected. */
+/** Returns the nodes for which a job waits: the preferred ones, unless none of them is connected. */
 function awaitedOf(rule: PlacementRule, fitting: readonly Worker[]): readonly Worker[] {
   const preferred = fitting.filter((worker) => isPreferred(rule, worker));
   return preferred.length > 0 ? preferred : fitting;

@@ -296,7 +296,7 @@ export class Dispatcher {
 
   /**
    * Called when no free worker can run the ready rows in memory. Searches the rows behind them in the store for demands
-   * that free workers meet, and notes which demands occur there.
+   * that free workers meet, and records which demands occur there.
    */
   #lookFurther(group: GroupQueue, workers: GroupWorkers): void {
     const { name, ready, refilling } = group;
@@ -318,7 +318,7 @@ export class Dispatcher {
     }
   }
 
-  /** Notes which demands occur in the next part of the store. This read is slow, so other reads do not wait for it. */
+  /** Indexes the demands of the next ready rows in the store. This read is slow, so other reads do not wait for it. */
   #noteDemands(group: GroupQueue, read: DemandsRead): void {
     const { further } = group.ready;
     this.#store.readDemands(group.name, read.after, read.rows).then(

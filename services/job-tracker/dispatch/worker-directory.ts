@@ -12,7 +12,7 @@ import { Worker } from './worker.js';
 import { WorkerClocks } from './worker-clocks.js';
 import type { WorkerSession } from './worker-session.js';
 
-/** Notifies the parts that depend on workers. */
+/** Callbacks for the components that depend on workers. */
 export interface DirectoryEvents {
   /** Slots of the group may be free, or attempts may have to be sent again. */
   slotsChanged(group: string): void;
@@ -60,7 +60,7 @@ export class WorkerDirectory {
   readonly #byIncarnation = new Map<string, Worker>();
   readonly #byGroup = new Map<string, GroupWorkers>();
   readonly #touched = new Set<WorkerSession>();
-  /** Knows the master of each group. */
+  /** The master of each group. */
   readonly masters: GroupMasters<Worker>;
   readonly clocks: WorkerClocks;
 
@@ -250,7 +250,7 @@ export class WorkerDirectory {
   }
 
   /**
-   * Remembers ended processes whose results the worker delivers, because it holds their FailStore. Only known ones are
+   * Records ended processes whose results the worker delivers, because it holds their FailStore. Only known ones are
    * kept.
    */
   noteEnded(worker: Worker, incarnations: readonly string[]): void {

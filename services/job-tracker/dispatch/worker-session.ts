@@ -46,9 +46,9 @@ export class WorkerSession {
   granted = 0;
   /** Number of tasks that were written or wait to be written. */
   sent = 0;
-  /** When the last frame of the worker came, in monotonic milliseconds. */
+  /** Arrival time of the worker's last frame, in monotonic milliseconds. */
   heardAt: number;
-  /** For how long the thread of the worker's runners has not answered, in milliseconds. */
+  /** Time for which the thread of the worker's runners has not responded, in milliseconds. */
   blockedMs = 0;
   /** Runs whose code continues although their attempts have ended. */
   givenUp = 0;
@@ -202,7 +202,7 @@ export class WorkerSession {
     return this.#unsettled + this.#acks.length + this.#cancels.length + this.#logAcks.length > mostOwed;
   }
 
-  /** Writes what waits, until the stream is full. */
+  /** Writes pending frames until the stream is full. */
   flush(): void {
     const { writer } = this.#stream;
     while (!this.closed && writer.ready) {

@@ -7,7 +7,7 @@ import type { WorkerSession } from './worker-session.js';
 /** Maximum length of a worker's descriptive texts. */
 const longestName = 256;
 
-/** Descriptive facts about a worker, for people. */
+/** Descriptive facts about a worker, for status calls. */
 export interface WorkerInfo {
   workThreads: number;
   host: string;
@@ -41,7 +41,7 @@ export class Worker {
   confirmed = false;
   /** Sequence number of the last inventory request. The worker repeats it in its answer, or sends 0. */
   question = 0;
-  /** When the last inventory request was sent, in monotonic milliseconds. */
+  /** Time of the last inventory request, in monotonic milliseconds. */
   askedAt = 0;
   /** Whether its answers repeat the number of the request, so that it can be asked while it works. */
   repeatsQuestion = false;
@@ -56,7 +56,7 @@ export class Worker {
   grace: Timer | undefined;
   /** Whether a log entry has reported that its clock is far from the store's. */
   clockIsApart = false;
-  /** Gets nothing new, and its current tasks end normally. */
+  /** Whether it is drained: it gets no new tasks, and its current ones end normally. */
   drained = false;
   /** Whether it has announced that it will leave. */
   leaving = false;

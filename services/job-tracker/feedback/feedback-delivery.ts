@@ -26,29 +26,29 @@ interface Delivery {
 
 interface Group {
   receivers: Set<Receiver>;
-  /** Read and not sent yet, oldest first. */
+  /** Results that were read and not sent yet, oldest first. */
   waiting: FeedbackRow[];
   inFlight: Map<string, Delivery>;
-  /** Settled, on the way into the store: not to be read again. */
+  /** Results whose settlement is being stored. They are not read again. */
   settling: Set<string>;
   readUpTo: number;
   mayHaveMore: boolean;
   reading: boolean;
-  /** Grows when reading starts over; results of older reads are ignored. */
+  /** Counter that grows when reading starts over. Results of older reads are ignored. */
   generation: number;
   /** Id of the oldest due result, if the last check found it neither waiting, in flight nor settling. */
   passedOver: string | undefined;
 }
 
 /**
- * Results owed to JobClients until they are acked.
+ * Delivers the results that are owed to JobClients until they are acknowledged.
  *
  * A result is a row of the store from the commit that ended its instance. States: owed → in flight (sent to one
- * receiver of its group) → taken (row deleted) or failed (back-off, then owed again) → dead after 20 failures, until it
- * is resent by hand. The store owns the rows, this class only what is in flight; whatever is lost here (a restart, a
- * receiver that leaves, a partition that moves) is still owed there and read again. A tracker delivers the results of
- * its own partitions only, and a receiver has a stream to every tracker. Delivery is at least once, with the instance id
- * each time.
+ * receiver of its group) → taken (row deleted) or failed (backoff, then owed again) → dead after 20 failures, until a
+ * user resends it. The store owns the rows, and this class only the deliveries in flight. After a restart, the loss of
+ * a receiver or the move of a partition, the rows are still owed and are read again. A tracker delivers the results of
+ * its own partitions only, and a receiver has a stream to every tracker. Delivery is at least once, with the instance
+ * id each time.
  */
 export class FeedbackDelivery {
   readonly #store: Pick<QueueStore, 'readFeedback' | 'settleFeedback'>;
@@ -59,7 +59,7 @@ export class FeedbackDelivery {
   readonly #groups = new Map<string, Group>();
   #settlement: FeedbackSettlement = { taken: [], failed: [] };
   #writing = false;
-  /** Called when the next settlement is over. */
+  /** Callbacks for the end of the next settlement. */
   readonly #awaiting: (() => void)[] = [];
 
   constructor(
@@ -78,7 +78,7 @@ export class FeedbackDelivery {
     return [...this.#groups.values()].flatMap((group) => [...group.receivers]);
   }
 
-  /** A receiver is there. */
+  /** Adds a connected receiver. */
   add(receiver: Receiver): void {
     const group = this.#group(receiver.submitNodeGroup);
     group.receivers.add(receiver);
@@ -87,7 +87,7 @@ export class FeedbackDelivery {
     this.#deliver(receiver.submitNodeGroup, group);
   }
 
-  /** The receiver left: what it had goes to the others. */
+  /** Removes a receiver. Its unacknowledged results go to the others. */
   remove(receiver: Receiver): void {
     const group = this.#groups.get(receiver.submitNodeGroup);
     if (group === undefined || !group.receivers.delete(receiver)) return;
@@ -98,7 +98,7 @@ export class FeedbackDelivery {
     else this.#deliver(receiver.submitNodeGroup, group);
   }
 
-  /** A result of the group is owed since the last commit. */
+  /** Call this when a commit has made a result of the group owed. */
   owed(submitNodeGroup: string): void {
     const group = this.#groups.get(submitNodeGroup);
     if (group === undefined) return;
@@ -106,13 +106,13 @@ export class FeedbackDelivery {
     this.#deliver(submitNodeGroup, group);
   }
 
-  /** The receiver's stream takes frames again. */
+  /** Call this when the receiver's stream has room again. */
   drained(receiver: Receiver): void {
     const group = this.#groups.get(receiver.submitNodeGroup);
     if (group !== undefined) this.#deliver(receiver.submitNodeGroup, group);
   }
 
-  /** What the handler of a receiver made of results. Unknown ids are settled already. */
+  /** Settles the results that a receiver has handled or failed. Unknown ids are settled already. */
   settle(receiver: Receiver, taken: readonly string[], failures: readonly { id: string; message: string }[]): void {
     const group = this.#groups.get(receiver.submitNodeGroup);
     if (group === undefined) return;
@@ -129,13 +129,13 @@ export class FeedbackDelivery {
     this.#deliver(receiver.submitNodeGroup, group);
   }
 
-  /** Calls back when the store has answered to all that receivers said so far. */
+  /** Calls back when all settlements so far are stored. */
   whenSettled(callback: () => void): void {
     this.#awaiting.push(callback);
     this.#flush();
   }
 
-  /** A partition is owned since now: what its jobs owe may be older than what was read. */
+  /** Starts reading over, because an adopted partition may owe results that are older than those read. */
   adopted(): void {
     for (const [name, group] of this.#groups) {
       this.#rewind(group);
@@ -143,7 +143,7 @@ export class FeedbackDelivery {
     }
   }
 
-  /** The next owner delivers what the jobs of the partitions owe. Acks that still come change nothing. */
+  /** Forgets the results of dropped partitions, which the next owner delivers. Later acks change nothing. */
   dropped(_partitions: readonly number[], notOwner: (nodeGroup: string) => LtsError): void {
     if (this.#owned.partitions.size === 0) return this.dropAll(notOwner(''));
     for (const group of this.#groups.values()) {
@@ -178,7 +178,7 @@ export class FeedbackDelivery {
           )
             return;
           group.passedOver = row.id;
-          // It may have been settled during the read; then the next look does not find it.
+          // The result may have been settled during the read. Then the next check does not find it.
           if (passedOver !== row.id) return;
           this.#rewind(group);
           if (row.deliveries === 0) found(name, row.id);
@@ -193,20 +193,20 @@ export class FeedbackDelivery {
     return group.inFlight.has(id) || group.settling.has(id) || group.waiting.some((row) => row.id === id);
   }
 
-  /** Sends away all receivers; the rows stay owed. */
+  /** Disconnects all receivers. The rows stay owed. */
   dropAll(error: LtsError): void {
     for (const receiver of this.receivers()) receiver.end(error);
     this.#groups.clear();
   }
 
-  /** Looks for acks that are overdue and for results whose back-off is over. To be called about every second. */
+  /** Fails overdue acks, and reads results whose backoff is over. Call this about every second. */
   sweep(): void {
     const now = this.#clock.monotonic();
     for (const [name, group] of this.#groups) {
       for (const { row, receiver, until } of group.inFlight.values()) {
         if (until > now) continue;
         this.#leave(group, receiver, row.id);
-        // The others are asked first from now on: it may stand still for ever.
+        // The receiver moves to the end, because it may be stuck forever.
         if (group.receivers.delete(receiver)) group.receivers.add(receiver);
         this.#fail(group, row, `not acknowledged within ${ackWithinMs} ms`);
       }

@@ -11,12 +11,12 @@ export interface Receiver {
   readonly maxInFlight: number;
   /** Newest time of the client's monotonic clock. 0 means the client does not send it. */
   clientTime: number;
-  /** Delivered and not settled. */
+  /** Ids of results that are delivered and not settled. */
   readonly inFlight: Set<string>;
   /** Whether the stream takes a frame now. */
   ready(): boolean;
   send(rows: readonly FeedbackRow[]): void;
-  /** Says who the master of the group is; left out while the stream takes nothing. */
+  /** Announces the master of the group. Skipped while the stream is full. */
   master(master: GroupMaster): void;
   end(error: LtsError): void;
 }

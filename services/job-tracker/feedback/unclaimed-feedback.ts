@@ -3,10 +3,10 @@ import type { Clock } from '../../../shared/time/clock.js';
 import type { WithStatus } from '../store/status-store.js';
 import type { FeedbackDelivery } from './feedback-delivery.js';
 
-/** How long a group may be without a receiver before it is reported, in milliseconds. */
+/** Time without a receiver after which a group is reported, in milliseconds. */
 const toleratedMs = 300_000;
 
-/** Results that nobody picks up. */
+/** Results of a group without a receiver. */
 export interface Unclaimed {
   submitNodeGroup: string;
   /** Owed results, without dead ones. */
@@ -16,8 +16,8 @@ export interface Unclaimed {
 }
 
 /**
- * Groups that are owed results and have no receiver. Each is logged once after five minutes, and again only after a
- * receiver was connected in between.
+ * Detects groups that are owed results and have no receiver. Each is logged once after five minutes, and again only
+ * after a receiver was connected in between.
  */
 export class UnclaimedFeedback {
   readonly #store: WithStatus<'countFeedback'>;
@@ -59,7 +59,7 @@ export class UnclaimedFeedback {
     }
   }
 
-  /** Another tracker looks now. */
+  /** Forgets all groups, when another tracker takes over this check. */
   forget(): void {
     this.#groups.clear();
   }

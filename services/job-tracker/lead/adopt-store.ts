@@ -7,7 +7,7 @@ import { storeDocument, storeNamedBy } from './store-identity.js';
 
 const answerWithinMs = 10_000;
 
-/** The trackers that are registered now. Rejects with DEADLINE_PASSED when the registry does not answer. */
+/** Returns the registered trackers. Rejects with DEADLINE_PASSED when the registry does not answer. */
 export async function registeredTrackers(registry: Registry, clock: Clock): Promise<readonly Member[]> {
   let subscription: { close(): void } | undefined;
   const answer = new Promise<readonly Member[]>(
@@ -32,7 +32,9 @@ export async function refuseTrackers(registry: Registry, clock: Clock): Promise<
   );
 }
 
-/** Makes this the cluster's store, on purpose: the next trackers compare theirs with it. Tells which one it was before, undefined for none. */
+/**
+ * Makes this store the cluster's, so that trackers compare theirs with it. Returns the id of the previous one, if any.
+ */
 export async function adoptStore(registry: Registry, storeId: string): Promise<string | undefined> {
   const document = registry.document(storeDocument);
   const known = await document.read();

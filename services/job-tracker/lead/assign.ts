@@ -1,11 +1,11 @@
 import type { Member } from '../../../shared/registry/registry.js';
 
-/** Which tracker owns which partition, as the leader writes it into the registry. */
+/** The owner of each partition, as the leader writes it into the registry. */
 export interface Assignment {
-  /** node id of the leader that wrote it, and its place in the election. */
+  /** Node id of the leader that wrote it, and its position in the election. */
   leader: { nodeId: string; sequence: number };
   trackers: AssignedTracker[];
-  /** node id per partition; "" for none. */
+  /** Node id of each partition's owner, or "". */
   owners: string[];
 }
 
@@ -16,7 +16,7 @@ export interface AssignedTracker {
   address: string;
 }
 
-/** What the leader knows when it assigns. */
+/** Input of the leader's assignment. */
 export interface AssignmentInput {
   leader: { nodeId: string; sequence: number };
   members: readonly Member[];
@@ -24,12 +24,12 @@ export interface AssignmentInput {
   partitions: number;
   /** Whether several trackers share the partitions; otherwise one has them all (a store with one writer). */
   spread: boolean;
-  /** 0 for a tracker that takes partitions gladly; those with a greater number get some only when all others are as reluctant. */
+  /** Rank of a tracker, normally 0. Trackers with a higher rank get partitions only if none has a lower one. */
   reluctance: (tracker: AssignedTracker) => number;
 }
 
 /**
- * Decides who gets which partition: evenly, sticky, with the fewest moves.
+ * Assigns partitions to trackers: evenly, sticky, with the fewest moves.
  *
  * The numbers of partitions differ by one at most. The leader knows the load of its own partitions only, so weighing by
  * load would favour it, and true weights would cost writes to the registry. A partition stays with its owner while the
@@ -45,10 +45,7 @@ export function assign({ leader, members, previous, partitions, spread, reluctan
   return { leader, trackers, owners };
 }
 
-/**
- * If several processes have the same node id, the one that started last. The earlier ones are dead, or soon found to
- * be.
- */
+/** Returns the newest process of each node id. The earlier ones are dead, or will soon be found dead. */
 export function newestPerNode(members: readonly Member[]): AssignedTracker[] {
   const newest = new Map<string, AssignedTracker>();
   for (const { nodeId, incarnation, address } of members) {
@@ -58,7 +55,7 @@ export function newestPerNode(members: readonly Member[]): AssignedTracker[] {
   return [...newest.values()].sort((a, b) => (a.nodeId < b.nodeId ? -1 : 1));
 }
 
-/** The owner of each partition that may keep it; "" where there is none. */
+/** Returns the owner of each partition that may keep it, or "". */
 function previousOwners(
   previous: Assignment | undefined,
   candidates: readonly AssignedTracker[],
@@ -101,7 +98,7 @@ function take(room: Map<string, number>, nodeId: string): boolean {
   return left > 0;
 }
 
-/** Whether two assignments say the same apart from who wrote them. */
+/** Whether two assignments are equal apart from their leader. */
 export function sameAssignment(a: Assignment | undefined, b: Assignment): boolean {
   return (
     a !== undefined &&

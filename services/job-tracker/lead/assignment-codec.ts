@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { AssignedTracker, Assignment } from './assign.js';
 
-/** What is read from the registry is untrusted: bounded, and checked for its form. */
+/** Schema of an entry. Data from the registry is untrusted, so its size and form are checked. */
 const tracker = z.object({
   nodeId: z.string().max(128),
   incarnation: z.string().max(64),
@@ -14,7 +14,9 @@ const schema = z.object({
   owners: z.array(z.string().max(128)).max(4_096),
 });
 
-/** The members that fit into an assignment. If readers refused one, every partition would be without an owner. */
+/**
+ * Returns the members that fit into an assignment. If readers refused the document, no partition would have an owner.
+ */
 export function assignable<T extends AssignedTracker>(members: readonly T[]): T[] {
   return members.filter((member) => tracker.safeParse(member).success).slice(0, mostTrackers);
 }
@@ -23,7 +25,7 @@ export function encodeAssignment(assignment: Assignment): Uint8Array {
   return Buffer.from(JSON.stringify(assignment), 'utf8');
 }
 
-/** The assignment; undefined for bytes that are none. */
+/** Returns the assignment, or undefined for invalid bytes. */
 export function decodeAssignment(bytes: Uint8Array): Assignment | undefined {
   try {
     return schema.parse(JSON.parse(Buffer.from(bytes).toString('utf8')));

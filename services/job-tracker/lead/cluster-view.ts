@@ -7,7 +7,7 @@ export class ClusterView {
   #version = 0;
   #stale = false;
   readonly #listeners = new Set<() => void>();
-  /** Versions of the time zone rules of the registered trackers, by incarnation. Whose are not known is not there. */
+  /** Versions of the time zone rules of the registered trackers, by incarnation. Unknown ones are left out. */
   tzdata: ReadonlyMap<string, string> = new Map();
   /** Registered trackers that do not know all fields of a job. They may take over any group. */
   older: readonly { nodeId: string; version: string }[] = [];
@@ -19,12 +19,12 @@ export class ClusterView {
     for (const listener of this.#listeners) listener();
   }
 
-  /** Whether the map may be out of date without this tracker noticing: it is not shown to others then. */
+  /** Whether the map may be out of date without this tracker noticing. It is then not served to others. */
   get stale(): boolean {
     return this.#stale;
   }
 
-  /** Whoever neither hears the registry nor owns anything does not know who does. */
+  /** Marks the map as stale while the tracker neither reaches the registry nor owns a partition. */
   judge(reachesRegistry: boolean, ownsAny: boolean): void {
     const stale = this.#version > 0 && !reachesRegistry && !ownsAny;
     if (stale === this.#stale) return;
@@ -36,13 +36,13 @@ export class ClusterView {
     return this.#assignment;
   }
 
-  /** host:port of the owner of a partition; "" while there is none. */
+  /** Returns the address of a partition's owner, or "" while there is none. */
   ownerOf(partition: number): string {
     const nodeId = this.#assignment?.owners[partition];
     return this.#assignment?.trackers.find((tracker) => tracker.nodeId === nodeId)?.address ?? '';
   }
 
-  /** host:port of the trackers other than this one that own something. */
+  /** Returns the addresses of the other trackers that own a partition. */
   ownersBeside(nodeId: string): string[] {
     const { trackers = [], owners = [] } = this.#assignment ?? {};
     const owning = new Set(owners);
@@ -65,7 +65,7 @@ export class ClusterView {
     };
   }
 
-  /** Calls at each newer map and each change of `stale` until the returned function is called. */
+  /** Calls the listener at each newer map and each change of `stale`. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

@@ -1,27 +1,27 @@
 import type { Clock } from '../../../shared/time/clock.js';
 
-/** Answers whether a holder may be displaced. */
+/** The facts that decide whether a holder may be displaced. */
 export interface DisplacementPorts {
-  /** Whether the registry shows this process start of a tracker. */
+  /** Whether the registry shows this incarnation of a tracker. */
   isLive(incarnation: string): boolean;
   /** Whether the registry answers. Without it nobody is displaced. */
   reachesRegistry(): boolean;
-  /** How long a live holder is waited for before it is displaced, in milliseconds: the session time of the registry. */
+  /** Time to wait for a live holder before displacing it, in milliseconds. It is the registry's session timeout. */
   displaceAfterMs: number;
   clock: Clock;
 }
 
-/** Whom a tracker waits for before it takes partitions that are assigned to it. */
+/** Decides how long a tracker waits for the previous holders of its assigned partitions. */
 export class Displacement {
   readonly #ports: DisplacementPorts;
-  /** By partition: since when another live tracker holds it, in monotonic milliseconds. */
+  /** Time since which another live tracker holds each partition, in monotonic milliseconds. */
   readonly #waitingSince = new Map<number, number>();
 
   constructor(ports: DisplacementPorts) {
     this.#ports = ports;
   }
 
-  /** Whether the partition can be taken now from another process that holds it by the store's word. */
+  /** Whether the partition can be taken now from the process that the store names as its holder. */
   mayTake(partition: number, holder: string): boolean {
     if (!this.#ports.reachesRegistry()) return false;
     if (!this.#ports.isLive(holder)) return true;
@@ -31,7 +31,7 @@ export class Displacement {
     return now - since >= this.#ports.displaceAfterMs;
   }
 
-  /** The partition was taken, or is no longer wanted. */
+  /** Call this when the partition was taken, or is no longer wanted. */
   over(partition: number): void {
     this.#waitingSince.delete(partition);
   }

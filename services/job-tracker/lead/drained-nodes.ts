@@ -7,13 +7,13 @@ import type { Clock } from '../../../shared/time/clock.js';
 /** A node that is to get no more work. */
 export interface DrainedNode {
   nodeId: string;
-  /** Set: only this process start, which is about to leave. Empty: the node, until somebody undrains it. */
+  /** The incarnation that is shutting down. Empty if a user has drained the node, which lasts until it is undrained. */
   incarnation: string;
   /** Wall time in milliseconds, for display. */
   since: number;
 }
 
-/** What is read from the registry is untrusted: bounded, and checked for its form. */
+/** Schema of the document. Data from the registry is untrusted, so its size and form are checked. */
 const schema = z
   .array(z.object({ nodeId: z.string().min(1).max(128), incarnation: z.string().max(64), since: z.number().int() }))
   .max(1_000);
@@ -21,9 +21,9 @@ const mostEntries = 1_000;
 const mostTries = 10;
 
 /**
- * The nodes that get no more work, by hand or because they are leaving: one document of the registry, so that it
- * survives restarts and every tracker follows it. A drained tracker is assigned nothing, a drained worker is sent
- * nothing; what they have ends normally. Written by compare-and-set by whichever tracker is asked.
+ * The nodes that get no more work, because a user has drained them or they are shutting down. They are one document of
+ * the registry, so that it survives restarts and every tracker follows it. A drained tracker is assigned nothing and a
+ * drained worker is sent nothing; their current work ends normally. Any tracker writes the document by compare-and-set.
  */
 export class DrainedNodes {
   readonly #document: RegistryDocument;
@@ -38,7 +38,7 @@ export class DrainedNodes {
     this.#log = log;
   }
 
-  /** Follows the document from now on; calls at each change. */
+  /** Watches the document, and calls back at each change. */
   follow(onChange: () => void): void {
     this.#document.watch((value) => {
       this.#nodes = this.#decode(value);
@@ -52,17 +52,17 @@ export class DrainedNodes {
     return this.#known;
   }
 
-  /** The nodes that people have drained. */
+  /** The nodes that users have drained. */
   get byHand(): DrainedNode[] {
     return this.#nodes.filter(({ incarnation }) => incarnation === '');
   }
 
-  /** Whether the node was drained by hand. */
+  /** Whether a user has drained the node. */
   has(nodeId: string): boolean {
     return isDrained(this.#nodes, nodeId);
   }
 
-  /** Whether this process start is about to leave. */
+  /** Whether this incarnation is shutting down. */
   isLeaving(incarnation: string): boolean {
     return isLeaving(this.#nodes, incarnation);
   }
@@ -79,7 +79,7 @@ export class DrainedNodes {
     });
   }
 
-  /** Gives whether it was drained before. */
+  /** Returns whether the node was drained before. */
   undrain(nodeId: string): Promise<boolean> {
     return this.#change((nodes) =>
       isDrained(nodes, nodeId) ? nodes.filter((node) => !isByHand(node, nodeId)) : undefined,
@@ -98,7 +98,7 @@ export class DrainedNodes {
     return { nodeId, incarnation, since: this.#clock.now() };
   }
 
-  /** `change` gives undefined when there is nothing to change. */
+  /** Applies a change by compare-and-set. `change` returns undefined when there is nothing to change. */
   async #change(change: (nodes: DrainedNode[]) => DrainedNode[] | undefined): Promise<boolean> {
     for (let tries = 1; ; tries++) {
       const stored = await this.#document.read();
@@ -129,12 +129,12 @@ export class DrainedNodes {
   }
 }
 
-/** Whether the node was drained by hand. */
+/** Whether a user has drained the node. */
 export function isDrained(nodes: readonly DrainedNode[], nodeId: string): boolean {
   return nodes.some((node) => isByHand(node, nodeId));
 }
 
-/** Whether this process start is about to leave. */
+/** Whether this incarnation is shutting down. */
 export function isLeaving(nodes: readonly DrainedNode[], incarnation: string): boolean {
   return nodes.some((node) => node.incarnation === incarnation);
 }

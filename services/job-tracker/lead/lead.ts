@@ -19,13 +19,12 @@ import type { ClusterView } from './cluster-view.js';
 import type { DrainedNodes } from './drained-nodes.js';
 import { isOlder } from './older-releases.js';
 
-/** Notifies the owner of the partitions. */
+/** Callbacks for the owner of the partitions. */
 export interface LeadEvents {
   /** This process owns exactly these partitions from now on. */
   assigned(partitions: readonly number[]): void;
 }
 
-/** What the lead needs to know. */
 export interface LeadSettings {
   member: Member;
   partitions: number;
@@ -39,7 +38,7 @@ const retryMs = 500;
 const gatherMs = 2_000;
 
 /**
- * Who leads and who owns what, by the registry.
+ * Leader election and the assignment of partitions, through the registry.
  *
  * Every tracker registers itself (ephemeral) and stands in one election. The leader writes the assignment, a versioned
  * document that carries the leader's place in the election. A tracker with an older place than the document's leaves it
@@ -70,7 +69,7 @@ export class Lead {
   #again = false;
   #left = false;
   #wasLost = false;
-  /** Monotonic milliseconds. */
+  /** End of the time in which trackers may register again, in monotonic milliseconds. */
   #gathersUntil = 0;
   /** Incarnations whose duplicate node ids were logged. */
   #namesakes: ReadonlySet<string> = new Set();
@@ -100,7 +99,7 @@ export class Lead {
     return this.#election?.leading ?? false;
   }
 
-  /** Stands in the election from now on. */
+  /** Joins the election. */
   start(): void {
     this.#registration = this.#registry.register(this.#settings.member);
     this.#registration.ready().catch(() => undefined);
@@ -125,12 +124,12 @@ export class Lead {
     this.#decide();
   }
 
-  /** Whether this process start is registered and no later one of its node is. */
+  /** Whether this incarnation is registered and no later one of its node is. */
   isLive(incarnation: string): boolean {
     return newestPerNode(this.#members).some((tracker) => tracker.incarnation === incarnation);
   }
 
-  /** Asks for another owner of what is assigned here. False when there is nobody who could take it. */
+  /** Asks the leader to move this tracker's partitions. Returns false if no other tracker could take them. */
   async announceLeave(): Promise<boolean> {
     const { nodeId, incarnation } = this.#settings.member;
     const others = newestPerNode(this.#members).filter(
@@ -141,7 +140,7 @@ export class Lead {
     return true;
   }
 
-  /** What is assigned to this process by the newest known document. */
+  /** Returns the partitions that the newest known document assigns to this process. */
   assigned(): number[] {
     const { nodeId, incarnation } = this.#settings.member;
     const { trackers = [], owners = [] } = this.#current?.assignment ?? {};
@@ -150,7 +149,7 @@ export class Lead {
     return owners.flatMap((owner, partition) => (owner === nodeId ? [partition] : []));
   }
 
-  /** Leaves: the partitions, which must have been released, are assigned to others. */
+  /** Leaves the cluster. The partitions, which must have been released, are assigned to others. */
   async leave(): Promise<void> {
     this.#left = true;
     await Promise.all([this.#registration?.close(), this.#election?.close()]);
@@ -204,7 +203,7 @@ export class Lead {
     this.#decide();
   }
 
-  /** Leader only: writes the assignment when it is not what it should be. One decision at a time. */
+  /** Writes the assignment if it is outdated. Only the leader does this, one decision at a time. */
   #decide(): void {
     if (this.#deciding) {
       this.#again = true;
@@ -267,8 +266,9 @@ export class Lead {
   }
 
   /**
-   * Whether the election still shows this place first. Asked after the document was read: had a later leader written
-   * that, the place would be gone by then. So a number that nobody has does not keep the real leader from writing.
+   * Whether the election still shows this sequence number first. It is asked after the document was read: if a later
+   * leader had written that, the number would be gone. So a document with a bogus number does not block the real
+   * leader.
    */
   async #isFirst(sequence: number): Promise<boolean> {
     const [first] = await this.#registry.electionNodes(electionName);

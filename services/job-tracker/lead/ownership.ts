@@ -12,7 +12,7 @@ import type { OwnershipParts } from './ownership-ports.js';
 import { LogThrottle } from '../../../shared/log/log-throttle.js';
 import { RunningTakeovers } from './running-takeovers.js';
 
-/** Errors of a store that trying again does not mend. */
+/** Errors of a store that a retry does not fix. */
 const hopeless: ReadonlySet<Reason> = new Set([
   'STORE_FOREIGN',
   'STORE_NEWER',
@@ -22,13 +22,13 @@ const hopeless: ReadonlySet<Reason> = new Set([
 ]);
 /** Interval between checks whether a live holder has released an assigned partition. */
 const pollMs = 25;
-/** The same while the registry, which may name another owner by now, is away. */
+/** The same interval while the registry is unreachable, which may name another owner by now. */
 const deafPollMs = 1_000;
 const flushWithinMs = 1_000;
 const reloadPauseMs = 1_000;
 
 /**
- * Which partitions this tracker owns, by the epoch in the store.
+ * The ownership of this tracker's partitions, fenced by the epoch in the store.
  *
  * States of a partition: not wanted → wanted (assigned; taken with epoch + 1, then loaded) → owned → leaving (assigned
  * to another; nothing starts any more, transitions under way are still committed) → released. A fenced partition is
@@ -56,9 +56,9 @@ export class Ownership {
    * Partitions whose loss must still be announced. Any assigned partition may have workers, even before it is loaded.
    */
   readonly #attended = new Set<number>();
-  /** Monotonic milliseconds of the last commit of unknown outcome. */
+  /** Time of the last commit of unknown outcome, in monotonic milliseconds. */
   #reloadedAt = Number.NEGATIVE_INFINITY;
-  /** How often all partitions were to be taken again. A takeover that began before the last time does not count. */
+  /** Number of reloads of all partitions. A takeover that began before the last one does not count. */
   #round = 0;
   #opened: StoreIdentity | undefined;
   #running = false;
@@ -93,23 +93,23 @@ export class Ownership {
     }
   }
 
-  /** Identity of the store, opening it when it was not; "" while it cannot be opened. */
+  /** Returns the id of the store, which it opens if needed. Returns "" while the store cannot be opened. */
   async identify(): Promise<string> {
     if (this.#opened === undefined) await this.open();
     return this.storeId;
   }
 
-  /** The name under which partitions are taken. */
+  /** Sets the node id under which partitions are taken. */
   standAs(nodeId: string): void {
     this.#identity = { ...this.#identity, nodeId };
   }
 
-  /** Known once the store is open. */
+  /** Id of the store, known once it is open. */
   get storeId(): string {
     return this.#opened?.storeId ?? '';
   }
 
-  /** Why partitions could not be taken so far. */
+  /** The error that has kept partitions from being taken. */
   get trouble(): LtsError | undefined {
     return this.#trouble;
   }
@@ -123,7 +123,7 @@ export class Ownership {
     return this.#groups.partitions.get(partition)?.epoch;
   }
 
-  /** The partition of the group, which this tracker owns; throws NOT_OWNER, LOADING or DRAINING. */
+  /** Returns the group's partition if this tracker owns it. Otherwise throws NOT_OWNER, LOADING or DRAINING. */
   require(nodeGroup: string): number {
     this.#requireStaying();
     const partition = this.#groups.partitionOf(nodeGroup);
@@ -140,7 +140,7 @@ export class Ownership {
     if (!this.#wanted.has(this.#groups.partitionOf(nodeGroup))) throw this.notOwner(nodeGroup);
   }
 
-  /** Throws when this tracker takes nothing in at all. */
+  /** Throws if this tracker accepts no work at all. */
   requireAccepting(): void {
     this.#requireStaying();
     if (this.#groups.partitions.size > 0) return;
@@ -152,13 +152,13 @@ export class Ownership {
       throw new LtsError('DRAINING', 'this tracker is shutting down; call the next owner with the same ids');
   }
 
-  /** Why a group is not served here; "": why nothing is. */
+  /** Returns the error for a group that is not served here. The empty group stands for all. */
   notOwner(nodeGroup: string): LtsError {
     const [first = 0] = this.#wanted;
     return this.notOwning(nodeGroup === '' ? first : this.#groups.partitionOf(nodeGroup));
   }
 
-  /** Why a partition is not served here: it is being taken over, or has another owner. */
+  /** Returns the error for a partition that is being taken over or has another owner. */
   notOwning(partition: number): LtsError {
     if (this.#wanted.has(partition)) {
       return new LtsError(
@@ -185,7 +185,7 @@ export class Ownership {
     void this.#settle();
   }
 
-  /** The outcome of a commit is unknown: takes the partitions again. */
+  /** Takes the partitions again after a commit of unknown outcome. */
   reload(partitions: readonly number[], error: LtsError): void {
     this.#log.warn('owner.reload', { partitions: formatRanges(partitions), error });
     this.#takeAgain(partitions);
@@ -207,7 +207,7 @@ export class Ownership {
     else void this.#settle();
   }
 
-  /** A higher epoch is stored: drops the partitions at once. */
+  /** Drops the partitions at once, because a higher epoch is stored. */
   fenced(partitions: readonly number[]): void {
     const held = partitions.filter((partition) => this.#groups.partitions.has(partition));
     if (held.length === 0) return;
@@ -222,7 +222,10 @@ export class Ownership {
     void this.#logNewOwners(held);
   }
 
-  /** Asks the store whether the epochs are still current. To be called about every second; calls share a question that is under way. */
+  /**
+   * Asks the store whether the epochs are still current. Call this about every second; concurrent calls share one
+   * query.
+   */
   checkEpochs(): Promise<void> {
     return (this.#checking ??= this.#askEpochs().finally(() => (this.#checking = undefined)));
   }
@@ -247,18 +250,18 @@ export class Ownership {
     }
   }
 
-  /** Takes no more work. */
+  /** Stops accepting work. */
   drain(): void {
     this.#draining = true;
     this.#wanted.clear();
   }
 
-  /** Lets go of all partitions; what was on its way must be stored by now. */
+  /** Releases all partitions. Pending commits must be stored by now. */
   async release(): Promise<void> {
     await this.#release([...this.#epochs.keys()]);
   }
 
-  /** Names who has the partitions now, so that a tracker of another registry on the same store is found. */
+  /** Logs the new owners, which reveals a tracker of another registry on the same store. */
   async #logNewOwners(partitions: readonly number[]): Promise<void> {
     try {
       const now = (await this.#store.owners()).filter(
@@ -343,7 +346,7 @@ export class Ownership {
     return { free, absent: missing.filter((partition) => !holders.has(partition)) };
   }
 
-  /** All in one step of the store. */
+  /** Takes the partitions in one call of the store. */
   async #take(partitions: number[]): Promise<void> {
     this.#log.info('owner.taking', { partitions: formatRanges(partitions) });
     const begun = this.#clock.monotonic();
@@ -366,7 +369,7 @@ export class Ownership {
   }
 
   #adopt(held: HeldEpoch, rows: LoadedPartition, takenAt: number): void {
-    // Assigned to another meanwhile: it is released without having been owned.
+    // A partition that was assigned to another tracker meanwhile is released without having been owned.
     if (!this.#wanted.has(held.partition)) return;
     this.#groups.adopt(held, rows);
     this.#groups.confirm([held], takenAt);
@@ -385,7 +388,10 @@ export class Ownership {
     return identity;
   }
 
-  /** Gives what kept the store from releasing them: until it does, their next owner would have to wait for the session time. */
+  /**
+   * Releases partitions, and returns the store's error if that fails. Their next owner must then wait for the session
+   * timeout.
+   */
   async #release(partitions: readonly number[]): Promise<LtsError | undefined> {
     if (partitions.length === 0) return undefined;
     const owned = partitions.flatMap((partition) => this.#groups.partitions.get(partition) ?? []);

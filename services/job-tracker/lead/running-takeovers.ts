@@ -1,4 +1,3 @@
-/** Partitions that are being taken and loaded at the moment. */
 export class RunningTakeovers {
   readonly #running = new Map<number, Promise<unknown>>();
   #failure: unknown;

@@ -11,10 +11,10 @@ export const storeDocument = 'store';
 
 const nameForm = /^[A-Za-z0-9-]{1,64}$/;
 
-/** What passes by itself: the registry is away, or another tracker wrote at the same moment. */
+/** Transient errors: the registry is unreachable, or another tracker wrote at the same moment. */
 const passing = new Set(['REGISTRY_UNAVAILABLE', 'VERSION_CONFLICT', 'DEADLINE_PASSED']);
 
-/** A registry that is only being connected is no news. */
+/** Number of failed tries that are not logged, since the registry may still be connecting. */
 const quietTries = 5;
 
 /**
@@ -46,8 +46,8 @@ export async function agreeOnStore(
 const registryWithinMs = 3_000;
 
 /**
- * Refuses to make a store for a cluster that works on another one, before anything is made: the database may be meant for
- * another cluster. A registry that does not answer soon is not waited for; `agreeOnStore` has the last word.
+ * Refuses to create a store for a cluster that already has one, because the database may be meant for another cluster.
+ * A slow registry is not waited for; `agreeOnStore` makes the final check.
  */
 export async function refuseSecondStore(
   registry: Registry,
@@ -57,7 +57,7 @@ export async function refuseSecondStore(
   if (!(await isMissing())) return;
   const read = registry.start().then(() => registry.document(storeDocument).read());
   const known = await withDeadline(read, registryWithinMs, 'asking for the store', clock).catch(() => null);
-  // Whoever named it may have made this very store meanwhile.
+  // Another tracker may have created this very store meanwhile.
   if (known === null || !(await isMissing())) return;
   throw new LtsError(
     'STORE_FOREIGN',
@@ -65,7 +65,7 @@ export async function refuseSecondStore(
   );
 }
 
-/** The store that the document names. Anybody may have written it: what cannot be a name is as messages may show it. */
+/** Returns the store id of the document. The data is untrusted, so an invalid id is made safe for messages. */
 export function storeNamedBy(data: Uint8Array): string {
   const text = Buffer.from(data).toString('utf8');
   return nameForm.test(text) ? text : quoted(text);

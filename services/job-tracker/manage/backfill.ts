@@ -13,28 +13,27 @@ import type { Searches } from '../status/searches.js';
 import type { WithStatus } from '../store/status-store.js';
 import type { ScheduleControl } from './schedule-control.js';
 
-/** What a backfill works with. */
 export interface BackfillParts {
   schedules: Pick<ScheduleControl, 'trigger'>;
   scheduler: { plans: PlanCache };
   store: WithStatus<'listInstances' | 'findSchedule'>;
   searches: Searches;
   clock: Clock;
-  /** Limits the jobs that the caller may start. */
+  /** The check of the jobs that the caller may start. */
   checkStart?: StartCheck | undefined;
 }
 
-/** Maximum number of runs that one call makes, as of all live runs of a schedule. */
+/** Maximum number of runs that one call creates. It equals the limit on a schedule's live runs. */
 const mostRuns = 1_000;
 const pageRows = 1_000;
-/** Runs that are made at once. */
+/** Number of runs that are created at once. */
 const chunk = 50;
-/** A time with a run in another state is answered, or will be. */
+/** States of runs whose scheduled time a backfill runs again. */
 const unanswered: readonly InstanceState[] = ['FAILED', 'LOST', 'CANCELLED', 'REPLACED', 'MISSED', 'DISCARDED'];
 
 /**
- * Makes runs for the scheduled times of a period. Their ids follow from the id of the call and their time, so a call
- * that is repeated makes none twice.
+ * Creates runs for the scheduled times of a period. Their ids are derived from the call's id and their time, so a
+ * repeated call creates no duplicates.
  */
 export async function backfill(
   parts: BackfillParts,
@@ -61,7 +60,13 @@ export async function backfill(
   for (let at = 0; at < open.length; at += chunk) {
     const made = open.slice(at, at + chunk).map((scheduledTime) =>
       schedules.trigger({
-        ...{ nodeGroup, taskId, scheduledTime, extParams: {}, payload: undefined, atOnce: atOnce || 1, checkStart },
+        nodeGroup,
+        taskId,
+        scheduledTime,
+        extParams: {},
+        payload: undefined,
+        atOnce: atOnce || 1,
+        checkStart,
         instanceId: derivedId(`backfill ${callId} ${scheduledTime}`, timeOfId(callId)),
       }),
     );
@@ -88,7 +93,7 @@ function periodOf(request: BackfillScheduleRequest__Output, now: number): { from
   return { from, until };
 }
 
-/** The scheduled times of the period, also those from before the schedule was to begin. */
+/** Returns the scheduled times of the period, including those before the schedule's start. */
 function timesOf({ scheduler }: BackfillParts, row: ScheduleRow, from: number, until: number): number[] {
   const { plan } = scheduler.plans.of(row);
   if (plan.times.kind === 'repeat' && plan.times.fixedDelay)
@@ -106,7 +111,7 @@ function timesOf({ scheduler }: BackfillParts, row: ScheduleRow, from: number, u
   return times;
 }
 
-/** The times since `from` that have run, or for which a run lives. */
+/** Returns the times since `from` that have run, or have a live run. */
 async function answeredTimes(
   { store, searches }: BackfillParts,
   { nodeGroup, taskId }: ScheduleRow,
@@ -120,7 +125,7 @@ async function answeredTimes(
       store.status.listInstances({ nodeGroup, taskId, states: [], before: place, limit: pageRows }),
     );
     for (const { scheduledAt, state } of page.rows) if (!unanswered.includes(state)) answered.add(scheduledAt);
-    // Runs are made after their time.
+    // A run is created after its scheduled time.
     const last = page.rows.at(-1);
     before = last !== undefined && last.createdAt < from ? undefined : page.nextBefore;
   } while (before !== undefined);

@@ -10,12 +10,11 @@ import { heldUntil } from '../store/schedule-store.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { Cancellation } from './cancellation.js';
 
-/** Tasks that one call looks at: as many as one commit ends. */
+/** Maximum number of tasks that one call reads. It equals the number that one commit ends. */
 const mostTasks = 1_000;
-/** The key of a task. */
+/** Form of a page token, which is the key of a task. */
 const tokenForm = /^\P{Cc}{0,1000}$/u;
 
-/** What a cancel by filter works with. */
 export interface CancelManyParts {
   ownership: Ownership;
   store: WithStatus<'listLive'>;
@@ -44,13 +43,13 @@ export async function cancelMany(parts: CancelManyParts, request: CancelJobsRequ
   const fits = filterOf(request);
   const partition = parts.ownership.require(nodeGroup);
   const page = await parts.store.status.listLive(nodeGroup, token, size === 0 ? mostTasks : size);
-  // A hold ends with its run. Alone, its cancel would release that run.
+  // A hold ends with its run. Cancelling it alone would release that run.
   const found = page.rows.filter((row) => fits(row) && !(row.parent !== undefined && isHoldPart(row.taskId)));
   const rows = request.dry_run ? found : await cancelAll(parts, partition, found);
   return { rows, nextToken: page.nextAfter ?? '' };
 }
 
-/** What waits behind another job of its task goes first: it must not begin in between. */
+/** Cancels rows. A job that waits behind another of its task goes first, so that it cannot start in between. */
 async function cancelAll(
   { cancellation, clock }: CancelManyParts,
   partition: number,

@@ -12,7 +12,7 @@ import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
 import type { Cancel, CancelOutcome } from '../store/transitions.js';
 import type { Scheduler } from '../schedule/scheduler.js';
 
-/** Takes jobs back: what waits ends at once, what runs is asked to stop, a schedule fires no more. */
+/** Cancels jobs: waiting runs end at once, running ones are asked to stop, and a schedule fires no more. */
 export class Cancellation {
   readonly #ownership: Ownership;
   readonly #pipeline: CommitPipeline;
@@ -63,17 +63,17 @@ export class Cancellation {
     return { ...toResponse(done), schedule_id: done.schedule ?? '' };
   }
 
-  /** Does what is asked for in an owned partition. */
+  /** Applies a cancel in an owned partition. */
   apply(cancel: Cancel): Promise<CancelOutcome> {
     return new Promise((resolve, reject) => {
       const settle: Settle<Cancel> = (done, error) => {
         if (error !== undefined) return reject(error);
-        // Nothing is kept of groups that do not exist.
+        // Groups that do not exist leave no state in memory.
         if (!hasFound(done)) return resolve(done);
         if (done.schedule !== undefined)
           this.#scheduler.stopped(cancel.partition, cancel.nodeGroup, cancel.taskId ?? '');
         this.#follow.cancelled(cancel.nodeGroup, done);
-        // Whoever cancels a run is answered when none of its parts begins any more.
+        // Reply only after no part of the run can start.
         const { cancelled } = this.#runParts;
         resolve(cancelled === undefined ? done : cancelled.then(() => done));
       };
@@ -87,7 +87,7 @@ function hasFound({ cancelled, cancelling, ended, schedule }: CancelOutcome): bo
   return cancelled.length + cancelling.length + ended.length > 0 || schedule !== undefined;
 }
 
-/** Ids that one answer names: of very many it would be larger than a message may be. */
+/** Maximum number of ids in a reply, which keeps it below the message limit. */
 export const mostNamed = 1_000;
 
 /** Lists the schedule among its runs, because it has an id like theirs. */

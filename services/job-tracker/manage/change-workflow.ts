@@ -27,7 +27,6 @@ import type { Cancellation } from './cancellation.js';
 import { type StepPart, storedSteps } from '../status/stored-steps.js';
 import type { WithStatus } from '../store/status-store.js';
 
-/** What changes of workflows work with. */
 export interface ChangeParts {
   ownership: Pick<Ownership, 'require'>;
   groups: Pick<OwnedGroups, 'executions'>;
@@ -35,7 +34,7 @@ export interface ChangeParts {
   admission: Pick<Admission, 'submit'>;
   cancellation: Pick<Cancellation, 'cancel'>;
   directory: Pick<WorkerDirectory, 'find' | 'touched' | 'flush'>;
-  /** Limits the jobs that the caller may start. */
+  /** The check of the jobs that the caller may start. */
   checkStart?: StartCheck | undefined;
 }
 
@@ -43,8 +42,8 @@ export interface ChangeParts {
 const never = 253_402_300_799_999;
 
 /**
- * Changes the run of a workflow that goes on. Each change is stored as a part of the run, so the worker that runs the
- * workflow, or its successor, reads it with the steps.
+ * Changes a live run of a workflow. Each change is stored as a part of the run, so the worker that runs the workflow,
+ * or its successor, reads it with the steps.
  */
 export async function changeWorkflow(parts: ChangeParts, request: ChangeWorkflowRequest__Output): Promise<void> {
   check(request);
@@ -99,7 +98,7 @@ export async function requireNoRelease({ store, checkStart }: ChangeParts, id: s
   checkStart?.({ workflow: decodeJob(job).workflow });
 }
 
-/** The parts that run a step again, or take back a decision about it. None if that has been done before. */
+/** Returns the parts that run a step again, or revoke a decision about it. None if that was done before. */
 async function partsToRun(
   { store }: ChangeParts,
   workflow: Workflow,
@@ -124,7 +123,7 @@ async function partsToRun(
   );
 }
 
-/** The part that stores a decision about a step. The last decision counts. None if it has been made before. */
+/** Returns the part that stores a decision about a step. The last decision counts. None if it was made before. */
 function partsToDecide(
   { change, step }: ChangeWorkflowRequest__Output,
   { parts, rerun, decisionCounts }: StoredSteps<StepPart>,
@@ -148,7 +147,7 @@ function stateText(part: StepPart | undefined): string {
   return part === undefined ? 'has not begun' : `is ${String(part.state).replace('INSTANCE_STATE_', '')}`;
 }
 
-/** A part that only waits. If its time comes, any worker that runs workflows ends it at once. */
+/** Returns a part that only waits. When it is due, any worker that runs workflows ends it at once. */
 function waiting(name: string, until: number): Job {
   const steps = [{ name: 'nothing', job: {}, disabled: true }];
   return { task_id: name, type: 'lts.workflow', workflow: { steps }, trigger_time: until };

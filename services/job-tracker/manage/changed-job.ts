@@ -11,7 +11,7 @@ type Values = Record<string, unknown>;
 /** A job with some of its fields changed. */
 export interface ChangedJob {
   job: Job__Output;
-  /** Names of the fields that changed, without what follows a dot. */
+  /** Names of the top-level fields that changed. */
   names: ReadonlySet<string>;
 }
 
@@ -20,14 +20,14 @@ const ofCron = ['cron_expression', 'cron_dialect', 'dst_gap', 'dst_overlap'] as 
 const ofRepeat = ['repeat_interval', 'repeat_count', 'repeat_mode', 'daily_window'] as const;
 
 /**
- * The job with the named fields of `change`, or with all that are set there when none is named. All else stays, but for
- * the fields of a cron expression when a repeat takes its place, and the other way round. Throws INVALID_ARGUMENT.
+ * Returns the job with the named fields of `change`, or with all its set fields if none is named. Other fields stay,
+ * except that a cron expression and a repeat replace each other. Throws INVALID_ARGUMENT.
  */
 export function changedJob(job: Job__Output, change: Job__Output, fields: readonly string[]): ChangedJob {
   const given = change as unknown as Values;
   const paths = fields.length > 0 ? fields : changeableFields.filter((name) => !isEmptyValue(given[name]));
   if (paths.length === 0) throw new LtsError('INVALID_ARGUMENT', 'fields is empty, and so is job; name what changes');
-  // Values that stay are treated like those that a caller sends back as a list has shown them.
+  // Unchanged values are treated like hidden ones that a caller sends back from a list.
   const changed: Values = { ...withoutSecrets(job) };
   for (const path of paths) {
     const [name = '', part, ...more] = path.split('.');
@@ -55,7 +55,7 @@ export function changedJob(job: Job__Output, change: Job__Output, fields: readon
   return { job: withSecretsOf(changed as unknown as Job__Output, job), names };
 }
 
-/** A message of which one field is that of the change. */
+/** Returns a copy of a message with one field taken from the change. */
 function withPart(old: unknown, change: unknown, part: string, path: string): Values {
   const [before, after] = [old ?? {}, change ?? {}] as [Values, Values];
   if (typeof before !== 'object' || Buffer.isBuffer(before) || Array.isArray(before))

@@ -13,7 +13,7 @@ import type { ChangedJob } from './changed-job.js';
 import { replacedSeries } from '../store/ran-record.js';
 import { RanTimes } from '../schedule/ran-times.js';
 
-/** Fields of which the scheduled times follow, but for the last one. */
+/** Fields that determine the scheduled times, except for the end. */
 const timing = [
   'cron_expression',
   'cron_dialect',
@@ -27,7 +27,7 @@ const timing = [
   'daily_window',
 ];
 
-/** A schedule as it stands before the change. */
+/** A schedule before the change. */
 export interface Standing {
   row: ScheduleRow;
   plan: SchedulePlan;
@@ -35,8 +35,8 @@ export interface Standing {
 }
 
 /**
- * How a changed schedule fires on. As long as no field of its timing changes, its next time and its grid stay, and runs that
- * it has had count. Throws INVALID_ARGUMENT, and NEVER_FIRES when no time would come.
+ * Returns the plan of a changed schedule. Unless a timing field changes, its next time and its grid stay, and its
+ * earlier runs still count. Throws INVALID_ARGUMENT, or NEVER_FIRES if it has no time left.
  */
 export function changedPlan(
   { row, plan: old, job: oldJob }: Standing,
@@ -74,12 +74,12 @@ export function changedPlan(
   return { plan, nextAt };
 }
 
-/** Runs up to the edit before. Former releases noted them only in what they took off the count. */
+/** Returns the number of runs before the last edit. Earlier releases stored it only as a lower remaining count. */
 function firesBefore({ before, count }: SchedulePlan, { repeat_count: all }: Job__Output): number {
   return before?.fires ?? (all > 0 && count >= 0 ? all - count : 0);
 }
 
-/** A delay counts from the end of a run: what is changed holds from the next one on. */
+/** A delay counts from the end of a run, so a change applies from the next run on. */
 function isDelay(...plans: SchedulePlan[]): boolean {
   return plans.every(({ times }) => times.kind === 'repeat' && times.fixedDelay);
 }

@@ -4,14 +4,14 @@ const pageRows = 1_000;
 
 /** Runs of one schedule, from the newest one down to `reached`. */
 interface ScheduleRuns {
-  /** By scheduled time: the newest run for it. */
+  /** Sequence number of the newest run, by scheduled time. */
   newest: Map<number, number>;
   reached: number | undefined;
 }
 
 /**
- * Whether a task has run since one of its runs has ended: again under its task_id, or, of a schedule, for the same
- * scheduled time. To be used for one step, since it remembers what it has read.
+ * Finds out whether a task has run again since one of its runs ended: under its task_id or, for a schedule, for the
+ * same scheduled time. It caches its reads, so use it for one step only.
  */
 export class LaterRuns {
   readonly #store: WithStatus<'findInstance' | 'listInstances'>;

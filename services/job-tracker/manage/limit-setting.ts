@@ -4,7 +4,7 @@ import type { OwnedGroups } from '../queue/owned-groups.js';
 import { type GroupLimits, type LimitChange, pausedLimit, splitPause } from '../store/group-limits.js';
 import type { Dispatcher } from '../dispatch/dispatcher.js';
 
-/** Changes the limits of groups: stored first, then followed. */
+/** Changes the limits of groups: first in the store, then in memory. */
 export class LimitSetting {
   readonly #ownership: Ownership;
   readonly #groups: OwnedGroups;

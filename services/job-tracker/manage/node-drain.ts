@@ -3,14 +3,14 @@ import { quoted } from '../../../shared/errors/quoted.js';
 import type { AssignedTracker } from '../lead/assign.js';
 import { type DrainedNodes, isDrained, isLeaving } from '../lead/drained-nodes.js';
 
-/** Whom a drain may be about. */
+/** The nodes that can be drained. */
 export interface DrainableNodes {
   trackers(): readonly AssignedTracker[];
-  /** node ids of the workers that this tracker knows. */
+  /** Returns the node ids of the workers that this tracker knows. */
   workers(): Iterable<string>;
 }
 
-/** Drains and undrains nodes by hand. Partitions stay with somebody: the last tracker is not drained. */
+/** Drains and undrains nodes for users. The last tracker is not drained, so that partitions keep an owner. */
 export class NodeDrain {
   readonly #drained: DrainedNodes;
   readonly #nodes: DrainableNodes;
@@ -20,7 +20,7 @@ export class NodeDrain {
     this.#nodes = nodes;
   }
 
-  /** Gives whether it was not drained before. Rejects with NOT_FOUND, LAST_TRACKER or REGISTRY_UNAVAILABLE. */
+  /** Returns whether the node was not drained before. Rejects with NOT_FOUND, LAST_TRACKER or REGISTRY_UNAVAILABLE. */
   async drain(nodeId: string): Promise<boolean> {
     check(nodeId);
     const trackers = this.#nodes.trackers();
@@ -42,7 +42,7 @@ export class NodeDrain {
     });
   }
 
-  /** Gives whether it was drained before. Rejects with NOT_FOUND or REGISTRY_UNAVAILABLE. */
+  /** Returns whether the node was drained before. Rejects with NOT_FOUND or REGISTRY_UNAVAILABLE. */
   async undrain(nodeId: string): Promise<boolean> {
     check(nodeId);
     const undrained = await this.#drained.undrain(nodeId);
@@ -58,7 +58,7 @@ export class NodeDrain {
     );
   }
 
-  /** Whether the drains of trackers are without effect, because nobody else is there. */
+  /** Whether the drains of trackers have no effect, because no other tracker exists. */
   get ignored(): boolean {
     const trackers = this.#nodes.trackers();
     return (

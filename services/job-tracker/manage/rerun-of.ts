@@ -16,10 +16,10 @@ export function choosesSteps({
 }
 
 /**
- * How the next run treats the steps of a workflow: as the request says, and otherwise as the ended run did. Null if they
- * all run as usual. Throws INVALID_ARGUMENT.
+ * Returns how the next run treats the steps of a workflow: as the request says, and otherwise as the ended run did.
+ * Null if they all run as usual. Throws INVALID_ARGUMENT.
  *
- * @param before what was decided about the steps of the ended run
+ * @param before the decisions about the steps of the ended run
  */
 export function rerunOf(
   { workflow }: Job__Output,

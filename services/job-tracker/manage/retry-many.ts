@@ -30,7 +30,6 @@ import { storedSteps } from '../status/stored-steps.js';
 
 const failedStates: readonly FinalState[] = ['FAILED', 'LOST', 'CANCELLED'];
 
-/** What retries work with. */
 export interface RetryParts {
   ownership: Pick<Ownership, 'require'>;
   store: WithStatus<'findInstance' | 'listInstances' | 'listByIds' | 'findSchedule'>;
@@ -38,11 +37,11 @@ export interface RetryParts {
   schedules: Pick<ScheduleControl, 'trigger'>;
   searches: Searches;
   clock: Clock;
-  /** Limits the jobs that the caller may start. */
+  /** The check of the jobs that the caller may start. */
   checkStart?: StartCheck | undefined;
 }
 
-/** An ended run, and what became of its retry. */
+/** An ended run with the result of its retry. */
 export interface Retried extends Omit<RetriedJob, 'instance'> {
   row: InstanceRow;
 }
@@ -55,9 +54,9 @@ export interface RetriedPage {
 }
 
 const mostRows = 1_000;
-/** Jobs of which the bytes are in memory at once. */
+/** Number of jobs whose bytes are in memory at once. */
 const chunkRows = 50;
-/** A step ends after about this long: its caller waits for ten seconds. */
+/** Approximate maximum duration of a step. Its caller waits for ten seconds. */
 const stepMs = 2_000;
 
 /**
@@ -83,7 +82,7 @@ export async function retryMany(parts: RetryParts, request: RetryJobsRequest__Ou
     );
     const fitting = page.rows.filter((_row, i) => isOpen[i]);
     const rows = fitting.slice(0, most - done.retried.length);
-    // What is beyond the size of the answer is for the next call.
+    // Rows beyond the size limit of the reply are left for the next call.
     const last = rows.length < fitting.length ? rows.at(-1)?.seq : page.nextBefore;
     const isSkipped = (row: InstanceRow, i: number): boolean => row.parent === undefined && !isOpen[i];
     done.skipped += page.rows.filter((row, i) => isSkipped(row, i) && (last === undefined || row.seq >= last)).length;
@@ -97,14 +96,14 @@ function placeOf(token: string): number | undefined {
   return token === '' ? undefined : Number(token);
 }
 
-/** Further jobs would be refused as well. */
+/** Whether further jobs would be refused as well. */
 function isExhausted({ retried }: RetriedPage): boolean {
   return retried.some(
     ({ reason }) => reason !== undefined && reasons[reason as Reason].code === reasons.BACKLOG_FULL.code,
   );
 }
 
-/** The run that is named, whatever ran of its task since. A refusal is the error of the call. */
+/** Retries the named run, even if its task has run since. A refusal becomes the error of the call. */
 async function retryOne(parts: RetryParts, request: RetryJobsRequest__Output): Promise<RetriedPage> {
   const { instance_id: id, node_group: nodeGroup } = request;
   const row = await parts.store.status.findInstance({ id });
@@ -137,7 +136,7 @@ async function retryOne(parts: RetryParts, request: RetryJobsRequest__Output): P
   return { retried: retried === undefined ? [] : [retried], nextToken: '', skipped: 0 };
 }
 
-/** Whether nothing has run in place of this run since. */
+/** Whether no other run has taken the place of this one since. */
 async function isStillOwed({ store }: RetryParts, later: LaterRuns, row: InstanceRow): Promise<boolean> {
   return (await store.status.findInstance({ id: retryIdOf(row) })) === undefined && !(await later.has(row));
 }
@@ -167,7 +166,7 @@ async function runAgain(
   const { payload } = request;
   const id = retryIdOf(row);
   try {
-    // Earlier releases stored bytes that read as another job once fields are cut out of them.
+    // Earlier releases stored bytes that decode as another job once fields are cut out of them.
     unknownField(job);
     const again = await againOf(parts, row, job, request);
     if (row.scheduledAt > 0) {
@@ -189,7 +188,7 @@ async function runAgain(
   }
 }
 
-/** What the new run takes over from the ended one. */
+/** Fields that the new run inherits from the ended one. */
 type Again = Pick<Job__Output, 'repeats' | 'rerun'>;
 
 async function againOf(
@@ -205,7 +204,7 @@ async function againOf(
   return { repeats, rerun: rerunOf(decoded, decided, request) };
 }
 
-/** A run of a schedule that lives is one more run by hand for the same scheduled time, under the rules of the schedule. */
+/** Retries a run of a live schedule as a manual run for the same scheduled time, under the rules of the schedule. */
 async function trigger(
   { schedules, checkStart }: RetryParts,
   row: InstanceRow,
@@ -216,8 +215,14 @@ async function trigger(
   const { nodeGroup, taskId, scheduledAt: scheduledTime } = row;
   const instanceId = retryIdOf(row);
   await schedules.trigger({
-    ...{ nodeGroup, taskId, instanceId, scheduledTime, payload, extParams: {}, checkStart },
-    // Nothing is kept of the job of a scheduled time that never ran.
+    nodeGroup,
+    taskId,
+    instanceId,
+    scheduledTime,
+    payload,
+    extParams: {},
+    checkStart,
+    // A scheduled time that never ran has no stored job.
     given: job.length === 0 ? undefined : { ...givenIn(decodeJob(job)), ...again },
   });
   return { outcome: 'RETRY_OUTCOME_ACCEPTED', new_instance_id: instanceId };
@@ -231,12 +236,12 @@ function givenIn({
   return { payload, content_type, ext_params };
 }
 
-/** Parts of different runs have the same names. Alone, such a part gets a task of its own. */
+/** Gives a part that is retried alone a task of its own, because parts of different runs have the same names. */
 function withTaskOfPart({ parent, taskId }: InstanceRow, job: Buffer): Buffer {
   return parent === undefined ? job : encodeJob({ ...decodeJob(job), task_id: `${parent}/${taskId}`.slice(0, 128) });
 }
 
-/** Where a job had a time of its own, its runner sees the same time again. */
+/** Builds the one-time job of a retry. Its runner sees the same scheduled time again. */
 function oneShotOf(
   { scheduledAt, createdAt }: InstanceRow,
   stored: Buffer,
@@ -264,10 +269,13 @@ function toOutcome(result: SubmitResult, id: string): Outcome {
   return refused(new LtsError(reason, result.message ?? '', { owner: result.owner ?? '' }), id);
 }
 
-/** What passes, such as a group that moves to another tracker, is the error of the whole call, which may be repeated. */
+/**
+ * Converts a refusal to an outcome. A transient error, such as a group that moves to another tracker, fails the whole
+ * call, which may be repeated.
+ */
 function refused(error: LtsError, id: string): Outcome {
   const { reason, message } = error;
-  // Another call was quicker, with another payload.
+  // A concurrent call has retried it first, with another payload.
   if (reason === 'INSTANCE_ID_CONFLICT') return alreadyRetried(id);
   if (reason === 'INTERNAL' || passingCodes.has(reasons[reason].code)) throw error;
   return { outcome: 'RETRY_OUTCOME_REJECTED', reason, message };
@@ -301,7 +309,7 @@ function check(request: RetryJobsRequest__Output): void {
   if (payload !== undefined && (request.only_failed || choosesSteps(request)))
     refuse('payload goes with the whole run: what succeeded had another one; leave only_failed or payload out');
   if (payload !== undefined) checkJob({ task_id: 'retry', node_group: nodeGroup, payload });
-  // A forgotten id must not stand for all jobs that failed.
+  // An omitted id must not select all failed jobs.
   if (id === '' && !hasFilter)
     refuse('give instance_id, or say which jobs: states, such as FAILED, task_id, type, cause or a time');
 }

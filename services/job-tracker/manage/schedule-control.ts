@@ -35,42 +35,41 @@ import { ScheduleEdits, type UpdateOrder } from './schedule-edits.js';
 import type { Scheduler } from '../schedule/scheduler.js';
 import type { WithStatus } from '../store/status-store.js';
 
-/** A schedule by its task. */
+/** The name of a schedule: its group and task. */
 export interface ScheduleName {
   nodeGroup: string;
   taskId: string;
 }
 
-/** A schedule that a caller is to start. */
+/** A schedule that a caller wants to start. */
 export interface StartedSchedule extends ScheduleName {
-  /** Limits the jobs that the caller may start. */
+  /** The check of the jobs that the caller may start. */
   checkStart?: StartCheck | undefined;
 }
 
-/** A schedule with the times to come. */
+/** A schedule with its next fire times. */
 export interface ShownSchedule {
   schedule: ScheduleRow;
-  /** At most 10; none while it is suspended. Of a fixed delay only the first one is known. */
+  /** Up to 10 times; none while it is suspended. For a fixed delay only the first one is known. */
   nextTimes: number[];
 }
 
-/** A run that is triggered by hand. */
+/** A request for a manual run. */
 export interface TriggerOrder extends StartedSchedule {
-  /** UUIDv7; empty: it is made. */
+  /** UUIDv7 of the run. If empty, one is generated. */
   instanceId: string;
-  /** Replace the parameters of the job. Empty keeps them. */
+  /** Parameters that replace those of the job. Empty keeps them. */
   extParams: Readonly<Record<string, string>>;
-  /** Replaces the payload of the job. */
+  /** Payload that replaces that of the job. */
   payload: Buffer | undefined;
-  /** The scheduled time for which it stands; 0: now. */
+  /** Scheduled time of the run. 0 means now. */
   scheduledTime: number;
   /** Maximum number of such runs at the same time, of a schedule that lets its runs overlap. Default: any number. */
   atOnce?: number;
-  /** What an earlier run was given: in place of payload, content type and parameters of the job. */
+  /** Payload, content type and parameters of an earlier run, which replace those of the job. */
   given?: Pick<Job__Output, 'payload' | 'content_type' | 'ext_params' | 'repeats' | 'rerun'> | undefined;
 }
 
-/** What managing stands on. */
 export interface ScheduleControlParts {
   ownership: Ownership;
   pipeline: CommitPipeline;
@@ -88,20 +87,20 @@ export interface ScheduleControlParts {
   clock: Clock;
 }
 
-/** What becomes of the runs of a schedule that fires no more. */
+/** The runs of a schedule that was suspended or deleted. */
 export interface StoppedRuns {
   /** Ids of runs that continue. */
   running: string[];
   /** Ids of waiting runs that were cancelled. */
   cancelled: string[];
-  /** Further runs end later, because there are very many. */
+  /** Whether further runs end later, because there are very many. */
   more: boolean;
 }
 
 const mostNextTimes = 10;
-/** Somebody else may change the schedule in between. */
+/** Maximum number of tries, since others may change the schedule in between. */
 const mostTries = 5;
-/** Maximum live runs of a schedule for another trigger by hand. */
+/** Maximum number of live runs at which a schedule still accepts a manual run. */
 const mostByHand = 1_000;
 
 /**
@@ -111,7 +110,7 @@ const mostByHand = 1_000;
 export class ScheduleControl {
   readonly #parts: ScheduleControlParts;
   readonly #edits: ScheduleEdits;
-  /** Runs by hand that are on their way into the store, by their ids. */
+  /** Manual runs that are being stored, by id. */
   readonly #triggering = new Map<string, Promise<unknown>>();
 
   constructor(parts: ScheduleControlParts) {
@@ -135,13 +134,13 @@ export class ScheduleControl {
     );
   }
 
-  /** Nothing fires any more; `changed` is false when it was suspended before. */
+  /** Suspends a schedule. `changed` is false if it was suspended before. */
   async suspend(name: ScheduleName): Promise<ShownSchedule & { changed: boolean; runs: StoppedRuns }> {
     const stopped = await this.#stop(name, 'suspend');
     return { ...this.#show(await this.#find(name)), ...stopped };
   }
 
-  /** Fires again, from now on. Throws NEVER_FIRES when it would not. */
+  /** Resumes a schedule from now on. Throws NEVER_FIRES if it has no time left. */
   async resume(name: StartedSchedule): Promise<ShownSchedule & { changed: boolean }> {
     const partition = this.#require(name);
     for (let tries = 0; tries < mostTries; tries++) {
@@ -205,7 +204,7 @@ export class ScheduleControl {
   /** Starts a run now. Throws INSTANCE_ID_CONFLICT if the id belongs to something else, BACKLOG_FULL or DISK_LOW. */
   async trigger(order: TriggerOrder): Promise<{ instanceId: string; waits: boolean }> {
     const { instanceId } = order;
-    // The same call twice at once: the second one finds what the first one has made.
+    // Concurrent repeats of a call take turns, so that the second finds the run of the first.
     for (let first = this.#triggering.get(instanceId); first !== undefined; first = this.#triggering.get(instanceId))
       await first.catch(() => undefined);
     const made = this.#trigger(order);
@@ -262,7 +261,7 @@ export class ScheduleControl {
     throw changedMeanwhile(order);
   }
 
-  /** The same call was made before. */
+  /** Replies to a repeated call. */
   async #again({ nodeGroup, taskId }: ScheduleName, id: string): Promise<{ instanceId: string; waits: boolean }> {
     const known = await this.#parts.store.status.findInstance({ id });
     if (known !== undefined && known.nodeGroup === nodeGroup && known.taskId === taskId)
@@ -281,7 +280,10 @@ export class ScheduleControl {
     return this.#parts.ownership.require(nodeGroup);
   }
 
-  /** To be called after the row is read: if the job changes later, the commit finds that row stale. */
+  /**
+   * Checks that the caller may start the job. Call this after the row is read: if the job changes later, the commit
+   * finds that row stale.
+   */
   async #requireStart(name: StartedSchedule): Promise<void> {
     if (name.checkStart !== undefined) name.checkStart(decodeJob((await this.#find(name)).job ?? Buffer.alloc(0)));
   }
@@ -313,7 +315,7 @@ export class ScheduleControl {
     };
   }
 
-  /** Stores the change; memory follows. */
+  /** Stores the change, then updates memory. */
   #alter(alter: Alter, row?: ScheduleRow): Promise<AlterOutcome> {
     const { pipeline, scheduler, follow } = this.#parts;
     const { change, partition, nodeGroup, taskId, nextAt, at } = alter;
@@ -338,7 +340,7 @@ export class ScheduleControl {
     });
   }
 
-  /** Undefined: that of the schedule. */
+  /** Returns the job of a manual run, or undefined if it is that of the schedule. */
   async #jobOf({ nodeGroup, taskId, extParams, payload, given }: TriggerOrder): Promise<Buffer | undefined> {
     const otherParams = Object.keys(extParams).length > 0;
     if (!otherParams && payload === undefined && given === undefined) return undefined;

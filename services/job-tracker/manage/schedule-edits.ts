@@ -29,19 +29,18 @@ import type { WithStatus } from '../store/status-store.js';
 export interface UpdateOrder {
   nodeGroup: string;
   taskId: string;
-  /** UUIDv7 of the change; empty: it is made. */
+  /** UUIDv7 of the change. If empty, one is generated. */
   instanceId: string;
   /** The new values. */
   change: Job__Output;
-  /** Which of them count; none: all that are set. */
+  /** Names of the fields to change. None means all that are set. */
   fields: readonly string[];
-  /** 0: whatever version the schedule has. */
+  /** Expected version of the schedule. 0 means any. */
   version: number;
-  /** Limits the jobs that the caller may start. It gets the job as it would be after the change. */
+  /** The check of the jobs that the caller may start. It gets the job as it would be after the change. */
   checkStart?: StartCheck | undefined;
 }
 
-/** What edits stand on. */
 export interface ScheduleEditParts {
   ownership: Pick<Ownership, 'epochOf'>;
   pipeline: CommitPipeline;
@@ -59,7 +58,7 @@ const longestWaitMs = 5_000;
 const pauseMs = 100;
 const fewestTries = 20;
 
-/** A schedule that was read, and whether it still stands so. */
+/** A schedule that was read, with a check whether it has changed since. */
 interface Read {
   row: ScheduleRow;
   job: Job__Output;
@@ -74,7 +73,7 @@ interface Read {
  */
 export class ScheduleEdits {
   readonly #parts: ScheduleEditParts;
-  /** The last change by task. */
+  /** Promise of the last change, by task. */
   readonly #last = new Map<string, Promise<void>>();
 
   constructor(parts: ScheduleEditParts) {
@@ -92,7 +91,7 @@ export class ScheduleEdits {
       );
     if (instanceId !== '') checkIdTime(instanceId, clock.now(), retentionMs());
     const id = instanceId === '' ? newId(clock.now()) : instanceId;
-    // Changes of one schedule take turns: at once, each would find that another one was quicker.
+    // Changes of one schedule take turns, because concurrent ones would keep invalidating each other.
     const name = taskName(order.nodeGroup, order.taskId);
     const before = this.#last.get(name);
     const change = (async () => {
@@ -107,7 +106,7 @@ export class ScheduleEdits {
     }
   }
 
-  /** Tries until the schedule stands still for long enough. */
+  /** Retries until no other change interferes. */
   async #insist(partition: number, order: UpdateOrder): Promise<void> {
     const { clock } = this.#parts;
     const until = clock.monotonic() + longestWaitMs;
@@ -121,7 +120,7 @@ export class ScheduleEdits {
     }
   }
 
-  /** False: the schedule has changed meanwhile, or has yet to answer a time that has come. */
+  /** Returns false if the schedule has changed meanwhile, or has a due time that has not fired yet. */
   async #tryOnce(partition: number, order: UpdateOrder): Promise<boolean> {
     const watch = this.#watch(partition, order);
     try {
@@ -142,7 +141,7 @@ export class ScheduleEdits {
     }
   }
 
-  /** Notes what concerns the schedule from now on. */
+  /** Watches the pipeline for transitions that concern the schedule. */
   #watch(partition: number, { nodeGroup, taskId }: UpdateOrder): { hasChanged(sched: number): boolean; end(): void } {
     const { pipeline, ownership } = this.#parts;
     const epoch = ownership.epochOf(partition);
@@ -161,7 +160,7 @@ export class ScheduleEdits {
     watch: { hasChanged(sched: number): boolean },
   ): Promise<Read | undefined> {
     const { pipeline, store } = this.#parts;
-    // What was given before the watch began is in the store then.
+    // Transitions from before the watch are stored after this barrier.
     await pipeline.barrier();
     const row = await store.readSchedule(nodeGroup, taskId);
     if (row === undefined)
@@ -169,7 +168,7 @@ export class ScheduleEdits {
         'NOT_FOUND',
         `group ${nodeGroup} has no live schedule ${taskId}; check the task and the group, and see with "lts schedule get" whether it has ended`,
       );
-    // A large job is not among what the owner reads.
+    // The owner's read leaves out large jobs.
     const full = row.job === undefined ? await store.status.findSchedule(nodeGroup, taskId) : row;
     if (full?.job === undefined || full.id !== row.id) return undefined;
     return { row, job: decodeJob(full.job), isCurrent: () => !watch.hasChanged(row.sched) };
@@ -233,9 +232,14 @@ export class ScheduleEdits {
   #replaceSuspended(enroll: Enroll, { version }: ScheduleRow): Promise<EnrollOutcome> {
     const { pipeline, scheduler, follow } = this.#parts;
     const { partition, nodeGroup, taskId, createdAt: at } = enroll;
-    // Takes effect only behind the new definition.
+    // This version matches only after the new definition is stored.
     const suspend: Alter = {
-      ...{ kind: 'alter', change: 'suspend', partition, nodeGroup, taskId, at },
+      kind: 'alter',
+      change: 'suspend',
+      partition,
+      nodeGroup,
+      taskId,
+      at,
       version: version + 1,
     };
     return new Promise((resolve, reject) => {

@@ -23,8 +23,8 @@ export class ClientMasters extends GroupMasters<Receiver> {
   }
 
   /**
-   * Receivers connect to every tracker, so they may be here before the partition. What they claimed when they came is
-   * outdated.
+   * Asks receivers again. They connect to every tracker, so they may be here before the partition, and their first
+   * claims are outdated.
    */
   override adopted(partition: number): void {
     super.adopted(partition);

@@ -2,15 +2,15 @@ import type { GroupMaster } from '../../../shared/grpc/generated/lts/v1/GroupMas
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 
-/** How to name the members of a group and talk to them. */
+/** The operations on the members of a group. */
 export interface MemberPort<M> {
   nameOf(member: M): string;
   /** Newest time of the member's own clock. 0 means the member does not send it. */
   newestTime(member: M): number;
-  /** May get lost; each `renew` repeats it. */
+  /** Announces the master to a member. The message may get lost; each `renew` repeats it. */
   notify(member: M, master: GroupMaster): void;
   /**
-   * Asks whether the member takes itself for the master, for `claims`. Each `renew` repeats it. Without it, members say
+   * Asks whether the member considers itself the master, for `claims`. Each `renew` repeats it. Without it, members say
    * so when they join.
    */
   ask?(member: M): void;
@@ -19,13 +19,13 @@ export interface MemberPort<M> {
 interface Group<M> {
   name: string;
   partition: number;
-  /** Connected ones, the oldest first. */
+  /** Connected members, the oldest first. */
   members: Set<M>;
   master: M | undefined;
   token: number;
-  /** The master's stream is lost; it may still take itself for the master. */
+  /** Whether the master's stream is lost. It may still consider itself the master. */
   lost: boolean;
-  /** Runs until nobody can take itself for the master any more. */
+  /** Timer that runs until no member can consider itself the master any more. */
   wait: Timer | undefined;
 }
 
@@ -51,7 +51,7 @@ export class GroupMasters<M> {
   readonly #graceMs: number;
   readonly #clock: Clock;
   readonly #groups = new Map<string, Group<M>>();
-  /** When partitions were taken over, monotonic, and under which epoch. */
+  /** Monotonic time and epoch of each partition's takeover. */
   readonly #adopted = new Map<number, { at: number; epoch: number }>();
 
   constructor(owned: OwnedGroups, port: MemberPort<M>, graceMs: number, clock: Clock) {
@@ -61,18 +61,18 @@ export class GroupMasters<M> {
     this.#clock = clock;
   }
 
-  /** The lease of a mastership, in milliseconds; `renew` has to come several times within it. */
+  /** Returns the length of a master's lease in milliseconds. `renew` has to be called several times within it. */
   static leaseMs(graceMs: number): number {
     return Math.floor((graceMs * 5) / 6);
   }
 
-  /** The token under which it is master; 0: it is not. */
+  /** Returns the member's token if it is the master, otherwise 0. */
   tokenOf(name: string, member: M): number {
     const group = this.#groups.get(name);
     return group !== undefined && group.master === member && !group.lost ? group.token : 0;
   }
 
-  /** A member is there, for the first time or again. `earlier`: the token under which it was master, at some time; or 0. */
+  /** Adds a member that has connected or reconnected. `earlier` is the token of its last mastership, or 0. */
   joined(name: string, member: M, earlier: number): void {
     const group = this.#group(name);
     if (group === undefined) return;
@@ -86,13 +86,13 @@ export class GroupMasters<M> {
     this.#notify(group, member);
   }
 
-  /** A member says under which token it takes itself for the master, asked since the takeover. 0 means it does not. */
+  /** Takes a member's reply to `ask`: the token under which it considers itself the master, or 0. */
   claims(name: string, member: M, token: number): void {
     const group = this.#groups.get(name);
     if (token > 0 && group?.members.has(member) === true && group.master === undefined) this.#choose(group, member);
   }
 
-  /** The stream of a member is lost, which may mean anything. */
+  /** Call this when the stream of a member is lost. The member may still be alive. */
   lost(name: string, member: M): void {
     const group = this.#groups.get(name);
     if (group === undefined) return;
@@ -103,7 +103,7 @@ export class GroupMasters<M> {
     } else this.#forgetEmpty(group);
   }
 
-  /** The member is gone for certain: it does not take itself for the master any more. */
+  /** Call this when a member has certainly left and no longer considers itself the master. */
   left(name: string, member: M): void {
     const group = this.#groups.get(name);
     if (group === undefined) return;
@@ -112,7 +112,7 @@ export class GroupMasters<M> {
     this.#forgetEmpty(group);
   }
 
-  /** The partition was taken over, or again: tokens of its new epoch. */
+  /** Call this when the partition was taken over or reloaded. Tokens then start with its new epoch. */
   adopted(partition: number): void {
     const epoch = this.#owned.partitions.get(partition)?.epoch ?? 0;
     // With consecutive epochs nobody else owned the partition in between and chose other masters.
@@ -125,7 +125,7 @@ export class GroupMasters<M> {
     }
   }
 
-  /** How long members of an earlier owner may still come back. The first owner of all has none before it. */
+  /** Returns how long members of an earlier owner may still reconnect. The very first owner does not wait. */
   settlesInMs({ partition, epoch }: { partition: number; epoch: number }): number {
     if (epoch === 1) return 0;
     return (this.#adopted.get(partition)?.at ?? -Infinity) + this.#graceMs - this.#clock.monotonic();
@@ -138,7 +138,7 @@ export class GroupMasters<M> {
     for (const group of this.#groups.values()) if (!this.#owned.partitions.has(group.partition)) this.#forget(group);
   }
 
-  /** Tells every member again. */
+  /** Renews the leases, and announces the masters to all members again. */
   renew(): void {
     for (const group of this.#groups.values()) for (const member of group.members) this.#notify(group, member);
   }
@@ -204,8 +204,8 @@ export class GroupMasters<M> {
   }
 
   /**
-   * Another tracker may own the partition by now and choose another master after the grace time. No lease may last
-   * longer.
+   * Whether the store has recently confirmed the epoch. Otherwise another tracker may own the partition and choose
+   * another master after the grace time, which no lease may outlast.
    */
   #isConfirmed({ partition }: Group<M>): boolean {
     const confirmedAt = this.#owned.partitions.get(partition)?.confirmedAt ?? Number.NEGATIVE_INFINITY;

@@ -30,19 +30,19 @@ interface Sent {
   awaited: (() => void)[];
 }
 
-/** The part that owns the partitions and reacts to failed commits. */
+/** The component that owns the partitions and reacts to failed commits. */
 export interface PipelineOwner {
   /** Returns the epoch under which a partition is owned, or undefined if it is not owned. */
   epochOf(partition: number): number | undefined;
   /** Explains why a partition is not owned: it has another owner, or is still being loaded. */
   notOwning(partition: number): LtsError;
-  /** The outcome of a commit is unknown, so its partitions must be taken again. */
+  /** Called when the outcome of a commit is unknown, so that its partitions must be taken again. */
   onUnknown(partitions: readonly number[], error: LtsError): void;
-  /** At least one of these partitions has a higher epoch in the store. */
+  /** Called when at least one of these partitions has a higher epoch in the store. */
   onFenced(partitions: readonly number[], error: LtsError): void;
-  /** A commit was rolled back, and its callers get the error. */
+  /** Called when a commit was rolled back and its callers get the error. */
   onRolledBack(error: LtsError): void;
-  /** All callers of a commit have their outcomes, so frames that follow from them can be sent. */
+  /** Called when all callers of a commit have their outcomes, so that the resulting frames can be sent. */
   onCommitted(): void;
 }
 
@@ -56,7 +56,7 @@ const smallBytes = 256;
 const troubleHoldsMs = 60_000;
 
 /**
- * The only way into the store.
+ * Batches transitions into commits. It is the only writer of the queues.
  *
  * Transitions that arrive during a commit form the next one, across partitions, under the epochs held when it is sent.
  * The next commit is sent before the callers of the last one get their outcomes, and earlier if much waits, so the
@@ -64,9 +64,9 @@ const troubleHoldsMs = 60_000;
  * one group, the delay of another depends only on the number of waiting groups.
  *
  * Transitions of one group keep their order with one exception: if commit A is refused for a stale epoch, those of its
- * transitions whose partitions are still owned are sent again. Commit B, already sent after A, is then stored before them.
- * This is safe because no caller has an answer to either by then, and the store checks each transition against its rows:
- * the result is the same as if they had been given in that order.
+ * transitions whose partitions are still owned are sent again. Commit B, already sent after A, is then stored before
+ * them. This is safe because no caller has an answer to either by then, and the store checks each transition against
+ * its rows: the result is the same as if they had been given in that order.
  */
 export class CommitPipeline {
   readonly #store: QueueStore;

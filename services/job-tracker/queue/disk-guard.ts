@@ -22,7 +22,7 @@ export class DiskGuard {
     return this.#lowBytes !== undefined;
   }
 
-  /** Takes the newest figure and returns whether new jobs are refused since or accepted again. */
+  /** Takes the newest free space, and returns whether that changes `isLow`. */
   note({ freeBytes }: StoreHealth): boolean {
     const low = freeBytes !== undefined && freeBytes < this.#reserveBytes;
     const hasChanged = low !== this.isLow;

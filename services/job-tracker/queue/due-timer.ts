@@ -21,7 +21,7 @@ export class DueTimer {
   readonly #clock: Clock;
   readonly #promoting = new Set<number>();
   #timer: Timer | undefined;
-  /** Monotonic milliseconds. */
+  /** Time at which the timer fires, in monotonic milliseconds. */
   #firesAt = Number.POSITIVE_INFINITY;
 
   constructor(groups: OwnedGroups, pipeline: CommitPipeline, follow: FollowCommits, clock: Clock) {

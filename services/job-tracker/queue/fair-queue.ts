@@ -2,7 +2,7 @@
 export interface Queued {
   lane: string;
   bytes: number;
-  /** Grows with every item. */
+  /** Arrival number, which grows with every item. */
   order: number;
 }
 

@@ -3,7 +3,7 @@ import type { Reservation } from '../dispatch/reservation.js';
 import type { RunCounter } from '../statistics/run-counter.js';
 import type { FinalState } from '../store/instance-state.js';
 import type { Execution, GroupQueue, OwnedGroups } from './owned-groups.js';
-import type { ExecutingRow, NewlyReady, ReadyRow } from '../store/queue-rows.js';
+import { type ExecutingRow, type NewlyReady, type ReadyRow, smallJobBytes } from '../store/queue-rows.js';
 import type {
   Admit,
   AdmitOutcome,
@@ -14,40 +14,37 @@ import type {
   PromoteOutcome,
 } from '../store/transitions.js';
 
-/** Jobs above this size are read from the store again when they start. */
-const smallJobBytes = 4_096;
-
 /** A new instance as its transition describes it. */
 export type NewInstance = Pick<
   Admit,
   'partition' | 'id' | 'nodeGroup' | 'type' | 'priority' | 'dueAt' | 'createdAt' | 'policy'
 > & { job: Buffer | undefined };
 
-/** The parts that act on committed changes, connected in `wire-tracker.ts`. */
+/** Callbacks for committed changes, connected in `wire-tracker.ts`. */
 export interface CommitListener {
-  /** An instance became ready. */
+  /** Called when an instance became ready. */
   ready(group: GroupQueue, row: ReadyRow): void;
-  /** Ready rows, slots or limits of the group have changed. */
+  /** Called when ready rows, slots or limits of the group have changed. */
   dispatch(group: GroupQueue): void;
-  /** An attempt was recorded: its task can be sent. */
+  /** Called when an attempt is stored and its task can be sent. */
   sendTask(execution: Execution, reservation: Reservation, job: Buffer): void;
-  /** A running attempt was cancelled, and its worker must stop it. */
+  /** Called when a running attempt was cancelled and its worker must stop it. */
   cancelling(execution: Execution): void;
-  /** An instance was cancelled that waited for another attempt. */
+  /** Called when an instance was cancelled between two attempts. */
   retryCancelled(group: GroupQueue, id: string): void;
-  /** An instance has ended that was not on a worker. */
+  /** Called when an instance has ended that was not on a worker. */
   queuedEnded(id: string): void;
-  /** A step of a workflow has ended for good. */
+  /** Called when a step of a workflow has reached its final state. */
   stepEnded(execution: Execution, state: FinalState, message: string): void;
-  /** An attempt has ended, and its slot with it. */
+  /** Called when an attempt has ended and its slot is free. */
   attemptEnded(execution: Execution): void;
-  /** A row of the partition waits until this time. */
+  /** Called when a row of the partition waits until this time. */
   waitsUntil(partition: number, at: number): void;
-  /** The JobClient group must get a result. */
+  /** Called when a result is owed to the JobClient group. */
   resultOwed(submitNodeGroup: string): void;
-  /** Reports the phase of a run. Listeners care only about schedules that limit their runs. */
+  /** Callbacks for the phases of a run. They matter only for schedules that limit their runs. */
   runs: { ended(id: string): void; waiting(id: string): void; active(id: string): void };
-  /** Counts runs for people. */
+  /** The counter for the statistics. */
   counter: Pick<RunCounter, 'noted' | 'started' | 'ended'>;
 }
 
@@ -258,7 +255,7 @@ export class FollowCommits {
     // store.
     if (!this.#groups.isOf(partition, row.fence)) return;
     const execution = this.#groups.execute(row, partition);
-    // A run can stand for a time before it was made.
+    // The scheduled time of a run can be before its creation.
     const waitedMs = row.attempt === 1 ? row.assignedAt - Math.max(row.dueAt, timeOfId(row.id)) : undefined;
     this.#listener.counter.started(row.nodeGroup, row.type, waitedMs);
     reservation.worker.executions.add(execution);

@@ -15,17 +15,17 @@ const mostKnown = 10_000;
 export interface FurtherSizes {
   /** Maximum number of rows in memory. */
   held: number;
-  /** Maximum number of rows in a stretch. If one has more than twice as many, its demands are read before its rows. */
+  /** Maximum number of rows in a segment. If one has more than twice as many, its demands are read before its rows. */
   stretch: number;
-  /** Maximum number of demands that are noted for a stretch. A stretch with more may have any demand. */
+  /** Maximum number of demands that are indexed for a segment. A segment with more may have any demand. */
   demands: number;
-  /** Maximum number of stretches. Beyond it all are forgotten, and read again when they are needed. */
+  /** Maximum number of segments. Beyond it all are forgotten, and read again when they are needed. */
   stretches: number;
 }
 
 export const usualSizes: FurtherSizes = { held: 256, stretch: 4_096, demands: 64, stretches: 16_384 };
 
-/** A request for the demands of the rows in a stretch. */
+/** A request for the demands of the rows in a segment. */
 export interface DemandsRead {
   kind: 'demands';
   after: ReadyKey;
@@ -38,19 +38,19 @@ export interface SeekRead {
   kind: 'seek';
   after: ReadyKey;
   types: string[];
-  /** By demand: the key after which its next row may be. */
+  /** The key after which the next row of each demand may be. */
   seen: Map<string, ReadyKey>;
   generation: number;
 }
 
-/** A request for the rows of a stretch that free workers can run. */
+/** A request for the rows of a segment that free workers can run. */
 export interface RowsRead {
   kind: 'rows';
   after: ReadyKey;
   limit: number;
   only: ReadyChoice;
   stretch: Stretch;
-  /** By demand: the first row of the stretch that has it. */
+  /** The first row of the segment for each demand. */
   seen: Map<string, ReadyKey>;
   generation: number;
 }
@@ -59,28 +59,28 @@ export interface RowsRead {
  * Ready rows of a group beyond those in memory, for workers that run some types only. Without them, a memory full of
  * rows that no free worker runs would hide rows that one could run.
  *
- * `ReadyStretches` know where the next row with a demand is. A few rows are held here: surplus rows of a read, and new
+ * `ReadySegments` index where the next row with a demand is. A few rows are held here: surplus rows of a read, and new
  * rows when no earlier row in the store has their demand. The first row that a free worker can run always comes next,
  * whether it is held here or read from the store.
  *
- * In a stretch that is unknown, as after a takeover, or very long, the store first seeks the next row of a wanted type.
+ * In a segment that is very long, or unknown as after a takeover, the store first seeks the next row of a wanted type.
  * Demands are read from there on.
  *
- * Every row in the store is noted, held or under way. A note of a row that has left costs one read, which corrects it.
- * Seeks and reads of rows follow the order of commits, so they see everything reported while they run. Reads of demands
- * run beside the commits, so whatever is noted meanwhile is noted again.
+ * Every row in the store is indexed, held or under way. An index entry of a row that has left costs one read, which
+ * corrects it. Seeks and reads of rows follow the order of commits, so they see everything reported while they run.
+ * Reads of demands run beside the commits, so rows that are indexed meanwhile are indexed again.
  */
 export class FurtherRows {
-  /** Sorted. */
+  /** The held rows, sorted. */
   #rows: ReadyRow[] = [];
   #stretches: ReadyStretches;
-  /** By demand: the last row that is held or was taken. Later rows are only in the store. */
+  /** The last row of each demand that is held or was taken. Later rows are only in the store. */
   readonly #seen = new Map<string, ReadyKey>();
-  /** Rows that were noted since a read of demands began. Undefined while no such read runs. */
+  /** Rows that were indexed since a read of demands began. Undefined while no such read runs. */
   #meanwhile: { key: ReadyKey; demand: string }[] | undefined;
   readonly #sizes: FurtherSizes;
   readonly #known = new Set<string>();
-  /** Where the last seek has led. */
+  /** Result of the last seek. */
   #sought: ReadyKey | undefined;
   #generation = 0;
 
@@ -94,7 +94,7 @@ export class FurtherRows {
     return this.#rows.length;
   }
 
-  /** The demands that were noted since the last reset. There may be no rows with them any more. */
+  /** The demands that were indexed since the last reset. There may be no rows with them any more. */
   get known(): ReadonlySet<string> {
     return this.#known;
   }
@@ -223,7 +223,7 @@ export class FurtherRows {
     }
   }
 
-  /** Notes how far the demands of a read were searched. Removes those from it for which the read does not count. */
+  /** Records how far the demands of a read were searched, and removes those for which the read does not count. */
   #advance(seen: Map<string, ReadyKey>, upTo: ReadyKey): void {
     for (const [demand, before] of seen) {
       const known = this.#seen.get(demand) ?? startOfOrder;

@@ -19,7 +19,7 @@ export interface GroupQueue {
   /** Number of stored rows that are ready, in memory or not. */
   readyCount: number;
   executing: number;
-  /** Those of them that only wait for their parts. They need no slot, and limits do not count them. */
+  /** Number of executing rows that only wait for their parts. They need no slot, and limits do not count them. */
   waitingForParts: number;
   /** Number of jobs that are being committed without a start. */
   admitting: number;
@@ -29,7 +29,7 @@ export interface GroupQueue {
   largeJobBytes: number;
 }
 
-/** Attempts that count for the limits of the group. */
+/** Returns the number of attempts that count for the limits of the group. */
 export function busyOf({ executing, waitingForParts }: GroupQueue): number {
   return executing - waitingForParts;
 }
@@ -40,11 +40,13 @@ export interface OwnedPartition extends HeldEpoch {
   fences: number;
   nextDueAt: number | undefined;
   /**
-   * The partition will be released: nothing new is admitted or started, and transitions under way are still committed.
+   * Whether the partition will be released: nothing new is admitted or started, and pending transitions are still
+   * committed.
    */
   leaving: boolean;
   /**
-   * When the store last confirmed this epoch, in monotonic milliseconds. Until then nobody else owned the partition.
+   * Time at which the store last confirmed this epoch, in monotonic milliseconds. Until then nobody else owned the
+   * partition.
    */
   confirmedAt: number;
 }
@@ -63,13 +65,13 @@ export interface Execution extends Omit<ExecutingRow, 'taskId'> {
   progress: number;
   progressText: string;
   /**
-   * Set after the worker was asked to stop the run, while its code has not ended: since when, and until when the
-   * tracker waits. Monotonic milliseconds.
+   * The wait for a run that was asked to stop and whose code has not ended: its start and deadline, in monotonic
+   * milliseconds.
    */
   stopping: { since: number; until: number } | undefined;
-  /** It only waits for the end of its parts. */
+  /** Whether the attempt only waits for the end of its parts. */
   waitsForParts: boolean;
-  /** Why the result that the worker has sent was refused. */
+  /** Reason for which the worker's result was refused. */
   refused: string;
 }
 
@@ -91,7 +93,7 @@ export interface FewRows {
   further: FurtherSizes;
 }
 
-/** Everything that the owner keeps in memory about its partitions. */
+/** The owner's memory of its partitions and their groups. */
 export class OwnedGroups {
   readonly partitions = new Map<number, OwnedPartition>();
   readonly groups = new Map<string, GroupQueue>();
@@ -102,7 +104,7 @@ export class OwnedGroups {
   total = 1;
   readonly #readyInMemory: number;
   readonly #few: FewRows | undefined;
-  /** By group: halted tasks, with the number of halts on each. Loading the partition does not change them. */
+  /** Halted tasks with their numbers of halts, by group. Loading the partition does not change them. */
   readonly #halts = new Map<string, Map<string, number>>();
 
   /**
@@ -133,7 +135,7 @@ export class OwnedGroups {
     for (const row of loaded.executing) this.execute(row, held.partition);
   }
 
-  /** Notes that the store had these epochs at a time (monotonic milliseconds). */
+  /** Records that the store had these epochs at a time (monotonic milliseconds). */
   confirm(held: readonly HeldEpoch[], at: number): void {
     for (const { partition, epoch } of held) {
       const owned = this.partitions.get(partition);
@@ -186,7 +188,7 @@ export class OwnedGroups {
     if (waitsForParts) group.waitingForParts--;
   }
 
-  /** Its worker has said that it only waits for its parts. */
+  /** Records the worker's report that an attempt only waits for its parts. */
   waitForParts(execution: Execution): void {
     if (execution.waitsForParts) return;
     execution.waitsForParts = true;

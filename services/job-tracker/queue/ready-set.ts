@@ -11,10 +11,10 @@ const never = (): boolean => false;
  * ones. `further` finds the rows behind the boundary, for workers that can run none of those before it.
  */
 export class ReadySet {
-  /** Sorted. The live part begins at #head, so that taking the first row costs nothing. */
+  /** The rows, sorted. The live part begins at #head, so that taking the first row costs nothing. */
   #rows: ReadyRow[] = [];
   #head = 0;
-  /** All stored rows up to here were read. Undefined means that none was read yet. */
+  /** The key up to which all stored rows were read. Undefined means that none was read yet. */
   #boundary: ReadyKey | undefined;
   #complete: boolean;
   /** Number of rows in memory by demand. */
@@ -55,7 +55,7 @@ export class ReadySet {
     return this.#boundary;
   }
 
-  /** Changes when the boundary moves back. Earlier reads are ignored from then on. */
+  /** Counter that grows when the boundary moves back. Earlier reads are ignored from then on. */
   get generation(): number {
     return this.#generation;
   }

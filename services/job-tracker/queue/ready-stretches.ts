@@ -1,19 +1,17 @@
 import type { ReadyDemands, ReadyKey } from '../store/queue-rows.js';
 import { compareReady, endOfOrder, justBefore, keyOf, startOfOrder } from '../store/ready-key.js';
 
-/** Size of a stretch whose rows are unknown. */
+/** Size of a segment whose rows are unknown. */
 const unknownRows = Number.POSITIVE_INFINITY;
 
-/**
- * Maximum rows of a stretch, demands noted per stretch, and stretches. `FurtherSizes` says what happens beyond them.
- */
+/** Maximum rows of a segment, demands per segment, and segments. `FurtherSizes` says what happens beyond them. */
 export interface StretchSizes {
   stretch: number;
   demands: number;
   stretches: number;
 }
 
-/** Successive ready rows, from the end of the previous stretch to `last`. */
+/** Successive ready rows, from the end of the previous segment to `last`. */
 export interface Stretch {
   last: ReadyKey;
   /** Lowest priority number of its rows. */
@@ -25,17 +23,17 @@ export interface Stretch {
 }
 
 /**
- * The ready rows of a group beyond those in memory, in their stored order, as stretches of some thousand rows with
- * their demands. They lead to the next row that a worker can run, past all rows that only others run. New ready rows
- * are noted when they arrive. Rows from before the takeover are one unknown stretch, which `readDemands` explores part
- * by part.
+ * An index of the ready rows of a group beyond those in memory: segments of some thousand rows in their stored order,
+ * each with its demands. It leads to the next row that a worker can run, past all rows that only others run. New ready
+ * rows are indexed when they arrive. Rows from before the takeover are one unknown segment, which `readDemands`
+ * explores part by part.
  */
 export class ReadyStretches {
-  /** Stretches in order. No row follows the last one. */
+  /** Segments in order. No row follows the last one. */
   #stretches: Stretch[] = [];
-  /** The key after which the stretches begin. */
+  /** The key after which the segments begin. */
   #start = startOfOrder;
-  /** Whether all stretches have been explored. */
+  /** Whether all segments have been explored. */
   #known = true;
   readonly #most: StretchSizes;
 
@@ -45,14 +43,14 @@ export class ReadyStretches {
     if (!empty) this.#forget();
   }
 
-  /** Sets the key after which the stretches begin. Earlier rows are in memory. */
+  /** Sets the key after which the segments begin. Earlier rows are in memory. */
   begin(start: ReadyKey): void {
     const left = this.#behind(start);
     if (left > 0) this.#replace(0, left);
     this.#start = keyOf(start);
   }
 
-  /** Notes a row that is only in the store. */
+  /** Indexes a row that is only in the store. */
   note(row: ReadyKey, demand: string): void {
     const key = keyOf(row);
     const last = this.#stretches[this.#stretches.length - 1];
@@ -63,7 +61,7 @@ export class ReadyStretches {
     else this.#append(at, key, demand);
   }
 
-  /** Finds the first stretch after a key that may have the demand, and the key after which to read it. */
+  /** Finds the first segment after a key that may have the demand, and the key after which to read it. */
   find(demand: string, after: ReadyKey): { stretch: Stretch; after: ReadyKey } | undefined {
     for (let at = this.#behind(after); at < this.#stretches.length; at++) {
       const stretch = this.#stretches[at] as Stretch;
@@ -79,7 +77,7 @@ export class ReadyStretches {
     return this.#known ? undefined : this.#startOf(this.#stretches.findIndex(({ rows }) => rows === unknownRows));
   }
 
-  /** Replaces the notes after a key by what `readDemands` has found there. */
+  /** Replaces the segments after a key by those that `readDemands` has found there. */
   applyDemands(after: ReadyKey, { demands, last, more }: ReadyDemands): void {
     const end = more && last !== undefined ? last : endOfOrder;
     const [from, to] = [this.#behind(after), this.#behind(end)];
@@ -98,7 +96,7 @@ export class ReadyStretches {
     this.begin(this.#start);
   }
 
-  /** Adds a row between two stretches, or after the last one. Rows of one priority mostly arrive in their order. */
+  /** Adds a row between two segments, or after the last one. Rows of one priority mostly arrive in their order. */
   #append(at: number, key: ReadyKey, demand: string): void {
     const before = this.#stretches[at - 1];
     if (before?.last.priority === key.priority && before.rows < this.#most.stretch) {
@@ -126,7 +124,7 @@ export class ReadyStretches {
     return this.#stretches[at - 1]?.last ?? this.#start;
   }
 
-  /** Index of the first stretch with rows after the key. */
+  /** Index of the first segment with rows after the key. */
   #behind(key: ReadyKey): number {
     let [low, high] = [0, this.#stretches.length];
     while (low < high) {

@@ -4,7 +4,7 @@ import type { StoreHealth } from '../store/store-health.js';
 
 /** Difference from which a measurement counts as a jump. */
 const jumpMs = 1_000;
-/** Clocks have whole milliseconds, so smaller differences mean nothing. */
+/** Resolution of the clocks. Smaller differences mean nothing. */
 const grainMs = 2;
 const retryMs = 500;
 /** Minimum time without a jump before anything is deleted by this clock. */
@@ -21,7 +21,7 @@ export class StoreClock implements Clock {
   /** The store's clock minus the monotonic one. */
   #offset: number;
   #measured = false;
-  /** Since when the clock runs without a jump. Monotonic. */
+  /** Monotonic time since which the clock has run without a jump. */
   #steadySince: number;
   #lastJump: { byMs: number; at: number } | undefined;
   /** Lead over the clock that was trusted before the last jumps. */
@@ -60,7 +60,7 @@ export class StoreClock implements Clock {
     return this.monotonic() - this.#steadySince;
   }
 
-  /** How much of the time that seems to have passed is due to jumps of the last hour. */
+  /** The share of the elapsed time that is due to jumps of the last hour. */
   get doubtedMs(): number {
     return this.steadyMs < settledAfterMs ? this.#leapMs : 0;
   }

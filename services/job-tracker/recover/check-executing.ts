@@ -5,12 +5,12 @@ import type { QueueStore } from '../store/queue-store.js';
 import type { Repairs } from './repairs.js';
 import { RepeatedFindings } from './repeated-findings.js';
 
-/** Rows of one look. */
+/** Number of rows that one step reads. */
 const pageRows = 500;
 
 /**
- * Attempts that a worker has, by the store and by memory: a look reads the next page of one partition. What the store
- * alone knows is adopted: its worker is asked, or its grace time begins. What memory alone knows is dropped.
+ * Compares the attempts on workers between store and memory, one page of one partition per step. An attempt that only
+ * the store has is adopted: its worker is asked, or its grace time begins. An attempt that only memory has is dropped.
  */
 export class ExecutingCheck {
   readonly #groups: OwnedGroups;
@@ -63,7 +63,7 @@ export class ExecutingCheck {
         });
       });
     }
-    // Findings are confirmed by another look before the next page.
+    // Findings are confirmed by another step before the next page.
     if (this.#findings.repair()) return false;
     if (last === Number.POSITIVE_INFINITY) return this.#through();
     this.#after = last;

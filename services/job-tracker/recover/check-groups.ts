@@ -9,7 +9,7 @@ import { RepeatedFindings } from './repeated-findings.js';
  */
 const mostCounted = 20_000;
 
-/** The counts of a group and its ready rows, by the store and by memory: a look recounts one group. */
+/** Compares the counts and ready rows of groups between store and memory, one group per step. */
 export class GroupCheck {
   readonly #groups: OwnedGroups;
   readonly #dispatcher: Dispatcher;
@@ -24,7 +24,7 @@ export class GroupCheck {
     this.#repairs = repairs;
   }
 
-  /** True when the group is through. */
+  /** Checks the group, and returns true when it is complete. */
   async look(group: GroupQueue): Promise<boolean> {
     const { name } = group;
     const counts = await this.#store.recount(name, mostCounted);
@@ -63,7 +63,7 @@ export class GroupCheck {
         this.#dispatcher.dispatch(group);
       });
     }
-    // Starts on their way have left the set and are counted as ready still; direct ones, too, were never in it.
+    // Pending starts have left the set but still count as ready. Direct starts were never in it.
     const missing = group.readyCount - ready.size - gate.starting;
     if (!ready.whole || group.refilling || missing <= 0 || this.#groups.hasHalted(name)) return;
     this.#findings.add(`missing ${missing}`, () => {

@@ -9,12 +9,12 @@ import { RepeatedFindings } from './repeated-findings.js';
 
 /** Tolerated delay of a fire in milliseconds, because it is usually under way. */
 const toleratedMs = 2_000;
-/** Rows that one look reads. */
+/** Number of rows that one step reads. */
 const rowsAtOnce = 100;
-/** Schedules with held runs that one look covers. */
+/** Number of schedules with held runs that one step covers. */
 const tasksAtOnce = 20;
 
-/** Due schedules of a partition that memory does not know, and held runs for which nothing is left to wait. */
+/** Finds due schedules that memory does not know, and held runs that have nothing left to wait for. */
 export class ScheduleCheck {
   readonly #groups: OwnedGroups;
   readonly #scheduler: Scheduler;
@@ -23,7 +23,7 @@ export class ScheduleCheck {
   readonly #clock: Clock;
   readonly #repairs: Repairs;
   readonly #findings = new RepeatedFindings();
-  /** How many schedules with held runs of the partition were looked at in this round. */
+  /** Number of the partition's schedules with held runs that this round has checked. */
   #seen = 0;
 
   constructor(
@@ -42,7 +42,7 @@ export class ScheduleCheck {
     this.#repairs = repairs;
   }
 
-  /** True when the partition is through. */
+  /** Checks the next schedules, and returns true when the partition is complete. */
   async look(partition: number): Promise<boolean> {
     const rows = await this.#store.readSchedules(partition, undefined, this.#clock.now() - toleratedMs, rowsAtOnce);
     const owned = this.#groups.partitions.get(partition);

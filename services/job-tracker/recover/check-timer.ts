@@ -8,7 +8,9 @@ import { RepeatedFindings } from './repeated-findings.js';
 /** Tolerated delay of memory in milliseconds. A failed promotion is tried again within it. */
 const toleratedMs = 2_000;
 
-/** When the next waiting row of a partition is due, by the store and by memory. Memory may look earlier, never later. */
+/**
+ * Compares the next due time of a partition between store and memory. The time in memory may be earlier, never later.
+ */
 export class TimerCheck {
   readonly #groups: OwnedGroups;
   readonly #dueTimer: DueTimer;
@@ -31,7 +33,7 @@ export class TimerCheck {
     this.#repairs = repairs;
   }
 
-  /** True when the partition is through. */
+  /** Checks the partition, and returns true when it is complete. */
   async look(partition: number): Promise<boolean> {
     const stored = await this.#store.nextDue(partition);
     const owned = this.#groups.partitions.get(partition);

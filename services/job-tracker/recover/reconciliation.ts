@@ -6,7 +6,7 @@ import type { GroupCheck } from './check-groups.js';
 import type { ScheduleCheck } from './check-schedules.js';
 import type { TimerCheck } from './check-timer.js';
 
-/** A round over all that is owned begins at most so often, in milliseconds. */
+/** Minimum interval between two rounds over all owned partitions, in milliseconds. */
 const roundMs = 10_000;
 
 /**
@@ -59,7 +59,7 @@ export class Reconciliation {
     }
   }
 
-  /** Visits all keys in order, then pauses. `look` returns whether its key is complete. */
+  /** Visits all keys in order, then pauses. `check` returns whether its key is complete. */
   #goRound<K extends string | number>(keys: () => K[], look: (key: K) => Promise<boolean>): { look(): Promise<void> } {
     let last: K | undefined;
     let open: K | undefined;

@@ -1,7 +1,7 @@
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
 
-/** Everything that is repaired, with what was wrong. */
+/** The kinds of repairs, each with the fault that it fixes. */
 export const repairKinds = {
   EXECUTION_ADOPTED: 'The store knew an attempt that memory did not.',
   EXECUTION_DROPPED: 'Memory knew an attempt that the store did not.',

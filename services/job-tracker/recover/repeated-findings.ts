@@ -1,17 +1,19 @@
 /**
- * Repairs only what two looks in a row have found. A commit whose outcome arrives between a read and its answer looks
- * wrong once; damage stays.
+ * Repairs only faults that two checks in a row have found. A commit whose outcome arrives between a read and its answer
+ * causes one false finding; real damage stays.
  */
 export class RepeatedFindings {
   #before = new Set<string>();
   #now = new Map<string, () => void>();
 
-  /** Notes a finding of the current look. `repair` runs if the previous look has found the same. */
+  /** Adds a finding of the current check. `repair` runs if the previous check has found the same. */
   add(what: string, repair: () => void): void {
     this.#now.set(what, repair);
   }
 
-  /** Ends the look and repairs what was found twice. Returns whether there is something to confirm by another look. */
+  /**
+   * Ends the check and repairs the faults that were found twice. Returns whether another check must confirm a finding.
+   */
   repair(): boolean {
     const before = this.#before;
     const now = this.#now;

@@ -8,7 +8,7 @@ import type { WithStatus } from '../store/status-store.js';
 export const retentionRoundMs = 10_000;
 /** Longest time for which old runs wait for those that came with them. Half of the retention applies if that is shorter. */
 const longestWaitMs = 3_600_000;
-/** Runs that one call removes; the store lets commits pass in between. */
+/** Number of runs that one call removes. The store lets commits pass in between. */
 const purgeAtOnce = 10_000;
 /**
  * Minimum time for which the clock must run steadily after the start and after each jump. A shorter retention lowers
@@ -18,23 +18,24 @@ const steadyForMs = 3_600_000;
 
 /** Share of the size limit at which removal starts, so that the next arrivals fit. */
 const fullFrom = 0.95;
-/** What is younger is not removed by size, as with the shortest retention: its submit may still be sent again. */
+/**
+ * Minimum age of runs that are removed by size. It equals the shortest retention, because a submit may still be resent.
+ */
 const leastKeptMs = 60_000;
 
-/** Changes that the audit keeps. */
+/** Maximum number of audit records. */
 const mostAudited = 1_000_000;
 
-/** What retention works with. */
 export interface RetentionOptions {
   store: Pick<QueueStore, 'purge' | 'expire' | 'shrink'> & WithStatus<'size'> & WithAudit<'forgetAudit'>;
   retentionMs: number;
   /** Retention of the audit. */
   auditMs: number;
-  /** What the store may take; undefined: no limit. */
+  /** Size limit of the store. Undefined means none. */
   maxBytes: number | undefined;
   clock: Pick<StoreClock, 'now' | 'steadyMs'>;
   log: Logger;
-  /** Whether this tracker does what is done once for the whole store. */
+  /** Whether this tracker runs the chores of the whole store. */
   isMine: () => boolean;
 }
 

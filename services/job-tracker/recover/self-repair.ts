@@ -17,7 +17,7 @@ import { TimerCheck } from './check-timer.js';
 import { Reconciliation } from './reconciliation.js';
 import type { Repairs } from './repairs.js';
 
-/** The parts that are checked. */
+/** The components that are checked. */
 export interface SelfRepairParts {
   groups: OwnedGroups;
   directory: WorkerDirectory;

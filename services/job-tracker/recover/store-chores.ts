@@ -23,7 +23,7 @@ type ChoreOptions = RetentionOptions & {
   clock: Pick<Clock, 'monotonic'>;
 };
 
-/** What is done for the whole store, by the one tracker that has partition 0. */
+/** Runs the periodic maintenance of the whole store, on the tracker that owns partition 0. */
 export class StoreChores {
   readonly #options: ChoreOptions;
   readonly #retention: Retention;

@@ -30,7 +30,6 @@ import { listQueues, type QueueParts } from '../status/list-queues.js';
 import { listNodes, trackerFacts } from '../status/node-list.js';
 import type { LoginKeys } from '../users/login-keys.js';
 
-/** What the service works with. */
 export interface AdminParts extends ClusterParts, ExplainParts, QueueParts {
   ownership: ClusterParts['ownership'];
   store: ClusterParts['store'];
@@ -45,12 +44,12 @@ export interface AdminParts extends ClusterParts, ExplainParts, QueueParts {
 }
 
 /**
- * AdminService: status for people. It only reads, apart from ResendFeedback, SetGroupLimits and the drains. The owner of an
- * instance answers what only it knows (NOT_OWNER names it); any owner answers from the rows of the store.
+ * Serves AdminService: status calls, ResendFeedback, SetGroupLimits and the drains. Facts from memory come from the
+ * owner of an instance (NOT_OWNER names it); any owner answers from the store.
  */
 export function adminService(handlers: Handlers, parts: AdminParts): Record<string, UntypedHandleCall> {
   const { limits, drain } = parts;
-  /** host:port of the other owners: what only they know is missing here. */
+  /** Addresses of the other owners, whose facts are missing in this reply. */
   const missing = (): string[] => parts.view.ownersBeside(parts.member()?.nodeId ?? '');
   return unaryHandlers<'AdminService'>(handlers, {
     GetInstance: (request) => getInstance(parts, request),
@@ -119,7 +118,7 @@ async function resendFeedback(
   if (named.length === 0 && nodeGroup === '')
     throw new LtsError('INVALID_ARGUMENT', 'neither feedback_ids nor submit_node_group is given; name one');
   const ids = named.filter(isId);
-  // Ids of which none can exist are no request for the whole group.
+  // A list of invalid ids must not select the whole group.
   const isNothing = ids.length === 0 && named.length > 0;
   const resent = isNothing ? 0 : await store.resendFeedback(ids, nodeGroup, clock.now());
   delivery.sweep();

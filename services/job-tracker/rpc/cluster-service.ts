@@ -11,8 +11,8 @@ import type { ClusterView } from '../lead/cluster-view.js';
 const wordEveryMs = 20_000;
 
 /**
- * ClusterService: sends the map to watchers, and repeats it when nothing changes for long. A slow watcher gets only the
- * newest map. A watcher that already knows a newer map is sent to another tracker.
+ * Serves ClusterService: sends the map to watchers, and repeats it when nothing changes for long. A slow watcher gets
+ * only the newest map. A watcher that already knows a newer map is sent to another tracker.
  */
 export function clusterService(
   handlers: Handlers,

@@ -16,7 +16,6 @@ import { toJobResult } from '../status/instance-views.js';
 import type { Receiver } from '../feedback/receiver.js';
 import type { Ownership } from '../lead/ownership.js';
 
-/** What receivers lead to. */
 export interface FeedbackParts {
   delivery: FeedbackDelivery;
   clientMasters: ClientMasters;
@@ -30,7 +29,7 @@ type FeedbackCall = ServerDuplexStream<WatchFeedbackRequest__Output, WatchFeedba
 const defaultInFlight = 100;
 const mostInFlight = 10_000;
 
-/** FeedbackService: one receiver per stream. */
+/** Serves FeedbackService, with one receiver per stream. */
 export function feedbackService(handlers: Handlers, parts: FeedbackParts): Record<string, UntypedHandleCall> {
   return {
     WatchFeedback: handlers.duplex<WatchFeedbackRequest__Output, WatchFeedbackResponse>((call: FeedbackCall) =>

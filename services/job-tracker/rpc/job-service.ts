@@ -14,7 +14,6 @@ import type { Ownership } from '../lead/ownership.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import { toInstance } from '../status/instance-views.js';
 
-/** What JobService works with. */
 export interface JobParts extends RetryParts, CancelManyParts, ChangeParts {
   ownership: Ownership;
   store: RetryParts['store'] & CancelManyParts['store'] & ChangeParts['store'];
@@ -25,7 +24,7 @@ export interface JobParts extends RetryParts, CancelManyParts, ChangeParts {
   audit: Pick<AuditTrail, 'noteSchedules'>;
 }
 
-/** JobService: jobs in, as their bytes. */
+/** Serves JobService. Jobs arrive as their bytes. */
 export function jobService(handlers: Handlers, parts: JobParts): Record<string, UntypedHandleCall> {
   const { admission, cancellation, groups, audit } = parts;
   const submit = async (jobs: readonly Buffer[], late: boolean, call: IncomingCall): Promise<SubmitResult[]> => {

@@ -37,7 +37,6 @@ import { toPastSchedule, toSchedule } from '../status/schedule-views.js';
 import type { WithAudit } from '../store/audit-store.js';
 import type { WithStatus } from '../store/status-store.js';
 
-/** What the service is drawn from. */
 export interface ScheduleParts extends BackfillParts {
   schedules: ScheduleControl;
   store: BackfillParts['store'] & WithStatus<keyof ScheduleQueries> & WithAudit<'listAudit'>;
@@ -50,7 +49,7 @@ const noJob = decodeJob(Buffer.alloc(0));
 
 type Named = Pick<DeleteScheduleRequest__Output, 'node_group' | 'task_id'>;
 
-/** ScheduleService: what people do with schedules, by the owner of their group. Lists are drawn from the store by any owner. */
+/** Serves ScheduleService. The owner of a group changes its schedules; any owner lists them from the store. */
 export function scheduleService(handlers: Handlers, parts: ScheduleParts): Record<string, UntypedHandleCall> {
   const { schedules, store, ownership, clock } = parts;
   return unaryHandlers<'ScheduleService'>(handlers, {

@@ -8,14 +8,13 @@ import { type FailureParts, listFailures } from '../statistics/list-failures.js'
 import { listTypes } from '../statistics/list-types.js';
 import { getSeries } from '../statistics/series.js';
 
-/** What the service works with. */
 export interface StatisticsParts extends Omit<FailureParts, 'store'>, Omit<RetriesParts, 'store'> {
   store: FailureParts['store'] & RetriesParts['store'];
   ownership: Pick<Ownership, 'requireAccepting'>;
   clock: Clock;
 }
 
-/** StatisticsService: numbers about many runs, drawn from the store by any owner. */
+/** Serves StatisticsService. Any owner answers from the store. */
 export function statisticsService(handlers: Handlers, parts: StatisticsParts): Record<string, UntypedHandleCall> {
   const { store, ownership, clock } = parts;
   const now = (): number => {

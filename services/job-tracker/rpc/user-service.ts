@@ -21,7 +21,6 @@ import type { People } from '../users/people.js';
 import type { ProviderLogins } from '../users/provider-logins.js';
 import type { OpenSession, Sessions } from '../users/sessions.js';
 
-/** What the service works with. */
 export interface UserParts {
   ownership: Pick<Ownership, 'requireAccepting'>;
   loginKeys: Pick<LoginKeys, 'isNeeded'>;
@@ -33,7 +32,7 @@ export interface UserParts {
 
 const mostSessions = 1_000;
 
-/** UserService: people who log in, and their sessions. */
+/** Serves UserService: users and their sessions. */
 export function userService(handlers: Handlers, parts: UserParts): Record<MethodsOf<'UserService'>, UntypedHandleCall> {
   const { people, sessions } = parts;
   const unary = <Req, Res>(
@@ -45,7 +44,10 @@ export function userService(handlers: Handlers, parts: UserParts): Record<Method
       parts.ownership.requireAccepting();
       return handle(request, askerOf(call), call);
     }) as UntypedHandleCall;
-  /** Callers in plain text have no token while a cluster changes to TLS, and would leave people behind. */
+  /**
+   * Requires a named caller. While a cluster changes to TLS, plain-text callers have no token and could otherwise
+   * create users.
+   */
   const named = <Req, Res>(handle: (request: Req, asker: Asker) => Promise<Res>): UntypedHandleCall =>
     unary<Req, Res>((request, asker) => {
       if (asker.name === '') throw new LtsError('TOKEN_INVALID', 'this call needs a token, also in plain text');

@@ -25,7 +25,6 @@ import type { Ownership } from '../lead/ownership.js';
 import { LogThrottle } from '../../../shared/log/log-throttle.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 
-/** What worker sessions lead to. */
 export interface WorkerParts {
   directory: WorkerDirectory;
   releases: Releases;
@@ -45,7 +44,9 @@ const inventoryChunk = 1_000;
 const resultsChunk = 10_000;
 const longestType = 128;
 
-/** WorkerService: one session per stream. A frame that breaks the protocol cuts the stream off with a reason. */
+/**
+ * Serves WorkerService, with one session per stream. A frame that breaks the protocol ends the stream with a reason.
+ */
 export function workerService(handlers: Handlers, parts: WorkerParts): Record<string, UntypedHandleCall> {
   const refusals = new LogThrottle(parts.clock);
   return {
@@ -118,7 +119,7 @@ class WorkStream {
       reason: error.reason,
       why: error.message,
     };
-    // Workers that look for their owner are no fault, and ask often.
+    // Workers that search for their owner are no fault, and ask often.
     if (reasons[error.reason].code === status.UNAVAILABLE)
       this.#parts.log[this.#refusals.shouldLog(`${this.#incarnation} ${error.reason}`) ? 'info' : 'debug'](
         'worker.refused',

@@ -61,7 +61,7 @@ export function applyBlockingPolicy(
     case 'COVER_EARLY':
       return {
         does: 'hold',
-        // A run by hand was requested by somebody, so it keeps its place in the queue.
+        // A manual run was requested by a user, so it keeps its place in the queue.
         giveWay: live
           .filter(({ phase, taskKey }) => phase !== 'held' || !isByHand(taskKey))
           .map(({ id, phase }) => ({
@@ -80,7 +80,7 @@ export function coveredBy(run: NamedRun): string {
   return `covered by run ${nameOf(run)}`;
 }
 
-/** Names a run for people. */
+/** Names a run for messages. */
 export function nameOf({ id, scheduledAt }: NamedRun): string {
   return `${id} of ${new Date(scheduledAt).toISOString()}`;
 }

@@ -4,18 +4,17 @@ import type { Fire, FireRun, PassedTime, ScheduleRow } from '../store/schedule-s
 import { oneTime } from '../store/ran-record.js';
 import { runKey } from '../store/task-key.js';
 import { coveredBy, type GivesWay, type LiveRun, applyBlockingPolicy, type NamedRun } from './blocking.js';
-import { firstToRun } from './misfire.js';
 import { mostCounted, owedTimes } from './owed-times.js';
 import { type AnsweredTime, postponeSearch, RanTimes } from './ran-times.js';
 
 /**
- * Maximum number of times on time that one fire answers. Missed times are all answered at once, because one decision
+ * Maximum number of punctual times that one fire handles. Missed times are all handled at once, because one decision
  * applies to all of them.
  */
 const atOnce = 100;
 /** Delay of an answer from which the clock may have been ahead, in milliseconds. */
 const lateMs = 1_000;
-/** For how long a schedule is kept whose end has passed while nobody fired, because the clock may be wrong. */
+/** Time for which a schedule is kept whose end has passed while nobody fired, because the clock may be wrong. */
 const keptMs = 3_600_000;
 
 /** The effects of one fire. */
@@ -45,8 +44,8 @@ export function isGuardedPlan(plan: SchedulePlan): boolean {
 }
 
 /**
- * Decides what becomes of due times, oldest first. Times on time that do not fit are due again at once. The decision
- * depends on its input alone, so the next owner of the partition would decide the same.
+ * Decides which due times run, are missed or are discarded, oldest first. Punctual times that do not fit are due again
+ * at once. The decision depends on its input alone, so the next owner of the partition would decide the same.
  */
 export function decideFire(due: DueSchedule, now: number, newId: () => string): FireDecision {
   const { row, plan, timetable, live, backlog } = due;
@@ -101,7 +100,7 @@ function firstOwed(
   return { from, first: beforeEnd(answeredBefore > from ? ran.next(timetable, answeredBefore) : from) };
 }
 
-/** The end of the run decides the next time, which is at least one interval away. */
+/** Decides for a fixed delay. The end of the run sets the next time, which is at least one interval away. */
 function afterDelay(fire: Decision, plan: SchedulePlan, first: number, now: number): FireDecision {
   if (first < now - plan.misfire.threshold) fire.missed([first], plan, now);
   else fire.onTime(first);
@@ -235,7 +234,7 @@ class Decision {
   }
 
   /**
-   * Answers a time on time. Returns false if it remains due, because no runs are left or this fire fills the backlog.
+   * Answers a punctual time. Returns false if it remains due, because no runs are left or this fire fills the backlog.
    * The next fire sees how many jobs workers have taken.
    */
   onTime(time: number): boolean {
@@ -293,4 +292,22 @@ class Decision {
 
 function iso(time: number): string {
   return new Date(time).toISOString();
+}
+
+/** Returns the index of the first missed time that still runs, oldest first, or their number if none does. */
+function firstToRun(
+  missed: readonly number[],
+  { action, newest, window }: SchedulePlan['misfire'],
+  now: number,
+): number {
+  switch (action) {
+    case 'SKIP':
+      return missed.length;
+    case 'FIRE_ONCE':
+      return Math.max(0, missed.length - 1);
+    case 'FIRE_ALL': {
+      const young = window === 0 ? 0 : missed.findIndex((time) => time >= now - window);
+      return Math.max(young < 0 ? missed.length : young, missed.length - newest);
+    }
+  }
 }

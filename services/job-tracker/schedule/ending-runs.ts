@@ -19,8 +19,8 @@ const retryMs = 500;
  * are ahead of it in the pipeline, so it finds those runs on their workers. It ends a part of the runs and is answered.
  * The others end in transitions of their own, between all other commits.
  *
- * The store notes which runs remain. After a crash or takeover the new owner loads the note before anything starts. A
- * failed transition is repeated after 500 ms.
+ * The store records which runs remain. After a crash or takeover the new owner loads that record before anything
+ * starts. A failed transition is repeated after 500 ms.
  */
 export class EndingRuns {
   readonly #groups: OwnedGroups;

@@ -53,7 +53,7 @@ export class FireTimer {
   readonly #turns = new LateQueue<PartitionFires>();
   readonly #owned = new Map<number, PartitionFires>();
   #timer: Timer | undefined;
-  /** When the timer fires, in monotonic milliseconds. */
+  /** Time at which the timer fires, in monotonic milliseconds. */
   #firesAt = Number.POSITIVE_INFINITY;
   readonly #inFlight = { onTime: 0, behind: 0 };
   readonly #readsAhead = new ReadTurns<PartitionFires>(readsAtOnce);

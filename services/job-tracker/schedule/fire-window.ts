@@ -26,12 +26,12 @@ function compareFires(a: ScheduleKey, b: ScheduleKey): number {
  * change during a read is newer than the rows of the read.
  */
 export class FireWindow {
-  /** Sorted; the live part begins at #head. */
+  /** The fires, sorted. The live part begins at #head. */
   #queue: UpcomingFire[] = [];
   #head = 0;
   readonly #byTask = new Map<string, UpcomingFire>();
   #frontier: ScheduleKey | undefined;
-  /** During a read: its end, and the schedules that have changed since it started. */
+  /** The running read: its end, and the schedules that have changed since it started. */
   #reading: { until: number; touched: Set<string> } | undefined;
 
   /** Number of queued fires. */

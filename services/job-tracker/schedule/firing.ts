@@ -66,7 +66,7 @@ export class Firing {
 
   /**
    * Answers the due times of a schedule and calls `fired` with its next state, or undefined if it is over. First waits
-   * for uncommitted runs of the task, by hand or of a replaced schedule, so that no time is discarded for a run that
+   * for uncommitted runs of the task, manually or of a replaced schedule, so that no time is discarded for a run that
    * may never live. Returns the number of runs and passed times that are being committed, or 0 if it is not known yet.
    */
   fire(

@@ -35,7 +35,7 @@ export function countUnheld(task: GuardedTask): number {
   return count;
 }
 
-/** Whether a run for a scheduled time lives. Runs by hand do not count. */
+/** Whether a run for a scheduled time lives. Manual runs do not count. */
 export function hasScheduledRun(task: GuardedTask | undefined): boolean {
   return task !== undefined && task.runs.some(({ taskKey }) => !isByHand(taskKey));
 }
@@ -127,7 +127,7 @@ export class GuardedRuns {
     if (run.phase === 'held') this.#ended(run.task);
   }
 
-  /** Call this when a run has ended for good or was not stored. */
+  /** Call this when a run has ended permanently or was not stored. */
   ended(id: string): void {
     const run = this.#byId.get(id);
     if (run === undefined) return;
@@ -139,12 +139,12 @@ export class GuardedRuns {
     this.#ended(task);
   }
 
-  /** The run waits for its retry. */
+  /** Call this when a run waits for its retry. */
   waiting(id: string): void {
     this.#setPhase(id, 'waiting');
   }
 
-  /** The run is ready or on a worker. */
+  /** Call this when a run is ready or on a worker. */
   active(id: string): void {
     this.#setPhase(id, 'active');
   }

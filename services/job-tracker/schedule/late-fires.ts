@@ -24,7 +24,7 @@ export class LateFires {
   readonly #byTask = new Map<string, UpcomingFire>();
   readonly #queue: (fire: UpcomingFire) => void;
   /**
-   * All schedules that were left to the store since the last round began are due by this time. Undefined means that
+   * Time by which all schedules are due that were left to the store since the last round began. Undefined means that
    * there are none.
    */
   #left: number | undefined;

@@ -23,7 +23,7 @@ export interface OwedTimes {
  *
  * @param from the stored next time. It is owed whatever the timetable says, and alone decides whether times were missed
  * @param threshold delay from which times count as missed
- * @param atOnce maximum number of times on time that one fire answers
+ * @param atOnce maximum number of punctual times that one fire answers
  */
 export function owedTimes(
   timetable: Timetable,

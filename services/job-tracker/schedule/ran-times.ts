@@ -8,9 +8,9 @@ interface Series {
   /** First of the times before `first` that were skipped, because the tracker was late or the clock went ahead. */
   from: number | undefined;
   first: number;
-  /** Undefined if none has run yet. */
+  /** Last time that ran. Undefined if none has run yet. */
   last: number | undefined;
-  /** Former times by which they ran: see ran-record.ts. */
+  /** The earlier timetable by which they ran: see ran-record.ts. */
   by?: string | undefined;
 }
 
@@ -32,7 +32,7 @@ export interface AnsweredTime {
  */
 export class RanTimes {
   readonly #createdAt: number;
-  /** Spreads the times of former plans. */
+  /** Seed that spreads the times of earlier plans. */
   readonly #spread: string;
   readonly #series: Series[];
   /** Whether the next time of the row is only the moment from which to search for a scheduled time. */

@@ -1,4 +1,6 @@
-/** Limits how many reads run at once. Readers get their turn in the order in which they asked, so none waits for good. */
+/**
+ * Limits how many reads run at once. Readers get their turn in the order in which they asked, so none waits forever.
+ */
 export class ReadTurns<T> {
   readonly #waiting = new Set<T>();
   #free: number;
@@ -7,7 +9,7 @@ export class ReadTurns<T> {
     this.#free = atOnce;
   }
 
-  /** Puts those that want to read in line, and returns those whose turn it is. Each of their reads calls `end`. */
+  /** Queues the readers that want to read, and returns those whose turn it is. Each of their reads calls `end`. */
   take(readers: Iterable<T>, wants: (reader: T) => boolean): T[] {
     for (const reader of readers) if (wants(reader)) this.#waiting.add(reader);
     const taken: T[] = [];

@@ -17,11 +17,11 @@ interface Resting {
   setting: boolean;
 }
 
-/** Called when a schedule has a next time again. */
+/** Callbacks for a schedule that has a next time again. */
 export interface RestingEnds {
-  /** The schedule fires again. */
+  /** Called when the schedule fires again. */
   fires(partition: number, row: ScheduleRow): void;
-  /** The schedule has changed and must be read again. */
+  /** Called when the schedule has changed and must be read again. */
   unclear(partition: number, nodeGroup: string, taskId: string): void;
 }
 
@@ -83,7 +83,7 @@ export class RestingSchedules {
     const at = this.#clock.now();
     const { plan, timetable } = this.#plans.of(row);
     const earliest = at + (plan.times.kind === 'repeat' ? plan.times.interval : 0);
-    // After the end of the schedule there is none, and the next fire finds it over.
+    // After its end a schedule has no next time. The next fire then finds it over.
     const next = timetable.next(earliest) ?? earliest;
     // The clock may have been set back, and no time may fire twice.
     const nextAt = next === row.lastAt ? next + 1 : next;
@@ -104,11 +104,21 @@ export class RestingSchedules {
       else this.#ends.unclear(partition, nodeGroup, taskId);
     };
     if (!isSetBack) return this.#pipeline.add(alter, settle);
-    // The last run came while the clock was ahead. Without this note, a schedule that replaces this one would count all
-    // times up to it as run.
+    // The last run came while the clock was ahead. Without this record, a schedule that replaces this one would count
+    // all times up to it as run.
     const note: Fire = {
-      ...{ kind: 'fire', partition, nodeGroup, sched: row.sched, version: version + 1, from: nextAt, nextAt, at },
-      ...{ over: false, runs: [], passed: [], record },
+      kind: 'fire',
+      partition,
+      nodeGroup,
+      sched: row.sched,
+      version: version + 1,
+      from: nextAt,
+      nextAt,
+      at,
+      over: false,
+      runs: [],
+      passed: [],
+      record,
     };
     this.#pipeline.addPair(
       { transition: alter, settle, bytes: noteBytes },

@@ -19,7 +19,6 @@ import { HeldRuns } from './held-runs.js';
 import { PlanCache } from './plan-cache.js';
 import { RestingSchedules } from './resting-schedules.js';
 
-/** The parts that schedules need. */
 export interface SchedulerParts {
   groups: OwnedGroups;
   pipeline: CommitPipeline;
@@ -33,18 +32,18 @@ export interface SchedulerParts {
   log: Logger;
 }
 
-/** A run that is triggered by hand. */
+/** A manual run. */
 export interface RunByHand {
   id: string;
   scheduledAt: number;
-  /** Replaces the job of the schedule. */
+  /** Job that replaces that of the schedule. */
   job: Buffer | undefined;
   /** Maximum number of such runs at the same time. Only for schedules without a limit of their own. */
   atOnce?: number;
 }
 
 /**
- * Does the work of the owner for schedules: fires them (fire-timer.ts, firing.ts), releases held runs (held-runs.ts),
+ * Runs the schedules of the owned partitions: fires them (fire-timer.ts, firing.ts), releases held runs (held-runs.ts),
  * sets the next time of a fixed delay (resting-schedules.ts) and ends very many runs (ending-runs.ts). Each part that
  * commits a change of a schedule calls `changed` or `stopped`, in the order of commits.
  */
@@ -123,7 +122,7 @@ export class Scheduler {
     this.timer.dropped();
   }
 
-  /** A run has ended, so another one may start, and a fixed delay begins. */
+  /** Call this when a run has ended, so that another one may start and a fixed delay begins. */
   runEnded(task: GuardedTask): void {
     this.#held.releaseNext(task);
     this.#resting.look(task.nodeGroup, task.taskId);
@@ -158,7 +157,7 @@ export class Scheduler {
     return this.#guarded.find(nodeGroup, taskId)?.runs.flatMap(({ id, phase }) => (phase === 'held' ? [] : [id])) ?? [];
   }
 
-  /** Starts a run by hand. Rejects with the error of the store. */
+  /** Starts a manual run. Rejects with the error of the store. */
   async runByHand(
     partition: number,
     row: ScheduleRow,

@@ -18,7 +18,7 @@ interface Task {
 /**
  * Finds the runs that a schedule made while it had no limit. Their keys are not guarded, and nobody counts them until a
  * replacement or a new schedule of the task has a limit. Then they are read from the store before the schedule fires,
- * is triggered by hand or releases a held run, so that they count like all others. A schedule of version 1 has none.
+ * is triggered manually or releases a held run, so that they count like all others. A schedule of version 1 has none.
  */
 export class UnguardedRuns {
   readonly #groups: OwnedGroups;

@@ -12,7 +12,6 @@ import { pageSize } from '../status/paging.js';
 import type { Searches } from '../status/searches.js';
 import { causeOf } from '../status/failure-cause.js';
 
-/** What retries are read from. */
 export interface RetriesParts {
   store: WithStatus<'listInstances' | 'findStates' | 'findInstance'>;
   searches: Searches;
@@ -24,8 +23,8 @@ const pageRows = 1_000;
 const mostPages = 200;
 
 /**
- * Says what became of ended runs that were run again. The id of a new run follows from the ended one, so this needs no
- * record of who has run them again, and is the same for everyone who asks.
+ * Returns the retries of ended runs. The id of a retry is derived from the ended run, so this needs no record of who
+ * retried it, and all callers get the same reply.
  */
 export async function getRetries(
   { store, searches, groups }: RetriesParts,

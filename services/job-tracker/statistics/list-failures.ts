@@ -12,7 +12,6 @@ import { type Evidence, evidenceOf } from './release-evidence.js';
 import { toRelease } from './series.js';
 import { partAt, partsOfRange, type TimeRange, timeRange } from './time-range.js';
 
-/** What failures are read from. */
 export interface FailureParts {
   store: WithStatus<'listInstances'> & { statistics: StatisticsStore };
   searches: Searches;
@@ -22,7 +21,7 @@ const pageRows = 1_000;
 /** Maximum number of failed runs that one call reads. */
 const mostRuns = 30_000;
 const [mostTypes, mostMessage, mostReleases] = [10, 2_000, 1_000];
-/** Number of causes, the newest ones, whose types are looked at more closely. */
+/** Number of causes, the newest ones, that are checked against releases. */
 const mostWithEvidence = 50;
 
 /** Runs that failed for one cause. */
@@ -37,7 +36,7 @@ interface Cause {
   counts: number[];
 }
 
-/** Why runs failed in a time range. The runs are read again each time, so the answer misses none. */
+/** Lists the causes of failed runs in a time range. The runs are read again each time, so the reply misses none. */
 export async function listFailures(
   { store, searches }: FailureParts,
   request: ListFailuresRequest__Output,
@@ -48,8 +47,13 @@ export async function listFailures(
   const most = pageSize(request.max_runs, mostRuns, mostRuns, 'max_runs');
   const nodeGroup = chosenGroups(request.node_group, request.node_groups);
   const filter = {
-    ...{ nodeGroup, taskId: '', type: request.type, worker: request.task_tracker, states: failedStates },
-    ...{ ...range, limit: Math.min(most, pageRows) },
+    nodeGroup,
+    taskId: '',
+    type: request.type,
+    worker: request.task_tracker,
+    states: failedStates,
+    ...range,
+    limit: Math.min(most, pageRows),
   };
   const causes = new Map<string, Cause>();
   let before: number | undefined;
@@ -68,7 +72,7 @@ export async function listFailures(
   // Failures that were not read may have been of any cause.
   const knownFrom = before === undefined && request.task_tracker === '' ? range.from : Infinity;
   const evidence = async (cause: Cause): Promise<Evidence | undefined> => {
-    // No release of workers makes trackers miss a time.
+    // A release of workers cannot cause a missed time.
     if (cause.newest.state === 'MISSED') return undefined;
     const [{ node_group: group, type } = { node_group: '', type: '' }] = typesOf(cause);
     const ofParts = !cause.ofWholeRuns.has(`${group}\n${type}`);
@@ -106,7 +110,7 @@ function add(causes: Map<string, Cause>, row: InstanceRow, range: TimeRange): vo
   counts[part] = (counts[part] ?? 0) + 1;
 }
 
-/** Groups and types, the most frequent first. */
+/** Returns the groups and types of a cause, the most frequent first. */
 function typesOf({ types }: Cause): { node_group: string; type: string; count: number }[] {
   return [...types]
     .toSorted(([, a], [, b]) => b - a)

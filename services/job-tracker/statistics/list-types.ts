@@ -7,10 +7,10 @@ import { RunCounts } from './run-counts.js';
 import { byStretch, toNumbers } from './series.js';
 import { partAt, partsOfRange, timeRange } from './time-range.js';
 
-/** Up to this length a range is read by the minute. */
+/** Maximum length of a range that is read by the minute. */
 const shortMs = 3 * hourMs;
 
-/** Numbers of one type, as they are sorted. */
+/** Counts of one type, in the form in which they are sorted. */
 interface TypeCounts {
   nodeGroup: string;
   type: string;
@@ -19,7 +19,7 @@ interface TypeCounts {
   failed: number[];
 }
 
-/** The types of jobs with their numbers over a time range. */
+/** Lists the types of jobs with their counts over a time range. */
 export async function listTypes(
   store: StatisticsStore,
   request: ListTypesRequest__Output,

@@ -2,11 +2,11 @@ import { hourMs, minuteMs, type SeenRelease, type StatisticsStore, type Stretch 
 import type { WithStatus } from '../store/status-store.js';
 import { RunCounts } from './run-counts.js';
 
-/** How long minutes are kept, with some room for clocks that differ. */
+/** Retention of the counts by minute, less a margin for clocks that differ. */
 export const minutesKeptMs = 47 * hourMs;
-/** A release is looked at if the failures began within this time after it, or if all since then are known. */
+/** Maximum time between a release and the first failure, unless all failures since the release are known. */
 const soonMs = hourMs;
-/** How long before a release runs must have succeeded, by the stretches that are read. */
+/** Time before a release in which runs must have succeeded, by bucket size. */
 const beforeMs: Readonly<Record<Stretch, number>> = { [minuteMs]: 2 * hourMs, [hourMs]: 24 * hourMs };
 
 type Store = WithStatus<'listInstances'> & { statistics: StatisticsStore };
@@ -18,11 +18,11 @@ export interface Failing {
   /** Whether only parts failed. Parts and whole runs say nothing about each other: most shards of a failed run succeed. */
   ofParts: boolean;
   firstAt: number;
-  /** Since when all failures are known by their causes. */
+  /** Time since which all failures are known by their causes. */
   knownFrom: number;
 }
 
-/** What the numbers of a type say about its failures. */
+/** The evidence in a type's counts about its failures. */
 export interface Evidence {
   /** Number of runs that have succeeded since the first failure. */
   succeededSince: number;
@@ -31,8 +31,8 @@ export interface Evidence {
 }
 
 /**
- * Looks for the release with which failures began. That one came first is no proof: runs must have succeeded without this
- * failure before the release, and none after it.
+ * Finds the release with which failures began. Order alone is no proof: runs must have succeeded without this failure
+ * before the release, and none after it.
  */
 export async function evidenceOf(
   store: Store,
@@ -82,10 +82,15 @@ async function hadWorked(
   if (succeeded > 0) return true;
   // Nightly work last ran long before the release, and the numbers leave out the minute of the release.
   const { rows } = await store.status.listInstances({
-    ...{ nodeGroup: type.nodeGroup, type: type.type, taskId: '', states: ['SUCCEEDED', 'FAILED', 'LOST'] },
-    ...{ until: at, before: undefined, limit: 1 },
+    nodeGroup: type.nodeGroup,
+    type: type.type,
+    taskId: '',
+    states: ['SUCCEEDED', 'FAILED', 'LOST'],
+    until: at,
+    before: undefined,
+    limit: 1,
   });
-  // As a filter, the empty type stands for all.
+  // In a filter, the empty type selects all types.
   return rows[0]?.state === 'SUCCEEDED' && rows[0].type === type.type;
 }
 

@@ -3,10 +3,10 @@ import type { Clock } from '../../../shared/time/clock.js';
 import { storable } from '../complete/storable.js';
 import type { StatisticsStore } from '../store/statistics-store.js';
 
-/** Maximum number of releases that are remembered as noted. */
+/** Maximum number of releases that are remembered as stored. */
 const mostKnown = 10_000;
 
-/** Notes when each release of the code of workers is first seen, so that people can tell which one broke something. */
+/** Records when each release of the workers' code is first seen, so that users can tell which one broke something. */
 export class Releases {
   readonly #parts: { store: { statistics: StatisticsStore }; clock: Clock; log: Logger };
   readonly #noted = new Set<string>();
@@ -15,7 +15,7 @@ export class Releases {
     this.#parts = parts;
   }
 
-  /** A worker with this release has connected. An empty name says nothing. */
+  /** Call this when a worker with this release has connected. An empty name is ignored. */
   seen(nodeGroup: string, name: string): void {
     const key = `${nodeGroup}\n${name}`;
     if (name === '' || this.#noted.has(key)) return;

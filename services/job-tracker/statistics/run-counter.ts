@@ -11,19 +11,19 @@ import {
 } from '../store/statistics-store.js';
 import { type CountName, RunCounts } from './run-counts.js';
 
-/** Numbers are stored this often, so a killed tracker loses no more. */
+/** Interval at which counts are stored. A killed tracker loses at most that much. */
 export const storeCountsMs = 10_000;
-/** How long numbers are kept, by the stretch that they are for. */
+/** Retention of counts, by bucket size. */
 const keptMs: Readonly<Record<Stretch, number>> = { [minuteMs]: 2 * 86_400_000, [hourMs]: 400 * 86_400_000 };
-/** Maximum number of groups and types that are counted in a stretch. Further ones count only in the whole. */
+/** Maximum number of groups and types that are counted in a bucket. Further ones count only in the total. */
 const mostKinds = 2_000;
 
-/** Maximum number of past stretches in memory while the store is away. */
+/** Maximum number of past buckets in memory while the store is unreachable. */
 const mostOver = 100;
 
-/** How attempts end. */
+/** The ways in which an attempt ends. */
 export type EndName = 'succeeded' | 'failed' | 'lost' | 'cancelled' | 'retried';
-/** The names under which ends of parts count once more. */
+/** Counters in which the ends of parts are also counted. */
 const namesOfParts = { succeeded: 'parts_succeeded', failed: 'parts_failed', lost: 'parts_lost' } as const;
 
 /** The runs of one type, of one group, or all. */
@@ -34,14 +34,13 @@ interface Kind {
   isStored: boolean;
 }
 
-/** The numbers of the present minute or hour. */
+/** The counts of the current minute or hour. */
 interface Current {
   stretch: Stretch;
   at: number;
   kinds: Map<string, Kind>;
 }
 
-/** What the counter works with. */
 export interface CounterParts {
   store: { statistics: StatisticsStore };
   groups: OwnedGroups;
@@ -50,8 +49,8 @@ export interface CounterParts {
 }
 
 /**
- * Counts what happens to the runs of the owned groups, by group and type. What was counted since the last second is in
- * `#fresh`; `settle` adds it to the present minute and hour, and `save` stores these.
+ * Counts the runs of the owned groups, by group and type. The counts of the last second are in `#fresh`; `settle` adds
+ * them to the current minute and hour, and `save` stores these.
  */
 export class RunCounter {
   readonly #parts: CounterParts;
@@ -59,7 +58,7 @@ export class RunCounter {
   readonly #process: number;
   #fresh = new Map<string, Map<string | undefined, RunCounts>>();
   #current: Current[] = [];
-  /** Numbers of stretches that are over, until they are stored. */
+  /** Past buckets, until they are stored. */
   #over: Current[] = [];
   #saving = false;
 
@@ -68,19 +67,19 @@ export class RunCounter {
     this.#process = Number.parseInt(incarnation.replaceAll(/[^0-9a-f]/gi, '').slice(-8), 16) || 0;
   }
 
-  /** The type of runs that end before they start is not known. */
+  /** Counts an event. The type of runs that end before they start is not known. */
   noted(nodeGroup: string, type: string | undefined, what: CountName, count = 1): void {
     this.#of(nodeGroup, type).numbers[what] += count;
   }
 
-  /** A run was handed to a worker. Retries wait on purpose, so they count as started only. */
+  /** Counts a run that was handed to a worker. Retries wait on purpose, so their wait is not counted. */
   started(nodeGroup: string, type: string, waitedMs: number | undefined): void {
     const counts = this.#of(nodeGroup, type);
     counts.numbers.started++;
     if (waitedMs !== undefined) counts.waited.add(waitedMs);
   }
 
-  /** An attempt has ended: of a run, or of a part of one. */
+  /** Counts the end of an attempt, of a run or of a part. */
   ended(nodeGroup: string, type: string, how: EndName, ranMs: number, isPart = false): void {
     const counts = this.#of(nodeGroup, type);
     counts.numbers[how]++;
@@ -107,7 +106,7 @@ export class RunCounter {
     }
   }
 
-  /** Stores what was counted. Numbers that cannot be stored now are stored later. */
+  /** Stores the counts. Those that cannot be stored now are stored later. */
   async save(): Promise<void> {
     if (this.#saving) return;
     this.#saving = true;
@@ -161,7 +160,7 @@ function isBusy({ readyCount, executing }: GroupQueue): boolean {
   return readyCount > 0 || executing > 0;
 }
 
-/** The counts to which runs of a type belong: those of the type, of its group, and of everything. */
+/** Returns the counts to which runs of a type belong: those of the type, of its group, and the total. */
 function kindsOf(current: Current, nodeGroup: string, type: string | undefined): Kind[] {
   const all = [
     ['', undefined],
@@ -180,7 +179,7 @@ function kindsOf(current: Current, nodeGroup: string, type: string | undefined):
   });
 }
 
-/** Notes how many runs are ready and running now, if there were never more in this stretch. */
+/** Records the numbers of ready and running runs, if they are the highest in this bucket. */
 function noteBusy(current: Current, groups: readonly GroupQueue[]): void {
   const sum = (field: 'readyCount' | 'executing'): number => groups.reduce((all, group) => all + group[field], 0);
   const busy = groups.map((group) => ({ name: group.name, ready: group.readyCount, running: group.executing }));

@@ -1,4 +1,4 @@
-/** What is counted, in the order in which it is stored. New ones are added at the end. */
+/** Names of the counters, in the order in which they are stored. New ones are added at the end. */
 export const countNames = [
   'submitted',
   'started',
@@ -17,7 +17,7 @@ export const countNames = [
 
 export type CountName = (typeof countNames)[number];
 
-/** These are the most at the same time, not sums. */
+/** Counters that hold a maximum, not a sum. */
 const gauges: ReadonlySet<CountName> = new Set(['ready', 'running']);
 
 /** Durations are counted in ranges, each a quarter of a power of two. */
@@ -33,7 +33,7 @@ function middleOf(range: number): number {
   return range === 0 ? 0 : Math.round(2 ** ((range - 0.5) / rangesPerDouble));
 }
 
-/** How often durations of each range occurred. */
+/** A histogram of durations. */
 export class Durations {
   readonly #counts: number[] = [];
 
@@ -69,7 +69,7 @@ export class Durations {
   }
 }
 
-/** What happened to runs in a stretch of time. */
+/** The counts of runs in a period. */
 export class RunCounts {
   readonly numbers: Record<CountName, number>;
   readonly waited: Durations;
@@ -81,14 +81,14 @@ export class RunCounts {
     this.ran = ran;
   }
 
-  /** Adds what happened to other runs in the same stretch. */
+  /** Adds the counts of other runs in the same period. */
   merge({ numbers, waited, ran }: RunCounts): void {
     for (const name of countNames) this.numbers[name] += numbers[name];
     this.waited.merge(waited);
     this.ran.merge(ran);
   }
 
-  /** Adds what happened in another stretch. */
+  /** Adds the counts of another period. */
   append(other: RunCounts): void {
     const most = [...gauges].map((name) => [name, Math.max(this.numbers[name], other.numbers[name])] as const);
     this.merge(other);

@@ -21,7 +21,7 @@ const [mostSteps, usualSteps] = [2_000, 120];
 const steps = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1_440, 10_080].map((minutes) => minutes * minuteMs);
 const mostReleases = 100;
 
-/** What happened in equal steps of time. */
+/** Returns the counts of runs in equal steps of time. */
 export async function getSeries(
   store: StatisticsStore,
   request: GetSeriesRequest__Output,
@@ -35,7 +35,11 @@ export async function getSeries(
   const [rows, releases] = await Promise.all([
     store.readCounts({
       of: type !== undefined ? 'types' : nodeGroup === '' ? 'everything' : 'groups',
-      ...{ nodeGroup, type, stretch, from, until: range.until },
+      nodeGroup,
+      type,
+      stretch,
+      from,
+      until: range.until,
     }),
     store.listReleases(nodeGroup, range.until, mostReleases),
   ]);
@@ -51,7 +55,7 @@ export async function getSeries(
   };
 }
 
-/** Chooses how time is cut. Throws INVALID_ARGUMENT. */
+/** Chooses the bucket size and the step of a series. Throws INVALID_ARGUMENT. */
 function stepsOf({ from, until }: TimeRange, asked: number, now: number): { stretch: Stretch; step: number } {
   const hasMinutes = from >= now - minutesKeptMs;
   const usual = steps.find((step) => (hasMinutes || step >= hourMs) && (until - from) / step <= usualSteps);
@@ -70,7 +74,7 @@ function stepsOf({ from, until }: TimeRange, asked: number, now: number): { stre
   return { stretch, step };
 }
 
-/** Adds up what several processes and groups have counted at the same time, in the order of time. */
+/** Adds up the counts of several processes and groups for each bucket, in the order of time. */
 export function byStretch(rows: readonly CountedRuns[]): Map<number, RunCounts> {
   const stretches = new Map<number, RunCounts>();
   for (const { at, counts } of rows) {

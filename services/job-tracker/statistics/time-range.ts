@@ -1,7 +1,7 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { refuseSeconds } from '../../../shared/job/field-checks.js';
 
-/** A stretch of time, without its end. */
+/** A period of time, without its end. */
 export interface TimeRange {
   from: number;
   until: number;
@@ -21,7 +21,7 @@ export function timeRange(from: number, before: number, now: number, usualMs: nu
   return range;
 }
 
-/** Number of equal parts in which lists show how something developed. */
+/** Number of equal parts of a range in the trend of a list. */
 export const partsOfRange = 24;
 
 /** The part of a range to which a time belongs. */

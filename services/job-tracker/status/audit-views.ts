@@ -19,7 +19,9 @@ export async function listAudit(
   refuseSeconds('time_from', from);
   refuseSeconds('time_before', until);
   const { rows, nextBefore } = await store.audit.listAudit({
-    ...{ caller, method, target },
+    caller,
+    method,
+    target,
     nodeGroup: chosenGroups(request.node_group, request.node_groups),
     from: Math.min(from, Number.MAX_SAFE_INTEGER),
     until: Math.min(until, Number.MAX_SAFE_INTEGER),
@@ -29,7 +31,7 @@ export async function listAudit(
   return { entries: rows.map(toEntry), next_page_token: nextBefore === undefined ? '' : String(nextBefore) };
 }
 
-/** Returns the records of what a gateway has answered itself. Throws INVALID_ARGUMENT. */
+/** Returns the audit records of calls that a gateway has answered itself. Throws INVALID_ARGUMENT. */
 export function toRecords(entries: readonly AuditEntry__Output[], gateway: string): Omit<AuditRow, 'seq'>[] {
   if (entries.length > mostRecorded)
     throw new LtsError('INVALID_ARGUMENT', `entries has ${entries.length} entries; send at most ${mostRecorded}`);
@@ -41,7 +43,10 @@ export function toRecords(entries: readonly AuditEntry__Output[], gateway: strin
     );
   return entries.map(
     ({ node_group: nodeGroup, old_value: oldValue, new_value: newValue, gateway: _gateway, ...entry }) => ({
-      ...{ ...entry, nodeGroup, oldValue, newValue },
+      ...entry,
+      nodeGroup,
+      oldValue,
+      newValue,
       via: gateway,
     }),
   );

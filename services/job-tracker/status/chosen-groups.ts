@@ -4,7 +4,7 @@ import { groupForm } from '../../../shared/job/job-names.js';
 import type { GroupChoice } from '../store/group-choice.js';
 
 const mostGroups = 1_000;
-/** No group has such a name. */
+/** A name that no group has. */
 const noGroup = ' ';
 const patternForm = /^(?!$)[A-Za-z0-9._:-]{0,64}\*?$/;
 

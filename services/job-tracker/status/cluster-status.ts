@@ -1,9 +1,11 @@
 import type { ServerAccess } from '../../../shared/access/server-access.js';
+import type { ClusterWarning } from '../../../shared/grpc/generated/lts/v1/ClusterWarning.js';
 import type { GetClusterResponse } from '../../../shared/grpc/generated/lts/v1/GetClusterResponse.js';
 import { isGood, type Member, type Registry } from '../../../shared/registry/registry.js';
 import { formatDuration } from '../../../shared/time/duration.js';
 import type { DiskForecast } from './disk-forecast.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
+import type { Worker } from '../dispatch/worker.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import type { OpenServers } from './open-servers.js';
 import type { DrainedNodes } from '../lead/drained-nodes.js';
@@ -15,9 +17,29 @@ import type { StoreWarning } from '../store/store-health.js';
 import type { Repairs } from '../recover/repairs.js';
 import type { StoreChores } from '../recover/store-chores.js';
 import type { StoreClock } from '../queue/store-clock.js';
-import { sharedNodeIds } from './shared-node-ids.js';
 
-/** What the picture of the cluster is drawn from. */
+const maxWarnings = 10;
+
+/**
+ * Warns of connected workers that have the same node id in one group. Placements, broadcasts and drains name workers by
+ * it, so a broadcast would reach only one of them.
+ */
+function sharedNodeIds(workers: Iterable<Worker>): ClusterWarning[] {
+  const byName = new Map<string, Worker[]>();
+  for (const worker of workers) {
+    if (worker.session === undefined || !worker.confirmed || worker.leaving) continue;
+    const name = `${worker.identity.nodeId} in group ${worker.group}`;
+    byName.set(name, [...(byName.get(name) ?? []).slice(0, 4), worker]);
+  }
+  return [...byName]
+    .filter(([, same]) => same.length > 1)
+    .slice(0, maxWarnings)
+    .map(([name, same]) => ({
+      reason: 'NODE_ID_SHARED',
+      message: `several workers have the node id ${name}: ${same.map(({ info }) => `process ${info.pid} on ${info.host}`).join(', ')}; give each its own --node-id`,
+    }));
+}
+
 export interface ClusterParts {
   cluster: string;
   member: () => Member | undefined;
@@ -38,7 +60,7 @@ export interface ClusterParts {
   access: Pick<ServerAccess, 'warnings'> | undefined;
 }
 
-/** Map, ownership, store and registry as they are now. */
+/** Returns the current state of map, ownership, store and registry. */
 export async function clusterStatus(parts: ClusterParts): Promise<GetClusterResponse> {
   const { cluster, view, groups, ownership, drained, drain, store, clock, repairs, forecast } = parts;
   const registry = parts.registry.state;
@@ -85,7 +107,7 @@ export async function clusterStatus(parts: ClusterParts): Promise<GetClusterResp
   };
 }
 
-/** What fired early, or late, may have to be looked at. */
+/** Warns of a jump of the clock, after which schedules may have fired early or late. */
 function jumpOf({ lastJump }: StoreClock): StoreWarning[] {
   if (lastJump === undefined) return [];
   const { byMs, at } = lastJump;

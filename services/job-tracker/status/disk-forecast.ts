@@ -4,20 +4,19 @@ import type { Clock } from '../../../shared/time/clock.js';
 import type { StoreHealth, StoreWarning } from '../store/store-health.js';
 import type { WithStatus } from '../store/status-store.js';
 
-/** The pace is that of the last hour, and known after ten minutes. */
+/** Interval between samples. The pace is that of the last hour, and known after the first interval. */
 const sampleEveryMs = 10 * 60_000;
 const mostSamples = 7;
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
 
-/** What the forecast works with. */
 export interface DiskForecastOptions {
   store: WithStatus<'oldestArrival' | 'size'>;
   clock: Pick<Clock, 'now' | 'monotonic'>;
   retentionMs: number;
-  /** What the store may take; undefined: no limit. */
+  /** Size limit of the store. Undefined means none. */
   maxBytes: number | undefined;
-  /** What is kept free: see DiskGuard. */
+  /** Space that is kept free: see DiskGuard. */
   reserveBytes: number;
 }
 
@@ -34,7 +33,7 @@ export class DiskForecast {
     this.#options = options;
   }
 
-  /** Takes the newest figure. */
+  /** Takes the newest free space. */
   note({ freeBytes }: Pick<StoreHealth, 'freeBytes'>): void {
     if (freeBytes === undefined) return;
     this.#freeBytes = freeBytes;
@@ -66,7 +65,7 @@ export class DiskForecast {
     return [{ reason: 'DISK_FILLS', message }];
   }
 
-  /** How long there is room; undefined: not known yet, or it does not become less. */
+  /** Returns the time until the disk is full. Undefined if that is not known yet, or free space does not shrink. */
   #lastsMs(): number | undefined {
     const [first] = this.#samples;
     const passedMs = first === undefined ? 0 : this.#options.clock.monotonic() - first.at;

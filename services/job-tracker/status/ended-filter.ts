@@ -12,7 +12,7 @@ export type EndedRuns = Pick<
 
 const badly: readonly FinalState[] = ['FAILED', 'LOST'];
 
-/** The search for ended runs that a request chooses. Throws INVALID_ARGUMENT. */
+/** Returns the filter for the ended runs that a request selects. Throws INVALID_ARGUMENT. */
 export function endedFilter(request: EndedRuns): Omit<InstanceFilter, 'nodeGroup' | 'before' | 'limit'> {
   const { ended_from: from, ended_before: until } = request;
   if (from < 0 || until < 0 || (until > 0 && until <= from))

@@ -26,14 +26,13 @@ import {
   type Target,
 } from './find-instance.js';
 
-/** What explanations are drawn from. */
 export interface ExplainParts extends FindParts {
   store: QueueStore;
   directory: WorkerDirectory;
   scheduler: Pick<Scheduler, 'unheldRuns'>;
 }
 
-/** Why the instance, or the newest one of the task, does not run or does not end. */
+/** Explains why the instance, or the newest one of the task, does not run or does not end. */
 export async function explainTarget(parts: ExplainParts, request: Target): Promise<ExplainInstanceResponse> {
   const { store, ownership, groups, directory, scheduler, clock } = parts;
   const cause = explainStore(await store.health()) ?? (ownership.serving ? undefined : explainTracker(ownership, ''));
@@ -70,13 +69,13 @@ export async function explainTarget(parts: ExplainParts, request: Target): Promi
   return causes.length === 0 ? answer : { ...answer, causes };
 }
 
-/** Why nothing moves at all: the store. Undefined: it works. */
+/** Explains a store that stops all work. Returns undefined if it works. */
 function explainStore({ state, message }: Pick<StoreHealth, 'state' | 'message'>): WaitCause | undefined {
   if (state === 'LOCKED') return { reason: 'WAIT_REASON_STORE_LOCKED', message };
   return state === 'AWAY' || state === 'FAILED' ? { reason: 'WAIT_REASON_STORE_AWAY', message } : undefined;
 }
 
-/** Why this tracker runs nothing of the group; "": nothing at all. */
+/** Explains why this tracker runs nothing of the group. The empty group stands for all. */
 function explainTracker(ownership: Pick<Ownership, 'trouble' | 'notOwner'>, nodeGroup: string): WaitCause {
   const error = ownership.notOwner(nodeGroup);
   if (ownership.trouble?.reason === 'STORE_LOCKED')
@@ -87,7 +86,7 @@ function explainTracker(ownership: Pick<Ownership, 'trouble' | 'notOwner'>, node
   };
 }
 
-/** Why no run of the schedule lives. */
+/** Explains why the schedule has no live run. */
 export function explainSchedule(
   { id, taskId, nodeGroup, state, nextAt }: ScheduleRow,
   now: number,
@@ -111,7 +110,7 @@ export function explainSchedule(
   return { instance_id: id, state: 'INSTANCE_STATE_WAITING', causes: [cause] };
 }
 
-/** The answer for one instance. */
+/** Explains one instance. */
 export async function explainInstance(
   store: Pick<QueueStore, 'status'>,
   instance: InstanceRow,

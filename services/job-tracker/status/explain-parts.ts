@@ -3,11 +3,11 @@ import type { WaitCause } from '../../../shared/grpc/generated/lts/v1/WaitCause.
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { partKey } from '../store/task-key.js';
 
-/** Live parts that one explanation looks at: as many as a job has shards. */
+/** Maximum number of live parts that one explanation reads. It equals the limit on shards. */
 const maxParts = 1_000;
 
 /**
- * Why the parts of a run do not run or do not stop. The first part of each state stands for the others.
+ * Explains why the parts of a run do not run or do not stop. The first part of each state stands for the others.
  *
  * @param noun the word for a part of this run
  * @param explainPart explains one part

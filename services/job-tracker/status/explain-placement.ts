@@ -9,7 +9,9 @@ import type { PlacementRule } from '../store/placement-rule.js';
 /** Maximum nodes that an explanation names. */
 const mostNamed = 20;
 
-/** Why no worker starts a job with this rule now; undefined: one can. There are workers that run its type. */
+/**
+ * Explains why no worker starts a job with this rule now, given that some run its type. Returns undefined if one can.
+ */
 export function explainPlacement(
   rule: PlacementRule,
   { type, nodeGroup }: { type: string; nodeGroup: string },

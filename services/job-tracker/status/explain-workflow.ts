@@ -8,11 +8,11 @@ import { storedSteps } from './stored-steps.js';
 import type { Execution } from '../queue/owned-groups.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
-/** Steps that one explanation looks at. */
+/** Maximum number of steps that one explanation covers. */
 const mostSteps = 5;
 
 /**
- * Why a workflow that runs does not go on: it is held, a person has to decide, or its steps wait themselves.
+ * Explains why a running workflow does not continue: it is held, a user has to decide, or its steps wait themselves.
  *
  * @param explainStep explains the run of a step
  */

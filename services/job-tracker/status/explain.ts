@@ -11,33 +11,35 @@ import { heldUntil } from '../store/schedule-store.js';
 import type { InstanceRow } from '../store/status-store.js';
 import { explainPlacement } from './explain-placement.js';
 
-/** What the answer is drawn from, at one moment. */
+/** The facts about an instance at one moment. */
 export interface ExplainInput {
   instance: InstanceRow;
-  /** Which nodes may run its job. */
+  /** Placement rule of its job. */
   placement?: PlacementRule | undefined;
   workers: GroupWorkers;
-  /** The limit of its group that lets nothing begin now. */
+  /** The limit of its group that prevents starts now. */
   limit?: WaitCause | undefined;
   /** Whether it runs and only waits for its parts. */
   waitsForParts?: boolean | undefined;
-  /** Ready instances that come before it. */
+  /** Number of ready instances before it. */
   before: number;
   /** Whether very many runs of its task are being ended. */
   ending?: boolean;
   /** Live runs of its schedule that are not held, where the schedule limits how many there are. */
   unheldRuns: readonly string[];
-  /** Why the result of its run could not be taken; '': nothing is wrong. */
+  /** Reason for which its result was refused, or ''. */
   refused?: string | undefined;
-  /** How long a stopped run has not ended yet, and how much longer the tracker waits, in milliseconds. */
+  /** Returns how long a stopped run has not ended yet, and how much longer the tracker waits, in milliseconds. */
   stopping?: ((id: string) => { forMs: number; leftMs: number } | undefined) | undefined;
   now: number;
 }
 
-/** Counting stops here. */
+/** Maximum number of jobs ahead that are counted. */
 export const mostCounted = 10_000;
 
-/** Why the instance does not run, or not end, the first cause first. Empty when it runs or has ended. */
+/**
+ * Returns the causes for which the instance does not run or end, the main one first. Empty when it runs or has ended.
+ */
 export function explain(input: ExplainInput): WaitCause[] {
   const { instance, placement, workers, limit, before, ending, unheldRuns, stopping = () => undefined, now } = input;
   if (input.refused !== undefined && input.refused !== '')
@@ -85,7 +87,9 @@ export function explain(input: ExplainInput): WaitCause[] {
   return causes;
 }
 
-/** Workers whose stream is open, but who have said too little to get a task, are named: their library leaves a frame out. */
+/**
+ * Explains a group without workers. It names connected workers that get no tasks because their library omits a frame.
+ */
 function noWorker(nodeGroup: string, silent: readonly Worker[]): WaitCause {
   const names = silent.filter(({ session }) => session !== undefined).map(({ identity }) => identity.nodeId);
   const message =
@@ -157,7 +161,7 @@ function typesOf(workers: { types: ReadonlySet<string> }[]): string {
   return (own.length > 0 ? own : all).slice(0, 20).join(', ');
 }
 
-/** The limit that holds the group, with its value and how many run. */
+/** Returns the limit that holds the group, with its value and the number of running jobs. */
 export function holdingLimit(group: GroupQueue | undefined, clock: Clock): WaitCause | undefined {
   if (group === undefined) return undefined;
   const { name, gate } = group;

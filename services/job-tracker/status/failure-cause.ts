@@ -1,9 +1,12 @@
 import { createHash } from 'node:crypto';
 import type { InstanceRow } from '../store/status-store.js';
 
-/** Characters and lines that are compared. Later lines are mostly the way to the error. */
+/** Maximum characters and lines that are compared. Later lines are mostly a stack trace. */
 const [mostCharacters, mostLines] = [600, 3];
-/** What differs between failures of one cause, and what stands for it. Each pattern ends within a line. */
+/**
+ * Patterns of values that differ between failures of one cause, with their placeholders. Each pattern ends within a
+ * line.
+ */
 const variable: readonly (readonly [RegExp, string])[] = [
   [/\b[a-z][a-z0-9+.-]{1,20}:\/\/[^\s"'<>]{1,300}/gi, '<address>'],
   [/"[^"\n]{1,300}"|`[^`\n]{1,300}`|“[^”\n]{1,300}”|「[^」\n]{1,300}」/g, '<text>'],
@@ -14,7 +17,7 @@ const variable: readonly (readonly [RegExp, string])[] = [
   [/\d+(?:[.,:]\d+)*/g, '#'],
 ];
 
-/** The message of a failure without what differs from one failure to the next. */
+/** Returns the message of a failure with placeholders for its varying values. */
 export function commonText(message: string): string {
   const lines = message
     .slice(0, mostCharacters)
@@ -30,12 +33,12 @@ export function commonText(message: string): string {
   );
 }
 
-/** Returns the id of the cause for which a run has ended badly. */
+/** Returns the id of the cause for which a run has failed. */
 export function causeOf({ state, message }: Pick<InstanceRow, 'state' | 'message'>): string {
   // The scheduler's own messages name workers and times.
   const text = state === 'FAILED' ? `FAILED ${commonText(message)}` : state;
   return createHash('sha256').update(text).digest('hex').slice(0, 16);
 }
 
-/** States in which a run did not do its work, and nobody wanted that. */
+/** States in which a run failed to do its work. */
 export const failedStates = ['FAILED', 'LOST', 'MISSED'] as const;

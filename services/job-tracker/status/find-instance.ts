@@ -13,10 +13,9 @@ import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { toInstance } from './instance-views.js';
 import type { Searches } from './searches.js';
 
-/** How people name an instance: by its id, or as the newest one of a task. */
+/** The name of an instance in a request: its id, or a task whose newest instance is meant. */
 export type Target = Pick<GetInstanceRequest__Output, 'instance_id' | 'task_id' | 'node_group'>;
 
-/** What instances are found with. */
 export interface FindParts {
   store: WithStatus<'findInstance' | 'findSchedule'>;
   searches: Searches;
@@ -38,12 +37,12 @@ export async function getInstance(parts: FindParts, request: GetInstanceRequest_
   return { instance: { ...instance, retried_as: retry?.id ?? '' } };
 }
 
-/** Between two looks at one that a worker has, which cost nothing, and at one that waits. */
+/** Poll intervals for an instance that runs, whose polls cost nothing, and for one that waits. */
 const lookMs = { executing: 10, waiting: 100 };
 const longestLookMs = 500;
 const longestWaitMs = 10_000;
 
-/** The instance; with `wait` once it has ended, or as it is when the time is up. */
+/** Returns the instance. With `wait` it returns when the instance has ended or the time is up. */
 async function findEnded(parts: FindParts, request: GetInstanceRequest__Output): Promise<InstanceRow> {
   const { clock, groups } = parts;
   const { wait } = request;
@@ -56,13 +55,13 @@ async function findEnded(parts: FindParts, request: GetInstanceRequest__Output):
     if (row.state === 'EXECUTING' || row.state === 'CANCELLING') requireNoOtherOwner(parts, row.nodeGroup);
     if (isFinal(row.state) || clock.monotonic() >= until) return row;
     if (!groups.executions.has(row.id)) await clock.sleep(lookMs.waiting);
-    // Now and then it is asked whether this tracker still answers at all.
+    // The poll ends from time to time, to check that this tracker still serves the group.
     const lookUntil = Math.min(until, clock.monotonic() + longestLookMs);
     while (groups.executions.has(row.id) && clock.monotonic() < lookUntil) await clock.sleep(lookMs.executing);
   }
 }
 
-/** The instance that is meant. Throws INSTANCE_NOT_FOUND, and INVALID_ARGUMENT for a name that cannot be. */
+/** Returns the named instance. Throws INSTANCE_NOT_FOUND, and INVALID_ARGUMENT for an invalid name. */
 export async function findInstance(
   parts: Pick<FindParts, 'store' | 'searches' | 'ownership'>,
   request: Target,
@@ -86,7 +85,7 @@ export async function findInstance(
   );
 }
 
-/** The newest instance of a task, whether it lives or not. */
+/** Returns the newest instance of a task, live or ended. */
 export function newestOf(
   { store, searches }: Pick<FindParts, 'store' | 'searches'>,
   { task_id, node_group }: Target,

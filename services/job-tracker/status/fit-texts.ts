@@ -1,6 +1,6 @@
 import { capText } from '../../../shared/text/cap-text.js';
 
-/** All texts of one answer together stay below this: a message may have 4 MiB. */
+/** Maximum size of all texts in one reply, because a message may have 4 MiB. */
 const answerBytes = 2 * 1024 * 1024;
 
 /** Maximum bytes of each text in an answer with this number of texts. */

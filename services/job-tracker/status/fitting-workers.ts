@@ -7,8 +7,8 @@ import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import { findInstance, type FindParts } from './find-instance.js';
 
 /**
- * The workers that may run the shards of an instance, also those whose stream is lost and may come back. Throws LOADING
- * while the workers of an earlier owner are not all known.
+ * Returns the workers that may run the shards of an instance, including those that may reconnect. Throws LOADING while
+ * the workers of an earlier owner are not all known.
  */
 export async function fittingWorkers(
   parts: FindParts & { directory: WorkerDirectory },

@@ -20,7 +20,7 @@ const pageRows = 1_000;
 const mostRead = 100_000;
 /** Maximum number of fires that one call computes, which takes about a second. */
 const mostTimes = 500_000;
-/** The same for one schedule, and without a pause. */
+/** Maximum number of fires that are computed for one schedule, and between two pauses. */
 const [mostOfOne, timesAtOnce] = [50_000, 5_000];
 
 interface Steps {
@@ -29,14 +29,14 @@ interface Steps {
   step: number;
 }
 
-/** When one schedule fires. */
+/** The fire times of one schedule. */
 interface Fires {
   row: ScheduleRow;
   fires: number[];
   firstAt: number;
 }
 
-/** Which schedules will fire how often. */
+/** Forecasts which schedules will fire how often. */
 export async function forecastSchedules(
   { store, plans, clock }: { store: WithStatus<'listSchedules'>; plans: PlanCache; clock: Clock },
   request: ForecastSchedulesRequest__Output,
@@ -55,7 +55,7 @@ export async function forecastSchedules(
     const rows = await store.status.listSchedules({ nodeGroup, state: 'ACTIVE', after, limit: pageRows });
     for (const row of rows) {
       if (forecaster.left < rest) {
-        // Calls of others come in between.
+        // The pause lets other calls run.
         await new Promise<void>((resolve) => clock.soon(resolve));
         rest = forecaster.left - timesAtOnce;
       }
@@ -120,7 +120,7 @@ class Forecaster {
     this.#count = count;
   }
 
-  /** Undefined if the schedule does not fire in the time range, as far as is known. */
+  /** Returns the fires of a schedule, or undefined if it has no known one in the time range. */
   of(row: ScheduleRow): Fires | undefined {
     const { plan, timetable } = this.#plans.of(row);
     const { nextAt } = row;

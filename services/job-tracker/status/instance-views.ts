@@ -15,7 +15,7 @@ import type { AttemptRow, InstanceRow } from '../store/status-store.js';
 import { fitText } from './fit-texts.js';
 import { toLimits } from './limit-views.js';
 
-/** A stored instance in the words of the contract; progress is only known to the owner's memory. */
+/** Converts a stored instance to its message. Progress is only known to the owner's memory. */
 export function toInstance(row: InstanceRow, groups: OwnedGroups): Instance {
   const execution = groups.executions.get(row.id);
   return {
@@ -105,7 +105,7 @@ export function toQueue(
   };
 }
 
-/** A stored result in the words of the contract. */
+/** Converts a stored result to its message. */
 export function toJobResult(row: FeedbackRow): JobResult {
   return {
     feedback_id: row.id,

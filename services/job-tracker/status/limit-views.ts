@@ -5,10 +5,10 @@ import type { SetGroupLimitsRequest__Output } from '../../../shared/grpc/generat
 import { groupForm } from '../../../shared/job/job-names.js';
 import { type GroupLimits, type LimitChange, splitPause } from '../store/group-limits.js';
 
-/** Removes a limit. */
+/** The value that removes a limit. */
 const remove = -1;
 
-/** Undefined: the group has no limits of its own. */
+/** Converts limits to their message. Returns undefined if the group has none of its own. */
 export function toLimits(limits: GroupLimits | undefined): GroupLimitsView | undefined {
   const { backlog, startsPerSecond } = limits ?? {};
   const { isPaused, maxRunning } = splitPause(limits ?? {});

@@ -9,14 +9,13 @@ import { fitText, textLimit } from './fit-texts.js';
 import { toJobResult } from './instance-views.js';
 import { pageSize } from './paging.js';
 
-/** What owed results are listed from. */
 export interface FeedbackListParts {
   store: WithStatus<'listFeedback'>;
   ownership: Pick<Ownership, 'requireAccepting'>;
   unclaimed: UnclaimedFeedback;
 }
 
-/** Owed results, and the groups of JobClients that nobody represents. */
+/** Lists owed results, and the groups of JobClients that have no receiver. */
 export async function listFeedback(
   { store, ownership, unclaimed }: FeedbackListParts,
   request: ListFeedbackRequest__Output,

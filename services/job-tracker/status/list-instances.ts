@@ -5,8 +5,9 @@ import type { ListInstancesResponse } from '../../../shared/grpc/generated/lts/v
 import { withoutOutput } from '../../../shared/job/failure-output.js';
 import { isId } from '../../../shared/ids.js';
 import { refuseSeconds, shortText } from '../../../shared/job/field-checks.js';
+import { runStates } from '../../../shared/job/run-states.js';
 import type { Ownership } from '../lead/ownership.js';
-import { type InstanceState, states } from '../store/instance-state.js';
+import { type InstanceState } from '../store/instance-state.js';
 import { isChosen } from '../store/group-choice.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import { partsTask } from '../store/task-key.js';
@@ -20,14 +21,13 @@ import { pageSize, pageToken } from './paging.js';
 import { TextSearch } from './text-search.js';
 import { listed, withJobs } from './with-jobs.js';
 
-/** What instances are listed from. */
 export interface ListParts {
   store: WithStatus<'findInstance' | 'listInstances' | 'listByIds' | 'listLive' | 'findJobs'>;
   ownership: Pick<Ownership, 'requireAccepting'>;
   groups: OwnedGroups;
 }
 
-/** Pages that one call reads to pass over what is not wanted, and their rows. */
+/** Maximum pages that one call reads to skip unwanted rows, and their size. */
 const mostPages = 20;
 const mostRows = 1_000;
 
@@ -88,8 +88,8 @@ async function partsOf(
 }
 
 /**
- * Passes over what is not wanted, such as parts, of which a run may have a million. A page is short when it has passed
- * over very many.
+ * Lists instances, skipping unwanted ones such as parts, of which a run may have a million. A page is short when very
+ * many were skipped.
  */
 async function listWanted(
   store: ListParts['store'],
@@ -110,7 +110,7 @@ async function listWanted(
   return { rows: runs, nextBefore: before };
 }
 
-/** Applies what no index knows. The page ends earlier if its jobs are too large to be read at once. */
+/** Applies the filters that no index covers. The page ends earlier if its jobs are too large to be read at once. */
 async function wantedOf(
   store: ListParts['store'],
   { rows, nextBefore }: InstancePage,
@@ -166,7 +166,7 @@ async function arrivalAt(store: WithStatus<'listInstances'>, seq: number | undef
 /** A number that the contract does not name arrives as a number, not as a name. */
 export function toState(name: unknown): InstanceState {
   const state = String(name).replace('INSTANCE_STATE_', '');
-  if (!(states as readonly string[]).includes(state))
+  if (!(runStates as readonly string[]).includes(state))
     throw new LtsError('INVALID_ARGUMENT', `states has ${quoted(String(name))}; use the names of InstanceState`);
   return state as InstanceState;
 }

@@ -1,4 +1,5 @@
 import { isId } from '../../../shared/ids.js';
+import { liveStates } from '../../../shared/job/run-states.js';
 import { partIds } from '../store/part-id.js';
 import type { InstanceState } from '../store/instance-state.js';
 import { partPages } from '../queue/part-pages.js';
@@ -15,7 +16,6 @@ export interface TokenPage {
 }
 
 const liveMark = 'live:';
-const liveStates: ReadonlySet<string> = new Set(['WAITING', 'READY', 'EXECUTING', 'CANCELLING']);
 
 /** Whether the token belongs to a page of `listParts`. */
 export function isPartsToken(token: string): boolean {
@@ -24,8 +24,8 @@ export function isPartsToken(token: string): boolean {
 
 /**
  * Lists parts of a run by their ids, the last ones of numbered parts first. Live ones come by their names from the
- * queues: a run that waits for its parts asks for them again and again, and most have ended. Returns undefined if the run
- * may have parts of version 0.7.0, whose ids are spread.
+ * queues: a run that waits for its parts asks for them again and again, and most have ended. Returns undefined if the
+ * run may have parts from an early version, whose ids are not adjacent.
  */
 export async function listParts(
   store: WithStatus<'listByIds' | 'listLive'>,
@@ -70,5 +70,5 @@ export async function hasParts(
 }
 
 function areLive(states: readonly string[]): boolean {
-  return states.length > 0 && states.every((state) => liveStates.has(state));
+  return states.length > 0 && states.every((state) => liveStates.some((live) => live === state));
 }

@@ -7,7 +7,6 @@ import type { OwnedGroups } from '../queue/owned-groups.js';
 import type { WithStatus } from '../store/status-store.js';
 import { toQueue } from './instance-views.js';
 
-/** What queues are listed from. */
 export interface QueueParts {
   store: WithStatus<'countFeedback'>;
   ownership: Pick<Ownership, 'requireAccepting'>;
@@ -16,7 +15,7 @@ export interface QueueParts {
   unclaimed: UnclaimedFeedback;
 }
 
-/** The queues of every group that has jobs, workers or owed results here. */
+/** Lists the queues of every group that has jobs, workers or owed results here. */
 export async function listQueues(
   { store, ownership, groups, directory, unclaimed }: QueueParts,
   { node_group }: ListQueuesRequest__Output,

@@ -13,10 +13,10 @@ import { withJobs } from './with-jobs.js';
 
 type Store = WithStatus<'listSchedules' | 'listNextSchedules' | 'findSchedule'>;
 
-/** Pages that one call reads to pass over what is not wanted, and their rows. */
+/** Maximum pages that one call reads to skip unwanted rows, and their size. */
 const mostPages = 20;
 const mostRows = 1_000;
-/** A fire that is later than this is overdue. */
+/** Delay from which a fire is overdue. */
 const lateMs = 60_000;
 
 const states: Readonly<Record<string, ScheduleRow['state']>> = {

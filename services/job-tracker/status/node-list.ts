@@ -14,7 +14,7 @@ import type { FeedbackDelivery } from '../feedback/feedback-delivery.js';
 /** Time without an answer from the running thread after which a worker is shown as BLOCKED. */
 const blockedFromMs = 1_000;
 
-/** What a tracker knows of another; of itself it knows more. */
+/** The facts about a tracker. More are known about this one than about the others. */
 export type TrackerFacts = {
   nodeId: string;
   incarnation: string;
@@ -23,7 +23,6 @@ export type TrackerFacts = {
   leaving: boolean;
 } & Pick<Node, 'since' | 'version' | 'pid' | 'host' | 'clock_offset' | 'tzdata'>;
 
-/** What the list is drawn from. */
 export interface NodeParts {
   trackers: readonly TrackerFacts[];
   directory: WorkerDirectory;
@@ -32,7 +31,7 @@ export interface NodeParts {
   clock: Clock;
 }
 
-/** Trackers, workers and receivers that this tracker knows. */
+/** Lists the trackers, workers and receivers that this tracker knows. */
 export function listNodes({ trackers, directory, delivery, clientMasters, clock }: NodeParts): Node[] {
   return [
     ...trackers.map(({ nodeId, drained, leaving, ...facts }): Node => ({
@@ -74,7 +73,7 @@ function toNode(worker: Worker, masterToken: number, clock: Clock): Node {
     host: worker.info.host,
     tags: [...worker.tags].filter((tag) => !capabilityTags.includes(tag)),
     release: worker.info.release,
-    // In steps, so that the list of many workers does not change with every heartbeat.
+    // The load is rounded, so that the list of many workers does not change with every heartbeat.
     load: Math.round((worker.session?.load ?? 0) * 20) / 20,
     ...(offset === undefined ? {} : { clock_offset: offset }),
     ...mastership(masterToken),
@@ -97,7 +96,6 @@ function stateOf(worker: Worker): NonNullable<Node['state']> {
   return worker.session.blockedMs >= blockedFromMs ? 'NODE_STATE_BLOCKED' : 'NODE_STATE_ONLINE';
 }
 
-/** What is known of trackers. */
 export interface TrackerFactsParts {
   view: ClusterView;
   drained: DrainedNodes;
@@ -105,7 +103,7 @@ export interface TrackerFactsParts {
   clock: StoreClock;
 }
 
-/** The trackers of the map; of itself this one knows more. */
+/** Returns the trackers of the map, with further facts about this one. */
 export function trackerFacts({ view, drained, member, clock }: TrackerFactsParts): TrackerFacts[] {
   const { assignment, tzdata } = view;
   const self = member();

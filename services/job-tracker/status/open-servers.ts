@@ -15,7 +15,7 @@ export class OpenServers {
     this.#registry = registry;
   }
 
-  /** Learns from now on which servers there are. */
+  /** Watches the registry for servers. */
   follow(): void {
     for (const kind of kinds) this.#registry.watchMembers(kind, (members) => this.#members.set(kind, members));
   }

@@ -1,14 +1,14 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 
-/** Rows of a page, or of what `field` limits. Throws INVALID_ARGUMENT. */
+/** Returns the size of a page, or another count that `field` limits. Throws INVALID_ARGUMENT. */
 export function pageSize(asked: number, usual: number, most: number, field = 'page_size'): number {
   if (asked < 0 || asked > most)
     throw new LtsError('INVALID_ARGUMENT', `${field} is ${asked}; use 1 to ${most}, or 0 for ${usual}`);
   return asked === 0 ? usual : asked;
 }
 
-/** Where a page begins; undefined: at the beginning. Throws INVALID_ARGUMENT. */
+/** Returns where a page begins, or undefined for the first one. Throws INVALID_ARGUMENT. */
 export function pageToken(token: string): number | undefined {
   if (token === '') return undefined;
   const value = Number(token);

@@ -7,12 +7,12 @@ import type { WithAudit } from '../store/audit-store.js';
 import type { PastDefinition } from '../store/schedule-store.js';
 import type { WithStatus } from '../store/status-store.js';
 
-/** Records of the audit that are read to find out who made a change. */
+/** Maximum number of audit records that are read to find the authors of changes. */
 const mostRecords = 1_000;
-/** Texts of one answer together, since a message may have 4 MiB. */
+/** Maximum size of all texts in one reply, because a message may have 4 MiB. */
 const mostBytes = 2 * 1024 * 1024;
 
-/** What a schedule is and was, with who changed it. */
+/** Lists the current and earlier definitions of a schedule, with their authors. */
 export async function listVersions(
   store: WithStatus<'findSchedule' | 'listDefinitions'> & WithAudit<'listAudit'>,
   { node_group: nodeGroup, task_id: taskId }: ListScheduleVersionsRequest__Output,
@@ -38,15 +38,21 @@ export async function listVersions(
   };
 }
 
-/** Who made the changes of a schedule, by the ids of the changes. */
+/** Returns the authors of a schedule's changes, by the ids of the changes. */
 async function callersOf(
   store: WithAudit<'listAudit'>,
   nodeGroup: string,
   taskId: string,
 ): Promise<Map<string, string>> {
   const { rows } = await store.audit.listAudit({
-    ...{ caller: '', method: '', nodeGroup, target: taskId, from: 0, until: 0 },
-    ...{ before: undefined, limit: mostRecords },
+    caller: '',
+    method: '',
+    nodeGroup,
+    target: taskId,
+    from: 0,
+    until: 0,
+    before: undefined,
+    limit: mostRecords,
   });
   return new Map(
     rows.flatMap(({ newValue, caller, reason }) => {

@@ -9,7 +9,7 @@ import { planFromText, type SchedulePlan } from '../../../shared/schedule/schedu
 import type { PastSchedule, ScheduleRow } from '../store/schedule-store.js';
 import { pastState } from '../schedule/past-state.js';
 
-/** A stored schedule in the words of the contract; without its job's bytes only what names the job and when it fires. */
+/** Converts a stored schedule to its message. Without the job's bytes it has only the job's name and timing. */
 export function toSchedule(row: ScheduleRow, nextTimes: number[] = []): Schedule {
   const { nodeGroup, taskId, type, priority, job } = row;
   const plan = planFromText(row.plan);
@@ -42,7 +42,7 @@ export function toListedSchedule(row: ScheduleRow): Schedule {
   return { ...schedule, job: { ...job, type: row.type, priority: row.priority } };
 }
 
-/** A schedule that no longer fires, as far as it is kept. */
+/** Converts a schedule that has ended to its message, as far as it is kept. */
 export function toPastSchedule(past: PastSchedule): Schedule {
   const { id, job, lastAt, endedAt } = past;
   return {
@@ -85,12 +85,12 @@ function firing({ times, count: left, before, startAt, endAt }: SchedulePlan): J
   }
 }
 
-/** HH:MM, or HH:MM:SS, of milliseconds since midnight. */
+/** Formats milliseconds since midnight as HH:MM or HH:MM:SS. */
 function formatTimeOfDay(ms: number): string {
   return new Date(ms).toISOString().slice(11, ms % 60_000 === 0 ? 16 : 19);
 }
 
-/** Where the next page begins. A group has no space, a task_id may have some. */
+/** Returns the token of the next page. A group has no space, but a task_id may have some. */
 export function toPageToken({ nodeGroup, taskId }: ScheduleRow): string {
   return `${nodeGroup} ${taskId}`;
 }

@@ -1,7 +1,7 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Clock } from '../../../shared/time/clock.js';
 
-/** Later than this its caller may have given up before it has found anything. */
+/** Maximum wait for a turn. After it the caller may give up before anything is found. */
 const longestWaitMs = 5_000;
 
 /**

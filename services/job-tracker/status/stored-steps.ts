@@ -6,7 +6,7 @@ import type { InstanceRow, WithStatus } from '../store/status-store.js';
 /** A part of a workflow. */
 export type StepPart = PartState & { id: string };
 
-/** Reads the steps of a workflow, with what people have decided about them. */
+/** Reads the steps of a workflow, with the decisions of users about them. */
 export async function storedSteps(
   store: WithStatus<'listByIds'>,
   run: Pick<InstanceRow, 'id' | 'nodeGroup'>,

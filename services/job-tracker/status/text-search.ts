@@ -4,8 +4,8 @@ import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 const jsonEscape = /\\u([0-9a-f]{4})|\\\//gi;
 
 /**
- * The form in which texts are compared. The way over upper case makes "ss" of "ß". Lower case has two letters for the
- * Greek sigma, and keeps the dot of the Turkish "İ" as a mark of its own.
+ * Returns the case-folded form in which texts are compared. The detour over upper case makes "ss" of "ß". Lower case
+ * has two letters for the Greek sigma, and keeps the dot of the Turkish "İ" as a mark of its own.
  */
 function folded(text: string): string {
   return text.toUpperCase().toLowerCase().normalize().replaceAll('ς', 'σ').replaceAll('i\u0307', 'i');
@@ -17,7 +17,7 @@ function unescaped(text: string): string {
   );
 }
 
-/** Looks for a text as it was typed, in any case. No character is a wildcard. */
+/** Searches for a literal text, in any case. No character is a wildcard. */
 export class TextSearch {
   readonly #wanted: string;
 
@@ -31,7 +31,7 @@ export class TextSearch {
     return this.#wanted === '' || texts.some((text) => has(text) || (text.includes('\\') && has(unescaped(text))));
   }
 
-  /** Looks at payload and parameters only: a search must not give away the secrets of scripts and calls. */
+  /** Searches payload and parameters only, because a search must not reveal the secrets of scripts and calls. */
   isInJob(bytes: Buffer): boolean {
     const { payload, ext_params: params } = readGivenFields(bytes);
     return this.isIn(payload.toString(), ...Object.entries(params).map(([name, value]) => `${name}=${value}`));

@@ -1,8 +1,8 @@
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 
-/** An answer may have 4 MiB, of which texts take up to half. A job alone always fits. */
+/** Maximum size of the jobs in a reply. It may have 4 MiB, of which texts take up to half. A single job always fits. */
 const mostBytes = 1_900_000;
-/** Jobs that are read at once. */
+/** Number of jobs that are read at once. */
 const readAtOnce = 20;
 
 /** List items always have type and priority, even if the job relied on defaults. */
@@ -13,7 +13,7 @@ export function listed<T extends { job?: Job | null }>(
   return { ...item, job: { ...item.job, type, priority } };
 }
 
-/** The rows with their jobs, or the first ones of them when all would not fit into one answer. */
+/** Returns the rows with their jobs, or as many of the first ones as fit into one reply. */
 export async function withJobs<T extends { job: Buffer | undefined }>(
   rows: readonly T[],
   read: (row: T) => Promise<{ job: Buffer | undefined } | undefined>,

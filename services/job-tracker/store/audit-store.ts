@@ -2,7 +2,7 @@ import type { CallRecord } from '../../../shared/access/call-records.js';
 import type { Revocation } from '../../../shared/access/tokens/revocations.js';
 import type { GroupChoice } from './group-choice.js';
 
-/** A change that somebody made, or tried to make. */
+/** A record of a change that a caller made or tried to make. */
 export interface AuditRow extends CallRecord {
   /** Order of the records. */
   seq: number;
@@ -28,7 +28,10 @@ export interface AuditFilter {
 export interface AuditStore {
   /** Appends records. They never change. */
   appendAudit(rows: readonly Omit<AuditRow, 'seq'>[]): Promise<void>;
-  /** Lists records, newest first. A page may be short although there is a next one, because it looks at few records. */
+  /**
+   * Lists records, newest first. A page may be short although there is a next one, because it scans a bounded number of
+   * records.
+   */
   listAudit(filter: AuditFilter): Promise<{ rows: AuditRow[]; nextBefore: number | undefined }>;
   /** Deletes some of the records that are older than `before`, or have `keep` newer ones. Returns their number. */
   forgetAudit(before: number, keep: number): Promise<number>;
@@ -41,7 +44,7 @@ export interface AuditStore {
 /** A store with some calls of its audit facet. */
 export type WithAudit<K extends keyof AuditStore> = { readonly audit: Pick<AuditStore, K> };
 
-/** Records that one page looks at. */
+/** Maximum number of records that one page scans. */
 export const auditLooked = 20_000;
-/** Records that are deleted at once. */
+/** Number of records that are deleted at once. */
 export const auditStep = 1_000;

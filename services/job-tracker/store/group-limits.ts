@@ -4,11 +4,11 @@ export interface GroupLimits {
   backlog?: number | undefined;
   /** Maximum number of simultaneous attempts on all workers. Negative while the group is paused, see `pausedLimit`. */
   maxRunning?: number | undefined;
-  /** May be a fraction. */
+  /** Maximum rate of starts. It may be a fraction. */
   startsPerSecond?: number | undefined;
 }
 
-/** -1 stands for no limit in batches. */
+/** Value of a paused group without a limit. -1 stands for no limit in batches. */
 const pausedWithoutLimit = -2;
 
 /** The value of `maxRunning` that pauses a group and remembers its limit. Any number of attempts exceeds it. */
@@ -35,5 +35,5 @@ export interface LimitOutcome {
   kind: 'limit';
 }
 
-/** Limits to set; null removes one, what is not named stays. */
+/** A change of limits. Null removes a limit, and omitted ones stay. */
 export type LimitChange = { [name in keyof GroupLimits]?: number | null } & { isPaused?: boolean };

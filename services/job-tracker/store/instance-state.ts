@@ -10,25 +10,13 @@
  * MISSED and DISCARDED are scheduled times that never run: they are final from the beginning, or, DISCARDED, end a run
  * that was held behind another one.
  */
-export const states = [
-  'WAITING',
-  'READY',
-  'EXECUTING',
-  'CANCELLING',
-  'SUCCEEDED',
-  'FAILED',
-  'CANCELLED',
-  'REPLACED',
-  'LOST',
-  'MISSED',
-  'DISCARDED',
-] as const;
+import type { finalStates, runStates } from '../../../shared/job/run-states.js';
 
 /** State of an instance. */
-export type InstanceState = (typeof states)[number];
+export type InstanceState = (typeof runStates)[number];
 
 /** Final state of an instance. */
-export type FinalState = 'SUCCEEDED' | 'FAILED' | 'CANCELLED' | 'REPLACED' | 'LOST' | 'MISSED' | 'DISCARDED';
+export type FinalState = (typeof finalStates)[number];
 
 /** Outcome of an attempt, named like the contract's AttemptOutcome without its prefix. */
 export type AttemptOutcome = 'SUCCESS' | 'FAILED' | 'LATER' | 'EXCEPTION' | 'CANCELLED' | 'LOST' | 'INTERRUPTED';

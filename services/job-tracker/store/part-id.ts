@@ -3,13 +3,13 @@ import { derivedId, timeOfId } from '../../../shared/ids.js';
 import type { IdRange } from './status-store.js';
 
 const numberForm = /^\d{1,9}$/;
-/** Length of what the ids of all parts of a run have in common. The rest has 13 digits and a dash. */
+/** Length of the prefix that the ids of a run's parts share. The rest has 13 digits and a dash. */
 const commonLength = 22;
 
 /** The last run whose common part was needed. */
 let last = { runId: '', common: '' };
 
-/** The beginning that the ids of all parts of a run have in common. */
+/** Returns the prefix that the ids of a run's parts share. */
 export function partPrefixOf(runId: string): string {
   if (last.runId !== runId)
     last = { runId, common: derivedId(`parts of ${runId}`, timeOfId(runId)).slice(0, commonLength) };
@@ -17,9 +17,9 @@ export function partPrefixOf(runId: string): string {
 }
 
 /**
- * The id of a part follows from its run and its name, so that the store recognises a part that is added again. The ids of
- * all parts of a run are neighbours, which makes them quick to find, and those with numbers as names follow each other,
- * which makes them quick to store.
+ * Derives the id of a part from its run and its name, so that the store recognises a part that is added again. The ids
+ * of a run's parts are adjacent, which makes them quick to find, and those with numbers as names are consecutive, which
+ * makes them quick to store.
  */
 export function partIdOf(runId: string, name: string): string {
   const rest = numberForm.test(name)
@@ -28,7 +28,7 @@ export function partIdOf(runId: string, name: string): string {
   return Buffer.from(`${partPrefixOf(runId)}${rest.charAt(0)}-${rest.slice(1)}`, 'latin1').toString('latin1');
 }
 
-/** The beginning of an id: `partPrefixOf` its run, if it is a part. */
+/** Returns the prefix of an id. For a part it is the `partPrefixOf` its run. */
 export function prefixOf(id: string): string {
   return id.slice(0, commonLength);
 }

@@ -77,7 +77,7 @@ export interface Demanding {
 /** Returns what a job demands of a worker: a runner for its type, and perhaps certain nodes. */
 export function demandOf({ type, policy: { placement } }: Demanding): string {
   if (placement?.binds !== true) return type;
-  // All jobs alike share one text, because it is compared and looked up for each of them many times.
+  // Equal demands share one string, because it is compared and hashed many times for each job.
   let byType = demands.get(placement);
   if (byType === undefined) demands.set(placement, (byType = new Map<string, string>()));
   let demand = byType.get(type);

@@ -1,4 +1,8 @@
+import type { GroupLimits } from './group-limits.js';
 import type { PlacementRule } from './placement-rule.js';
+
+/** Maximum size of a job that is read together with its ready row. */
+export const smallJobBytes = 4_096;
 
 /** The order of ready rows within a group. Smaller keys come first, compared member by member. */
 export interface ReadyKey {
@@ -14,11 +18,11 @@ export interface ReadyChoice {
   upTo: ReadyKey;
 }
 
-/** The demands of a stretch of ready rows. */
+/** The demands of a segment of ready rows. */
 export interface ReadyDemands {
-  /** Each demand occurs once. */
+  /** The demands, each once. */
   demands: string[];
-  /** Key of the last row of the stretch. Undefined if the stretch is empty. */
+  /** Key of the last row of the segment. Undefined if the segment is empty. */
   last: ReadyKey | undefined;
   /** Whether more rows may follow. */
   more: boolean;
@@ -27,17 +31,17 @@ export interface ReadyDemands {
 /** Settings of an instance that decide what happens after an attempt. Fixed at admission. */
 export interface RunPolicy {
   maxRetryTimes: number;
-  /** Milliseconds. 0 means no limit. */
+  /** Timeout of an attempt in milliseconds. 0 means no limit. */
   timeoutMs: number;
   maxLost: number;
   failOnLoss: boolean;
-  /** Undefined means a fixed delay of 30 s. */
+  /** Delays of retries. Undefined means a fixed delay of 30 s. */
   retry?: RetryLaw | undefined;
-  /** Undefined means that the next free worker runs it. */
+  /** Placement rule. Undefined means that the next free worker runs it. */
   placement?: PlacementRule | undefined;
   /** Id of the run of which this is a part. */
   parent?: string | undefined;
-  /** The part is a step of a workflow, and parts that it adds are its own. */
+  /** Whether the part is a step of a workflow. Parts that it adds are then its own. */
   step?: true | undefined;
   /** Scheduled time of its outermost run, which its worker gets in place of its own. */
   rootTime?: number | undefined;
@@ -81,7 +85,7 @@ export interface ExecutingRow {
   type: string;
   priority: number;
   dueAt: number;
-  /** See ReadyRow. */
+  /** Scheduled time, as in ReadyRow. */
   scheduledAt: number;
   attempt: number;
   fence: number;
@@ -107,4 +111,20 @@ export interface EndedQueued<P> {
   /** Attempts that it had. Missing if it had none. */
   attempts?: number | undefined;
   owedTo?: string | undefined;
+}
+
+/** A node group as its new owner loads it. */
+export interface LoadedGroup {
+  nodeGroup: string;
+  waiting: number;
+  ready: number;
+  /** Limits of the group. Undefined means that it has none of its own. */
+  limits?: GroupLimits | undefined;
+}
+
+/** Number of rows of a group. Undefined means that there are more than were counted. */
+export interface GroupCounts {
+  /** Instances that wait for their time, their retry or another run of the task. */
+  waiting: number | undefined;
+  ready: number | undefined;
 }

@@ -1,7 +1,14 @@
 import type { AuditStore } from './audit-store.js';
-import type { GroupCounts, LoadedGroup } from './loaded-group.js';
+import type {
+  ExecutingRow,
+  GroupCounts,
+  LoadedGroup,
+  ReadyChoice,
+  ReadyDemands,
+  ReadyKey,
+  ReadyRow,
+} from './queue-rows.js';
 import type { FeedbackRow, FeedbackSettlement, LogRow } from './log-and-feedback-rows.js';
-import type { ExecutingRow, ReadyChoice, ReadyDemands, ReadyKey, ReadyRow } from './queue-rows.js';
 import type { LoadedSchedules, ScheduleReads } from './schedule-store.js';
 import type { StatisticsStore } from './statistics-store.js';
 import type { StatusStore } from './status-store.js';
@@ -61,7 +68,7 @@ export interface QueueStore extends ScheduleReads {
   readReady(nodeGroup: string, after: ReadyKey | undefined, limit: number, only?: ReadyChoice): Promise<ReadyRow[]>;
   /**
    * Returns the key of the first ready row after a key that may have one of these types, without reading the rows in
-   * between. Rows that releases before 0.12.0 have stored may have any type.
+   * between. Rows that early releases have stored may have any type.
    */
   seekReady(nodeGroup: string, after: ReadyKey, types: readonly string[]): Promise<ReadyKey | undefined>;
   /**
@@ -86,12 +93,12 @@ export interface QueueStore extends ScheduleReads {
     now: number,
     limit: number,
   ): Promise<FeedbackRow[]>;
-  /** Removes delivered results and notes failed deliveries, in the lower lane. */
+  /** Removes delivered results and records failed deliveries, in the background. */
   settleFeedback(settled: FeedbackSettlement): Promise<void>;
   /** Delivers dead results again, either these ids or all of a group. Returns their number. */
   resendFeedback(ids: readonly string[], submitNodeGroup: string, now: number): Promise<number>;
   /**
-   * Deletes old instances with all that belongs to them, in the lower lane: those that were created, by the time in
+   * Deletes old instances with all that belongs to them, in the background: those that were created, by the time in
    * their ids, and ended before `before`. Deletes up to `limit` of them, the oldest first, or more where whole days go
    * at once. Returns their number.
    *
@@ -105,12 +112,12 @@ export interface QueueStore extends ScheduleReads {
   expire?(before: number, waitMs?: number): Promise<void>;
   /** Frees space in the queues that the store does not reuse by itself. This can take minutes, but delays no other call. */
   compact?(): Promise<void>;
-  /** Notes the newest arrivals in the lower lane, so that searches find them quickly. Call this about every second. */
+  /** Adds the newest arrivals to the search index, in the background. Call this about every second. */
   noteArrivals(): Promise<void>;
   /**
    * Deletes the oldest ended instances with all that belongs to them while the store is larger than `maxBytes`, in the
-   * lower lane. Instances stay if they owe a result, dead or not, or if their id was made at `until` or later. Before
-   * each delete the store notes up to when ids are forgotten. From then on no commit accepts an older id that is not
+   * background. Instances stay if they owe a result, dead or not, or if their id was made at `until` or later. Before
+   * each delete the store records up to when ids are forgotten. From then on no commit accepts an older id that is not
    * stored. Deletes about `limit` instances, or more where whole parts go at once, and returns their number. 0 means
    * that the store is small enough, that nothing may be deleted, or that the store was busy.
    */
@@ -145,7 +152,7 @@ export interface HeldEpoch {
 
 /** The owner of a partition by the store. */
 export interface StoredOwner extends HeldEpoch {
-  /** Empty, like the incarnation, if the partition was released or never taken. */
+  /** Node id of the owner. Empty, like the incarnation, if the partition was released or never taken. */
   nodeId: string;
   incarnation: string;
 }
@@ -154,7 +161,7 @@ export interface StoredOwner extends HeldEpoch {
 export interface LoadedPartition {
   groups: LoadedGroup[];
   executing: ExecutingRow[];
-  /** When the next waiting row is due. Undefined if none waits for a time. */
+  /** Due time of the next waiting row. Undefined if none waits for a time. */
   nextDueAt: number | undefined;
   schedules: LoadedSchedules;
 }

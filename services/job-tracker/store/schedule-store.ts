@@ -17,7 +17,7 @@ export const heldUntil = 8_640_000_000_000_000;
 export interface ScheduleRow {
   /** Number of the schedule, given by the store. It stays when the schedule is replaced. */
   sched: number;
-  /** Grows with each enroll, suspend, resume and `next`, but not with a fire. */
+  /** Version, which grows with each enroll, suspend, resume and `next`, but not with a fire. */
   version: number;
   /** Id of the submission that defines the schedule now. */
   id: string;
@@ -28,7 +28,7 @@ export interface ScheduleRow {
   needFeedback: boolean;
   submitNodeGroup: string;
   policy: RunPolicy;
-  /** When and how the schedule fires. The store does not interpret it. */
+  /** The serialized plan: when and how the schedule fires. The store does not interpret it. */
   plan: string;
   state: 'ACTIVE' | 'SUSPENDED';
   /** The next scheduled time. Undefined if there is none. */
@@ -116,7 +116,7 @@ export interface Fire {
   nodeGroup: string;
   sched: number;
   version: number;
-  /** The next fire time that this fire answers. Undefined for a run by hand, which does not advance the schedule. */
+  /** The next fire time that this fire answers. Undefined for a manual run, which does not advance the schedule. */
   from: number | undefined;
   nextAt: number | undefined;
   /** The schedule has no further fire and becomes past. Its live runs continue, with their retries. */
@@ -136,7 +136,7 @@ export interface FireRun {
   scheduledAt: number;
   /** Whether the run waits for another run until it is released (`heldUntil`). Otherwise it is ready at once. */
   held: boolean;
-  /** Whether it adds to `fires` and is noted as the last run. False for a run by hand. */
+  /** Whether it adds to `fires` and is recorded as the last run. False for a manual run. */
   counts: boolean;
   /** Starts the run in the same commit, unless it is held. */
   start?: { worker: WorkerIdentity; fence: number } | undefined;
@@ -160,9 +160,9 @@ export interface FireOutcome {
   kind: 'fire';
   /** False if the schedule was changed, does not fire, or has already advanced. */
   applied: boolean;
-  /** The id of a run by hand was used before. Nothing was changed, and `applied` is false. */
+  /** The id of a manual run was used before. Nothing was changed, and `applied` is false. */
   again: boolean;
-  /** The id of a run by hand is older than the oldest kept instance. Nothing was changed, and `applied` is false. */
+  /** The id of a manual run is older than the oldest kept instance. Nothing was changed, and `applied` is false. */
   forgotten?: true | undefined;
   /** One entry per run, in order. */
   runs: { seq: number; placement: Exclude<Placement, 'blocked'> }[];
@@ -171,8 +171,8 @@ export interface FireOutcome {
 /**
  * Maximum work of one transition on the live runs of a task, because hundreds of thousands would delay all other
  * commits. With more than `most` runs, nothing changes until the owner has halted the task, so that none of them starts
- * meanwhile. Then the transition handles all runs on workers and a part of the others, and the store notes the rest for
- * `endRuns`; the next owner gets the note with its load. Undefined means all at once.
+ * meanwhile. Then the transition handles all runs on workers and a part of the others, and the store records the rest
+ * for `endRuns`; the next owner gets that record with its load. Undefined means all at once.
  */
 export interface Bounded {
   bound?: { most: number; halted: boolean } | undefined;
@@ -209,10 +209,10 @@ export interface LeftRuns {
  * - delete: the schedule becomes past
  *
  * Suspend and delete also concern the live runs of the task, including those of earlier schedules; suspend leaves out
- * runs triggered by hand. Waiting and ready runs end CANCELLED with a message that says why. Runs on workers continue
- * with their last attempt: a `finish` that would let one wait again is not applied and returns `over`, unless the run
- * is being cancelled. Resume and a replacing enroll undo this for all of them; a new schedule after a delete does not.
- * A run that returns for its retry while others are still to be ended ends with them.
+ * manual runs. Waiting and ready runs end CANCELLED with a message that says why. Runs on workers continue with their
+ * last attempt: a `finish` that would let one wait again is not applied and returns `over`, unless the run is being
+ * cancelled. Resume and a replacing enroll undo this for all of them; a new schedule after a delete does not. A run
+ * that returns for its retry while others are still to be ended ends with them.
  *
  * With a wrong version the result is stale, before any other check.
  */
@@ -302,7 +302,7 @@ export interface PastSchedule {
   job: Buffer;
   /** The newest scheduled time of the task that became a run. */
   lastAt: number | undefined;
-  /** When the newest scheduled time of the task became a run, or was recorded as missed or discarded. */
+  /** Time at which the newest scheduled time of the task became a run, or was recorded as missed or discarded. */
   answeredAt: number | undefined;
 }
 
@@ -316,7 +316,7 @@ export interface PastDefinition {
   job: Buffer;
 }
 
-/** Reads of schedules for people, beside the commits. */
+/** Status reads of schedules. They run beside the commits. */
 export interface ScheduleQueries {
   /** Lists by (group, task_id), after such a pair. */
   listSchedules(filter: {
@@ -332,8 +332,7 @@ export interface ScheduleQueries {
   /** Returns the schedule with its job. */
   findSchedule(nodeGroup: string, taskId: string): Promise<ScheduleRow | undefined>;
   /**
-   * Finds the schedule of a task that ended last, until it is purged. Looks at a bounded number of rows, the newest
-   * ones.
+   * Finds the schedule of a task that ended last, until it is purged. Scans a bounded number of rows, the newest ones.
    */
   findPastSchedule(nodeGroup: string, taskId: string): Promise<PastSchedule | undefined>;
 }

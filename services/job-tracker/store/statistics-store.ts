@@ -1,17 +1,17 @@
 import type { GroupChoice } from './group-choice.js';
 
-/** Length of the stretches of time whose numbers are kept, in milliseconds. */
+/** Sizes of the time buckets in which counts are kept, in milliseconds. */
 export const [minuteMs, hourMs] = [60_000, 3_600_000] as const;
 export type Stretch = typeof minuteMs | typeof hourMs;
 
-/** What happened to some runs in one stretch of time, see run-counts.ts. */
+/** The counts of some runs in one time bucket, see run-counts.ts. */
 export interface CountedRuns {
-  /** Empty for all groups together. */
+  /** The group. Empty for all groups together. */
   nodeGroup: string;
-  /** Undefined for all types together. */
+  /** The type. Undefined for all types together. */
   type: string | undefined;
   stretch: Stretch;
-  /** Start of the stretch. */
+  /** Start of the bucket. */
   at: number;
   counts: string;
 }
@@ -28,22 +28,22 @@ export interface CountsFilter {
   until: number;
 }
 
-/** When a release of the code of workers was first seen in a group. */
+/** A release of the workers' code, with the time at which it was first seen in a group. */
 export interface SeenRelease {
   nodeGroup: string;
   name: string;
   firstAt: number;
 }
 
-/** Numbers for people. All calls run beside the commits. */
+/** The counts of runs, and the releases of workers. All calls run beside the commits. */
 export interface StatisticsStore {
-  /** Stores what one process has counted. Numbers of the same process for the same stretch replace earlier ones. */
+  /** Stores the counts of one process. They replace its earlier ones for the same bucket. */
   writeCounts(process: number, rows: readonly CountedRuns[]): Promise<void>;
-  /** Reads numbers in the order of time. A stretch has a row for each process that has counted in it. */
+  /** Reads counts in the order of time. A bucket has a row for each process that has counted in it. */
   readCounts(filter: CountsFilter): Promise<CountedRuns[]>;
-  /** Deletes some numbers of stretches that began before this time. Returns how many. */
+  /** Deletes some counts of buckets that began before this time. Returns how many. */
   forgetCounts(stretch: Stretch, before: number): Promise<number>;
-  /** Notes a release. Does nothing if it is known. */
+  /** Stores a release. Does nothing if it is known. */
   noteRelease(release: SeenRelease): Promise<void>;
   /** Lists the newest releases that were first seen before this time, newest first. */
   listReleases(nodeGroup: GroupChoice, until: number, limit: number): Promise<SeenRelease[]>;

@@ -8,8 +8,8 @@ export interface StatusStore extends ScheduleQueries {
   /** Finds an instance by id, or the newest one of a task with its runs. Live instances come before ended ones. */
   findInstance(target: InstanceTarget): Promise<InstanceRow | undefined>;
   /**
-   * Lists instances, newest first. A page may be short although there is a next one, because a filter looks at a
-   * bounded number of rows.
+   * Lists instances, newest first. A page may be short although there is a next one, because a filter scans a bounded
+   * number of rows.
    */
   listInstances(filter: InstanceFilter): Promise<{ rows: InstanceRow[]; nextBefore: number | undefined }>;
   /** Lists the instances of a range of ids, the highest first. A page may be short, as with `listInstances`. */

@@ -10,7 +10,7 @@ export interface StoreHealth {
   freeBytes: number | undefined;
   /** The store's clock minus the clock of this host, in milliseconds. 0 for a store on this host. */
   clockOffsetMs: number;
-  /** Problems that do not stop the store, for people. */
+  /** Problems that do not stop the store. */
   warnings: StoreWarning[];
 }
 

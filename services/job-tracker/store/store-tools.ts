@@ -2,7 +2,7 @@ import type { StoreIdentity } from './queue-store.js';
 
 /** Result of a check. */
 export interface StoreReport {
-  /** Place of the store for people, without secrets. */
+  /** Location of the store for messages, without secrets. */
   store: string;
   identity: StoreIdentity;
   /** Number of the last migration that ran. */
@@ -12,8 +12,8 @@ export interface StoreReport {
 }
 
 /**
- * Added to all epochs at a restore. There are fewer changes of owner between a backup and its restore. Epochs stay
- * below 2^21, so there is room for some 200 restores.
+ * Amount that a restore adds to all epochs. There are fewer changes of owner between a backup and its restore. Epochs
+ * stay below 2^21, so there is room for some 200 restores.
  */
 export const restoredEpochs = 10_000;
 

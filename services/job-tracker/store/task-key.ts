@@ -4,12 +4,12 @@
  *
  *   #task#time   a run for a scheduled time, of a schedule that limits its simultaneous runs (guarded)
  *   $task#time   the same for a schedule without such a limit
- *   #task#m<id>, $task#m<id>   a run by hand
+ *   #task#m<id>, $task#m<id>   a manual run
  *   $%run#m<name>   a part of a run: to the store, all parts of a run are runs of one task, which no user can name
  */
 export type TaskKey = string;
 
-/** @param which the scheduled time, or the id of a run by hand */
+/** @param which the scheduled time, or the id of a manual run */
 export function runKey(taskId: string, guarded: boolean, which: number | string): TaskKey {
   return `${guarded ? '#' : '$'}${taskId}#${typeof which === 'number' ? which : `m${which}`}`;
 }
@@ -29,12 +29,12 @@ export function isGuarded(key: TaskKey): boolean {
   return key.startsWith('#');
 }
 
-/** Whether the run was started by hand. */
+/** Whether the run is a manual one. */
 export function isByHand(key: TaskKey): boolean {
   return isRunKey(key) && key.charAt(key.lastIndexOf('#') + 1) === 'm';
 }
 
-/** Returns the scheduled time of a run that was not started by hand. */
+/** Returns the scheduled time of a run that is not a manual one. */
 export function timeOf(key: TaskKey): number {
   return Number(key.slice(key.lastIndexOf('#') + 1));
 }
@@ -64,7 +64,10 @@ export function partKey(runId: string, name: string): TaskKey {
   return runKey(partsTask(runId), false, name);
 }
 
-/** What people know of an instance by its key. `scheduledAt`: its first due time. */
+/**
+ * Returns the task id, parent and scheduled time that an instance's key stands for. `scheduledAt` is its first due
+ * time.
+ */
 export function namesOf(
   key: TaskKey,
   scheduledAt: number,

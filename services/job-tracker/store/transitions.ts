@@ -177,7 +177,7 @@ export type Outcome = Outcomes[keyof Outcomes] | RefusedOutcome;
  */
 export type RefusedOutcome = { kind: 'refused'; message: string };
 
-/** Where an accepted job is now. */
+/** The queue or state in which an accepted job is now. */
 export type Placement = 'started' | 'ready' | 'waiting' | 'blocked';
 
 export type AdmitOutcome =

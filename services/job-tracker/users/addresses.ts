@@ -6,7 +6,7 @@ export function hostOf(address: string): string {
   return isIP(text) === 0 ? text.replace(/:\d+$/, '') : text;
 }
 
-/** Returns all that one caller can choose its addresses from: an IPv4 address, or a network of IPv6 with 64 bits. */
+/** Returns the range from which one caller can choose its addresses: an IPv4 address, or an IPv6 network of 64 bits. */
 export function networkOf(address: string): string {
   const host = hostOf(address);
   if (isIP(host) !== 6) return host;

@@ -7,7 +7,7 @@ import type { Logger } from '../../../shared/log/logger.js';
 import type { UserStore } from '../store/user-store.js';
 
 /**
- * The key that signs the tokens of people who log in. It is in the store, so that all trackers have the same one, and it
+ * The key that signs the tokens of users who log in. It is in the store, so that all trackers have the same one, and it
  * is made by the first tracker with an access folder.
  */
 export class LoginKeys {

@@ -9,11 +9,14 @@ import { TryLimit } from './try-limit.js';
 
 /** Maximum number of wrong tries a minute, for one name and from one address. */
 const mostWrong = 5;
-/** The same of all tries for one name: each login leaves a session that all servers may have to know. */
+/**
+ * Maximum number of all tries a minute for one name, since each login leaves a session that all servers may have to
+ * know.
+ */
 const mostTries = 30;
 const mostCharacters = 1_024;
 
-/** Checks the passwords of people who log in, and limits how often somebody can guess. */
+/** Checks the passwords of users who log in, and limits how often somebody can guess. */
 export class PasswordCheck {
   readonly passwords: Passwords;
   readonly #store: Pick<UserStore, 'findUser'>;
@@ -37,7 +40,7 @@ export class PasswordCheck {
   }
 
   /**
-   * Returns the person with this password. Rejects with TOO_MANY_CALLS, or with LOGIN_FAILED, which says the same and
+   * Returns the user with this password. Rejects with TOO_MANY_CALLS, or with LOGIN_FAILED, which says the same and
    * takes as long whether the name or the password is wrong.
    */
   async userWith(name: string, password: string, address: string): Promise<UserRow> {
@@ -45,7 +48,7 @@ export class PasswordCheck {
     if (name.length > mostCharacters || password.length > mostCharacters)
       throw new LtsError('INVALID_ARGUMENT', `the name or the password has more than ${mostCharacters} characters`);
     const network = networkOf(address);
-    // Counted before the check, since many can run at the same time. Many people can share an address, but only their
+    // Counted before the check, since many can run at the same time. Many users can share an address, but only their
     // mistakes count.
     const tries = [this.#addresses.begin(network, 'from this address'), this.#names.begin(name, 'with this name')];
     this.#all.begin(name, 'with this name');
@@ -55,10 +58,10 @@ export class PasswordCheck {
       isWrong = !(await this.passwords.isRight(password, user?.password)) || user === undefined;
       if (user !== undefined && !isWrong) return user;
     } finally {
-      // A failure of the store is no mistake of the person.
+      // A failure of the store is no mistake of the user.
       if (!isWrong) for (const takeBack of tries) takeBack();
     }
-    // No name: people also type their password into the wrong field.
+    // No name: users also type their password into the wrong field.
     if (this.#throttle.shouldLog(network)) this.#log.warn('access.login_failed', { address });
     throw new LtsError('LOGIN_FAILED', 'the name or the password is wrong');
   }

@@ -1,7 +1,7 @@
 import { randomBytes, scrypt, type ScryptOptions, timingSafeEqual } from 'node:crypto';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 
-/** 128 MiB and about half a second for each password. */
+/** Default cost of scrypt: 128 MiB and about half a second for each password. */
 const usualCost = 2 ** 17;
 const hashBytes = 32;
 /** Maximum number of passwords that are hashed at the same time, and that wait for it. */

@@ -8,21 +8,21 @@ import { checkPassword } from './passwords.js';
 import type { SessionParts } from './sessions.js';
 
 const mostPeople = 1_000;
-/** The roles are in the token, which each call carries. */
+/** Maximum length of the roles. They are in the token, which each call carries. */
 const mostRoleCharacters = 1_800;
 const nameForm = /^[\p{L}\p{N}][\p{L}\p{M}\p{N}._@:-]{0,127}$/u;
 
-/** A person to make, or what to change. */
+/** A new user, or a change of one. */
 export interface PersonChange {
   name: string;
-  /** Empty keeps the password. */
+  /** New password. Empty keeps the old one. */
   password: string;
-  /** Empty keeps the roles. */
+  /** New roles. Empty keeps the old ones. */
   roles: readonly string[];
   mustBeNew: boolean;
 }
 
-/** The people who can log in. Each change ends the sessions of its person. */
+/** The users who can log in. Each change ends the sessions of its user. */
 export class People {
   readonly #parts: SessionParts;
   readonly #store: UserStore;
@@ -32,7 +32,7 @@ export class People {
     this.#store = parts.store.users;
   }
 
-  /** Returns the people with a password. Those of providers show in the list of sessions. */
+  /** Returns the users with a password. Those of providers show in the list of sessions. */
   async list(): Promise<UserRow[]> {
     return (await this.#store.listUsers()).filter(({ password }) => password !== '');
   }
@@ -77,8 +77,12 @@ export class People {
     const hash = password === '' ? undefined : await this.#parts.passwordCheck.passwords.hash(password);
     const now = this.#parts.clock.now();
     const user: UserRow = {
-      ...{ name, roles, password: hash ?? known?.password ?? '', stamp: randomBytes(12).toString('hex') },
-      ...{ createdAt: known?.createdAt ?? now, changedAt: now },
+      name,
+      roles,
+      password: hash ?? known?.password ?? '',
+      stamp: randomBytes(12).toString('hex'),
+      createdAt: known?.createdAt ?? now,
+      changedAt: now,
     };
     if (!(await this.#store.saveUser(user, known?.stamp ?? '', keptSession)))
       throw new LtsError('VERSION_CONFLICT', `somebody else has just changed ${name}; look again`);

@@ -8,9 +8,9 @@ import { networkOf } from './addresses.js';
 import type { LoginOrigin, OpenSession, SessionParts, Sessions } from './sessions.js';
 import { TryLimit } from './try-limit.js';
 
-/** Per name and minute: each login leaves a session that all servers may have to know. */
+/** Maximum logins per name and minute, since each leaves a session that all servers may have to know. */
 const maxLogins = 30;
-/** The token with these roles must fit into the cookies of a browser. */
+/** Maximum length of the roles, since the token must fit into the cookies of a browser. */
 const maxRoleCharacters = 5_000;
 
 export interface ProviderLoginDeps extends Pick<SessionParts, 'store' | 'clock' | 'revoked'> {

@@ -12,7 +12,7 @@ const hourMs = 3_600_000;
 /** Time without use after which a session ends: each of its tokens is valid for so long. */
 const idleMs = 12 * hourMs;
 const longestMs = 7 * 24 * hourMs;
-/** Servers with other clocks may still accept the tokens of a session that has just ended. */
+/** Time for which an ended session is kept, since servers with other clocks may still accept its tokens. */
 const keptMs = hourMs;
 const mostDevice = 100;
 
@@ -28,7 +28,6 @@ export interface LoginOrigin {
   device: string;
 }
 
-/** What sessions need. */
 export interface SessionParts {
   store: { users: UserStore };
   clock: Clock;
@@ -38,7 +37,9 @@ export interface SessionParts {
   revoked: { refresh(): Promise<void> };
 }
 
-/** The sessions of people who have logged in. Each is a row in the store and a token that is renewed while it is used. */
+/**
+ * The sessions of users who have logged in. Each is a row in the store and a token that is renewed while it is used.
+ */
 export class Sessions {
   readonly #parts: SessionParts;
   readonly #store: UserStore;
@@ -86,7 +87,10 @@ export class Sessions {
     return { token: await this.#sign(used.session, used.user), session: used.session };
   }
 
-  /** Returns the sessions of the caller, or of all people. A token that only has the name of a person has none. Throws NOT_PERMITTED. */
+  /**
+   * Returns the sessions of the caller, or of all users. A token that only has the name of a user has none. Throws
+   * NOT_PERMITTED.
+   */
   async list({ name, tokenId, administers }: Asker, everyone: boolean): Promise<SessionRow[]> {
     if (everyone && !administers)
       throw new LtsError('NOT_PERMITTED', 'the sessions of other people need the role administer in all groups');
@@ -108,7 +112,8 @@ export class Sessions {
 
   #sign({ id, createdAt, endsAt }: SessionRow, { name, roles }: UserRow): Promise<string> {
     const now = this.#parts.clock.now();
-    // Issued at the login: whoever revokes the tokens of a name ends its sessions, although their tokens are renewed.
+    // The issue time is that of the login, so that revoking the tokens of a name ends its sessions, although their
+    // tokens are renewed.
     const times = { now, validMs: endsAt - now, issuedAt: createdAt };
     return this.#parts.loginKeys.sign({ name, roles: roles.split(' '), id, ...times });
   }

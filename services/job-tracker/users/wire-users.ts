@@ -4,7 +4,7 @@ import { People } from './people.js';
 import { type ProviderLoginDeps, ProviderLogins } from './provider-logins.js';
 import { type SessionParts, Sessions } from './sessions.js';
 
-/** What lets people log in. */
+/** The components of the login. */
 export interface Users {
   loginKeys: LoginKeys;
   people: People;
@@ -12,7 +12,7 @@ export interface Users {
   providerLogins: ProviderLogins;
 }
 
-/** Makes what lets people log in. */
+/** Creates the components of the login. */
 export function wireUsers(
   parts: Omit<SessionParts, 'loginKeys' | 'passwordCheck'> & Omit<ProviderLoginDeps, 'sessions'>,
 ): Users {

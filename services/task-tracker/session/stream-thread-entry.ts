@@ -1,4 +1,4 @@
-import { hostname } from 'node:os';
+import { availableParallelism, freemem, hostname, loadavg, totalmem } from 'node:os';
 import { type MessagePort, parentPort, receiveMessageOnPort } from 'node:worker_threads';
 import { ClusterWatcher } from '../../../shared/discovery/cluster-watcher.js';
 import { messageOf, toLtsError } from '../../../shared/errors/lts-error.js';
@@ -9,7 +9,6 @@ import { openHealthSocket } from '../../../shared/health-socket/health-socket.js
 import { systemClock } from '../../../shared/time/clock.js';
 import { FailStoreLines } from '../report/line-store.js';
 import { FailStoreResults } from '../report/result-store.js';
-import { hostLoad } from './host-load.js';
 import { leave } from './leave.js';
 import type { ThreadSettings, ToMain, ToStream } from './messages.js';
 import { type NodeIdentity, takeIdentity } from './node-identity.js';
@@ -188,4 +187,11 @@ function whyUnready(nodeGroup: string, node: WorkerNode, owners: ClusterWatcher,
     return `no owner of group ${nodeGroup} is connected: ${why}`;
   }
   return blocked > 0 ? `a runner has blocked the thread of the runners for ${blocked} ms` : '';
+}
+
+/** The larger of the CPU load per core in the last minute and the used part of the memory, with two decimals. */
+function hostLoad(): number {
+  const [lastMinute = 0] = loadavg();
+  const load = Math.max(lastMinute / availableParallelism(), 1 - freemem() / totalmem());
+  return Math.round(load * 100) / 100;
 }

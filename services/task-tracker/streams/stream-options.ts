@@ -103,7 +103,14 @@ export function checkStream<Item>(given: StreamOptions<Item>): CheckedStream {
   const opensIn = readWindows(windows, checkZone(timeZone, windows, problems), problems);
   if (problems.length > 0) throw new LtsError('CONFIG_INVALID', `stream: ${problems.join('; ')}`);
   return {
-    ...{ threads, fetchSize, refill, idle, idleMs, maxFailed, batch, opensIn },
+    threads,
+    fetchSize,
+    refill,
+    idle,
+    idleMs,
+    maxFailed,
+    batch,
+    opensIn,
     fetch: fetch as CheckedStream['fetch'],
     process: process as CheckedStream['process'],
     key: key as CheckedStream['key'],

@@ -2,19 +2,19 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
 import { demandOf } from '../../../services/job-tracker/store/placement-rule.js';
 import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.js';
-import type { GroupCounts } from '../../../services/job-tracker/store/loaded-group.js';
-import type {
-  FeedbackRow,
-  FeedbackSettlement,
-  LogRow,
-} from '../../../services/job-tracker/store/log-and-feedback-rows.js';
 import type {
   ExecutingRow,
+  GroupCounts,
   ReadyChoice,
   ReadyDemands,
   ReadyKey,
   ReadyRow,
 } from '../../../services/job-tracker/store/queue-rows.js';
+import type {
+  FeedbackRow,
+  FeedbackSettlement,
+  LogRow,
+} from '../../../services/job-tracker/store/log-and-feedback-rows.js';
 import type {
   CommitBatch,
   HeldEpoch,

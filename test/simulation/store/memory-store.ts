@@ -2,19 +2,19 @@ import type { AuditStore } from '../../../services/job-tracker/store/audit-store
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.js';
 import { forward } from '../../../services/job-tracker/store/common/facets.js';
-import type { GroupCounts } from '../../../services/job-tracker/store/loaded-group.js';
-import type {
-  FeedbackRow,
-  FeedbackSettlement,
-  LogRow,
-} from '../../../services/job-tracker/store/log-and-feedback-rows.js';
 import type {
   ExecutingRow,
+  GroupCounts,
   ReadyChoice,
   ReadyDemands,
   ReadyKey,
   ReadyRow,
 } from '../../../services/job-tracker/store/queue-rows.js';
+import type {
+  FeedbackRow,
+  FeedbackSettlement,
+  LogRow,
+} from '../../../services/job-tracker/store/log-and-feedback-rows.js';
 import type {
   CommitBatch,
   HeldEpoch,

@@ -12,8 +12,8 @@ export function sameJob(stored: Buffer, sent: Buffer): boolean {
 }
 
 /**
- * A job without the fields in which the same part may differ: its known result depends on whether the earlier run is still
- * there, several parts may add it, and workers before 0.15.0 name no root run.
+ * Returns a job without the fields in which the same part may differ: its known result depends on whether the earlier
+ * run is still there, several parts may add it, and workers before 0.15.0 name no root run.
  */
 function contentOf(bytes: Buffer): object {
   const { known_result: _result, root_run: _root, parent, ...content } = decodeJob(bytes);

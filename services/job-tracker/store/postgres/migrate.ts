@@ -22,7 +22,7 @@ export interface Migrated {
   left: string[];
 }
 
-/** "lts" as a number: the key of the lock under which one process at a time changes the schema. */
+/** Key of the advisory lock under which one process at a time changes the schema: "lts" as a number. */
 const lockKey = 0x6c7473;
 /** Maximum time that a change of the schema waits for a table, since every commit waits behind it. */
 const lockWithinMs = 2_000;
@@ -74,7 +74,10 @@ async function inTransaction<T>(connection: Connection, work: () => Promise<T>):
   }
 }
 
-/** The versions that the schema has, or undefined when there is no store yet. Throws STORE_FOREIGN and STORE_NEWER. */
+/**
+ * Returns the versions that the schema has, or undefined when there is no store yet. Throws STORE_FOREIGN and
+ * STORE_NEWER.
+ */
 export async function presentVersions(
   connection: Connection,
   server: string,

@@ -16,17 +16,17 @@ import { type Keeps, makeStretches } from './retention/time-partitions.js';
 /** Requirements of the store to open. */
 export interface Wanted {
   cluster: string;
-  /** Undefined accepts any number. */
+  /** Number of partitions. Undefined accepts any. */
   partitions: number | undefined;
-  /** Refuses a server that confirms commits before a stand-by has them. */
+  /** Refuses a server that confirms commits before a standby has them. */
   requireSyncReplica: boolean;
   /** Settings of durability that may be off, because the operator vouches for the storage. */
   acceptOff?: readonly DurabilitySetting[] | undefined;
-  /** Determines the length of the stretches. Undefined leaves their creation to a tracker. */
+  /** Determines the length of the time partitions. Undefined leaves their creation to a tracker. */
   keeps?: Keeps | undefined;
-  /** Default: those of this release. */
+  /** The migrations. Default: those of this release. */
   migrations?: readonly Migration[] | undefined;
-  /** Default: those of this release. */
+  /** The functions. Default: those of this release. */
   functions?: FunctionTexts | undefined;
   /** Whether contracting migrations run, too. */
   contract?: boolean | undefined;

@@ -3,10 +3,10 @@
  *
  *   owner's calls ──▶ one connection, in order ──SELECT lts.commit(…): one statement, one transaction──▶ schema lts
  *   reads         ──▶ a few connections of their own ──▶
- *   lower lane    ──▶ one connection, small statements ──▶
+ *   background    ──▶ one connection, small statements ──▶
  *
  * Fencing: a commit locks the ownership rows of its partitions and compares their epochs before it changes anything. A
- * take-over raises the epochs under the same locks, so it either waits for an earlier commit or makes a later one fail.
+ * takeover raises the epochs under the same locks, so it either waits for an earlier commit or makes a later one fail.
  * It ends the session of a commit that blocks it for 500 ms. No lock outlives a statement, whatever the client does.
  *
  * Failures: an error of the server ends the statement, and nothing of it is stored. After a lost connection or a passed
@@ -17,8 +17,7 @@ import { type Clock, systemClock } from '../../../../shared/time/clock.js';
 import type { AuditStore } from '../audit-store.js';
 import { CommitFailed } from '../commit-failed.js';
 import { bindAll, methodsOf } from '../common/facets.js';
-import type { GroupCounts } from '../loaded-group.js';
-import type { ExecutingRow, ReadyChoice, ReadyKey, ReadyRow } from '../queue-rows.js';
+import type { ExecutingRow, GroupCounts, ReadyChoice, ReadyKey, ReadyRow } from '../queue-rows.js';
 import type {
   CommitBatch,
   HeldEpoch,
@@ -69,7 +68,6 @@ import {
   readSchedules,
 } from './reads/schedule-reads.js';
 
-/** Options of the store. */
 export interface PostgresStoreOptions {
   /** Address of the server, postgres://user:password@host:port/database?sslmode=…. */
   url: string;
@@ -77,16 +75,16 @@ export interface PostgresStoreOptions {
   partitions: number;
   /** Whether a pooler in transaction mode stands in between. Default: false. */
   pooled?: boolean;
-  /** Refuses a server that confirms commits before a stand-by has them. Default: false. */
+  /** Refuses a server that confirms commits before a standby has them. Default: false. */
   requireSyncReplica?: boolean;
   /** Settings of durability that may be off. Default: none. */
   acceptOff?: readonly DurabilitySetting[];
-  /** Shown in application_name. Default: the process id. */
+  /** Name in application_name. Default: the process id. */
   who?: string;
   clock?: Clock;
-  /** Every call is answered, or given up, within this time. Default 30 s. */
+  /** Timeout of every call. Default 30 s. */
   answerWithinMs?: number;
-  /** Retention of ended runs, which determines the length of the stretches. Default: 7 days. */
+  /** Retention of ended runs, which determines the length of the time partitions. Default: 7 days. */
   keeps?: Keeps;
   /** For tests: the migrations of another release. */
   migrations?: readonly Migration[];
@@ -98,7 +96,7 @@ export interface PostgresStoreOptions {
 /** Options without a default here. */
 type OfAnother = 'migrations' | 'functions' | 'spareIndexBytes';
 
-/** Maximum time of a purge. Dropping a stretch first reads all of it. */
+/** Maximum time of a purge. Dropping a time partition first reads all of it. */
 const purgeWithinMs = 600_000;
 
 /** The queues in a PostgreSQL database. */

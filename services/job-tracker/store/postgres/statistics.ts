@@ -36,7 +36,7 @@ const forgetText = `DELETE FROM lts.run_count WHERE (counted_id, stretch, at, pr
     SELECT n.counted_id, n.stretch, n.at, n.process FROM lts.counted c CROSS JOIN LATERAL (
       SELECT * FROM lts.run_count WHERE counted_id = c.counted_id AND stretch = $1 AND at < $2 OFFSET 0) n LIMIT ${statisticsStep})`;
 
-/** Numbers for people, in PostgreSQL. */
+/** The statistics in PostgreSQL. */
 export class PostgresStatistics implements StatisticsStore {
   readonly #read: RunStatement;
   readonly #low: RunStatement;

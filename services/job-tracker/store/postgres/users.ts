@@ -21,7 +21,7 @@ const forgetText = `DELETE FROM lts.login_user
 const listText = `SELECT ${sessionColumns}, u.stamp IS DISTINCT FROM s.stamp AS "isOver"
   FROM lts.login_session s LEFT JOIN lts.login_user u ON u.name = s.name ORDER BY s.used_at DESC, s.id`;
 
-/** People and their sessions in PostgreSQL. */
+/** Users and their sessions in PostgreSQL. */
 export class PostgresUsers implements UserStore {
   readonly #low: RunStatement;
 
@@ -73,7 +73,7 @@ export class PostgresUsers implements UserStore {
     const values = [id, usedAt, usedAt + limits.idleMs, limits.longestMs];
     const session = (await this.#low<Row<SessionRow>>(useText, values)).rows[0];
     const user = session && (await this.findUser(session.name));
-    // The person may have changed since.
+    // The user may have changed since.
     return user === undefined || user.stamp !== session?.stamp ? undefined : { session, user };
   }
 

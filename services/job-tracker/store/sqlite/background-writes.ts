@@ -2,7 +2,9 @@ import type { FeedbackSettlement, LogRow } from '../log-and-feedback-rows.js';
 import { levelCodes } from '../common/codes.js';
 import type { Writer } from './threads/writer.js';
 
-/** Maximum number of rows in one transaction of the lower lane. Small, because a commit may have to wait for it. */
+/**
+ * Maximum number of rows in one transaction of the background queue. Small, because a commit may have to wait for it.
+ */
 const stepRows = 200;
 /**
  * Maximum number of settled results in one transaction. They are cheaper than log lines, and every result needs one.
@@ -10,7 +12,7 @@ const stepRows = 200;
 const stepSettlements = 500;
 const stepBytes = 256 * 1024;
 
-/** Work of the lower lane. Every step is one small transaction, and commits may run between two steps. */
+/** Work of the background queue. Every step is one small transaction, and commits may run between two steps. */
 export type LowerLaneWork<T> = Generator<void, T>;
 
 /** Appends log lines. Lines of unknown instances, and of other groups, are dropped. */
@@ -52,7 +54,7 @@ function stepEnd(lines: readonly LogRow[], from: number): number {
   return to;
 }
 
-/** Removes delivered results and notes failed deliveries. */
+/** Removes delivered results and records failed deliveries. */
 export function* settleFeedback(writer: Writer, settled: FeedbackSettlement): LowerLaneWork<void> {
   for (let from = 0; from < settled.taken.length; from += stepSettlements) {
     const step = settled.taken.slice(from, from + stepSettlements);

@@ -215,3 +215,11 @@ function establish(db: Database.Database, wanted: Wanted): StoreIdentity {
   for (let part = 0; part < wanted.partitions; part++) partition.run(part);
   return identity;
 }
+
+/** Returns the size of the tables and indexes, without free pages, because these are used again. */
+export function usedBytes(db: Database.Database): number {
+  const [pages, free, pageBytes] = ['page_count', 'freelist_count', 'page_size'].map((name) =>
+    Number(db.pragma(name, { simple: true })),
+  ) as [number, number, number];
+  return (pages - free) * pageBytes;
+}

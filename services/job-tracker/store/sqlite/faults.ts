@@ -9,7 +9,7 @@ export interface StoreFault {
   does: { error: string } | { stallMs: number } | { exit: true };
 }
 
-/** Looks like an error of the driver. */
+/** An injected error, shaped like one of the driver. */
 class InjectedError extends Error {
   readonly code: string;
 

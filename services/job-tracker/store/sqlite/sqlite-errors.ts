@@ -44,7 +44,7 @@ const hints: Partial<Record<FailureKind, string>> = {
   damaged: '; restore it from a backup',
 };
 
-/** Returns the text for people: the file, the SQLite code, the message and the remedy. */
+/** Returns the message of a failure: the file, the SQLite code, the message and the remedy. */
 export function describeFailure(file: string, error: unknown): string {
   const code = sqliteCode(error);
   const hint = hints[kindOf(error)] ?? '';

@@ -5,7 +5,7 @@
  *     ▲  └──────────────────▶ reader thread ──short read-only queries───────────▶   │
  *     └──outcomes, in order of the calls──┘
  *
- * Writer: commits, takeovers and reads of the owner run one after the other as they arrive. The lower lane (logs,
+ * Writer: commits, takeovers and reads of the owner run one after the other as they arrive. The background queue (logs,
  * settlements, purge) runs one small transaction between two of them; large commits purge too (expiry.ts). The log is
  * moved into the file by explicit checkpoints after commits and in idle moments, never inside a commit.
  *
@@ -41,7 +41,6 @@ import { StoreThread, ThreadFailure } from './threads/store-thread.js';
 import type { WriterCalls } from './threads/writer-thread.js';
 import type { WriterNotice, WriterOptions } from './threads/writer.js';
 
-/** Options of a SQLite store. */
 export interface SqliteStoreOptions {
   /** Path of the database file on a local disk. A missing file is created. */
   file: string;

@@ -28,7 +28,10 @@ const calls = {
              WHERE name = @name AND stamp = @from`;
     if (db.prepare(text).run({ ...user, from }).changes === 0) return false;
     db.prepare('UPDATE login_session SET stamp = ? WHERE id = ? AND name = ? AND stamp = ?').run(
-      ...[user.stamp, keptSession, user.name, from],
+      user.stamp,
+      keptSession,
+      user.name,
+      from,
     );
     return true;
   },

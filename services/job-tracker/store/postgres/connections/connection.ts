@@ -28,7 +28,7 @@ export interface Target {
 
 type Check = (connection: Connection) => Promise<void>;
 
-/** By the name of a store with several hosts: the index of the host that accepted writes last. It is tried first. */
+/** Index of the host that last accepted writes, by the name of a store with several hosts. It is tried first. */
 const lastPrimary = new Map<string, number>();
 
 /** Maximum time to connect to one host. */
@@ -38,7 +38,7 @@ const goodByeWithinMs = 1_000;
 const goneAfterMs = 10_000;
 const checkEveryMs = 2_000;
 const idleInTransactionMs = 10_000;
-/** The function of PostgreSQL in which a commit waits for its synchronous stand-by. */
+/** The function of PostgreSQL in which a commit waits for its synchronous standby. */
 const standbyWait = 'SyncRepWaitForLSN';
 
 /** Reads bigints as numbers: those of the schema are times, sequences and counts, which fit. */
@@ -177,9 +177,9 @@ export class Connection {
   }
 
   /**
-   * Recognises the warning of a commit whose wait for the stand-by was ended: it is stored on this server alone, and
-   * the server reports success. The warning has no code of its own and a translated text, so only the name of its
-   * function identifies it.
+   * Recognises the warning of a commit whose wait for the standby was ended: it is stored on this server alone, and the
+   * server reports success. The warning has no code of its own and a translated text, so only the name of its function
+   * identifies it.
    */
   #hear({ routine, message = '' }: { routine?: string | undefined; message?: string | undefined }): void {
     if (routine !== standbyWait) return;
@@ -213,7 +213,7 @@ function makeClient(
     // Parallel workers take longer to start than our reads take.
     max_parallel_workers_per_gather: 0,
     jit: 'off',
-    // A warning is the only sign that a commit did not wait for its stand-by.
+    // A warning is the only sign that a commit did not wait for its standby.
     client_min_messages: 'warning',
   };
   const config: pg.ClientConfig = {
@@ -239,7 +239,7 @@ function makeClient(
   }
 }
 
-/** host:port/database, for people; without user and password. Several hosts have commas between them. */
+/** Returns host:port/database for messages, without user and password. Several hosts have commas between them. */
 export function serverName(url: string): string {
   const options = { url, what: '', who: '', pooled: true, statementTimeoutMs: 0 };
   const clients = readAddress(url).hosts.map((host) => makeClient(options, host, new Socket()));

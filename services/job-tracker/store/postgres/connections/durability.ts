@@ -2,8 +2,8 @@ import type pg from 'pg';
 import { type DurabilitySetting, durabilitySettings } from '../../durability-settings.js';
 
 /**
- * Why the server can lose confirmed commits when it crashes, or undefined when it cannot. A reload of its settings can
- * change this at any time.
+ * Explains why the server can lose confirmed commits when it crashes, or undefined when it cannot. A reload of its
+ * settings can change this at any time.
  */
 export async function acksNotDurable(
   query: <R extends pg.QueryResultRow>(text: string) => Promise<pg.QueryResult<R>>,

@@ -26,7 +26,7 @@ const readWithinMs = 2_000;
 /** Interval between checks for warnings. */
 const warningsEveryMs = 5_000;
 
-/** Reads the health of the server. Costs one small read each time, and a look at its sessions every few seconds. */
+/** Reads the health of the server. Costs one small read each time, and a check of its sessions every few seconds. */
 export class ServerHealth {
   readonly #lanes: Lanes;
   readonly #clock: Clock;

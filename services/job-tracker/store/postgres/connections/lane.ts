@@ -7,7 +7,7 @@ import { failureOf, PgFailure } from '../pg-errors.js';
 /** Options of a lane. */
 export interface LaneOptions extends ConnectionOptions {
   clock: Clock;
-  /** Every call is answered, or given up, within this time. */
+  /** Timeout of every call. */
   answerWithinMs: number;
   /** Whether calls wait while the server is away. Otherwise they are rejected. */
   isPatient: boolean;
@@ -15,7 +15,7 @@ export interface LaneOptions extends ConnectionOptions {
   onReadOnly(): void;
 }
 
-/** How a statement is sent. */
+/** Options for sending a statement. */
 export interface Sending {
   /** Whether it is sent without waiting for those before it. */
   behind: boolean;
@@ -32,7 +32,7 @@ interface Call {
   sent: Promise<void> | undefined;
   mayRepeat: boolean;
   repeats: number;
-  /** Time for turn and answer together, and when it began by the monotonic clock. */
+  /** Timeout for the wait and the answer together, and its start by the monotonic clock. */
   withinMs: number;
   since: number;
   timer: Timer | undefined;
@@ -49,11 +49,12 @@ const mostPauseMs = 2_000;
 
 /**
  * Runs calls on one connection, one after the other. A call is one statement and one transaction. It is sent after the
- * answer to the one before or, if the caller wants that, without waiting for it; each call still succeeds or fails alone.
+ * answer to the one before or, if the caller wants that, without waiting for it; each call still succeeds or fails
+ * alone.
  *
- * When a call passes its deadline before it was sent, nothing of it is stored. When it was sent, its outcome is unknown,
- * and the connection is closed, since the answer might still arrive. A lost connection is replaced, with back-off, until
- * a server answers that accepts writes; then the waiting calls are sent.
+ * When a call passes its deadline before it was sent, nothing of it is stored. When it was sent, its outcome is
+ * unknown, and the connection is closed, since the answer might still arrive. A lost connection is replaced, with
+ * backoff, until a server answers that accepts writes; then the waiting calls are sent.
  */
 export class Lane {
   readonly server: string;
@@ -74,7 +75,7 @@ export class Lane {
     return this.#waiting.length;
   }
 
-  /** Why there is no connection. Undefined means that there is one, or that none was needed so far. */
+  /** The error that prevents a connection. Undefined means that there is one, or that none was needed so far. */
   get away(): PgFailure | undefined {
     return this.#away;
   }

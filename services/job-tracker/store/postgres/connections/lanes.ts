@@ -10,13 +10,13 @@ export interface LanesOptions {
   /** Id of the node or the process, shown in application_name. */
   who: string;
   clock: Clock;
-  /** Every call is answered, or given up, within this time. */
+  /** Timeout of every call. */
   answerWithinMs: number;
 }
 
 /** Maximum time of a read. Its caller does not wait longer. */
 const readWithinMs = 8_000;
-/** Number of simultaneous reads for people. */
+/** Number of simultaneous status reads. */
 const readers = 3;
 /**
  * Part of the deadline after which the server gives up a statement. As it does so before the client, the client learns
@@ -26,7 +26,7 @@ const serverPart = 0.8;
 
 /**
  * The connections of one store: one for commits and calls of the owner, in their order; a few for reads, so that they
- * never delay commits; one for the lower lane.
+ * never delay commits; one for background writes.
  */
 export class Lanes {
   readonly commits: Lane;
@@ -54,7 +54,7 @@ export class Lanes {
     return this.commits.server;
   }
 
-  /** Why the server cannot be used now, or undefined. */
+  /** The error that keeps the server from being used now, or undefined. */
   get away(): PgFailure | undefined {
     return this.#all.find((lane) => lane.away !== undefined)?.away;
   }

@@ -10,9 +10,11 @@ export type RunStatement = <R extends pg.QueryResultRow>(
 ) => Promise<pg.QueryResult<R>>;
 
 /**
+ * The kind of a call:
  * - `commit`: one statement, and further ones if its data make that fail
  * - `read`: exactly one statement
- * - `readAhead`: exactly one statement that may miss a split commit, because its caller notes all changes during the read
+ * - `readAhead`: exactly one statement that may miss a split commit, because its caller tracks all changes during the
+ *   read
  * - `alone`: any number of statements
  */
 export type CallKind = 'commit' | 'read' | 'readAhead' | 'alone';

@@ -1,13 +1,12 @@
 import type pg from 'pg';
 
-/** Levels at which a commit waits for a stand-by that is named as synchronous. */
+/** Levels at which a commit waits for a standby that is named as synchronous. */
 const waitingLevels = ['remote_write', 'on', 'remote_apply'];
 
 /**
- * Why a confirmed commit may be on one server only, so that a failover to a replica could lose it. Undefined when that
- * cannot happen, or when there is no replica and none is required.
- * Programs that only archive the log (pg_receivewal, Barman) do not count as replicas. A user without pg_monitor sees
- * only that a replica exists.
+ * Explains why a confirmed commit may be on one server only, so that a failover to a replica could lose it. Undefined
+ * when that cannot happen, or when there is no replica and none is required. Programs that only archive the log
+ * (pg_receivewal, Barman) do not count as replicas. A user without pg_monitor sees only that a replica exists.
  */
 export async function acksNotReplicated(
   query: <R extends pg.QueryResultRow>(text: string) => Promise<pg.QueryResult<R>>,

@@ -45,7 +45,7 @@ const columns = `i.seq, i.id, g.name AS "nodeGroup", i.task_id AS "taskId", i.ty
   coalesce(e.lost_times, l.lost_times, 0) AS "lostTimes", k.node_id AS worker,
   coalesce(e.message, (SELECT a.message FROM lts.attempt a WHERE a.id = i.id ORDER BY a.attempt DESC LIMIT 1)) AS message`;
 
-/** OFFSET 0 forces the planner to look up rows by key, whatever the statistics say. */
+/** OFFSET 0 forces the planner to fetch rows by key, whatever the statistics say. */
 const joins = `JOIN lts.node_group g USING (group_id)
   LEFT JOIN LATERAL (SELECT * FROM lts.ended WHERE id = i.id OFFSET 0) e ON true
   LEFT JOIN LATERAL (SELECT * FROM lts.live WHERE seq = i.seq OFFSET 0) l ON true
@@ -164,7 +164,7 @@ export class InstanceReads {
     return { rows: [], nextBefore: reached || undefined };
   }
 
-  /** Lists the instances of a range of ids, of which it looks at a bounded number. */
+  /** Lists the instances of a range of ids, of which it scans a bounded number. */
   async listByIds(filter: Omit<InstanceFilter, 'before'>, range: IdRange): Promise<IdPage> {
     const { nodeGroup, taskId, type = '', worker = '', from = 0, until = Number.MAX_SAFE_INTEGER, limit } = filter;
     const states = codesOf(filter);

@@ -1,12 +1,17 @@
 import type { GroupLimits } from '../../group-limits.js';
-import type { GroupCounts } from '../../loaded-group.js';
-import type { ExecutingRow, ReadyChoice, ReadyKey, ReadyRow } from '../../queue-rows.js';
+import {
+  type ExecutingRow,
+  type GroupCounts,
+  type ReadyChoice,
+  type ReadyKey,
+  type ReadyRow,
+  smallJobBytes,
+} from '../../queue-rows.js';
 import type { LoadedPartition } from '../../queue-store.js';
 import { heldUntil } from '../../schedule-store.js';
 import { startOfOrder } from '../../ready-key.js';
 import { taskIdOf } from '../../task-key.js';
 import { policyOf } from '../../common/policy-text.js';
-import { smallJobBytes } from '../../common/small-jobs.js';
 import { ArrayText, numbersText } from '../commit/array-text.js';
 import { demandSql } from './demand-sql.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
@@ -14,8 +19,8 @@ import { PgFailure } from '../pg-errors.js';
 import { loadSchedules } from './schedule-reads.js';
 
 /**
- * Reads of an owner, in the order of its commits. They find rows of `live` by an index, and look up the rest of each
- * row behind OFFSET 0, so that no plan scans the histories.
+ * Reads of an owner, in the order of its commits. They find rows of `live` by an index, and fetch the rest of each row
+ * behind OFFSET 0, so that no plan scans the histories.
  */
 
 interface ReadyData extends Omit<ReadyRow, 'policy' | 'job' | 'taskId'> {
@@ -168,7 +173,7 @@ function countsOf(state: number): string {
 }
 
 /**
- * Loads all partitions of a take-over together, with one statement for each kind of rows, all in flight at the same
+ * Loads all partitions of a takeover together, with one statement for each kind of rows, all in flight at the same
  * time, because most of the time is network latency. Counts waiting and ready rows, which only a new owner needs.
  */
 export async function load(query: RunStatement, partitions: readonly number[]): Promise<LoadedPartition[]> {

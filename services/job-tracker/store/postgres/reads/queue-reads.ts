@@ -22,7 +22,7 @@ const beforeSelect = `SELECT count(*) AS rows FROM (
   SELECT 1 FROM lts.live WHERE state = 2 AND group_id = (SELECT group_id FROM lts.node_group WHERE name = $1) AND (priority, due_at, seq) < ($2, $3, $4) LIMIT $5) r`;
 
 /**
- * Looking up each job would cost most of the time. The jobs of a backlog are neighbours, and mostly all arrivals
+ * A lookup of each job would cost most of the time. The jobs of a backlog are neighbours, and mostly all arrivals
  * between the first and the last one have one demand, which then holds for all of them.
  */
 const demandsSelect = `WITH l AS MATERIALIZED (

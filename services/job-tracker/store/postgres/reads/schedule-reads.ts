@@ -14,12 +14,12 @@ import { leftBy, stateCodes as instanceStates } from '../../common/codes.js';
 import { unguardedRunKeys } from '../../task-key.js';
 import { policyOf } from '../../common/policy-text.js';
 import { searchPast } from '../../common/search-past.js';
-import { smallJobBytes } from '../../common/small-jobs.js';
+import { smallJobBytes } from '../../queue-rows.js';
 import { numbersText } from '../commit/array-text.js';
 import { findRuns } from '../search/find-runs.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 
-/** Reads of schedules. They find rows by an index, and look up the rest of each row behind OFFSET 0. */
+/** Reads of schedules. They find rows by an index, and fetch the rest of each row behind OFFSET 0. */
 
 interface ScheduleData extends Omit<ScheduleRow, 'policy' | 'state' | 'nextAt' | 'lastAt' | 'ran' | 'job'> {
   policy: string | null;
@@ -79,7 +79,7 @@ const guardedText = `SELECT l.seq, l.id, g.name AS "nodeGroup", l.task_id AS "ta
 /** Approximate number of rows that one step of the search for an ended schedule reads. */
 const stepRows = 2_000;
 
-/** Whether a run is for a scheduled time, not by hand: see task-key.ts. */
+/** Whether a run is for a scheduled time, not manually: see task-key.ts. */
 const isScheduled = `(i.task_id >= '#' || $2::text || '#' AND i.task_id < '#' || $2::text || '#m' OR i.task_id >= '$' || $2::text || '#' AND i.task_id < '$' || $2::text || '#m')
   AND i.answer < 2`;
 const ranAtAll = `NOT EXISTS (SELECT 1 FROM lts.ended WHERE id = i.id AND state IN (${instanceStates.MISSED}, ${instanceStates.DISCARDED}))`;

@@ -3,19 +3,19 @@ import type { RunStatement } from '../connections/ordered-calls.js';
 import { type Keeps, makeStretches, readSizes } from './time-partitions.js';
 
 /**
- * Maximum time between two creations of stretches. With a limit by size they are more frequent, since the pace may
- * change.
+ * Maximum time between two creations of time partitions. With a limit by size they are more frequent, since the pace
+ * may change.
  */
 const mostBetweenMs = 10 * 60_000;
 const mostBetweenWithLimitMs = 60_000;
 
-/** Creates the stretches of the histories before jobs arrive for them. */
+/** Creates the time partitions of the histories before jobs arrive for them. */
 export class Cutting {
   readonly #low: RunStatement;
   readonly #clock: Clock;
   readonly #keeps: Keeps;
   #nextAt = -Infinity;
-  /** Size of all stretches at the last check. */
+  /** Size of all time partitions at the last check. */
   #seen: { bytes: number; at: number } | undefined;
 
   constructor(low: RunStatement, clock: Clock, keeps: Keeps) {
@@ -33,7 +33,7 @@ export class Cutting {
     this.#nextAt = this.#clock.monotonic() + Math.min(most, length);
   }
 
-  /** Bytes per millisecond since the last check. The average of a long stretch would hide a sudden rise. */
+  /** Bytes per millisecond since the last check. The average of a long time partition would hide a sudden rise. */
   async #growth(): Promise<number> {
     const sizes = await readSizes(this.#low);
     const now = { bytes: sizes.reduce((sum, { bytes }) => sum + bytes, 0), at: this.#clock.monotonic() };

@@ -9,8 +9,8 @@ interface Stretch {
 }
 
 /**
- * The rows of ended instances of a stretch that stay: those that ended at `before` or later or, without a time, those that owe
- * a result.
+ * The rows of ended instances of a time partition that stay: those that ended at `before` or later or, without a time,
+ * those that owe a result.
  */
 export function stayIn({ name, from, to }: Stretch, before: number | undefined): string {
   return before === undefined
@@ -19,8 +19,8 @@ export function stayIn({ name, from, to }: Stretch, before: number | undefined):
 }
 
 /**
- * Finds the ended parts of runs of a stretch that have begun and live, or stay, and the parts of these: at most one more than
- * `most`. With more runs than that it finds none, since the stretch is kept anyway.
+ * Finds the ended parts of runs of a time partition that have begun and live, or stay, and the parts of these: at most
+ * one more than `most`. With more runs than that it finds none, since the time partition is kept anyway.
  */
 export async function partsOf(
   run: RunStatement,

@@ -11,13 +11,18 @@ import { dayMs, dropStretch, readStretches } from './time-partitions.js';
 const stepInstances = 500;
 /** Additional time before the name of an unused worker is deleted, so that no kept record still needs it. */
 const workerGraceMs = 2 * dayMs;
-/** Interval between checks of a stretch that still has many live runs. */
+/** Interval between checks of a time partition that still has many live runs. */
 export const lookAgainMs = 10 * 60_000;
 
-/** Finds ended instances in one partition of the tables. Stretches that can be dropped as a whole are not searched. */
+/**
+ * Finds ended instances in one partition of the tables. Time partitions that can be dropped as a whole are not
+ * searched.
+ */
 const findIn = (name: string): string =>
   `SELECT id FROM lts.ended_${name} WHERE id > $1 AND id < lts.least_id($2) AND ended_at < $2 ORDER BY id LIMIT $3`;
-/** Name of the default partitions, for runs that outlive their stretch and for ids outside all stretches. */
+/**
+ * Name of the default partitions, for runs that outlive their time partition and for ids outside all time partitions.
+ */
 const others = 'other';
 const leastId = '00000000-0000-0000-0000-000000000000';
 
@@ -27,10 +32,9 @@ export const deleteSql = `WITH feedback AS (DELETE FROM lts.feedback WHERE id = 
     ended AS (DELETE FROM lts.ended WHERE id = ANY ($1::uuid[]) RETURNING 1)
   SELECT count(*) AS gone FROM ended`;
 
-/** Runs long work on a connection of its own, so that the lower lane does not wait for it. */
+/** Runs long work on a connection of its own, so that background writes do not wait for it. */
 export type OnConnection = <T>(work: (connection: Connection) => Promise<T>) => Promise<T>;
 
-/** Dependencies of a purge. */
 export interface PurgeOptions {
   low: RunStatement;
   onConnection: OnConnection;
@@ -39,16 +43,16 @@ export interface PurgeOptions {
 }
 
 /**
- * Deletes instances that ended before a time. Ids contain their time, so a stretch that is over by then is dropped as a
- * whole, after the instances that are live or ended later, and the parts of these, have moved to the default partitions.
- * There, and in stretches with very many such instances, rows are deleted one by one.
+ * Deletes instances that ended before a time. Ids contain their time, so a time partition that is over by then is
+ * dropped as a whole, after the instances that are live or ended later, and the parts of these, have moved to the
+ * default partitions. There, and in time partitions with very many such instances, rows are deleted one by one.
  */
 export class Purge {
   readonly #low: RunStatement;
   readonly #onConnection: OnConnection;
   readonly #clock: Clock;
   readonly #cutting: Cutting;
-  /** Stretches with very many live instances, and when they were checked. */
+  /** Time partitions with very many live instances, and when they were checked. */
   readonly #kept = new Map<string, number>();
 
   constructor({ low, onConnection, clock, cutting }: PurgeOptions) {
@@ -58,7 +62,7 @@ export class Purge {
     this.#cutting = cutting;
   }
 
-  /** Returns the number of deleted instances: those of whole stretches, or up to `limit` rows. */
+  /** Returns the number of deleted instances: those of whole time partitions, or up to `limit` rows. */
   async run(before: number, limit: number): Promise<number> {
     await this.#cutting.ahead();
     const dropped = await this.#dropStretches(before);
@@ -72,7 +76,7 @@ export class Purge {
   async #dropStretches(before: number): Promise<number> {
     const now = this.#clock.monotonic();
     const all = await readStretches(this.#low);
-    // Another tracker may have dropped the stretch.
+    // Another tracker may have dropped the time partition.
     for (const name of this.#kept.keys()) if (!all.some((stretch) => stretch.name === name)) this.#kept.delete(name);
     const over = all.filter(({ name, to }) => to <= before && now - (this.#kept.get(name) ?? -Infinity) > lookAgainMs);
     let dropped = 0;

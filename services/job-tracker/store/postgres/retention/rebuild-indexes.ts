@@ -4,11 +4,11 @@ import type { OnConnection } from './purge.js';
 
 /** Size that an index reaches between two vacuums under full load. */
 const usualSpareBytes = 128 * 1024 * 1024;
-/** Several times the size of a usual entry. */
+/** Assumed size of an entry, several times the usual one. */
 const bytesPerEntry = 256;
 
 interface QueueIndex {
-  /** With its schema, quoted for SQL. */
+  /** Name with its schema, quoted for SQL. */
   name: string;
   bytes: number;
   entries: number;

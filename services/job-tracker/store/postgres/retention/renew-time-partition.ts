@@ -7,11 +7,10 @@ import { isPassing, lockHistories, lockWithin, mostMoved, type Stretch, tables }
 const ofBegun = tables.filter((table) => table !== 'instance');
 
 /**
- * Replaces a stretch by a copy without its ended instances, when too many live ones would have to be moved. Most of
- * those wait and have one row that never changes, so these are copied before the lock, which is held only for the few
- * others.
- * The copy also keeps what ended at `before` or later or, without a time, what owes a result, and the parts of runs that it
- * keeps. Returns the number of deleted instances, or why the stretch was left as it is.
+ * Replaces a time partition by a copy without its ended instances, when too many live ones would have to be moved. Most
+ * of those wait and have one row that never changes, so these are copied before the lock, which is held only for the
+ * few others. The copy also keeps what ended at `before` or later or, without a time, what owes a result, and the parts
+ * of runs that it keeps. Returns the number of deleted instances, or why the time partition was left as it is.
  */
 export async function renewStretch(
   connection: Pick<Connection, 'query' | 'isLost'>,
@@ -82,7 +81,7 @@ async function copyInstances(query: RunStatement, stretch: Stretch, before: numb
   );
 }
 
-/** Creates a table that can replace one of the stretch without a check of its rows. */
+/** Creates a table that can replace one of the time partition without a check of its rows. */
 function copyOf(table: string, { name, from, to }: Stretch): string {
   return `DO $$ BEGIN
     CREATE TABLE lts.${table}_${name}_new (LIKE lts.${table}_${name} INCLUDING DEFAULTS INCLUDING STORAGE INCLUDING INDEXES);

@@ -26,7 +26,6 @@ export async function sizeOf(run: RunStatement): Promise<number> {
   return rows[0]?.bytes ?? 0;
 }
 
-/** Dependencies of a deletion by size. */
 export interface ShrinkOptions {
   low: RunStatement;
   onConnection: OnConnection;
@@ -35,13 +34,13 @@ export interface ShrinkOptions {
 }
 
 /**
- * Drops the oldest stretches while the store is larger than its limit. The bound of the known ids moves past them
+ * Drops the oldest time partitions while the store is larger than its limit. The bound of the known ids moves past them
  * first: 0008_known_since.sql says why no commit misses it. Instances that are live or owe a result move to the default
  * partitions.
  */
 export class Shrinking {
   readonly #parts: ShrinkOptions;
-  /** Stretches with too many rows to keep, and when they were checked. */
+  /** Time partitions with too many rows to keep, and when they were checked. */
   readonly #kept = new Map<string, number>();
   /** Position from which the search in the default partitions continues. */
   #after = leastId;
@@ -50,7 +49,7 @@ export class Shrinking {
     this.#parts = parts;
   }
 
-  /** Drops only stretches that are over at `until`. Returns the number of deleted instances. */
+  /** Drops only time partitions that are over at `until`. Returns the number of deleted instances. */
   async run(maxBytes: number, until: number, limit: number): Promise<number> {
     const { low, cutting } = this.#parts;
     await cutting.ahead();
@@ -63,7 +62,7 @@ export class Shrinking {
     return deleted + (await this.#drop(oldest));
   }
 
-  /** Returns the oldest stretches that have this size together. */
+  /** Returns the oldest time partitions that have this size together. */
   async #oldest(bytes: number, until: number): Promise<Stretch[]> {
     const { low, clock } = this.#parts;
     const now = clock.monotonic();

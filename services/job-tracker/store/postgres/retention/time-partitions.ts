@@ -9,21 +9,24 @@ type Session = Pick<Connection, 'query' | 'isLost'>;
 const minuteMs = 60_000;
 export const dayMs = 86_400_000;
 
-/** Possible lengths of stretches: whole minutes that divide a day. */
+/** Possible lengths of time partitions: whole minutes that divide a day. */
 const lengths = [dayMs, 6 * 60 * minuteMs, 60 * minuteMs, 10 * minuteMs, minuteMs];
-/** Minimum number of stretches within the retention, where possible. Many more would make every commit slower. */
+/** Minimum number of time partitions within the retention, where possible. Many more would make every commit slower. */
 const leastKept = 4;
-/** Maximum number of stretches within the retention, and within a limit by size at the greatest pace. */
+/** Maximum number of time partitions within the retention, and within a limit by size at the greatest pace. */
 const mostKept = 200;
 const leastInLimit = 20;
-/** Stretches are created in advance for at least this time, and then two more. */
+/** Time partitions are created in advance for at least this time, and then two more. */
 const leastAheadMs = 5 * minuteMs;
 
-/** The histories. Each is partitioned into stretches by id. */
+/** The histories. Each is partitioned into time partitions by id. */
 export const tables = ['log', 'attempt', 'ended', 'instance'] as const;
-/** Maximum number of instances that move from a stretch to the default partitions. With more the stretch stays. */
+/**
+ * Maximum number of instances that move from a time partition to the default partitions. With more the time partition
+ * stays.
+ */
 export const mostMoved = 5_000;
-/** Maximum time that dropping a stretch waits for the lock of the histories, since commits wait behind it. */
+/** Maximum time that dropping a time partition waits for the lock of the histories, since commits wait behind it. */
 export const lockWithin = '200ms';
 export const lockHistories = `LOCK TABLE ${tables.map((table) => `ONLY lts.${table}`).join(', ')} IN ACCESS EXCLUSIVE MODE`;
 
@@ -42,8 +45,8 @@ export interface Keeps {
 }
 
 /**
- * Length of a stretch. With a limit by size, a full store drops whole stretches, so each may take only a small part of
- * the limit at the greatest pace so far, even while there is little to do.
+ * Length of a time partition. With a limit by size, a full store drops whole time partitions, so each may take only a
+ * small part of the limit at the greatest pace so far, even while there is little to do.
  */
 export function stretchMs({ retentionMs, maxBytes }: Keeps, bytesPerMs = Infinity): number {
   const wanted = lengths.filter((length) => length * leastKept <= retentionMs);
@@ -53,8 +56,9 @@ export function stretchMs({ retentionMs, maxBytes }: Keeps, bytesPerMs = Infinit
 }
 
 /**
- * Creates the stretches around this moment, starting with the one before it, because jobs with ids from then may still
- * arrive. Stretches on which another tracker works are left to that one and to the next call. Returns their length.
+ * Creates the time partitions around this moment, starting with the one before it, because jobs with ids from then may
+ * still arrive. Time partitions on which another tracker works are left to that one and to the next call. Returns their
+ * length.
  * @param bytesPerMs how fast the store grows, as far as that is known
  */
 export async function makeStretches(run: RunStatement, keeps: Keeps, bytesPerMs = 0): Promise<number> {
@@ -73,13 +77,13 @@ export async function makeStretches(run: RunStatement, keeps: Keeps, bytesPerMs 
   return length;
 }
 
-/** Bytes per millisecond of the stretch that has filled fastest. Infinite when there is none. */
+/** Bytes per millisecond of the time partition that has filled fastest. Infinite when there is none. */
 async function greatestPace(run: RunStatement): Promise<number> {
   const begun = (await readSizes(run)).filter(({ heldMs }) => heldMs > 0);
   return begun.length === 0 ? Infinity : Math.max(...begun.map(({ bytes, heldMs }) => bytes / Math.max(heldMs, 1_000)));
 }
 
-/** Returns the existing stretches, oldest first. */
+/** Returns the existing time partitions, oldest first. */
 export async function readStretches(run: RunStatement): Promise<Stretch[]> {
   const { rows } = await run<Stretch & Record<string, unknown>>(
     'SELECT name, from_at AS "from", to_at AS "to" FROM lts.stretches()',
@@ -87,7 +91,7 @@ export async function readStretches(run: RunStatement): Promise<Stretch[]> {
   return rows;
 }
 
-/** Returns the stretches with their sizes, oldest first. */
+/** Returns the time partitions with their sizes, oldest first. */
 export async function readSizes(run: RunStatement): Promise<(Stretch & { bytes: number; heldMs: number })[]> {
   const { rows } = await run<Stretch & { bytes: number; heldMs: number } & Record<string, unknown>>(
     `SELECT name, from_at AS "from", to_at AS "to", least(to_at, (extract(epoch FROM clock_timestamp()) * 1000)::bigint) - from_at AS "heldMs",
@@ -99,9 +103,10 @@ export async function readSizes(run: RunStatement): Promise<(Stretch & { bytes: 
 }
 
 /**
- * Drops a stretch when only few of its instances must be kept: live ones, those that ended at `before` or later or, without
- * a time, those whose results are owed, and the parts of all these. Returns the number of deleted instances, or why the
- * stretch stays: because too many must be kept, or because it is in use and can be tried again soon.
+ * Drops a time partition when only few of its instances must be kept: live ones, those that ended at `before` or later
+ * or, without a time, those whose results are owed, and the parts of all these. Returns the number of deleted
+ * instances, or why the time partition stays: because too many must be kept, or because it is in use and can be tried
+ * again soon.
  */
 export async function dropStretch(
   connection: Session,
@@ -130,7 +135,7 @@ interface Seen {
   ended: number;
   /** Number of ended instances that must be kept. */
   stay: number;
-  /** The last arrival of the stretch. While it is the same, nothing was added. */
+  /** The last arrival of the time partition. While it is the same, nothing was added. */
   last: number | null;
 }
 

@@ -1,10 +1,10 @@
 import type { RunStatement } from '../connections/ordered-calls.js';
 
-/** Maximum number of blocks that one call notes. A large store of a former release has many. */
+/** Maximum number of blocks that one call indexes. A large store of a former release has many. */
 const mostNew = 64;
-/** Number of calls between two searches for blocks to note again. */
+/** Number of calls between two searches for blocks to index again. */
 const callsBetween = 30;
-/** Number of late ends from which on a block is noted again. */
+/** Number of late ends from which on a block is indexed again. */
 const lateEnds = 512;
 /** Maximum number of late ends that are counted at once, newest first. Their total grows with the history. */
 const countedAtOnce = 200_000;
@@ -16,7 +16,11 @@ const countSql = `SELECT coalesce(array_agg(block) FILTER (WHERE ends >= ${lateE
 
 const nextSql = `SELECT block FROM lts.block WHERE block > $1 ORDER BY block LIMIT ${lookedAtOnce}`;
 
-/** Notes arrivals in blocks and chapters for searches: see 0009_blocks.sql and 0010_chapters.sql. */
+/**
+ * Builds the search index of arrivals, in blocks and chapters: see 0009_blocks.sql and 0010_chapters.sql.
+ *
+ * This index is tuned for speed: add no filter or column without a measurement (`npm run bench -- growth`).
+ */
 export class BlockNotes {
   readonly #low: RunStatement;
   #calls = 0;
@@ -45,7 +49,7 @@ export class BlockNotes {
     for (const block of blocks) await this.#low('SELECT lts.note_block($1, true)', [block]);
   }
 
-  /** Deletes the notes of blocks whose runs are gone, since the retention deletes only the runs. */
+  /** Deletes the index entries of blocks whose runs are gone, since the retention deletes only the runs. */
   async #forget(): Promise<void> {
     const { rows } = await this.#low<{ block: number }>(nextSql, [this.#looked]);
     this.#looked = rows.length < lookedAtOnce ? -1 : (rows.at(-1)?.block ?? -1);

@@ -8,12 +8,12 @@ import { endRuns } from './end-runs.js';
 import { enroll } from './enroll.js';
 import { fire } from './fire.js';
 import { finish, late, promote, reassign, start } from './run-transitions.js';
-import { limit } from './limit.js';
 import { refused } from '../../common/refused.js';
-import { release } from './release.js';
+import type { Limit, LimitOutcome } from '../../group-limits.js';
+import { heldUntil, type Release, type ReleaseOutcome } from '../../schedule-store.js';
 import { kindOf } from '../sqlite-errors.js';
 import { StoreFailure } from '../store-failure.js';
-import type { WriterState } from './writer-state.js';
+import { factsOf, newlyReady, noCounts, type WriterState } from './writer-state.js';
 
 /** Applies the batch in the open transaction and returns one outcome each, in order. */
 export function applyBatch(w: WriterState, batch: CommitBatch): Outcome[] {
@@ -132,4 +132,25 @@ function apply(w: WriterState, t: Transition): Outcome {
     case 'release':
       return release(w, t);
   }
+}
+
+/** Sets the limits of a group. A new group is created. */
+function limit(w: WriterState, { nodeGroup, partition, limits }: Limit): LimitOutcome {
+  const groupId = w.names.group(nodeGroup, partition);
+  w.sql.setLimits.run(limits.backlog ?? null, limits.maxRunning ?? null, limits.startsPerSecond ?? null, groupId);
+  return { kind: 'limit' };
+}
+
+/** Makes a held run ready at its scheduled time. */
+function release(w: WriterState, t: Release): ReleaseOutcome {
+  const facts = factsOf(w, t.seq, t.partition);
+  if (facts === undefined || w.sql.removeWaiting.run(t.partition, heldUntil, t.seq).changes === 0)
+    return { kind: 'release', ready: undefined };
+  const dueAt = w.sql.scheduledAt.get(t.seq);
+  if (dueAt === undefined) throw new Error(`instance ${t.seq} is held but not stored`);
+  const moved = { ...facts, dueAt };
+  w.facts.set(t.seq, moved);
+  w.sql.setCurrent.run(t.seq, dueAt, null, facts.groupId, facts.taskId);
+  w.sql.addReady.run(facts.groupId, facts.priority, dueAt, t.seq, 0, 0, 0);
+  return { kind: 'release', ready: newlyReady(w, t.seq, moved, noCounts) };
 }

@@ -19,8 +19,8 @@ export function endWaiting(w: WriterState, seq: number, end: WaitingEnd): void {
 }
 
 /**
- * Notes an end for later deletes and searches. Call this at each end. Retention deletes runs that outlived their range
- * by the time of their end, and searches find ends after the note of their block separately.
+ * Records an end for later deletes and searches. Call this at each end. Retention deletes runs that outlived their
+ * range by the time of their end, and searches find ends that came after their block was indexed separately.
  */
 export function noteEnd(w: WriterState, seq: number, endedAt: number): void {
   if (seq <= w.purgedSeq) w.sql.outlive.run(endedAt, seq);

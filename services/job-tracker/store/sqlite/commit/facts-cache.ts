@@ -4,15 +4,15 @@ export interface Facts {
   groupId: number;
   taskId: string;
   priority: number;
-  /** Only a hint, because a retry changes it. */
+  /** Due time. Only a hint, because a retry changes it. */
   dueAt: number;
   /** The JobClient group that gets the result. 0 means none. */
   clientId: number;
 }
 
 /**
- * Saves two look-ups per run. Its facts are only hints: every statement that uses them checks the stored row, and
- * missing ones are read from the tables. When the young half is full, the old half is forgotten.
+ * A cache of facts, which saves two lookups per run. They are only hints: every statement that uses them checks the
+ * stored row, and missing ones are read from the tables. When the young half is full, the old half is forgotten.
  */
 export class FactsCache {
   readonly #half: number;

@@ -1,10 +1,15 @@
 import { idFromBytes, idToBytes, timeOfId } from '../../../../../shared/ids.js';
 import { systemClock } from '../../../../../shared/time/clock.js';
 import { ignoredCode } from '../../common/codes.js';
-import { youngestForgottenMs } from '../../common/known-since.js';
 import { sameJob } from '../../common/same-job.js';
 import { endWaiting } from './ended-row.js';
 import { noCounts, type WriterState } from './writer-state.js';
+
+/**
+ * Minimum age of forgotten ids. Removal by size spares ids younger than a minute, so a later bound comes from a clock
+ * that was ahead. It counts as this old, and the store never refuses new ids.
+ */
+const youngestForgottenMs = 30_000;
 
 /** Stored in `instance.answer`: the first answer to an id. */
 export const answers = { accepted: 0, replaced: 1, duplicate: 2, scheduleAccepted: 3, scheduleReplaced: 4 } as const;

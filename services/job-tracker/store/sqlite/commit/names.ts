@@ -16,7 +16,7 @@ export class Names {
   readonly #groupNames = new Map<number, string>();
   readonly #clients = new Map<string, number>();
   readonly #clientNames = new Map<number, string>();
-  /** By incarnation, which saves making a key for each attempt. */
+  /** Workers by incarnation, which saves making a key for each attempt. */
   readonly #workers = new Map<string, { nodeId: string; id: number; usedAt: number }>();
   readonly #sql;
 

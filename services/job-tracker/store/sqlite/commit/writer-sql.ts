@@ -1,6 +1,6 @@
 import type { Database, Statement } from 'better-sqlite3';
 import { heldUntil } from '../../schedule-store.js';
-import { smallJobBytes } from '../../common/small-jobs.js';
+import { smallJobBytes } from '../../queue-rows.js';
 
 /** Finds the ready row of an instance by its key: group, priority, due time, seq. */
 const readyKey = 'group_id = ? AND priority = ? AND due_at = ? AND seq = ?';

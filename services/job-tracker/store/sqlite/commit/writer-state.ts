@@ -25,9 +25,9 @@ export interface WriterState {
   lastOwed: number;
   /** The last purged arrival. */
   purgedSeq: number;
-  /** All blocks before this one are noted. See blocks.ts. */
+  /** All blocks before this one are indexed. See blocks.ts. */
   nextBlock: number;
-  /** The block that is being noted. */
+  /** The block that is being indexed. */
   noting: number | undefined;
   late: LateEnds;
   /** Ids that were made before this time and are not stored are refused. */

@@ -14,12 +14,11 @@ import { isOpen, page, pageByTask } from '../../page.js';
 import { namesOf } from '../../task-key.js';
 import { ChosenGroups } from './chosen-groups.js';
 import { answers } from '../commit/known-ids.js';
-import { isOfTask } from './of-task.js';
-import { mostNotes, RunSearch } from '../search/run-search.js';
+import { isOfTask, mostNotes, RunSearch } from '../search/run-search.js';
 
-/** Approximate maximum number of instances that one page of a list looks at. */
+/** Approximate maximum number of instances that one page of a list scans. */
 const mostLooked = 10_000;
-/** Number of rows that one page of all instances looks at. Not all rows are instances. */
+/** Number of rows that one page of all instances scans. Not all rows are instances. */
 const scanRows = 5_000;
 /** Maximum number of instances that a search requests at once. It requests more and more while few of them match. */
 const mostWanted = 2_000;
@@ -201,7 +200,7 @@ export class InstanceReads {
     yield* this.#all.iterate(place.reached, before, limit);
   }
 
-  /** Looks at a bounded number of rows and returns the matching ones. `place` says how far it got. */
+  /** Scans a bounded number of rows and returns the matching ones. `place` says how far it got. */
   *#fittingOf(filter: InstanceFilter, place: { reached: number }): Generator<InstanceData> {
     const { nodeGroup, taskId, type = '', worker = '', from = -Infinity, until = Infinity, limit } = filter;
     const groups = this.#groups.ids(nodeGroup);
@@ -217,7 +216,7 @@ export class InstanceReads {
     }
   }
 
-  /** Lists the instances of a range of ids, of which it looks at a bounded number. */
+  /** Lists the instances of a range of ids, of which it scans a bounded number. */
   listByIds(filter: Omit<InstanceFilter, 'before'>, range: IdRange): IdPage {
     const { nodeGroup, taskId, type = '', worker = '', from = -Infinity, until = Infinity, limit } = filter;
     const last = idToBytes(range.before);

@@ -1,13 +1,18 @@
 import type { Statement } from 'better-sqlite3';
 import { idFromBytes } from '../../../../../shared/ids.js';
 import type { GroupLimits } from '../../group-limits.js';
-import type { GroupCounts } from '../../loaded-group.js';
-import type { ExecutingRow, ReadyChoice, ReadyKey, ReadyRow } from '../../queue-rows.js';
+import {
+  type ExecutingRow,
+  type GroupCounts,
+  type ReadyChoice,
+  type ReadyKey,
+  type ReadyRow,
+  smallJobBytes,
+} from '../../queue-rows.js';
 import type { LoadedPartition } from '../../queue-store.js';
 import { compareReady, startOfOrder } from '../../ready-key.js';
 import { taskIdOf } from '../../task-key.js';
 import { policyOf } from '../../common/policy-text.js';
-import { smallJobBytes } from '../../common/small-jobs.js';
 import { demandSql } from './demand-sql.js';
 import { OwnerScheduleReads } from './owner-schedule-reads.js';
 import type { WriterState } from '../commit/writer-state.js';

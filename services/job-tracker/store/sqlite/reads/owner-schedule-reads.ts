@@ -10,7 +10,7 @@ import {
 } from '../../schedule-store.js';
 import { leftBy } from '../../common/codes.js';
 import { unguardedRunKeys } from '../../task-key.js';
-import { smallJobBytes } from '../../common/small-jobs.js';
+import { smallJobBytes } from '../../queue-rows.js';
 import { type ScheduleData, scheduleColumns, scheduleJoins, scheduleRow } from './schedule-rows.js';
 import type { WriterState } from '../commit/writer-state.js';
 

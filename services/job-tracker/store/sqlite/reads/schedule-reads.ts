@@ -24,7 +24,7 @@ interface StepValues {
   taskId: string;
 }
 
-/** Approximate number of instances that one step looks at. */
+/** Approximate number of instances that one step scans. */
 const stepRows = 2_000;
 
 /** Selects the first of the past schedules, which are in order. */
@@ -33,7 +33,7 @@ const pastFrom = (
 ): string => `FROM json_each(@seqs) v CROSS JOIN instance i ON i.seq = v.value LEFT JOIN ended e ON e.seq = i.seq
   WHERE i.group_id = (SELECT group_id FROM node_group WHERE name = @nodeGroup) AND ${where} LIMIT 1`;
 
-/** Matches runs for scheduled times, not those triggered by hand: see task-key.ts. */
+/** Matches runs for scheduled times, not those triggered manually: see task-key.ts. */
 const isScheduled = `(i.task_id >= '#' || @taskId || '#' AND i.task_id < '#' || @taskId || '#m' OR i.task_id >= '$' || @taskId || '#' AND i.task_id < '$' || @taskId || '#m')
   AND i.answer < ${answers.duplicate}`;
 
@@ -117,7 +117,7 @@ export class ScheduleReads {
     return found === undefined ? undefined : scheduleRow(found);
   }
 
-  /** Searches in one transaction, because the notes refer to rows of the same moment. */
+  /** Searches in one transaction, because the index entries refer to rows of the same moment. */
   searchPast(nodeGroup: string, taskId: string, before: number): PastStep {
     return this.#atOnce(() => this.#searchPast(nodeGroup, taskId, before)) as PastStep;
   }

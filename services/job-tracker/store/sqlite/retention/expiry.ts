@@ -7,7 +7,7 @@ import { type Cutoff, lastOfNext, leastOwed, removeRange, stepArrivals } from '.
 const fewestAdmits = 100;
 /** Arrivals that are deleted for each new job. More than one makes up for the small commits. */
 const perAdmit = 1.125;
-/** Half of the shortest retention. A cutoff that is younger shows that the clock was set back. */
+/** Minimum age of a cutoff: half of the shortest retention. A younger one shows that the clock was set back. */
 const leastAgeMs = 30_000;
 
 /**

@@ -5,7 +5,7 @@ export const isPart = `(i.task_id >= '$%' AND i.task_id < '$&')`;
 export const notEnded = Number.MAX_SAFE_INTEGER;
 
 /**
- * Of the runs to which instance `i` belongs as a part, or as a part of a part, the latest end. NULL for other instances, and
+ * The latest end among the runs to which instance `i` belongs as a part, at any depth. NULL for other instances, and
  * once these runs are deleted.
  */
 export const endAbove = `CASE WHEN ${isPart} THEN (

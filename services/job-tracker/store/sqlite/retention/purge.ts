@@ -9,7 +9,7 @@ import type { Writer } from '../threads/writer.js';
 
 /** Maximum number of arrivals that one transaction deletes. Small, because a commit may have to wait for it. */
 export const stepArrivals = 1_000;
-/** Maximum number of runs per transaction when each is looked up. */
+/** Maximum number of runs per transaction when each needs a lookup. */
 const stepRuns = 100;
 /** Number of arrivals that one step skips to find one that came while the clock was right. */
 const stepAhead = 20_000;
@@ -20,10 +20,10 @@ const workerGraceMs = 2 * 86_400_000;
 
 /**
  * Deletes instances that ended before a time, with all that belongs to them: up to `limit` runs, the oldest arrivals
- * first. Whole ranges cost a third of a look-up for each run. Runs of a range that still live, or ended later, stay.
+ * first. Whole ranges cost a third of a lookup for each run. Runs of a range that still live, or ended later, stay.
  * From their end on they are in `outlived`, and are deleted by the time of their end. Parts stay as long as their run.
- * A range in which many runs ended within `waitMs` waits for them: otherwise every run that was queued or ran for
- * more than a few seconds would be deleted alone.
+ * A range in which many runs ended within `waitMs` waits for them: otherwise every run that was queued or ran for more
+ * than a few seconds would be deleted alone.
  */
 export function* purge(writer: Writer, before: number, limit: number, waitMs: number): LowerLaneWork<number> {
   const now = systemClock.now();
@@ -112,7 +112,7 @@ export class Arrivals {
 
 /** Returns the last of the next arrivals that were not purged yet, up to a maximum, with its stored arrival time. */
 export function lastOfNext(db: Database, most: number): Arrival | undefined {
-  // Nearly all numbers are in use: this is a look-up, not a count.
+  // Nearly all numbers are in use: this is a lookup, not a count.
   return statement<[number], Arrival>(
     db,
     `SELECT seq, created_at AS cameAt FROM instance
@@ -120,7 +120,7 @@ export function lastOfNext(db: Database, most: number): Arrival | undefined {
   ).get(most);
 }
 
-/** Which runs are old. */
+/** The bounds that decide which runs are old. */
 export interface Cutoff {
   before: number;
   /** Results with lower numbers are delivered. */
@@ -181,7 +181,7 @@ function countEnds(db: Database, place: { from: number; to: number; before: numb
   );
 }
 
-/** Deletes these arrivals of a range. Those that follow each other go in one pass, without a look-up for each. */
+/** Deletes these arrivals of a range. Those that follow each other go in one pass, without a lookup for each. */
 export function removeArrivals(db: Database, seqs: readonly number[], range: { from: number; to: number }): void {
   const spans: { first: number; last: number }[] = [];
   for (const seq of seqs) {
@@ -215,7 +215,7 @@ const runTables = ['log', 'attempt', 'ended_late', 'instance', 'ended'];
 export function passRange(db: Database, from: number, to: number): void {
   // A commit may have passed the range since it was chosen.
   statement<[number]>(db, 'UPDATE counter SET purged_seq = max(purged_seq, ?)').run(to);
-  // The notes of the last block are deleted with the next range.
+  // The index entries of the last block are deleted with the next range.
   if (blockOf(from) < blockOf(to)) forgetBlocks(db, [blockOf(from)]);
 }
 
@@ -236,8 +236,8 @@ export function leastOwed(db: Database): number {
 }
 
 /**
- * Removes runs that outlived their range and are old by now, except parts whose run is not. Those are looked at again when
- * that run may be old. Returns how many it has looked at, and how many are gone.
+ * Removes runs that outlived their range and are old by now, except parts whose run is not. Those are checked again
+ * when that run may be old. Returns how many it has scanned, and how many it has removed.
  */
 function removeOutlived(db: Database, before: number, now: number, limit: number): { looked: number; gone: number } {
   // These runs ended while the clock was ahead.

@@ -3,7 +3,7 @@ import { systemClock } from '../../../../../shared/time/clock.js';
 import { endAbove, isPart, notEnded } from './kept-parts.js';
 import type { LowerLaneWork } from '../background-writes.js';
 import { Arrivals, leastOwed, type OutlivedRun, passRange, removeArrivals, removeRuns, stepArrivals } from './purge.js';
-import { sizeOf } from './size.js';
+import { usedBytes } from '../database.js';
 import { statement } from '../statement.js';
 import type { Writer } from '../threads/writer.js';
 
@@ -35,7 +35,7 @@ export class Shrinking {
   /** Deletes about `limit` runs, but none that was created at `until` or later. Returns their number. */
   *run(maxBytes: number, until: number, limit: number): LowerLaneWork<number> {
     const writer = this.#writer;
-    const tooMuch = (): number => writer.read(({ db }) => sizeOf(db)) - maxBytes;
+    const tooMuch = (): number => writer.read(({ db }) => usedBytes(db)) - maxBytes;
     if (tooMuch() <= 0) return 0;
     const arrivals = new Arrivals(writer, systemClock.now());
     const first = yield* arrivals.next(1);

@@ -1,12 +1,14 @@
 /**
- * Notes for searches, in blocks of 4,096 arrivals. They say where the runs of each group, type and state, of each
- * worker and of each task are. A search reads the notes from the newest block down, then the runs that can match.
+ * The search index, in blocks of 4,096 arrivals. Its entries say where the runs of each group, type and state, of each
+ * worker and of each task are. A search reads the entries from the newest block down, then the runs that can match.
  *
- * Notes name at least all matching runs. Some of these may have been purged or have changed since, so the search checks
- * each run. Runs that end after their block was noted are in `ended_late` until the block is noted again.
+ * The entries name at least all matching runs. Some of these may have been purged or have changed since, so the search
+ * checks each run. Runs that end after their block was indexed are in `ended_late` until the block is indexed again.
  *
- * 64 blocks form a chapter. The tasks of a run never change, so they are noted together once all its blocks are noted,
- * and a search for a task reads one row of each chapter.
+ * 64 blocks form a chapter. The tasks of a run never change, so they are indexed together once all its blocks are, and
+ * a search for a task reads one row of each chapter.
+ *
+ * This index is tuned for speed: add no filter or column without a measurement (`npm run bench -- growth`).
  */
 import { taskIdOf } from '../../task-key.js';
 
@@ -40,19 +42,19 @@ export function unpackPlaces(block: number, runs: Buffer): number[] {
   return Array.from(wordsOf(runs, Uint16Array), (place) => block * blockArrivals + place);
 }
 
-/** Where the runs of a task are noted: the part, and the mark of its entries. Other tasks may share both. */
+/** Position of a task in the index: the part, and the mark of its entries. Other tasks may share both. */
 interface TaskPlace {
   part: number;
   mark: number;
 }
 
-/** Returns where the runs of a task are noted in each block. */
+/** Returns where the runs of a task are indexed in each block. */
 export function taskMark(taskKey: string): TaskPlace {
   const hash = taskHash(taskKey);
   return { part: hash & (taskParts - 1), mark: (hash >>> 4) * blockArrivals };
 }
 
-/** Returns where the runs of a task are noted in each chapter. */
+/** Returns where the runs of a task are indexed in each chapter. */
 export function chapterMark(taskKey: string): TaskPlace {
   const hash = taskHash(taskKey);
   return { part: hash & (chapterParts - 1), mark: (hash >>> 11) * chapterArrivals };

@@ -8,23 +8,23 @@ import { statement } from '../statement.js';
 import type { Writer } from '../threads/writer.js';
 import type { WriterState } from '../commit/writer-state.js';
 
-/** Maximum number of distinct types in the notes of a block. */
+/** Maximum number of distinct types in the index entries of a block. */
 const mostKinds = 256;
 /** Number of arrivals that one step reads. Small, because a commit may have to wait for it. */
 const stepArrivals = 1_024;
 /**
- * Maximum wait after the last arrival. Until then a block is noted when most of it has ended, because noting it twice
- * costs more.
+ * Maximum wait after the last arrival. Until then a block is indexed when most of it has ended, because indexing it
+ * twice costs more.
  */
 const waitsForMs = 10_000;
-/** Number of ended arrivals at which a block is noted at once. */
+/** Number of ended arrivals at which a block is indexed at once. */
 const fewestEnded = (blockArrivals * 63) / 64;
-/** Maximum number of blocks that one call notes for the first time. A large store of an earlier release has many. */
+/** Maximum number of blocks that one call indexes for the first time. A large store of an earlier release has many. */
 const mostNew = 64;
-/** Maximum number of blocks that one call notes again. */
+/** Maximum number of blocks that one call indexes again. */
 const mostAgain = 8;
 
-/** Notes complete blocks, and notes those again in which many runs have ended since. */
+/** Indexes complete blocks, and indexes those again in which many runs have ended since. */
 export function* noteBlocks(writer: Writer): LowerLaneWork<void> {
   for (let noted = 0; noted < mostNew; noted++) {
     const block = writer.read((w) => nextBlock(w));
@@ -40,7 +40,7 @@ export function* noteBlocks(writer: Writer): LowerLaneWork<void> {
   for (const block of writer.read(({ late }) => late.take(mostAgain))) yield* note(writer, block);
 }
 
-/** Deletes the notes of blocks from which nothing is left. */
+/** Deletes the index entries of blocks from which nothing is left. */
 export function forgetBlocks(db: Database, blocks: readonly number[]): void {
   const chapters = new Set<number>();
   for (const block of new Set(blocks)) {
@@ -55,7 +55,7 @@ export function forgetBlocks(db: Database, blocks: readonly number[]): void {
   ).run();
 }
 
-/** Returns the next block to note, or undefined if there is none yet. */
+/** Returns the next block to index, or undefined if there is none yet. */
 function nextBlock({ db }: WriterState): number | undefined {
   // Earlier blocks may be empty.
   const counter = statement<[], { first: number | null; last: number }>(
@@ -92,7 +92,7 @@ interface Kind {
   places: number[];
 }
 
-/** The notes of a block. */
+/** The index entries of a block. */
 class Notes {
   readonly kinds = new Map<string, Kind>();
   readonly workers = new Map<number, number[]>();
@@ -123,7 +123,7 @@ class Notes {
   }
 
   #addKind(place: number, groupId: number, state: number, type: string | null): void {
-    // Runs without a type are noted, too.
+    // Runs without a type are indexed, too.
     const key = `${groupId} ${state} ${type === null ? 'any' : `of ${type}`}`;
     const kind = this.kinds.get(key);
     if (kind !== undefined) kind.places.push(place);
@@ -133,7 +133,7 @@ class Notes {
   }
 }
 
-/** Reads a block step by step and writes its notes at once. Runs that end meanwhile are in `ended_late`. */
+/** Reads a block step by step and writes its index entries at once. Runs that end meanwhile are in `ended_late`. */
 function* note(writer: Writer, block: number): LowerLaneWork<void> {
   const notes = new Notes(block);
   const end = (block + 1) * blockArrivals;
@@ -197,7 +197,7 @@ function writeWorkers(db: Database, block: number, { workers }: Notes, kindAt: U
   }
 }
 
-/** Whether the chapter of the block is already noted. */
+/** Whether the chapter of the block is already indexed. */
 function isInChapter(db: Database, block: number): boolean {
   const next = statement<[], number>(db, 'SELECT next_chapter FROM counter').pluck().get() ?? 0;
   return block < next * chapterBlocks;

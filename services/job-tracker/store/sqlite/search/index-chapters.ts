@@ -20,8 +20,8 @@ const stepBlocks = 8;
 const stepParts = 256;
 
 /**
- * Notes the tasks of the next chapter together when all its blocks are noted. Searches read the chapter only when it is
- * complete.
+ * Indexes the tasks of the next chapter together when all its blocks are indexed. Searches read the chapter only when
+ * it is complete.
  */
 export function* noteChapter(writer: Writer): LowerLaneWork<void> {
   const { chapter, blocks } = writer.read(({ db }) => nextChapter(db));
@@ -53,7 +53,7 @@ export function* noteChapter(writer: Writer): LowerLaneWork<void> {
   yield;
 }
 
-/** Deletes the notes of a chapter from which nothing is left. */
+/** Deletes the index entries of a chapter from which nothing is left. */
 export function forgetChapter(db: Database, chapter: number): void {
   if (!isAnyLeft(db, chapter, chapterArrivals))
     statement<[number]>(db, 'DELETE FROM chapter_task WHERE chapter = ?').run(chapter);
@@ -65,7 +65,7 @@ export function isAnyLeft(db: Database, number: number, arrivals: number): boole
   return first.pluck().get(number * arrivals, (number + 1) * arrivals) !== undefined;
 }
 
-/** Returns the next chapter with arrivals, and the number of noted blocks. */
+/** Returns the next chapter with arrivals, and the number of indexed blocks. */
 function nextChapter(db: Database): { chapter: number; blocks: number } {
   const next = statement<[], { chapter: number; blocks: number; first: number | null }>(
     db,
@@ -76,8 +76,8 @@ function nextChapter(db: Database): { chapter: number; blocks: number } {
 }
 
 /**
- * Adds the tasks in the notes of some blocks, in the order of the blocks, so that the newest run of a task is its last
- * entry.
+ * Adds the tasks in the index entries of some blocks, in the order of the blocks, so that the newest run of a task is
+ * its last entry.
  */
 function readTasks(db: Database, from: number, parts: readonly number[][]): void {
   const ofPart = statement<[number, number, number], { block: number; runs: Buffer }>(

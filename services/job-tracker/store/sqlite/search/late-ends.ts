@@ -1,4 +1,4 @@
-/** Number of later ends after which a block is noted again. */
+/** Number of later ends after which a block is indexed again. */
 const worthwhile = 512;
 /**
  * Maximum number of blocks with counted ends. Beyond it, counting starts over for the block that has waited longest.
@@ -6,8 +6,8 @@ const worthwhile = 512;
 const mostCounted = 4_096;
 
 /**
- * Counts the runs that have ended since their block was noted. Searches also find ends that were not counted, but less
- * quickly.
+ * Counts the runs that have ended since their block was indexed. Searches also find ends that were not counted, but
+ * less quickly.
  */
 export class LateEnds {
   readonly #counts = new Map<number, number>();
@@ -23,7 +23,7 @@ export class LateEnds {
     if (this.#counts.size > mostCounted) this.#counts.delete(this.#counts.keys().next().value ?? block);
   }
 
-  /** Removes and returns some of the blocks to be noted again. */
+  /** Removes and returns some of the blocks to be indexed again. */
   take(most: number): number[] {
     const blocks = [...this.#full].slice(0, most);
     for (const block of blocks) this.#full.delete(block);

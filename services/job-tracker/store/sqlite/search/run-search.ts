@@ -2,7 +2,6 @@ import type { Database, Statement } from 'better-sqlite3';
 import type { InstanceFilter } from '../../status-store.js';
 import { stateCodes } from '../../common/codes.js';
 import { ChosenGroups } from '../reads/chosen-groups.js';
-import { isOfTask } from '../reads/of-task.js';
 import {
   blockArrivals,
   blockOf,
@@ -15,15 +14,22 @@ import {
 } from './blocks.js';
 
 /**
- * Maximum number of live runs of one kind that are sorted at once. If there are more, the search uses the notes of
- * their blocks.
+ * Matches the task itself and the runs of its schedule. See task-key.ts. Needs a row `i` of `instance` and the value
+ * `taskId`.
+ */
+export const isOfTask = `(i.task_id = @taskId OR (i.task_id >= '#' || @taskId || '#' AND i.task_id < '#' || @taskId || '$')
+  OR (i.task_id >= '$' || @taskId || '#' AND i.task_id < '$' || @taskId || '$'))`;
+
+/**
+ * Maximum number of live runs of one kind that are sorted at once. If there are more, the search uses the index entries
+ * of their blocks.
  */
 const mostSorted = 20_000;
-/** Approximate number of notes of blocks that one step reads. */
+/** Approximate number of index entries of blocks that one step reads. */
 export const mostNotes = 2_000;
 const mostChapters = 5_000;
 
-/** Greatest number of arrivals without notes that are scanned at once. */
+/** Greatest number of arrivals without index entries that are scanned at once. */
 const stepArrivals = 5_000;
 
 /** Arrivals that may match, newest first. The list is complete down to `reached`. */
@@ -40,7 +46,7 @@ interface Place {
   want: number;
 }
 
-/** Selects arrivals without notes. */
+/** Selects arrivals without index entries. */
 interface NotNoted extends Pick<InstanceFilter, 'nodeGroup' | 'taskId' | 'type'> {
   /** Codes of final states, as JSON: only runs that have ended so. */
   ended?: string;
@@ -52,14 +58,14 @@ type Source = (place: Place) => Found;
 const finalCodes: readonly number[] = Object.values(stateCodes).filter((code) => code >= stateCodes.SUCCEEDED);
 
 /**
- * Finds runs of noted blocks that may match a filter, by the notes and by the small tables of live runs. The results
- * overlap, and the caller has to check each run, because a note may be older than the run's state.
+ * Finds runs of indexed blocks that may match a filter, by the index entries and by the small tables of live runs. The
+ * results overlap, and the caller has to check each run, because an entry may be older than the run's state.
  */
 export class RunSearch {
   readonly #db: Database;
   readonly #statements = new Map<string, Statement<[object], Row>>();
   readonly #groups: ChosenGroups;
-  /** Number of notes of blocks that all searches have unpacked. */
+  /** Number of index entries of blocks that all searches have unpacked. */
   notesRead = 0;
 
   constructor(db: Database) {
@@ -85,7 +91,7 @@ export class RunSearch {
     if (ended.length > 0) sources.push(this.#late(filter, ended), this.#ofKind(filter, ended));
     const isWanted = (code: number): boolean => isAll || codes.includes(code);
     const isLive = isAll || codes.some((code) => !finalCodes.includes(code));
-    // The tables of live runs have no type, so the notes are used.
+    // The tables of live runs have no type, so the index entries are used.
     if ((filter.type ?? '') !== '') return isLive ? [...sources, this.#ofOpen(filter)] : sources;
     if (isWanted(stateCodes.EXECUTING) || isWanted(stateCodes.CANCELLING)) sources.push(this.#executing());
     // Waiting runs have no worker.
@@ -125,7 +131,7 @@ export class RunSearch {
     return { seqs, reached: (last + 1) * chapterArrivals };
   }
 
-  /** Runs that had these states when their block was noted. */
+  /** Runs that had these states when their block was indexed. */
   #ofKind(filter: InstanceFilter, states: readonly number[]): Source {
     const { nodeGroup, type = '', worker = '', from = 0, until = Infinity } = filter;
     if (worker !== '' && type === '' && nodeGroup === '' && states === finalCodes) return this.#ofWorker(filter);
@@ -144,7 +150,7 @@ export class RunSearch {
     return (place) => this.#inBlocks(notNoted, place, text, values, placesIn, where);
   }
 
-  /** Finds runs that had not ended when their block was noted. The notes do not have their workers. */
+  /** Finds runs that had not ended when their block was indexed. The index entries do not have their workers. */
   #ofOpen(filter: InstanceFilter): Source {
     return this.#ofKind({ ...filter, worker: '' }, [0]);
   }
@@ -156,7 +162,7 @@ export class RunSearch {
     return (place) => this.#inBlocks(filter, place, text, { worker, from, until }, placesIn, blocksInTime(filter));
   }
 
-  /** Finds runs that have ended since their block was noted. */
+  /** Finds runs that have ended since their block was indexed. */
   #late({ worker = '', from = 0, until = Infinity }: InstanceFilter, states: readonly number[]): Source {
     const ofWorker = worker === '' ? '' : 'AND worker_id IN (SELECT worker_id FROM worker WHERE node_id = @worker)';
     return (place) =>
@@ -195,7 +201,9 @@ export class RunSearch {
     return { seqs, reached: seqs.length < place.want ? 0 : (seqs.at(-1) ?? 0) };
   }
 
-  /** Finds runs in the notes, beginning with the newest block. The condition for the blocks is added to `text`. */
+  /**
+   * Finds runs in the index entries, beginning with the newest block. The condition for the blocks is added to `text`.
+   */
   #inBlocks(
     filter: NotNoted,
     { before, want }: Place,
@@ -233,12 +241,12 @@ export class RunSearch {
     return { seqs, reached: (last + 1) * blockArrivals };
   }
 
-  /** Finds the newest arrivals, which have no notes yet. */
+  /** Finds the newest arrivals, which have no index entries yet. */
   #notNoted({ nodeGroup, taskId, type = '', ended }: NotNoted, noted: number, before: number): Found {
     const { seq: newest = 0 } = this.#get('SELECT max(seq) AS seq FROM instance', {});
     // To count the arrivals would read them all once more.
     const reached = Math.max(noted, Math.min(before, newest + 1) - stepArrivals);
-    // Under load these are thousands, and a search for failed runs finds none of them: their states are looked at first.
+    // Under load these are thousands, and a search for failed runs finds none of them: their states are checked first.
     const all =
       ended === undefined
         ? 'instance i WHERE i.seq >= @reached AND i.seq < @before'
@@ -280,7 +288,7 @@ interface Row {
   count: number;
 }
 
-/** Returns the runs that are in the notes of both the kind and the worker. */
+/** Returns the runs that are in the index entries of both the kind and the worker. */
 function placesIn({ block, runs, ofWorker }: Row): number[] {
   const seqs = unpackPlaces(block, runs);
   if (ofWorker === undefined) return seqs;

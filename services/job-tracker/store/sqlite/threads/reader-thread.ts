@@ -1,13 +1,12 @@
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import { bindAll, methodsOf } from '../../common/facets.js';
 import { listAudit, listRevocations } from '../audit.js';
-import { openForReading } from '../database.js';
+import { openForReading, usedBytes } from '../database.js';
 import { FeedbackReads } from '../reads/feedback-reads.js';
 import { InstanceReads } from '../reads/instance-reads.js';
 import { ScheduleReads } from '../reads/schedule-reads.js';
 import { QueueReads } from '../reads/queue-reads.js';
 import { answer, servedBy } from './serve-calls.js';
-import { sizeOf } from '../retention/size.js';
 import { listReleases, readCounts } from '../statistics.js';
 import type { CallMessage } from './store-thread.js';
 
@@ -19,7 +18,7 @@ const served = {
   ...methodsOf(new FeedbackReads(db)),
   ...methodsOf(new QueueReads(db)),
   ...methodsOf(new ScheduleReads(db)),
-  ...bindAll(db, { listAudit, listRevocations, readCounts, listReleases, size: sizeOf }),
+  ...bindAll(db, { listAudit, listRevocations, readCounts, listReleases, size: usedBytes }),
   close: (): void => void db.close(),
 };
 

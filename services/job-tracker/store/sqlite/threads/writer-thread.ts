@@ -18,7 +18,7 @@ import { Writer, type WriterOptions } from './writer.js';
 
 /** Time without a call that counts as idle. */
 const idleMs = 50;
-/** Longest time that the lower lane gets between two commits. */
+/** Longest time that the background queue gets between two commits. */
 const longestShareMs = 20;
 
 const port = parentPort as MessagePort;
@@ -37,7 +37,7 @@ const served = {
   },
 };
 
-/** Calls of the lower lane. It runs step by step, between the other calls. */
+/** Calls of the background queue. It runs step by step, between the other calls. */
 const lower = {
   ...bindAll(writer, { appendLogs, settleFeedback, resendFeedback, purge, noteArrivals: noteBlocks }),
   ...bindAll(writer, { appendAudit, forgetAudit, revoke, writeCounts, forgetCounts, noteRelease }),
@@ -55,7 +55,7 @@ export type WriterCalls = typeof served & Results<typeof lower>;
 const lane: { call: number; work: LowerLaneWork<unknown> }[] = [];
 let stepping = false;
 
-/** Runs one step of the lower lane per turn of the event loop, so that arriving calls come first. */
+/** Runs one step of the background queue per turn of the event loop, so that arriving calls come first. */
 function turn(): void {
   if (lane.length === 0) {
     stepping = false;
@@ -66,8 +66,8 @@ function turn(): void {
 }
 
 /**
- * Gives the lower lane as much time as a commit has taken, and at least one step. The event loop has no turn while
- * commits follow each other without a pause, so nothing would be deleted, noted or logged under full load.
+ * Gives the background queue as much time as a commit has taken, and at least one step. The event loop has no turn
+ * while commits follow each other without a pause, so nothing would be deleted, indexed or logged under full load.
  */
 function shareWithLane(commitMs: number): void {
   const until = systemClock.monotonic() + Math.min(commitMs, longestShareMs);

@@ -1,5 +1,4 @@
-import type { GroupCounts } from '../../loaded-group.js';
-import type { ExecutingRow, ReadyChoice, ReadyKey, ReadyRow } from '../../queue-rows.js';
+import type { ExecutingRow, GroupCounts, ReadyChoice, ReadyKey, ReadyRow } from '../../queue-rows.js';
 import type { CommitBatch, HeldEpoch, LoadedPartition, OwnerIdentity, StoreIdentity } from '../../queue-store.js';
 import type { GuardedRun, ScheduleKey, ScheduleRow } from '../../schedule-store.js';
 import type { Outcome } from '../../transitions.js';
@@ -23,7 +22,6 @@ import { LateEnds } from '../search/late-ends.js';
 import { prepareWriterSql } from '../commit/writer-sql.js';
 import type { WriterState } from '../commit/writer-state.js';
 
-/** Options of the writer. */
 export interface WriterOptions extends Wanted {
   lockWaitMs: number;
   faults: readonly StoreFault[];
@@ -41,7 +39,7 @@ export type WriterNotice = { state: 'OK' | 'LOCKED' | 'FAILED'; message: string 
 
 /**
  * The only connection that writes. Transactions are BEGIN IMMEDIATE and short. After an I/O error the file is opened
- * again and verified. A second error in a row, or damage, fails the store for good.
+ * again and verified. A second error in a row, or damage, fails the store permanently.
  */
 export class Writer {
   readonly #expiry = new Expiry();

@@ -1,5 +1,5 @@
--- Raises the epochs for this owner, in order. Ends the session of a commit that blocks this for 500 ms, of which
--- nothing is stored then. Ends only the session that the owner has noted, and only if it belongs to a tracker.
+-- Raises the epochs for this owner, in order. Ends the session of a commit that blocks this for 500 ms, of which nothing is stored then.
+-- Ends only the session that the owner has recorded, and only if it belongs to a tracker.
 CREATE OR REPLACE FUNCTION lts.take(p_parts int[], p_node text, p_incarnation text, p_pid int, p_at bigint) RETURNS TABLE (part int, epoch bigint) LANGUAGE plpgsql
 SET lock_timeout = '500ms' AS $$
 #variable_conflict use_column

@@ -1,4 +1,4 @@
--- Drops empty stretches that begin after a time and are too long, because the retention has become shorter.
+-- Drops empty time partitions that begin after a time and are too long, because the retention has become shorter.
 CREATE OR REPLACE FUNCTION lts.drop_unbegun(after_at bigint, length_ms bigint) RETURNS void LANGUAGE plpgsql
 SET lock_timeout = '200ms' AS $$
 DECLARE

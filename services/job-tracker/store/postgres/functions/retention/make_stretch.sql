@@ -1,9 +1,8 @@
--- A stretch of time has one partition in each of the four histories, so that a store that keeps an hour need not keep a
--- day. A stretch of a whole day (UTC) is named by its date, any other one by its beginning: 20261219 and 20261219_0310.
+-- A time partition ("stretch" in stored names) has one table in each of the four histories, so that a store that keeps an hour need not
+-- keep a day. One of a whole day (UTC) is named by its date, any other one by its beginning: 20261219 and 20261219_0310.
 --
--- Creates the missing partitions of one stretch, and returns their number. Rows of the stretch that are already in the
--- default partition stay there. A commit never waits for this longer than the lock_timeout: the next call creates what
--- could not be locked.
+-- Creates the missing tables of one time partition, and returns their number. Rows of its period that are already in the default partition
+-- stay there. A commit never waits for this longer than the lock_timeout: the next call creates the tables that could not be locked.
 CREATE OR REPLACE FUNCTION lts.make_stretch(from_at bigint, to_at bigint) RETURNS int LANGUAGE plpgsql
 SET lock_timeout = '200ms' AS $$
 DECLARE
@@ -21,14 +20,14 @@ BEGIN
       IF v_table = 'instance' THEN
         EXECUTE format('ALTER TABLE lts.%I SET (toast_tuple_target = 8160)', v_name);
       END IF;
-      -- A short stretch is dropped before a vacuum would be worth it.
+      -- A short time partition is dropped before a vacuum would be worth it.
       IF to_at - from_at < v_day_ms THEN
         EXECUTE format('ALTER TABLE lts.%I SET (autovacuum_enabled = false)', v_name);
       END IF;
       EXECUTE format('ALTER TABLE lts.%I ATTACH PARTITION lts.%I FOR VALUES FROM (%L) TO (%L)', v_table, v_name, lts.least_id(from_at), lts.least_id(to_at));
       v_made := v_made + 1;
     EXCEPTION
-      -- The last of these means that another stretch overlaps with this one.
+      -- The last of these means that another time partition overlaps with this one.
       WHEN check_violation OR lock_not_available OR duplicate_table OR unique_violation OR invalid_object_definition THEN NULL;
     END;
   END LOOP;

@@ -1,5 +1,5 @@
--- Creates the missing stretches from one time to another. They end at multiples of a length (whole minutes that divide
--- a day), or where an existing one begins.
+-- Creates the missing time partitions from one time to another. They end at multiples of a length (whole minutes that divide a day), or
+-- where an existing one begins.
 CREATE OR REPLACE FUNCTION lts.make_stretches(from_at bigint, until_at bigint, length_ms bigint) RETURNS int LANGUAGE plpgsql AS $$
 DECLARE
   v_at bigint := from_at / length_ms * length_ms;

@@ -1,4 +1,4 @@
--- Returns the existing stretches, oldest first.
+-- Returns the existing time partitions, oldest first.
 CREATE OR REPLACE FUNCTION lts.stretches() RETURNS TABLE (name text, from_at bigint, to_at bigint) LANGUAGE sql STABLE AS $$
   SELECT substr(c.relname, length('instance_') + 1), lts.time_of(bound[1]::uuid), lts.time_of(bound[2]::uuid)
   FROM pg_inherits h JOIN pg_class c ON c.oid = h.inhrelid

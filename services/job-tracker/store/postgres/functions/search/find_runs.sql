@@ -1,6 +1,5 @@
--- Returns about p_want runs that may match, newest first, from those before an arrival. None is missing from `reached`
--- on. p_states has at least one state, as in the contract. The caller has to check each run, since notes may be older
--- than its state.
+-- Returns about p_want runs that may match, newest first, from those before an arrival. None is missing from `reached` on. p_states has at
+-- least one state, as in the contract. The caller has to check each run, since index entries may be older than its state.
 CREATE OR REPLACE FUNCTION lts.find_runs(
   p_group text, p_task text, p_type text, p_worker text, p_states smallint[], p_from bigint, p_until bigint, p_before bigint, p_want int, OUT seqs bigint[], OUT reached bigint
 ) LANGUAGE plpgsql STABLE
@@ -10,7 +9,7 @@ DECLARE
   v_workers CONSTANT int[] := ARRAY(SELECT worker_id FROM lts.worker WHERE node_id = p_worker);
   v_hash CONSTANT bigint := lts.task_hash(p_task);
   v_ended CONSTANT smallint[] := ARRAY(SELECT state FROM unnest(p_states) state WHERE state >= 5);
-  -- The queues of live runs have no type, so these runs are found by notes.
+  -- The queues of live runs have no type, so these runs are found by index entries.
   v_open boolean := p_task = '' AND p_type <> '' AND cardinality(v_ended) < cardinality(p_states);
   -- Whether runs in any state match.
   v_any boolean := p_task <> '' OR (cardinality(v_ended) = 7 AND p_worker = '' AND p_from = 0 AND p_until >= 9007199254740991);
@@ -41,7 +40,7 @@ BEGIN
           SELECT l.seq FROM (SELECT seq, due_at, group_id FROM lts.live WHERE state = v_state OFFSET 0) l
           WHERE l.seq < p_before AND (p_group = '' OR l.group_id = ANY (v_groups)) AND l.due_at >= p_from AND l.due_at < p_until ORDER BY l.seq DESC LIMIT p_want);
       ELSE
-        -- With so many live runs, the notes find the matching ones.
+        -- With so many live runs, the index entries find the matching ones.
         v_open := true;
         CONTINUE;
       END IF;
@@ -66,7 +65,7 @@ BEGIN
     -- All live runs were already found.
     NULL;
   ELSIF p_before > v_noted THEN
-    -- The newest arrivals have no notes yet.
+    -- The newest arrivals have no index entries yet.
     v_first := greatest(v_noted, (SELECT seq FROM lts.instance WHERE seq < p_before ORDER BY seq DESC OFFSET 4999 LIMIT 1));
     seqs := seqs || ARRAY(
       SELECT i.seq FROM lts.instance i WHERE i.seq >= v_first AND i.seq < p_before AND (p_type = '' OR i.type = p_type) AND (p_group = '' OR i.group_id = ANY (v_groups))

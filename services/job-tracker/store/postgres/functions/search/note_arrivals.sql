@@ -1,4 +1,4 @@
--- Notes the next blocks, at most p_most, and returns their number. Called about every second.
+-- Indexes the next blocks, at most p_most, and returns their number. Called about every second.
 CREATE OR REPLACE FUNCTION lts.note_arrivals(p_most int) RETURNS int LANGUAGE plpgsql AS $$
 DECLARE
   v_arrivals lts.arrivals;

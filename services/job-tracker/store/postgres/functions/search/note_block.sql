@@ -1,4 +1,4 @@
--- Notes a block in one statement, so its rows are from one moment. p_again: whether the block has notes.
+-- Indexes a block in one statement, so its rows are from one moment. p_again: whether the block was indexed before.
 CREATE OR REPLACE FUNCTION lts.note_block(p_block bigint, p_again boolean) RETURNS void LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_nestloop = off SET enable_mergejoin = off SET max_parallel_workers_per_gather = 0 SET plan_cache_mode = force_generic_plan SET jit = off AS $$
 BEGIN
@@ -10,7 +10,7 @@ BEGIN
   old_kinds AS (DELETE FROM lts.block_kind WHERE p_again AND state IN (0, 5, 6, 7, 8, 9, 11, 12) AND block = p_block),
   old_workers AS (DELETE FROM lts.block_worker WHERE p_again AND worker_id = ANY (ARRAY(SELECT worker_id FROM lts.worker)) AND block = p_block),
   old_tasks AS (DELETE FROM lts.block_task WHERE p_again AND part = ANY (ARRAY(SELECT generate_series(0, 63))::smallint[]) AND block = p_block),
-  -- Ends that the new notes will contain.
+  -- Ends that the new index entries will contain.
   known AS (DELETE FROM lts.ended_late WHERE seq >= p_block * 4096 AND seq < (p_block + 1) * 4096),
   new_block AS (
     INSERT INTO lts.block (block, first_at, last_at)

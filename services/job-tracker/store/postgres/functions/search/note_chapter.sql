@@ -1,4 +1,4 @@
--- Notes the tasks of the next chapter when all its blocks are noted. Called after the blocks were noted.
+-- Indexes the tasks of the next chapter when all its blocks are indexed. Called after the blocks were indexed.
 CREATE OR REPLACE FUNCTION lts.note_chapter() RETURNS boolean LANGUAGE plpgsql
 SET enable_seqscan = off SET max_parallel_workers_per_gather = 0 SET jit = off AS $$
 DECLARE

@@ -1,11 +1,11 @@
--- Returns about p_want runs that the notes have for these states or a task (p_hash), newest first. None is missing from
--- `reached` on. Workers go only with final states.
+-- Returns about p_want runs that the index entries have for these states or a task (p_hash), newest first. None is missing from `reached`
+-- on. Workers go only with final states.
 CREATE OR REPLACE FUNCTION lts.noted_runs_of(
   p_states smallint[], p_hash bigint, p_groups int[], p_type text, p_workers int[], p_from bigint, p_until bigint, p_before bigint, p_want int, OUT seqs bigint[], OUT reached bigint
 ) LANGUAGE plpgsql STABLE
 SET enable_seqscan = off SET enable_hashjoin = off SET enable_mergejoin = off SET max_parallel_workers_per_gather = 0 SET jit = off AS $$
 DECLARE
-  -- Notes have no time for runs that had not ended.
+  -- Index entries have no time for runs that had not ended.
   v_timed CONSTANT boolean := NOT 0 = ANY (p_states);
   v_by text;
   v_enough int := p_want;

@@ -1,5 +1,5 @@
--- Returns those of some runs of a block that have ended on one of these workers; without workers, all. Appending nothing
--- makes the server uncompress a note once, and not for each run.
+-- Returns those of some runs of a block that have ended on one of these workers; without workers, all. Appending nothing makes the server
+-- uncompress an entry once, and not for each run.
 CREATE OR REPLACE FUNCTION lts.on_workers(p_block bigint, p_runs smallint[], p_workers int[]) RETURNS SETOF smallint LANGUAGE sql STABLE AS $$
   SELECT unnest(p_runs) WHERE p_workers IS NULL
   UNION ALL

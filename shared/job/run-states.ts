@@ -1,0 +1,7 @@
+/** The states of a run, named like the contract's InstanceState without its prefix. */
+
+/** States that can still change. */
+export const liveStates = ['WAITING', 'READY', 'EXECUTING', 'CANCELLING'] as const;
+/** States that never change. */
+export const finalStates = ['SUCCEEDED', 'FAILED', 'CANCELLED', 'REPLACED', 'LOST', 'MISSED', 'DISCARDED'] as const;
+export const runStates = [...liveStates, ...finalStates] as const;
