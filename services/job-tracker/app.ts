@@ -57,9 +57,9 @@ export interface RunningJobTracker {
   drain(): Promise<void>;
 }
 
-const flushWithinMs = 1_000;
-const callsWithinMs = 500;
-const registryWithinMs = 15_000;
+const flushTimeoutMs = 1_000;
+const callsTimeoutMs = 500;
+const registryTimeoutMs = 15_000;
 
 /** Starts a JobTracker. Rejects with CONFIG_INVALID, or with the STORE_ reason, when it cannot. */
 export async function startJobTracker(
@@ -86,7 +86,7 @@ export async function startJobTracker(
   });
   let leaving = false;
   tracker.onServing((serving) =>
-    health.setServing(serving && !leaving, (serving || tracker.parts.drained.has(nodeId)) && !leaving),
+    health.setServing(serving && !leaving, (serving || tracker.deps.drained.has(nodeId)) && !leaving),
   );
   const self = openHealthSocket({
     dataDir: config.dataDir,
@@ -151,14 +151,14 @@ async function open(
     // The port is checked first, so that a refused start leaves nothing in the store.
     await requireFree(config.listen.host, config.listen.port);
     if (!alone) await refuseSecondStore(registry, () => isStoreMissing(config, clock), clock);
-    await tracker.parts.ownership.open();
+    await tracker.deps.ownership.open();
     // Opens the connections of the store now, so that no takeover waits for them.
     void Promise.allSettled([store.load([]), store.release([])]);
     if (access !== undefined) {
-      await tracker.parts.revoked.follow(access.tokens.revocations);
-      await tracker.parts.users.loginKeys.follow(access.tokens);
+      await tracker.deps.revoked.follow(access.tokens.revocations);
+      await tracker.deps.users.loginKeys.follow(access.tokens);
     }
-    const health = serve(server, tracker.parts, config, log, access?.tokens);
+    const health = serve(server, tracker.deps, config, log, access?.tokens);
     const port = await serveAt(config, server, access?.credentials, log);
     return { tracker, registry, server, health, port, close };
   } catch (error) {
@@ -173,11 +173,11 @@ async function leave({ tracker, server, health, close }: OpenTracker, log: Logge
   health.setServing(false);
   await tracker.handOver();
   tracker.stopTaking();
-  await withDeadline(tracker.flushed(), flushWithinMs, 'flushing what was admitted', clock).catch((error: unknown) =>
+  await withDeadline(tracker.flushed(), flushTimeoutMs, 'flushing what was admitted', clock).catch((error: unknown) =>
     log.warn('store.failed', { operation: 'flush', error }),
   );
   await tracker.leave();
-  await shutDown(server, callsWithinMs, clock);
+  await shutDown(server, callsTimeoutMs, clock);
   await close();
 }
 
@@ -244,7 +244,7 @@ async function withRegistry<T>(
   if (config.zookeeper === undefined) return undefined;
   const registry = createRegistry(config, log, systemClock);
   try {
-    await withDeadline(registry.start(), registryWithinMs, `reaching ZooKeeper ${config.zookeeper}`, systemClock);
+    await withDeadline(registry.start(), registryTimeoutMs, `reaching ZooKeeper ${config.zookeeper}`, systemClock);
     return await work(registry);
   } finally {
     await registry.close();
@@ -332,21 +332,21 @@ function makeFolder(dataDir: string, log: Logger): void {
 
 /** Locks the data folder. Without a registry, nothing else keeps two trackers from fencing each other in turn. */
 function lockAlone(dataDir: string): OwnerLock {
-  const note = join(dataDir, 'owner.pid');
+  const holderFile = join(dataDir, 'owner.pid');
   const lock = takeOwnerLock(dataDir);
   if (lock === undefined)
     throw new LtsError(
       'STORE_LOCKED',
-      `process ${holderIn(note)} holds ${dataDir}; end it, or choose another --data-dir (trackers share one only with a ZooKeeper)`,
+      `process ${holderIn(holderFile)} holds ${dataDir}; end it, or choose another --data-dir (trackers share one only with a ZooKeeper)`,
     );
-  writeFileSync(note, `${process.pid}\n`);
+  writeFileSync(holderFile, `${process.pid}\n`);
   return lock;
 }
 
 /** Returns the holder for the error message, because the lock itself does not name it. */
-function holderIn(note: string): string {
+function holderIn(holderFile: string): string {
   try {
-    return readFileSync(note, 'utf8').trim();
+    return readFileSync(holderFile, 'utf8').trim();
   } catch {
     return '(unknown)';
   }

@@ -4,7 +4,7 @@ import type { Logger } from '../../shared/log/logger.js';
 import type { Registry } from '../../shared/registry/registry.js';
 import type { Clock } from '../../shared/time/clock.js';
 import type { JobTrackerConfig } from './config.js';
-import type { FewRows } from './queue/owned-groups.js';
+import type { TestSizes } from './queue/owned-groups.js';
 import type { QueueStore } from './store/queue-store.js';
 
 /** Ports and settings of a tracker. */
@@ -22,7 +22,7 @@ export interface TrackerPorts {
     | 'auditRetention'
     | 'diskReserve'
     | 'sessionTimeout'
-  > & { partitions: number; worthSending?: number; fewRows?: FewRows | undefined };
+  > & { partitions: number; worthSending?: number; fewRows?: TestSizes | undefined };
   store: QueueStore;
   registry: Registry;
   /** Undefined without an access folder. */

@@ -10,21 +10,21 @@ import type { PartitionListener } from './lead/ownership-ports.js';
 import { agreeOnStore } from './lead/store-identity.js';
 import type { TrackerPorts } from './tracker-ports.js';
 import { storeCountsMs } from './statistics/run-counter.js';
-import { type TrackerParts, wireTracker } from './wire-tracker.js';
+import { type TrackerDeps, wireTracker } from './wire-tracker.js';
 
 const tickMs = 1_000;
 const askAgainMs = 2_000;
 /** Interval between polls of revoked tokens, and between records of submits. */
 const accessRoundMs = 10_000;
 /** Maximum wait for the next owners in a graceful shutdown. */
-const handOverWithinMs = 3_000;
+const handOverTimeoutMs = 3_000;
 
 /**
  * The life cycle of a tracker: it joins the election, takes and loses partitions, ticks, and shuts down. Its server is
  * separate, so that a simulation can run it as well.
  */
 export class Tracker {
-  readonly parts: TrackerParts;
+  readonly deps: TrackerDeps;
   readonly #ports: TrackerPorts;
   /**
    * The components that work on partitions, in the order in which they adopt them. They drop them in the opposite
@@ -42,7 +42,7 @@ export class Tracker {
 
   constructor(ports: TrackerPorts) {
     this.#ports = ports;
-    this.parts = wireTracker(ports, {
+    this.deps = wireTracker(ports, {
       member: () => this.#member,
       isLive: (incarnation) => this.#lead?.isLive(incarnation) ?? false,
       clockJumped: (byMs) => this.#clockJumped(byMs),
@@ -52,19 +52,19 @@ export class Tracker {
       },
       dropped: (partitions, notOwner) => {
         for (const listener of this.#listeners.toReversed()) listener.dropped?.(partitions, notOwner);
-        if (this.parts.groups.partitions.size === 0) this.#emptied();
+        if (this.deps.groups.partitions.size === 0) this.#emptied();
         this.#servingChanged();
       },
       fenced: () => void ports.clock.after(askAgainMs, () => void this.#askAgain(), { unref: true }),
     });
-    const { directory, delivery, clientMasters, dueTimer, scheduler, runParts, dispatcher } = this.parts;
+    const { directory, delivery, clientMasters, dueTimer, scheduler, runParts, dispatcher } = this.deps;
     this.#listeners = [directory, delivery, clientMasters, dueTimer, scheduler, runParts, dispatcher];
   }
 
   /** Joins the election as this member. */
   start(member: Member): void {
     const { registry, config, spread, log } = this.#ports;
-    const { ownership, view, drained, directory, clock } = this.parts;
+    const { ownership, view, drained, directory, clock } = this.deps;
     this.#member = member;
     ownership.standAs(member.nodeId);
     const settings = { member, partitions: config.partitions, spread };
@@ -75,7 +75,7 @@ export class Tracker {
       lead.reassign();
       this.#servingChanged();
     });
-    this.parts.openServers.follow();
+    this.deps.openServers.follow();
     registry.onState(() => this.#judgeMap());
     const agreed = agreeOnStore(registry, () => ownership.identify(), clock, log);
     // No partition is taken before the store's clock is known, because due times would be guessed.
@@ -90,7 +90,7 @@ export class Tracker {
 
   #startTimers(): void {
     const { config } = this.#ports;
-    const { ownership, directory, clientMasters, chores, clock, audit, revoked, counter, users } = this.parts;
+    const { ownership, directory, clientMasters, chores, clock, audit, revoked, counter, users } = this.deps;
     const repeat = (periodMs: number, action: () => void): unknown => this.#timers.push(every(clock, periodMs, action));
     const heartbeat = new Heartbeat(directory, config.pingInterval, clock);
     repeat(config.pingInterval, () => heartbeat.beat());
@@ -121,10 +121,10 @@ export class Tracker {
   /** Hands the partitions to other trackers one by one while still serving them: step 1 of a graceful shutdown. */
   async handOver(): Promise<void> {
     const { registry, clock, log } = this.#ports;
-    if (this.parts.groups.partitions.size === 0 || !isGood(registry.state)) return;
+    if (this.deps.groups.partitions.size === 0 || !isGood(registry.state)) return;
     try {
       const empty = new Promise<void>((resolve) => (this.#emptied = resolve));
-      if (await this.#lead?.announceLeave()) await withDeadline(empty, handOverWithinMs, 'handing over', clock);
+      if (await this.#lead?.announceLeave()) await withDeadline(empty, handOverTimeoutMs, 'handing over', clock);
     } catch (error) {
       log.warn('registry.failed', { operation: 'leave', error });
     }
@@ -132,23 +132,23 @@ export class Tracker {
 
   /** Stops admitting and dispatching: step 2 of a graceful shutdown. */
   stopTaking(): void {
-    this.parts.ownership.drain();
-    this.parts.dispatcher.stop();
-    this.parts.submitStreams.endAll();
-    for (const { session } of this.parts.directory.all()) session?.drain('');
+    this.deps.ownership.drain();
+    this.deps.dispatcher.stop();
+    this.deps.submitStreams.endAll();
+    for (const { session } of this.deps.directory.all()) session?.drain('');
   }
 
   /** Resolves when all pending transitions are stored. */
   flushed(): Promise<void> {
-    return this.parts.pipeline.idle();
+    return this.deps.pipeline.idle();
   }
 
   /** Releases the remaining partitions: the last step of a graceful shutdown. */
   async leave(): Promise<void> {
-    const { ownership, delivery } = this.parts;
+    const { ownership, delivery } = this.deps;
     this.#stopped = true;
     for (const timer of this.#timers) timer.cancel();
-    await Promise.all([this.parts.audit.saveCounts(Number.POSITIVE_INFINITY), this.parts.counter.save()]);
+    await Promise.all([this.deps.audit.saveCounts(Number.POSITIVE_INFINITY), this.deps.counter.save()]);
     await ownership.release();
     delivery.dropAll(ownership.notOwner(''));
     await this.#lead?.leave();
@@ -165,7 +165,7 @@ export class Tracker {
           (holder) => holder.incarnation !== '' && holder.incarnation !== incarnation,
         )
       : undefined;
-    if (taker === undefined) this.parts.ownership.assign(this.#lead?.assigned() ?? []);
+    if (taker === undefined) this.deps.ownership.assign(this.#lead?.assigned() ?? []);
     else
       this.#ports.onFailed(
         new LtsError(
@@ -176,7 +176,7 @@ export class Tracker {
   }
 
   #tick(): void {
-    const { lost, delivery, repair, dueTimer, scheduler } = this.parts;
+    const { lost, delivery, repair, dueTimer, scheduler } = this.deps;
     if (!this.#checking) void this.#checkStore();
     lost.sweep();
     delivery.sweep();
@@ -188,22 +188,22 @@ export class Tracker {
   #clockJumped(byMs: number): void {
     this.#ports.log.warn('clock.jumped', { byMs });
     // A takeover records its clock, and corrects the times that a clock that was ahead has postponed.
-    this.parts.ownership.takeAgain();
+    this.deps.ownership.takeAgain();
   }
 
   async #checkStore(): Promise<void> {
-    const { ownership, clock, disk, forecast, store } = this.parts;
+    const { ownership, clock, disk, forecast, store } = this.deps;
     this.#checking = true;
     await ownership.checkEpochs();
     const health = await clock.measure(store);
-    if (disk.note(health)) this.#servingChanged();
-    forecast.note(health);
+    if (disk.update(health)) this.#servingChanged();
+    forecast.sample(health);
     if (health.state === 'FAILED' && !this.#stopped) this.#ports.onFailed(new LtsError('STORE_FAILED', health.message));
     this.#checking = false;
   }
 
   get #isServing(): boolean {
-    return this.parts.ownership.serving && !this.parts.disk.isLow;
+    return this.deps.ownership.serving && !this.deps.disk.isLow;
   }
 
   #servingChanged(): void {
@@ -212,6 +212,6 @@ export class Tracker {
   }
 
   #judgeMap(): void {
-    this.parts.view.judge(isGood(this.#ports.registry.state), this.parts.groups.partitions.size > 0);
+    this.deps.view.judge(isGood(this.#ports.registry.state), this.deps.groups.partitions.size > 0);
   }
 }

@@ -59,7 +59,7 @@ export interface TrackerLife extends OwnershipEvents {
  * The components of a tracker, in the order of their creation. One that needs a later one reads it from here when it
  * calls it.
  */
-export interface TrackerParts {
+export interface TrackerDeps {
   cluster: string;
   /** Returns the member, or undefined until the tracker has joined the election. */
   member: () => Member | undefined;
@@ -112,172 +112,172 @@ export interface TrackerParts {
 }
 
 /** Creates the components of a tracker. They start nothing by themselves. */
-export function wireTracker(ports: TrackerPorts, life: TrackerLife): TrackerParts {
+export function wireTracker(ports: TrackerPorts, life: TrackerLife): TrackerDeps {
   const { store, registry, config, access } = ports;
-  const parts = { cluster: config.cluster, member: life.member, registry, store, access } as TrackerParts;
-  wireOwnership(parts, ports, life);
-  wireRuns(parts, ports, life);
-  wireRequests(parts, ports);
-  wireUpkeep(parts, ports);
-  return parts;
+  const deps = { cluster: config.cluster, member: life.member, registry, store, access } as TrackerDeps;
+  wireOwnership(deps, ports, life);
+  wireRuns(deps, ports, life);
+  wireRequests(deps, ports);
+  wireUpkeep(deps, ports);
+  return deps;
 }
 
 /** Creates the ownership of partitions and the commit pipeline. */
-function wireOwnership(parts: TrackerParts, ports: TrackerPorts, life: TrackerLife): void {
+function wireOwnership(deps: TrackerDeps, ports: TrackerPorts, life: TrackerLife): void {
   const { config, store, registry, incarnation, log } = ports;
-  parts.clock = new StoreClock(ports.clock, (byMs) => life.clockJumped(byMs));
-  parts.groups = new OwnedGroups(config.readyInMemory, config.fewRows);
-  parts.view = new ClusterView();
-  parts.repairs = new Repairs(parts.clock, log);
-  parts.ownership = new Ownership({
+  deps.clock = new StoreClock(ports.clock, (byMs) => life.clockJumped(byMs));
+  deps.groups = new OwnedGroups(config.readyInMemory, config.fewRows);
+  deps.view = new ClusterView();
+  deps.repairs = new Repairs(deps.clock, log);
+  deps.ownership = new Ownership({
     store,
-    groups: parts.groups,
+    groups: deps.groups,
     identity: { incarnation, pid: process.pid },
     // The map may still name this tracker, which has lost or released the partition.
     ownerOf: (partition) => {
-      const owner = parts.view.ownerOf(partition);
+      const owner = deps.view.ownerOf(partition);
       return owner === life.member()?.address ? '' : owner;
     },
     isLive: (each) => life.isLive(each),
     reachesRegistry: () => isGood(registry.state),
-    flushed: () => parts.pipeline.barrier(),
-    outcomesApplied: () => parts.pipeline.outcomesApplied(),
+    flushed: () => deps.pipeline.barrier(),
+    outcomesApplied: () => deps.pipeline.outcomesApplied(),
     events: life,
     displaceAfterMs: config.sessionTimeout,
-    clock: parts.clock,
+    clock: deps.clock,
     log,
   });
-  const refusals = new LogThrottle(parts.clock);
-  parts.pipeline = new CommitPipeline(
+  const refusals = new LogThrottle(deps.clock);
+  deps.pipeline = new CommitPipeline(
     store,
     {
-      epochOf: (partition) => parts.ownership.epochOf(partition),
-      notOwning: (partition) => parts.ownership.notOwning(partition),
-      onUnknown: (partitions, error) => parts.ownership.reload(partitions, error),
-      onFenced: (partitions) => parts.ownership.fenced(partitions),
+      epochOf: (partition) => deps.ownership.epochOf(partition),
+      notOwning: (partition) => deps.ownership.notOwning(partition),
+      onUnknown: (partitions, error) => deps.ownership.reload(partitions, error),
+      onFenced: (partitions) => deps.ownership.fenced(partitions),
       onRolledBack: (error) =>
         refusals.shouldLog(error.message) &&
         log.warn('store.failed', { operation: 'commit', reason: error.reason, why: error.message }),
-      onCommitted: () => parts.directory.flush(),
+      onCommitted: () => deps.directory.flush(),
     },
-    parts.clock,
+    deps.clock,
     config.worthSending,
   );
 }
 
 /** Creates the components that take a run from ready to its result. */
-function wireRuns(parts: TrackerParts, ports: TrackerPorts, life: TrackerLife): void {
+function wireRuns(deps: TrackerDeps, ports: TrackerPorts, life: TrackerLife): void {
   const { config, store, log } = ports;
-  const { clock, groups, pipeline, repairs } = parts;
-  parts.directory = new WorkerDirectory(
+  const { clock, groups, pipeline, repairs } = deps;
+  deps.directory = new WorkerDirectory(
     groups,
     {
-      slotsChanged: (name) => parts.dispatcher.slotsChanged(name),
-      lost: (execution) => parts.lost.lost(execution),
-      unstarted: (execution) => parts.lost.unstarted(execution),
-      repaired: repairs.note,
+      slotsChanged: (name) => deps.dispatcher.slotsChanged(name),
+      lost: (execution) => deps.lost.lost(execution),
+      unstarted: (execution) => deps.lost.unstarted(execution),
+      repaired: repairs.count,
     },
     {
       trackerId: () => life.member()?.nodeId ?? '',
-      storeId: () => parts.ownership.storeId,
-      isDrained: (nodeId) => parts.drained.has(nodeId),
+      storeId: () => deps.ownership.storeId,
+      isDrained: (nodeId) => deps.drained.has(nodeId),
       graceMs: config.grace,
       pingIntervalMs: config.pingInterval,
     },
     clock,
     log,
   );
-  parts.delivery = new FeedbackDelivery(store, groups, clock, log);
-  parts.clientMasters = new ClientMasters(groups, parts.delivery, config.grace, clock);
-  parts.guarded = new GuardedRuns((task) => parts.scheduler.runEnded(task));
-  parts.counter = new RunCounter({ store, groups, clock, log }, ports.incarnation);
-  parts.releases = new Releases({ store, clock, log });
-  parts.follow = new FollowCommits(groups, commitListener(parts));
-  parts.runParts = new RunParts(groups, () => parts.scheduler.ending, parts.follow, store, clock, config.maxParts);
-  parts.dispatcher = new Dispatcher(groups, parts.directory, pipeline, parts.follow, store, clock, parts.runParts);
-  parts.dueTimer = new DueTimer(groups, pipeline, parts.follow, clock);
-  const settlement = new AttemptSettlement({ ...parts, followers: wireFollowers(parts, ports) });
-  parts.lost = new LostAttempts(groups, settlement, parts.directory, clock, log);
-  parts.results = new ResultIntake(groups, pipeline, settlement, parts.directory, parts.lost, log);
-  parts.logs = new LogIntake(store, (session) => parts.directory.touched(session), log);
+  deps.delivery = new FeedbackDelivery(store, groups, clock, log);
+  deps.clientMasters = new ClientMasters(groups, deps.delivery, config.grace, clock);
+  deps.guarded = new GuardedRuns((task) => deps.scheduler.runEnded(task));
+  deps.counter = new RunCounter({ store, groups, clock, log }, ports.incarnation);
+  deps.releases = new Releases({ store, clock, log });
+  deps.follow = new FollowCommits(groups, commitListener(deps));
+  deps.runParts = new RunParts(groups, () => deps.scheduler.ending, deps.follow, store, clock, config.maxParts);
+  deps.dispatcher = new Dispatcher(groups, deps.directory, pipeline, deps.follow, store, clock, deps.runParts);
+  deps.dueTimer = new DueTimer(groups, pipeline, deps.follow, clock);
+  const settlement = new AttemptSettlement({ ...deps, followers: wireFollowers(deps, ports) });
+  deps.lost = new LostAttempts(groups, settlement, deps.directory, clock, log);
+  deps.results = new ResultIntake(groups, pipeline, settlement, deps.directory, deps.lost, log);
+  deps.logs = new LogIntake(store, (session) => deps.directory.touched(session), log);
 }
 
-function commitListener(parts: TrackerParts): CommitListener {
-  const { groups, directory, guarded } = parts;
+function commitListener(deps: TrackerDeps): CommitListener {
+  const { groups, directory, guarded } = deps;
   const wake = (runId: string | undefined): void => {
     if (runId !== undefined) announceChange(directory, groups.executions.get(runId));
   };
   return {
-    ready: (group, row) => parts.dispatcher.place(group, row),
-    dispatch: (group) => parts.dispatcher.dispatch(group),
-    sendTask: (execution, reservation, job) => parts.dispatcher.sendTask(execution, reservation, job),
+    ready: (group, row) => deps.dispatcher.place(group, row),
+    dispatch: (group) => deps.dispatcher.dispatch(group),
+    sendTask: (execution, reservation, job) => deps.dispatcher.sendTask(execution, reservation, job),
     cancelling: (execution) => {
       directory.cancel(execution);
-      parts.runParts.cancelling(execution);
+      deps.runParts.cancelling(execution);
     },
-    retryCancelled: (group, id) => parts.runParts.retryCancelled(group, id),
-    queuedEnded: (id) => wake(parts.runParts.runOf(id)),
+    retryCancelled: (group, id) => deps.runParts.retryCancelled(group, id),
+    queuedEnded: (id) => wake(deps.runParts.runOf(id)),
     stepEnded: (...end) => announceStep(groups, directory, ...end),
     attemptEnded: (execution) => {
       directory.ended(execution);
       const { parent, step } = execution.policy;
       if (parent !== undefined && !step && !groups.runningParts.has(parent)) wake(parent);
     },
-    waitsUntil: (partition, at) => parts.dueTimer.dueAt(partition, at),
-    resultOwed: (submitNodeGroup) => parts.delivery.owed(submitNodeGroup),
+    waitsUntil: (partition, at) => deps.dueTimer.dueAt(partition, at),
+    resultOwed: (submitNodeGroup) => deps.delivery.owed(submitNodeGroup),
     runs: {
       ended: (id) => {
-        const stopping = parts.runParts.ended(id);
+        const stopping = deps.runParts.ended(id);
         if (stopping === undefined) guarded.ended(id);
         else void stopping.then(() => guarded.ended(id));
       },
       waiting: (id) => guarded.waiting(id),
       active: (id) => guarded.active(id),
     },
-    counter: parts.counter,
+    counter: deps.counter,
   };
 }
 
-function wireFollowers(parts: TrackerParts, { store, log }: TrackerPorts): Followers {
-  return new Followers({ store, schedules: () => parts.schedules, clock: parts.clock, log });
+function wireFollowers(deps: TrackerDeps, { store, log }: TrackerPorts): Followers {
+  return new Followers({ store, schedules: () => deps.schedules, clock: deps.clock, log });
 }
 
 /** Creates the components that handle the requests of clients and users. */
-function wireRequests(parts: TrackerParts, { config, registry, newId, log }: TrackerPorts): void {
-  parts.submitStreams = new SubmitStreams();
-  const { clock, groups, pipeline, ownership, follow, dispatcher, directory } = parts;
+function wireRequests(deps: TrackerDeps, { config, registry, newId, log }: TrackerPorts): void {
+  deps.submitStreams = new SubmitStreams();
+  const { clock, groups, pipeline, ownership, follow, dispatcher, directory } = deps;
   const retentionMs = (): number => config.retention + clock.doubtedMs;
-  parts.disk = new DiskGuard(config.diskReserve, log);
-  parts.backlog = new Backlog(config.backlogLimit);
-  parts.searches = new Searches(clock);
-  parts.scheduler = new Scheduler({ ...parts, newId, log });
-  const enrollment = new Enrollment(pipeline, parts.scheduler, clock);
-  parts.admission = new Admission({ ...parts, enrollment, retentionMs, newId });
-  parts.cancellation = new Cancellation(ownership, pipeline, follow, parts.scheduler, parts.runParts, clock);
-  parts.schedules = new ScheduleControl({ ...parts, retentionMs, newId });
-  parts.limits = new LimitSetting(ownership, groups, pipeline, dispatcher);
-  parts.audit = new AuditTrail({ ...parts, log });
-  parts.revoked = new RevokedTokens({ ...parts, log });
-  parts.users = wireUsers({ ...parts, log });
-  parts.drained = new DrainedNodes(registry, clock, log);
-  parts.drain = new NodeDrain(parts.drained, {
-    trackers: () => parts.view.assignment?.trackers ?? [],
+  deps.disk = new DiskGuard(config.diskReserve, log);
+  deps.backlog = new Backlog(config.backlogLimit);
+  deps.searches = new Searches(clock);
+  deps.scheduler = new Scheduler({ ...deps, newId, log });
+  const enrollment = new Enrollment(pipeline, deps.scheduler, clock);
+  deps.admission = new Admission({ ...deps, enrollment, retentionMs, newId });
+  deps.cancellation = new Cancellation(ownership, pipeline, follow, deps.scheduler, deps.runParts, clock);
+  deps.schedules = new ScheduleControl({ ...deps, retentionMs, newId });
+  deps.limits = new LimitSetting(ownership, groups, pipeline, dispatcher);
+  deps.audit = new AuditTrail({ ...deps, log });
+  deps.revoked = new RevokedTokens({ ...deps, log });
+  deps.users = wireUsers({ ...deps, log });
+  deps.drained = new DrainedNodes(registry, clock, log);
+  deps.drain = new NodeDrain(deps.drained, {
+    trackers: () => deps.view.assignment?.trackers ?? [],
     workers: () => Array.from(directory.all(), (worker) => worker.identity.nodeId),
   });
 }
 
 /** Creates the components for retention and self-repair. */
-function wireUpkeep(parts: TrackerParts, { config, registry, log }: TrackerPorts): void {
+function wireUpkeep(deps: TrackerDeps, { config, registry, log }: TrackerPorts): void {
   const keeps = { retentionMs: config.retention, maxBytes: config.retentionSize };
-  parts.forecast = new DiskForecast({ ...parts, ...keeps, reserveBytes: config.diskReserve });
-  parts.openServers = new OpenServers(registry);
-  parts.chores = new StoreChores({
-    ...parts,
+  deps.forecast = new DiskForecast({ ...deps, ...keeps, reserveBytes: config.diskReserve });
+  deps.openServers = new OpenServers(registry);
+  deps.chores = new StoreChores({
+    ...deps,
     ...keeps,
     auditMs: config.auditRetention,
     log,
-    isMine: () => parts.groups.hasChores,
+    isMine: () => deps.groups.hasChores,
   });
-  parts.unclaimed = new UnclaimedFeedback(parts.store, parts.delivery, parts.clock, log);
-  parts.repair = new SelfRepair({ ...parts, log }, parts.repairs);
+  deps.unclaimed = new UnclaimedFeedback(deps.store, deps.delivery, deps.clock, log);
+  deps.repair = new SelfRepair({ ...deps, log }, deps.repairs);
 }

@@ -116,7 +116,7 @@ describe('a login through a provider', () => {
 
 it('a person with a password shares nothing with a token or a provider’s user of her name', async () => {
   const password = 'correct horse';
-  await users.people.set({ name: 'anna', password, roles: ['administer'], mustBeNew: true });
+  await users.accounts.set({ name: 'anna', password, roles: ['administer'], mustBeNew: true });
   const local = await users.sessions.logIn({ name: 'anna', password, device: '' }, origin.address);
   const outside = await logIn('read');
   const token = { ...admin, name: 'anna', administers: false };
@@ -127,12 +127,12 @@ it('a person with a password shares nothing with a token or a provider’s user 
     expect((await users.sessions.list(asker, false)).map(({ id }) => id)).toEqual(own);
     await expect(users.sessions.end(asker, local.session.id)).rejects.toMatchObject({ reason: 'NOT_FOUND' });
   }
-  expect(await users.people.list()).toMatchObject([{ name: 'anna', roles: 'administer' }]);
+  expect(await users.accounts.list()).toMatchObject([{ name: 'anna', roles: 'administer' }]);
   const takeOver = { name: 'sso/anna', password, roles: [], mustBeNew: false };
-  await expect(users.people.set(takeOver)).rejects.toMatchObject({ reason: 'INVALID_ARGUMENT' });
+  await expect(users.accounts.set(takeOver)).rejects.toMatchObject({ reason: 'INVALID_ARGUMENT' });
   await expect(users.sessions.logIn({ ...takeOver, device: '' }, origin.address)).rejects.toMatchObject({
     reason: 'LOGIN_FAILED',
   });
-  await users.people.delete('sso/anna');
+  await users.accounts.delete('sso/anna');
   expect(await open()).toEqual(idsOf(local));
 });

@@ -16,7 +16,7 @@ export function followCommits(groups: OwnedGroups, listeners: Partial<CommitList
     waitsUntil: nothing,
     resultOwed: nothing,
     runs: { ended: nothing, waiting: nothing, active: nothing },
-    counter: { noted: nothing, started: nothing, ended: nothing },
+    counter: { count: nothing, started: nothing, ended: nothing },
     ...listeners,
   });
 }

@@ -4,7 +4,7 @@ import type {
   CountsFilter,
   SeenRelease,
   StatisticsStore,
-  Stretch,
+  Bucket,
 } from '../../services/job-tracker/store/statistics-store.js';
 
 /** Numbers for people, in memory. */
@@ -14,27 +14,27 @@ export class MemoryStatistics implements StatisticsStore {
 
   async writeCounts(process: number, rows: readonly CountedRuns[]): Promise<void> {
     for (const row of rows)
-      this.#counts.set(JSON.stringify([row.nodeGroup, row.type ?? null, row.stretch, row.at, process]), row);
+      this.#counts.set(JSON.stringify([row.nodeGroup, row.type ?? null, row.bucket, row.at, process]), row);
   }
 
-  async readCounts({ of, nodeGroup, type, stretch, from, until }: CountsFilter): Promise<CountedRuns[]> {
+  async readCounts({ of, nodeGroup, type, bucket, from, until }: CountsFilter): Promise<CountedRuns[]> {
     const isOf = (row: CountedRuns): boolean => {
       if (of === 'everything') return row.nodeGroup === '' && row.type === undefined;
       if (row.nodeGroup === '' || !isChosen(row.nodeGroup, nodeGroup)) return false;
       return of === 'groups' ? row.type === undefined : row.type !== undefined && (type ?? row.type) === row.type;
     };
     return [...this.#counts.values()]
-      .filter((row) => isOf(row) && row.stretch === stretch && row.at >= from && row.at < until)
+      .filter((row) => isOf(row) && row.bucket === bucket && row.at >= from && row.at < until)
       .toSorted((a, b) => a.at - b.at);
   }
 
-  async forgetCounts(stretch: Stretch, before: number): Promise<number> {
-    const old = [...this.#counts].filter(([, row]) => row.stretch === stretch && row.at < before);
+  async forgetCounts(stretch: Bucket, before: number): Promise<number> {
+    const old = [...this.#counts].filter(([, row]) => row.bucket === stretch && row.at < before);
     for (const [key] of old) this.#counts.delete(key);
     return old.length;
   }
 
-  async noteRelease(release: SeenRelease): Promise<void> {
+  async saveRelease(release: SeenRelease): Promise<void> {
     const key = JSON.stringify([release.nodeGroup, release.name]);
     if (!this.#releases.has(key)) this.#releases.set(key, release);
   }

@@ -18,7 +18,7 @@ import type { QueueStore } from '../../services/job-tracker/store/queue-store.js
 import { createSqliteStore } from '../../services/job-tracker/store/sqlite/sqlite-store.js';
 import { clusterStatus } from '../../services/job-tracker/status/cluster-status.js';
 import { Tracker } from '../../services/job-tracker/tracker.js';
-import type { TrackerParts } from '../../services/job-tracker/wire-tracker.js';
+import type { TrackerDeps } from '../../services/job-tracker/wire-tracker.js';
 
 /** Attempts of a worker by instance id. */
 type Has = Map<string, number>;
@@ -35,11 +35,11 @@ export class FakeWorker {
   readonly session: WorkerSession;
   readonly worker: Worker;
   readonly incarnation = newId();
-  readonly #parts: TrackerParts;
+  readonly #parts: TrackerDeps;
   readonly #clock: VirtualClock;
   #sequence = 0;
 
-  constructor(parts: TrackerParts, clock: VirtualClock, group: string, slots: number, types: string[] = []) {
+  constructor(parts: TrackerDeps, clock: VirtualClock, group: string, slots: number, types: string[] = []) {
     this.#parts = parts;
     this.#clock = clock;
     const stream = {
@@ -157,8 +157,8 @@ export class RepairBench {
     this.damage = new Database(file, { timeout: 2_000 });
   }
 
-  get parts(): TrackerParts {
-    return this.tracker.parts;
+  get parts(): TrackerDeps {
+    return this.tracker.deps;
   }
 
   static async start(): Promise<RepairBench> {

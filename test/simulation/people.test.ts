@@ -6,7 +6,7 @@ import { silentLogger } from '../../shared/log/logger.js';
 import { LoginKeys } from '../../services/job-tracker/users/login-keys.js';
 import { PasswordCheck } from '../../services/job-tracker/users/password-check.js';
 import { Passwords } from '../../services/job-tracker/users/passwords.js';
-import { People } from '../../services/job-tracker/users/people.js';
+import { UserAccounts } from '../../services/job-tracker/users/user-accounts.js';
 import { Sessions } from '../../services/job-tracker/users/sessions.js';
 import { VirtualClock } from '../kit/virtual-clock.js';
 import { MemoryUsers, userStoreOf } from './store/memory-users.js';
@@ -19,7 +19,7 @@ const from = (host: number): string => `10.0.0.${host}:${port++}`;
 const admin: Asker = { name: 'admin', tokenId: '', administers: true, address: from(1) };
 
 let clock: VirtualClock;
-let people: People;
+let people: UserAccounts;
 let sessions: Sessions;
 beforeEach(async () => {
   clock = new VirtualClock();
@@ -30,7 +30,7 @@ beforeEach(async () => {
   await loginKeys.follow({ learnKeys: () => undefined });
   // Hashes at the usual cost would take minutes here.
   const all = { ...parts, loginKeys, passwordCheck: new PasswordCheck(parts, new Passwords(2)) };
-  people = new People(all);
+  people = new UserAccounts(all);
   sessions = new Sessions(all);
   await people.set({ name: 'anna', password, roles: ['read', 'operate:shop'], mustBeNew: true });
 });

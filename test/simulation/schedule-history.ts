@@ -7,7 +7,7 @@ import {
   type PassedTime,
 } from '../../services/job-tracker/store/schedule-store.js';
 import type { Cancel, Outcome, Transition } from '../../services/job-tracker/store/transitions.js';
-import { isByHand, isGuarded, isRunKey } from '../../services/job-tracker/store/task-key.js';
+import { isManual, isGuarded, isRunKey } from '../../services/job-tracker/store/task-key.js';
 import type { Process } from './scheduler.js';
 import type { SimSchedule } from './make-schedule.js';
 import { type Row, type StoredSchedule, type Tables, taskKey } from './store/rows.js';
@@ -148,7 +148,7 @@ export class ScheduleHistory {
         (row) =>
           row.taskId === taskId &&
           row.nodeGroup === nodeGroup &&
-          !isByHand(row.key) &&
+          !isManual(row.key) &&
           (tables.live.has(row.seq) || row.endedAt >= now),
       );
       return waits ? [] : [`${id} (${taskId} of ${nodeGroup}) rests, and none of its runs lives`];
@@ -203,7 +203,7 @@ export class ScheduleHistory {
     if (schedule.times !== 'delay' || (t.nextAt !== due && !(ran.has(due) && t.nextAt === due + 1)))
       this.#violate(9, `${schedule.id} was given the time ${t.nextAt} at ${t.at}`);
     const going = [...tables.live.values()].find(
-      (row) => row.taskId === t.taskId && row.nodeGroup === t.nodeGroup && isGuarded(row.key) && !isByHand(row.key),
+      (row) => row.taskId === t.taskId && row.nodeGroup === t.nodeGroup && isGuarded(row.key) && !isManual(row.key),
     );
     if (going !== undefined)
       this.#violate(
@@ -438,7 +438,7 @@ export class ScheduleHistory {
         isRunKey(key) &&
         state !== 'EXECUTING' &&
         state !== 'CANCELLING';
-      if (waits && !(t.kind === 'alter' && t.change === 'suspend' && isByHand(key))) this.#stopped.add(id);
+      if (waits && !(t.kind === 'alter' && t.change === 'suspend' && isManual(key))) this.#stopped.add(id);
     }
   }
 

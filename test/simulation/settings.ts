@@ -1,4 +1,4 @@
-import type { FewRows } from '../../services/job-tracker/queue/owned-groups.js';
+import type { TestSizes } from '../../services/job-tracker/queue/owned-groups.js';
 import { Random } from './random.js';
 
 /** The settings of a run, chosen by the seed. Times are milliseconds of virtual time. */
@@ -29,7 +29,7 @@ export interface Settings {
   /** Minimum number of transitions for a second commit while another one is running. */
   worthSending: number;
   /** Very small sizes, so that trackers have most ready rows only in the store. */
-  fewRows: FewRows | undefined;
+  fewRows: TestSizes | undefined;
 }
 
 /** A little less than a day, because ids that are a day ahead are refused. */
@@ -61,7 +61,7 @@ export function settingsOf(seed: number): Settings {
     scheduleShare: random.pick([0.05, 0.2, 0.5]),
     worthSending: random.pick([1, 3, 100]),
     fewRows: random.chance(0.5)
-      ? { ready: random.int(1, 4), further: { held: 4, stretch: 3, demands: random.int(1, 2), stretches: 6 } }
+      ? { ready: random.int(1, 4), further: { held: 4, segment: 3, demands: random.int(1, 2), segments: 6 } }
       : undefined,
   };
 }

@@ -5,7 +5,7 @@ import { jobService } from '../../services/job-tracker/rpc/job-service.js';
 import { scheduleService } from '../../services/job-tracker/rpc/schedule-service.js';
 import { workerService } from '../../services/job-tracker/rpc/worker-service.js';
 import { Tracker } from '../../services/job-tracker/tracker.js';
-import type { TrackerParts } from '../../services/job-tracker/wire-tracker.js';
+import type { TrackerDeps } from '../../services/job-tracker/wire-tracker.js';
 import { createHandlers } from '../../shared/grpc/handlers.js';
 import { idMaker } from '../../shared/ids.js';
 import type { ServerEnd } from './network/ends.js';
@@ -81,8 +81,8 @@ export class SimTracker {
     });
   }
 
-  get parts(): TrackerParts {
-    return this.tracker.parts;
+  get parts(): TrackerDeps {
+    return this.tracker.deps;
   }
 
   /** Kills the process. */

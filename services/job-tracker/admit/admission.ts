@@ -28,11 +28,11 @@ import { toAdmit } from './to-admit.js';
 import { toPart } from './to-part.js';
 
 /** Maximum transitions that may wait for a commit before callers are asked to back off. */
-const deepestPipeline = 50_000;
-const mostPipelineBytes = 64 * 1024 * 1024;
+const maxPipelineDepth = 50_000;
+const maxPipelineBytes = 64 * 1024 * 1024;
 const batchJobs = 1_000;
 
-type NotedParts = Pick<RunParts, 'added' | 'notStored' | 'hasRoom' | 'refusal'>;
+type PartTracking = Pick<RunParts, 'added' | 'notStored' | 'hasRoom' | 'refusal'>;
 
 /** Admits jobs (step 1): checks and deduplicates them, commits them durably, then replies. */
 export class Admission {
@@ -50,9 +50,9 @@ export class Admission {
   readonly #clock: Clock;
   readonly #newId: (now: number) => string;
   readonly #view: Pick<ClusterView, 'older'>;
-  readonly #runParts: NotedParts;
+  readonly #runParts: PartTracking;
 
-  constructor(parts: {
+  constructor(deps: {
     groups: OwnedGroups;
     pipeline: CommitPipeline;
     dispatcher: Dispatcher;
@@ -67,23 +67,23 @@ export class Admission {
     clock: Clock;
     newId: (now: number) => string;
     view: Pick<ClusterView, 'older'>;
-    runParts: NotedParts;
+    runParts: PartTracking;
   }) {
-    this.#groups = parts.groups;
-    this.#pipeline = parts.pipeline;
-    this.#dispatcher = parts.dispatcher;
-    this.#follow = parts.follow;
-    this.#ownership = parts.ownership;
-    this.#disk = parts.disk;
-    this.#enrollment = parts.enrollment;
-    this.#backlog = parts.backlog;
-    this.#instances = parts.store;
-    this.#knownResults = new KnownResults(parts.store);
-    this.#retentionMs = parts.retentionMs;
-    this.#clock = parts.clock;
-    this.#newId = parts.newId;
-    this.#view = parts.view;
-    this.#runParts = parts.runParts;
+    this.#groups = deps.groups;
+    this.#pipeline = deps.pipeline;
+    this.#dispatcher = deps.dispatcher;
+    this.#follow = deps.follow;
+    this.#ownership = deps.ownership;
+    this.#disk = deps.disk;
+    this.#enrollment = deps.enrollment;
+    this.#backlog = deps.backlog;
+    this.#instances = deps.store;
+    this.#knownResults = new KnownResults(deps.store);
+    this.#retentionMs = deps.retentionMs;
+    this.#clock = deps.clock;
+    this.#newId = deps.newId;
+    this.#view = deps.view;
+    this.#runParts = deps.runParts;
   }
 
   /** Returns one result per job, in order. Throws only errors of the whole batch. */
@@ -133,7 +133,7 @@ export class Admission {
   #requireRoom([first]: readonly Buffer[]): void {
     this.#disk.requireRoom();
     const { depth, bytes } = this.#pipeline;
-    const fullness = Math.max(depth / deepestPipeline, bytes / mostPipelineBytes);
+    const fullness = Math.max(depth / maxPipelineDepth, bytes / maxPipelineBytes);
     if (fullness <= 1 || (fullness <= 2 && !this.#pipeline.isCrowdedBy(groupOf(first)))) return;
     throw new LtsError(
       'TOO_MANY_CALLS',

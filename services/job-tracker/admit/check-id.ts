@@ -3,7 +3,7 @@ import { timeOfId } from '../../../shared/ids.js';
 import { formatInstant } from '../../../shared/schedule/instant.js';
 
 /** Maximum lead of a client's clock. */
-const aheadMs = 86_400_000;
+const maxClockLeadMs = 86_400_000;
 
 /** Makes the error for an id from before the oldest kept instance, because nobody knows whether that id ran. */
 export function forgottenId(id: string): LtsError {
@@ -25,7 +25,7 @@ function tooOld(id: string, why: string, now?: number): LtsError {
  */
 export function checkIdTime(id: string, now: number, retentionMs: number, fromFailStore = false): void {
   const madeAt = timeOfId(id);
-  if (madeAt > now + aheadMs && !fromFailStore)
+  if (madeAt > now + maxClockLeadMs && !fromFailStore)
     throw new LtsError(
       'INVALID_ARGUMENT',
       `instance_id is "${id}"; it was made ${Math.round((madeAt - now) / 1000)} s in the future, at ${formatInstant(madeAt)}, and the clock of the store says ${formatInstant(now)}: set the clock of the client or gateway that made it`,

@@ -21,8 +21,8 @@ import { smallJobBytes } from '../store/queue-rows.js';
 import { refusal, toResult } from './answers.js';
 
 /** Maximum time for which a replaced schedule may catch up with its due times, and the interval between checks. */
-const longestWaitMs = 5_000;
-const lookEveryMs = 100;
+const maxCatchUpMs = 5_000;
+const pollIntervalMs = 100;
 
 type Settle = (result: SubmitResult) => void;
 
@@ -45,7 +45,7 @@ export class Enrollment {
    * fires for the times that have passed.
    */
   enroll(job: Job__Output, admit: Admit, settle: Settle): void {
-    const until = this.#clock.monotonic() + longestWaitMs;
+    const until = this.#clock.monotonic() + maxCatchUpMs;
     const behind = this.#behind.get(taskName(admit.nodeGroup, admit.taskId));
     if (behind === undefined) this.#enroll(job, admit, settle, until);
     else behind.push(() => this.#again(job, admit, settle, until));
@@ -64,7 +64,7 @@ export class Enrollment {
       (enrolled, error) => {
         if (error !== undefined) return settle(refusal(enroll.id, error));
         if (enrolled.result === 'owes')
-          return isFirst ? this.#look(job, admit, settle, until) : this.#wait(job, admit, settle, until);
+          return isFirst ? this.#poll(job, admit, settle, until) : this.#wait(job, admit, settle, until);
         if (enrolled.result === 'accepted')
           this.#scheduler.enrolled(enroll.partition, rowOf(enroll, enrolled, { ran: undefined, lastAt: undefined }));
         else if (enrolled.result === 'replaced')
@@ -88,12 +88,12 @@ export class Enrollment {
       this.#behind.delete(name);
       for (const next of behind) next();
     };
-    this.#look(job, admit, settled, until);
+    this.#poll(job, admit, settled, until);
   }
 
-  #look(job: Job__Output, admit: Admit, settle: Settle, until: number): void {
+  #poll(job: Job__Output, admit: Admit, settle: Settle, until: number): void {
     if (this.#clock.monotonic() < until)
-      return void this.#clock.after(lookEveryMs, () => this.#again(job, admit, settle, until, true));
+      return void this.#clock.after(pollIntervalMs, () => this.#again(job, admit, settle, until, true));
     settle(
       refusal(
         admit.id,

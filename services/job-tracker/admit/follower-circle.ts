@@ -4,7 +4,7 @@ import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { WithStatus } from '../store/status-store.js';
 
 /** Maximum number of schedules that the search for a circle visits. */
-const mostLooked = 1_000;
+const maxVisitedSchedules = 1_000;
 
 /** Refuses a schedule that would follow itself, since it would run forever. Throws INVALID_ARGUMENT. */
 export async function refuseCircle(
@@ -24,6 +24,6 @@ export async function refuseCircle(
         `followers: these schedules would begin each other for ever: ${[...way, task].join(' → ')}`,
       );
     }
-    for (const one of next) if (!before.has(one) && before.size < mostLooked) before.set(one, each);
+    for (const one of next) if (!before.has(one) && before.size < maxVisitedSchedules) before.set(one, each);
   }
 }

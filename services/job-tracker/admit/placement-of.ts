@@ -7,7 +7,7 @@ import { secretTag } from '../../../shared/secrets/references.js';
 import { hashSlots, type NodeOrder, type PlacementRule, ruleOf, type StoredRule } from '../store/placement-rule.js';
 
 /** Orders that count the starts of jobs with the same key. */
-const counting: ReadonlySet<NodeOrder> = new Set(['TURN', 'LEAST_USED', 'LONGEST_UNUSED'] as const);
+const countingOrders: ReadonlySet<NodeOrder> = new Set(['TURN', 'LEAST_USED', 'LONGEST_UNUSED'] as const);
 
 /** Returns the placement rule of a job, or undefined if it has none. */
 export function placementOf(job: Job__Output): PlacementRule | undefined {
@@ -26,7 +26,7 @@ function chosenBy(placement: Placement__Output, job: Job__Output): StoredRule {
   const rule: StoredRule = {};
   if (order !== 'ANY') rule.order = order;
   if (order === 'HASH') rule.slot = slotOf(placement.key || job.task_id);
-  if (counting.has(order) || maxPerNode > 0)
+  if (countingOrders.has(order) || maxPerNode > 0)
     rule.key = placement.key || (isSchedule(job) || order === 'HASH' ? job.task_id : job.type || 'default');
   if (wait) rule.wait = true;
   if (placement.nodes.length > 0) rule.nodes = placement.nodes.toSorted();

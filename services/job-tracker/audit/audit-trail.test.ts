@@ -25,7 +25,7 @@ beforeEach(() => {
     ext_params: { key: 'secret' },
     max_retry_times: 2,
   };
-  const parts = {
+  const deps = {
     store: {
       audit: { appendAudit: async (given: readonly Row[]) => void rows.push(...given) },
       status: { findSchedule: async () => ({ job: encodeJob(job) }) },
@@ -34,7 +34,7 @@ beforeEach(() => {
     clock,
     log: silentLogger,
   };
-  trail = new AuditTrail(parts as unknown as ConstructorParameters<typeof AuditTrail>[0]);
+  trail = new AuditTrail(deps as unknown as ConstructorParameters<typeof AuditTrail>[0]);
 });
 
 /** Makes a call with these roles, as a person or through a gateway that names one. */

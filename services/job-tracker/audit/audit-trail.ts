@@ -19,7 +19,7 @@ import type { UserStore } from '../store/user-store.js';
 export type FormerUsers = Pick<UserStore, 'findUser' | 'listSessions'>;
 
 /** RPCs that change a user or end a session. */
-const ofUsers: ReadonlySet<string> = new Set(['SetUser', 'DeleteUser', 'EndSession']);
+const userRpcs: ReadonlySet<string> = new Set(['SetUser', 'DeleteUser', 'EndSession']);
 
 /** Returns the former roles of the user that a request names, or whose session it ends, as JSON. */
 async function formerUser(store: FormerUsers, request: Readonly<Record<string, unknown>>): Promise<string> {
@@ -32,7 +32,7 @@ async function formerUser(store: FormerUsers, request: Readonly<Record<string, u
   return user === undefined ? '' : JSON.stringify({ roles: user.roles.split(' ') });
 }
 
-export interface AuditParts {
+export interface AuditDeps {
   store: WithAudit<'appendAudit'> & WithStatus<'findSchedule'> & { users: FormerUsers };
   groups: Pick<OwnedGroups, 'groups'>;
   clock: Clock;
@@ -43,19 +43,19 @@ type Row = Omit<AuditRow, 'seq'>;
 
 /** Records who changes what. The reply to a change waits for its record. */
 export class AuditTrail {
-  readonly #parts: AuditParts;
+  readonly #deps: AuditDeps;
   readonly #counts = new CallCounts();
   /** Rows for the next batched write. */
   #rows: Row[] = [];
   #writing: Promise<void> | undefined;
 
-  constructor(parts: AuditParts) {
-    this.#parts = parts;
+  constructor(deps: AuditDeps) {
+    this.#deps = deps;
   }
 
   /** Called before each call is handled. */
   readonly observe = (call: IncomingCall): Promise<CallEnd> | undefined => {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     const record = recordOf(call, clock.now());
     if (record === undefined) return undefined;
     return this.#oldValue(record, call.request as Message).then(
@@ -68,29 +68,29 @@ export class AuditTrail {
 
   /** Counts the jobs of a call. */
   readonly count = (call: IncomingCall, request: unknown): void =>
-    this.#counts.noteHandled(call, request, this.#parts.clock.now());
+    this.#counts.noteHandled(call, request, this.#deps.clock.now());
 
   /** Records or counts a call that its caller may not make. */
   readonly refused = (call: IncomingCall, error: LtsError, jobs?: number): void => {
-    const record = this.#counts.noteRefused(call, error, this.#parts.clock.now(), jobs);
+    const record = this.#counts.noteRefused(call, error, this.#deps.clock.now(), jobs);
     if (record !== undefined) void this.append([{ ...noRow, ...record }]);
   };
 
   /** Records a login. Failed attempts go only to the log, since anyone could fill the audit with them. */
-  noteLogin(call: IncomingCall, name: string): Promise<void> {
+  recordLogin(call: IncomingCall, name: string): Promise<void> {
     const { address } = askerOf(call);
     const via = callerOf(call)?.name ?? '';
-    return this.append([{ ...noRow, at: this.#parts.clock.now(), caller: name, via, address, method: 'LogIn' }]);
+    return this.append([{ ...noRow, at: this.#deps.clock.now(), caller: name, via, address, method: 'LogIn' }]);
   }
 
   /** Stores the counts of all minutes that have ended by `until`. */
-  saveCounts(until = this.#parts.clock.now()): Promise<void> {
+  saveCounts(until = this.#deps.clock.now()): Promise<void> {
     return this.append(this.#counts.take(until).map((count) => ({ ...noRow, ...count })));
   }
 
   /** Records the creators of schedules. */
-  readonly noteSchedules = (made: readonly SubmittedSchedule[]): void => {
-    const at = this.#parts.clock.now();
+  readonly recordSchedules = (made: readonly SubmittedSchedule[]): void => {
+    const at = this.#deps.clock.now();
     const rows = made.map(({ taskId: target, value: newValue, ...row }) => ({
       ...noRow,
       ...row,
@@ -112,9 +112,9 @@ export class AuditTrail {
 
   /** Reads the value that a change replaces. A failed read does not stop the change. */
   async #oldValue({ method, nodeGroup, target: taskId }: CallRecord, request: Message): Promise<string> {
-    const { store, groups } = this.#parts;
+    const { store, groups } = this.#deps;
     if (method === 'SetGroupLimits') return JSON.stringify(toLimits(groups.groups.get(nodeGroup)?.gate.limits) ?? {});
-    if (ofUsers.has(method)) return formerUser(store.users, request).catch(() => '');
+    if (userRpcs.has(method)) return formerUser(store.users, request).catch(() => '');
     if (method !== 'UpdateSchedule' && method !== 'DeleteSchedule') return '';
     const found = await store.status.findSchedule(nodeGroup, taskId).catch(() => undefined);
     if (found?.job === undefined) return '';
@@ -122,7 +122,7 @@ export class AuditTrail {
     const { job: change, fields = [] } = request as { job?: object | null; fields?: string[] };
     const isChanged = (name: string): boolean =>
       method === 'DeleteSchedule' || fields.includes(name) || auditValue({ [name]: at(change, name) }) !== '';
-    return auditValue(Object.fromEntries(job.filter(([name]) => !ofName.has(name) && isChanged(name))));
+    return auditValue(Object.fromEntries(job.filter(([name]) => !nameFields.has(name) && isChanged(name))));
   }
 
   async #write(): Promise<void> {
@@ -130,25 +130,25 @@ export class AuditTrail {
     this.#rows = [];
     this.#writing = undefined;
     try {
-      await this.#parts.store.audit.appendAudit(rows);
+      await this.#deps.store.audit.appendAudit(rows);
     } catch (error) {
-      this.#parts.log.error('audit.failed', { lost: rows.length, error });
+      this.#deps.log.error('audit.failed', { lost: rows.length, error });
     }
   }
 }
 
 /** Fields of a job that the record has anyway. */
-const ofName = new Set(['task_id', 'node_group', 'instance_id']);
+const nameFields = new Set(['task_id', 'node_group', 'instance_id']);
 
 const noRow: Row = { ...blankRecord, oldValue: '' };
 
 /** Maximum length of a text column. Old and new values have their own limit. */
-const mostText = 1_000;
+const maxTextLength = 1_000;
 
 /** Returns the row with its texts truncated, and without characters that a store refuses. */
 function storable(row: Row): Row {
   const fit = (name: string, text: string): string => {
-    const cut = text.slice(0, name.endsWith('Value') ? mostCharacters : mostText);
+    const cut = text.slice(0, name.endsWith('Value') ? mostCharacters : maxTextLength);
     // Lone surrogates become U+FFFD in the conversion to bytes.
     return Buffer.from(cut).toString().replaceAll('\0', '\uFFFD');
   };

@@ -6,7 +6,7 @@ import type { WithAudit } from '../store/audit-store.js';
 import type { UserStore } from '../store/user-store.js';
 
 /** Maximum number of revocations. All servers keep them in memory. */
-const mostRevocations = 10_000;
+const maxRevocations = 10_000;
 
 const textForm = /^\P{C}{0,256}$/u;
 
@@ -58,10 +58,10 @@ export class RevokedTokens {
         'INVALID_ARGUMENT',
         'name and token_id have at most 256 characters, without control characters',
       );
-    if ((await this.#store.audit.listRevocations()).length >= mostRevocations)
+    if ((await this.#store.audit.listRevocations()).length >= maxRevocations)
       throw new LtsError(
         'INVALID_ARGUMENT',
-        `${mostRevocations.toLocaleString('en-US')} tokens are revoked already; make a new authority with "lts access init"`,
+        `${maxRevocations.toLocaleString('en-US')} tokens are revoked already; make a new authority with "lts access init"`,
       );
     const revocation = { name, tokenId, revokedAt: this.#clock.now() };
     await this.#store.audit.revoke(revocation);

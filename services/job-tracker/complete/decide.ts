@@ -20,13 +20,13 @@ export interface EndHints {
   /** The schedule was deleted or suspended, so the instance gets no further attempt. */
   scheduleStopped?: boolean;
   /** Whether the run only coordinates, while its steps, shards or parts do the work. */
-  onlyDecides?: boolean;
+  onlyCoordinates?: boolean;
   /** End time of a run whose followers have been started. */
   endedAt?: number;
 }
 
 /** Maximum delay of a retry that a runner may request. */
-const furthestRetryMs = 366 * 86_400_000;
+const maxRetryDelayMs = 366 * 86_400_000;
 
 /**
  * Decides what becomes of an instance when an attempt ends.
@@ -43,14 +43,14 @@ export function decide(run: FinishedRun, outcome: AttemptOutcome, hints: EndHint
   if (outcome === 'SUCCESS') return { state: 'SUCCEEDED' };
   if (outcome === 'FAILED') return { state: 'FAILED' };
   if (run.cancelling) return { state: 'CANCELLED' };
-  const goesOn = hints.onlyDecides ? ({ despiteSuspension: true } as const) : {};
+  const goesOn = hints.onlyCoordinates ? ({ despiteSuspension: true } as const) : {};
   switch (outcome) {
     case 'LATER':
     case 'EXCEPTION': {
       if (retryTimes >= policy.maxRetryTimes || hints.scheduleStopped) return { state: 'FAILED' };
       const wished =
         outcome === 'LATER' && retryAt > 0
-          ? Math.min(retryAt, now + furthestRetryMs)
+          ? Math.min(retryAt, now + maxRetryDelayMs)
           : now + retryDelay(policy.retry, retryTimes + 1);
       return { dueAt: Math.max(wished, now), retryTimes: retryTimes + 1, lostTimes };
     }

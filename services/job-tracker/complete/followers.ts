@@ -7,7 +7,7 @@ import type { ScheduleControl } from '../manage/schedule-control.js';
 import type { Execution } from '../queue/owned-groups.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
-export interface FollowerPorts {
+export interface FollowerDeps {
   store: WithStatus<'findInstance' | 'listInstances' | 'findSchedule'>;
   schedules: () => Pick<ScheduleControl, 'trigger'>;
   clock: Pick<Clock, 'now'>;
@@ -25,13 +25,13 @@ export interface FollowerPorts {
  * are made, and after all earlier ones were: by these times, a join knows which ends are new.
  */
 export class Followers {
-  readonly #ports: FollowerPorts;
+  readonly #ports: FollowerDeps;
   /** Promise of the last end of a run with followers, by group. */
   readonly #last = new Map<string, Promise<void>>();
   /** Time at which the last follower was created. */
   #madeAt = 0;
 
-  constructor(ports: FollowerPorts) {
+  constructor(ports: FollowerDeps) {
     this.#ports = ports;
   }
 

@@ -11,7 +11,7 @@ const overdueMs = 30_000;
 /**
  * Minimum time for which the worker waits until the code of a timed-out run has ended, unless the worker names another.
  */
-const leastStopWaitMs = 60_000;
+const minStopWaitMs = 60_000;
 
 /** Ends attempts that no worker will end, so that nothing runs forever. */
 export class LostAttempts {
@@ -66,7 +66,7 @@ export class LostAttempts {
       if (timeoutMs === 0 || execution.finishing) continue;
       const since = this.#knownSince.get(execution) ?? now;
       this.#knownSince.set(execution, since);
-      const stopsBy = execution.stopping?.until ?? since + timeoutMs + Math.max(timeoutMs, leastStopWaitMs);
+      const stopsBy = execution.stopping?.until ?? since + timeoutMs + Math.max(timeoutMs, minStopWaitMs);
       if (now < stopsBy + overdueMs) continue;
       this.#end(
         execution,

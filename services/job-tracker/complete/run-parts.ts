@@ -13,7 +13,7 @@ import type { WithStatus } from '../store/status-store.js';
 
 const retryMs = 1_000;
 /** Maximum number of runs that are remembered as cleared. */
-const mostCleared = 1_000;
+const maxClearedRuns = 1_000;
 
 /** Partition and group of a run's parts. */
 type Place = Pick<Admit, 'partition' | 'nodeGroup'>;
@@ -76,7 +76,7 @@ export class RunParts implements PartitionListener {
   /** Counts a part that is being stored. */
   added({ partition, nodeGroup, policy: { parent } }: Admit): void {
     if (parent === undefined) return;
-    this.#note(parent, partition, nodeGroup);
+    this.#track(parent, partition, nodeGroup);
     this.#count(parent, 1);
   }
 
@@ -108,11 +108,11 @@ export class RunParts implements PartitionListener {
   /** Records the worker's report that a run only waits for its parts. */
   waits(execution: Execution): void {
     this.#groups.waitForParts(execution);
-    this.#note(execution.id, execution.partition, execution.nodeGroup).hasWaited = true;
+    this.#track(execution.id, execution.partition, execution.nodeGroup).hasWaited = true;
   }
 
   /** Whether the steps, shards or parts of a run do its work, so that an attempt only coordinates. */
-  onlyDecides(execution: Execution, neverBegan: boolean): boolean {
+  onlyCoordinates(execution: Execution, neverBegan: boolean): boolean {
     const { id, attempt, policy } = execution;
     if (this.#runs.get(id)?.hasWaited === true || this.#groups.runningParts.has(id)) return true;
     const isCut = policy.placement?.workflows === true || (policy.placement?.shards === true && ownsParts(execution));
@@ -177,13 +177,13 @@ export class RunParts implements PartitionListener {
    * another owner.
    */
   retryCancelled({ name: nodeGroup, partition }: GroupQueue, runId: string): void {
-    this.#note(runId, partition, nodeGroup);
+    this.#track(runId, partition, nodeGroup);
   }
 
   /** Call this when a run was asked to stop. An earlier attempt may have added parts under another owner. */
   cancelling(execution: Execution): void {
     const { id, partition, nodeGroup, attempt } = execution;
-    if (attempt > 1 && ownsParts(execution)) this.#note(id, partition, nodeGroup);
+    if (attempt > 1 && ownsParts(execution)) this.#track(id, partition, nodeGroup);
     const place = this.#runs.get(id);
     if (place !== undefined) void this.#cancel(id, place);
   }
@@ -192,7 +192,7 @@ export class RunParts implements PartitionListener {
     const pending = this.#checks.get(runId)?.done;
     if (pending !== undefined || this.#runs.has(runId) || this.#cleared.has(runId)) return pending;
     // The run is tracked first, so that an end during the check is not missed.
-    this.#note(runId, partition, nodeGroup);
+    this.#track(runId, partition, nodeGroup);
     if (this.#groups.executions.get(runId)?.cancelling === false) return undefined;
     const done = this.#clearIfOver(runId, { partition, nodeGroup }).finally(() => {
       if (this.#checks.get(runId)?.done === done) this.#checks.delete(runId);
@@ -215,7 +215,7 @@ export class RunParts implements PartitionListener {
     void this.#cancel(runId, place);
     await this.cancelled;
     if (this.#groups.partitions.get(place.partition) !== owned) return;
-    if (this.#cleared.size >= mostCleared) this.#cleared.clear();
+    if (this.#cleared.size >= maxClearedRuns) this.#cleared.clear();
     this.#cleared.add(runId);
   }
 
@@ -224,7 +224,7 @@ export class RunParts implements PartitionListener {
     if (run !== undefined) run.parts += by;
   }
 
-  #note(runId: string, partition: number, nodeGroup: string): Run {
+  #track(runId: string, partition: number, nodeGroup: string): Run {
     let run = this.#runs.get(runId);
     if (run !== undefined) return run;
     this.#runs.set(runId, (run = { partition, nodeGroup, parts: 0, hasWaited: false }));

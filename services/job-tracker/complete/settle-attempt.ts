@@ -23,7 +23,7 @@ interface SettlementDeps {
   pipeline: CommitPipeline;
   follow: FollowCommits;
   followers: Pick<Followers, 'before'>;
-  runParts: Pick<RunParts, 'onlyDecides' | 'cancelBeforeEnd'>;
+  runParts: Pick<RunParts, 'onlyCoordinates' | 'cancelBeforeEnd'>;
   groups: Pick<OwnedGroups, 'executions' | 'runningParts'>;
   clock: Pick<Clock, 'now'>;
 }
@@ -44,8 +44,8 @@ export class AttemptSettlement {
     const { pipeline, follow, runParts, clock } = this.#deps;
     const at = hints.endedAt ?? clock.now();
     const isOwnEnd = end.outcome === 'SUCCESS' || end.outcome === 'FAILED';
-    const onlyDecides = !isOwnEnd && runParts.onlyDecides(execution, hints.neverBegan === true);
-    const next = decide(execution, end.outcome, onlyDecides ? { ...hints, onlyDecides } : hints, at);
+    const onlyCoordinates = !isOwnEnd && runParts.onlyCoordinates(execution, hints.neverBegan === true);
+    const next = decide(execution, end.outcome, onlyCoordinates ? { ...hints, onlyCoordinates } : hints, at);
     const { partition, seq, attempt } = execution;
     execution.finishing = true;
     const cancelled =

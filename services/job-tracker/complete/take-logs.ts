@@ -9,12 +9,12 @@ import { storable, storableTime } from './storable.js';
 const levels: ReadonlyMap<unknown, LogRow['level']> = new Map(
   (['DEBUG', 'INFO', 'WARN', 'ERROR'] as const).map((level) => [`LOG_LEVEL_${level}`, level]),
 );
-const longestLine = 64 * 1024;
+const maxLineLength = 64 * 1024;
 /**
  * Maximum bytes of log text that are being stored. Further frames are not acknowledged, and the worker sends them
  * again.
  */
-const mostInFlightBytes = 16 * 1024 * 1024;
+const maxInFlightBytes = 16 * 1024 * 1024;
 
 /** Stores the log lines of runners through the background queue, so that they never delay a transition. */
 export class LogIntake {
@@ -32,7 +32,7 @@ export class LogIntake {
   take(nodeGroup: string, session: WorkerSession, frame: Logs__Output): void {
     const rows = frame.lines.filter((line) => isId(line.instance_id)).map(toRow);
     const bytes = rows.reduce((sum, row) => sum + row.text.length + 64, 0);
-    if (this.#inFlightBytes + bytes > mostInFlightBytes) return;
+    if (this.#inFlightBytes + bytes > maxInFlightBytes) return;
     this.#inFlightBytes += bytes;
     this.#store.appendLogs(nodeGroup, rows).then(
       () => {
@@ -50,13 +50,13 @@ export class LogIntake {
 }
 
 function toRow(line: Logs__Output['lines'][number]): LogRow {
-  const long = line.text.length > longestLine;
+  const long = line.text.length > maxLineLength;
   return {
     id: line.instance_id,
     attempt: line.attempt,
     at: storableTime(line.at),
     level: levels.get(line.level) ?? 'INFO',
-    text: storable(long ? line.text.slice(0, longestLine) : line.text),
+    text: storable(long ? line.text.slice(0, maxLineLength) : line.text),
     truncated: line.truncated || long,
   };
 }

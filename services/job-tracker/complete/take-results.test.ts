@@ -49,7 +49,7 @@ async function answer({
     ack: (ack: ResultsAck) => acks.push(ack),
     flush: nothing,
   } as unknown as WorkerSession;
-  const workers = { touched: nothing, noteEnded: nothing } as unknown as WorkerDirectory;
+  const workers = { touched: nothing, recordEnded: nothing } as unknown as WorkerDirectory;
   const lost = { ended: nothing } as unknown as LostAttempts;
   const intake = new ResultIntake(
     groups,

@@ -55,7 +55,7 @@ export class ResultIntake {
     const count = frame.results.length;
     let left = count;
     session.received(count);
-    this.#workers.noteEnded(worker, frame.predecessors);
+    this.#workers.recordEnded(worker, frame.predecessors);
     const settle = (result: TaskResult__Output, reason?: ResultRefusal['reason'], message = ''): void => {
       const { instance_id, attempt } = result;
       if (reason !== undefined) refusals.push({ instance_id, attempt, reason, message });

@@ -6,7 +6,7 @@ import type { Worker } from './worker.js';
 type Compare = (a: Worker, b: Worker) => number;
 
 /** Orders that select exactly one node, for which a job can wait. */
-const definite: ReadonlySet<NodeOrder> = new Set([
+const singleNodeOrders: ReadonlySet<NodeOrder> = new Set([
   'FIRST',
   'LAST',
   'TURN',
@@ -25,7 +25,7 @@ export function chooseWorker(rule: PlacementRule, workers: readonly Worker[], us
   const fitting = workers.filter((worker) => worker.available && mayRun(rule, worker));
   if (rule.wait !== true) return firstOf(rule, fitting.filter(hasRoom), usage);
   const awaited = awaitedOf(rule, fitting);
-  if (!definite.has(rule.order)) return firstOf(rule, awaited.filter(hasRoom), usage);
+  if (!singleNodeOrders.has(rule.order)) return firstOf(rule, awaited.filter(hasRoom), usage);
   const first = firstOf(rule, awaited, usage);
   return first !== undefined && hasRoom(first) ? first : undefined;
 }
@@ -37,7 +37,7 @@ export function chooseWorker(rule: PlacementRule, workers: readonly Worker[], us
  */
 export function firstNode(rule: PlacementRule, fitting: readonly Worker[], usage: NodeUsage): Worker | undefined {
   const awaited = awaitedOf(rule, fitting);
-  return definite.has(rule.order) || awaited.length === 1 ? firstOf(rule, awaited, usage) : undefined;
+  return singleNodeOrders.has(rule.order) || awaited.length === 1 ? firstOf(rule, awaited, usage) : undefined;
 }
 
 /** Returns the nodes for which a job waits: the preferred ones, unless none of them is connected. */

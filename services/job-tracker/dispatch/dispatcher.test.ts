@@ -35,7 +35,7 @@ const noParts = { check: () => undefined, hasParts: () => false };
 const job = { type: 'default', policy: {} };
 
 /** A dispatcher with one worker that always has free slots, on a store that accepts everything. */
-class Bench {
+class Fixture {
   readonly clock = new VirtualClock();
   readonly groups = new OwnedGroups(1_000);
   readonly started: number[] = [];
@@ -131,99 +131,99 @@ class Bench {
 
 describe('Dispatcher with limits', () => {
   it('starts at most max_running attempts at once, and the next one when one has ended', async () => {
-    const bench = new Bench({ maxRunning: 3 });
-    await bench.ready(10);
-    expect(bench.started).toEqual([1, 2, 3]);
-    bench.group.executing--;
-    bench.dispatcher.dispatch(bench.group);
+    const fixture = new Fixture({ maxRunning: 3 });
+    await fixture.ready(10);
+    expect(fixture.started).toEqual([1, 2, 3]);
+    fixture.group.executing--;
+    fixture.dispatcher.dispatch(fixture.group);
     await settle();
-    expect(bench.started).toEqual([1, 2, 3, 4]);
+    expect(fixture.started).toEqual([1, 2, 3, 4]);
   });
 
   it('starts another job in place of one that was not ready any more', async () => {
-    const bench = new Bench({ maxRunning: 2 });
-    bench.refused.add(1);
-    await bench.ready(5);
-    expect(bench.started).toEqual([2, 3]);
+    const fixture = new Fixture({ maxRunning: 2 });
+    fixture.refused.add(1);
+    await fixture.ready(5);
+    expect(fixture.started).toEqual([2, 3]);
   });
 
   it('starts jobs at the rate of the group, and sleeps until the next start', async () => {
-    const bench = new Bench({ startsPerSecond: 2 });
-    await bench.ready(10);
-    expect(bench.started).toEqual([]);
-    await bench.clock.advance(10_000);
-    expect(bench.started).toHaveLength(10);
-    expect(bench.looks).toBeLessThan(40);
+    const fixture = new Fixture({ startsPerSecond: 2 });
+    await fixture.ready(10);
+    expect(fixture.started).toEqual([]);
+    await fixture.clock.advance(10_000);
+    expect(fixture.started).toHaveLength(10);
+    expect(fixture.looks).toBeLessThan(40);
   });
 
   it('keeps the starts saved for its rate when another limit is set', async () => {
-    const bench = new Bench({ startsPerSecond: 2 });
-    await bench.ready(10);
+    const fixture = new Fixture({ startsPerSecond: 2 });
+    await fixture.ready(10);
     for (let change = 0; change < 20; change++) {
-      await bench.clock.advance(250);
-      bench.groups.limit(bench.group, { startsPerSecond: 2, backlog: 100 + change });
-      bench.dispatcher.dispatch(bench.group);
+      await fixture.clock.advance(250);
+      fixture.groups.limit(fixture.group, { startsPerSecond: 2, backlog: 100 + change });
+      fixture.dispatcher.dispatch(fixture.group);
       await settle();
     }
-    expect(bench.started.length).toBeGreaterThanOrEqual(8);
+    expect(fixture.started.length).toBeGreaterThanOrEqual(8);
   });
 
   it('starts jobs at once when the limit is lifted while it sleeps', async () => {
-    const bench = new Bench({ startsPerSecond: 0.001 });
-    await bench.ready(3);
-    await bench.clock.advance(5_000);
-    expect(bench.started).toEqual([]);
-    bench.groups.limit(bench.group, { startsPerSecond: 100 });
-    bench.dispatcher.dispatch(bench.group);
-    await bench.clock.advance(100);
-    expect(bench.started).toHaveLength(3);
+    const fixture = new Fixture({ startsPerSecond: 0.001 });
+    await fixture.ready(3);
+    await fixture.clock.advance(5_000);
+    expect(fixture.started).toEqual([]);
+    fixture.groups.limit(fixture.group, { startsPerSecond: 100 });
+    fixture.dispatcher.dispatch(fixture.group);
+    await fixture.clock.advance(100);
+    expect(fixture.started).toHaveLength(3);
   });
 
   it('reserves no slot for a new job beyond a limit', async () => {
-    const bench = new Bench({ maxRunning: 2 });
-    expect(bench.dispatcher.reserve(bench.group, job, 1)).toBeDefined();
-    expect(bench.dispatcher.reserve(bench.group, job, 1)).toBeDefined();
-    expect(bench.dispatcher.reserve(bench.group, job, 1)).toBeUndefined();
-    bench.group.gate.end(false);
-    expect(bench.dispatcher.reserve(bench.group, job, 1)).toBeDefined();
-    expect(new Bench({ startsPerSecond: 5 }).dispatcher.reserve(bench.group, job, 1)).toBeUndefined();
+    const fixture = new Fixture({ maxRunning: 2 });
+    expect(fixture.dispatcher.reserve(fixture.group, job, 1)).toBeDefined();
+    expect(fixture.dispatcher.reserve(fixture.group, job, 1)).toBeDefined();
+    expect(fixture.dispatcher.reserve(fixture.group, job, 1)).toBeUndefined();
+    fixture.group.gate.end(false);
+    expect(fixture.dispatcher.reserve(fixture.group, job, 1)).toBeDefined();
+    expect(new Fixture({ startsPerSecond: 5 }).dispatcher.reserve(fixture.group, job, 1)).toBeUndefined();
   });
 
   it('keeps few rows of a limited group in memory', async () => {
-    const bench = new Bench({ maxRunning: 1 });
-    await bench.ready(500);
-    expect(bench.group.ready.size).toBeLessThanOrEqual(64);
-    expect(bench.group.ready.whole).toBe(false);
+    const fixture = new Fixture({ maxRunning: 1 });
+    await fixture.ready(500);
+    expect(fixture.group.ready.size).toBeLessThanOrEqual(64);
+    expect(fixture.group.ready.whole).toBe(false);
   });
 });
 
 describe('Dispatcher', () => {
   it('reserves a slot for a new job only if the jobs before it leave one free', () => {
-    const [bench, limited] = [new Bench({}), new Bench({ maxRunning: 2_000 })];
-    const reserve = ({ dispatcher, group }: Bench, admitting: number): Reservation | undefined => {
+    const [fixture, limited] = [new Fixture({}), new Fixture({ maxRunning: 2_000 })];
+    const reserve = ({ dispatcher, group }: Fixture, admitting: number): Reservation | undefined => {
       group.admitting = admitting;
       return dispatcher.reserve(group, job, 1);
     };
-    expect(reserve(bench, 999)).toBeDefined();
-    expect(reserve(bench, 1_000)).toBeUndefined();
+    expect(reserve(fixture, 999)).toBeDefined();
+    expect(reserve(fixture, 1_000)).toBeUndefined();
     expect(reserve(limited, 0)).toBeDefined();
     expect(reserve(limited, 1)).toBeUndefined();
     // The runs of a task are being ended, so no other run of it may start.
-    bench.groups.halt('g', 't');
-    expect(reserve(bench, 0)).toBeUndefined();
-    bench.groups.resume('g', 't');
-    expect(reserve(bench, 0)).toBeDefined();
+    fixture.groups.halt('g', 't');
+    expect(reserve(fixture, 0)).toBeUndefined();
+    fixture.groups.resume('g', 't');
+    expect(reserve(fixture, 0)).toBeDefined();
   });
 
   it('sends nothing whose attempt is not stored', async () => {
-    const bench = new Bench({});
-    for (const seq of [1, 2]) bench.group.ready.insert(row(seq));
-    bench.group.readyCount = 2;
-    bench.refused.add(2);
-    bench.dispatcher.dispatch(bench.group);
-    expect(bench.sent).toEqual([]);
+    const fixture = new Fixture({});
+    for (const seq of [1, 2]) fixture.group.ready.insert(row(seq));
+    fixture.group.readyCount = 2;
+    fixture.refused.add(2);
+    fixture.dispatcher.dispatch(fixture.group);
+    expect(fixture.sent).toEqual([]);
     await settle();
-    expect(bench.sent).toEqual(['i1']);
+    expect(fixture.sent).toEqual(['i1']);
   });
 });
 
@@ -314,44 +314,44 @@ describe('Dispatcher of a group with a halted task', () => {
   const of = (taskId: string, seq: number): ReadyRow => ({ ...row(seq), taskId });
 
   it('starts other tasks during the halt, and the halted one afterwards', async () => {
-    const bench = new Bench({});
-    bench.stored.push(of('halted', 1), of('other', 2), of('halted', 3));
-    bench.group.readyCount = 3;
-    bench.groups.halt('g', 'halted');
-    bench.dispatcher.dispatch(bench.group);
+    const fixture = new Fixture({});
+    fixture.stored.push(of('halted', 1), of('other', 2), of('halted', 3));
+    fixture.group.readyCount = 3;
+    fixture.groups.halt('g', 'halted');
+    fixture.dispatcher.dispatch(fixture.group);
     await settle();
-    expect(bench.started).toEqual([2]);
+    expect(fixture.started).toEqual([2]);
     for (const each of [of('other', 4), of('halted', 5)]) {
-      bench.stored.push(each);
-      bench.follow.released(bench.group, { ...row(each.seq), nodeGroup: 'g' });
+      fixture.stored.push(each);
+      fixture.follow.released(fixture.group, { ...row(each.seq), nodeGroup: 'g' });
     }
     await settle();
-    expect(bench.started).toEqual([2, 4]);
-    bench.groups.resume('g', 'halted');
-    bench.dispatcher.dispatch(bench.group);
+    expect(fixture.started).toEqual([2, 4]);
+    fixture.groups.resume('g', 'halted');
+    fixture.dispatcher.dispatch(fixture.group);
     await settle();
-    expect(bench.started).toEqual([2, 4, 1, 3, 5]);
+    expect(fixture.started).toEqual([2, 4, 1, 3, 5]);
   });
 
   it('keeps one row when a read and a release both bring it', async () => {
-    const bench = new Bench({ maxRunning: 1 });
-    bench.group.executing = 1;
-    bench.groups.halt('g', 'halted');
-    bench.stored.push(of('other', 1));
-    bench.dispatcher.dispatch(bench.group);
-    bench.follow.released(bench.group, { ...row(1), nodeGroup: 'g' });
+    const fixture = new Fixture({ maxRunning: 1 });
+    fixture.group.executing = 1;
+    fixture.groups.halt('g', 'halted');
+    fixture.stored.push(of('other', 1));
+    fixture.dispatcher.dispatch(fixture.group);
+    fixture.follow.released(fixture.group, { ...row(1), nodeGroup: 'g' });
     await settle();
-    expect(bench.group.ready.size).toBe(1);
+    expect(fixture.group.ready.size).toBe(1);
   });
 });
 
 describe('Dispatcher whose partition is taken again', () => {
   it('drops the outcome of a start whose attempt the new load has found', async () => {
-    const bench = new Bench({});
-    bench.group.ready.insert(row(1));
-    bench.group.readyCount = 1;
-    bench.dispatcher.dispatch(bench.group);
-    bench.groups.adopt(
+    const fixture = new Fixture({});
+    fixture.group.ready.insert(row(1));
+    fixture.group.readyCount = 1;
+    fixture.dispatcher.dispatch(fixture.group);
+    fixture.groups.adopt(
       { partition: 0, epoch: 2 },
       {
         groups: [{ nodeGroup: 'g', waiting: 0, ready: 0 }],
@@ -361,13 +361,18 @@ describe('Dispatcher whose partition is taken again', () => {
       },
     );
     await settle();
-    expect([bench.started, bench.sent, bench.group.executing, bench.groups.executions.size]).toEqual([[1], [], 0, 0]);
+    expect([fixture.started, fixture.sent, fixture.group.executing, fixture.groups.executions.size]).toEqual([
+      [1],
+      [],
+      0,
+      0,
+    ]);
   });
 
   it('starts no row that memory held before', async () => {
-    const bench = new Bench({});
-    const { group } = bench;
-    bench.groups.adopt(
+    const fixture = new Fixture({});
+    const { group } = fixture;
+    fixture.groups.adopt(
       { partition: 0, epoch: 2 },
       {
         groups: [{ nodeGroup: 'g', waiting: 0, ready: 0 }],
@@ -377,9 +382,9 @@ describe('Dispatcher whose partition is taken again', () => {
       },
     );
     group.ready.insert(row(1));
-    bench.dispatcher.dispatch(group);
+    fixture.dispatcher.dispatch(group);
     await settle();
-    expect(bench.started).toEqual([]);
+    expect(fixture.started).toEqual([]);
   });
 });
 
@@ -387,7 +392,7 @@ describe('Dispatcher that sends again', () => {
   const job = Buffer.from('job');
 
   /** A worker that has lost an attempt, and a store that answers on request. */
-  function bench() {
+  function fixture() {
     const clock = new VirtualClock();
     const groups = new OwnedGroups(1_000);
     const answers: (() => void)[] = [];
@@ -465,7 +470,7 @@ describe('Dispatcher that sends again', () => {
   }
 
   it('sends an attempt once, although the worker reconnects and reports it missing again during the commit', async () => {
-    const { worker, execution, sent, session, dispatch, answer } = bench();
+    const { worker, execution, sent, session, dispatch, answer } = fixture();
     dispatch();
     await settle();
     worker.session = session('second');
@@ -479,7 +484,7 @@ describe('Dispatcher that sends again', () => {
   });
 
   it('sends no attempt that is cancelled during the commit', async () => {
-    const { execution, sent, dispatch, answer, unsent } = bench();
+    const { execution, sent, dispatch, answer, unsent } = fixture();
     dispatch();
     await settle();
     execution.cancelling = true;

@@ -23,7 +23,7 @@ interface PartChecks {
 const restMs = 500;
 
 /** Minimum pause of a group that has reached its rate, so that starts are committed together. */
-const shortestWaitMs = 10;
+const minRateWaitMs = 10;
 
 /**
  * Step 3: gives ready jobs to workers with free slots. Each attempt is stored before its task is sent. Its slot is
@@ -95,7 +95,8 @@ export class Dispatcher {
     }
     this.#refill(group);
     const isIdle = workers.selective || workers.peek('') !== undefined;
-    if (isIdle && group.gate.reachedLimit(busyOf(group), this.#clock) === undefined) this.#lookFurther(group, workers);
+    if (isIdle && group.gate.reachedLimit(busyOf(group), this.#clock) === undefined)
+      this.#searchFurther(group, workers);
   }
 
   /**
@@ -180,7 +181,7 @@ export class Dispatcher {
     const limit = gate.reachedLimit(busyOf(group), this.#clock);
     if (limit === 'startsPerSecond') {
       gate.wake ??= this.#clock.after(
-        Math.max(gate.msToNext(this.#clock), shortestWaitMs),
+        Math.max(gate.msToNext(this.#clock), minRateWaitMs),
         () => {
           gate.wake = undefined;
           this.dispatch(group);
@@ -210,7 +211,7 @@ export class Dispatcher {
         if (error !== undefined)
           return this.#rest(group, row, (wake) => this.#clock.after(restMs, wake, { unref: true }));
         if (!started) return this.dispatch(group);
-        if (outcome.job !== undefined) noteLargeJob(group, outcome.job.length);
+        if (outcome.job !== undefined) estimateLargeJob(group, outcome.job.length);
         this.#follow.started(group, row, at, reservation, job ?? (outcome.job as Buffer));
       },
       job === undefined ? group.largeJobBytes : undefined,
@@ -298,13 +299,13 @@ export class Dispatcher {
    * Called when no free worker can run the ready rows in memory. Searches the rows behind them in the store for demands
    * that free workers meet, and records which demands occur there.
    */
-  #lookFurther(group: GroupQueue, workers: GroupWorkers): void {
+  #searchFurther(group: GroupQueue, workers: GroupWorkers): void {
     const { name, ready, refilling } = group;
     if (refilling || ready.whole || ready.wanted > 0) return;
     const demands = workers.freeDemands(ready.further.known);
     if (demands.length === 0 && !workers.differ && !hasPlacement(ready.first())) return;
     const read = ready.further.next(demands);
-    if (read?.kind === 'demands') this.#noteDemands(group, read);
+    if (read?.kind === 'demands') this.#indexDemands(group, read);
     else if (read?.kind === 'seek') {
       this.#read(group, this.#store.seekReady(name, read.after, read.types), (first) => {
         ready.further.applySeek(read, first);
@@ -319,7 +320,7 @@ export class Dispatcher {
   }
 
   /** Indexes the demands of the next ready rows in the store. This read is slow, so other reads do not wait for it. */
-  #noteDemands(group: GroupQueue, read: DemandsRead): void {
+  #indexDemands(group: GroupQueue, read: DemandsRead): void {
     const { further } = group.ready;
     this.#store.readDemands(group.name, read.after, read.rows).then(
       (demands) => {
@@ -358,6 +359,6 @@ function hasPlacement(row: ReadyRow | undefined): boolean {
 }
 
 /** Estimates the size of large jobs, for which space is reserved. The estimate rises at once and falls slowly. */
-function noteLargeJob(group: GroupQueue, bytes: number): void {
+function estimateLargeJob(group: GroupQueue, bytes: number): void {
   group.largeJobBytes = Math.max(bytes, group.largeJobBytes / 2);
 }

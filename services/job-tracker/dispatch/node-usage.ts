@@ -3,9 +3,9 @@ import type { PlacementRule } from '../store/placement-rule.js';
 import type { Worker } from './worker.js';
 
 /** Maximum number of remembered keys. */
-const mostKeys = 10_000;
+const maxKeys = 10_000;
 /** Maximum number of remembered nodes of a key. */
-const mostNodes = 1_000;
+const maxNodes = 1_000;
 
 interface Starts {
   count: number;
@@ -29,7 +29,7 @@ export type EndStart = (started: boolean) => void;
  * counts from zero.
  */
 export class NodeUsage {
-  readonly #keys = new LRUCache<string, KeyUsage>({ max: mostKeys });
+  readonly #keys = new LRUCache<string, KeyUsage>({ max: maxKeys });
   /** Starts that are being committed, by key and node. */
   readonly #underWay = new Map<string, number>();
   readonly #workers: ReadonlySet<Worker>;
@@ -105,7 +105,7 @@ export class NodeUsage {
     // Moves the entry to the end, because the newest one comes last.
     usage.byNode.delete(nodeId);
     usage.byNode.set(nodeId, starts);
-    if (usage.byNode.size > mostNodes) usage.byNode.delete(usage.byNode.keys().next().value ?? '');
+    if (usage.byNode.size > maxNodes) usage.byNode.delete(usage.byNode.keys().next().value ?? '');
     usage.lastNode = nodeId;
     return (started) => {
       if (started) return;

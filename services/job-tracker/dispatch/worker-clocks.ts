@@ -5,9 +5,9 @@ import type { Worker } from './worker.js';
 import type { WorkerSession } from './worker-session.js';
 
 /** Offset from the store's clock above which a warning is logged. */
-const apartMs = 5_000;
+const clockWarningMs = 5_000;
 /** Smaller differences between clocks are not corrected. */
-const wrongFromMs = 1_000;
+const minCorrectionMs = 1_000;
 
 /** The offsets between the workers' clocks and the store's clock. */
 export class WorkerClocks {
@@ -23,7 +23,7 @@ export class WorkerClocks {
   pong(worker: Worker, session: WorkerSession, pong: Pong__Output): void {
     session.pong(pong, this.#clock.monotonic());
     const offsetMs = session.clock.against(this.#clock) ?? 0;
-    const isApart = Math.abs(offsetMs) > apartMs;
+    const isApart = Math.abs(offsetMs) > clockWarningMs;
     if (isApart && !worker.clockIsApart)
       this.#log.warn('clock.apart', {
         worker: worker.identity.nodeId,
@@ -42,8 +42,8 @@ export class WorkerClocks {
   retryAt(worker: Worker, { retry_at: wantedAt, ended_at: endedAt }: { retry_at: number; ended_at: number }): number {
     if (wantedAt <= 0) return 0;
     const offsetMs = worker.session?.clock.against(this.#clock) ?? 0;
-    const knownMs = Math.abs(offsetMs) > wrongFromMs ? offsetMs : 0;
+    const knownMs = Math.abs(offsetMs) > minCorrectionMs ? offsetMs : 0;
     const aheadMs = endedAt - knownMs - this.#clock.now();
-    return Math.max(wantedAt - knownMs - (aheadMs > wrongFromMs ? aheadMs : 0), 1);
+    return Math.max(wantedAt - knownMs - (aheadMs > minCorrectionMs ? aheadMs : 0), 1);
   }
 }

@@ -11,7 +11,7 @@ import { type RawTask, type RawWorkResponse, WorkerSession } from './worker-sess
 const graceMs = 10_000;
 const policy = { maxRetryTimes: 0, timeoutMs: 0, maxLost: 3, failOnLoss: false };
 
-class Bench {
+class Fixture {
   readonly clock = new VirtualClock();
   readonly groups = new OwnedGroups(1_000);
   readonly drained = new Set<string>();
@@ -113,27 +113,27 @@ const held = (
 const ids = (executions: Iterable<Execution>): string[] => [...executions].map(({ id }) => id);
 
 describe('WorkerDirectory', () => {
-  let bench: Bench;
+  let fixture: Fixture;
   beforeEach(() => {
-    bench = new Bench();
+    fixture = new Fixture();
   });
 
   it('welcomes a worker, sends the owned partitions, and gives it no tasks before its inventory', () => {
-    bench.adopt();
-    const { worker, frames } = bench.connect('i1');
-    bench.directory.slots(worker, 4);
+    fixture.adopt();
+    const { worker, frames } = fixture.connect('i1');
+    fixture.directory.slots(worker, 4);
     expect(kinds(frames)).toEqual(['welcome', 'owns']);
     expect(frames[1]?.owns).toEqual({ store_id: 'store', partitions: [{ partition: 0, epoch: 4 }], question: 1 });
     expect(worker.credits).toBe(0);
-    bench.directory.inventory(worker, [], true);
+    fixture.directory.inventory(worker, [], true);
     expect(worker.credits).toBe(4);
   });
 
   it("sends the newest time of the master's own clock to a master that is back", async () => {
-    bench.adopt();
-    const { worker, session, frames } = bench.connect('i1');
-    bench.directory.inventory(worker, [], true);
-    bench.directory.clocks.pong(worker, session, {
+    fixture.adopt();
+    const { worker, session, frames } = fixture.connect('i1');
+    fixture.directory.inventory(worker, [], true);
+    fixture.directory.clocks.pong(worker, session, {
       nonce: 0,
       running: 0,
       blocked: 0,
@@ -142,226 +142,226 @@ describe('WorkerDirectory', () => {
       given_up: 0,
       load: 0,
     });
-    await bench.clock.advance(graceMs);
+    await fixture.clock.advance(graceMs);
     expect(frames.at(-1)?.master?.heard).toBe(77);
   });
 
   it('keeps the mastership with the worker that confirms it in its answer, not with one that claimed it in its Hello', () => {
-    bench.adopt();
-    const [former, present] = [bench.connect('i1', [], 'former', 9), bench.connect('i2', [], 'present')];
-    bench.directory.inventory(former.worker, [], true, 1, 0);
+    fixture.adopt();
+    const [former, present] = [fixture.connect('i1', [], 'former', 9), fixture.connect('i2', [], 'present')];
+    fixture.directory.inventory(former.worker, [], true, 1, 0);
     expect(former.frames.some(({ master }) => master)).toBe(false);
-    bench.directory.inventory(present.worker, [], true, 1, 10);
+    fixture.directory.inventory(present.worker, [], true, 1, 10);
     expect(present.frames.at(-1)?.master).toMatchObject({ self: true, node_id: 'present' });
     expect(former.frames.at(-1)?.master).toMatchObject({ self: false, node_id: 'present' });
   });
 
   it('declares no attempt lost before the end of the grace time, and all of them then', async () => {
-    bench.adopt([{ id: 'a', incarnation: 'i1' }]);
-    await bench.clock.advance(graceMs - 1);
-    expect(bench.lost).toEqual([]);
-    await bench.clock.advance(1);
-    expect(bench.lost).toEqual(['a']);
+    fixture.adopt([{ id: 'a', incarnation: 'i1' }]);
+    await fixture.clock.advance(graceMs - 1);
+    expect(fixture.lost).toEqual([]);
+    await fixture.clock.advance(1);
+    expect(fixture.lost).toEqual(['a']);
   });
 
   it('keeps the attempts that the same incarnation lists, and sends the missing ones again', async () => {
-    bench.adopt([
+    fixture.adopt([
       { id: 'a', incarnation: 'i1' },
       { id: 'b', incarnation: 'i1' },
     ]);
-    const { worker } = bench.connect('i1');
-    bench.directory.inventory(worker, [held('a')], true);
-    await bench.clock.advance(graceMs * 2);
-    expect(bench.lost).toEqual([]);
+    const { worker } = fixture.connect('i1');
+    fixture.directory.inventory(worker, [held('a')], true);
+    await fixture.clock.advance(graceMs * 2);
+    expect(fixture.lost).toEqual([]);
     expect(ids(worker.executions)).toEqual(['a', 'b']);
     expect(ids(worker.resend)).toEqual(['b']);
   });
 
   describe('of a cancelled attempt that the worker does not have', () => {
-    const only = (): Execution => [...bench.groups.executions.values()][0] as Execution;
+    const only = (): Execution => [...fixture.groups.executions.values()][0] as Execution;
 
     it("ends an attempt that was cancelled before the worker's inventory came", () => {
-      bench.adopt([{ id: 'a', incarnation: 'i1' }]);
+      fixture.adopt([{ id: 'a', incarnation: 'i1' }]);
       only().cancelling = true;
-      const { worker } = bench.connect('i1');
-      bench.directory.inventory(worker, [], true);
-      expect([ids(worker.resend), bench.unstarted]).toEqual([[], ['a']]);
+      const { worker } = fixture.connect('i1');
+      fixture.directory.inventory(worker, [], true);
+      expect([ids(worker.resend), fixture.unstarted]).toEqual([[], ['a']]);
     });
 
     it('ends an attempt that waits to be sent again', () => {
-      bench.adopt([{ id: 'a', incarnation: 'i1' }]);
-      const { worker } = bench.connect('i1');
-      bench.directory.inventory(worker, [], true);
+      fixture.adopt([{ id: 'a', incarnation: 'i1' }]);
+      const { worker } = fixture.connect('i1');
+      fixture.directory.inventory(worker, [], true);
       expect(ids(worker.resend)).toEqual(['a']);
       only().cancelling = true;
-      bench.directory.cancel(only());
-      expect([ids(worker.resend), bench.unstarted]).toEqual([[], ['a']]);
+      fixture.directory.cancel(only());
+      expect([ids(worker.resend), fixture.unstarted]).toEqual([[], ['a']]);
     });
 
     it('ends an attempt whose task could not be written', () => {
-      bench.adopt([{ id: 'a', incarnation: 'i1' }]);
-      const { worker } = bench.connect('i1');
-      bench.directory.inventory(worker, [held('a')], true);
+      fixture.adopt([{ id: 'a', incarnation: 'i1' }]);
+      const { worker } = fixture.connect('i1');
+      fixture.directory.inventory(worker, [held('a')], true);
       only().cancelling = true;
-      bench.directory.notSent(worker, only());
-      expect([ids(worker.resend), bench.unstarted]).toEqual([[], ['a']]);
+      fixture.directory.notSent(worker, only());
+      expect([ids(worker.resend), fixture.unstarted]).toEqual([[], ['a']]);
     });
   });
 
   it('asks a worker to stop attempts that are over', () => {
-    bench.adopt();
-    const { worker, frames } = bench.connect('i1');
-    bench.directory.inventory(worker, [held('old'), held('done', { finished: true })], true);
+    fixture.adopt();
+    const { worker, frames } = fixture.connect('i1');
+    fixture.directory.inventory(worker, [held('old'), held('done', { finished: true })], true);
     expect(frames.find((frame) => frame.cancels)?.cancels?.attempts).toEqual([{ instance_id: 'old', attempt: 1 }]);
   });
 
   it('declares attempts lost at once if a new incarnation of the node does not list them as finished', () => {
-    bench.adopt([
+    fixture.adopt([
       { id: 'a', incarnation: 'i1' },
       { id: 'b', incarnation: 'i1' },
     ]);
-    const { worker } = bench.connect('i2', ['i1']);
-    expect(bench.lost).toEqual([]);
-    bench.directory.inventory(worker, [held('a', { finished: true })], true);
-    expect(bench.lost).toEqual(['b']);
+    const { worker } = fixture.connect('i2', ['i1']);
+    expect(fixture.lost).toEqual([]);
+    fixture.directory.inventory(worker, [held('a', { finished: true })], true);
+    expect(fixture.lost).toEqual(['b']);
   });
 
   it('starts the grace time when a stream is lost, and voids its credits', async () => {
-    bench.adopt();
-    const { worker, session } = bench.connect('i1');
-    bench.directory.inventory(worker, [], true);
-    bench.directory.slots(worker, 4);
-    bench.directory.closed(worker, session, false);
+    fixture.adopt();
+    const { worker, session } = fixture.connect('i1');
+    fixture.directory.inventory(worker, [], true);
+    fixture.directory.slots(worker, 4);
+    fixture.directory.closed(worker, session, false);
     expect(worker.credits).toBe(0);
-    const again = bench.connect('i1');
+    const again = fixture.connect('i1');
     expect(again.worker).toBe(worker);
-    bench.directory.inventory(worker, [], true);
+    fixture.directory.inventory(worker, [], true);
     expect(worker.credits).toBe(0);
-    await bench.clock.advance(graceMs * 2);
-    expect([...bench.directory.all()]).toEqual([worker]);
+    await fixture.clock.advance(graceMs * 2);
+    expect([...fixture.directory.all()]).toEqual([worker]);
   });
 
   it('forgets a worker that has said Goodbye', () => {
-    bench.adopt([{ id: 'a', incarnation: 'i1' }]);
-    const { worker, session } = bench.connect('i1');
-    bench.directory.closed(worker, session, true);
-    expect(bench.unstarted).toEqual(['a']);
-    expect([...bench.directory.all()]).toEqual([]);
+    fixture.adopt([{ id: 'a', incarnation: 'i1' }]);
+    const { worker, session } = fixture.connect('i1');
+    fixture.directory.closed(worker, session, true);
+    expect(fixture.unstarted).toEqual(['a']);
+    expect([...fixture.directory.all()]).toEqual([]);
   });
 
   it('asks all workers for their inventories when the partition was taken again', () => {
-    bench.adopt();
-    const { worker, frames } = bench.connect('i1');
-    bench.directory.inventory(worker, [], true);
-    bench.adopt([{ id: 'a', incarnation: 'i1' }]);
+    fixture.adopt();
+    const { worker, frames } = fixture.connect('i1');
+    fixture.directory.inventory(worker, [], true);
+    fixture.adopt([{ id: 'a', incarnation: 'i1' }]);
     expect(kinds(frames)).toEqual(['welcome', 'owns', 'owns']);
     expect(worker.confirmed).toBe(false);
     expect(ids(worker.executions)).toEqual(['a']);
   });
 
   it('lets the newer stream of one process supersede the older one', () => {
-    bench.adopt();
-    const first = bench.connect('i1');
-    const second = bench.connect('i1');
+    fixture.adopt();
+    const first = fixture.connect('i1');
+    const second = fixture.connect('i1');
     expect(first.session.closed).toBe(true);
     // The Hello of the former stream may arrive last, and must not end its process.
-    expect(bench.ends).toEqual(['CANCELLED']);
-    bench.directory.closed(first.worker, first.session, false);
+    expect(fixture.ends).toEqual(['CANCELLED']);
+    fixture.directory.closed(first.worker, first.session, false);
     expect(second.worker.session).toBe(second.session);
   });
 
   it('gives up an attempt that could not be written to a worker whose grace time is over', async () => {
-    bench.adopt([{ id: 'a', incarnation: 'i1' }]);
-    const { worker, session } = bench.connect('i1');
-    bench.directory.inventory(worker, [held('a')], true);
-    bench.directory.closed(worker, session, false);
-    await bench.clock.advance(graceMs);
-    expect(bench.lost).toEqual(['a']);
-    const late = bench.groups.execute({ ...([...worker.executions][0] as Execution), id: 'late' }, 0);
+    fixture.adopt([{ id: 'a', incarnation: 'i1' }]);
+    const { worker, session } = fixture.connect('i1');
+    fixture.directory.inventory(worker, [held('a')], true);
+    fixture.directory.closed(worker, session, false);
+    await fixture.clock.advance(graceMs);
+    expect(fixture.lost).toEqual(['a']);
+    const late = fixture.groups.execute({ ...([...worker.executions][0] as Execution), id: 'late' }, 0);
     worker.executions.add(late);
-    bench.directory.notSent(worker, late);
-    expect(bench.unstarted).toEqual(['late']);
+    fixture.directory.notSent(worker, late);
+    expect(fixture.unstarted).toEqual(['late']);
   });
 
   it('sends an attempt that could not be written when the worker is back', () => {
-    bench.adopt();
-    const { worker } = bench.connect('i1');
-    bench.directory.inventory(worker, [], true);
-    const before = bench.slots.length;
+    fixture.adopt();
+    const { worker } = fixture.connect('i1');
+    fixture.directory.inventory(worker, [], true);
+    const before = fixture.slots.length;
     const execution = { id: 'a' } as Execution;
-    bench.directory.notSent(worker, execution);
+    fixture.directory.notSent(worker, execution);
     expect(worker.resend).toEqual([execution]);
-    expect(bench.slots.length).toBe(before + 1);
+    expect(fixture.slots.length).toBe(before + 1);
   });
 
   it('starts no grace time for the workers of a released partition, even when it comes back', async () => {
-    bench.adopt([{ id: 'x', incarnation: 'i1' }]);
-    const { worker, session } = bench.connect('i1');
-    bench.directory.inventory(worker, [held('x')], true);
-    bench.groups.drop(0);
-    bench.directory.dropped([0], () => new LtsError('NOT_OWNER', 'moved'));
-    bench.directory.closed(worker, session, false);
-    expect([...bench.directory.all()]).toEqual([]);
-    bench.adopt([{ id: 'x', incarnation: 'i1' }]);
-    const again = bench.connect('i1');
-    bench.directory.inventory(again.worker, [held('x')], true);
-    await bench.clock.advance(2 * graceMs);
-    expect(bench.lost).toEqual([]);
+    fixture.adopt([{ id: 'x', incarnation: 'i1' }]);
+    const { worker, session } = fixture.connect('i1');
+    fixture.directory.inventory(worker, [held('x')], true);
+    fixture.groups.drop(0);
+    fixture.directory.dropped([0], () => new LtsError('NOT_OWNER', 'moved'));
+    fixture.directory.closed(worker, session, false);
+    expect([...fixture.directory.all()]).toEqual([]);
+    fixture.adopt([{ id: 'x', incarnation: 'i1' }]);
+    const again = fixture.connect('i1');
+    fixture.directory.inventory(again.worker, [held('x')], true);
+    await fixture.clock.advance(2 * graceMs);
+    expect(fixture.lost).toEqual([]);
   });
 
   it.each(['is back', 'is away'])(
     'gives a worker that connected before the takeover and %s the whole grace time after it',
     async (stands) => {
-      const ahead = bench.connect('i1');
+      const ahead = fixture.connect('i1');
       expect(kinds(ahead.frames)).toEqual(['welcome']);
-      bench.directory.closed(ahead.worker, ahead.session, false);
-      await bench.clock.advance(graceMs - 1_000);
-      const { frames } = stands === 'is back' ? bench.connect('i1') : ahead;
-      bench.adopt([{ id: 'x', incarnation: 'i1' }]);
+      fixture.directory.closed(ahead.worker, ahead.session, false);
+      await fixture.clock.advance(graceMs - 1_000);
+      const { frames } = stands === 'is back' ? fixture.connect('i1') : ahead;
+      fixture.adopt([{ id: 'x', incarnation: 'i1' }]);
       expect(kinds(frames)).toEqual(stands === 'is back' ? ['welcome', 'owns'] : ['welcome']);
-      await bench.clock.advance(graceMs - 1_000);
-      expect(bench.lost).toEqual([]);
-      await bench.clock.advance(2_000);
-      expect(bench.lost).toEqual(stands === 'is back' ? [] : ['x']);
+      await fixture.clock.advance(graceMs - 1_000);
+      expect(fixture.lost).toEqual([]);
+      await fixture.clock.advance(2_000);
+      expect(fixture.lost).toEqual(stands === 'is back' ? [] : ['x']);
     },
   );
 
   it('keeps the workers of other partitions when one is released', () => {
-    bench.adopt();
-    const { worker } = bench.connect('i1');
-    bench.directory.dropped([1], () => new LtsError('NOT_OWNER', 'moved'));
-    expect([...bench.directory.all()]).toEqual([worker]);
+    fixture.adopt();
+    const { worker } = fixture.connect('i1');
+    fixture.directory.dropped([1], () => new LtsError('NOT_OWNER', 'moved'));
+    expect([...fixture.directory.all()]).toEqual([worker]);
     expect(worker.session).toBeDefined();
   });
 
   it('gives a drained worker nothing new, but sends again what it was given before', () => {
-    bench.adopt([{ id: 'x', incarnation: 'i1' }]);
-    const { worker } = bench.connect('i1');
-    bench.drained.add('w');
-    bench.directory.drainedChanged();
-    bench.directory.slots(worker, 4);
-    bench.directory.inventory(worker, [], true);
+    fixture.adopt([{ id: 'x', incarnation: 'i1' }]);
+    const { worker } = fixture.connect('i1');
+    fixture.drained.add('w');
+    fixture.directory.drainedChanged();
+    fixture.directory.slots(worker, 4);
+    fixture.directory.inventory(worker, [], true);
     expect([worker.credits, worker.ownCredits]).toEqual([0, 4]);
-    expect(bench.directory.ofGroup('g').canRun('default')).toBe(false);
+    expect(fixture.directory.ofGroup('g').canRun('default')).toBe(false);
     expect(ids(worker.resend)).toEqual(['x']);
-    expect(bench.connect('i2').worker.drained).toBe(true);
-    bench.slots.length = 0;
-    bench.drained.clear();
-    bench.directory.drainedChanged();
+    expect(fixture.connect('i2').worker.drained).toBe(true);
+    fixture.slots.length = 0;
+    fixture.drained.clear();
+    fixture.directory.drainedChanged();
     expect(worker.credits).toBe(4);
-    expect(bench.slots).toContain('g');
+    expect(fixture.slots).toContain('g');
   });
 
   it('gives nothing more to a worker that has announced its end, until it connects again', () => {
-    bench.adopt();
-    const { worker } = bench.connect('i1');
-    bench.directory.inventory(worker, [], true);
-    bench.directory.slots(worker, 4);
-    bench.directory.slots(worker, 4, true);
-    expect([worker.credits, bench.directory.ofGroup('g').canRun('default')]).toEqual([0, false]);
-    const again = bench.connect('i1').worker;
-    bench.directory.inventory(again, [], true);
-    bench.directory.slots(again, 4);
+    fixture.adopt();
+    const { worker } = fixture.connect('i1');
+    fixture.directory.inventory(worker, [], true);
+    fixture.directory.slots(worker, 4);
+    fixture.directory.slots(worker, 4, true);
+    expect([worker.credits, fixture.directory.ofGroup('g').canRun('default')]).toEqual([0, false]);
+    const again = fixture.connect('i1').worker;
+    fixture.directory.inventory(again, [], true);
+    fixture.directory.slots(again, 4);
     expect(again.credits).toBe(4);
   });
 
@@ -371,36 +371,36 @@ describe('WorkerDirectory', () => {
       frames.flatMap((frame) => frame.owns?.question ?? []).at(-1) as number;
 
     /** Connects a worker that has answered its first inventory request with these attempts of the store. */
-    async function working(bench: Bench, listed: string[]): Promise<ReturnType<Bench['connect']>> {
-      bench.adopt(listed.map((id) => ({ id, incarnation: 'i1' })));
-      const connected = bench.connect('i1');
-      bench.directory.inventory(
+    async function working(fixture: Fixture, listed: string[]): Promise<ReturnType<Fixture['connect']>> {
+      fixture.adopt(listed.map((id) => ({ id, incarnation: 'i1' })));
+      const connected = fixture.connect('i1');
+      fixture.directory.inventory(
         connected.worker,
         listed.map((id) => held(id)),
         true,
         question(connected.frames),
       );
-      bench.directory.slots(connected.worker, 4);
-      await bench.clock.advance(everyMs);
+      fixture.directory.slots(connected.worker, 4);
+      await fixture.clock.advance(everyMs);
       return connected;
     }
 
     it('sends lost attempts again, while the worker continues to get tasks', async () => {
-      const { worker, frames } = await working(bench, ['a', 'b', 'c']);
-      bench.directory.askAgain();
+      const { worker, frames } = await working(fixture, ['a', 'b', 'c']);
+      fixture.directory.askAgain();
       expect(question(frames)).toBe(2);
       expect(worker.credits).toBe(4);
-      bench.directory.inventory(worker, [held('a'), held('c', { attempt: 2 })], true, 2);
+      fixture.directory.inventory(worker, [held('a'), held('c', { attempt: 2 })], true, 2);
       expect(ids(worker.resend)).toEqual(['b', 'c']);
-      expect(bench.repaired).toEqual([
+      expect(fixture.repaired).toEqual([
         ['ATTEMPT_RESENT', { instanceId: 'b', attempt: 1, worker: 'w' }],
         ['ATTEMPT_RESENT', { instanceId: 'c', attempt: 1, worker: 'w' }],
       ]);
     });
 
     it('leaves alone attempts that were sent after the request, have ended, or are ending', async () => {
-      const { worker } = await working(bench, ['ended', 'ending']);
-      bench.directory.askAgain();
+      const { worker } = await working(fixture, ['ended', 'ending']);
+      fixture.directory.askAgain();
       const row = {
         seq: 9,
         id: 'new',
@@ -418,90 +418,90 @@ describe('WorkerDirectory', () => {
         lostTimes: 0,
         policy,
       };
-      const sent = bench.groups.execute(row, 0);
+      const sent = fixture.groups.execute(row, 0);
       worker.executions.add(sent);
       sent.onWorker = true;
       const [ended, ending] = [...worker.executions] as [Execution, Execution];
-      bench.directory.ended(ended);
+      fixture.directory.ended(ended);
       ending.finishing = true;
-      bench.directory.inventory(worker, [], true, 2);
+      fixture.directory.inventory(worker, [], true, 2);
       expect(worker.resend).toEqual([]);
-      expect(bench.repaired).toEqual([]);
+      expect(fixture.repaired).toEqual([]);
     });
 
     it('ignores the answer to an earlier request', async () => {
-      const { worker } = await working(bench, ['a']);
-      bench.directory.askAgain();
-      bench.adopt([{ id: 'a', incarnation: 'i1' }]);
-      bench.directory.inventory(worker, [], true, 2);
+      const { worker } = await working(fixture, ['a']);
+      fixture.directory.askAgain();
+      fixture.adopt([{ id: 'a', incarnation: 'i1' }]);
+      fixture.directory.inventory(worker, [], true, 2);
       expect(worker.confirmed).toBe(false);
-      bench.directory.inventory(worker, [held('a')], true, 3);
+      fixture.directory.inventory(worker, [held('a')], true, 3);
       expect(worker.confirmed).toBe(true);
       expect(worker.resend).toEqual([]);
     });
 
     it('asks neither workers that do not repeat the number of the request, nor, for now, those with unwritten tasks', async () => {
-      bench.adopt();
-      const deaf = bench.connect('i1');
-      bench.directory.inventory(deaf.worker, [], true);
-      const busy = bench.connect('i2');
-      bench.directory.inventory(busy.worker, [], true, 1);
+      fixture.adopt();
+      const deaf = fixture.connect('i1');
+      fixture.directory.inventory(deaf.worker, [], true);
+      const busy = fixture.connect('i2');
+      fixture.directory.inventory(busy.worker, [], true, 1);
       busy.session.task({ job: Buffer.alloc(1) } as RawTask);
-      await bench.clock.advance(everyMs);
-      for (let tick = 0; tick < 3; tick++) bench.directory.askAgain();
+      await fixture.clock.advance(everyMs);
+      for (let tick = 0; tick < 3; tick++) fixture.directory.askAgain();
       expect([question(deaf.frames), question(busy.frames)]).toEqual([1, 1]);
       busy.session.flush();
-      bench.directory.askAgain();
+      fixture.directory.askAgain();
       expect([question(deaf.frames), question(busy.frames)]).toEqual([1, 2]);
     });
 
     it('asks a worker that never answered once more', async () => {
-      bench.adopt();
-      const { frames } = bench.connect('i1');
-      await bench.clock.advance(everyMs);
-      bench.directory.askAgain();
+      fixture.adopt();
+      const { frames } = fixture.connect('i1');
+      await fixture.clock.advance(everyMs);
+      fixture.directory.askAgain();
       expect(question(frames)).toBe(2);
-      expect(bench.repaired).toEqual([['WORKER_ASKED', { worker: 'w' }]]);
+      expect(fixture.repaired).toEqual([['WORKER_ASKED', { worker: 'w' }]]);
     });
 
     it('does not ask all workers at once', async () => {
-      bench.adopt();
-      const all = Array.from({ length: 60 }, (_, i) => bench.connect(`i${i}`));
-      for (const { worker } of all) bench.directory.inventory(worker, [], true, 1);
-      await bench.clock.advance(everyMs);
-      bench.directory.askAgain();
+      fixture.adopt();
+      const all = Array.from({ length: 60 }, (_, i) => fixture.connect(`i${i}`));
+      for (const { worker } of all) fixture.directory.inventory(worker, [], true, 1);
+      await fixture.clock.advance(everyMs);
+      fixture.directory.askAgain();
       expect(all.filter(({ frames }) => question(frames) === 2)).toHaveLength(2);
     });
   });
 
   it('declares the attempts of a dead neighbour lost when a worker names it and it is not connected', () => {
-    bench.adopt([
+    fixture.adopt([
       { id: 'a', incarnation: 'dead' },
       { id: 'b', incarnation: 'alive' },
     ]);
-    bench.connect('alive');
-    const { worker } = bench.connect('i1', ['dead', 'alive'], 'neighbour');
-    bench.directory.inventory(worker, [], true, 1);
-    expect(bench.lost).toEqual(['a']);
+    fixture.connect('alive');
+    const { worker } = fixture.connect('i1', ['dead', 'alive'], 'neighbour');
+    fixture.directory.inventory(worker, [], true, 1);
+    expect(fixture.lost).toEqual(['a']);
   });
 
   it('does not accept results for another process of the same node while that is connected', () => {
-    bench.adopt([{ id: 'a', incarnation: 'i1' }]);
-    const [execution] = bench.groups.executions.values() as unknown as [Execution];
-    bench.connect('i1');
-    expect(bench.directory.speaksFor(bench.connect('i2').worker, execution)).toBe('later');
+    fixture.adopt([{ id: 'a', incarnation: 'i1' }]);
+    const [execution] = fixture.groups.executions.values() as unknown as [Execution];
+    fixture.connect('i1');
+    expect(fixture.directory.speaksFor(fixture.connect('i2').worker, execution)).toBe('later');
   });
 
   it('accepts results for processes whose FailStore the worker holds, once they are gone', () => {
-    bench.adopt([{ id: 'a', incarnation: 'dead' }]);
-    const [execution] = bench.groups.executions.values() as unknown as [Execution];
-    const dead = bench.connect('dead');
-    const { worker } = bench.connect('i1', [], 'neighbour');
-    expect(bench.directory.speaksFor(worker, execution)).toBe('no');
-    bench.directory.noteEnded(worker, ['dead', 'never heard of']);
+    fixture.adopt([{ id: 'a', incarnation: 'dead' }]);
+    const [execution] = fixture.groups.executions.values() as unknown as [Execution];
+    const dead = fixture.connect('dead');
+    const { worker } = fixture.connect('i1', [], 'neighbour');
+    expect(fixture.directory.speaksFor(worker, execution)).toBe('no');
+    fixture.directory.recordEnded(worker, ['dead', 'never heard of']);
     expect([...worker.delivers]).toEqual(['dead']);
-    expect(bench.directory.speaksFor(worker, execution)).toBe('later');
-    bench.directory.closed(dead.worker, dead.session, false);
-    expect(bench.directory.speaksFor(worker, execution)).toBe('yes');
+    expect(fixture.directory.speaksFor(worker, execution)).toBe('later');
+    fixture.directory.closed(dead.worker, dead.session, false);
+    expect(fixture.directory.speaksFor(worker, execution)).toBe('yes');
   });
 });

@@ -34,7 +34,7 @@ export interface DirectorySettings {
 }
 
 /** Interval between inventory requests to a working worker, in milliseconds. */
-const askEveryMs = 60_000;
+const inventoryIntervalMs = 60_000;
 
 /**
  * The workers of the owned groups, and the protocol of their sessions.
@@ -194,8 +194,8 @@ export class WorkerDirectory {
    * second.
    */
   askAgain(): void {
-    const before = this.#clock.monotonic() - askEveryMs;
-    let left = Math.ceil((this.#byIncarnation.size * 2_000) / askEveryMs);
+    const before = this.#clock.monotonic() - inventoryIntervalMs;
+    let left = Math.ceil((this.#byIncarnation.size * 2_000) / inventoryIntervalMs);
     for (const worker of this.#byIncarnation.values()) {
       const { session, confirmed } = worker;
       if (
@@ -253,7 +253,7 @@ export class WorkerDirectory {
    * Records ended processes whose results the worker delivers, because it holds their FailStore. Only known ones are
    * kept.
    */
-  noteEnded(worker: Worker, incarnations: readonly string[]): void {
+  recordEnded(worker: Worker, incarnations: readonly string[]): void {
     for (const each of incarnations) if (this.#byIncarnation.has(each)) worker.delivers.add(each);
   }
 

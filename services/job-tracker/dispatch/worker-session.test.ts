@@ -6,7 +6,7 @@ import { type RawTask, type RawWorkResponse, WorkerSession } from './worker-sess
 const mib = 1024 * 1024;
 
 /** A session whose stream takes frames only while `open`. */
-class Bench {
+class Fixture {
   readonly written: RawWorkResponse[] = [];
   readonly session: WorkerSession;
   open = true;
@@ -40,7 +40,7 @@ const task = (bytes: number): RawTask => ({ instance_id: newId(), attempt: 1, jo
 
 describe('WorkerSession', () => {
   it('has as many credits as were granted, less the sent and reserved ones', () => {
-    const { session } = new Bench();
+    const { session } = new Fixture();
     session.granted = 5;
     session.reserve(100);
     expect(session.credits).toBe(4);
@@ -50,23 +50,23 @@ describe('WorkerSession', () => {
   });
 
   it('has no credits while 16 MiB of tasks wait for a worker that does not read, and reports when there is room', () => {
-    const bench = new Bench();
-    const { session } = bench;
+    const fixture = new Fixture();
+    const { session } = fixture;
     session.granted = 1_000;
-    bench.open = false;
+    fixture.open = false;
     session.ping(1);
     let started = 0;
     for (; session.credits > 0; started++) session.task(task(mib));
     expect(started).toBe(16);
     session.flush();
-    expect(bench.rooms).toBe(0);
-    bench.drain();
+    expect(fixture.rooms).toBe(0);
+    fixture.drain();
     expect(session.credits).toBe(1_000 - 16);
-    expect(bench.rooms).toBe(1);
+    expect(fixture.rooms).toBe(1);
   });
 
   it('counts reserved tasks as if they waited', () => {
-    const { session } = new Bench();
+    const { session } = new Fixture();
     session.granted = 1_000;
     for (let n = 0; n < 16; n++) session.reserve(mib);
     expect(session.credits).toBe(0);
@@ -75,20 +75,20 @@ describe('WorkerSession', () => {
   });
 
   it('stops reading from a worker with too many unsettled results or unread acks', () => {
-    const bench = new Bench();
-    const { session } = bench;
+    const fixture = new Fixture();
+    const { session } = fixture;
     session.received(15_000);
     session.throttle();
-    expect(bench.reading).toBe(true);
+    expect(fixture.reading).toBe(true);
     session.received(15_000);
     session.throttle();
-    expect([bench.reading, session.paused]).toEqual([false, true]);
-    bench.open = false;
+    expect([fixture.reading, session.paused]).toEqual([false, true]);
+    fixture.open = false;
     session.ping(1);
     session.ack({ sequence: 1 }, 15_000);
     session.flush();
-    expect(bench.reading).toBe(false);
-    bench.drain();
-    expect([bench.reading, session.paused]).toEqual([true, false]);
+    expect(fixture.reading).toBe(false);
+    fixture.drain();
+    expect([fixture.reading, session.paused]).toEqual([true, false]);
   });
 });

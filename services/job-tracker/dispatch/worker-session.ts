@@ -30,9 +30,9 @@ export interface SessionStream {
 /** Size at which a frame of tasks ends. The last task may exceed it. */
 const frameBytes = 1024 * 1024;
 /** Maximum bytes of tasks on their way to one stream. Beyond it no more tasks are started for the session. */
-const mostHeldBytes = 16 * 1024 * 1024;
+const maxHeldBytes = 16 * 1024 * 1024;
 /** Maximum unsettled results and unwritten replies of a worker. Beyond it the tracker stops reading from the worker. */
-const mostOwed = 20_000;
+const maxOwedReplies = 20_000;
 /** Approximate size of a task without its job. */
 const taskBytes = 128;
 
@@ -83,7 +83,7 @@ export class WorkerSession {
 
   /** Number of tasks that may still be started for this session. */
   get credits(): number {
-    return this.closed || this.#heldBytes >= mostHeldBytes ? 0 : this.granted - this.sent - this.#reserved;
+    return this.closed || this.#heldBytes >= maxHeldBytes ? 0 : this.granted - this.sent - this.#reserved;
   }
 
   /**
@@ -199,7 +199,7 @@ export class WorkerSession {
   }
 
   get #owesTooMuch(): boolean {
-    return this.#unsettled + this.#acks.length + this.#cancels.length + this.#logAcks.length > mostOwed;
+    return this.#unsettled + this.#acks.length + this.#cancels.length + this.#logAcks.length > maxOwedReplies;
   }
 
   /** Writes pending frames until the stream is full. */
@@ -215,7 +215,7 @@ export class WorkerSession {
       this.#paused = false;
       this.#stream.read(true);
     }
-    if (this.#wasFull && this.#heldBytes < mostHeldBytes) {
+    if (this.#wasFull && this.#heldBytes < maxHeldBytes) {
       this.#wasFull = false;
       this.#stream.room();
     }
@@ -230,7 +230,7 @@ export class WorkerSession {
 
   #hold(bytes: number): void {
     this.#heldBytes += bytes;
-    if (this.#heldBytes >= mostHeldBytes) this.#wasFull = true;
+    if (this.#heldBytes >= maxHeldBytes) this.#wasFull = true;
   }
 
   /** Writes a frame at once, or drops it while the peer does not read. Such frames are few, small and repeated. */

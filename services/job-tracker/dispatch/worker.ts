@@ -5,7 +5,7 @@ import type { WorkerIdentity } from '../store/queue-rows.js';
 import type { WorkerSession } from './worker-session.js';
 
 /** Maximum length of a worker's descriptive texts. */
-const longestName = 256;
+const maxNameLength = 256;
 
 /** Descriptive facts about a worker, for status calls. */
 export interface WorkerInfo {
@@ -86,10 +86,10 @@ export class Worker {
     this.leaving = false;
     this.info = {
       workThreads,
-      host: host.slice(0, longestName),
+      host: host.slice(0, maxNameLength),
       pid,
-      version: version.slice(0, longestName),
-      release: release.slice(0, longestName),
+      version: version.slice(0, maxNameLength),
+      release: release.slice(0, maxNameLength),
       address,
     };
     this.types = new Set(types);

@@ -4,7 +4,7 @@ import { silentLogger } from '../../../shared/log/logger.js';
 import { VirtualClock } from '../../../test/kit/virtual-clock.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import type { FeedbackRow, FeedbackSettlement } from '../store/log-and-feedback-rows.js';
-import { FeedbackDelivery, mostFailures } from './feedback-delivery.js';
+import { FeedbackDelivery, maxFailures } from './feedback-delivery.js';
 import type { Receiver } from './receiver.js';
 
 const row = (seq: number): FeedbackRow => ({
@@ -170,7 +170,7 @@ describe('FeedbackDelivery', () => {
   });
 
   it('gives up after the last allowed failure until it is resent', async () => {
-    rows.rows = [{ ...row(1), deliveries: mostFailures - 1 }];
+    rows.rows = [{ ...row(1), deliveries: maxFailures - 1 }];
     const receiver = new TestReceiver();
     delivery.add(receiver);
     await clock.advance(0);
@@ -228,7 +228,7 @@ describe('FeedbackDelivery', () => {
 
   describe('a result that was skipped', () => {
     const found: string[] = [];
-    const look = async (): Promise<void> => {
+    const check = async (): Promise<void> => {
       delivery.findPassedOver((group, id) => found.push(`${group} ${id}`));
       await second();
     };
@@ -240,9 +240,9 @@ describe('FeedbackDelivery', () => {
       delivery.add(receiver);
       await second();
       rows.rows.push(row(5));
-      await look();
+      await check();
       expect(found).toEqual([]);
-      await look();
+      await check();
       expect(found).toEqual(['app id-5']);
       delivery.settle(receiver, ['id-10'], []);
       await second();
@@ -254,10 +254,10 @@ describe('FeedbackDelivery', () => {
       const receiver = new TestReceiver(1);
       delivery.add(receiver);
       await second();
-      for (let i = 0; i < 3; i++) await look();
+      for (let i = 0; i < 3; i++) await check();
       delivery.settle(receiver, [], [{ id: 'id-10', message: 'no' }]);
       await clock.advance(5_000);
-      for (let i = 0; i < 3; i++) await look();
+      for (let i = 0; i < 3; i++) await check();
       delivery.settle(receiver, ['id-11'], []);
       await second();
       expect(receiver.got).toEqual(['id-10', 'id-11', 'id-10']);

@@ -13,9 +13,9 @@ const readAhead = 500;
 const frameRows = 100;
 const frameBytes = 1024 * 1024;
 /** Time after which an unacknowledged result counts as failed and is sent again. */
-const ackWithinMs = 30_000;
+const ackTimeoutMs = 30_000;
 /** Number of failures after which a result is dead. */
-export const mostFailures = 20;
+export const maxFailures = 20;
 const sweepMs = 1_000;
 
 interface Delivery {
@@ -208,7 +208,7 @@ export class FeedbackDelivery {
         this.#leave(group, receiver, row.id);
         // The receiver moves to the end, because it may be stuck forever.
         if (group.receivers.delete(receiver)) group.receivers.add(receiver);
-        this.#fail(group, row, `not acknowledged within ${ackWithinMs} ms`);
+        this.#fail(group, row, `not acknowledged within ${ackTimeoutMs} ms`);
       }
       if (group.waiting.length === 0) this.#rewind(group);
       this.#deliver(name, group);
@@ -256,7 +256,7 @@ export class FeedbackDelivery {
 
   #fail(group: Group, row: FeedbackRow, message: string): void {
     const failures = row.deliveries + 1;
-    const dead = failures >= mostFailures;
+    const dead = failures >= maxFailures;
     group.settling.add(row.id);
     this.#settlement.failed.push({
       id: row.id,
@@ -285,7 +285,7 @@ export class FeedbackDelivery {
       const row = group.waiting.shift();
       if (row === undefined) break;
       if (group.inFlight.has(row.id) || group.settling.has(row.id)) continue;
-      group.inFlight.set(row.id, { row, receiver, until: this.#clock.monotonic() + ackWithinMs });
+      group.inFlight.set(row.id, { row, receiver, until: this.#clock.monotonic() + ackTimeoutMs });
       receiver.inFlight.add(row.id);
       rows.push(row);
       bytes += Buffer.byteLength(row.message);

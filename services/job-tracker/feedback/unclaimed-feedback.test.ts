@@ -27,10 +27,10 @@ it('reports a group without a receiver once after five minutes, and again only a
   const since = clock.now();
   const pass = async (minutes: number): Promise<void> => {
     for (let i = 0; i < minutes; i++) {
-      await unclaimed.look();
+      await unclaimed.check();
       await clock.advance(minute);
     }
-    await unclaimed.look();
+    await unclaimed.check();
   };
   await pass(4);
   expect([told, unclaimed.all()]).toEqual([[], []]);
@@ -56,9 +56,9 @@ it('forgets its reports when another tracker takes over', async () => {
     clock,
     silentLogger,
   );
-  await unclaimed.look();
+  await unclaimed.check();
   await clock.advance(6 * minute);
-  await unclaimed.look();
+  await unclaimed.check();
   expect(unclaimed.all()).toHaveLength(1);
   unclaimed.forget();
   expect(unclaimed.all()).toEqual([]);
@@ -73,7 +73,7 @@ it('continues after a failed read', async () => {
     new VirtualClock(),
     log,
   );
-  await unclaimed.look();
-  await unclaimed.look();
+  await unclaimed.check();
+  await unclaimed.check();
   expect(told).toEqual(['store.failed', 'store.failed']);
 });

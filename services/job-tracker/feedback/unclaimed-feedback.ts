@@ -25,7 +25,7 @@ export class UnclaimedFeedback {
   readonly #clock: Clock;
   readonly #log: Logger;
   readonly #groups = new Map<string, Unclaimed & { begunAt: number; logged: boolean }>();
-  #looking = false;
+  #checking = false;
 
   constructor(
     store: WithStatus<'countFeedback'>,
@@ -47,15 +47,15 @@ export class UnclaimedFeedback {
   }
 
   /** Call this every few seconds. Never rejects. */
-  async look(): Promise<void> {
-    if (this.#looking) return;
-    this.#looking = true;
+  async check(): Promise<void> {
+    if (this.#checking) return;
+    this.#checking = true;
     try {
-      this.#note(await this.#store.status.countFeedback());
+      this.#track(await this.#store.status.countFeedback());
     } catch (error) {
       this.#log.warn('store.failed', { operation: 'countFeedback', error });
     } finally {
-      this.#looking = false;
+      this.#checking = false;
     }
   }
 
@@ -64,7 +64,7 @@ export class UnclaimedFeedback {
     this.#groups.clear();
   }
 
-  #note(counts: readonly { submitNodeGroup: string; owed: number; dead: number }[]): void {
+  #track(counts: readonly { submitNodeGroup: string; owed: number; dead: number }[]): void {
     const now = this.#clock.monotonic();
     const owed = new Map(
       counts

@@ -5,7 +5,7 @@ import type { Clock } from '../../../shared/time/clock.js';
 import { isOlder } from './older-releases.js';
 import { storeDocument, storeNamedBy } from './store-identity.js';
 
-const answerWithinMs = 10_000;
+const answerTimeoutMs = 10_000;
 
 /** Returns the registered trackers. Rejects with DEADLINE_PASSED when the registry does not answer. */
 export async function registeredTrackers(registry: Registry, clock: Clock): Promise<readonly Member[]> {
@@ -14,7 +14,7 @@ export async function registeredTrackers(registry: Registry, clock: Clock): Prom
     (resolve) => (subscription = registry.watchMembers('job-tracker', resolve)),
   );
   try {
-    return await withDeadline(answer, answerWithinMs, 'asking the registry for its trackers', clock);
+    return await withDeadline(answer, answerTimeoutMs, 'asking the registry for its trackers', clock);
   } finally {
     subscription?.close();
   }

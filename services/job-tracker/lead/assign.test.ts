@@ -109,7 +109,7 @@ describe('assign to several owners', () => {
             const counts = countsOf(after.owners, candidates);
             expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1);
           }
-          if (before !== undefined) expect(moved(before, after)).toBe(fewestMoves(before, world, lived));
+          if (before !== undefined) expect(moved(before, after)).toBe(minMoves(before, world, lived));
           before = after;
         }
       }),
@@ -162,7 +162,7 @@ function moved(before: Assignment, after: Assignment): number {
 }
 
 /** What has lost its owner has to move, and what an owner has above the highest share that it can get. */
-function fewestMoves(before: Assignment, world: World, lived: ReadonlyMap<string, Member>): number {
+function minMoves(before: Assignment, world: World, lived: ReadonlyMap<string, Member>): number {
   const { candidates } = world;
   const keepers = candidates.filter((node) => world.members.get(node)?.incarnation === lived.get(node)?.incarnation);
   const held = countsOf(before.owners, keepers).sort((a, b) => b - a);

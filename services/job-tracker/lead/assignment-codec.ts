@@ -7,10 +7,10 @@ const tracker = z.object({
   incarnation: z.string().max(64),
   address: z.string().max(300),
 });
-const mostTrackers = 1_000;
+const maxTrackers = 1_000;
 const schema = z.object({
   leader: z.object({ nodeId: z.string().max(128), sequence: z.number().int() }),
-  trackers: z.array(tracker).max(mostTrackers),
+  trackers: z.array(tracker).max(maxTrackers),
   owners: z.array(z.string().max(128)).max(4_096),
 });
 
@@ -18,7 +18,7 @@ const schema = z.object({
  * Returns the members that fit into an assignment. If readers refused the document, no partition would have an owner.
  */
 export function assignable<T extends AssignedTracker>(members: readonly T[]): T[] {
-  return members.filter((member) => tracker.safeParse(member).success).slice(0, mostTrackers);
+  return members.filter((member) => tracker.safeParse(member).success).slice(0, maxTrackers);
 }
 
 export function encodeAssignment(assignment: Assignment): Uint8Array {

@@ -24,7 +24,7 @@ describe('DrainedNodes', () => {
     expect(await Promise.all([here.nodes.drain('w1', anyone), there.nodes.drain('w2', anyone)])).toEqual([true, true]);
     await settle();
     for (const { nodes } of [here, there])
-      expect(nodes.byHand.map(({ nodeId }) => nodeId).toSorted()).toEqual(['w1', 'w2']);
+      expect(nodes.byUser.map(({ nodeId }) => nodeId).toSorted()).toEqual(['w1', 'w2']);
     expect(await there.nodes.drain('w1', anyone)).toBe(false);
     expect(await there.nodes.undrain('w1')).toBe(true);
     expect(await there.nodes.undrain('w1')).toBe(false);
@@ -39,7 +39,7 @@ describe('DrainedNodes', () => {
     await nodes.leaving('b', 'b-1', (incarnation) => incarnation !== 'a-1');
     await settle();
     expect([nodes.isLeaving('a-1'), nodes.isLeaving('b-1'), nodes.has('b')]).toEqual([false, true, false]);
-    expect(nodes.byHand).toEqual([]);
+    expect(nodes.byUser).toEqual([]);
     expect(await nodes.undrain('b')).toBe(false);
   });
 
@@ -52,7 +52,7 @@ describe('DrainedNodes', () => {
     await new LocalRegistry(hub).document('drained').write(Buffer.from(text), 'create');
     const { nodes } = follower(hub);
     await settle();
-    expect([nodes.known, nodes.byHand.length]).toEqual([true, 0]);
+    expect([nodes.known, nodes.byUser.length]).toEqual([true, 0]);
     await nodes.drain('w1', anyone);
     await settle();
     expect(nodes.has('w1')).toBe(true);

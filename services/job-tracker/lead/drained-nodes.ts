@@ -17,8 +17,8 @@ export interface DrainedNode {
 const schema = z
   .array(z.object({ nodeId: z.string().min(1).max(128), incarnation: z.string().max(64), since: z.number().int() }))
   .max(1_000);
-const mostEntries = 1_000;
-const mostTries = 10;
+const maxEntries = 1_000;
+const maxTries = 10;
 
 /**
  * The nodes that get no more work, because a user has drained them or they are shutting down. They are one document of
@@ -53,7 +53,7 @@ export class DrainedNodes {
   }
 
   /** The nodes that users have drained. */
-  get byHand(): DrainedNode[] {
+  get byUser(): DrainedNode[] {
     return this.#nodes.filter(({ incarnation }) => incarnation === '');
   }
 
@@ -82,7 +82,7 @@ export class DrainedNodes {
   /** Returns whether the node was drained before. */
   undrain(nodeId: string): Promise<boolean> {
     return this.#change((nodes) =>
-      isDrained(nodes, nodeId) ? nodes.filter((node) => !isByHand(node, nodeId)) : undefined,
+      isDrained(nodes, nodeId) ? nodes.filter((node) => !isByUser(node, nodeId)) : undefined,
     );
   }
 
@@ -104,13 +104,13 @@ export class DrainedNodes {
       const stored = await this.#document.read();
       const after = change(this.#decode(stored));
       if (after === undefined) return false;
-      if (after.length > mostEntries)
-        throw new LtsError('INVALID_ARGUMENT', `${mostEntries} nodes are drained already; undrain those that are gone`);
+      if (after.length > maxEntries)
+        throw new LtsError('INVALID_ARGUMENT', `${maxEntries} nodes are drained already; undrain those that are gone`);
       try {
         await this.#document.write(Buffer.from(JSON.stringify(after)), stored?.version ?? 'create');
         return true;
       } catch (error) {
-        if (toLtsError(error).reason !== 'VERSION_CONFLICT' || tries >= mostTries) throw error;
+        if (toLtsError(error).reason !== 'VERSION_CONFLICT' || tries >= maxTries) throw error;
       }
     }
   }
@@ -131,7 +131,7 @@ export class DrainedNodes {
 
 /** Whether a user has drained the node. */
 export function isDrained(nodes: readonly DrainedNode[], nodeId: string): boolean {
-  return nodes.some((node) => isByHand(node, nodeId));
+  return nodes.some((node) => isByUser(node, nodeId));
 }
 
 /** Whether this incarnation is shutting down. */
@@ -139,6 +139,6 @@ export function isLeaving(nodes: readonly DrainedNode[], incarnation: string): b
   return nodes.some((node) => node.incarnation === incarnation);
 }
 
-function isByHand(node: DrainedNode, nodeId: string): boolean {
+function isByUser(node: DrainedNode, nodeId: string): boolean {
   return node.nodeId === nodeId && node.incarnation === '';
 }

@@ -74,7 +74,7 @@ export class Lead {
   /** Incarnations whose duplicate node ids were logged. */
   #namesakes: ReadonlySet<string> = new Set();
   /** The last logged difference between the trackers' time zone rules. */
-  #tzdataTold: string | undefined;
+  #loggedTzdata: string | undefined;
 
   constructor(
     registry: Registry,
@@ -116,7 +116,7 @@ export class Lead {
       this.#decide();
     });
     this.#document.watch((value) => this.#follow(value));
-    this.#registry.onState((state) => this.#noteState(state));
+    this.#registry.onState((state) => this.#logState(state));
   }
 
   /** Call this when the drained nodes have changed. */
@@ -177,11 +177,11 @@ export class Lead {
     );
     this.#view.tzdata = new Map(known.map(({ incarnation, tzdata }) => [incarnation, tzdata]));
     const why = tzdataDiffers(known.map(({ nodeId, tzdata }) => [nodeId, tzdata]));
-    if (why !== undefined && why !== this.#tzdataTold) this.#log.warn('tzdata.apart', { why });
-    this.#tzdataTold = why;
+    if (why !== undefined && why !== this.#loggedTzdata) this.#log.warn('tzdata.apart', { why });
+    this.#loggedTzdata = why;
   }
 
-  #noteState(state: RegistryState): void {
+  #logState(state: RegistryState): void {
     if (state === 'LOST') this.#wasLost = true;
     if (!isGood(state) || !this.#wasLost) return;
     this.#wasLost = false;

@@ -21,7 +21,7 @@ export interface OwnershipEvents extends Required<PartitionListener> {
   fenced(): void;
 }
 
-export interface OwnershipParts extends DisplacementPorts {
+export interface OwnershipDeps extends DisplacementPorts {
   store: QueueStore;
   groups: OwnedGroups;
   identity: Omit<OwnerIdentity, 'nodeId'>;

@@ -8,12 +8,12 @@ import { withDeadline } from '../../../shared/time/deadline.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import type { HeldEpoch, LoadedPartition, OwnerIdentity, QueueStore, StoreIdentity } from '../store/queue-store.js';
 import { Displacement } from './displacement.js';
-import type { OwnershipParts } from './ownership-ports.js';
+import type { OwnershipDeps } from './ownership-ports.js';
 import { LogThrottle } from '../../../shared/log/log-throttle.js';
 import { RunningTakeovers } from './running-takeovers.js';
 
 /** Errors of a store that a retry does not fix. */
-const hopeless: ReadonlySet<Reason> = new Set([
+const permanentErrors: ReadonlySet<Reason> = new Set([
   'STORE_FOREIGN',
   'STORE_NEWER',
   'STORE_DAMAGED',
@@ -23,8 +23,8 @@ const hopeless: ReadonlySet<Reason> = new Set([
 /** Interval between checks whether a live holder has released an assigned partition. */
 const pollMs = 25;
 /** The same interval while the registry is unreachable, which may name another owner by now. */
-const deafPollMs = 1_000;
-const flushWithinMs = 1_000;
+const offlinePollMs = 1_000;
+const flushTimeoutMs = 1_000;
 const reloadPauseMs = 1_000;
 
 /**
@@ -42,7 +42,7 @@ const reloadPauseMs = 1_000;
  * Partitions that can be taken do not wait for others. An idle owner reads its epochs every second (`checkEpochs`).
  */
 export class Ownership {
-  readonly #parts: OwnershipParts;
+  readonly #deps: OwnershipDeps;
   readonly #store: QueueStore;
   readonly #groups: OwnedGroups;
   readonly #clock: Clock;
@@ -68,15 +68,15 @@ export class Ownership {
   #trouble: LtsError | undefined;
   readonly #failures: LogThrottle;
 
-  constructor(parts: OwnershipParts) {
-    this.#parts = parts;
-    this.#store = parts.store;
-    this.#groups = parts.groups;
-    this.#clock = parts.clock;
-    this.#log = parts.log;
-    this.#failures = new LogThrottle(parts.clock);
-    this.#displacement = new Displacement(parts);
-    this.#identity = { nodeId: '', ...parts.identity };
+  constructor(deps: OwnershipDeps) {
+    this.#deps = deps;
+    this.#store = deps.store;
+    this.#groups = deps.groups;
+    this.#clock = deps.clock;
+    this.#log = deps.log;
+    this.#failures = new LogThrottle(deps.clock);
+    this.#displacement = new Displacement(deps);
+    this.#identity = { nodeId: '', ...deps.identity };
   }
 
   /**
@@ -88,7 +88,7 @@ export class Ownership {
     try {
       this.#opened = await this.#openStore();
     } catch (error) {
-      if (hopeless.has(toLtsError(error).reason)) throw error;
+      if (permanentErrors.has(toLtsError(error).reason)) throw error;
       this.#logFailure('open', error);
     }
   }
@@ -166,7 +166,7 @@ export class Ownership {
         `partition ${partition} is being taken over${this.#trouble === undefined ? '' : ` (${this.#trouble.message})`}; call again with the same ids`,
       );
     }
-    const owner = this.#parts.ownerOf(partition);
+    const owner = this.#deps.ownerOf(partition);
     return new LtsError(
       'NOT_OWNER',
       `this tracker does not own partition ${partition}${owner === '' ? '; there is no owner yet' : `; its owner is ${owner}`}`,
@@ -218,7 +218,7 @@ export class Ownership {
       this.#groups.drop(partition);
     }
     this.#announceDropped(held);
-    this.#parts.events.fenced();
+    this.#deps.events.fenced();
     void this.#logNewOwners(held);
   }
 
@@ -309,7 +309,7 @@ export class Ownership {
       );
       try {
         this.#taking.check();
-        const { free, absent } = missing.length > 0 ? await this.#look(missing) : { free: [], absent: [] };
+        const { free, absent } = missing.length > 0 ? await this.#findTakeable(missing) : { free: [], absent: [] };
         if (free.length > 0) this.#taking.add(free, this.#take(free));
         if (absent.length > 0) throw noRow(absent);
         if (unreleased !== undefined) throw unreleased;
@@ -319,7 +319,8 @@ export class Ownership {
           tries = 0;
           if (unwanted.length + missing.length === 0) break;
         }
-        if (free.length < missing.length) await this.#clock.sleep(this.#parts.reachesRegistry() ? pollMs : deafPollMs);
+        if (free.length < missing.length)
+          await this.#clock.sleep(this.#deps.reachesRegistry() ? pollMs : offlinePollMs);
         else await this.#taking.ended();
       } catch (error) {
         this.#trouble = toLtsError(error);
@@ -331,7 +332,7 @@ export class Ownership {
   }
 
   /** Returns partitions that are free or held for too long, and those of which the store has no row. */
-  async #look(missing: readonly number[]): Promise<{ free: number[]; absent: number[] }> {
+  async #findTakeable(missing: readonly number[]): Promise<{ free: number[]; absent: number[] }> {
     this.#opened ??= await this.#openStore();
     const holders = new Map((await this.#store.owners()).map(({ partition, incarnation }) => [partition, incarnation]));
     const free = missing.filter((partition) => {
@@ -358,7 +359,7 @@ export class Ownership {
     }
     // The load already contains older commits, so their outcomes must arrive first: applied later, they would count
     // twice.
-    const [loaded] = await Promise.all([this.#store.load(partitions), this.#parts.outcomesApplied()]);
+    const [loaded] = await Promise.all([this.#store.load(partitions), this.#deps.outcomesApplied()]);
     if (round !== this.#round) return;
     for (const [i, rows] of loaded.entries()) this.#adopt(held[i] as HeldEpoch, rows, begun);
     this.#log.info('owner.taken', {
@@ -373,12 +374,12 @@ export class Ownership {
     if (!this.#wanted.has(held.partition)) return;
     this.#groups.adopt(held, rows);
     this.#groups.confirm([held], takenAt);
-    this.#parts.events.adopted(held.partition, rows.schedules);
+    this.#deps.events.adopted(held.partition, rows.schedules);
   }
 
   #announceDropped(partitions: readonly number[]): void {
     const dropped = partitions.filter((partition) => !this.#wanted.has(partition) && this.#attended.delete(partition));
-    if (dropped.length > 0) this.#parts.events.dropped(dropped, (nodeGroup) => this.notOwner(nodeGroup));
+    if (dropped.length > 0) this.#deps.events.dropped(dropped, (nodeGroup) => this.notOwner(nodeGroup));
   }
 
   async #openStore(): Promise<StoreIdentity> {
@@ -398,7 +399,7 @@ export class Ownership {
     const begun = this.#clock.monotonic();
     for (const partition of owned) partition.leaving = true;
     if (owned.length > 0)
-      await withDeadline(this.#parts.flushed(), flushWithinMs, 'flushing what is on its way', this.#clock).catch(
+      await withDeadline(this.#deps.flushed(), flushTimeoutMs, 'flushing what is on its way', this.#clock).catch(
         (error: unknown) => this.#log.warn('store.failed', { operation: 'flush', error }),
       );
     const held = partitions.flatMap((partition) => {

@@ -12,7 +12,7 @@ export const storeDocument = 'store';
 const nameForm = /^[A-Za-z0-9-]{1,64}$/;
 
 /** Transient errors: the registry is unreachable, or another tracker wrote at the same moment. */
-const passing = new Set(['REGISTRY_UNAVAILABLE', 'VERSION_CONFLICT', 'DEADLINE_PASSED']);
+const transientErrors = new Set(['REGISTRY_UNAVAILABLE', 'VERSION_CONFLICT', 'DEADLINE_PASSED']);
 
 /** Number of failed tries that are not logged, since the registry may still be connecting. */
 const quietTries = 5;
@@ -36,14 +36,14 @@ export async function agreeOnStore(
       else if (known !== undefined) return compare(storeNamedBy(known.data), own);
     } catch (error) {
       const { reason } = toLtsError(error);
-      if (!passing.has(reason)) throw error;
+      if (!transientErrors.has(reason)) throw error;
       if (tries === quietTries) log.warn('registry.failed', { operation: 'store', error });
     }
     await clock.sleep(backoffMs(Math.min(tries, 4), 50, 1_000));
   }
 }
 
-const registryWithinMs = 3_000;
+const registryTimeoutMs = 3_000;
 
 /**
  * Refuses to create a store for a cluster that already has one, because the database may be meant for another cluster.
@@ -56,7 +56,7 @@ export async function refuseSecondStore(
 ): Promise<void> {
   if (!(await isMissing())) return;
   const read = registry.start().then(() => registry.document(storeDocument).read());
-  const known = await withDeadline(read, registryWithinMs, 'asking for the store', clock).catch(() => null);
+  const known = await withDeadline(read, registryTimeoutMs, 'asking for the store', clock).catch(() => null);
   // Another tracker may have created this very store meanwhile.
   if (known === null || !(await isMissing())) return;
   throw new LtsError(

@@ -13,7 +13,7 @@ import type { Searches } from '../status/searches.js';
 import type { WithStatus } from '../store/status-store.js';
 import type { ScheduleControl } from './schedule-control.js';
 
-export interface BackfillParts {
+export interface BackfillDeps {
   schedules: Pick<ScheduleControl, 'trigger'>;
   scheduler: { plans: PlanCache };
   store: WithStatus<'listInstances' | 'findSchedule'>;
@@ -24,41 +24,41 @@ export interface BackfillParts {
 }
 
 /** Maximum number of runs that one call creates. It equals the limit on a schedule's live runs. */
-const mostRuns = 1_000;
+const maxRuns = 1_000;
 const pageRows = 1_000;
 /** Number of runs that are created at once. */
-const chunk = 50;
+const runsPerChunk = 50;
 /** States of runs whose scheduled time a backfill runs again. */
-const unanswered: readonly InstanceState[] = ['FAILED', 'LOST', 'CANCELLED', 'REPLACED', 'MISSED', 'DISCARDED'];
+const repeatableStates: readonly InstanceState[] = ['FAILED', 'LOST', 'CANCELLED', 'REPLACED', 'MISSED', 'DISCARDED'];
 
 /**
  * Creates runs for the scheduled times of a period. Their ids are derived from the call's id and their time, so a
  * repeated call creates no duplicates.
  */
 export async function backfill(
-  parts: BackfillParts,
+  deps: BackfillDeps,
   request: BackfillScheduleRequest__Output,
 ): Promise<BackfillScheduleResponse> {
-  const { clock, store, schedules, checkStart } = parts;
+  const { clock, store, schedules, checkStart } = deps;
   const { node_group: nodeGroup, task_id: taskId, at_once: atOnce, again } = request;
   const now = clock.now();
   const { from, until } = periodOf(request, now);
   const row = await store.status.findSchedule(nodeGroup, taskId);
   if (row === undefined)
     throw new LtsError('NOT_FOUND', `group ${nodeGroup} has no live schedule ${taskId}; check the task and the group`);
-  const times = timesOf(parts, row, from, until);
-  const answered = again ? new Set<number>() : await answeredTimes(parts, row, from);
+  const times = timesOf(deps, row, from, until);
+  const answered = again ? new Set<number>() : await answeredTimes(deps, row, from);
   const open = times.filter((time) => !answered.has(time));
-  if (open.length > mostRuns)
+  if (open.length > maxRuns)
     throw new LtsError(
       'INVALID_ARGUMENT',
-      `the period has more than ${mostRuns} times that have not run; choose a shorter one, and the next one after it`,
+      `the period has more than ${maxRuns} times that have not run; choose a shorter one, and the next one after it`,
     );
   const response = { scheduled_times: open, instance_ids: [] as string[], skipped: times.length - open.length };
   if (request.dry_run) return response;
   const callId = request.instance_id || newId();
-  for (let at = 0; at < open.length; at += chunk) {
-    const made = open.slice(at, at + chunk).map((scheduledTime) =>
+  for (let at = 0; at < open.length; at += runsPerChunk) {
+    const made = open.slice(at, at + runsPerChunk).map((scheduledTime) =>
       schedules.trigger({
         nodeGroup,
         taskId,
@@ -88,13 +88,13 @@ function periodOf(request: BackfillScheduleRequest__Output, now: number): { from
   if (until > now) refuse('time_before is in the future; the schedule itself runs the times to come');
   if (until <= from)
     refuse(`the period ends at ${until}, before it begins at ${from}; give the later time in time_before`);
-  if (atOnce < 0 || atOnce > mostRuns) refuse(`at_once is ${atOnce}; use 1 to ${mostRuns}, or 0 for 1`);
+  if (atOnce < 0 || atOnce > maxRuns) refuse(`at_once is ${atOnce}; use 1 to ${maxRuns}, or 0 for 1`);
   if (id !== '' && !isId(id)) refuse('instance_id is no UUIDv7 in lower case; give one, or leave it out');
   return { from, until };
 }
 
 /** Returns the scheduled times of the period, including those before the schedule's start. */
-function timesOf({ scheduler }: BackfillParts, row: ScheduleRow, from: number, until: number): number[] {
+function timesOf({ scheduler }: BackfillDeps, row: ScheduleRow, from: number, until: number): number[] {
   const { plan } = scheduler.plans.of(row);
   if (plan.times.kind === 'repeat' && plan.times.fixedDelay)
     throw new LtsError(
@@ -105,15 +105,15 @@ function timesOf({ scheduler }: BackfillParts, row: ScheduleRow, from: number, u
   const times: number[] = [];
   for (let at = timetable.next(from); at !== undefined && at < until; at = timetable.next(at + 1)) {
     times.push(at);
-    if (times.length > 100 * mostRuns)
-      throw new LtsError('INVALID_ARGUMENT', `the period has more than ${100 * mostRuns} times; choose a shorter one`);
+    if (times.length > 100 * maxRuns)
+      throw new LtsError('INVALID_ARGUMENT', `the period has more than ${100 * maxRuns} times; choose a shorter one`);
   }
   return times;
 }
 
 /** Returns the times since `from` that have run, or have a live run. */
 async function answeredTimes(
-  { store, searches }: BackfillParts,
+  { store, searches }: BackfillDeps,
   { nodeGroup, taskId }: ScheduleRow,
   from: number,
 ): Promise<Set<number>> {
@@ -124,7 +124,7 @@ async function answeredTimes(
     const page = await searches.run(() =>
       store.status.listInstances({ nodeGroup, taskId, states: [], before: place, limit: pageRows }),
     );
-    for (const { scheduledAt, state } of page.rows) if (!unanswered.includes(state)) answered.add(scheduledAt);
+    for (const { scheduledAt, state } of page.rows) if (!repeatableStates.includes(state)) answered.add(scheduledAt);
     // A run is created after its scheduled time.
     const last = page.rows.at(-1);
     before = last !== undefined && last.createdAt < from ? undefined : page.nextBefore;

@@ -11,11 +11,11 @@ import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { Cancellation } from './cancellation.js';
 
 /** Maximum number of tasks that one call reads. It equals the number that one commit ends. */
-const mostTasks = 1_000;
+const maxTasks = 1_000;
 /** Form of a page token, which is the key of a task. */
 const tokenForm = /^\P{Cc}{0,1000}$/u;
 
-export interface CancelManyParts {
+export interface CancelManyDeps {
   ownership: Ownership;
   store: WithStatus<'listLive'>;
   cancellation: Cancellation;
@@ -32,26 +32,26 @@ export interface CancelledPage {
  * Runs one step of a cancel by filter. Only the token holds the position, so the next owner of the group can continue,
  * and a repeated step finds nothing more to cancel.
  */
-export async function cancelMany(parts: CancelManyParts, request: CancelJobsRequest__Output): Promise<CancelledPage> {
+export async function cancelMany(deps: CancelManyDeps, request: CancelJobsRequest__Output): Promise<CancelledPage> {
   const { node_group: nodeGroup, page_token: token, page_size: size } = request;
   if (!groupForm.test(nodeGroup))
     throw new LtsError('INVALID_ARGUMENT', `node_group is ${quoted(nodeGroup)}; name the group of the jobs`);
-  if (size < 0 || size > mostTasks)
-    throw new LtsError('INVALID_ARGUMENT', `page_size is ${size}; use 1 to ${mostTasks}, or 0 for ${mostTasks}`);
+  if (size < 0 || size > maxTasks)
+    throw new LtsError('INVALID_ARGUMENT', `page_size is ${size}; use 1 to ${maxTasks}, or 0 for ${maxTasks}`);
   if (!tokenForm.test(token))
     throw new LtsError('INVALID_ARGUMENT', 'page_token is not from an earlier answer; start without one');
   const fits = filterOf(request);
-  const partition = parts.ownership.require(nodeGroup);
-  const page = await parts.store.status.listLive(nodeGroup, token, size === 0 ? mostTasks : size);
+  const partition = deps.ownership.require(nodeGroup);
+  const page = await deps.store.status.listLive(nodeGroup, token, size === 0 ? maxTasks : size);
   // A hold ends with its run. Cancelling it alone would release that run.
   const found = page.rows.filter((row) => fits(row) && !(row.parent !== undefined && isHoldPart(row.taskId)));
-  const rows = request.dry_run ? found : await cancelAll(parts, partition, found);
+  const rows = request.dry_run ? found : await cancelAll(deps, partition, found);
   return { rows, nextToken: page.nextAfter ?? '' };
 }
 
 /** Cancels rows. A job that waits behind another of its task goes first, so that it cannot start in between. */
 async function cancelAll(
-  { cancellation, clock }: CancelManyParts,
+  { cancellation, clock }: CancelManyDeps,
   partition: number,
   rows: readonly InstanceRow[],
 ): Promise<InstanceRow[]> {

@@ -88,7 +88,7 @@ function hasFound({ cancelled, cancelling, ended, schedule }: CancelOutcome): bo
 }
 
 /** Maximum number of ids in a reply, which keeps it below the message limit. */
-export const mostNamed = 1_000;
+export const maxListedIds = 1_000;
 
 /** Lists the schedule among its runs, because it has an id like theirs. */
 function toResponse({ cancelled: instances, cancelling, ended, schedule, left }: CancelOutcome): CancelJobResponse {
@@ -116,7 +116,7 @@ function named(
 ): CancelJobResponse {
   return {
     outcome,
-    instance_ids: ids.slice(0, mostNamed),
+    instance_ids: ids.slice(0, maxListedIds),
     instance_count: ids.length,
     ...(more === undefined ? {} : { more }),
   };

@@ -27,7 +27,7 @@ import type { Cancellation } from './cancellation.js';
 import { type StepPart, storedSteps } from '../status/stored-steps.js';
 import type { WithStatus } from '../store/status-store.js';
 
-export interface ChangeParts {
+export interface ChangeDeps {
   ownership: Pick<Ownership, 'require'>;
   groups: Pick<OwnedGroups, 'executions'>;
   store: WithStatus<'findInstance' | 'listByIds'>;
@@ -39,23 +39,23 @@ export interface ChangeParts {
 }
 
 /** The last time that a request can name. */
-const never = 253_402_300_799_999;
+const lastValidTime = 253_402_300_799_999;
 
 /**
  * Changes a live run of a workflow. Each change is stored as a part of the run, so the worker that runs the workflow,
  * or its successor, reads it with the steps.
  */
-export async function changeWorkflow(parts: ChangeParts, request: ChangeWorkflowRequest__Output): Promise<void> {
+export async function changeWorkflow(deps: ChangeDeps, request: ChangeWorkflowRequest__Output): Promise<void> {
   check(request);
   const { instance_id: id, node_group: group } = request;
-  parts.ownership.require(group);
-  const row = await parts.store.status.findInstance({ id });
+  deps.ownership.require(group);
+  const row = await deps.store.status.findInstance({ id });
   if (row?.nodeGroup !== group)
     throw new LtsError('INSTANCE_NOT_FOUND', `group ${group} has no instance ${id}; check the id and the group`);
   const job = decodeJob(row.job ?? Buffer.alloc(0));
   if (!job.workflow) throw new LtsError('INVALID_ARGUMENT', `run ${id} is no workflow; it has no steps`);
   // A hold starts nothing.
-  if (request.change !== 'WORKFLOW_CHANGE_HOLD') parts.checkStart?.({ workflow: job.workflow });
+  if (request.change !== 'WORKFLOW_CHANGE_HOLD') deps.checkStart?.({ workflow: job.workflow });
   if (isFinal(row.state))
     throw new LtsError(
       'NOT_CHANGEABLE',
@@ -68,30 +68,30 @@ export async function changeWorkflow(parts: ChangeParts, request: ChangeWorkflow
     );
   if (proxiedStep(job) !== undefined)
     throw new LtsError('NOT_CHANGEABLE', `run ${id} is a step in another group; change its workflow ${row.parent}`);
-  const run = parts.groups.executions.get(id);
+  const run = deps.groups.executions.get(id);
   if (run === undefined || run.finishing)
     throw new LtsError('LOADING', `run ${id} has no worker at this moment; repeat the call`);
-  const steps = await storedSteps(parts.store, row, job.rerun);
+  const steps = await storedSteps(deps.store, row, job.rerun);
   if (request.change === 'WORKFLOW_CHANGE_RELEASE')
     for (const hold of steps.holds.filter(({ ended_at: endedAt }) => endedAt === 0))
-      await parts.cancellation.cancel({ instance_id: hold.id, node_group: group, task_id: '' });
+      await deps.cancellation.cancel({ instance_id: hold.id, node_group: group, task_id: '' });
   else if (request.change === 'WORKFLOW_CHANGE_HOLD') {
-    if (!steps.isHeld) await add(parts, run, waiting(holdPart(steps.holds.length), request.until || never));
+    if (!steps.isHeld) await add(deps, run, waiting(holdPart(steps.holds.length), request.until || lastValidTime));
   } else {
     if (!job.workflow.steps.some(({ name }) => name === request.step))
       throw new LtsError('INVALID_ARGUMENT', `step is ${quoted(request.step)}; the workflow has no such step`);
     const added =
       request.change === 'WORKFLOW_CHANGE_RUN_STEP'
-        ? await partsToRun(parts, job.workflow, request.step, steps)
+        ? await partsToRun(deps, job.workflow, request.step, steps)
         : partsToDecide(request, steps);
-    for (const part of added) await add(parts, run, part);
+    for (const part of added) await add(deps, run, part);
   }
-  announceChange(parts.directory, run);
-  parts.directory.flush();
+  announceChange(deps.directory, run);
+  deps.directory.flush();
 }
 
 /** Throws NOT_PERMITTED if a cancel of this instance would release a workflow that the caller may not start. */
-export async function requireNoRelease({ store, checkStart }: ChangeParts, id: string): Promise<void> {
+export async function requireNoRelease({ store, checkStart }: ChangeDeps, id: string): Promise<void> {
   const row = checkStart !== undefined && isId(id) ? await store.status.findInstance({ id }) : undefined;
   if (row?.parent === undefined || !isHoldPart(row.taskId)) return;
   const { job = Buffer.alloc(0) } = (await store.status.findInstance({ id: row.parent })) ?? {};
@@ -100,7 +100,7 @@ export async function requireNoRelease({ store, checkStart }: ChangeParts, id: s
 
 /** Returns the parts that run a step again, or revoke a decision about it. None if that was done before. */
 async function partsToRun(
-  { store }: ChangeParts,
+  { store }: ChangeDeps,
   workflow: Workflow,
   step: string,
   { newest, begun, rerun, decisionCounts }: StoredSteps<StepPart>,
@@ -108,7 +108,7 @@ async function partsToRun(
   const { part, count = 0 } = newest.get(step) ?? {};
   const decisions = decisionCounts.get(step) ?? 0;
   const isDecided = rerun.succeeded_steps.includes(step) || rerun.skipped_steps.includes(step);
-  const undone = isDecided ? [waiting(decisionPart(step, 'undecided', decisions), never)] : [];
+  const undone = isDecided ? [waiting(decisionPart(step, 'undecided', decisions), lastValidTime)] : [];
   if (part !== undefined && hasFailed(part)) {
     const { job } = (await store.status.findInstance({ id: part.id })) ?? {};
     return [...undone, { ...decodeJob(job ?? Buffer.alloc(0)), task_id: repeatPart(step, count), repeats: part.id }];
@@ -136,7 +136,7 @@ function partsToDecide(
     );
   const decision = change === 'WORKFLOW_CHANGE_SKIP_STEP' ? 'skipped' : 'succeeded';
   if (rerun[`${decision}_steps`].includes(step)) return [];
-  return [waiting(decisionPart(step, decision, decisionCounts.get(step) ?? 0), never)];
+  return [waiting(decisionPart(step, decision, decisionCounts.get(step) ?? 0), lastValidTime)];
 }
 
 function hasFailed({ state, ended_at: endedAt }: StepPart): boolean {
@@ -153,7 +153,7 @@ function waiting(name: string, until: number): Job {
   return { task_id: name, type: 'lts.workflow', workflow: { steps }, trigger_time: until };
 }
 
-async function add({ admission }: ChangeParts, run: Execution, job: Job): Promise<void> {
+async function add({ admission }: ChangeDeps, run: Execution, job: Job): Promise<void> {
   const parent = { instance_id: run.id, fencing_token: run.fence, step: true };
   const bytes = encodeJob({ ...job, instance_id: '', node_group: run.nodeGroup, parent });
   const [result] = await admission.submit([bytes], false);
@@ -176,5 +176,5 @@ function check({ instance_id: id, node_group: group, change, step, until }: Chan
     refuse('change is missing, or newer than this tracker; name what to do');
   if (isOfRun && step !== '') refuse(`step is ${quoted(step)}; the change is for the whole run, so leave it out`);
   if (until !== 0 && change !== 'WORKFLOW_CHANGE_HOLD') refuse(`until is ${until}; it belongs to HOLD alone`);
-  if (until < 0 || until > never) refuse(`until is ${until}; use milliseconds since 1970`);
+  if (until < 0 || until > lastValidTime) refuse(`until is ${until}; use milliseconds since 1970`);
 }

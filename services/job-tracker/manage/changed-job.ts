@@ -16,8 +16,8 @@ export interface ChangedJob {
 }
 
 /** Fields that belong to cron expressions or to repeats only. Setting one kind clears the other. */
-const ofCron = ['cron_expression', 'cron_dialect', 'dst_gap', 'dst_overlap'] as const;
-const ofRepeat = ['repeat_interval', 'repeat_count', 'repeat_mode', 'daily_window'] as const;
+const cronFields = ['cron_expression', 'cron_dialect', 'dst_gap', 'dst_overlap'] as const;
+const repeatFields = ['repeat_interval', 'repeat_count', 'repeat_mode', 'daily_window'] as const;
 
 /**
  * Returns the job with the named fields of `change`, or with all its set fields if none is named. Other fields stay,
@@ -44,9 +44,9 @@ export function changedJob(job: Job__Output, change: Job__Output, fields: readon
   const clear = (others: readonly string[]): void => {
     for (const name of others) if (!names.has(name)) delete changed[name];
   };
-  if (names.has('cron_expression') && !isEmptyValue(change.cron_expression)) clear(ofRepeat);
+  if (names.has('cron_expression') && !isEmptyValue(change.cron_expression)) clear(repeatFields);
   if (names.has('repeat_interval') && !isEmptyValue(change.repeat_interval) && !isEmptyValue(job.cron_expression)) {
-    clear(ofCron);
+    clear(cronFields);
     if (isEmptyValue(changed['daily_window'])) {
       clear(['time_zone']);
       if (isEmptyValue(changed['repeat_count'])) changed['repeat_count'] = -1;

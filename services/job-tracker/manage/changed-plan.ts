@@ -14,7 +14,7 @@ import { replacedSeries } from '../store/ran-record.js';
 import { RanTimes } from '../schedule/ran-times.js';
 
 /** Fields that determine the scheduled times, except for the end. */
-const timing = [
+const timingFields = [
   'cron_expression',
   'cron_dialect',
   'time_zone',
@@ -28,7 +28,7 @@ const timing = [
 ];
 
 /** A schedule before the change. */
-export interface Standing {
+export interface CurrentSchedule {
   row: ScheduleRow;
   plan: SchedulePlan;
   job: Job__Output;
@@ -39,7 +39,7 @@ export interface Standing {
  * earlier runs still count. Throws INVALID_ARGUMENT, or NEVER_FIRES if it has no time left.
  */
 export function changedPlan(
-  { row, plan: old, job: oldJob }: Standing,
+  { row, plan: old, job: oldJob }: CurrentSchedule,
   { job, names }: ChangedJob,
   now: number,
 ): { plan: SchedulePlan; nextAt: number | undefined } {
@@ -49,7 +49,7 @@ export function changedPlan(
       'INVALID_ARGUMENT',
       `without cron_expression and repeat_interval task ${row.taskId} is not a schedule; give one of them, or delete the schedule`,
     );
-  const isNewTiming = timing.some((name) => names.has(name));
+  const isNewTiming = timingFields.some((name) => names.has(name));
   if (!isNewTiming) Object.assign(plan, { times: old.times, startAt: old.startAt });
   else if (
     plan.times.kind === 'repeat' &&

@@ -55,8 +55,8 @@ describe('NodeDrain', () => {
     await settle();
     expect(all.filter(({ status }) => status === 'fulfilled')).toHaveLength(2);
     expect(all.find((each) => each.status === 'rejected')).toMatchObject({ reason: { reason: 'LAST_TRACKER' } });
-    expect(nodes.byHand).toHaveLength(2);
-    const [last] = nodes.byHand;
+    expect(nodes.byUser).toHaveLength(2);
+    const [last] = nodes.byUser;
     expect(await drain.drain(last?.nodeId ?? '')).toBe(false);
   });
 

@@ -54,7 +54,7 @@ export class NodeDrain {
       return undrained;
     throw new LtsError(
       'NOT_FOUND',
-      `${quoted(nodeId)} is not drained; drained are ${names(this.#drained.byHand.map((node) => node.nodeId))}`,
+      `${quoted(nodeId)} is not drained; drained are ${names(this.#drained.byUser.map((node) => node.nodeId))}`,
     );
   }
 
@@ -68,11 +68,11 @@ export class NodeDrain {
   }
 }
 
-const mostNamed = 50;
+const maxListedNodes = 50;
 
 function names(ids: readonly string[]): string {
   if (ids.length === 0) return 'none';
-  return `${ids.toSorted().slice(0, mostNamed).join(', ')}${ids.length > mostNamed ? ` and ${ids.length - mostNamed} more` : ''}`;
+  return `${ids.toSorted().slice(0, maxListedNodes).join(', ')}${ids.length > maxListedNodes ? ` and ${ids.length - maxListedNodes} more` : ''}`;
 }
 
 function check(nodeId: string): void {

@@ -30,7 +30,7 @@ import { storedSteps } from '../status/stored-steps.js';
 
 const failedStates: readonly FinalState[] = ['FAILED', 'LOST', 'CANCELLED'];
 
-export interface RetryParts {
+export interface RetryDeps {
   ownership: Pick<Ownership, 'require'>;
   store: WithStatus<'findInstance' | 'listInstances' | 'listByIds' | 'findSchedule'>;
   admission: Pick<Admission, 'retry'>;
@@ -53,7 +53,7 @@ export interface RetriedPage {
   skipped: number;
 }
 
-const mostRows = 1_000;
+const maxRows = 1_000;
 /** Number of jobs whose bytes are in memory at once. */
 const chunkRows = 50;
 /** Approximate maximum duration of a step. Its caller waits for ten seconds. */
@@ -63,13 +63,13 @@ const stepMs = 2_000;
  * Runs one step of a retry. Only the token holds the position, and the id of a new run depends on the ended one. So a
  * repeated step, here or at the next owner of the group, runs nothing twice.
  */
-export async function retryMany(parts: RetryParts, request: RetryJobsRequest__Output): Promise<RetriedPage> {
+export async function retryMany(deps: RetryDeps, request: RetryJobsRequest__Output): Promise<RetriedPage> {
   check(request);
-  parts.ownership.require(request.node_group);
-  if (request.instance_id !== '') return retryOne(parts, request);
-  const { store, clock, searches } = parts;
+  deps.ownership.require(request.node_group);
+  if (request.instance_id !== '') return retryOne(deps, request);
+  const { store, clock, searches } = deps;
   const filter = { ...endedFilter(request), nodeGroup: request.node_group, limit: chunkRows };
-  const most = request.page_size === 0 ? mostRows : request.page_size;
+  const max = request.page_size === 0 ? maxRows : request.page_size;
   const until = clock.monotonic() + stepMs;
   const later = new LaterRuns(store);
   const done: RetriedPage = { retried: [], skipped: 0, nextToken: request.page_token };
@@ -78,17 +78,17 @@ export async function retryMany(parts: RetryParts, request: RetryJobsRequest__Ou
     const page = { ...found, rows: found.rows.filter((row) => request.cause === '' || causeOf(row) === request.cause) };
     // A part runs again with its run.
     const isOpen = await Promise.all(
-      page.rows.map(async (row) => row.parent === undefined && (await isStillOwed(parts, later, row))),
+      page.rows.map(async (row) => row.parent === undefined && (await isStillOwed(deps, later, row))),
     );
     const fitting = page.rows.filter((_row, i) => isOpen[i]);
-    const rows = fitting.slice(0, most - done.retried.length);
+    const rows = fitting.slice(0, max - done.retried.length);
     // Rows beyond the size limit of the reply are left for the next call.
     const last = rows.length < fitting.length ? rows.at(-1)?.seq : page.nextBefore;
     const isSkipped = (row: InstanceRow, i: number): boolean => row.parent === undefined && !isOpen[i];
     done.skipped += page.rows.filter((row, i) => isSkipped(row, i) && (last === undefined || row.seq >= last)).length;
-    done.retried.push(...(request.dry_run ? rows.map((row) => ({ row })) : await retryAll(parts, rows, request)));
+    done.retried.push(...(request.dry_run ? rows.map((row) => ({ row })) : await retryAll(deps, rows, request)));
     done.nextToken = last === undefined ? '' : String(last);
-  } while (done.nextToken !== '' && done.retried.length < most && clock.monotonic() < until && !isExhausted(done));
+  } while (done.nextToken !== '' && done.retried.length < max && clock.monotonic() < until && !isExhausted(done));
   return done;
 }
 
@@ -104,9 +104,9 @@ function isExhausted({ retried }: RetriedPage): boolean {
 }
 
 /** Retries the named run, even if its task has run since. A refusal becomes the error of the call. */
-async function retryOne(parts: RetryParts, request: RetryJobsRequest__Output): Promise<RetriedPage> {
+async function retryOne(deps: RetryDeps, request: RetryJobsRequest__Output): Promise<RetriedPage> {
   const { instance_id: id, node_group: nodeGroup } = request;
-  const row = await parts.store.status.findInstance({ id });
+  const row = await deps.store.status.findInstance({ id });
   if (row === undefined || row.nodeGroup !== nodeGroup)
     throw new LtsError(
       'INSTANCE_NOT_FOUND',
@@ -118,7 +118,7 @@ async function retryOne(parts: RetryParts, request: RetryJobsRequest__Output): P
     request.only_failed &&
     !choosesSteps(request) &&
     row.state === 'SUCCEEDED' &&
-    !(await hasParts(parts.store, row, failedStates))
+    !(await hasParts(deps.store, row, failedStates))
   )
     throw new LtsError(
       'INVALID_ARGUMENT',
@@ -126,39 +126,39 @@ async function retryOne(parts: RetryParts, request: RetryJobsRequest__Output): P
     );
   const retryId = retryIdOf(row);
   const [retried] =
-    (await parts.store.status.findInstance({ id: retryId })) !== undefined
+    (await deps.store.status.findInstance({ id: retryId })) !== undefined
       ? [{ row, ...alreadyRetried(retryId) }]
       : request.dry_run
         ? [{ row }]
-        : await retryAll(parts, [row], request);
+        : await retryAll(deps, [row], request);
   if (retried?.outcome === 'RETRY_OUTCOME_REJECTED')
     throw new LtsError((retried.reason ?? 'INTERNAL') as Reason, retried.message ?? '');
   return { retried: retried === undefined ? [] : [retried], nextToken: '', skipped: 0 };
 }
 
 /** Whether no other run has taken the place of this one since. */
-async function isStillOwed({ store }: RetryParts, later: LaterRuns, row: InstanceRow): Promise<boolean> {
+async function isStillOwed({ store }: RetryDeps, later: LaterRuns, row: InstanceRow): Promise<boolean> {
   return (await store.status.findInstance({ id: retryIdOf(row) })) === undefined && !(await later.has(row));
 }
 
 /** Retries in the order of arrival, the reverse of the list. */
 async function retryAll(
-  parts: RetryParts,
+  deps: RetryDeps,
   rows: readonly InstanceRow[],
   request: RetryJobsRequest__Output,
 ): Promise<Retried[]> {
-  const jobs = await Promise.all(rows.map(({ id }) => parts.store.status.findInstance({ id })));
+  const jobs = await Promise.all(rows.map(({ id }) => deps.store.status.findInstance({ id })));
   const retried = rows
     .map((row, i) => ({ row, job: jobs[i]?.job ?? Buffer.alloc(0) }))
     .toReversed()
-    .map(async ({ row, job }) => ({ row, ...(await runAgain(parts, row, job, request)) }));
+    .map(async ({ row, job }) => ({ row, ...(await runAgain(deps, row, job, request)) }));
   return (await Promise.all(retried)).toReversed();
 }
 
 type Outcome = Omit<RetriedJob, 'instance'>;
 
 async function runAgain(
-  parts: RetryParts,
+  deps: RetryDeps,
   row: InstanceRow,
   job: Buffer,
   request: RetryJobsRequest__Output,
@@ -168,35 +168,35 @@ async function runAgain(
   try {
     // Earlier releases stored bytes that decode as another job once fields are cut out of them.
     unknownField(job);
-    const again = await againOf(parts, row, job, request);
+    const again = await inheritedFieldsOf(deps, row, job, request);
     if (row.scheduledAt > 0) {
       const { nodeGroup, taskId } = row;
-      if ((await parts.store.status.findSchedule(nodeGroup, taskId)) !== undefined)
-        return await trigger(parts, row, job, payload, again);
+      if ((await deps.store.status.findSchedule(nodeGroup, taskId)) !== undefined)
+        return await trigger(deps, row, job, payload, again);
       if (job.length === 0)
         throw new LtsError(
           'NOT_FOUND',
           `the schedule of task ${taskId} has ended, and run ${row.id} has no copy of its job; submit the job again`,
         );
     }
-    parts.checkStart?.(decodeJob(job));
-    const now = parts.clock.now();
+    deps.checkStart?.(decodeJob(job));
+    const now = deps.clock.now();
     const { bytes, dueAt } = oneShotOf(row, withTaskOfPart(row, job), id, payload, now);
-    return toOutcome(await parts.admission.retry(asRepeated(bytes, again), id, dueAt), id);
+    return toOutcome(await deps.admission.retry(asRepeated(bytes, again), id, dueAt), id);
   } catch (error) {
     return refused(toLtsError(error), id);
   }
 }
 
 /** Fields that the new run inherits from the ended one. */
-type Again = Pick<Job__Output, 'repeats' | 'rerun'>;
+type InheritedFields = Pick<Job__Output, 'repeats' | 'rerun'>;
 
-async function againOf(
-  { store }: RetryParts,
+async function inheritedFieldsOf(
+  { store }: RetryDeps,
   row: InstanceRow,
   job: Buffer,
   request: RetryJobsRequest__Output,
-): Promise<Again> {
+): Promise<InheritedFields> {
   const repeats = (request.only_failed || choosesSteps(request)) && row.parent === undefined ? row.id : '';
   if (repeats === '') return { repeats, rerun: null };
   const decoded = decodeJob(job);
@@ -206,11 +206,11 @@ async function againOf(
 
 /** Retries a run of a live schedule as a manual run for the same scheduled time, under the rules of the schedule. */
 async function trigger(
-  { schedules, checkStart }: RetryParts,
+  { schedules, checkStart }: RetryDeps,
   row: InstanceRow,
   job: Buffer,
   payload: Buffer | undefined,
-  again: Again,
+  again: InheritedFields,
 ): Promise<Outcome> {
   const { nodeGroup, taskId, scheduledAt: scheduledTime } = row;
   const instanceId = retryIdOf(row);
@@ -277,11 +277,11 @@ function refused(error: LtsError, id: string): Outcome {
   const { reason, message } = error;
   // A concurrent call has retried it first, with another payload.
   if (reason === 'INSTANCE_ID_CONFLICT') return alreadyRetried(id);
-  if (reason === 'INTERNAL' || passingCodes.has(reasons[reason].code)) throw error;
+  if (reason === 'INTERNAL' || transientCodes.has(reasons[reason].code)) throw error;
   return { outcome: 'RETRY_OUTCOME_REJECTED', reason, message };
 }
 
-const passingCodes = new Set<number>([reasons.NOT_OWNER.code, reasons.STALE_EPOCH.code]);
+const transientCodes = new Set<number>([reasons.NOT_OWNER.code, reasons.STALE_EPOCH.code]);
 
 function alreadyRetried(id: string): Outcome {
   return { outcome: 'RETRY_OUTCOME_ALREADY_RETRIED', new_instance_id: id };
@@ -304,7 +304,7 @@ function check(request: RetryJobsRequest__Output): void {
     before !== 0;
   if (id === '' && choosesSteps(request)) refuse('steps are chosen for one run; give its instance_id');
   if (id !== '' && hasFilter) refuse('instance_id selects one job; leave out the filters');
-  if (size < 0 || size > mostRows) refuse(`page_size is ${size}; use 1 to ${mostRows}, or 0 for ${mostRows}`);
+  if (size < 0 || size > maxRows) refuse(`page_size is ${size}; use 1 to ${maxRows}, or 0 for ${maxRows}`);
   if (!/^\d{0,15}$/.test(token)) refuse(`page_token is ${quoted(token)}; use next_page_token of the answer before`);
   if (payload !== undefined && (request.only_failed || choosesSteps(request)))
     refuse('payload goes with the whole run: what succeeded had another one; leave only_failed or payload out');

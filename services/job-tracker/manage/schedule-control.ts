@@ -70,7 +70,7 @@ export interface TriggerOrder extends StartedSchedule {
   given?: Pick<Job__Output, 'payload' | 'content_type' | 'ext_params' | 'repeats' | 'rerun'> | undefined;
 }
 
-export interface ScheduleControlParts {
+export interface ScheduleControlDeps {
   ownership: Ownership;
   pipeline: CommitPipeline;
   follow: FollowCommits;
@@ -97,36 +97,36 @@ export interface StoppedRuns {
   more: boolean;
 }
 
-const mostNextTimes = 10;
+const maxNextTimes = 10;
 /** Maximum number of tries, since others may change the schedule in between. */
-const mostTries = 5;
+const maxTries = 5;
 /** Maximum number of live runs at which a schedule still accepts a manual run. */
-const mostByHand = 1_000;
+const maxRunsForTrigger = 1_000;
 
 /**
  * Manages schedules on request. Every method throws INVALID_ARGUMENT for an invalid name, NOT_FOUND if no live schedule
  * has it, NOT_OWNER, LOADING or DRAINING if this tracker does not serve the group, and the errors of the store.
  */
 export class ScheduleControl {
-  readonly #parts: ScheduleControlParts;
+  readonly #deps: ScheduleControlDeps;
   readonly #edits: ScheduleEdits;
   /** Manual runs that are being stored, by id. */
   readonly #triggering = new Map<string, Promise<unknown>>();
 
-  constructor(parts: ScheduleControlParts) {
-    this.#parts = parts;
-    this.#edits = new ScheduleEdits(parts);
+  constructor(deps: ScheduleControlDeps) {
+    this.#deps = deps;
+    this.#edits = new ScheduleEdits(deps);
   }
 
   /** Returns a schedule. Past ones are returned until the retention ends, unless `liveOnly` is set. */
   async get(name: ScheduleName, liveOnly = false): Promise<ShownSchedule | PastSchedule> {
     this.#require(name);
     const { nodeGroup, taskId } = name;
-    const { store } = this.#parts;
+    const { store } = this.#deps;
     const row = await store.status.findSchedule(nodeGroup, taskId);
     if (row !== undefined) return this.#show(row);
     if (liveOnly) throw notFound(name);
-    const past = await this.#parts.searches.run(() => store.status.findPastSchedule(nodeGroup, taskId));
+    const past = await this.#deps.searches.run(() => store.status.findPastSchedule(nodeGroup, taskId));
     if (past !== undefined) return past;
     throw new LtsError(
       'NOT_FOUND',
@@ -143,12 +143,12 @@ export class ScheduleControl {
   /** Resumes a schedule from now on. Throws NEVER_FIRES if it has no time left. */
   async resume(name: StartedSchedule): Promise<ShownSchedule & { changed: boolean }> {
     const partition = this.#require(name);
-    for (let tries = 0; tries < mostTries; tries++) {
+    for (let tries = 0; tries < maxTries; tries++) {
       const row = await this.#read(name);
       if (row.state === 'ACTIVE') return { ...this.#show(await this.#find(name)), changed: false };
       await this.#requireStart(name);
-      const at = this.#parts.clock.now();
-      const nextAt = resumedTime(row, this.#parts.scheduler.plans.of(row), at);
+      const at = this.#deps.clock.now();
+      const nextAt = resumedTime(row, this.#deps.scheduler.plans.of(row), at);
       const { result } = await this.#alter(
         {
           kind: 'alter',
@@ -171,10 +171,10 @@ export class ScheduleControl {
   /** Changes some fields of the job. Throws VERSION_CONFLICT, NEVER_FIRES, INSTANCE_ID_CONFLICT, DISK_LOW. */
   async update(order: UpdateOrder): Promise<ShownSchedule> {
     const partition = this.#require(order);
-    this.#parts.disk.requireRoom();
+    this.#deps.disk.requireRoom();
     const { taskId: task_id, nodeGroup: node_group, change } = order;
     if (change.followers.length > 0)
-      await refuseCircle(this.#parts.store, { task_id, node_group, followers: change.followers });
+      await refuseCircle(this.#deps.store, { task_id, node_group, followers: change.followers });
     await this.#edits.change(partition, order);
     return this.#show(await this.#find(order));
   }
@@ -192,7 +192,7 @@ export class ScheduleControl {
       partition,
       nodeGroup: name.nodeGroup,
       taskId: name.taskId,
-      at: this.#parts.clock.now(),
+      at: this.#deps.clock.now(),
     });
     if (result === 'unknown') throw notFound(name);
     return {
@@ -216,7 +216,7 @@ export class ScheduleControl {
   async #trigger(order: TriggerOrder): Promise<{ instanceId: string; waits: boolean }> {
     const { nodeGroup, taskId, instanceId, scheduledTime } = order;
     this.#require(order);
-    const { clock, newId, disk, retentionMs, scheduler, guarded, groups, backlog } = this.#parts;
+    const { clock, newId, disk, retentionMs, scheduler, guarded, groups, backlog } = this.#deps;
     const now = clock.now();
     if (scheduledTime > now)
       throw new LtsError(
@@ -231,24 +231,24 @@ export class ScheduleControl {
       );
     if (instanceId !== '') checkIdTime(instanceId, now, retentionMs());
     const id = instanceId === '' ? newId(now) : instanceId;
-    for (let tries = 0; tries < mostTries; tries++) {
+    for (let tries = 0; tries < maxTries; tries++) {
       const row = await this.#read(order);
       if (guarded.has(id)) return this.#again(order, id);
       const runs = guarded.find(nodeGroup, taskId)?.runs.length ?? 0;
-      if (runs >= mostByHand)
+      if (runs >= maxRunsForTrigger)
         throw new LtsError(
           'BACKLOG_FULL',
-          `task ${taskId} of group ${nodeGroup} has ${runs} runs that have not ended, at most ${mostByHand} are possible; wait, or cancel some`,
+          `task ${taskId} of group ${nodeGroup} has ${runs} runs that have not ended, at most ${maxRunsForTrigger} are possible; wait, or cancel some`,
         );
       await this.#requireStart(order);
       const job = await this.#jobOf(order);
       const group = groups.group(nodeGroup, this.#require(order));
       if (backlog.room(group) <= 0) {
-        if (instanceId !== '' && (await this.#parts.store.status.findInstance({ id })) !== undefined)
+        if (instanceId !== '' && (await this.#deps.store.status.findInstance({ id })) !== undefined)
           return this.#again(order, id);
         throw backlog.refusal(group);
       }
-      const made = await scheduler.runByHand(this.#require(order), row, {
+      const made = await scheduler.runManually(this.#require(order), row, {
         id,
         scheduledAt: scheduledTime === 0 ? now : scheduledTime,
         job,
@@ -263,7 +263,7 @@ export class ScheduleControl {
 
   /** Replies to a repeated call. */
   async #again({ nodeGroup, taskId }: ScheduleName, id: string): Promise<{ instanceId: string; waits: boolean }> {
-    const known = await this.#parts.store.status.findInstance({ id });
+    const known = await this.#deps.store.status.findInstance({ id });
     if (known !== undefined && known.nodeGroup === nodeGroup && known.taskId === taskId)
       return { instanceId: id, waits: known.dueAt === heldUntil };
     throw new LtsError(
@@ -277,7 +277,7 @@ export class ScheduleControl {
       throw new LtsError('INVALID_ARGUMENT', `node_group is ${quoted(nodeGroup)}; name the group of the schedule`);
     if (!taskIdForm.test(taskId))
       throw new LtsError('INVALID_ARGUMENT', `task_id is ${quoted(taskId)}; use the task_id of the schedule`);
-    return this.#parts.ownership.require(nodeGroup);
+    return this.#deps.ownership.require(nodeGroup);
   }
 
   /**
@@ -290,24 +290,24 @@ export class ScheduleControl {
 
   /** Reads the schedule in the order of commits, as its owner must see it. */
   async #read(name: ScheduleName): Promise<ScheduleRow> {
-    const row = await this.#parts.store.readSchedule(name.nodeGroup, name.taskId);
+    const row = await this.#deps.store.readSchedule(name.nodeGroup, name.taskId);
     if (row === undefined) throw notFound(name);
     return row;
   }
 
   /** Reads the schedule with its job. */
   async #find(name: ScheduleName): Promise<ScheduleRow> {
-    const row = await this.#parts.store.status.findSchedule(name.nodeGroup, name.taskId);
+    const row = await this.#deps.store.status.findSchedule(name.nodeGroup, name.taskId);
     if (row === undefined) throw notFound(name);
     return row;
   }
 
   #show(schedule: ScheduleRow): ShownSchedule {
-    const { plan, timetable } = this.#parts.scheduler.plans.of(schedule);
+    const { plan, timetable } = this.#deps.scheduler.plans.of(schedule);
     const { nextAt, fires } = schedule;
     if (nextAt === undefined) return { schedule, nextTimes: [] };
     if (plan.times.kind === 'repeat' && plan.times.fixedDelay) return { schedule, nextTimes: [nextAt] };
-    const left = plan.count < 0 ? mostNextTimes : Math.min(mostNextTimes, plan.count - fires);
+    const left = plan.count < 0 ? maxNextTimes : Math.min(maxNextTimes, plan.count - fires);
     const ran = new RanTimes(schedule);
     return {
       schedule,
@@ -317,7 +317,7 @@ export class ScheduleControl {
 
   /** Stores the change, then updates memory. */
   #alter(alter: Alter, row?: ScheduleRow): Promise<AlterOutcome> {
-    const { pipeline, scheduler, follow } = this.#parts;
+    const { pipeline, scheduler, follow } = this.#deps;
     const { change, partition, nodeGroup, taskId, nextAt, at } = alter;
     return new Promise((resolve, reject) => {
       const settle: Settle<Alter> = (altered, error) => {
@@ -356,9 +356,9 @@ export class ScheduleControl {
   }
 }
 
-function timesFrom(timetable: Timetable, ran: RanTimes, first: number | undefined, most: number): number[] {
+function timesFrom(timetable: Timetable, ran: RanTimes, first: number | undefined, max: number): number[] {
   const times: number[] = [];
-  for (let at = first; at !== undefined && times.length < most; at = ran.next(timetable, at + 1)) times.push(at);
+  for (let at = first; at !== undefined && times.length < max; at = ran.next(timetable, at + 1)) times.push(at);
   return times;
 }
 

@@ -41,7 +41,7 @@ export interface UpdateOrder {
   checkStart?: StartCheck | undefined;
 }
 
-export interface ScheduleEditParts {
+export interface ScheduleEditDeps {
   ownership: Pick<Ownership, 'epochOf'>;
   pipeline: CommitPipeline;
   follow: FollowCommits;
@@ -54,9 +54,9 @@ export interface ScheduleEditParts {
 }
 
 /** Maximum wait of a change for due times and for others who change the schedule. */
-const longestWaitMs = 5_000;
+const maxWaitMs = 5_000;
 const pauseMs = 100;
-const fewestTries = 20;
+const minTries = 20;
 
 /** A schedule that was read, with a check whether it has changed since. */
 interface Read {
@@ -72,17 +72,17 @@ interface Read {
  * schedule was given to the pipeline since it was read.
  */
 export class ScheduleEdits {
-  readonly #parts: ScheduleEditParts;
+  readonly #deps: ScheduleEditDeps;
   /** Promise of the last change, by task. */
   readonly #last = new Map<string, Promise<void>>();
 
-  constructor(parts: ScheduleEditParts) {
-    this.#parts = parts;
+  constructor(deps: ScheduleEditDeps) {
+    this.#deps = deps;
   }
 
   /** Throws NOT_FOUND, INVALID_ARGUMENT, NEVER_FIRES, VERSION_CONFLICT, INSTANCE_ID_CONFLICT. */
   async change(partition: number, order: UpdateOrder): Promise<void> {
-    const { clock, newId, retentionMs } = this.#parts;
+    const { clock, newId, retentionMs } = this.#deps;
     const { instanceId } = order;
     if (instanceId !== '' && !isId(instanceId))
       throw new LtsError(
@@ -96,7 +96,7 @@ export class ScheduleEdits {
     const before = this.#last.get(name);
     const change = (async () => {
       await before?.catch(() => undefined);
-      await this.#insist(partition, { ...order, instanceId: id });
+      await this.#retryChange(partition, { ...order, instanceId: id });
     })();
     this.#last.set(name, change);
     try {
@@ -107,11 +107,11 @@ export class ScheduleEdits {
   }
 
   /** Retries until no other change interferes. */
-  async #insist(partition: number, order: UpdateOrder): Promise<void> {
-    const { clock } = this.#parts;
-    const until = clock.monotonic() + longestWaitMs;
+  async #retryChange(partition: number, order: UpdateOrder): Promise<void> {
+    const { clock } = this.#deps;
+    const until = clock.monotonic() + maxWaitMs;
     for (let tries = 1; !(await this.#tryOnce(partition, order)); tries++) {
-      if (tries >= fewestTries && clock.monotonic() >= until)
+      if (tries >= minTries && clock.monotonic() >= until)
         throw new LtsError(
           'VERSION_CONFLICT',
           `schedule ${order.taskId} of group ${order.nodeGroup} fired or was changed by others at the same time, again and again; call again`,
@@ -143,7 +143,7 @@ export class ScheduleEdits {
 
   /** Watches the pipeline for transitions that concern the schedule. */
   #watch(partition: number, { nodeGroup, taskId }: UpdateOrder): { hasChanged(sched: number): boolean; end(): void } {
-    const { pipeline, ownership } = this.#parts;
+    const { pipeline, ownership } = this.#deps;
     const epoch = ownership.epochOf(partition);
     const fired = new Set<number>();
     let isChanged = false;
@@ -159,7 +159,7 @@ export class ScheduleEdits {
     { nodeGroup, taskId }: UpdateOrder,
     watch: { hasChanged(sched: number): boolean },
   ): Promise<Read | undefined> {
-    const { pipeline, store } = this.#parts;
+    const { pipeline, store } = this.#deps;
     // Transitions from before the watch are stored after this barrier.
     await pipeline.barrier();
     const row = await store.readSchedule(nodeGroup, taskId);
@@ -176,15 +176,15 @@ export class ScheduleEdits {
 
   #enrollOf(partition: number, order: UpdateOrder, { row, job: old }: Read): Enroll {
     const { instanceId: id, change, fields, checkStart } = order;
-    const now = this.#parts.clock.now();
+    const now = this.#deps.clock.now();
     refuseTimesInSeconds(change);
     checkHeaders(change);
     const changed = changedJob(old, change, fields);
     const bytes = encodeJob({ ...changed.job, instance_id: id });
     const job = readJob(bytes, true);
     checkStart?.(job);
-    requireUpdated(job, this.#parts.view.older);
-    const { plan } = this.#parts.scheduler.plans.of(row);
+    requireUpdated(job, this.#deps.view.older);
+    const { plan } = this.#deps.scheduler.plans.of(row);
     const next = changedPlan({ row, plan, job: old }, { ...changed, job }, now);
     const { dueAt: _dueAt, start: _start, ...submitted } = toAdmit(job, id, bytes, partition, now, false);
     return { ...submitted, kind: 'enroll', replaceOnExist: true, plan: planToText(next.plan), nextAt: next.nextAt };
@@ -203,7 +203,7 @@ export class ScheduleEdits {
       case 'again':
       case 'conflict':
         // The change was made before, and others have changed the schedule since.
-        if ((await this.#parts.store.status.findInstance({ id: enroll.id })) === undefined) return true;
+        if ((await this.#deps.store.status.findInstance({ id: enroll.id })) === undefined) return true;
         throw new LtsError(
           'INSTANCE_ID_CONFLICT',
           `instance_id ${enroll.id} was already used for a job; use a new id for the change`,
@@ -214,7 +214,7 @@ export class ScheduleEdits {
   }
 
   #replace(enroll: Enroll): Promise<EnrollOutcome> {
-    const { pipeline, scheduler } = this.#parts;
+    const { pipeline, scheduler } = this.#deps;
     return new Promise((resolve, reject) =>
       pipeline.add(
         enroll,
@@ -230,7 +230,7 @@ export class ScheduleEdits {
 
   /** Replacing a schedule makes it active, so the same commit suspends it again. */
   #replaceSuspended(enroll: Enroll, { version }: ScheduleRow): Promise<EnrollOutcome> {
-    const { pipeline, scheduler, follow } = this.#parts;
+    const { pipeline, scheduler, follow } = this.#deps;
     const { partition, nodeGroup, taskId, createdAt: at } = enroll;
     // This version matches only after the new definition is stored.
     const suspend: Alter = {

@@ -9,7 +9,7 @@ import type { Outcome, Transition } from '../store/transitions.js';
 
 const promote = (partition: number, limit = 1): Transition => ({ kind: 'promote', partition, now: 0, limit });
 
-class Bench {
+class Fixture {
   readonly batches: CommitBatch[] = [];
   readonly answers: ((error?: Error, outcomes?: Outcome[]) => void)[] = [];
   readonly unknown: number[][] = [];
@@ -71,115 +71,115 @@ class Bench {
 
 describe('CommitPipeline', () => {
   it('puts all changes of one turn into one commit, under the epochs in order', async () => {
-    const bench = new Bench();
-    for (const partition of [1, 0, 1]) bench.add(partition);
+    const fixture = new Fixture();
+    for (const partition of [1, 0, 1]) fixture.add(partition);
     await settle();
-    expect(bench.batches).toHaveLength(1);
-    expect(bench.batches[0]?.epochs).toEqual([
+    expect(fixture.batches).toHaveLength(1);
+    expect(fixture.batches[0]?.epochs).toEqual([
       { partition: 0, epoch: 5 },
       { partition: 1, epoch: 7 },
     ]);
-    expect(bench.batches[0]?.transitions.map((each) => each.partition)).toEqual([1, 0, 1]);
+    expect(fixture.batches[0]?.transitions.map((each) => each.partition)).toEqual([1, 0, 1]);
   });
 
   it('collects changes while a commit runs', async () => {
-    const bench = new Bench();
-    bench.add(0);
+    const fixture = new Fixture();
+    fixture.add(0);
     await settle();
-    for (let i = 0; i < 10; i++) bench.add(0);
+    for (let i = 0; i < 10; i++) fixture.add(0);
     await settle();
-    expect(bench.batches).toHaveLength(1);
-    bench.answers[0]?.();
+    expect(fixture.batches).toHaveLength(1);
+    fixture.answers[0]?.();
     await settle();
-    expect(bench.batches[1]?.transitions).toHaveLength(10);
+    expect(fixture.batches[1]?.transitions).toHaveLength(10);
   });
 
   it('sends the next commit before callers get the outcomes of the last one, so their changes go into the one after it', async () => {
-    const bench = new Bench();
+    const fixture = new Fixture();
     const sizes: number[][] = [];
-    bench.pipeline.add(promote(0), () => {
-      sizes.push(bench.batches.map(({ transitions }) => transitions.length));
-      bench.add(0);
+    fixture.pipeline.add(promote(0), () => {
+      sizes.push(fixture.batches.map(({ transitions }) => transitions.length));
+      fixture.add(0);
     });
     await settle();
-    for (let i = 0; i < 3; i++) bench.add(0);
-    bench.answers[0]?.();
+    for (let i = 0; i < 3; i++) fixture.add(0);
+    fixture.answers[0]?.();
     await settle();
     expect(sizes).toEqual([[1, 3]]);
-    bench.answers[1]?.();
+    fixture.answers[1]?.();
     await settle();
-    expect(bench.batches.map(({ transitions }) => transitions.length)).toEqual([1, 3, 1]);
+    expect(fixture.batches.map(({ transitions }) => transitions.length)).toEqual([1, 3, 1]);
   });
 
   it('limits the size of a commit', async () => {
-    const bench = new Bench();
-    for (let i = 0; i < 1_001; i++) bench.add(0);
+    const fixture = new Fixture();
+    for (let i = 0; i < 1_001; i++) fixture.add(0);
     await settle();
-    expect(bench.batches.map(({ transitions }) => transitions.length)).toEqual([1_000]);
+    expect(fixture.batches.map(({ transitions }) => transitions.length)).toEqual([1_000]);
   });
 
   it('sends a second commit while the first one runs if enough changes wait, and never a third', async () => {
-    const bench = new Bench();
-    bench.add(0);
+    const fixture = new Fixture();
+    fixture.add(0);
     await settle();
-    for (let i = 0; i < 99; i++) bench.add(0);
+    for (let i = 0; i < 99; i++) fixture.add(0);
     await settle();
-    expect(bench.batches).toHaveLength(1);
-    bench.add(1);
+    expect(fixture.batches).toHaveLength(1);
+    fixture.add(1);
     await settle();
-    expect(bench.batches.map(({ transitions }) => transitions.length)).toEqual([1, 100]);
-    for (let i = 0; i < 200; i++) bench.add(0);
+    expect(fixture.batches.map(({ transitions }) => transitions.length)).toEqual([1, 100]);
+    for (let i = 0; i < 200; i++) fixture.add(0);
     await settle();
-    expect(bench.batches).toHaveLength(2);
-    bench.answers[0]?.();
+    expect(fixture.batches).toHaveLength(2);
+    fixture.answers[0]?.();
     await settle();
-    expect(bench.batches.map(({ transitions }) => transitions.length)).toEqual([1, 100, 200]);
+    expect(fixture.batches.map(({ transitions }) => transitions.length)).toEqual([1, 100, 200]);
   });
 
   it('reports an unknown commit only for partitions that were not taken again since it was sent', async () => {
-    const bench = new Bench();
-    bench.add(0);
+    const fixture = new Fixture();
+    fixture.add(0);
     await settle();
-    for (let i = 0; i < 100; i++) bench.add(i % 2);
+    for (let i = 0; i < 100; i++) fixture.add(i % 2);
     await settle();
-    expect(bench.batches).toHaveLength(2);
-    bench.answers[0]?.(new Error('the connection was lost'));
+    expect(fixture.batches).toHaveLength(2);
+    fixture.answers[0]?.(new Error('the connection was lost'));
     await settle();
-    expect(bench.unknown).toEqual([[0]]);
-    bench.epochs.set(0, 6);
-    bench.answers[1]?.(new Error('the connection was lost'));
+    expect(fixture.unknown).toEqual([[0]]);
+    fixture.epochs.set(0, 6);
+    fixture.answers[1]?.(new Error('the connection was lost'));
     await settle();
-    expect(bench.unknown).toEqual([[0], [1]]);
-    expect(bench.epochs).toEqual(new Map([[0, 6]]));
+    expect(fixture.unknown).toEqual([[0], [1]]);
+    expect(fixture.epochs).toEqual(new Map([[0, 6]]));
   });
 
   it('sends the rest of a fenced commit before all changes that came after the commit behind it', async () => {
-    const bench = new Bench();
-    bench.add(1);
-    bench.add(0);
+    const fixture = new Fixture();
+    fixture.add(1);
+    fixture.add(0);
     await settle();
-    for (let i = 0; i < 100; i++) bench.add(1);
+    for (let i = 0; i < 100; i++) fixture.add(1);
     await settle();
-    expect(bench.batches).toHaveLength(2);
-    bench.stale = [0];
-    bench.answers[0]?.(new CommitFailed('STALE_EPOCH', 'another owner', true));
-    for (let i = 0; i < 300; i++) bench.add(1);
+    expect(fixture.batches).toHaveLength(2);
+    fixture.stale = [0];
+    fixture.answers[0]?.(new CommitFailed('STALE_EPOCH', 'another owner', true));
+    for (let i = 0; i < 300; i++) fixture.add(1);
     await settle();
-    bench.answers[1]?.();
+    fixture.answers[1]?.();
     await settle();
-    expect(bench.fenced).toEqual([[0]]);
-    expect(bench.batches.map(({ transitions }) => transitions.length)).toEqual([2, 100, 1, 300]);
+    expect(fixture.fenced).toEqual([[0]]);
+    expect(fixture.batches.map(({ transitions }) => transitions.length)).toEqual([2, 100, 1, 300]);
   });
 
   it('takes all partitions again if a part of a fenced commit is stored, and repeats none of its changes', async () => {
-    const bench = new Bench();
-    const results = [bench.add(0), bench.add(1)];
+    const fixture = new Fixture();
+    const results = [fixture.add(0), fixture.add(1)];
     await settle();
-    bench.stale = [0];
-    bench.answers[0]?.(new CommitFailed('STALE_EPOCH', 'another owner', false));
+    fixture.stale = [0];
+    fixture.answers[0]?.(new CommitFailed('STALE_EPOCH', 'another owner', false));
     await settle();
     expect(results.map(({ error }) => error?.reason)).toEqual(['STALE_EPOCH', 'STALE_EPOCH']);
-    expect({ unknown: bench.unknown, fenced: bench.fenced, commits: bench.batches.length }).toEqual({
+    expect({ unknown: fixture.unknown, fenced: fixture.fenced, commits: fixture.batches.length }).toEqual({
       unknown: [[0, 1]],
       fenced: [],
       commits: 1,
@@ -187,130 +187,130 @@ describe('CommitPipeline', () => {
   });
 
   it('passes a barrier when the changes before it are refused and nothing follows', async () => {
-    const bench = new Bench();
-    bench.add(0);
+    const fixture = new Fixture();
+    fixture.add(0);
     await settle();
-    const refused = bench.add(0);
+    const refused = fixture.add(0);
     let passed = false;
-    void bench.pipeline.barrier().then(() => (passed = true));
-    bench.answers[0]?.(new Error('the connection was lost'));
+    void fixture.pipeline.barrier().then(() => (passed = true));
+    fixture.answers[0]?.(new Error('the connection was lost'));
     await settle();
     expect({ refused: refused.done, passed }).toEqual({ refused: true, passed: true });
   });
 
   it('reports a failed commit to all its callers and continues', async () => {
-    const bench = new Bench();
-    const first = bench.add(0);
+    const fixture = new Fixture();
+    const first = fixture.add(0);
     await settle();
-    const second = bench.add(0);
-    bench.answers[0]?.(new CommitFailed('DISK_LOW', 'the disk is full', true));
+    const second = fixture.add(0);
+    fixture.answers[0]?.(new CommitFailed('DISK_LOW', 'the disk is full', true));
     await settle();
     expect(first.error?.reason).toBe('DISK_LOW');
-    expect(bench.unknown).toEqual([]);
-    expect(bench.rolledBack).toEqual(['DISK_LOW']);
-    bench.answers[1]?.();
+    expect(fixture.unknown).toEqual([]);
+    expect(fixture.rolledBack).toEqual(['DISK_LOW']);
+    fixture.answers[1]?.();
     await settle();
     expect(second).toEqual({ done: true, error: undefined });
   });
 
   it('asks for a reload when the outcome is unknown, and stores nothing under the old epoch afterwards', async () => {
-    const bench = new Bench();
-    bench.add(0);
+    const fixture = new Fixture();
+    fixture.add(0);
     await settle();
-    const behind = bench.add(0);
-    const other = bench.add(1);
-    bench.answers[0]?.(new Error('the thread died'));
+    const behind = fixture.add(0);
+    const other = fixture.add(1);
+    fixture.answers[0]?.(new Error('the thread died'));
     await settle();
-    expect(bench.unknown).toEqual([[0]]);
+    expect(fixture.unknown).toEqual([[0]]);
     expect(behind.error).toMatchObject({ reason: 'NOT_OWNER', owner: 'there:1' });
-    expect(bench.batches[1]?.transitions.map((each) => each.partition)).toEqual([1]);
+    expect(fixture.batches[1]?.transitions.map((each) => each.partition)).toEqual([1]);
     expect(other.done).toBe(false);
   });
 
   it('refuses the changes of a fenced commit, so that callers look for the new owner', async () => {
-    const bench = new Bench();
-    const result = bench.add(0);
+    const fixture = new Fixture();
+    const result = fixture.add(0);
     await settle();
-    bench.answers[0]?.(new CommitFailed('STALE_EPOCH', 'another owner', true));
+    fixture.answers[0]?.(new CommitFailed('STALE_EPOCH', 'another owner', true));
     await settle();
-    expect(bench.fenced).toEqual([[0]]);
+    expect(fixture.fenced).toEqual([[0]]);
     expect(result.error?.reason).toBe('NOT_OWNER');
   });
 
   it('repeats changes of partitions that are still owned, in their order and before later ones', async () => {
-    const bench = new Bench();
-    const [kept, lost, alsoKept] = [bench.add(1), bench.add(0), bench.add(1)];
+    const fixture = new Fixture();
+    const [kept, lost, alsoKept] = [fixture.add(1), fixture.add(0), fixture.add(1)];
     await settle();
-    const later = bench.add(1);
-    bench.stale = [0];
-    bench.answers[0]?.(new CommitFailed('STALE_EPOCH', 'another owner', true));
+    const later = fixture.add(1);
+    fixture.stale = [0];
+    fixture.answers[0]?.(new CommitFailed('STALE_EPOCH', 'another owner', true));
     await settle();
-    expect(bench.fenced).toEqual([[0]]);
+    expect(fixture.fenced).toEqual([[0]]);
     expect(lost.error?.reason).toBe('NOT_OWNER');
-    expect(bench.batches[1]?.epochs).toEqual([{ partition: 1, epoch: 7 }]);
-    bench.answers[1]?.();
+    expect(fixture.batches[1]?.epochs).toEqual([{ partition: 1, epoch: 7 }]);
+    fixture.answers[1]?.();
     await settle();
     expect([kept, alsoKept]).toEqual([
       { done: true, error: undefined },
       { done: true, error: undefined },
     ]);
     expect(later.done).toBe(false);
-    expect(bench.batches.map(({ transitions }) => transitions.length)).toEqual([3, 2, 1]);
+    expect(fixture.batches.map(({ transitions }) => transitions.length)).toEqual([3, 2, 1]);
   });
 
   it('refuses a whole fenced commit when the store does not answer which partitions were taken over', async () => {
-    const bench = new Bench();
-    const results = [bench.add(0), bench.add(1)];
+    const fixture = new Fixture();
+    const results = [fixture.add(0), fixture.add(1)];
     await settle();
-    bench.stale = new Error('away');
-    bench.answers[0]?.(new CommitFailed('STALE_EPOCH', 'another owner', true));
+    fixture.stale = new Error('away');
+    fixture.answers[0]?.(new CommitFailed('STALE_EPOCH', 'another owner', true));
     await settle();
-    expect(bench.fenced).toEqual([[0, 1]]);
+    expect(fixture.fenced).toEqual([[0, 1]]);
     expect(results.map(({ error }) => error?.reason)).toEqual(['NOT_OWNER', 'NOT_OWNER']);
   });
 
   it('passes a barrier when all earlier changes are settled, while more come in', async () => {
-    const bench = new Bench();
-    bench.add(0);
+    const fixture = new Fixture();
+    fixture.add(0);
     await settle();
-    bench.add(0);
+    fixture.add(0);
     let passed = false;
-    void bench.pipeline.barrier().then(() => (passed = true));
-    const later = bench.add(0);
-    bench.answers[0]?.();
+    void fixture.pipeline.barrier().then(() => (passed = true));
+    const later = fixture.add(0);
+    fixture.answers[0]?.();
     await settle();
     expect(passed).toBe(false);
-    bench.add(0);
-    bench.answers[1]?.();
+    fixture.add(0);
+    fixture.answers[1]?.();
     await settle();
     expect(passed).toBe(true);
     expect(later.done).toBe(true);
-    expect(bench.batches).toHaveLength(3);
+    expect(fixture.batches).toHaveLength(3);
   });
 
   it('reports when the outcomes of all sent commits were applied, even if one failed, without waiting for later ones', async () => {
-    const bench = new Bench();
-    bench.add(0);
+    const fixture = new Fixture();
+    fixture.add(0);
     await settle();
-    const behind = bench.add(1);
-    for (let i = 0; i < 99; i++) bench.add(1);
+    const behind = fixture.add(1);
+    for (let i = 0; i < 99; i++) fixture.add(1);
     await settle();
     let applied = false;
-    void bench.pipeline.outcomesApplied().then(() => (applied = true));
-    bench.add(1);
-    bench.answers[1]?.();
+    void fixture.pipeline.outcomesApplied().then(() => (applied = true));
+    fixture.add(1);
+    fixture.answers[1]?.();
     await settle();
     expect([behind.done, applied]).toEqual([false, false]);
-    bench.answers[0]?.(new Error('the connection was lost'));
+    fixture.answers[0]?.(new Error('the connection was lost'));
     await settle();
-    expect([behind.done, applied, bench.batches.length]).toEqual([true, true, 3]);
+    expect([behind.done, applied, fixture.batches.length]).toEqual([true, true, 3]);
   });
 
   it('lets groups take turns, so that no group waits for the flood of another', async () => {
-    const bench = new Bench();
+    const fixture = new Fixture();
     const order: string[] = [];
     const add = (nodeGroup: string, taskId: string, partition = 0): void => {
-      bench.pipeline.add({ kind: 'cancel', partition, nodeGroup, taskId, at: 0 }, () =>
+      fixture.pipeline.add({ kind: 'cancel', partition, nodeGroup, taskId, at: 0 }, () =>
         order.push(`${nodeGroup} ${taskId}`),
       );
     };
@@ -319,37 +319,37 @@ describe('CommitPipeline', () => {
     for (let i = 0; i < 20_000; i++) add('flood', `${20_000 + i}`);
     add('small', 'first', 1);
     add('small', 'second', 1);
-    bench.answers[0]?.();
+    fixture.answers[0]?.();
     await settle();
     // The group has its turn in the next commit that is sent, whatever waited before.
     expect(
-      bench.batches[2]?.transitions.filter((each) => 'nodeGroup' in each && each.nodeGroup === 'small'),
+      fixture.batches[2]?.transitions.filter((each) => 'nodeGroup' in each && each.nodeGroup === 'small'),
     ).toMatchObject([{ taskId: 'first' }, { taskId: 'second' }]);
-    expect(bench.batches[2]?.transitions).toHaveLength(1_000);
-    for (let commit = 1; bench.pipeline.depth > 0 || order.length < 40_002; commit++) {
-      bench.answers[commit]?.();
+    expect(fixture.batches[2]?.transitions).toHaveLength(1_000);
+    for (let commit = 1; fixture.pipeline.depth > 0 || order.length < 40_002; commit++) {
+      fixture.answers[commit]?.();
       await settle();
     }
     expect(order.filter((each) => each.startsWith('flood'))).toEqual(
       Array.from({ length: 40_000 }, (_, i) => `flood ${i}`),
     );
-    expect(bench.batches).toHaveLength(41);
+    expect(fixture.batches).toHaveLength(41);
   });
 
   it('commits the change of a group after at most one commit of each waiting group, even if all commits are full', async () => {
-    const bench = new Bench();
+    const fixture = new Fixture();
     const mib = 1024 * 1024;
     const full = (nodeGroup: string): void =>
-      bench.pipeline.add({ kind: 'cancel', partition: 0, nodeGroup, taskId: 't', at: 0 }, () => undefined, 3 * mib);
+      fixture.pipeline.add({ kind: 'cancel', partition: 0, nodeGroup, taskId: 't', at: 0 }, () => undefined, 3 * mib);
     for (let i = 0; i < 100; i++) for (const nodeGroup of ['a', 'b', 'c']) full(nodeGroup);
     await settle();
     full('small');
     const groups = (): string[] =>
-      bench.batches.flatMap(({ transitions }) =>
+      fixture.batches.flatMap(({ transitions }) =>
         transitions.map((each) => ('nodeGroup' in each ? each.nodeGroup : '')),
       );
     for (let commit = 0; commit < 4; commit++) {
-      bench.answers[commit]?.();
+      fixture.answers[commit]?.();
       await settle();
     }
     // Two commits were sent before the small group came.
@@ -357,53 +357,53 @@ describe('CommitPipeline', () => {
   });
 
   it('knows which group fills it, and waits at a barrier only for earlier changes', async () => {
-    const bench = new Bench();
+    const fixture = new Fixture();
     const add = (nodeGroup: string): void =>
-      bench.pipeline.add({ kind: 'cancel', partition: 0, nodeGroup, taskId: 't', at: 0 }, () => undefined);
+      fixture.pipeline.add({ kind: 'cancel', partition: 0, nodeGroup, taskId: 't', at: 0 }, () => undefined);
     for (let i = 0; i < 1_500; i++) add('flood');
     for (let i = 0; i < 10; i++) add('small');
     expect([
-      bench.pipeline.isCrowdedBy('flood'),
-      bench.pipeline.isCrowdedBy('small'),
-      bench.pipeline.isCrowdedBy('other'),
+      fixture.pipeline.isCrowdedBy('flood'),
+      fixture.pipeline.isCrowdedBy('small'),
+      fixture.pipeline.isCrowdedBy('other'),
     ]).toEqual([true, false, false]);
     let passed = false;
-    void bench.pipeline.barrier().then(() => (passed = true));
+    void fixture.pipeline.barrier().then(() => (passed = true));
     for (let i = 0; i < 2_500; i++) add('later');
     await settle();
     for (let commit = 0; commit < 5; commit++) {
       expect({ commit, passed }).toEqual({ commit, passed: commit > 2 });
-      bench.answers[commit]?.();
+      fixture.answers[commit]?.();
       await settle();
     }
-    expect(bench.pipeline.depth).toBe(0);
+    expect(fixture.pipeline.depth).toBe(0);
   });
 
   it('names the reason while nothing can be stored', async () => {
-    const bench = new Bench();
-    expect(bench.pipeline.trouble).toBeUndefined();
-    bench.add(0);
+    const fixture = new Fixture();
+    expect(fixture.pipeline.trouble).toBeUndefined();
+    fixture.add(0);
     await settle();
-    bench.answers.shift()?.(new CommitFailed('DISK_LOW', 'the disk is full', true));
+    fixture.answers.shift()?.(new CommitFailed('DISK_LOW', 'the disk is full', true));
     await settle();
-    expect(bench.pipeline.trouble?.message).toBe('the disk is full');
-    bench.add(0);
+    expect(fixture.pipeline.trouble?.message).toBe('the disk is full');
+    fixture.add(0);
     await settle();
-    bench.answers.shift()?.();
+    fixture.answers.shift()?.();
     await settle();
-    expect(bench.pipeline.trouble).toBeUndefined();
+    expect(fixture.pipeline.trouble).toBeUndefined();
   });
 
   it('reports a refused change only to its caller, and takes no partition again', async () => {
-    const bench = new Bench();
-    const [first, second] = [bench.add(0), bench.add(0)];
+    const fixture = new Fixture();
+    const [first, second] = [fixture.add(0), fixture.add(0)];
     await settle();
-    bench.answers.shift()?.(undefined, [
+    fixture.answers.shift()?.(undefined, [
       { kind: 'refused', message: 'no finish' },
       { kind: 'promote', ready: [], nextDueAt: undefined },
     ]);
     await settle();
     expect([first.error?.message, second.error, first.done && second.done]).toEqual(['no finish', undefined, true]);
-    expect([bench.unknown, bench.rolledBack]).toEqual([[], ['STORE_FAILED']]);
+    expect([fixture.unknown, fixture.rolledBack]).toEqual([[], ['STORE_FAILED']]);
   });
 });

@@ -213,8 +213,8 @@ export class CommitPipeline {
   }
 
   get #isWorthSending(): boolean {
-    const fewest = this.#sent.length === 0 ? 1 : this.#minForSecondCommit;
-    return !this.#failing && this.#sent.length < maxCommitsInStore && this.#queue.length >= fewest;
+    const min = this.#sent.length === 0 ? 1 : this.#minForSecondCommit;
+    return !this.#failing && this.#sent.length < maxCommitsInStore && this.#queue.length >= min;
   }
 
   #sendNext(): void {

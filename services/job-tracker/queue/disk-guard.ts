@@ -23,7 +23,7 @@ export class DiskGuard {
   }
 
   /** Takes the newest free space, and returns whether that changes `isLow`. */
-  note({ freeBytes }: StoreHealth): boolean {
+  update({ freeBytes }: StoreHealth): boolean {
     const low = freeBytes !== undefined && freeBytes < this.#reserveBytes;
     const hasChanged = low !== this.isLow;
     if (hasChanged)

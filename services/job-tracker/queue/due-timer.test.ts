@@ -9,7 +9,7 @@ import { DueTimer } from './due-timer.js';
 const hour = 3_600_000;
 
 /** A timer over one partition. Promoted rows leave the list. */
-class Bench {
+class Fixture {
   readonly clock = new VirtualClock();
   readonly promotedAt: number[] = [];
   readonly timer: DueTimer;
@@ -35,7 +35,7 @@ class Bench {
 
 describe('DueTimer', () => {
   it('promotes a row at its due time, once', async () => {
-    const { clock, timer, promotedAt } = new Bench();
+    const { clock, timer, promotedAt } = new Fixture();
     const due = clock.now() + 2_500;
     timer.dueAt(0, due);
     await clock.advance(2_499);
@@ -47,7 +47,7 @@ describe('DueTimer', () => {
   });
 
   it('promotes within a second after the clock jumps beyond the due time', async () => {
-    const { clock, timer, promotedAt } = new Bench();
+    const { clock, timer, promotedAt } = new Fixture();
     timer.dueAt(0, clock.now() + hour);
     await clock.advance(5_000);
     clock.step(hour);
@@ -56,7 +56,7 @@ describe('DueTimer', () => {
   });
 
   it('promotes nothing early or twice when the clock jumps back', async () => {
-    const { clock, timer, promotedAt } = new Bench();
+    const { clock, timer, promotedAt } = new Fixture();
     const due = clock.now() + 2_000;
     timer.dueAt(0, due);
     await clock.advance(1_500);
@@ -68,7 +68,7 @@ describe('DueTimer', () => {
   });
 
   it('leaves no row waiting for a timer that was set before a jump', async () => {
-    const { clock, timer, promotedAt } = new Bench();
+    const { clock, timer, promotedAt } = new Fixture();
     timer.dueAt(0, clock.now() + 5 * hour);
     clock.step(hour);
     timer.dueAt(0, clock.now() + 300);

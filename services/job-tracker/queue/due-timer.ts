@@ -6,7 +6,7 @@ import type { OwnedGroups } from './owned-groups.js';
 /** Maximum number of rows that one commit promotes. */
 const promoteAtOnce = 1_000;
 /** Maximum sleep, so that a jump of the clock is noticed. */
-const longestSleepMs = 1_000;
+const maxSleepMs = 1_000;
 const retryMs = 500;
 
 /**
@@ -55,7 +55,7 @@ export class DueTimer {
       if (nextDueAt !== undefined && !this.#promoting.has(partition)) next = Math.min(next, nextDueAt);
     }
     if (next === Number.POSITIVE_INFINITY) return;
-    const delayMs = Math.min(Math.max(next - this.#clock.now(), 0), longestSleepMs);
+    const delayMs = Math.min(Math.max(next - this.#clock.now(), 0), maxSleepMs);
     const firesAt = this.#clock.monotonic() + delayMs;
     if (this.#timer !== undefined && this.#firesAt <= firesAt) return;
     this.#timer?.cancel();

@@ -18,8 +18,8 @@ interface Lane<T> {
  * Within a lane the order stays.
  */
 export class FairQueue<T extends Queued> {
-  readonly #mostItems: number;
-  readonly #mostBytes: number;
+  readonly #maxItems: number;
+  readonly #maxBytes: number;
   #line: T[] = [];
   /**
    * The lanes, beginning with the one whose turn it is. None is empty. Undefined means that all items are in the line.
@@ -29,12 +29,12 @@ export class FairQueue<T extends Queued> {
   #bytes = 0;
 
   /**
-   * @param mostItems maximum number of items in a batch
-   * @param mostBytes maximum size of a batch; a larger item is a batch of its own
+   * @param maxItems maximum number of items in a batch
+   * @param maxBytes maximum size of a batch; a larger item is a batch of its own
    */
-  constructor(mostItems: number, mostBytes: number) {
-    this.#mostItems = mostItems;
-    this.#mostBytes = mostBytes;
+  constructor(maxItems: number, maxBytes: number) {
+    this.#maxItems = maxItems;
+    this.#maxBytes = maxBytes;
   }
 
   get length(): number {
@@ -50,7 +50,7 @@ export class FairQueue<T extends Queued> {
     this.#bytes += item.bytes;
     if (this.#lanes !== undefined) return this.#enter(this.#lanes, item);
     this.#line.push(item);
-    if (this.#length <= this.#mostItems && this.#bytes <= this.#mostBytes) return;
+    if (this.#length <= this.#maxItems && this.#bytes <= this.#maxBytes) return;
     this.#lanes = new Map();
     for (const each of this.#line) this.#enter(this.#lanes, each);
     this.#line = [];
@@ -88,19 +88,19 @@ export class FairQueue<T extends Queued> {
   }
 
   #takeTurns(lanes: Map<string, Lane<T>>): T[] {
-    const share = Math.max(1, Math.floor(this.#mostItems / lanes.size));
+    const share = Math.max(1, Math.floor(this.#maxItems / lanes.size));
     const taken: T[] = [];
     let bytes = 0;
     for (const [name, lane] of lanes) {
       const from = lane.head;
-      const until = Math.min(lane.items.length, from + share, from + this.#mostItems - taken.length);
+      const until = Math.min(lane.items.length, from + share, from + this.#maxItems - taken.length);
       for (; lane.head < until; lane.head++) {
         const item = lane.items[lane.head] as T;
-        if (taken.length > 0 && bytes + item.bytes > this.#mostBytes) break;
+        if (taken.length > 0 && bytes + item.bytes > this.#maxBytes) break;
         bytes += item.bytes;
         taken.push(item);
       }
-      const isFull = taken.length === this.#mostItems || lane.head < until;
+      const isFull = taken.length === this.#maxItems || lane.head < until;
       // Lanes without an item in this batch have the first turns in the next one.
       if (lane.head > from) this.#toTheEnd(lanes, name, lane);
       if (isFull) break;

@@ -45,7 +45,7 @@ export interface CommitListener {
   /** Callbacks for the phases of a run. They matter only for schedules that limit their runs. */
   runs: { ended(id: string): void; waiting(id: string): void; active(id: string): void };
   /** The counter for the statistics. */
-  counter: Pick<RunCounter, 'noted' | 'started' | 'ended'>;
+  counter: Pick<RunCounter, 'count' | 'started' | 'ended'>;
 }
 
 const endNames = { SUCCEEDED: 'succeeded', FAILED: 'failed', LOST: 'lost' } as const;
@@ -67,7 +67,7 @@ export class FollowCommits {
   admitted(group: GroupQueue, admit: Admit, outcome: AdmitOutcome, reservation: Reservation | undefined): void {
     if (outcome.result === 'replaced') {
       this.#left(group, outcome.existingSeq, outcome.existingPlacement);
-      this.#listener.counter.noted(group.name, undefined, 'cancelled');
+      this.#listener.counter.count(group.name, undefined, 'cancelled');
       this.#listener.runs.ended(outcome.existingId);
     }
     if (!('placement' in outcome)) return;
@@ -83,7 +83,7 @@ export class FollowCommits {
     placement: Placement,
     reservation: Reservation | undefined,
   ): void {
-    this.#listener.counter.noted(group.name, instance.type, 'submitted');
+    this.#listener.counter.count(group.name, instance.type, 'submitted');
     if (placement === 'started') {
       if (reservation !== undefined && instance.job !== undefined)
         this.#startNew(instance, seq, reservation, instance.job);
@@ -173,7 +173,7 @@ export class FollowCommits {
     const group = this.#groups.group(nodeGroup, this.#groups.partitionOf(nodeGroup));
     for (const { id, seq, placement, attempts, owedTo } of outcome.cancelled) {
       this.#left(group, seq, placement);
-      this.#listener.counter.noted(nodeGroup, undefined, 'cancelled');
+      this.#listener.counter.count(nodeGroup, undefined, 'cancelled');
       if (attempts !== undefined) this.#listener.retryCancelled(group, id);
       if (owedTo !== undefined) this.#listener.resultOwed(owedTo);
       this.#listener.runs.ended(id);
@@ -193,7 +193,7 @@ export class FollowCommits {
 
   /** Follows scheduled times that do not run. */
   passed({ nodeGroup, type }: Pick<NewInstance, 'nodeGroup' | 'type'>, count: number): void {
-    if (count > 0) this.#listener.counter.noted(nodeGroup, type, 'missed', count);
+    if (count > 0) this.#listener.counter.count(nodeGroup, type, 'missed', count);
   }
 
   /** Follows the promotion of waiting instances that are due. */

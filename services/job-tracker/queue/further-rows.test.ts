@@ -27,7 +27,7 @@ interface Answer {
 }
 
 /** A ready set and the store behind it, with messages on their way between them. */
-class Bench {
+class Fixture {
   stored: ReadyRow[] = [];
   set: ReadySet;
   reads = 0;
@@ -116,7 +116,7 @@ class Bench {
     this.reads++;
     if (read.kind === 'rows') this.#answer = { at, take: this.#rows(read) };
     else if (read.kind === 'seek') this.#answer = { at, take: this.#seek(read) };
-    else this.#demands = this.#look(read);
+    else this.#demands = this.#readDemands(read);
     return true;
   }
 
@@ -175,7 +175,7 @@ class Bench {
   }
 
   /** Reads demands. The answer may contain rows that came after the call. */
-  #look(read: DemandsRead): () => void {
+  #readDemands(read: DemandsRead): () => void {
     const rows = this.#behind(read.after, read.rows);
     const last = rows.at(-1);
     const typesOf = (seen: ReadyRow[]): string[] => [...new Set(seen.map(({ type }) => type))];
@@ -197,72 +197,72 @@ class Bench {
 
 describe('FurtherRows', () => {
   it('finds a row behind thousands of another type with one read, and later rows without a read', () => {
-    const bench = new Bench(64);
-    bench.arrive('slow', 20_000);
-    bench.arrive('mail', 2);
-    expect(bench.take(['mail'])?.seq).toBe(20_001);
-    expect(bench.take(['mail'])?.seq).toBe(20_002);
-    expect(bench.take(['mail'])).toBeUndefined();
-    bench.arrive('slow', 100);
-    bench.arrive('mail');
-    expect(bench.take(['mail'])?.seq).toBe(20_103);
-    expect(bench.reads).toBe(1);
-    expect(bench.looked).toBeLessThanOrEqual(4_096);
+    const fixture = new Fixture(64);
+    fixture.arrive('slow', 20_000);
+    fixture.arrive('mail', 2);
+    expect(fixture.take(['mail'])?.seq).toBe(20_001);
+    expect(fixture.take(['mail'])?.seq).toBe(20_002);
+    expect(fixture.take(['mail'])).toBeUndefined();
+    fixture.arrive('slow', 100);
+    fixture.arrive('mail');
+    expect(fixture.take(['mail'])?.seq).toBe(20_103);
+    expect(fixture.reads).toBe(1);
+    expect(fixture.looked).toBeLessThanOrEqual(4_096);
   });
 
   it('skips floods of several priorities, whichever came first', () => {
-    const bench = new Bench(64);
-    for (const priority of [9, 5, 7, 1]) bench.arrive('slow', 10_000, priority);
-    for (const priority of [9, 5]) bench.arrive('mail', 1, priority);
-    for (const priority of [9, 5, 7, 1]) bench.arrive('slow', 10_000, priority);
-    expect(bench.take(['mail'])?.priority).toBe(5);
-    expect(bench.take(['mail'])?.priority).toBe(9);
-    expect(bench.reads).toBe(2);
+    const fixture = new Fixture(64);
+    for (const priority of [9, 5, 7, 1]) fixture.arrive('slow', 10_000, priority);
+    for (const priority of [9, 5]) fixture.arrive('mail', 1, priority);
+    for (const priority of [9, 5, 7, 1]) fixture.arrive('slow', 10_000, priority);
+    expect(fixture.take(['mail'])?.priority).toBe(5);
+    expect(fixture.take(['mail'])?.priority).toBe(9);
+    expect(fixture.reads).toBe(2);
   });
 
   it('finds the first row by priority, whatever it holds of other types', () => {
-    const bench = new Bench(64);
-    bench.arrive('slow', 5_000, 1);
-    bench.arrive('mail', 10, 9);
-    expect(bench.take(['mail'])?.priority).toBe(9);
-    bench.arrive('scan', 1, 5);
-    expect(bench.take(['mail', 'scan'])?.type).toBe('scan');
-    expect(bench.take(['mail', 'scan'])?.type).toBe('mail');
+    const fixture = new Fixture(64);
+    fixture.arrive('slow', 5_000, 1);
+    fixture.arrive('mail', 10, 9);
+    expect(fixture.take(['mail'])?.priority).toBe(9);
+    fixture.arrive('scan', 1, 5);
+    expect(fixture.take(['mail', 'scan'])?.type).toBe('scan');
+    expect(fixture.take(['mail', 'scan'])?.type).toBe('mail');
   });
 
   it('skips the backlog from before the takeover', () => {
-    const bench = new Bench(64);
-    bench.arrive('slow', 20_000);
-    bench.arrive('mail', 2);
-    bench.takeOver();
-    expect(bench.take(['mail', 'scan'])?.seq).toBe(20_001);
-    bench.arrive('print');
-    expect(bench.take(['print'])?.seq).toBe(20_003);
-    expect(bench.looked).toBeLessThan(100);
+    const fixture = new Fixture(64);
+    fixture.arrive('slow', 20_000);
+    fixture.arrive('mail', 2);
+    fixture.takeOver();
+    expect(fixture.take(['mail', 'scan'])?.seq).toBe(20_001);
+    fixture.arrive('print');
+    expect(fixture.take(['print'])?.seq).toBe(20_003);
+    expect(fixture.looked).toBeLessThan(100);
   });
 
   it('needs few reads for the rows from before the takeover', () => {
-    const bench = new Bench(64);
-    bench.arrive('slow', 20_000);
-    bench.arrive('mail', 300);
-    bench.takeOver();
-    expect(bench.take(['mail'])?.seq).toBe(20_001);
-    expect(bench.reads).toBeLessThan(10);
+    const fixture = new Fixture(64);
+    fixture.arrive('slow', 20_000);
+    fixture.arrive('mail', 300);
+    fixture.takeOver();
+    expect(fixture.take(['mail'])?.seq).toBe(20_001);
+    expect(fixture.reads).toBeLessThan(10);
   });
 
   it('reads the rows of a former release once, in steps', () => {
-    const bench = new Bench(64);
-    bench.untyped = 20_300;
-    bench.arrive('slow', 20_000);
-    bench.arrive('mail', 300);
-    bench.takeOver();
-    expect(bench.take(['mail'])?.seq).toBe(20_001);
-    const { reads } = bench;
+    const fixture = new Fixture(64);
+    fixture.untyped = 20_300;
+    fixture.arrive('slow', 20_000);
+    fixture.arrive('mail', 300);
+    fixture.takeOver();
+    expect(fixture.take(['mail'])?.seq).toBe(20_001);
+    const { reads } = fixture;
     // A seek and a read of demands for each stretch, then the rows.
     expect(reads).toBe(2 * 5 + 1);
-    bench.arrive('scan');
-    expect(bench.take(['scan'])?.type).toBe('scan');
-    expect(bench.reads - reads).toBe(1);
+    fixture.arrive('scan');
+    expect(fixture.take(['scan'])?.type).toBe('scan');
+    expect(fixture.reads - reads).toBe(1);
   });
 
   it('finds the first row that a free worker runs, whatever arrives, leaves or is on its way', () => {
@@ -287,28 +287,28 @@ describe('FurtherRows', () => {
     );
     const sizes = fc.record({
       held: fc.integer({ min: 2, max: 6 }),
-      stretch: fc.integer({ min: 1, max: 5 }),
+      segment: fc.integer({ min: 1, max: 5 }),
       demands: fc.integer({ min: 1, max: 4 }),
-      stretches: fc.integer({ min: 2, max: 20 }),
+      segments: fc.integer({ min: 2, max: 20 }),
     });
     fc.assert(
-      fc.property(sizes, fc.array(operation, { maxLength: 150, size: 'max' }), (most, operations) => {
-        const bench = new Bench(6, most);
-        bench.untyped = operations.length % 3 === 0 ? 40 : 0;
+      fc.property(sizes, fc.array(operation, { maxLength: 150, size: 'max' }), (max, operations) => {
+        const fixture = new Fixture(6, max);
+        fixture.untyped = operations.length % 3 === 0 ? 40 : 0;
         for (const each of operations) {
-          if (each.kind === 'store') bench.store(each.type, each.priority, each.dueAt);
+          if (each.kind === 'store') fixture.store(each.type, each.priority, each.dueAt);
           else if (each.kind === 'flood')
-            for (let i = 0; i < 12; i++) bench.store(each.type, each.priority, each.dueAt);
-          else if (each.kind === 'read') bench.read(each.free);
-          else if (each.kind === 'remove') bench.remove(each.at);
-          else if (each.kind === 'resize') bench.set.resize(each.to);
-          else if (each.kind === 'reset') bench.set.reset();
+            for (let i = 0; i < 12; i++) fixture.store(each.type, each.priority, each.dueAt);
+          else if (each.kind === 'read') fixture.read(each.free);
+          else if (each.kind === 'remove') fixture.remove(each.at);
+          else if (each.kind === 'resize') fixture.set.resize(each.to);
+          else if (each.kind === 'reset') fixture.set.reset();
           else if (each.kind === 'take') {
-            bench.report();
-            bench.answer();
-            const first = bench.first(each.free);
-            expect(bench.take(each.free)?.seq).toBe(first?.seq);
-          } else bench[each.kind]();
+            fixture.report();
+            fixture.answer();
+            const first = fixture.first(each.free);
+            expect(fixture.take(each.free)?.seq).toBe(first?.seq);
+          } else fixture[each.kind]();
         }
       }),
       { seed: 1, numRuns: sized(300, 20_000) },

@@ -1,29 +1,29 @@
 import { demandOf, readDemand } from '../store/placement-rule.js';
 import type { ReadyChoice, ReadyDemands, ReadyKey, ReadyRow } from '../store/queue-rows.js';
 import { compareReady, endOfOrder, justBefore, keyOf, startOfOrder } from '../store/ready-key.js';
-import { ReadyStretches, type Stretch } from './ready-stretches.js';
+import { ReadySegments, type Segment } from './ready-segments.js';
 
 /** Maximum demands whose search position is remembered, besides those of free workers. */
-const mostSeen = 1_000;
+const maxTrackedDemands = 1_000;
 /** Number of new rows during a read of demands after which the read is repeated. */
-const mostMeanwhile = 10_000;
+const maxRowsDuringRead = 10_000;
 
 /** Maximum number of demands that are searched for. Jobs with other demands start once they have come into memory. */
-const mostKnown = 10_000;
+const maxSearchedDemands = 10_000;
 
 /** Limits for what memory keeps about the rows behind the ready set. */
 export interface FurtherSizes {
   /** Maximum number of rows in memory. */
   held: number;
   /** Maximum number of rows in a segment. If one has more than twice as many, its demands are read before its rows. */
-  stretch: number;
+  segment: number;
   /** Maximum number of demands that are indexed for a segment. A segment with more may have any demand. */
   demands: number;
   /** Maximum number of segments. Beyond it all are forgotten, and read again when they are needed. */
-  stretches: number;
+  segments: number;
 }
 
-export const usualSizes: FurtherSizes = { held: 256, stretch: 4_096, demands: 64, stretches: 16_384 };
+export const defaultSizes: FurtherSizes = { held: 256, segment: 4_096, demands: 64, segments: 16_384 };
 
 /** A request for the demands of the rows in a segment. */
 export interface DemandsRead {
@@ -49,7 +49,7 @@ export interface RowsRead {
   after: ReadyKey;
   limit: number;
   only: ReadyChoice;
-  stretch: Stretch;
+  segment: Segment;
   /** The first row of the segment for each demand. */
   seen: Map<string, ReadyKey>;
   generation: number;
@@ -73,7 +73,7 @@ export interface RowsRead {
 export class FurtherRows {
   /** The held rows, sorted. */
   #rows: ReadyRow[] = [];
-  #stretches: ReadyStretches;
+  #segments: ReadySegments;
   /** The last row of each demand that is held or was taken. Later rows are only in the store. */
   readonly #seen = new Map<string, ReadyKey>();
   /** Rows that were indexed since a read of demands began. Undefined while no such read runs. */
@@ -85,9 +85,9 @@ export class FurtherRows {
   #generation = 0;
 
   /** @param empty whether the store has no ready rows of the group */
-  constructor(empty: boolean, sizes = usualSizes) {
+  constructor(empty: boolean, sizes = defaultSizes) {
     this.#sizes = sizes;
-    this.#stretches = new ReadyStretches(empty, sizes);
+    this.#segments = new ReadySegments(empty, sizes);
   }
 
   get size(): number {
@@ -106,7 +106,7 @@ export class FurtherRows {
    */
   reset(empty: boolean): void {
     this.#rows = [];
-    this.#stretches = new ReadyStretches(empty, this.#sizes);
+    this.#segments = new ReadySegments(empty, this.#sizes);
     this.#seen.clear();
     this.#known.clear();
     this.#meanwhile = undefined;
@@ -118,7 +118,7 @@ export class FurtherRows {
   begin(boundary: ReadyKey): void {
     const at = this.#rows.findIndex((row) => compareReady(row, boundary) > 0);
     if (this.#rows.length > 0) this.#rows.splice(0, at < 0 ? this.#rows.length : at);
-    this.#stretches.begin(boundary);
+    this.#segments.begin(boundary);
   }
 
   /** Adds a row that became ready behind the ready set, or fell out of it. */
@@ -126,7 +126,7 @@ export class FurtherRows {
     const demand = demandOf(row);
     const seen = this.#seen.get(demand);
     if (seen !== undefined && compareReady(row, seen) <= 0) this.#hold(row);
-    else this.#note(row, demand);
+    else this.#index(row, demand);
   }
 
   /** Removes a row. Returns false if it is not here. */
@@ -153,21 +153,21 @@ export class FurtherRows {
    * order. One read of demands and one other read may run at a time.
    */
   next(demands: readonly string[]): DemandsRead | SeekRead | RowsRead | undefined {
-    if (this.#seen.size > demands.length + mostSeen) this.#seen.clear();
+    if (this.#seen.size > demands.length + maxTrackedDemands) this.#seen.clear();
     const places = demands.flatMap((demand) => this.#find(demand) ?? []);
-    const stretch = places.reduce<Stretch | undefined>(
-      (first, place) => (first && compareReady(first.last, place.stretch.last) <= 0 ? first : place.stretch),
+    const segment = places.reduce<Segment | undefined>(
+      (first, place) => (first && compareReady(first.last, place.segment.last) <= 0 ? first : place.segment),
       undefined,
     );
     const generation = this.#generation;
-    if (stretch === undefined) return this.#readDemands(this.#stretches.unread());
-    const here = places.filter((place) => place.stretch === stretch);
+    if (segment === undefined) return this.#readDemands(this.#segments.unread());
+    const here = places.filter((place) => place.segment === segment);
     const after = here.reduce(
       (least, place) => (compareReady(place.after, least) < 0 ? place.after : least),
       endOfOrder,
     );
     const seen = new Map(here.map((place) => [place.demand, place.after]));
-    if (stretch.rows > 2 * this.#sizes.stretch) {
+    if (segment.rows > 2 * this.#sizes.segment) {
       if (this.#sought !== undefined && compareReady(this.#sought, after) === 0) return this.#readDemands(after);
       const types = new Set(here.map(({ demand }) => readDemand(demand).type));
       return { kind: 'seek', after, types: [...types], seen, generation };
@@ -178,8 +178,8 @@ export class FurtherRows {
       kind: 'rows',
       after,
       limit: this.#sizes.held - this.#rows.length,
-      only: { demands: here.map(({ demand }) => demand), upTo: stretch.last },
-      stretch,
+      only: { demands: here.map(({ demand }) => demand), upTo: segment.last },
+      segment,
       seen,
       generation,
     };
@@ -188,7 +188,7 @@ export class FurtherRows {
   #readDemands(after: ReadyKey | undefined): DemandsRead | undefined {
     if (after === undefined || this.#meanwhile !== undefined) return undefined;
     this.#meanwhile = [];
-    return { kind: 'demands', after, rows: this.#sizes.stretch, generation: this.#generation };
+    return { kind: 'demands', after, rows: this.#sizes.segment, generation: this.#generation };
   }
 
   /** Applies the answer to a seek: no row before `first` has one of its demands. */
@@ -203,20 +203,20 @@ export class FurtherRows {
     if (read.generation !== this.#generation) return;
     const meanwhile = this.#meanwhile ?? [];
     this.#meanwhile = undefined;
-    if (demands === undefined || meanwhile.length >= mostMeanwhile) return;
-    this.#stretches.applyDemands(read.after, demands);
+    if (demands === undefined || meanwhile.length >= maxRowsDuringRead) return;
+    this.#segments.applyDemands(read.after, demands);
     for (const demand of demands.demands) this.#learn(demand);
-    for (const { key, demand } of meanwhile) this.#stretches.note(key, demand);
+    for (const { key, demand } of meanwhile) this.#segments.add(key, demand);
   }
 
   /** Applies the answer to a read of rows, except for rows of halted tasks. */
   applyRows(read: RowsRead, rows: readonly ReadyRow[], isHalted: (row: ReadyRow) => boolean = () => false): void {
     if (read.generation !== this.#generation) return;
-    const { stretch, only, seen } = read;
+    const { segment, only, seen } = read;
     const last = rows.length < read.limit ? undefined : rows[rows.length - 1];
     const upTo = last === undefined ? only.upTo : keyOf(last);
     this.#advance(seen, upTo);
-    if (stretch.last === upTo) for (const demand of seen.keys()) stretch.demands?.delete(demand);
+    if (segment.last === upTo) for (const demand of seen.keys()) segment.demands?.delete(demand);
     for (const row of rows) {
       const before = seen.get(demandOf(row));
       if (before !== undefined && compareReady(row, before) > 0 && !isHalted(row)) this.#hold(row);
@@ -234,22 +234,22 @@ export class FurtherRows {
   }
 
   /** Finds where to read the next row with this demand. Returns undefined if there is none. */
-  #find(demand: string): { demand: string; stretch: Stretch; after: ReadyKey } | undefined {
+  #find(demand: string): { demand: string; segment: Segment; after: ReadyKey } | undefined {
     const seen = this.#seen.get(demand) ?? startOfOrder;
-    const found = this.#stretches.find(demand, seen);
+    const found = this.#segments.find(demand, seen);
     const after = found?.after ?? endOfOrder;
     if (after !== seen) this.#seen.set(demand, after);
     return found && { demand, ...found };
   }
 
   #learn(demand: string): void {
-    if (this.#known.size < mostKnown) this.#known.add(demand);
+    if (this.#known.size < maxSearchedDemands) this.#known.add(demand);
   }
 
-  #note(row: ReadyRow, demand: string): void {
-    this.#stretches.note(row, demand);
+  #index(row: ReadyRow, demand: string): void {
+    this.#segments.add(row, demand);
     this.#learn(demand);
-    if (this.#meanwhile !== undefined && this.#meanwhile.length < mostMeanwhile)
+    if (this.#meanwhile !== undefined && this.#meanwhile.length < maxRowsDuringRead)
       this.#meanwhile.push({ key: keyOf(row), demand });
   }
 
@@ -266,7 +266,7 @@ export class FurtherRows {
     const row = this.#rows.pop();
     if (row === undefined) return;
     const [demand, before] = [demandOf(row), justBefore(row)];
-    this.#note(row, demand);
+    this.#index(row, demand);
     if (compareReady(before, this.#seen.get(demand) ?? startOfOrder) < 0) this.#seen.set(demand, before);
   }
 }

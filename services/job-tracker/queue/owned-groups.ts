@@ -82,13 +82,13 @@ const choresPartition = 0;
 const fencesPerEpoch = 2 ** 32;
 
 /** Minimum number of ready rows of a group in memory. */
-const fewestInMemory = 64;
+const minRowsInMemory = 64;
 
 /** Assumed size of a large job before the first one was seen. */
 const unknownJobBytes = 256 * 1024;
 
 /** Very small sizes for tests, so that most ready rows are only in the store. */
-export interface FewRows {
+export interface TestSizes {
   ready: number;
   further: FurtherSizes;
 }
@@ -103,7 +103,7 @@ export class OwnedGroups {
   /** Number of partitions of the store. Known once it is open. */
   total = 1;
   readonly #readyInMemory: number;
-  readonly #few: FewRows | undefined;
+  readonly #few: TestSizes | undefined;
   /** Halted tasks with their numbers of halts, by group. Loading the partition does not change them. */
   readonly #halts = new Map<string, Map<string, number>>();
 
@@ -111,7 +111,7 @@ export class OwnedGroups {
    * @param readyInMemory maximum number of ready rows in memory over all groups
    * @param few sizes for tests
    */
-  constructor(readyInMemory: number, few?: FewRows) {
+  constructor(readyInMemory: number, few?: TestSizes) {
     this.#readyInMemory = readyInMemory;
     this.#few = few;
   }
@@ -236,7 +236,7 @@ export class OwnedGroups {
   limit(group: GroupQueue, limits: GroupLimits): void {
     group.gate.set(limits);
     group.ready.resize(
-      Math.max(fewestInMemory, Math.min(limits.maxRunning ?? Infinity, limits.startsPerSecond ?? Infinity)),
+      Math.max(minRowsInMemory, Math.min(limits.maxRunning ?? Infinity, limits.startsPerSecond ?? Infinity)),
     );
   }
 
@@ -280,7 +280,7 @@ export class OwnedGroups {
 
   #make(name: string, partition: number, complete: boolean): GroupQueue {
     const share = Math.floor(this.#readyInMemory / (this.groups.size + 1));
-    const capacity = this.#few?.ready ?? Math.min(4_096, Math.max(fewestInMemory, share));
+    const capacity = this.#few?.ready ?? Math.min(4_096, Math.max(minRowsInMemory, share));
     const group: GroupQueue = {
       name,
       partition,

@@ -19,19 +19,19 @@ export class ReadySet {
   #complete: boolean;
   /** Number of rows in memory by demand. */
   readonly #demands = new Map<string, number>();
-  readonly #most: number;
+  readonly #max: number;
   #capacity: number;
   #generation = 0;
   readonly further: FurtherRows;
 
   /**
-   * @param most highest possible capacity
+   * @param max highest possible capacity
    * @param complete whether the store has no ready rows of this group yet
    * @param sizes sizes for tests
    */
-  constructor(most: number, complete: boolean, sizes?: FurtherSizes) {
-    this.#most = most;
-    this.#capacity = most;
+  constructor(max: number, complete: boolean, sizes?: FurtherSizes) {
+    this.#max = max;
+    this.#capacity = max;
     this.#complete = complete;
     this.further = new FurtherRows(complete, sizes);
   }
@@ -75,7 +75,7 @@ export class ReadySet {
 
   /** Sets the maximum number of rows in memory, at least 1. */
   resize(capacity: number): void {
-    this.#capacity = Math.min(this.#most, capacity);
+    this.#capacity = Math.min(this.#max, capacity);
     this.#trim();
   }
 

@@ -79,7 +79,7 @@ export class StartGate {
     else if (!started) this.#gathered++;
   }
 
-  get #most(): number {
+  get #max(): number {
     return Math.max(1, this.#limits.startsPerSecond ?? 0);
   }
 
@@ -87,6 +87,6 @@ export class StartGate {
     const now = clock.monotonic();
     const passedMs = now - (this.#countedAt ?? now);
     this.#countedAt = now;
-    this.#gathered = Math.min(this.#most, this.#gathered + (passedMs * perSecond) / 1_000);
+    this.#gathered = Math.min(this.#max, this.#gathered + (passedMs * perSecond) / 1_000);
   }
 }

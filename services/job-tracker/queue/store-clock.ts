@@ -5,7 +5,7 @@ import type { StoreHealth } from '../store/store-health.js';
 /** Difference from which a measurement counts as a jump. */
 const jumpMs = 1_000;
 /** Resolution of the clocks. Smaller differences mean nothing. */
-const grainMs = 2;
+const resolutionMs = 2;
 const retryMs = 500;
 /** Minimum time without a jump before anything is deleted by this clock. */
 const settledAfterMs = 3_600_000;
@@ -87,7 +87,7 @@ export class StoreClock implements Clock {
     const byMs = this.#difference(health);
     const jumped = this.#measured && Math.abs(byMs) > jumpMs;
     this.#measured = true;
-    if (Math.abs(byMs) >= grainMs) this.#offset += byMs;
+    if (Math.abs(byMs) >= resolutionMs) this.#offset += byMs;
     if (jumped) this.#jumped(Math.round(byMs));
     return health;
   }

@@ -36,7 +36,7 @@ export class ExecutingCheck {
   }
 
   /** Checks one page. Returns true when the partition is complete. */
-  async look(partition: number): Promise<boolean> {
+  async check(partition: number): Promise<boolean> {
     const epoch = this.#groups.partitions.get(partition)?.epoch;
     const rows = await this.#store.readExecuting(partition, this.#after, pageRows);
     // The partition was loaded again, so memory is newer than this read.
@@ -49,14 +49,14 @@ export class ExecutingCheck {
         continue;
       this.#findings.add(`drop ${id} ${attempt}`, () => {
         this.#drop(execution);
-        this.#repairs.note('EXECUTION_DROPPED', { instanceId: id, attempt, worker: execution.worker.nodeId });
+        this.#repairs.count('EXECUTION_DROPPED', { instanceId: id, attempt, worker: execution.worker.nodeId });
       });
     }
     for (const row of rows) {
       if (this.#groups.executions.get(row.id)?.attempt === row.attempt) continue;
       this.#findings.add(`adopt ${row.id} ${row.attempt}`, () => {
         this.#workers.adopt(row, partition);
-        this.#repairs.note('EXECUTION_ADOPTED', {
+        this.#repairs.count('EXECUTION_ADOPTED', {
           instanceId: row.id,
           attempt: row.attempt,
           worker: row.worker.nodeId,

@@ -7,7 +7,7 @@ import { RepeatedFindings } from './repeated-findings.js';
 /**
  * Maximum count that is checked. Larger ones would read too much of the store at once; a takeover counts them again.
  */
-const mostCounted = 20_000;
+const maxCountedRows = 20_000;
 
 /** Compares the counts and ready rows of groups between store and memory, one group per step. */
 export class GroupCheck {
@@ -25,9 +25,9 @@ export class GroupCheck {
   }
 
   /** Checks the group, and returns true when it is complete. */
-  async look(group: GroupQueue): Promise<boolean> {
+  async check(group: GroupQueue): Promise<boolean> {
     const { name } = group;
-    const counts = await this.#store.recount(name, mostCounted);
+    const counts = await this.#store.recount(name, maxCountedRows);
     if (this.#groups.groups.get(name) !== group) {
       this.#findings.clear();
       return true;
@@ -37,13 +37,13 @@ export class GroupCheck {
     if (waiting !== 0) {
       this.#findings.add(`waiting ${waiting}`, () => {
         group.waiting += waiting;
-        this.#repairs.note('WAITING_COUNT', { group: name, by: waiting });
+        this.#repairs.count('WAITING_COUNT', { group: name, by: waiting });
       });
     }
     if (ready !== 0) {
       this.#findings.add(`ready ${ready}`, () => {
         group.readyCount += ready;
-        this.#repairs.note('READY_COUNT', { group: name, by: ready });
+        this.#repairs.count('READY_COUNT', { group: name, by: ready });
         this.#readAgain(group);
       });
     }
@@ -59,7 +59,7 @@ export class GroupCheck {
     if (more !== 0) {
       this.#findings.add(`executing ${more}`, () => {
         group.executing += more;
-        this.#repairs.note('EXECUTING_COUNT', { group: name, by: more });
+        this.#repairs.count('EXECUTING_COUNT', { group: name, by: more });
         this.#dispatcher.dispatch(group);
       });
     }
@@ -67,7 +67,7 @@ export class GroupCheck {
     const missing = group.readyCount - ready.size - gate.starting;
     if (!ready.whole || group.refilling || missing <= 0 || this.#groups.hasHalted(name)) return;
     this.#findings.add(`missing ${missing}`, () => {
-      this.#repairs.note('READY_ROWS', { group: name, missing });
+      this.#repairs.count('READY_ROWS', { group: name, missing });
       this.#readAgain(group);
     });
   }

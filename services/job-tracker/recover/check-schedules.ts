@@ -43,13 +43,13 @@ export class ScheduleCheck {
   }
 
   /** Checks the next schedules, and returns true when the partition is complete. */
-  async look(partition: number): Promise<boolean> {
+  async check(partition: number): Promise<boolean> {
     const rows = await this.#store.readSchedules(partition, undefined, this.#clock.now() - toleratedMs, rowsAtOnce);
     const owned = this.#groups.partitions.get(partition);
     for (const row of owned === undefined ? [] : rows) {
       if (this.#scheduler.timer.knows(partition, row)) continue;
       this.#findings.add(`fire ${row.sched} ${row.nextAt}`, () => {
-        this.#repairs.note('FIRE', { group: row.nodeGroup, taskId: row.taskId, dueAt: row.nextAt });
+        this.#repairs.count('FIRE', { group: row.nodeGroup, taskId: row.taskId, dueAt: row.nextAt });
         this.#scheduler.changed(partition, row);
       });
     }
@@ -73,13 +73,13 @@ export class ScheduleCheck {
       const row = await this.#store.status.findInstance({ id });
       if (row !== undefined && row.endedAt === 0) continue;
       this.#findings.add(`ended ${id}`, () => {
-        this.#repairs.note('HELD_RUN', { group: task.nodeGroup, taskId: task.taskId, behind: id });
+        this.#repairs.count('HELD_RUN', { group: task.nodeGroup, taskId: task.taskId, behind: id });
         this.#guarded.ended(id);
       });
     }
     if (countUnheld(task) > 0) return;
     this.#findings.add(`held ${task.nodeGroup} ${task.taskId}`, () => {
-      this.#repairs.note('HELD_RUN', { group: task.nodeGroup, taskId: task.taskId });
+      this.#repairs.count('HELD_RUN', { group: task.nodeGroup, taskId: task.taskId });
       this.#scheduler.releaseRuns(task);
     });
   }

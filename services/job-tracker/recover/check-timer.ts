@@ -34,14 +34,14 @@ export class TimerCheck {
   }
 
   /** Checks the partition, and returns true when it is complete. */
-  async look(partition: number): Promise<boolean> {
+  async check(partition: number): Promise<boolean> {
     const stored = await this.#store.nextDue(partition);
     const owned = this.#groups.partitions.get(partition);
     if (owned !== undefined && stored !== undefined && !this.#dueTimer.promoting(partition)) {
-      const looksAt = owned.nextDueAt ?? Number.POSITIVE_INFINITY;
-      if (looksAt > Math.max(stored, this.#clock.now()) + toleratedMs) {
+      const checksAt = owned.nextDueAt ?? Number.POSITIVE_INFINITY;
+      if (checksAt > Math.max(stored, this.#clock.now()) + toleratedMs) {
         this.#findings.add(`late ${owned.epoch}`, () => {
-          this.#repairs.note('TIMER', { partition, dueAt: stored });
+          this.#repairs.count('TIMER', { partition, dueAt: stored });
           this.#dueTimer.dueAt(partition, stored);
         });
       }

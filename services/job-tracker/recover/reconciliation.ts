@@ -19,7 +19,7 @@ const roundMs = 10_000;
  */
 export class Reconciliation {
   readonly #groups: OwnedGroups;
-  readonly #checks: { look(): Promise<void> }[];
+  readonly #checks: { check(): Promise<void> }[];
   readonly #clock: Clock;
   readonly #log: Logger;
   #running = false;
@@ -36,12 +36,12 @@ export class Reconciliation {
     const partitions = (): number[] => [...groups.partitions.keys()].toSorted((a, b) => a - b);
     const names = (): string[] => [...groups.groups.keys()].toSorted();
     this.#checks = [
-      this.#goRound(partitions, (partition) => checks.executing.look(partition)),
-      this.#goRound(partitions, (partition) => checks.timer.look(partition)),
-      this.#goRound(partitions, (partition) => checks.schedules.look(partition)),
-      this.#goRound(names, async (name) => {
+      this.#cycle(partitions, (partition) => checks.executing.check(partition)),
+      this.#cycle(partitions, (partition) => checks.timer.check(partition)),
+      this.#cycle(partitions, (partition) => checks.schedules.check(partition)),
+      this.#cycle(names, async (name) => {
         const group = this.#groups.groups.get(name);
-        return group === undefined || (await checks.groups.look(group));
+        return group === undefined || (await checks.groups.check(group));
       }),
     ];
   }
@@ -51,7 +51,7 @@ export class Reconciliation {
     if (this.#running || this.#groups.partitions.size === 0) return;
     this.#running = true;
     try {
-      for (const check of this.#checks) await check.look();
+      for (const check of this.#checks) await check.check();
     } catch (error) {
       this.#log.warn('store.failed', { operation: 'reconcile', error });
     } finally {
@@ -60,12 +60,12 @@ export class Reconciliation {
   }
 
   /** Visits all keys in order, then pauses. `check` returns whether its key is complete. */
-  #goRound<K extends string | number>(keys: () => K[], look: (key: K) => Promise<boolean>): { look(): Promise<void> } {
+  #cycle<K extends string | number>(keys: () => K[], check: (key: K) => Promise<boolean>): { check(): Promise<void> } {
     let last: K | undefined;
     let open: K | undefined;
     let begunAt = Number.NEGATIVE_INFINITY;
     return {
-      look: async () => {
+      check: async () => {
         const all = keys();
         let key =
           open !== undefined && all.includes(open) ? open : all.find((each) => last === undefined || each > last);
@@ -79,7 +79,7 @@ export class Reconciliation {
         if (begins && now - begunAt < roundMs) return;
         if (begins) begunAt = now;
         open = key;
-        if (!(await look(key))) return;
+        if (!(await check(key))) return;
         open = undefined;
         last = key;
       },

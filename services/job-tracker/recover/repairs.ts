@@ -39,7 +39,7 @@ export class Repairs {
     this.#log = log;
   }
 
-  readonly note = (kind: RepairKind, fields: Record<string, unknown>): void => {
+  readonly count = (kind: RepairKind, fields: Record<string, unknown>): void => {
     const lastAt = this.#clock.now();
     this.#counts.set(kind, { kind, count: (this.#counts.get(kind)?.count ?? 0) + 1, lastAt });
     this.#log.warn('repair.done', { kind, what: repairKinds[kind], ...fields });

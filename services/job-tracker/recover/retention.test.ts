@@ -14,7 +14,7 @@ describe('the retention', () => {
     const left = { purge: [10_000, 5], shrink: [10_000, 5] };
     const store = {
       purge: async (before: number) => (asked.push(`purge ${before}`), left.purge.shift() ?? 0),
-      shrink: async (most: number, until: number) => (asked.push(`shrink ${most} ${until}`), left.shrink.shift() ?? 0),
+      shrink: async (max: number, until: number) => (asked.push(`shrink ${max} ${until}`), left.shrink.shift() ?? 0),
       ...(expires && {
         expire: async (before: number, waitMs?: number) => void asked.push(`expire ${before} ${waitMs}`),
       }),

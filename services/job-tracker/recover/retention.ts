@@ -7,24 +7,24 @@ import type { WithStatus } from '../store/status-store.js';
 /** Time between two rounds. Short, because removing much at once would delay commits. */
 export const retentionRoundMs = 10_000;
 /** Longest time for which old runs wait for those that came with them. Half of the retention applies if that is shorter. */
-const longestWaitMs = 3_600_000;
+const maxWaitMs = 3_600_000;
 /** Number of runs that one call removes. The store lets commits pass in between. */
 const purgeAtOnce = 10_000;
 /**
  * Minimum time for which the clock must run steadily after the start and after each jump. A shorter retention lowers
  * it.
  */
-const steadyForMs = 3_600_000;
+const minSteadyMs = 3_600_000;
 
 /** Share of the size limit at which removal starts, so that the next arrivals fit. */
-const fullFrom = 0.95;
+const shrinkThreshold = 0.95;
 /**
  * Minimum age of runs that are removed by size. It equals the shortest retention, because a submit may still be resent.
  */
-const leastKeptMs = 60_000;
+const minKeptMs = 60_000;
 
 /** Maximum number of audit records. */
-const mostAudited = 1_000_000;
+const maxAuditRecords = 1_000_000;
 
 export interface RetentionOptions {
   store: Pick<QueueStore, 'purge' | 'expire' | 'shrink'> & WithStatus<'size'> & WithAudit<'forgetAudit'>;
@@ -56,7 +56,7 @@ export class Retention {
   /** Runs one round. Rejects if the store fails. */
   async round(): Promise<void> {
     const { retentionMs, maxBytes, clock, isMine } = this.#options;
-    const mayPurge = (): boolean => isMine() && clock.steadyMs >= Math.min(steadyForMs, retentionMs);
+    const mayPurge = (): boolean => isMine() && clock.steadyMs >= Math.min(minSteadyMs, retentionMs);
     await this.#purge(mayPurge);
     if (maxBytes !== undefined && isMine()) await this.#shrink(maxBytes);
   }
@@ -64,20 +64,20 @@ export class Retention {
   /** @param mayPurge asked before each call, because the clock may jump during a long round */
   async #purge(mayPurge: () => boolean): Promise<void> {
     const { store, retentionMs, auditMs, clock } = this.#options;
-    const waitMs = Math.min(longestWaitMs, retentionMs / 2);
+    const waitMs = Math.min(maxWaitMs, retentionMs / 2);
     // Commits that can delete get one round for it.
     const ageMs = retentionMs + (store.expire === undefined ? 0 : retentionRoundMs);
     for (let gone = purgeAtOnce; gone >= purgeAtOnce && mayPurge();)
       gone = await store.purge(clock.now() - ageMs, purgeAtOnce, waitMs);
     if (mayPurge()) await store.expire?.(clock.now() - retentionMs, waitMs);
     for (let gone = 1; gone > 0 && mayPurge();)
-      gone = await store.audit.forgetAudit(clock.now() - auditMs, mostAudited);
+      gone = await store.audit.forgetAudit(clock.now() - auditMs, maxAuditRecords);
   }
 
   async #shrink(maxBytes: number): Promise<void> {
     const { store, clock, log, isMine } = this.#options;
     let gone: number;
-    do gone = await store.shrink(maxBytes * fullFrom, clock.now() - leastKeptMs, purgeAtOnce);
+    do gone = await store.shrink(maxBytes * shrinkThreshold, clock.now() - minKeptMs, purgeAtOnce);
     while (gone > 0 && isMine());
     const bytes = await store.status.size();
     const isTooLarge = bytes > maxBytes;

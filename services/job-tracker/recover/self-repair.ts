@@ -18,7 +18,7 @@ import { Reconciliation } from './reconciliation.js';
 import type { Repairs } from './repairs.js';
 
 /** The components that are checked. */
-export interface SelfRepairParts {
+export interface SelfRepairDeps {
   groups: OwnedGroups;
   directory: WorkerDirectory;
   dispatcher: Dispatcher;
@@ -45,13 +45,13 @@ const feedbackEveryTicks = 10;
  */
 export class SelfRepair {
   readonly #repairs: Repairs;
-  readonly #parts: SelfRepairParts;
+  readonly #deps: SelfRepairDeps;
   readonly #reconciliation: Reconciliation;
   #ticks = 0;
 
-  constructor(parts: SelfRepairParts, repairs: Repairs) {
-    const { groups, directory, dispatcher, dueTimer, scheduler, guarded, store, registry, clock, log } = parts;
-    this.#parts = parts;
+  constructor(deps: SelfRepairDeps, repairs: Repairs) {
+    const { groups, directory, dispatcher, dueTimer, scheduler, guarded, store, registry, clock, log } = deps;
+    this.#deps = deps;
     this.#repairs = repairs;
     const checks = {
       executing: new ExecutingCheck(groups, directory, dispatcher, store, repairs),
@@ -60,19 +60,19 @@ export class SelfRepair {
       groups: new GroupCheck(groups, dispatcher, store, repairs),
     };
     this.#reconciliation = new Reconciliation(groups, checks, clock, log);
-    registry.onOrphan((path) => repairs.note('ORPHAN_NODE', { path }));
+    registry.onOrphan((path) => repairs.count('ORPHAN_NODE', { path }));
   }
 
   /** Call this about every second. */
   tick(): void {
-    const { directory, delivery, groups, unclaimed } = this.#parts;
+    const { directory, delivery, groups, unclaimed } = this.#deps;
     directory.askAgain();
     void this.#reconciliation.step();
     if (this.#ticks++ % feedbackEveryTicks > 0 || groups.partitions.size === 0) return;
-    if (groups.hasChores) void unclaimed.look();
+    if (groups.hasChores) void unclaimed.check();
     else unclaimed.forget();
     delivery.findPassedOver((submitNodeGroup, id) =>
-      this.#repairs.note('FEEDBACK_REWOUND', { group: submitNodeGroup, instanceId: id }),
+      this.#repairs.count('FEEDBACK_REWOUND', { group: submitNodeGroup, instanceId: id }),
     );
   }
 }

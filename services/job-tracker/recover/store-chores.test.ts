@@ -6,7 +6,7 @@ it('warns of a chore that keeps failing, logs it once, and stops when it works',
   let failure: Error | undefined = new Error('cannot delete from table "block"');
   const logged: string[] = [];
   const chores = new StoreChores({
-    store: { noteArrivals: () => (failure === undefined ? Promise.resolve() : Promise.reject(failure)) },
+    store: { indexArrivals: () => (failure === undefined ? Promise.resolve() : Promise.reject(failure)) },
     log: { ...silentLogger, warn: (event: string) => logged.push(event) },
     clock: { monotonic: () => 0 },
     isMine: () => true,

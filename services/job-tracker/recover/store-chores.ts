@@ -5,7 +5,7 @@ import type { QueueStore } from '../store/queue-store.js';
 import type { StoreWarning } from '../store/store-health.js';
 import { Retention, type RetentionOptions, retentionRoundMs } from './retention.js';
 
-const noteRoundMs = 1_000;
+const indexRoundMs = 1_000;
 const compactRoundMs = 60_000;
 /** Number of failed rounds in a row from which there is a warning. */
 const warnFromFailures = 3;
@@ -19,7 +19,7 @@ const consequences = {
 type Chore = keyof typeof consequences;
 
 type ChoreOptions = RetentionOptions & {
-  store: Pick<QueueStore, 'noteArrivals' | 'compact'>;
+  store: Pick<QueueStore, 'indexArrivals' | 'compact'>;
   clock: Pick<Clock, 'monotonic'>;
 };
 
@@ -51,7 +51,7 @@ export class StoreChores {
   start(often: (periodMs: number, action: () => void) => unknown): void {
     const { store } = this.#options;
     often(retentionRoundMs, () => void this.#round('purge', () => this.#retention.round()));
-    often(noteRoundMs, () => void this.#round('note', () => store.noteArrivals()));
+    often(indexRoundMs, () => void this.#round('note', () => store.indexArrivals()));
     often(compactRoundMs, () => void this.#round('compact', () => store.compact?.()));
   }
 

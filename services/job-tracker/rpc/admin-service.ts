@@ -16,8 +16,8 @@ import type { LimitSetting } from '../manage/limit-setting.js';
 import type { NodeDrain } from '../manage/node-drain.js';
 import type { ClientMasters } from '../masters/client-masters.js';
 import { listAudit, toRecords } from '../status/audit-views.js';
-import { type ClusterParts, clusterStatus } from '../status/cluster-status.js';
-import { type ExplainParts, explainTarget } from '../status/explain-instance.js';
+import { type ClusterDeps, clusterStatus } from '../status/cluster-status.js';
+import { type ExplainDeps, explainTarget } from '../status/explain-instance.js';
 import { findInstance, getInstance } from '../status/find-instance.js';
 import { textLimit } from '../status/fit-texts.js';
 import { fittingWorkers } from '../status/fitting-workers.js';
@@ -26,15 +26,15 @@ import { toLimitChange, toLimits } from '../status/limit-views.js';
 import { listFeedback } from '../status/list-feedback.js';
 import { listInstances } from '../status/list-instances.js';
 import { listLogs } from '../status/list-logs.js';
-import { listQueues, type QueueParts } from '../status/list-queues.js';
+import { listQueues, type QueueDeps } from '../status/list-queues.js';
 import { listNodes, trackerFacts } from '../status/node-list.js';
 import type { LoginKeys } from '../users/login-keys.js';
 
-export interface AdminParts extends ClusterParts, ExplainParts, QueueParts {
-  ownership: ClusterParts['ownership'];
-  store: ClusterParts['store'];
+export interface AdminDeps extends ClusterDeps, ExplainDeps, QueueDeps {
+  ownership: ClusterDeps['ownership'];
+  store: ClusterDeps['store'];
   drain: NodeDrain;
-  clock: ClusterParts['clock'];
+  clock: ClusterDeps['clock'];
   delivery: FeedbackDelivery;
   clientMasters: ClientMasters;
   limits: LimitSetting;
@@ -47,50 +47,50 @@ export interface AdminParts extends ClusterParts, ExplainParts, QueueParts {
  * Serves AdminService: status calls, ResendFeedback, SetGroupLimits and the drains. Facts from memory come from the
  * owner of an instance (NOT_OWNER names it); any owner answers from the store.
  */
-export function adminService(handlers: Handlers, parts: AdminParts): Record<string, UntypedHandleCall> {
-  const { limits, drain } = parts;
+export function adminService(handlers: Handlers, deps: AdminDeps): Record<string, UntypedHandleCall> {
+  const { limits, drain } = deps;
   /** Addresses of the other owners, whose facts are missing in this reply. */
-  const missing = (): string[] => parts.view.ownersBeside(parts.member()?.nodeId ?? '');
+  const missing = (): string[] => deps.view.ownersBeside(deps.member()?.nodeId ?? '');
   return unaryHandlers<'AdminService'>(handlers, {
-    GetInstance: (request) => getInstance(parts, request),
-    ListInstances: (request) => listInstances(parts, request),
-    ListAttempts: (request) => listAttempts(parts, request),
-    ListLogs: (request) => listLogs(parts, request),
+    GetInstance: (request) => getInstance(deps, request),
+    ListInstances: (request) => listInstances(deps, request),
+    ListAttempts: (request) => listAttempts(deps, request),
+    ListLogs: (request) => listLogs(deps, request),
     ListQueues: async (request) => ({
-      queues: await listQueues(parts, request),
+      queues: await listQueues(deps, request),
       missing: missing(),
     }),
     SetGroupLimits: async (request) => ({
       limits: toLimits(await limits.set(request.node_group, toLimitChange(request))) ?? {},
     }),
     ListNodes: async ({ may_run: instanceId }) => {
-      const nodes = listNodes({ ...parts, trackers: trackerFacts(parts) });
+      const nodes = listNodes({ ...deps, trackers: trackerFacts(deps) });
       if (instanceId === '') return { nodes, missing: missing() };
-      const fitting = new Set((await fittingWorkers(parts, instanceId)).map(({ identity }) => identity.incarnation));
+      const fitting = new Set((await fittingWorkers(deps, instanceId)).map(({ identity }) => identity.incarnation));
       return { nodes: nodes.filter(({ incarnation = '' }) => fitting.has(incarnation)) };
     },
     DrainNode: async ({ node_id }) => ({ changed: await drain.drain(node_id) }),
     UndrainNode: async ({ node_id }) => ({ changed: await drain.undrain(node_id) }),
-    GetCluster: () => clusterStatus(parts),
-    ExplainInstance: (request) => explainTarget(parts, request),
+    GetCluster: () => clusterStatus(deps),
+    ExplainInstance: (request) => explainTarget(deps, request),
     ListAudit: (request) => {
-      parts.ownership.requireAccepting();
-      return listAudit(parts.store, request);
+      deps.ownership.requireAccepting();
+      return listAudit(deps.store, request);
     },
     RecordAudit: async ({ entries }, call) => {
-      await parts.audit.append(toRecords(entries, callerOf(call)?.name ?? ''));
+      await deps.audit.append(toRecords(entries, callerOf(call)?.name ?? ''));
       return {};
     },
     RevokeTokens: async ({ name, token_id: tokenId }) => ({
-      revoked: toRevokedTokens(await parts.revoked.revoke({ name, tokenId })),
+      revoked: toRevokedTokens(await deps.revoked.revoke({ name, tokenId })),
     }),
     ListRevokedTokens: async () => ({
-      revoked: (await parts.revoked.list()).map(toRevokedTokens),
-      login_keys: parts.users.loginKeys.publicKeys.map((key) => JSON.stringify(key)),
+      revoked: (await deps.revoked.list()).map(toRevokedTokens),
+      login_keys: deps.users.loginKeys.publicKeys.map((key) => JSON.stringify(key)),
     }),
-    ListFeedback: (request) => listFeedback(parts, request),
+    ListFeedback: (request) => listFeedback(deps, request),
     ResendFeedback: async (request) => ({
-      resent: await resendFeedback(parts, request),
+      resent: await resendFeedback(deps, request),
     }),
   });
 }
@@ -100,18 +100,18 @@ function toRevokedTokens({ name, tokenId, revokedAt }: Revocation): RevokedToken
 }
 
 async function listAttempts(
-  parts: AdminParts,
+  deps: AdminDeps,
   { instance_id }: ListAttemptsRequest__Output,
 ): Promise<ListAttemptsResponse> {
-  const { id } = await findInstance(parts, { instance_id, task_id: '', node_group: '' });
-  const rows = await parts.store.status.listAttempts(id);
-  const most = textLimit(2 * rows.length);
-  return { attempts: rows.map((row) => toAttempt(row, most)) };
+  const { id } = await findInstance(deps, { instance_id, task_id: '', node_group: '' });
+  const rows = await deps.store.status.listAttempts(id);
+  const max = textLimit(2 * rows.length);
+  return { attempts: rows.map((row) => toAttempt(row, max)) };
 }
 
 /** Delivers dead results again; returns how many. */
 async function resendFeedback(
-  { ownership, store, delivery, clock }: AdminParts,
+  { ownership, store, delivery, clock }: AdminDeps,
   { feedback_ids: named, submit_node_group: nodeGroup }: ResendFeedbackRequest__Output,
 ): Promise<number> {
   ownership.requireAccepting();

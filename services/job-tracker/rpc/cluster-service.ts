@@ -8,7 +8,7 @@ import type { Clock, Timer } from '../../../shared/time/clock.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 
 /** Interval between repeated maps. Proxies close silent streams, HAProxy after 50 s in its examples. */
-const wordEveryMs = 20_000;
+const keepAliveMs = 20_000;
 
 /**
  * Serves ClusterService: sends the map to watchers, and repeats it when nothing changes for long. A slow watcher gets
@@ -33,7 +33,7 @@ export function clusterService(
           missed = full;
           if (!full) full = !call.write({ map: view.map });
           next?.cancel();
-          next = clock.after(wordEveryMs, send, { unref: true });
+          next = clock.after(keepAliveMs, send, { unref: true });
         };
         if (view.stale) throw stale();
         let next: Timer | undefined;

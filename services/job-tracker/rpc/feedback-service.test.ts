@@ -16,7 +16,7 @@ import { feedbackService } from './feedback-service.js';
 const graceMs = 9_000;
 
 /** A tracker that takes streams of receivers. */
-class Bench {
+class Fixture {
   readonly clock = new VirtualClock();
   readonly groups = new OwnedGroups(1_000);
   rows: FeedbackRow[] = [];
@@ -78,17 +78,17 @@ class Bench {
 }
 
 describe('FeedbackService', () => {
-  let bench: Bench;
+  let fixture: Fixture;
   beforeEach(() => {
-    bench = new Bench();
+    fixture = new Fixture();
   });
 
   it('confirms the master that answers the new owner, not one that claimed it in its hello', async () => {
-    const [former, present] = [bench.open(), bench.open()];
+    const [former, present] = [fixture.open(), fixture.open()];
     former.say({ hello: { client_id: 'former', master_token: 5, monotonic: 10 } });
     present.say({ hello: { client_id: 'present', master_token: 0, monotonic: 20 } });
-    await bench.clock.advance(60_000);
-    bench.adopt(8);
+    await fixture.clock.advance(60_000);
+    fixture.adopt(8);
     const question = { self: false, node_id: '', token: 0 };
     expect([former.told, present.told]).toEqual([
       [{ ...question, lease: 0, heard: 10 }],
@@ -101,35 +101,35 @@ describe('FeedbackService', () => {
   });
 
   it('waits for the grace time when no receiver claims to be the master', async () => {
-    bench.adopt(8);
-    const receiver = bench.open();
+    fixture.adopt(8);
+    const receiver = fixture.open();
     receiver.say({ hello: { master_token: 5, monotonic: 10 } });
-    await bench.clock.advance(graceMs - 1);
+    await fixture.clock.advance(graceMs - 1);
     expect(receiver.told.some(({ self }) => self)).toBe(false);
-    await bench.clock.advance(1);
+    await fixture.clock.advance(1);
     expect(receiver.told.at(-1)).toMatchObject({ self: true });
   });
 
   it('ends the stream of a receiver that leaves once its last acks are stored, or at once without acks', async () => {
-    bench.rows = ['a', 'b'].map(
+    fixture.rows = ['a', 'b'].map(
       (id, index) =>
         ({ id, seq: index + 1, nodeGroup: 'g', submitNodeGroup: 'app', message: '', deliveries: 0 }) as FeedbackRow,
     );
-    const receiver = bench.open();
+    const receiver = fixture.open();
     receiver.say({ hello: { monotonic: 1 } });
-    await bench.clock.advance(0);
+    await fixture.clock.advance(0);
     receiver.say({ ack: { feedback_ids: ['a'] } });
     receiver.say({ ack: { feedback_ids: ['b'] } });
     receiver.leave();
-    await bench.clock.advance(0);
-    expect(bench.storing).toHaveLength(1);
-    bench.storing[0]?.();
-    await bench.clock.advance(0);
-    expect([bench.storing.length, receiver.ended()]).toEqual([2, false]);
-    bench.storing[1]?.();
-    await bench.clock.advance(0);
+    await fixture.clock.advance(0);
+    expect(fixture.storing).toHaveLength(1);
+    fixture.storing[0]?.();
+    await fixture.clock.advance(0);
+    expect([fixture.storing.length, receiver.ended()]).toEqual([2, false]);
+    fixture.storing[1]?.();
+    await fixture.clock.advance(0);
     expect(receiver.ended()).toBe(true);
-    const idle = bench.open();
+    const idle = fixture.open();
     idle.say({ hello: { monotonic: 1 } });
     idle.leave();
     expect(idle.ended()).toBe(true);

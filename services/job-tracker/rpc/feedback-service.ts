@@ -16,7 +16,7 @@ import { toJobResult } from '../status/instance-views.js';
 import type { Receiver } from '../feedback/receiver.js';
 import type { Ownership } from '../lead/ownership.js';
 
-export interface FeedbackParts {
+export interface FeedbackDeps {
   delivery: FeedbackDelivery;
   clientMasters: ClientMasters;
   ownership: Ownership;
@@ -27,20 +27,20 @@ export interface FeedbackParts {
 type FeedbackCall = ServerDuplexStream<WatchFeedbackRequest__Output, WatchFeedbackResponse>;
 
 const defaultInFlight = 100;
-const mostInFlight = 10_000;
+const maxInFlight = 10_000;
 
 /** Serves FeedbackService, with one receiver per stream. */
-export function feedbackService(handlers: Handlers, parts: FeedbackParts): Record<string, UntypedHandleCall> {
+export function feedbackService(handlers: Handlers, deps: FeedbackDeps): Record<string, UntypedHandleCall> {
   return {
     WatchFeedback: handlers.duplex<WatchFeedbackRequest__Output, WatchFeedbackResponse>((call: FeedbackCall) =>
-      openReceiver(call, parts),
+      openReceiver(call, deps),
     ) as unknown as UntypedHandleCall,
   };
 }
 
 function openReceiver(
   call: FeedbackCall,
-  { delivery, clientMasters: masters, ownership, clock, log }: FeedbackParts,
+  { delivery, clientMasters: masters, ownership, clock, log }: FeedbackDeps,
 ): void {
   let receiver: Receiver | undefined;
   let ended = false;
@@ -110,10 +110,10 @@ function toReceiver(
       'BAD_FRAME',
       `hello.submit_node_group is ${JSON.stringify(submit_node_group.slice(0, 80))}; use 1 to 64 of A-Z a-z 0-9 . _ : -`,
     );
-  if (max_in_flight < 0 || max_in_flight > mostInFlight)
+  if (max_in_flight < 0 || max_in_flight > maxInFlight)
     throw new LtsError(
       'BAD_FRAME',
-      `hello.max_in_flight is ${max_in_flight}; use 1 to ${mostInFlight}, or 0 for ${defaultInFlight}`,
+      `hello.max_in_flight is ${max_in_flight}; use 1 to ${maxInFlight}, or 0 for ${defaultInFlight}`,
     );
   return {
     submitNodeGroup: submit_node_group,

@@ -25,10 +25,10 @@ import { cron } from '../../../shared/schedule/cron.js';
 import { previewFires } from '../../../shared/schedule/preview.js';
 import { cronTimes } from '../../../shared/schedule/schedule-plan.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import { mostNamed } from '../manage/cancellation.js';
+import { maxListedIds } from '../manage/cancellation.js';
 import type { Ownership } from '../lead/ownership.js';
 import type { ScheduleQueries } from '../store/schedule-store.js';
-import { backfill, type BackfillParts } from '../manage/backfill.js';
+import { backfill, type BackfillDeps } from '../manage/backfill.js';
 import { forecastSchedules } from '../status/forecast-schedules.js';
 import { listVersions } from '../status/schedule-versions.js';
 import type { ScheduleControl, ScheduleName, StartedSchedule, StoppedRuns } from '../manage/schedule-control.js';
@@ -37,9 +37,9 @@ import { toPastSchedule, toSchedule } from '../status/schedule-views.js';
 import type { WithAudit } from '../store/audit-store.js';
 import type { WithStatus } from '../store/status-store.js';
 
-export interface ScheduleParts extends BackfillParts {
+export interface ScheduleDeps extends BackfillDeps {
   schedules: ScheduleControl;
-  store: BackfillParts['store'] & WithStatus<keyof ScheduleQueries> & WithAudit<'listAudit'>;
+  store: BackfillDeps['store'] & WithStatus<keyof ScheduleQueries> & WithAudit<'listAudit'>;
   ownership: Pick<Ownership, 'requireAccepting' | 'require'>;
   clock: Clock;
 }
@@ -50,8 +50,8 @@ const noJob = decodeJob(Buffer.alloc(0));
 type Named = Pick<DeleteScheduleRequest__Output, 'node_group' | 'task_id'>;
 
 /** Serves ScheduleService. The owner of a group changes its schedules; any owner lists them from the store. */
-export function scheduleService(handlers: Handlers, parts: ScheduleParts): Record<string, UntypedHandleCall> {
-  const { schedules, store, ownership, clock } = parts;
+export function scheduleService(handlers: Handlers, deps: ScheduleDeps): Record<string, UntypedHandleCall> {
+  const { schedules, store, ownership, clock } = deps;
   return unaryHandlers<'ScheduleService'>(handlers, {
     GetSchedule: async (request) => {
       const found = await schedules.get(nameIn(request), request.live_only);
@@ -87,8 +87,8 @@ export function scheduleService(handlers: Handlers, parts: ScheduleParts): Recor
     CompareSchedule: (request) => compareSchedule(schedules, request),
     BackfillSchedule: (request, call) => {
       nameIn(request);
-      parts.ownership.require(request.node_group);
-      return backfill({ ...parts, checkStart: startCheckOf(call) }, request);
+      deps.ownership.require(request.node_group);
+      return backfill({ ...deps, checkStart: startCheckOf(call) }, request);
     },
     ListScheduleVersions: (request) => {
       nameIn(request);
@@ -97,7 +97,7 @@ export function scheduleService(handlers: Handlers, parts: ScheduleParts): Recor
     },
     ForecastSchedules: (request) => {
       ownership.requireAccepting();
-      return forecastSchedules({ store, plans: parts.scheduler.plans, clock }, request);
+      return forecastSchedules({ store, plans: deps.scheduler.plans, clock }, request);
     },
     PreviewSchedule: (request) => {
       checkPreview(request);
@@ -143,8 +143,8 @@ function startedBy(call: IncomingCall, request: Named): StartedSchedule {
 
 function toRuns({ running, cancelled, more }: StoppedRuns): DeleteScheduleResponse {
   return {
-    running_instance_ids: running.slice(0, mostNamed),
-    cancelled_instance_ids: cancelled.slice(0, mostNamed),
+    running_instance_ids: running.slice(0, maxListedIds),
+    cancelled_instance_ids: cancelled.slice(0, maxListedIds),
     running_count: running.length,
     cancelled_count: cancelled.length,
     more,

@@ -13,7 +13,7 @@ import { refuseService } from '../../../shared/grpc/refuse-services.js';
 import { isId } from '../../../shared/ids.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { JobTrackerConfig } from '../config.js';
-import type { TrackerParts } from '../wire-tracker.js';
+import type { TrackerDeps } from '../wire-tracker.js';
 import { adminService } from './admin-service.js';
 import { clusterService } from './cluster-service.js';
 import { feedbackService } from './feedback-service.js';
@@ -28,31 +28,31 @@ const services = servedBy('tracker');
 /** Adds the tracker's services, health and reflection to the server. */
 export function serve(
   server: Server,
-  parts: TrackerParts,
+  deps: TrackerDeps,
   config: JobTrackerConfig,
   log: Logger,
   tokens?: TokenChecks,
 ): Health {
   const guard = new GroupGuard(async (id) =>
-    isId(id) ? (await parts.store.status.findInstance({ id }))?.nodeGroup : undefined,
+    isId(id) ? (await deps.store.status.findInstance({ id }))?.nodeGroup : undefined,
   );
   const handlers = createHandlers(log, {
     authorize: tokens && exceptPlainText(tokens.authorize),
     guard,
-    observe: parts.audit.observe,
-    handling: parts.audit.count,
-    refused: parts.audit.refused,
-    limits: new CallerLimits(config, parts.clock),
+    observe: deps.audit.observe,
+    handling: deps.audit.count,
+    refused: deps.audit.refused,
+    limits: new CallerLimits(config, deps.clock),
   });
-  const all = { ...parts, log };
+  const all = { ...deps, log };
   server.addService(rawContract.JobService.service, jobService(handlers, all));
   server.addService(contract.ScheduleService.service, scheduleService(handlers, all));
   server.addService(rawContract.WorkerService.service, workerService(handlers, all));
   server.addService(contract.FeedbackService.service, feedbackService(handlers, all));
-  server.addService(contract.ClusterService.service, clusterService(handlers, parts.view, parts.clock, log));
+  server.addService(contract.ClusterService.service, clusterService(handlers, deps.view, deps.clock, log));
   server.addService(contract.AdminService.service, adminService(handlers, all));
   server.addService(contract.StatisticsService.service, statisticsService(handlers, all));
-  server.addService(contract.UserService.service, userService(handlers, { ...all, ...parts.users }));
+  server.addService(contract.UserService.service, userService(handlers, { ...all, ...deps.users }));
   refuseService(
     server,
     handlers,

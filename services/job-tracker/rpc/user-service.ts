@@ -17,31 +17,31 @@ import type { AuditTrail } from '../audit/audit-trail.js';
 import type { Ownership } from '../lead/ownership.js';
 import type { SessionRow, UserRow } from '../store/user-store.js';
 import type { LoginKeys } from '../users/login-keys.js';
-import type { People } from '../users/people.js';
+import type { UserAccounts } from '../users/user-accounts.js';
 import type { ProviderLogins } from '../users/provider-logins.js';
 import type { OpenSession, Sessions } from '../users/sessions.js';
 
-export interface UserParts {
+export interface UserDeps {
   ownership: Pick<Ownership, 'requireAccepting'>;
   loginKeys: Pick<LoginKeys, 'isNeeded'>;
-  people: People;
+  accounts: UserAccounts;
   sessions: Sessions;
   providerLogins: ProviderLogins;
-  audit: Pick<AuditTrail, 'noteLogin'>;
+  audit: Pick<AuditTrail, 'recordLogin'>;
 }
 
-const mostSessions = 1_000;
+const maxSessions = 1_000;
 
 /** Serves UserService: users and their sessions. */
-export function userService(handlers: Handlers, parts: UserParts): Record<MethodsOf<'UserService'>, UntypedHandleCall> {
-  const { people, sessions } = parts;
+export function userService(handlers: Handlers, deps: UserDeps): Record<MethodsOf<'UserService'>, UntypedHandleCall> {
+  const { accounts, sessions } = deps;
   const unary = <Req, Res>(
     handle: (request: Req, asker: Asker, call: IncomingCall) => Promise<Res>,
   ): UntypedHandleCall =>
     handlers.unary<Req, Res>((request, call) => {
-      if (!parts.loginKeys.isNeeded)
+      if (!deps.loginKeys.isNeeded)
         throw new LtsError('CONFIG_INVALID', 'people log in to clusters with access folders only; see --access');
-      parts.ownership.requireAccepting();
+      deps.ownership.requireAccepting();
       return handle(request, askerOf(call), call);
     }) as UntypedHandleCall;
   /**
@@ -56,30 +56,30 @@ export function userService(handlers: Handlers, parts: UserParts): Record<Method
   return {
     LogIn: unary(async (request: LogInRequest__Output, { address }, call) => {
       const opened = await sessions.logIn(request, address);
-      await parts.audit.noteLogin(call, request.name);
+      await deps.audit.recordLogin(call, request.name);
       return toOpened(opened);
     }),
     ExchangeIdToken: unary(async ({ id_token: idToken, device }: ExchangeIdTokenRequest__Output, { address }, call) => {
-      const opened = await parts.providerLogins.logIn(idToken, { address, device });
-      await parts.audit.noteLogin(call, opened.session.name);
+      const opened = await deps.providerLogins.logIn(idToken, { address, device });
+      await deps.audit.recordLogin(call, opened.session.name);
       return toOpened(opened);
     }),
     RenewSession: named(async (_request, asker) => toOpened(await sessions.renew(asker))),
     SetUser: named(async ({ must_be_new: mustBeNew, ...request }: SetUserRequest__Output) => ({
-      user: toUser(await people.set({ ...request, mustBeNew })),
+      user: toUser(await accounts.set({ ...request, mustBeNew })),
     })),
-    ListUsers: named(async () => ({ users: (await people.list()).map(toUser) })),
+    ListUsers: named(async () => ({ users: (await accounts.list()).map(toUser) })),
     DeleteUser: named(async ({ name }: DeleteUserRequest__Output) => {
-      await people.delete(name);
+      await accounts.delete(name);
       return {};
     }),
     ChangePassword: named(async (request: ChangePasswordRequest__Output, asker) => {
-      await people.changePassword(asker, request.old_password, request.new_password);
+      await accounts.changePassword(asker, request.old_password, request.new_password);
       return {};
     }),
     ListSessions: named(async ({ everyone }: ListSessionsRequest__Output, asker) => {
       const all = await sessions.list(asker, everyone);
-      return { sessions: all.slice(0, mostSessions).map((row) => toSession(row, asker.tokenId)) };
+      return { sessions: all.slice(0, maxSessions).map((row) => toSession(row, asker.tokenId)) };
     }),
     EndSession: named(async ({ session_id: id }: EndSessionRequest__Output, asker) => {
       await sessions.end(asker, id);

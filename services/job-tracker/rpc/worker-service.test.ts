@@ -5,7 +5,7 @@ import type { Handlers } from '../../../shared/grpc/handlers.js';
 import { newId } from '../../../shared/ids.js';
 import { type Logger, silentLogger } from '../../../shared/log/logger.js';
 import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { type WorkerParts, workerService } from './worker-service.js';
+import { type WorkerDeps, workerService } from './worker-service.js';
 
 /** A tracker that owns nothing, and what it logs. */
 function setUp(): { clock: VirtualClock; lines: string[]; hello: (incarnation: string) => void } {
@@ -22,8 +22,8 @@ function setUp(): { clock: VirtualClock; lines: string[]; hello: (incarnation: s
     },
   };
   // Of its parts a stream that is refused at its hello needs no others.
-  const parts = { ownership, clock, log } as unknown as WorkerParts;
-  const service = workerService({ duplex: (open) => open } as Handlers, parts);
+  const deps = { ownership, clock, log } as unknown as WorkerDeps;
+  const service = workerService({ duplex: (open) => open } as Handlers, deps);
   const hello = (incarnation: string): void => {
     const call = Object.assign(new EventEmitter(), {
       write: () => true,

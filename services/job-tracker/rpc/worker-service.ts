@@ -25,7 +25,7 @@ import type { Ownership } from '../lead/ownership.js';
 import { LogThrottle } from '../../../shared/log/log-throttle.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 
-export interface WorkerParts {
+export interface WorkerDeps {
   directory: WorkerDirectory;
   releases: Releases;
   results: ResultIntake;
@@ -42,23 +42,23 @@ type WorkCall = ServerDuplexStream<WorkRequest__Output, RawWorkResponse>;
 
 const inventoryChunk = 1_000;
 const resultsChunk = 10_000;
-const longestType = 128;
+const maxTypeLength = 128;
 
 /**
  * Serves WorkerService, with one session per stream. A frame that breaks the protocol ends the stream with a reason.
  */
-export function workerService(handlers: Handlers, parts: WorkerParts): Record<string, UntypedHandleCall> {
-  const refusals = new LogThrottle(parts.clock);
+export function workerService(handlers: Handlers, deps: WorkerDeps): Record<string, UntypedHandleCall> {
+  const refusals = new LogThrottle(deps.clock);
   return {
     Work: handlers.duplex<WorkRequest__Output, RawWorkResponse>(
-      (call: WorkCall) => new WorkStream(call, parts, refusals),
+      (call: WorkCall) => new WorkStream(call, deps, refusals),
     ) as unknown as UntypedHandleCall,
   };
 }
 
 class WorkStream {
   readonly #call: WorkCall;
-  readonly #parts: WorkerParts;
+  readonly #deps: WorkerDeps;
   readonly #session: WorkerSession;
   #worker: Worker | undefined;
   #graceful = false;
@@ -67,26 +67,26 @@ class WorkStream {
   /** The calling process, known after its hello. */
   #incarnation = '';
 
-  constructor(call: WorkCall, parts: WorkerParts, refusals: LogThrottle) {
+  constructor(call: WorkCall, deps: WorkerDeps, refusals: LogThrottle) {
     this.#call = call;
     this.#refusals = refusals;
-    this.#parts = parts;
+    this.#deps = deps;
     const writer = new StreamWriter<RawWorkResponse>(call, {
       onStall: (error) => this.#session.end(error),
-      clock: parts.clock,
+      clock: deps.clock,
     });
     const end = (error?: LtsError): void =>
-      error === undefined ? void call.end() : failStream(call as never, error, parts.log);
+      error === undefined ? void call.end() : failStream(call as never, error, deps.log);
     const room = (): void => {
-      if (this.#worker !== undefined) parts.directory.room(this.#worker);
+      if (this.#worker !== undefined) deps.directory.room(this.#worker);
     };
     const read = (on: boolean): void => {
-      this.#session.heardAt = parts.clock.monotonic();
+      this.#session.heardAt = deps.clock.monotonic();
       if (on) call.resume();
       else call.pause();
     };
-    this.#session = new WorkerSession({ writer, end, room, read }, parts.clock.monotonic());
-    this.#helloTimer = parts.clock.after(
+    this.#session = new WorkerSession({ writer, end, room, read }, deps.clock.monotonic());
+    this.#helloTimer = deps.clock.after(
       helloWithinMs,
       () => this.#session.end(badFrame(`no hello came within ${helloWithinMs} ms`)),
       { unref: true },
@@ -102,7 +102,7 @@ class WorkStream {
   #guard(frame: WorkRequest__Output): void {
     if (this.#session.closed) return;
     try {
-      this.#session.heardAt = this.#parts.clock.monotonic();
+      this.#session.heardAt = this.#deps.clock.monotonic();
       this.#take(frame);
       this.#session.throttle();
     } catch (error) {
@@ -121,19 +121,19 @@ class WorkStream {
     };
     // Workers that search for their owner are no fault, and ask often.
     if (reasons[error.reason].code === status.UNAVAILABLE)
-      this.#parts.log[this.#refusals.shouldLog(`${this.#incarnation} ${error.reason}`) ? 'info' : 'debug'](
+      this.#deps.log[this.#refusals.shouldLog(`${this.#incarnation} ${error.reason}`) ? 'info' : 'debug'](
         'worker.refused',
         fields,
       );
     else
-      this.#parts.log.warn('worker.refused', error.reason === 'INTERNAL' ? { ...fields, error: error.cause } : fields);
+      this.#deps.log.warn('worker.refused', error.reason === 'INTERNAL' ? { ...fields, error: error.cause } : fields);
   }
 
   #take(frame: WorkRequest__Output): void {
     const worker = this.#worker;
     if (frame.frame === 'hello' && frame.hello) return this.#hello(frame.hello);
     if (worker === undefined) throw badFrame(`the first frame is ${frame.frame ?? 'empty'}; it has to be hello`);
-    const { directory, results, logs } = this.#parts;
+    const { directory, results, logs } = this.#deps;
     switch (frame.frame) {
       case 'inventory': {
         const { held, end, question, master_token } = frame.inventory as NonNullable<typeof frame.inventory>;
@@ -182,24 +182,24 @@ class WorkStream {
       throw badFrame(`hello.node_group is ${quoted(hello.node_group)}; use 1 to 64 of A-Z a-z 0-9 . _ : -`);
     if (hello.types.length > 1_000 || hello.predecessors.length > 1_000)
       throw badFrame('hello names more than 1,000 types or predecessors');
-    if (hello.tags.length > 100 || hello.tags.some((tag) => tag.length > longestType))
-      throw badFrame(`hello.tags are more than 100, or longer than ${longestType} characters`);
-    const longType = hello.types.find((type) => type.length > longestType);
+    if (hello.tags.length > 100 || hello.tags.some((tag) => tag.length > maxTypeLength))
+      throw badFrame(`hello.tags are more than 100, or longer than ${maxTypeLength} characters`);
+    const longType = hello.types.find((type) => type.length > maxTypeLength);
     if (longType !== undefined)
-      throw badFrame(`hello.types has ${quoted(longType)}; use at most ${longestType} characters`);
+      throw badFrame(`hello.types has ${quoted(longType)}; use at most ${maxTypeLength} characters`);
     if (hello.work_threads < 0)
       throw badFrame(`hello.work_threads is ${hello.work_threads}; use how many tasks run at once`);
     this.#incarnation = hello.incarnation;
     requireGroup(this.#call, hello.node_group);
-    this.#parts.ownership.requireAssigned(hello.node_group);
+    this.#deps.ownership.requireAssigned(hello.node_group);
     this.#helloTimer.cancel();
-    this.#worker = this.#parts.directory.open(hello, this.#call.getPeer(), this.#session);
-    this.#parts.releases.seen(hello.node_group, this.#worker.info.release);
+    this.#worker = this.#deps.directory.open(hello, this.#call.getPeer(), this.#session);
+    this.#deps.releases.seen(hello.node_group, this.#worker.info.release);
   }
 
   #progress(worker: Worker, { entries, stopping, waiting }: Progress__Output): void {
     const running = ({ instance_id, attempt }: { instance_id: string; attempt: number }): Execution | undefined => {
-      const execution = this.#parts.groups.executions.get(instance_id);
+      const execution = this.#deps.groups.executions.get(instance_id);
       return execution?.attempt === attempt && worker.executions.has(execution) ? execution : undefined;
     };
     for (const { progress, text, ...run } of entries) {
@@ -208,23 +208,23 @@ class WorkStream {
       execution.progress = Math.min(Math.max(Number(progress) || 0, 0), 1);
       execution.progressText = text.slice(0, 1_024);
     }
-    const now = this.#parts.clock.monotonic();
+    const now = this.#deps.clock.monotonic();
     for (const { since, within, ...run } of stopping) {
       const execution = running(run);
       if (execution !== undefined) execution.stopping = { since: now - since, until: now + within };
     }
     for (const run of waiting) {
       const execution = running(run);
-      if (execution !== undefined) this.#parts.runParts.waits(execution);
+      if (execution !== undefined) this.#deps.runParts.waits(execution);
     }
-    if (waiting.length > 0) this.#parts.dispatcher.slotsChanged(worker.group);
+    if (waiting.length > 0) this.#deps.dispatcher.slotsChanged(worker.group);
   }
 
   #closed(): void {
     this.#helloTimer.cancel();
     const worker = this.#worker;
     this.#worker = undefined;
-    if (worker !== undefined) this.#parts.directory.closed(worker, this.#session, this.#graceful);
+    if (worker !== undefined) this.#deps.directory.closed(worker, this.#session, this.#graceful);
     if (!this.#session.closed) this.#session.end();
   }
 }

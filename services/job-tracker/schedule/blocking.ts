@@ -1,6 +1,6 @@
 import type { SchedulePlan } from '../../../shared/schedule/schedule-plan.js';
 import type { GuardedRun } from '../store/schedule-store.js';
-import { isByHand } from '../store/task-key.js';
+import { isManual } from '../store/task-key.js';
 
 /** A live run of a schedule that limits its simultaneous runs. */
 export interface LiveRun extends Pick<GuardedRun, 'id' | 'taskKey' | 'phase'> {
@@ -63,7 +63,7 @@ export function applyBlockingPolicy(
         does: 'hold',
         // A manual run was requested by a user, so it keeps its place in the queue.
         giveWay: live
-          .filter(({ phase, taskKey }) => phase !== 'held' || !isByHand(taskKey))
+          .filter(({ phase, taskKey }) => phase !== 'held' || !isManual(taskKey))
           .map(({ id, phase }) => ({
             id,
             state: phase === 'held' ? 'DISCARDED' : 'CANCELLED',

@@ -4,14 +4,14 @@ import type { Fire, FireRun, PassedTime, ScheduleRow } from '../store/schedule-s
 import { oneTime } from '../store/ran-record.js';
 import { runKey } from '../store/task-key.js';
 import { coveredBy, type GivesWay, type LiveRun, applyBlockingPolicy, type NamedRun } from './blocking.js';
-import { mostCounted, owedTimes } from './owed-times.js';
+import { maxCountedTimes, owedTimes } from './owed-times.js';
 import { type AnsweredTime, postponeSearch, RanTimes } from './ran-times.js';
 
 /**
  * Maximum number of punctual times that one fire handles. Missed times are all handled at once, because one decision
  * applies to all of them.
  */
-const atOnce = 100;
+const maxTimesPerFire = 100;
 /** Delay of an answer from which the clock may have been ahead, in milliseconds. */
 const lateMs = 1_000;
 /** Time for which a schedule is kept whose end has passed while nobody fired, because the clock may be wrong. */
@@ -116,7 +116,7 @@ function onGrid(
   first: number,
   now: number,
 ): FireDecision {
-  const { older, missed, onTime, next } = owedTimes(timetable, first, now, plan.misfire.threshold, atOnce);
+  const { older, missed, onTime, next } = owedTimes(timetable, first, now, plan.misfire.threshold, maxTimesPerFire);
   const hasNotRun = (time: number): boolean => !ran.has(time);
   if (older !== undefined) fire.sumUp(older);
   const unanswered =
@@ -215,7 +215,7 @@ class Decision {
   sumUp({ count, from, to }: { count: number; from: number; to: number }): void {
     this.#miss(
       to,
-      `missed; and ${count < mostCounted ? '' : 'at least '}${count - 1} earlier times from ${iso(from)} on`,
+      `missed; and ${count < maxCountedTimes ? '' : 'at least '}${count - 1} earlier times from ${iso(from)} on`,
       from,
       count,
     );

@@ -7,7 +7,7 @@ import type { Alter, AlterOutcome, LeftRuns } from '../store/schedule-store.js';
 import type { Cancel, CancelOutcome } from '../store/transitions.js';
 
 /** Maximum number of runs in one transition, because more would delay all other commits. */
-const mostAtOnce = 1_000;
+const maxRunsPerTransition = 1_000;
 const retryMs = 500;
 
 /**
@@ -29,28 +29,28 @@ export class EndingRuns {
   readonly #follow: FollowCommits;
   readonly #clock: Clock;
 
-  constructor(parts: {
+  constructor(deps: {
     groups: OwnedGroups;
     pipeline: CommitPipeline;
     dispatcher: Dispatcher;
     follow: FollowCommits;
     clock: Clock;
   }) {
-    this.#groups = parts.groups;
-    this.#pipeline = parts.pipeline;
-    this.#dispatcher = parts.dispatcher;
-    this.#follow = parts.follow;
-    this.#clock = parts.clock;
+    this.#groups = deps.groups;
+    this.#pipeline = deps.pipeline;
+    this.#dispatcher = deps.dispatcher;
+    this.#follow = deps.follow;
+    this.#clock = deps.clock;
   }
 
   /** Stores the transition. `settle` gets the outcome, and memory must follow it like that of any other transition. */
   end<T extends Alter | Cancel>(t: T, by: LeftRuns['by'], settle: Settle<T>): void {
     const { partition, nodeGroup } = t;
-    this.#pipeline.add<T>({ ...t, bound: { most: mostAtOnce, halted: false } }, (...tried) => {
+    this.#pipeline.add<T>({ ...t, bound: { max: maxRunsPerTransition, halted: false } }, (...tried) => {
       if (tried[0] === undefined || !isTooMuch(tried[0])) return settle(...tried);
       const { taskId = '' } = t;
       this.#halt(partition, nodeGroup, taskId);
-      this.#pipeline.add<T>({ ...t, bound: { most: mostAtOnce, halted: true } }, (...ended) => {
+      this.#pipeline.add<T>({ ...t, bound: { max: maxRunsPerTransition, halted: true } }, (...ended) => {
         settle(...ended);
         const owned = this.#groups.partitions.get(partition);
         if (ended[0]?.left === true && owned !== undefined) this.#endNextPart(owned, { nodeGroup, taskId, by });
@@ -73,7 +73,7 @@ export class EndingRuns {
     const { partition } = owned;
     if (!this.#isOpen(owned)) return this.#resume(partition, left.nodeGroup, left.taskId);
     this.#pipeline.add(
-      { kind: 'endRuns', partition, ...left, most: mostAtOnce, at: this.#clock.now() },
+      { kind: 'endRuns', partition, ...left, max: maxRunsPerTransition, at: this.#clock.now() },
       (ended, error) => {
         // The partition was loaded again, and the load has returned the remaining runs.
         if (!this.#isOwned(owned)) return this.#resume(partition, left.nodeGroup, left.taskId);

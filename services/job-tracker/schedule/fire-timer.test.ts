@@ -11,7 +11,7 @@ type Fired = Parameters<Firing['fire']>[2];
 const policy = { maxRetryTimes: 0, timeoutMs: 0, maxLost: 3, failOnLoss: false };
 
 /** A timer on a store in memory. The test decides how fires are answered. */
-class Bench {
+class Fixture {
   readonly clock = new VirtualClock();
   readonly groups = new OwnedGroups(100);
   readonly stored = new Map<number, ScheduleRow>();
@@ -133,149 +133,150 @@ class Bench {
 }
 
 describe('FireTimer', () => {
-  let bench: Bench;
+  let fixture: Fixture;
 
   beforeEach(() => {
-    bench = new Bench();
+    fixture = new Fixture();
   });
 
   it('limits the runs and passed times that are being committed, however many one fire has', async () => {
-    bench.answer = undefined;
-    bench.rows = 1_001;
-    for (let sched = 1; sched <= 4; sched++) bench.row(sched, -1);
-    bench.timer.adopted(0);
-    await bench.clock.advance(10);
-    expect(bench.firedScheds()).toEqual([1, 2]);
-    const [first] = bench.fires;
-    if (first !== undefined) bench.moved(first.row, first.fired);
-    await bench.clock.advance(10);
-    expect(bench.firedScheds()).toEqual([1, 2, 3]);
+    fixture.answer = undefined;
+    fixture.rows = 1_001;
+    for (let sched = 1; sched <= 4; sched++) fixture.row(sched, -1);
+    fixture.timer.adopted(0);
+    await fixture.clock.advance(10);
+    expect(fixture.firedScheds()).toEqual([1, 2]);
+    const [first] = fixture.fires;
+    if (first !== undefined) fixture.moved(first.row, first.fired);
+    await fixture.clock.advance(10);
+    expect(fixture.firedScheds()).toEqual([1, 2, 3]);
   });
 
   it('fires schedules that it has read or was given, but no removed ones', async () => {
-    for (const sched of [1, 2, 3]) bench.row(sched, sched * 1_500);
-    bench.timer.adopted(0);
-    await bench.clock.advance(100);
-    const begun = bench.clock.now();
-    bench.timer.put(0, bench.row(4, 2_000));
-    bench.timer.remove(0, 'g', 't2');
-    await bench.clock.advance(5_000);
-    expect(bench.fires.map(({ row, at }) => [row.sched, at - (row.nextAt ?? 0)])).toEqual([
+    for (const sched of [1, 2, 3]) fixture.row(sched, sched * 1_500);
+    fixture.timer.adopted(0);
+    await fixture.clock.advance(100);
+    const begun = fixture.clock.now();
+    fixture.timer.put(0, fixture.row(4, 2_000));
+    fixture.timer.remove(0, 'g', 't2');
+    await fixture.clock.advance(5_000);
+    expect(fixture.fires.map(({ row, at }) => [row.sched, at - (row.nextAt ?? 0)])).toEqual([
       [1, 0],
       [4, 0],
       [3, 0],
     ]);
-    expect(bench.clock.now() - begun).toBe(5_000);
+    expect(fixture.clock.now() - begun).toBe(5_000);
   });
 
   it('reads on as time passes, and fires schedules that were far ahead at first', async () => {
-    bench.row(1, 3_600_000);
-    bench.timer.adopted(0);
-    await bench.clock.advance(3_599_999);
-    expect(bench.fires).toEqual([]);
-    await bench.clock.advance(1);
-    expect(bench.firedScheds()).toEqual([1]);
+    fixture.row(1, 3_600_000);
+    fixture.timer.adopted(0);
+    await fixture.clock.advance(3_599_999);
+    expect(fixture.fires).toEqual([]);
+    await fixture.clock.advance(1);
+    expect(fixture.firedScheds()).toEqual([1]);
     // The horizon of ten seconds is read twice.
-    expect(bench.reads.length).toBeLessThan(1_000);
+    expect(fixture.reads.length).toBeLessThan(1_000);
   });
 
   it('repeats a fire that was not stored', async () => {
-    bench.row(1, 1_000);
-    bench.answer = 'fails';
-    bench.timer.adopted(0);
-    await bench.clock.advance(1_100);
-    expect(bench.fires).toHaveLength(1);
-    bench.answer = 'moves';
-    await bench.clock.advance(600);
-    expect(bench.fires).toHaveLength(2);
-    await bench.clock.advance(5_000);
-    expect(bench.fires).toHaveLength(2);
+    fixture.row(1, 1_000);
+    fixture.answer = 'fails';
+    fixture.timer.adopted(0);
+    await fixture.clock.advance(1_100);
+    expect(fixture.fires).toHaveLength(1);
+    fixture.answer = 'moves';
+    await fixture.clock.advance(600);
+    expect(fixture.fires).toHaveLength(2);
+    await fixture.clock.advance(5_000);
+    expect(fixture.fires).toHaveLength(2);
   });
 
   it('repeats a failed read', async () => {
-    bench.row(1, 300);
-    bench.readsFail = true;
-    bench.timer.adopted(0);
-    await bench.clock.advance(400);
-    bench.readsFail = false;
-    await bench.clock.advance(400);
-    expect(bench.firedScheds()).toEqual([1]);
+    fixture.row(1, 300);
+    fixture.readsFail = true;
+    fixture.timer.adopted(0);
+    await fixture.clock.advance(400);
+    fixture.readsFail = false;
+    await fixture.clock.advance(400);
+    expect(fixture.firedScheds()).toEqual([1]);
   });
 
   it('reads a schedule again when the store has refused its fire', async () => {
-    const row = bench.row(1, 100);
-    bench.answer = undefined;
-    bench.timer.adopted(0);
-    await bench.clock.advance(100);
-    bench.stored.set(1, { ...row, version: 2, nextAt: bench.clock.now() + 1_000 });
-    bench.fires[0]?.fired(undefined, { kind: 'fire', applied: false, again: false, runs: [] }, undefined);
-    await bench.clock.advance(1_000);
-    expect(bench.fires.map(({ row: { version } }) => version)).toEqual([1, 2]);
+    const row = fixture.row(1, 100);
+    fixture.answer = undefined;
+    fixture.timer.adopted(0);
+    await fixture.clock.advance(100);
+    fixture.stored.set(1, { ...row, version: 2, nextAt: fixture.clock.now() + 1_000 });
+    fixture.fires[0]?.fired(undefined, { kind: 'fire', applied: false, again: false, runs: [] }, undefined);
+    await fixture.clock.advance(1_000);
+    expect(fixture.fires.map(({ row: { version } }) => version)).toEqual([1, 2]);
   });
 
   it('ignores the outcome of a fire when the schedule was replaced meanwhile', async () => {
-    const row = bench.row(1, 100);
-    bench.answer = undefined;
-    bench.timer.adopted(0);
-    await bench.clock.advance(100);
-    bench.timer.put(0, { ...row, version: 2, nextAt: bench.clock.now() + 500 });
-    bench.fires[0]?.fired(
-      { ...row, nextAt: bench.clock.now() + 100 },
+    const row = fixture.row(1, 100);
+    fixture.answer = undefined;
+    fixture.timer.adopted(0);
+    await fixture.clock.advance(100);
+    fixture.timer.put(0, { ...row, version: 2, nextAt: fixture.clock.now() + 500 });
+    fixture.fires[0]?.fired(
+      { ...row, nextAt: fixture.clock.now() + 100 },
       { kind: 'fire', applied: true, again: false, runs: [] },
       undefined,
     );
-    await bench.clock.advance(1_000);
-    expect(bench.fires.map(({ row: { version } }) => version)).toEqual([1, 2]);
+    await fixture.clock.advance(1_000);
+    expect(fixture.fires.map(({ row: { version } }) => version)).toEqual([1, 2]);
   });
 
   it('reports a schedule without a next time', async () => {
-    const row = bench.row(1, 100);
-    bench.answer = undefined;
-    bench.timer.adopted(0);
-    await bench.clock.advance(100);
-    bench.fires[0]?.fired(
+    const row = fixture.row(1, 100);
+    fixture.answer = undefined;
+    fixture.timer.adopted(0);
+    await fixture.clock.advance(100);
+    fixture.fires[0]?.fired(
       { ...row, nextAt: undefined },
       { kind: 'fire', applied: true, again: false, runs: [] },
       undefined,
     );
-    expect(bench.rested).toHaveLength(1);
+    expect(fixture.rested).toHaveLength(1);
   });
 
   it('fires nothing of a partition that is being released or was lost', async () => {
-    bench.row(1, 1_000);
-    bench.timer.adopted(0);
-    await bench.clock.advance(100);
-    const owned = bench.groups.partitions.get(0);
+    fixture.row(1, 1_000);
+    fixture.timer.adopted(0);
+    await fixture.clock.advance(100);
+    const owned = fixture.groups.partitions.get(0);
     if (owned !== undefined) owned.leaving = true;
-    await bench.clock.advance(2_000);
-    bench.groups.drop(0);
-    bench.timer.dropped();
-    await bench.clock.advance(2_000);
-    expect(bench.fires).toEqual([]);
+    await fixture.clock.advance(2_000);
+    fixture.groups.drop(0);
+    fixture.timer.dropped();
+    await fixture.clock.advance(2_000);
+    expect(fixture.fires).toEqual([]);
   });
 
   it('fires all of many overdue schedules in their order, with a limited part of them in memory', async () => {
-    for (let sched = 1; sched <= 30_000; sched++) bench.row(sched, -100_000 + sched);
-    bench.answer = undefined;
-    bench.timer.adopted(0);
-    await bench.clock.advance(100);
+    for (let sched = 1; sched <= 30_000; sched++) fixture.row(sched, -100_000 + sched);
+    fixture.answer = undefined;
+    fixture.timer.adopted(0);
+    await fixture.clock.advance(100);
     // Unanswered fires do not exceed the maximum in flight.
-    expect(bench.fires).toHaveLength(2_000);
-    expect(bench.reads.reduce((sum, limit) => sum + limit, 0)).toBeLessThanOrEqual(23_000);
-    bench.answer = 'moves';
-    for (const { row, fired } of [...bench.fires]) bench.moved(row, fired);
-    await bench.clock.advance(3_000);
-    expect(bench.firedScheds()).toEqual(Array.from({ length: 30_000 }, (_, index) => index + 1));
+    expect(fixture.fires).toHaveLength(2_000);
+    expect(fixture.reads.reduce((sum, limit) => sum + limit, 0)).toBeLessThanOrEqual(23_000);
+    fixture.answer = 'moves';
+    for (const { row, fired } of [...fixture.fires]) fixture.moved(row, fired);
+    await fixture.clock.advance(3_000);
+    expect(fixture.firedScheds()).toEqual(Array.from({ length: 30_000 }, (_, index) => index + 1));
   });
 
   it('leaves schedules that exceed its memory to the store, and still fires them', async () => {
-    bench.timer.adopted(0);
-    await bench.clock.advance(100);
+    fixture.timer.adopted(0);
+    await fixture.clock.advance(100);
     // The schedules come from the latest to the first, all within the horizon.
-    for (let sched = 25_000; sched >= 1; sched--) bench.timer.put(0, bench.row(sched, 1_000 + Math.floor(sched / 10)));
-    await bench.clock.advance(10_000);
-    expect(bench.fires).toHaveLength(25_000);
-    expect(new Set(bench.firedScheds()).size).toBe(25_000);
+    for (let sched = 25_000; sched >= 1; sched--)
+      fixture.timer.put(0, fixture.row(sched, 1_000 + Math.floor(sched / 10)));
+    await fixture.clock.advance(10_000);
+    expect(fixture.fires).toHaveLength(25_000);
+    expect(new Set(fixture.firedScheds()).size).toBe(25_000);
   });
 
   describe.each([
@@ -284,82 +285,82 @@ describe('FireTimer', () => {
     ['more than memory takes', 25_000, -86_400_000, 1_000],
   ])('beside a flood that stays behind: %s', (_name, flood, sinceMs, floodStepMs) => {
     beforeEach(() => {
-      bench.answer = 'slowly';
-      bench.stepMs = ({ nodeGroup }) => (nodeGroup === 'flood' ? floodStepMs : 1_000);
-      for (let sched = 1; sched <= flood; sched++) bench.row(sched, sinceMs, 'flood');
+      fixture.answer = 'slowly';
+      fixture.stepMs = ({ nodeGroup }) => (nodeGroup === 'flood' ? floodStepMs : 1_000);
+      for (let sched = 1; sched <= flood; sched++) fixture.row(sched, sinceMs, 'flood');
     });
 
     it('fires other schedules on time', async () => {
-      bench.row(flood + 1, 500, 'bill');
-      bench.timer.adopted(0);
-      await bench.clock.advance(10_000);
-      const late = bench.latenesses('bill');
+      fixture.row(flood + 1, 500, 'bill');
+      fixture.timer.adopted(0);
+      await fixture.clock.advance(10_000);
+      const late = fixture.latenesses('bill');
       expect(late).toHaveLength(10);
       expect(Math.max(...late)).toBeLessThanOrEqual(200);
       // The flood still has its share.
-      expect(bench.latenesses('flood').length).toBeGreaterThan(100_000);
+      expect(fixture.latenesses('flood').length).toBeGreaterThan(100_000);
     });
 
     it('fires each late schedule in its turn', async () => {
       // A read in the stored order finds this one last.
-      bench.row(flood + 1, 0, 'bill');
-      bench.timer.adopted(0);
-      await bench.clock.advance(5_000);
-      expect(bench.latenesses('bill')[0]).toBeLessThan(2_000);
-      expect(new Set(bench.firedScheds()).size).toBe(flood + 1);
+      fixture.row(flood + 1, 0, 'bill');
+      fixture.timer.adopted(0);
+      await fixture.clock.advance(5_000);
+      expect(fixture.latenesses('bill')[0]).toBeLessThan(2_000);
+      expect(new Set(fixture.firedScheds()).size).toBe(flood + 1);
     });
   });
 
   describe.each(['first', 'last'])('on a store so slow that reads never pause, in the %s of 64 partitions', (place) => {
     function adoptAll(): void {
-      bench.readMs = 500;
+      fixture.readMs = 500;
       const others = Array.from({ length: 63 }, (_, i) => i + 1);
-      for (const partition of others) bench.own(partition);
-      for (const partition of place === 'first' ? [0, ...others] : [...others, 0]) bench.timer.adopted(partition);
+      for (const partition of others) fixture.own(partition);
+      for (const partition of place === 'first' ? [0, ...others] : [...others, 0]) fixture.timer.adopted(partition);
     }
 
     it('fires all late schedules', async () => {
-      for (let sched = 1; sched <= 3_000; sched++) bench.row(sched, -5_000);
+      for (let sched = 1; sched <= 3_000; sched++) fixture.row(sched, -5_000);
       adoptAll();
-      await bench.clock.advance(30_000);
-      expect(new Set(bench.firedScheds()).size).toBe(3_000);
+      await fixture.clock.advance(30_000);
+      expect(new Set(fixture.firedScheds()).size).toBe(3_000);
     });
 
     it('fires the others on time', async () => {
-      for (let sched = 1; sched <= 40; sched++) bench.row(sched, 10_000 + sched * 1_000);
+      for (let sched = 1; sched <= 40; sched++) fixture.row(sched, 10_000 + sched * 1_000);
       adoptAll();
-      await bench.clock.advance(60_000);
-      expect(bench.fires.map(({ row, at }) => at - (row.nextAt ?? 0))).toEqual(Array.from({ length: 40 }, () => 0));
+      await fixture.clock.advance(60_000);
+      expect(fixture.fires.map(({ row, at }) => at - (row.nextAt ?? 0))).toEqual(Array.from({ length: 40 }, () => 0));
     });
   });
 
   it('lets other work run between many decisions', async () => {
-    for (let sched = 1; sched <= 500; sched++) bench.row(sched, sched % 2 === 0 ? -100 : 100);
-    bench.decisionMs = 2;
+    for (let sched = 1; sched <= 500; sched++) fixture.row(sched, sched % 2 === 0 ? -100 : 100);
+    fixture.decisionMs = 2;
     let longest = 0;
     const tick = (from: number): void =>
-      void bench.clock.after(1, () => {
-        longest = Math.max(longest, bench.clock.monotonic() - from);
-        tick(bench.clock.monotonic());
+      void fixture.clock.after(1, () => {
+        longest = Math.max(longest, fixture.clock.monotonic() - from);
+        tick(fixture.clock.monotonic());
       });
     tick(0);
-    bench.timer.adopted(0);
-    await bench.clock.advance(5_000);
-    expect(bench.fires).toHaveLength(500);
+    fixture.timer.adopted(0);
+    await fixture.clock.advance(5_000);
+    expect(fixture.fires).toHaveLength(500);
     expect(longest).toBeLessThanOrEqual(30);
   });
 
   it('waits for the time of a late schedule when the clock has been set back', async () => {
-    for (let sched = 1; sched <= 3_000; sched++) bench.row(sched, -100);
-    bench.answer = undefined;
-    bench.timer.adopted(0);
-    await bench.clock.advance(10);
-    bench.clock.step(-5_000);
-    bench.answer = 'moves';
-    for (const { row, fired } of [...bench.fires]) bench.moved(row, fired);
-    await bench.clock.advance(4_000);
-    expect(bench.fires).toHaveLength(2_000);
-    await bench.clock.advance(1_500);
-    expect(new Set(bench.firedScheds()).size).toBe(3_000);
+    for (let sched = 1; sched <= 3_000; sched++) fixture.row(sched, -100);
+    fixture.answer = undefined;
+    fixture.timer.adopted(0);
+    await fixture.clock.advance(10);
+    fixture.clock.step(-5_000);
+    fixture.answer = 'moves';
+    for (const { row, fired } of [...fixture.fires]) fixture.moved(row, fired);
+    await fixture.clock.advance(4_000);
+    expect(fixture.fires).toHaveLength(2_000);
+    await fixture.clock.advance(1_500);
+    expect(new Set(fixture.firedScheds()).size).toBe(3_000);
   });
 });

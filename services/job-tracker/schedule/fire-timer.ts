@@ -6,32 +6,32 @@ import type { QueueStore } from '../store/queue-store.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import { isFiring, type UpcomingFire } from './fire-window.js';
 import type { Firing } from './firing.js';
-import { mostBehind, PartitionFires } from './partition-fires.js';
+import { maxLateSchedules, PartitionFires } from './partition-fires.js';
 import { LateQueue } from './late-queue.js';
 import { ReadTurns } from './read-turns.js';
 
 /** Length of the period whose fires are in memory. The next read follows after half of it. */
 const horizonMs = 10_000;
 /** Maximum sleep, so that a jump of the clock is noticed. */
-const longestSleepMs = 1_000;
+const maxSleepMs = 1_000;
 const retryMs = 500;
 /**
  * Maximum number of upcoming fires in memory, over all partitions. Others stay in the store and are read when they are
  * due.
  */
-const mostInMemory = 30_000;
+const maxFiresInMemory = 30_000;
 const pageRows = 1_000;
 /** Minimum number of fires per partition, even if memory is full. */
-const fewestRows = 100;
+const minFiresPerPartition = 100;
 /** Maximum number of reads at once, for fires on time and again for late ones. */
 const readsAtOnce = 4;
 /**
  * Maximum number of runs and passed times that are being committed, for fires on time and again for late ones. More
  * would only wait. A single fire may exceed it.
  */
-const mostFiring = 2_000;
+const maxPendingRuns = 2_000;
 /** Time after which fires pause, so that other work can run. Monotonic milliseconds. */
-const longestTurnMs = 10;
+const maxTurnMs = 10;
 
 /**
  * Fires due schedules. Memory holds only the next fires of each partition (partition-fires.ts), read page by page, with
@@ -59,7 +59,7 @@ export class FireTimer {
   readonly #readsAhead = new ReadTurns<PartitionFires>(readsAtOnce);
   readonly #readsBehind = new ReadTurns<PartitionFires>(readsAtOnce);
 
-  constructor(parts: {
+  constructor(deps: {
     groups: OwnedGroups;
     store: Pick<QueueStore, 'readSchedules' | 'readSchedule'>;
     firing: Firing;
@@ -67,12 +67,12 @@ export class FireTimer {
     clock: Clock;
     log: Logger;
   }) {
-    this.#groups = parts.groups;
-    this.#store = parts.store;
-    this.#firing = parts.firing;
-    this.#rests = parts.rests;
-    this.#clock = parts.clock;
-    this.#log = parts.log;
+    this.#groups = deps.groups;
+    this.#store = deps.store;
+    this.#firing = deps.firing;
+    this.#rests = deps.rests;
+    this.#clock = deps.clock;
+    this.#log = deps.log;
   }
 
   /** Reads the fires of a loaded partition. */
@@ -94,8 +94,9 @@ export class FireTimer {
     if (owned === undefined) return;
     const now = this.#clock.now();
     owned.put(row, now);
-    const tooMany = this.#inMemory() - mostInMemory;
-    if (tooMany >= fewestRows) owned.window.shrink(Math.min(tooMany, owned.window.size - fewestRows));
+    const tooMany = this.#inMemory() - maxFiresInMemory;
+    if (tooMany >= minFiresPerPartition)
+      owned.window.shrink(Math.min(tooMany, owned.window.size - minFiresPerPartition));
     if (isFiring(row)) this.#wakeAt(row.nextAt, now);
   }
 
@@ -138,16 +139,16 @@ export class FireTimer {
       if (!this.#isOpen(owned)) continue;
       owned.skipLate(now);
       const first = owned.window.first();
-      if (first !== undefined && this.#inFlight.onTime < mostFiring) next = Math.min(next, first.row.nextAt);
+      if (first !== undefined && this.#inFlight.onTime < maxPendingRuns) next = Math.min(next, first.row.nextAt);
     }
     this.#readAhead(now);
     this.#readBehind(now);
-    if (this.#turns.length > 0 && this.#inFlight.behind < mostFiring) next = now;
+    if (this.#turns.length > 0 && this.#inFlight.behind < maxPendingRuns) next = now;
     this.#wakeAt(next, now);
   }
 
   #wakeAt(time: number, now: number): void {
-    const delayMs = Math.min(Math.max(time - now, 0), longestSleepMs);
+    const delayMs = Math.min(Math.max(time - now, 0), maxSleepMs);
     const firesAt = this.#clock.monotonic() + delayMs;
     if (this.#timer !== undefined && this.#firesAt <= firesAt) return;
     this.#timer?.cancel();
@@ -159,7 +160,7 @@ export class FireTimer {
     this.#timer = undefined;
     this.#firesAt = Number.POSITIVE_INFINITY;
     const now = this.#clock.now();
-    const until = this.#clock.monotonic() + longestTurnMs;
+    const until = this.#clock.monotonic() + maxTurnMs;
     for (const owned of this.#owned.values()) if (this.#isOpen(owned)) this.#fireOnTime(owned, now, until);
     // At least one late schedule fires in each turn.
     do if (!this.#fireBehind(now)) break;
@@ -174,7 +175,7 @@ export class FireTimer {
       first !== undefined && first.row.nextAt <= now;
       first = owned.window.first()
     ) {
-      if (this.#inFlight.onTime >= mostFiring || this.#clock.monotonic() >= until) return;
+      if (this.#inFlight.onTime >= maxPendingRuns || this.#clock.monotonic() >= until) return;
       owned.window.shift();
       this.#fire(owned, first, 'onTime');
     }
@@ -182,7 +183,7 @@ export class FireTimer {
 
   /** Fires the late schedule whose turn it is. Returns false if there is none or no room for it. */
   #fireBehind(now: number): boolean {
-    if (this.#inFlight.behind >= mostFiring) return false;
+    if (this.#inFlight.behind >= maxPendingRuns) return false;
     const turn = this.#turns.next();
     if (turn === undefined) return false;
     const { of: owned, fire } = turn;
@@ -199,7 +200,7 @@ export class FireTimer {
     let rows = 1;
     this.#inFlight[room] += rows;
     const settled = (next: ScheduleRow | undefined, applied: boolean, error: unknown): void => {
-      const wasFull = this.#inFlight[room] >= mostFiring;
+      const wasFull = this.#inFlight[room] >= maxPendingRuns;
       this.#inFlight[room] -= rows;
       if (this.#isCurrent(owned) && owned.isCurrent(due)) {
         if (error !== undefined) this.#fireAgain(owned, due);
@@ -245,19 +246,19 @@ export class FireTimer {
     const wants = (owned: PartitionFires): boolean => {
       const { window } = owned;
       if (window.reading || window.reach >= now + horizonMs / 2 || !this.#isOpen(owned)) return false;
-      return window.size < fewestRows || mostInMemory - this.#inMemory() >= pageRows;
+      return window.size < minFiresPerPartition || maxFiresInMemory - this.#inMemory() >= pageRows;
     };
     for (const owned of this.#readsAhead.take(this.#owned.values(), wants)) {
       const { window, partition } = owned;
       const until = now + horizonMs;
-      const limit = Math.max(fewestRows, Math.min(pageRows, mostInMemory - this.#inMemory()));
+      const limit = Math.max(minFiresPerPartition, Math.min(pageRows, maxFiresInMemory - this.#inMemory()));
       const page = this.#store.readSchedules(partition.partition, window.beginRead(until), until, limit);
       this.#read(owned, page, this.#readsAhead, window, (rows) => owned.endRead(rows, limit, this.#clock.now()));
     }
   }
 
   #readBehind(now: number): void {
-    if (this.#turns.length > mostBehind - pageRows) return;
+    if (this.#turns.length > maxLateSchedules - pageRows) return;
     const wants = (owned: PartitionFires): boolean => owned.late.wantsRead && this.#isOpen(owned);
     for (const owned of this.#readsBehind.take(this.#owned.values(), wants)) {
       const { late, partition } = owned;

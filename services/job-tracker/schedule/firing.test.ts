@@ -20,7 +20,7 @@ const policy = { maxRetryTimes: 0, timeoutMs: 0, maxLost: 3, failOnLoss: false }
 const scheduled = { cron_expression: '* * * * *' };
 
 /** A due schedule while a run by hand is being committed. The outcomes of fires wait for the test. */
-function bench(byHand = true) {
+function fixture(isManual = true) {
   const plan = planOf(checkJob({ task_id: 't', node_group: 'g', ...scheduled }), clock.now());
   if (plan === undefined) throw new Error('no plan');
   const groups = new OwnedGroups(100);
@@ -78,7 +78,7 @@ function bench(byHand = true) {
     held: false,
     counts: false,
   };
-  if (byHand)
+  if (isManual)
     firing.store(
       owned,
       row,
@@ -99,7 +99,7 @@ function bench(byHand = true) {
       () => undefined,
     );
   const fired: unknown[] = [];
-  if (byHand) firing.fire(owned, row, (...all) => fired.push(all));
+  if (isManual) firing.fire(owned, row, (...all) => fired.push(all));
   return {
     stored,
     fired,
@@ -116,14 +116,14 @@ function bench(byHand = true) {
 }
 
 it('waits for the outcome of an uncommitted run, so that no time is discarded for a run that never lived', () => {
-  const { stored, settle } = bench();
+  const { stored, settle } = fixture();
   expect(stored).toHaveLength(1);
   settle(false);
   expect(stored[1]?.fire).toMatchObject({ runs: [{ id: 'by-time' }], passed: [] });
 });
 
 it('discards the time when that run was stored', () => {
-  const { stored, settle } = bench();
+  const { stored, settle } = fixture();
   settle(true);
   expect(stored[1]?.fire).toMatchObject({
     runs: [],
@@ -132,7 +132,7 @@ it('discards the time when that run was stored', () => {
 });
 
 it('leaves the fire to the next load when the partition was loaded again meanwhile', () => {
-  const { stored, fired, load, settle } = bench();
+  const { stored, fired, load, settle } = fixture();
   load();
   settle(false);
   expect(stored).toHaveLength(1);
@@ -140,7 +140,7 @@ it('leaves the fire to the next load when the partition was loaded again meanwhi
 });
 
 it('logs missed times in one line once they are stored', () => {
-  const { firing, owned, row, stored } = bench(false);
+  const { firing, owned, row, stored } = fixture(false);
   clock.stand(10 * 60_000);
   const from = row.nextAt;
   firing.fire(owned, row, () => undefined);

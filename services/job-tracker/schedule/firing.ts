@@ -38,7 +38,7 @@ export class Firing {
   /** Fires that wait for the outcome of an uncommitted run of their task. */
   #waiting: (() => void)[] = [];
 
-  constructor(parts: {
+  constructor(deps: {
     groups: OwnedGroups;
     pipeline: CommitPipeline;
     dispatcher: Dispatcher;
@@ -51,17 +51,17 @@ export class Firing {
     newId: (now: number) => string;
     log: Logger;
   }) {
-    this.#groups = parts.groups;
-    this.#pipeline = parts.pipeline;
-    this.#dispatcher = parts.dispatcher;
-    this.#follow = parts.follow;
-    this.#guarded = parts.guarded;
-    this.#unguarded = parts.unguarded;
-    this.#plans = parts.plans;
-    this.#backlog = parts.backlog;
-    this.#clock = parts.clock;
-    this.#newId = parts.newId;
-    this.#log = parts.log;
+    this.#groups = deps.groups;
+    this.#pipeline = deps.pipeline;
+    this.#dispatcher = deps.dispatcher;
+    this.#follow = deps.follow;
+    this.#guarded = deps.guarded;
+    this.#unguarded = deps.unguarded;
+    this.#plans = deps.plans;
+    this.#backlog = deps.backlog;
+    this.#clock = deps.clock;
+    this.#newId = deps.newId;
+    this.#log = deps.log;
   }
 
   /**

@@ -1,5 +1,5 @@
 import type { GuardedRun } from '../store/schedule-store.js';
-import { isByHand, isGuarded, taskIdOf, type TaskKey } from '../store/task-key.js';
+import { isManual, isGuarded, taskIdOf, type TaskKey } from '../store/task-key.js';
 
 /** A live run in the memory of the owner. */
 export interface OwnedRun extends Pick<GuardedRun, 'id' | 'taskKey' | 'phase'> {
@@ -37,7 +37,7 @@ export function countUnheld(task: GuardedTask): number {
 
 /** Whether a run for a scheduled time lives. Manual runs do not count. */
 export function hasScheduledRun(task: GuardedTask | undefined): boolean {
-  return task !== undefined && task.runs.some(({ taskKey }) => !isByHand(taskKey));
+  return task !== undefined && task.runs.some(({ taskKey }) => !isManual(taskKey));
 }
 
 /**

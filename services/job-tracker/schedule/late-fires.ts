@@ -13,7 +13,7 @@ interface Round {
 }
 
 /** Maximum number of schedules that a round remembers. Others may have several turns. */
-const mostSeen = 100_000;
+const maxTrackedSchedules = 100_000;
 
 /**
  * The late schedules of one partition. Memory holds some of them; a round through the store finds the others, page by
@@ -115,6 +115,6 @@ export class LateFires {
 
   #see({ sched }: FiringRow): void {
     const seen = this.#round?.seen;
-    if (seen !== undefined && seen.size < mostSeen) seen.add(sched);
+    if (seen !== undefined && seen.size < maxTrackedSchedules) seen.add(sched);
   }
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { grid } from '../../../shared/schedule/grid.js';
 import type { Timetable } from '../../../shared/schedule/timetable.js';
-import { mostCounted, mostMissed, owedTimes } from './owed-times.js';
+import { maxCountedTimes, maxMissedRows, owedTimes } from './owed-times.js';
 
 const second = grid(0, 1_000);
 const threshold = 60_000;
@@ -67,7 +67,7 @@ describe('owedTimes', () => {
         period,
         to: (missed[0] ?? 0) - period,
         count: 4_001,
-        missed: mostMissed,
+        missed: maxMissedRows,
       });
     }
   });
@@ -75,7 +75,7 @@ describe('owedTimes', () => {
   it('summarises times that are older than the newest thousand', () => {
     const now = 1_500_000;
     const { older, missed, onTime, next } = owedTimes(second, 0, now, threshold, 100);
-    expect(missed).toHaveLength(mostMissed);
+    expect(missed).toHaveLength(maxMissedRows);
     expect(missed.at(-1)).toBe(now);
     expect(older).toEqual({ count: 501, from: 0, to: 500_000 });
     expect(onTime).toEqual([]);
@@ -97,11 +97,11 @@ describe('owedTimes', () => {
     const table = counted(timetable);
     const { older, missed } = owedTimes(table, 0, week, threshold, 100);
     expect(table.asked).toBeLessThan(150_000);
-    expect(missed).toHaveLength(mostMissed);
+    expect(missed).toHaveLength(maxMissedRows);
     const all: number[] = [];
     for (let at = timetable.next(week - 86_400_000); at !== undefined && at <= week; at = timetable.next(at + 1))
       all.push(at);
-    expect(missed).toEqual(all.slice(-mostMissed));
-    expect(older?.count).toBe(mostCounted);
+    expect(missed).toEqual(all.slice(-maxMissedRows));
+    expect(older?.count).toBe(maxCountedTimes);
   });
 });

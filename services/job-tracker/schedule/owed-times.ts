@@ -1,9 +1,9 @@
 import type { Timetable } from '../../../shared/schedule/timetable.js';
 
 /** Maximum missed times that get a row each. */
-export const mostMissed = 1_000;
+export const maxMissedRows = 1_000;
 /** Maximum number of older times that are counted. */
-export const mostCounted = 10_000;
+export const maxCountedTimes = 10_000;
 
 /** Due scheduled times, oldest first. Milliseconds. */
 export interface OwedTimes {
@@ -11,7 +11,7 @@ export interface OwedTimes {
   older: { count: number; from: number; to: number } | undefined;
   /** All due times if the oldest is later than the threshold, otherwise none. */
   missed: number[];
-  /** Due times, at most `atOnce`, if the oldest is not later than the threshold. */
+  /** Due times, at most `maxTimesPerFire`, if the oldest is not later than the threshold. */
   onTime: number[];
   /** The scheduled time after these, which may also be due. Undefined if there is none. */
   next: number | undefined;
@@ -23,7 +23,7 @@ export interface OwedTimes {
  *
  * @param from the stored next time. It is owed whatever the timetable says, and alone decides whether times were missed
  * @param threshold delay from which times count as missed
- * @param atOnce maximum number of punctual times that one fire answers
+ * @param maxTimesPerFire maximum number of punctual times that one fire answers
  */
 export function owedTimes(
   timetable: Timetable,
@@ -42,16 +42,16 @@ export function owedTimes(
 
 /** Returns all times from `from` until before `end`: the newest one by one, the older ones summarised. */
 function missedTimes(timetable: Timetable, from: number, end: number): Pick<OwedTimes, 'older' | 'missed'> {
-  const times = take(timetable, from, end, 2 * mostMissed);
-  if (times.length <= mostMissed) return { older: undefined, missed: times };
+  const times = take(timetable, from, end, 2 * maxMissedRows);
+  if (times.length <= maxMissedRows) return { older: undefined, missed: times };
   const following = after(timetable, times, from);
   const left = following !== undefined && following < end ? following : undefined;
   const newest = left === undefined ? [] : newestBefore(timetable, left, end);
-  const between = left === undefined ? 0 : count(timetable, left, newest[0] ?? left, mostCounted);
+  const between = left === undefined ? 0 : count(timetable, left, newest[0] ?? left, maxCountedTimes);
   times.push(...newest);
-  const older = times.splice(0, times.length - mostMissed);
+  const older = times.splice(0, times.length - maxMissedRows);
   return {
-    older: { count: Math.min(mostCounted, older.length + between), from, to: older.at(-1) ?? from },
+    older: { count: Math.min(maxCountedTimes, older.length + between), from, to: older.at(-1) ?? from },
     missed: times,
   };
 }
@@ -63,11 +63,11 @@ function after(timetable: Timetable, times: readonly number[], from: number): nu
 }
 
 /** Returns times from `from` (inclusive if `owed`) to `end` (exclusive), up to a maximum. */
-function take(timetable: Timetable, from: number, end: number, most: number, owed = true): number[] {
+function take(timetable: Timetable, from: number, end: number, max: number, owed = true): number[] {
   const times: number[] = [];
   for (
     let at = owed ? from : timetable.next(from);
-    at !== undefined && at < end && times.length < most;
+    at !== undefined && at < end && times.length < max;
     at = timetable.next(at + 1)
   )
     times.push(at);
@@ -75,30 +75,30 @@ function take(timetable: Timetable, from: number, end: number, most: number, owe
 }
 
 /** Counts the times, up to `most`. */
-function count(timetable: Timetable, from: number, end: number, most: number): number {
+function count(timetable: Timetable, from: number, end: number, max: number): number {
   let counted = 0;
-  for (let at = timetable.next(from); at !== undefined && at < end && counted < most; at = timetable.next(at + 1))
+  for (let at = timetable.next(from); at !== undefined && at < end && counted < max; at = timetable.next(at + 1))
     counted++;
   return counted;
 }
 
 /**
- * Returns the newest times before `end`, and more than `mostMissed` if there are enough. The one before those is the
+ * Returns the newest times before `end`, and more than `maxMissedRows` if there are enough. The one before those is the
  * last that is summarised.
  */
 function newestBefore(timetable: Timetable, from: number, end: number): number[] {
-  const enough = (start: number): number => count(timetable, start, end, 4 * mostMissed);
+  const enough = (start: number): number => count(timetable, start, end, 4 * maxMissedRows);
   let few = end;
   let many = end;
   for (let span = 1_000; many > from; span *= 2) {
     few = many;
     many = Math.max(from, end - span);
-    if (enough(many) > mostMissed) break;
+    if (enough(many) > maxMissedRows) break;
   }
   // Times may lie close together after a long gap. Then the last step went too far.
-  while (few - many > 1 && enough(many) >= 4 * mostMissed) {
+  while (few - many > 1 && enough(many) >= 4 * maxMissedRows) {
     const middle = Math.floor((few + many) / 2);
-    if (enough(middle) > mostMissed) many = middle;
+    if (enough(middle) > maxMissedRows) many = middle;
     else few = middle;
   }
   return take(timetable, many, end, Number.POSITIVE_INFINITY, false);

@@ -8,9 +8,9 @@ import type { LateQueue } from './late-queue.js';
 /** Delay in milliseconds from which a schedule takes turns with all late ones. */
 const lateMs = 1_000;
 /** Maximum number of late schedules in memory over all partitions, except for a few pages. */
-export const mostBehind = 10_000;
+export const maxLateSchedules = 10_000;
 /** Maximum share of schedules that are late again. The rest is for those that are only in the store. */
-const mostAgain = mostBehind / 2;
+const maxLateAgain = maxLateSchedules / 2;
 
 /**
  * The fires of one partition. Those on time are in order (fire-window.ts). Those that were already due when they were
@@ -98,7 +98,7 @@ export class PartitionFires {
   }
 
   #fallBehind(row: FiringRow): void {
-    if (this.#turns.length < mostAgain) this.late.enter(row);
+    if (this.#turns.length < maxLateAgain) this.late.enter(row);
     else this.late.leave(row);
   }
 }

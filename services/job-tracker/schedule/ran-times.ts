@@ -15,7 +15,7 @@ interface Series {
 }
 
 /** Maximum separate series. */
-const mostSeries = 12;
+const maxSeries = 12;
 
 /** A time that a fire has answered. */
 export interface AnsweredTime {
@@ -161,7 +161,7 @@ function numberOf(text: string | undefined): number | undefined {
 /** Joins the two series with the fewest times between them, if there are too many series. Those times count as run. */
 function joined(ended: readonly (Series & { last: number })[]): (Series & { last: number })[] {
   const series = ended.toSorted((a, b) => a.first - b.first);
-  while (series.length > mostSeries) {
+  while (series.length > maxSeries) {
     const gaps = series.slice(1).map(({ first }, i) => first - (series[i]?.last ?? first));
     const at = gaps.indexOf(Math.min(...gaps));
     const [earlier, later] = series.splice(at, 2) as [Series & { last: number }, Series & { last: number }];

@@ -8,7 +8,7 @@ import type { PlanCache } from './plan-cache.js';
 
 const retryMs = 500;
 /** Approximate size of a change of the next time. */
-const noteBytes = 256;
+const entryBytes = 256;
 
 interface Resting {
   partition: number;
@@ -18,7 +18,7 @@ interface Resting {
 }
 
 /** Callbacks for a schedule that has a next time again. */
-export interface RestingEnds {
+export interface RestingEvents {
   /** Called when the schedule fires again. */
   fires(partition: number, row: ScheduleRow): void;
   /** Called when the schedule has changed and must be read again. */
@@ -35,7 +35,7 @@ export class RestingSchedules {
   readonly #pipeline: CommitPipeline;
   readonly #guarded: GuardedRuns;
   readonly #plans: PlanCache;
-  readonly #ends: RestingEnds;
+  readonly #ends: RestingEvents;
   readonly #clock: Clock;
 
   constructor(
@@ -43,7 +43,7 @@ export class RestingSchedules {
     pipeline: CommitPipeline,
     guarded: GuardedRuns,
     plans: PlanCache,
-    ends: RestingEnds,
+    ends: RestingEvents,
     clock: Clock,
   ) {
     this.#groups = groups;
@@ -61,7 +61,7 @@ export class RestingSchedules {
   /** Adds a schedule without a next time. */
   put(partition: number, row: ScheduleRow): void {
     this.#resting.set(taskName(row.nodeGroup, row.taskId), { partition, row, setting: false });
-    this.look(row.nodeGroup, row.taskId);
+    this.setIfIdle(row.nodeGroup, row.taskId);
   }
 
   /** Removes a schedule that has a next time or was replaced. */
@@ -70,7 +70,7 @@ export class RestingSchedules {
   }
 
   /** Sets the next time unless a run is still active. */
-  look(nodeGroup: string, taskId: string): void {
+  setIfIdle(nodeGroup: string, taskId: string): void {
     const resting = this.#resting.get(taskName(nodeGroup, taskId));
     if (resting === undefined || resting.setting || !this.#groups.isOpen(resting.partition)) return;
     if (hasScheduledRun(this.#guarded.find(nodeGroup, taskId))) return;
@@ -95,7 +95,7 @@ export class RestingSchedules {
       if (this.#resting.get(taskName(nodeGroup, taskId)) !== resting) return;
       if (error !== undefined) {
         resting.setting = false;
-        this.#clock.after(retryMs, () => this.look(nodeGroup, taskId), { unref: true });
+        this.#clock.after(retryMs, () => this.setIfIdle(nodeGroup, taskId), { unref: true });
         return;
       }
       this.remove(nodeGroup, taskId);
@@ -106,7 +106,7 @@ export class RestingSchedules {
     if (!isSetBack) return this.#pipeline.add(alter, settle);
     // The last run came while the clock was ahead. Without this record, a schedule that replaces this one would count
     // all times up to it as run.
-    const note: Fire = {
+    const update: Fire = {
       kind: 'fire',
       partition,
       nodeGroup,
@@ -121,8 +121,8 @@ export class RestingSchedules {
       record,
     };
     this.#pipeline.addPair(
-      { transition: alter, settle, bytes: noteBytes },
-      { transition: note, settle: () => undefined },
+      { transition: alter, settle, bytes: entryBytes },
+      { transition: update, settle: () => undefined },
     );
   }
 }

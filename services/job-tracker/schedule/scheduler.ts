@@ -7,7 +7,7 @@ import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import type { QueueStore } from '../store/queue-store.js';
 import type { FireOutcome, FireRun, LoadedSchedules, ScheduleRow } from '../store/schedule-store.js';
-import { isByHand, runKey, timeOf } from '../store/task-key.js';
+import { isManual, runKey, timeOf } from '../store/task-key.js';
 import { nameOf } from './blocking.js';
 import { isGuardedPlan } from './decide-fire.js';
 import { EndingRuns } from './ending-runs.js';
@@ -19,7 +19,7 @@ import { HeldRuns } from './held-runs.js';
 import { PlanCache } from './plan-cache.js';
 import { RestingSchedules } from './resting-schedules.js';
 
-export interface SchedulerParts {
+export interface SchedulerDeps {
   groups: OwnedGroups;
   pipeline: CommitPipeline;
   dispatcher: Dispatcher;
@@ -33,7 +33,7 @@ export interface SchedulerParts {
 }
 
 /** A manual run. */
-export interface RunByHand {
+export interface ManualRun {
   id: string;
   scheduledAt: number;
   /** Job that replaces that of the schedule. */
@@ -59,14 +59,14 @@ export class Scheduler {
   readonly #resting: RestingSchedules;
   readonly #clock: Clock;
 
-  constructor(parts: SchedulerParts) {
-    const { groups, pipeline, follow, guarded, store, clock, log } = parts;
+  constructor(deps: SchedulerDeps) {
+    const { groups, pipeline, follow, guarded, store, clock, log } = deps;
     this.#groups = groups;
     this.#guarded = guarded;
     this.#clock = clock;
-    this.#unguarded = new UnguardedRuns(parts);
-    this.#firing = new Firing({ ...parts, unguarded: this.#unguarded, plans: this.plans });
-    this.ending = new EndingRuns(parts);
+    this.#unguarded = new UnguardedRuns(deps);
+    this.#firing = new Firing({ ...deps, unguarded: this.#unguarded, plans: this.plans });
+    this.ending = new EndingRuns(deps);
     this.#held = new HeldRuns(groups, pipeline, follow, this.#unguarded, clock);
     const ends = {
       fires: (partition: number, row: ScheduleRow) => this.timer.put(partition, row),
@@ -103,7 +103,7 @@ export class Scheduler {
 
   /** The store does not keep why a run was cancelled, so the waiting run provides the reason. */
   #restoreCancelReasons({ runs }: GuardedTask): void {
-    const next = runs.find(({ phase, taskKey }) => phase === 'held' && !isByHand(taskKey));
+    const next = runs.find(({ phase, taskKey }) => phase === 'held' && !isManual(taskKey));
     if (next === undefined) return;
     for (const { id } of runs) {
       const execution = this.#groups.executions.get(id);
@@ -125,7 +125,7 @@ export class Scheduler {
   /** Call this when a run has ended, so that another one may start and a fixed delay begins. */
   runEnded(task: GuardedTask): void {
     this.#held.releaseNext(task);
-    this.#resting.look(task.nodeGroup, task.taskId);
+    this.#resting.setIfIdle(task.nodeGroup, task.taskId);
   }
 
   /** Takes the new state of a schedule. */
@@ -158,10 +158,10 @@ export class Scheduler {
   }
 
   /** Starts a manual run. Rejects with the error of the store. */
-  async runByHand(
+  async runManually(
     partition: number,
     row: ScheduleRow,
-    { id, scheduledAt, job, atOnce = 0 }: RunByHand,
+    { id, scheduledAt, job, atOnce = 0 }: ManualRun,
   ): Promise<FireOutcome & { held: boolean }> {
     const owned = this.#groups.partitions.get(partition);
     const { plan } = this.plans.of(row);

@@ -6,7 +6,7 @@ import type { QueueStore } from '../store/queue-store.js';
 import type { GuardedRuns } from './guarded-runs.js';
 
 /** Maximum number of runs in memory for one task. When they have ended, the next ones are read. */
-const mostKept = 1_000;
+const maxKeptTasks = 1_000;
 const retryMs = 500;
 
 /** The task of the runs. */
@@ -27,18 +27,18 @@ export class UnguardedRuns {
   readonly #clock: Clock;
   readonly #log: Logger;
 
-  constructor(parts: {
+  constructor(deps: {
     groups: OwnedGroups;
     guarded: GuardedRuns;
     store: Pick<QueueStore, 'readUnguardedRuns'>;
     clock: Clock;
     log: Logger;
   }) {
-    this.#groups = parts.groups;
-    this.#guarded = parts.guarded;
-    this.#store = parts.store;
-    this.#clock = parts.clock;
-    this.#log = parts.log;
+    this.#groups = deps.groups;
+    this.#guarded = deps.guarded;
+    this.#store = deps.store;
+    this.#clock = deps.clock;
+    this.#log = deps.log;
   }
 
   /** Whether a schedule with a limit may have runs that were not counted. */
@@ -52,9 +52,9 @@ export class UnguardedRuns {
   count(owned: OwnedPartition, task: Task, counted: (owned: boolean) => void): void {
     const { nodeGroup, taskId } = task;
     const isOwned = (): boolean => this.#groups.partitions.get(owned.partition) === owned;
-    this.#store.readUnguardedRuns(nodeGroup, taskId, mostKept).then(
+    this.#store.readUnguardedRuns(nodeGroup, taskId, maxKeptTasks).then(
       (rows) => {
-        if (isOwned()) this.#guarded.count(owned.partition, nodeGroup, taskId, rows, rows.length === mostKept);
+        if (isOwned()) this.#guarded.count(owned.partition, nodeGroup, taskId, rows, rows.length === maxKeptTasks);
         counted(isOwned());
       },
       (error: unknown) => {

@@ -12,7 +12,7 @@ import { pageSize } from '../status/paging.js';
 import type { Searches } from '../status/searches.js';
 import { causeOf } from '../status/failure-cause.js';
 
-export interface RetriesParts {
+export interface RetriesDeps {
   store: WithStatus<'listInstances' | 'findStates' | 'findInstance'>;
   searches: Searches;
   groups: OwnedGroups;
@@ -20,14 +20,14 @@ export interface RetriesParts {
 
 const pageRows = 1_000;
 /** Maximum number of pages of ended runs that one call reads. Some may be empty. */
-const mostPages = 200;
+const maxPages = 200;
 
 /**
  * Returns the retries of ended runs. The id of a retry is derived from the ended run, so this needs no record of who
  * retried it, and all callers get the same reply.
  */
 export async function getRetries(
-  { store, searches, groups }: RetriesParts,
+  { store, searches, groups }: RetriesDeps,
   request: GetRetriesRequest__Output,
 ): Promise<GetRetriesResponse> {
   const limit = pageSize(request.page_size, 50, 200);
@@ -49,7 +49,7 @@ export async function getRetries(
     before = page.nextBefore;
     if (before === undefined) break;
     searchedAfter = page.rows.at(-1)?.createdAt ?? searchedAfter;
-    if (pages === mostPages) break;
+    if (pages === maxPages) break;
   }
   const rows = await Promise.all(listed.map((id) => store.status.findInstance({ id })));
   return {

@@ -12,17 +12,17 @@ import { type Evidence, evidenceOf } from './release-evidence.js';
 import { toRelease } from './series.js';
 import { partAt, partsOfRange, type TimeRange, timeRange } from './time-range.js';
 
-export interface FailureParts {
+export interface FailureDeps {
   store: WithStatus<'listInstances'> & { statistics: StatisticsStore };
   searches: Searches;
 }
 
 const pageRows = 1_000;
 /** Maximum number of failed runs that one call reads. */
-const mostRuns = 30_000;
-const [mostTypes, mostMessage, mostReleases] = [10, 2_000, 1_000];
+const maxRuns = 30_000;
+const [maxTypes, maxMessage, maxReleases] = [10, 2_000, 1_000];
 /** Number of causes, the newest ones, that are checked against releases. */
-const mostWithEvidence = 50;
+const maxCausesWithEvidence = 50;
 
 /** Runs that failed for one cause. */
 interface Cause {
@@ -38,13 +38,13 @@ interface Cause {
 
 /** Lists the causes of failed runs in a time range. The runs are read again each time, so the reply misses none. */
 export async function listFailures(
-  { store, searches }: FailureParts,
+  { store, searches }: FailureDeps,
   request: ListFailuresRequest__Output,
   now: number,
 ): Promise<ListFailuresResponse> {
   const range = timeRange(request.time_from, request.time_before, now, 24 * hourMs);
   const limit = pageSize(request.page_size, 50, 500);
-  const most = pageSize(request.max_runs, mostRuns, mostRuns, 'max_runs');
+  const max = pageSize(request.max_runs, maxRuns, maxRuns, 'max_runs');
   const nodeGroup = chosenGroups(request.node_group, request.node_groups);
   const filter = {
     nodeGroup,
@@ -53,7 +53,7 @@ export async function listFailures(
     worker: request.task_tracker,
     states: failedStates,
     ...range,
-    limit: Math.min(most, pageRows),
+    limit: Math.min(max, pageRows),
   };
   const causes = new Map<string, Cause>();
   let before: number | undefined;
@@ -65,9 +65,9 @@ export async function listFailures(
     if (before === undefined) break;
     searchedAfter = page.rows.at(-1)?.createdAt ?? searchedAfter;
     // Some pages may be empty.
-    if (pages * pageRows >= most) break;
+    if (pages * pageRows >= max) break;
   }
-  const releases = await store.statistics.listReleases(nodeGroup, range.until, mostReleases);
+  const releases = await store.statistics.listReleases(nodeGroup, range.until, maxReleases);
   const sorted = [...causes].toSorted(([, a], [, b]) => b.newest.endedAt - a.newest.endedAt);
   // Failures that were not read may have been of any cause.
   const knownFrom = before === undefined && request.task_tracker === '' ? range.from : Infinity;
@@ -79,7 +79,7 @@ export async function listFailures(
     return evidenceOf(store, { nodeGroup: group, type, ofParts, firstAt: cause.firstAt, knownFrom }, releases, now);
   };
   const shown = sorted.slice(0, limit);
-  const known = await Promise.all(shown.slice(0, mostWithEvidence).map(([, cause]) => evidence(cause)));
+  const known = await Promise.all(shown.slice(0, maxCausesWithEvidence).map(([, cause]) => evidence(cause)));
   return {
     causes: shown.map(([id, cause], i) => toCause(id, cause, known[i])),
     more: Math.max(0, sorted.length - limit),
@@ -124,14 +124,14 @@ function toCause(id: string, cause: Cause, evidence: Evidence | undefined): Fail
   const { newest, count, firstAt, counts } = cause;
   return {
     cause: id,
-    message: fitText(newest.message, mostMessage),
+    message: fitText(newest.message, maxMessage),
     state: newest.state,
     count,
     first_at: firstAt,
     last_at: newest.endedAt,
     instance_id: newest.id,
     parent: cause.ofWholeRuns.size === 0 ? (newest.parent ?? '') : '',
-    types: typesOf(cause).slice(0, mostTypes),
+    types: typesOf(cause).slice(0, maxTypes),
     counts,
     succeeded_since: evidence?.succeededSince ?? 0,
     ...(evidence?.release === undefined ? {} : { release: toRelease(evidence.release) }),

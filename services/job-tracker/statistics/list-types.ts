@@ -4,11 +4,11 @@ import { type CountedRuns, hourMs, minuteMs, type StatisticsStore } from '../sto
 import { chosenGroups } from '../status/chosen-groups.js';
 import { pageSize } from '../status/paging.js';
 import { RunCounts } from './run-counts.js';
-import { byStretch, toNumbers } from './series.js';
+import { byBucket, toNumbers } from './series.js';
 import { partAt, partsOfRange, timeRange } from './time-range.js';
 
 /** Maximum length of a range that is read by the minute. */
-const shortMs = 3 * hourMs;
+const maxMinuteRangeMs = 3 * hourMs;
 
 /** Counts of one type, in the form in which they are sorted. */
 interface TypeCounts {
@@ -27,12 +27,12 @@ export async function listTypes(
 ): Promise<ListTypesResponse> {
   const range = timeRange(request.time_from, request.time_before, now, 24 * hourMs);
   const limit = pageSize(request.page_size, 100, 1_000);
-  const stretch = range.until - range.from <= shortMs && range.from > now - 24 * hourMs ? minuteMs : hourMs;
+  const bucket = range.until - range.from <= maxMinuteRangeMs && range.from > now - 24 * hourMs ? minuteMs : hourMs;
   const rows = await store.readCounts({
     of: 'types',
     nodeGroup: chosenGroups(request.node_group, request.node_groups),
-    stretch,
-    from: range.from - (range.from % stretch),
+    bucket,
+    from: range.from - (range.from % bucket),
     until: range.until,
   });
   const ofTypes = new Map<string, CountedRuns[]>();
@@ -47,7 +47,7 @@ export async function listTypes(
       const [first] = counted;
       const [nodeGroup, type] = [first?.nodeGroup ?? '', first?.type ?? ''];
       const sum: TypeCounts = { nodeGroup, type, counts: new RunCounts(), ended: zeros(), failed: zeros() };
-      for (const [at, counts] of byStretch(counted)) {
+      for (const [at, counts] of byBucket(counted)) {
         const part = partAt(range, at);
         sum.counts.append(counts);
         sum.failed[part] = (sum.failed[part] ?? 0) + failuresOf(counts);

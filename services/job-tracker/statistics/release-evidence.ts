@@ -1,13 +1,13 @@
-import { hourMs, minuteMs, type SeenRelease, type StatisticsStore, type Stretch } from '../store/statistics-store.js';
+import { hourMs, minuteMs, type SeenRelease, type StatisticsStore, type Bucket } from '../store/statistics-store.js';
 import type { WithStatus } from '../store/status-store.js';
 import { RunCounts } from './run-counts.js';
 
 /** Retention of the counts by minute, less a margin for clocks that differ. */
 export const minutesKeptMs = 47 * hourMs;
 /** Maximum time between a release and the first failure, unless all failures since the release are known. */
-const soonMs = hourMs;
+const maxReleaseLagMs = hourMs;
 /** Time before a release in which runs must have succeeded, by bucket size. */
-const beforeMs: Readonly<Record<Stretch, number>> = { [minuteMs]: 2 * hourMs, [hourMs]: 24 * hourMs };
+const baselineMs: Readonly<Record<Bucket, number>> = { [minuteMs]: 2 * hourMs, [hourMs]: 24 * hourMs };
 
 type Store = WithStatus<'listInstances'> & { statistics: StatisticsStore };
 
@@ -42,7 +42,7 @@ export async function evidenceOf(
 ): Promise<Evidence> {
   const { nodeGroup, firstAt, knownFrom } = failing;
   const last = releases.find((each) => each.nodeGroup === nodeGroup && each.firstAt <= firstAt);
-  const isSuspect = last !== undefined && (firstAt - last.firstAt < soonMs || knownFrom <= last.firstAt);
+  const isSuspect = last !== undefined && (firstAt - last.firstAt < maxReleaseLagMs || knownFrom <= last.firstAt);
   const [succeededSince, withRelease] = await Promise.all([
     succeededFrom(store.statistics, failing, firstAt, now),
     isSuspect ? succeededFrom(store.statistics, failing, last.firstAt, now) : undefined,
@@ -59,11 +59,11 @@ export async function evidenceOf(
 async function succeededFrom(store: StatisticsStore, type: Failing, from: number, now: number): Promise<number> {
   const hour = from - (from % hourMs);
   if (from < now - minutesKeptMs)
-    return (await endedIn(store, type, { stretch: hourMs, from: hour, until: now + 1 })).succeeded;
+    return (await endedIn(store, type, { bucket: hourMs, from: hour, until: now + 1 })).succeeded;
   const next = hour + hourMs;
   const parts = await Promise.all([
-    endedIn(store, type, { stretch: minuteMs, from: from - (from % minuteMs) + minuteMs, until: next }),
-    endedIn(store, type, { stretch: hourMs, from: next, until: now + 1 }),
+    endedIn(store, type, { bucket: minuteMs, from: from - (from % minuteMs) + minuteMs, until: next }),
+    endedIn(store, type, { bucket: hourMs, from: next, until: now + 1 }),
   ]);
   return parts.reduce((sum, { succeeded }) => sum + succeeded, 0);
 }
@@ -75,9 +75,9 @@ async function hadWorked(
   at: number,
   { knownFrom, now }: { knownFrom: number; now: number },
 ): Promise<boolean> {
-  const stretch = at < now - minutesKeptMs + beforeMs[minuteMs] ? hourMs : minuteMs;
-  const from = at - beforeMs[stretch];
-  const { succeeded, failed } = await endedIn(store.statistics, type, { stretch, from, until: at - (at % stretch) });
+  const bucket = at < now - minutesKeptMs + baselineMs[minuteMs] ? hourMs : minuteMs;
+  const from = at - baselineMs[bucket];
+  const { succeeded, failed } = await endedIn(store.statistics, type, { bucket, from, until: at - (at % bucket) });
   if (failed > 0 && knownFrom > from) return false;
   if (succeeded > 0) return true;
   // Nightly work last ran long before the release, and the numbers leave out the minute of the release.
@@ -97,7 +97,7 @@ async function hadWorked(
 async function endedIn(
   store: StatisticsStore,
   { nodeGroup, type, ofParts }: Failing,
-  range: { stretch: Stretch; from: number; until: number },
+  range: { bucket: Bucket; from: number; until: number },
 ): Promise<{ succeeded: number; failed: number }> {
   const rows = await store.readCounts({ of: 'types', nodeGroup, type, ...range });
   const numbers = rows.map(({ counts }) => RunCounts.fromText(counts).numbers);

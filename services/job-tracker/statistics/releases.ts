@@ -4,26 +4,26 @@ import { storable } from '../complete/storable.js';
 import type { StatisticsStore } from '../store/statistics-store.js';
 
 /** Maximum number of releases that are remembered as stored. */
-const mostKnown = 10_000;
+const maxKnownReleases = 10_000;
 
 /** Records when each release of the workers' code is first seen, so that users can tell which one broke something. */
 export class Releases {
-  readonly #parts: { store: { statistics: StatisticsStore }; clock: Clock; log: Logger };
-  readonly #noted = new Set<string>();
+  readonly #deps: { store: { statistics: StatisticsStore }; clock: Clock; log: Logger };
+  readonly #stored = new Set<string>();
 
-  constructor(parts: { store: { statistics: StatisticsStore }; clock: Clock; log: Logger }) {
-    this.#parts = parts;
+  constructor(deps: { store: { statistics: StatisticsStore }; clock: Clock; log: Logger }) {
+    this.#deps = deps;
   }
 
   /** Call this when a worker with this release has connected. An empty name is ignored. */
   seen(nodeGroup: string, name: string): void {
     const key = `${nodeGroup}\n${name}`;
-    if (name === '' || this.#noted.has(key)) return;
-    const { store, clock, log } = this.#parts;
-    if (this.#noted.size >= mostKnown) this.#noted.clear();
-    this.#noted.add(key);
-    store.statistics.noteRelease({ nodeGroup, name: storable(name), firstAt: clock.now() }).catch((error: unknown) => {
-      this.#noted.delete(key);
+    if (name === '' || this.#stored.has(key)) return;
+    const { store, clock, log } = this.#deps;
+    if (this.#stored.size >= maxKnownReleases) this.#stored.clear();
+    this.#stored.add(key);
+    store.statistics.saveRelease({ nodeGroup, name: storable(name), firstAt: clock.now() }).catch((error: unknown) => {
+      this.#stored.delete(key);
       log.warn('store.failed', { operation: 'statistics', error });
     });
   }

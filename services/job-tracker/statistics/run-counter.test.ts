@@ -28,7 +28,7 @@ const counterOf = (incarnation: string): RunCounter =>
 
 /** Runs of one type: so many succeed, and so many fail. */
 function run(counter: RunCounter, nodeGroup: string, type: string, succeeded: number, failed = 0): void {
-  counter.noted(nodeGroup, type, 'submitted', succeeded + failed);
+  counter.count(nodeGroup, type, 'submitted', succeeded + failed);
   for (let i = 0; i < succeeded + failed; i++) {
     counter.started(nodeGroup, type, 10);
     counter.ended(nodeGroup, type, i < succeeded ? 'succeeded' : 'failed', 1_000);

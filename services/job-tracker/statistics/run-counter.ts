@@ -6,7 +6,7 @@ import {
   hourMs,
   minuteMs,
   type StatisticsStore,
-  type Stretch,
+  type Bucket,
   typeKey,
 } from '../store/statistics-store.js';
 import { type CountName, RunCounts } from './run-counts.js';
@@ -14,12 +14,12 @@ import { type CountName, RunCounts } from './run-counts.js';
 /** Interval at which counts are stored. A killed tracker loses at most that much. */
 export const storeCountsMs = 10_000;
 /** Retention of counts, by bucket size. */
-const keptMs: Readonly<Record<Stretch, number>> = { [minuteMs]: 2 * 86_400_000, [hourMs]: 400 * 86_400_000 };
+const keptMs: Readonly<Record<Bucket, number>> = { [minuteMs]: 2 * 86_400_000, [hourMs]: 400 * 86_400_000 };
 /** Maximum number of groups and types that are counted in a bucket. Further ones count only in the total. */
-const mostKinds = 2_000;
+const maxKinds = 2_000;
 
 /** Maximum number of past buckets in memory while the store is unreachable. */
-const mostOver = 100;
+const maxPastBuckets = 100;
 
 /** The ways in which an attempt ends. */
 export type EndName = 'succeeded' | 'failed' | 'lost' | 'cancelled' | 'retried';
@@ -36,12 +36,12 @@ interface Kind {
 
 /** The counts of the current minute or hour. */
 interface Current {
-  stretch: Stretch;
+  bucket: Bucket;
   at: number;
   kinds: Map<string, Kind>;
 }
 
-export interface CounterParts {
+export interface CounterDeps {
   store: { statistics: StatisticsStore };
   groups: OwnedGroups;
   clock: Clock;
@@ -53,22 +53,22 @@ export interface CounterParts {
  * them to the current minute and hour, and `save` stores these.
  */
 export class RunCounter {
-  readonly #parts: CounterParts;
+  readonly #deps: CounterDeps;
   /** Distinguishes the rows of this process from those of others. */
   readonly #process: number;
   #fresh = new Map<string, Map<string | undefined, RunCounts>>();
   #current: Current[] = [];
   /** Past buckets, until they are stored. */
-  #over: Current[] = [];
+  #past: Current[] = [];
   #saving = false;
 
-  constructor(parts: CounterParts, incarnation: string) {
-    this.#parts = parts;
+  constructor(deps: CounterDeps, incarnation: string) {
+    this.#deps = deps;
     this.#process = Number.parseInt(incarnation.replaceAll(/[^0-9a-f]/gi, '').slice(-8), 16) || 0;
   }
 
   /** Counts an event. The type of runs that end before they start is not known. */
-  noted(nodeGroup: string, type: string | undefined, what: CountName, count = 1): void {
+  count(nodeGroup: string, type: string | undefined, what: CountName, count = 1): void {
     this.#of(nodeGroup, type).numbers[what] += count;
   }
 
@@ -89,20 +89,20 @@ export class RunCounter {
 
   /** Call this every second. */
   settle(): void {
-    const now = this.#parts.clock.now();
+    const now = this.#deps.clock.now();
     const fresh = this.#fresh;
     this.#fresh = new Map();
-    const groups = [...this.#parts.groups.groups.values()].filter(isBusy);
+    const groups = [...this.#deps.groups.groups.values()].filter(isBusy);
     if (fresh.size === 0 && groups.length === 0) return;
-    for (const stretch of [minuteMs, hourMs] as const) {
-      const current = this.#currentOf(stretch, now);
+    for (const bucket of [minuteMs, hourMs] as const) {
+      const current = this.#currentOf(bucket, now);
       for (const [nodeGroup, types] of fresh)
         for (const [type, counts] of types)
           for (const kind of kindsOf(current, nodeGroup, type)) {
             kind.counts.merge(counts);
             kind.isStored = false;
           }
-      noteBusy(current, groups);
+      recordGauges(current, groups);
     }
   }
 
@@ -111,16 +111,16 @@ export class RunCounter {
     if (this.#saving) return;
     this.#saving = true;
     this.settle();
-    const changed = [...this.#over, ...this.#current].flatMap(({ stretch, at, kinds }) =>
-      [...kinds.values()].filter(({ isStored }) => !isStored).map((kind) => ({ kind, stretch, at })),
+    const changed = [...this.#past, ...this.#current].flatMap(({ bucket, at, kinds }) =>
+      [...kinds.values()].filter(({ isStored }) => !isStored).map((kind) => ({ kind, bucket, at })),
     );
     for (const { kind } of changed) kind.isStored = true;
     try {
-      if (changed.length > 0) await this.#parts.store.statistics.writeCounts(this.#process, changed.map(toRow));
-      this.#over = this.#over.filter(({ kinds }) => [...kinds.values()].some(({ isStored }) => !isStored));
+      if (changed.length > 0) await this.#deps.store.statistics.writeCounts(this.#process, changed.map(toRow));
+      this.#past = this.#past.filter(({ kinds }) => [...kinds.values()].some(({ isStored }) => !isStored));
     } catch (error) {
       for (const { kind } of changed) kind.isStored = false;
-      this.#parts.log.warn('store.failed', { operation: 'statistics', error });
+      this.#deps.log.warn('store.failed', { operation: 'statistics', error });
     } finally {
       this.#saving = false;
     }
@@ -128,10 +128,10 @@ export class RunCounter {
 
   /** Deletes old numbers, for the whole store. */
   async forget(): Promise<void> {
-    const { store, clock, groups, log } = this.#parts;
+    const { store, clock, groups, log } = this.#deps;
     try {
-      for (const stretch of [minuteMs, hourMs] as const)
-        while (groups.hasChores && (await store.statistics.forgetCounts(stretch, clock.now() - keptMs[stretch])) > 0);
+      for (const bucket of [minuteMs, hourMs] as const)
+        while (groups.hasChores && (await store.statistics.forgetCounts(bucket, clock.now() - keptMs[bucket])) > 0);
     } catch (error) {
       log.warn('store.failed', { operation: 'statistics', error });
     }
@@ -145,12 +145,12 @@ export class RunCounter {
     return counts;
   }
 
-  #currentOf(stretch: Stretch, now: number): Current {
-    const at = now - (now % stretch);
-    const known = this.#current.find((each) => each.stretch === stretch);
+  #currentOf(bucket: Bucket, now: number): Current {
+    const at = now - (now % bucket);
+    const known = this.#current.find((each) => each.bucket === bucket);
     if (known?.at === at) return known;
-    if (known !== undefined) this.#over = [...this.#over.slice(1 - mostOver), known];
-    const next: Current = { stretch, at, kinds: new Map() };
+    if (known !== undefined) this.#past = [...this.#past.slice(1 - maxPastBuckets), known];
+    const next: Current = { bucket, at, kinds: new Map() };
     this.#current = [...this.#current.filter((each) => each !== known), next];
     return next;
   }
@@ -172,7 +172,7 @@ function kindsOf(current: Current, nodeGroup: string, type: string | undefined):
     const key = `${group}\n${typeKey(ofType)}`;
     const known = current.kinds.get(key);
     if (known !== undefined) return [known];
-    if (current.kinds.size >= mostKinds) return [];
+    if (current.kinds.size >= maxKinds) return [];
     const kind: Kind = { nodeGroup: group, type: ofType, counts: new RunCounts(), isStored: false };
     current.kinds.set(key, kind);
     return [kind];
@@ -180,7 +180,7 @@ function kindsOf(current: Current, nodeGroup: string, type: string | undefined):
 }
 
 /** Records the numbers of ready and running runs, if they are the highest in this bucket. */
-function noteBusy(current: Current, groups: readonly GroupQueue[]): void {
+function recordGauges(current: Current, groups: readonly GroupQueue[]): void {
   const sum = (field: 'readyCount' | 'executing'): number => groups.reduce((all, group) => all + group[field], 0);
   const busy = groups.map((group) => ({ name: group.name, ready: group.readyCount, running: group.executing }));
   for (const { name, ready, running } of [...busy, { name: '', ready: sum('readyCount'), running: sum('executing') }]) {
@@ -194,6 +194,6 @@ function noteBusy(current: Current, groups: readonly GroupQueue[]): void {
   }
 }
 
-function toRow({ kind, stretch, at }: { kind: Kind; stretch: Stretch; at: number }): CountedRuns {
-  return { nodeGroup: kind.nodeGroup, type: kind.type, stretch, at, counts: kind.counts.toText() };
+function toRow({ kind, bucket, at }: { kind: Kind; bucket: Bucket; at: number }): CountedRuns {
+  return { nodeGroup: kind.nodeGroup, type: kind.type, bucket, at, counts: kind.counts.toText() };
 }

@@ -90,9 +90,9 @@ export class RunCounts {
 
   /** Adds the counts of another period. */
   append(other: RunCounts): void {
-    const most = [...gauges].map((name) => [name, Math.max(this.numbers[name], other.numbers[name])] as const);
+    const max = [...gauges].map((name) => [name, Math.max(this.numbers[name], other.numbers[name])] as const);
     this.merge(other);
-    for (const [name, value] of most) this.numbers[name] = value;
+    for (const [name, value] of max) this.numbers[name] = value;
   }
 
   toText(): string {

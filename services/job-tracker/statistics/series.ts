@@ -9,17 +9,17 @@ import {
   minuteMs,
   type SeenRelease,
   type StatisticsStore,
-  type Stretch,
+  type Bucket,
 } from '../store/statistics-store.js';
 import { chosenGroups } from '../status/chosen-groups.js';
 import { minutesKeptMs } from './release-evidence.js';
 import { RunCounts } from './run-counts.js';
 import { type TimeRange, timeRange } from './time-range.js';
 
-const [mostSteps, usualSteps] = [2_000, 120];
+const [maxSteps, usualSteps] = [2_000, 120];
 /** Lengths of steps to choose from. */
 const steps = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1_440, 10_080].map((minutes) => minutes * minuteMs);
-const mostReleases = 100;
+const maxReleases = 100;
 
 /** Returns the counts of runs in equal steps of time. */
 export async function getSeries(
@@ -28,7 +28,7 @@ export async function getSeries(
   now: number,
 ): Promise<GetSeriesResponse> {
   const range = timeRange(request.time_from, request.time_before, now, hourMs);
-  const { stretch, step } = stepsOf(range, request.step, now);
+  const { bucket, step } = stepsOf(range, request.step, now);
   const nodeGroup = chosenGroups(request.node_group, request.node_groups);
   const { type } = request;
   const from = range.from - (range.from % step);
@@ -37,14 +37,14 @@ export async function getSeries(
       of: type !== undefined ? 'types' : nodeGroup === '' ? 'everything' : 'groups',
       nodeGroup,
       type,
-      stretch,
+      bucket,
       from,
       until: range.until,
     }),
-    store.listReleases(nodeGroup, range.until, mostReleases),
+    store.listReleases(nodeGroup, range.until, maxReleases),
   ]);
   const points = new Map<number, RunCounts>();
-  for (const [at, counts] of byStretch(rows)) addTo(points, at - (at % step), counts);
+  for (const [at, counts] of byBucket(rows)) addTo(points, at - (at % step), counts);
   return {
     points: [...points].map(([at, counts]) => ({ at, numbers: toNumbers(counts) })),
     step,
@@ -56,33 +56,33 @@ export async function getSeries(
 }
 
 /** Chooses the bucket size and the step of a series. Throws INVALID_ARGUMENT. */
-function stepsOf({ from, until }: TimeRange, asked: number, now: number): { stretch: Stretch; step: number } {
+function stepsOf({ from, until }: TimeRange, asked: number, now: number): { bucket: Bucket; step: number } {
   const hasMinutes = from >= now - minutesKeptMs;
   const usual = steps.find((step) => (hasMinutes || step >= hourMs) && (until - from) / step <= usualSteps);
   const step = asked === 0 ? (usual ?? Math.ceil((until - from) / usualSteps / hourMs) * hourMs) : asked;
-  const stretch = hasMinutes && step % hourMs !== 0 ? minuteMs : hourMs;
-  if (step <= 0 || step % stretch !== 0)
+  const bucket = hasMinutes && step % hourMs !== 0 ? minuteMs : hourMs;
+  if (step <= 0 || step % bucket !== 0)
     throw new LtsError(
       'INVALID_ARGUMENT',
       `step is ${asked}; use whole ${hasMinutes ? 'minutes' : 'hours, since minutes are kept for two days'} in milliseconds, or 0`,
     );
-  if ((until - from) / step > mostSteps)
+  if ((until - from) / step > maxSteps)
     throw new LtsError(
       'INVALID_ARGUMENT',
-      `the range has more than ${mostSteps} steps of ${step} ms; use a longer step`,
+      `the range has more than ${maxSteps} steps of ${step} ms; use a longer step`,
     );
-  return { stretch, step };
+  return { bucket, step };
 }
 
 /** Adds up the counts of several processes and groups for each bucket, in the order of time. */
-export function byStretch(rows: readonly CountedRuns[]): Map<number, RunCounts> {
-  const stretches = new Map<number, RunCounts>();
+export function byBucket(rows: readonly CountedRuns[]): Map<number, RunCounts> {
+  const buckets = new Map<number, RunCounts>();
   for (const { at, counts } of rows) {
-    const known = stretches.get(at);
-    if (known === undefined) stretches.set(at, RunCounts.fromText(counts));
+    const known = buckets.get(at);
+    if (known === undefined) buckets.set(at, RunCounts.fromText(counts));
     else known.merge(RunCounts.fromText(counts));
   }
-  return stretches;
+  return buckets;
 }
 
 function addTo(points: Map<number, RunCounts>, at: number, counts: RunCounts): void {

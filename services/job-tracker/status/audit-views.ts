@@ -8,7 +8,7 @@ import { chosenGroups } from './chosen-groups.js';
 import { pageSize, pageToken } from './paging.js';
 
 /** Maximum number of entries that a gateway adds at once. */
-const mostRecorded = 1_000;
+const maxRecordsPerCall = 1_000;
 
 /** Returns a page of the matching records. */
 export async function listAudit(
@@ -33,8 +33,8 @@ export async function listAudit(
 
 /** Returns the audit records of calls that a gateway has answered itself. Throws INVALID_ARGUMENT. */
 export function toRecords(entries: readonly AuditEntry__Output[], gateway: string): Omit<AuditRow, 'seq'>[] {
-  if (entries.length > mostRecorded)
-    throw new LtsError('INVALID_ARGUMENT', `entries has ${entries.length} entries; send at most ${mostRecorded}`);
+  if (entries.length > maxRecordsPerCall)
+    throw new LtsError('INVALID_ARGUMENT', `entries has ${entries.length} entries; send at most ${maxRecordsPerCall}`);
   const wrong = entries.find(({ at, jobs }) => [at, jobs].some((each) => !Number.isSafeInteger(each) || each < 0));
   if (wrong !== undefined)
     throw new LtsError(

@@ -40,7 +40,7 @@ function sharedNodeIds(workers: Iterable<Worker>): ClusterWarning[] {
     }));
 }
 
-export interface ClusterParts {
+export interface ClusterDeps {
   cluster: string;
   member: () => Member | undefined;
   view: ClusterView;
@@ -61,28 +61,23 @@ export interface ClusterParts {
 }
 
 /** Returns the current state of map, ownership, store and registry. */
-export async function clusterStatus(parts: ClusterParts): Promise<GetClusterResponse> {
-  const { cluster, view, groups, ownership, drained, drain, store, clock, repairs, forecast } = parts;
-  const registry = parts.registry.state;
+export async function clusterStatus(deps: ClusterDeps): Promise<GetClusterResponse> {
+  const { cluster, view, groups, ownership, drained, drain, store, clock, repairs, forecast } = deps;
+  const registry = deps.registry.state;
   const health = await store.health();
   const holders = health.state === 'AWAY' ? [] : await holdersOf(store);
-  const trouble = ownership.trouble ?? parts.pipeline.trouble;
-  const storeWarnings = [
-    ...health.warnings,
-    ...parts.chores.warnings,
-    ...jumpOf(clock),
-    ...(await forecast.warnings()),
-  ];
+  const trouble = ownership.trouble ?? deps.pipeline.trouble;
+  const storeWarnings = [...health.warnings, ...deps.chores.warnings, ...jumpOf(clock), ...(await forecast.warnings())];
   const warnings = [
-    ...parts.openServers.warnings,
-    ...(parts.access?.warnings() ?? []),
-    ...sharedNodeIds(parts.directory.all()),
+    ...deps.openServers.warnings,
+    ...(deps.access?.warnings() ?? []),
+    ...sharedNodeIds(deps.directory.all()),
   ];
   const storeState = trouble?.reason === 'STORE_LOCKED' ? 'LOCKED' : health.state;
   return {
     cluster,
     map: view.map,
-    node_id: parts.member()?.nodeId ?? '',
+    node_id: deps.member()?.nodeId ?? '',
     owned: [...groups.partitions.values()].map(({ partition, epoch }) => ({ partition, epoch })),
     registry,
     store: storeState,
@@ -96,7 +91,7 @@ export async function clusterStatus(parts: ClusterParts): Promise<GetClusterResp
     store_warnings: storeWarnings,
     store_clock_offset_ms: health.clockOffsetMs,
     holders: holders.map((each) => ({ partition: each.partition, epoch: each.epoch, node_id: each.nodeId })),
-    drained: drained.byHand.map((node) => ({ node_id: node.nodeId, since: node.since })),
+    drained: drained.byUser.map((node) => ({ node_id: node.nodeId, since: node.since })),
     drain_ignored: drain.ignored,
     tzdata: (view.assignment?.trackers ?? []).map(({ nodeId, incarnation }) => ({
       node_id: nodeId,

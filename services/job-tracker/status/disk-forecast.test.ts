@@ -13,10 +13,10 @@ describe('the forecast of the disk', () => {
     const store = { status: { oldestArrival: () => Promise.resolve(oldest), size: () => Promise.resolve(40 * gb) } };
     const forecast = new DiskForecast({ store, clock, retentionMs, maxBytes, reserveBytes: gb });
     for (const free of freeGb) {
-      forecast.note({ freeBytes: free * gb });
+      forecast.sample({ freeBytes: free * gb });
       await clock.advance(hourMs / 6);
     }
-    forecast.note({ freeBytes: (freeGb.at(-1) ?? 0) * gb });
+    forecast.sample({ freeBytes: (freeGb.at(-1) ?? 0) * gb });
     return (await forecast.warnings()).map(({ message }) => message);
   }
 

@@ -6,7 +6,7 @@ import type { WithStatus } from '../store/status-store.js';
 
 /** Interval between samples. The pace is that of the last hour, and known after the first interval. */
 const sampleEveryMs = 10 * 60_000;
-const mostSamples = 7;
+const maxSamples = 7;
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
 
@@ -34,13 +34,13 @@ export class DiskForecast {
   }
 
   /** Takes the newest free space. */
-  note({ freeBytes }: Pick<StoreHealth, 'freeBytes'>): void {
+  sample({ freeBytes }: Pick<StoreHealth, 'freeBytes'>): void {
     if (freeBytes === undefined) return;
     this.#freeBytes = freeBytes;
     const at = this.#options.clock.monotonic();
     if (at - (this.#samples.at(-1)?.at ?? -Infinity) < sampleEveryMs) return;
     this.#samples.push({ at, freeBytes });
-    if (this.#samples.length > mostSamples) this.#samples.shift();
+    if (this.#samples.length > maxSamples) this.#samples.shift();
   }
 
   async warnings(): Promise<StoreWarning[]> {

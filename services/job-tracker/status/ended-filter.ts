@@ -10,7 +10,7 @@ export type EndedRuns = Pick<
   'task_id' | 'type' | 'task_tracker' | 'states' | 'ended_from' | 'ended_before'
 >;
 
-const badly: readonly FinalState[] = ['FAILED', 'LOST'];
+const badStates: readonly FinalState[] = ['FAILED', 'LOST'];
 
 /** Returns the filter for the ended runs that a request selects. Throws INVALID_ARGUMENT. */
 export function endedFilter(request: EndedRuns): Omit<InstanceFilter, 'nodeGroup' | 'before' | 'limit'> {
@@ -29,7 +29,7 @@ export function endedFilter(request: EndedRuns): Omit<InstanceFilter, 'nodeGroup
     taskId: request.task_id,
     type: request.type,
     worker: request.task_tracker,
-    states: states.length === 0 ? badly : states,
+    states: states.length === 0 ? badStates : states,
     ...(from === 0 ? {} : { from }),
     ...(until === 0 ? {} : { until }),
   };

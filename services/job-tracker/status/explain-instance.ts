@@ -16,36 +16,36 @@ import type { InstanceRow } from '../store/status-store.js';
 import type { Scheduler } from '../schedule/scheduler.js';
 import { explainParts } from './explain-parts.js';
 import { explainWorkflow } from './explain-workflow.js';
-import { explain, holdingLimit, mostCounted } from './explain.js';
+import { explain, holdingLimit, maxCountedJobs } from './explain.js';
 import {
   checkTarget,
   findInstance,
-  type FindParts,
+  type FindDeps,
   newestOf,
   requireNoOtherOwner,
   type Target,
 } from './find-instance.js';
 
-export interface ExplainParts extends FindParts {
+export interface ExplainDeps extends FindDeps {
   store: QueueStore;
   directory: WorkerDirectory;
   scheduler: Pick<Scheduler, 'unheldRuns'>;
 }
 
 /** Explains why the instance, or the newest one of the task, does not run or does not end. */
-export async function explainTarget(parts: ExplainParts, request: Target): Promise<ExplainInstanceResponse> {
-  const { store, ownership, groups, directory, scheduler, clock } = parts;
+export async function explainTarget(deps: ExplainDeps, request: Target): Promise<ExplainInstanceResponse> {
+  const { store, ownership, groups, directory, scheduler, clock } = deps;
   const cause = explainStore(await store.health()) ?? (ownership.serving ? undefined : explainTracker(ownership, ''));
   if (cause !== undefined)
     return { instance_id: request.instance_id, state: 'INSTANCE_STATE_UNSPECIFIED', causes: [cause] };
   checkTarget(request);
   const { instance_id: id, node_group: named, task_id: taskId } = request;
   const schedule = id === '' ? await store.status.findSchedule(named, taskId) : undefined;
-  const row = await (schedule === undefined ? findInstance(parts, request) : newestOf(parts, request));
+  const row = await (schedule === undefined ? findInstance(deps, request) : newestOf(deps, request));
   if (schedule !== undefined && (row === undefined || row.endedAt !== 0)) return explainSchedule(schedule, clock.now());
   const instance = row as InstanceRow;
   const { nodeGroup, state } = instance;
-  requireNoOtherOwner(parts, nodeGroup);
+  requireNoOtherOwner(deps, nodeGroup);
   if (!groups.isOpen(groups.partitionOf(nodeGroup)))
     return {
       instance_id: instance.id,
@@ -59,7 +59,7 @@ export async function explainTarget(parts: ExplainParts, request: Target): Promi
   const waits = run?.finishing ? groups.runningParts.has(run.id) : run?.waitsForParts && run.stopping === undefined;
   if (!job || run === undefined || waits !== true) return answer;
   const explainPart = (part: string): Promise<ExplainInstanceResponse> =>
-    explainTarget(parts, { instance_id: part, task_id: '', node_group: nodeGroup });
+    explainTarget(deps, { instance_id: part, task_id: '', node_group: nodeGroup });
   const causes = job.workflow
     ? await explainWorkflow(store, instance, job, run, explainPart)
     : [
@@ -120,7 +120,7 @@ export async function explainInstance(
   clock: Clock,
 ): Promise<ExplainInstanceResponse> {
   const { nodeGroup, taskId, parent } = instance;
-  const before = instance.state === 'READY' ? await store.status.countBefore(nodeGroup, instance, mostCounted) : 0;
+  const before = instance.state === 'READY' ? await store.status.countBefore(nodeGroup, instance, maxCountedJobs) : 0;
   const limit = holdingLimit(groups.groups.get(nodeGroup), clock);
   const causes = explain({
     instance,

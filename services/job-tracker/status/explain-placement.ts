@@ -7,7 +7,7 @@ import type { Worker } from '../dispatch/worker.js';
 import type { PlacementRule } from '../store/placement-rule.js';
 
 /** Maximum nodes that an explanation names. */
-const mostNamed = 20;
+const maxListedNodes = 20;
 
 /**
  * Explains why no worker starts a job with this rule now, given that some run its type. Returns undefined if one can.
@@ -73,5 +73,5 @@ function whyBusy(rule: PlacementRule, fitting: readonly Worker[], workers: Group
 }
 
 function named(names: readonly string[]): string {
-  return `${names.slice(0, mostNamed).join(', ')}${names.length > mostNamed ? ' …' : ''}`;
+  return `${names.slice(0, maxListedNodes).join(', ')}${names.length > maxListedNodes ? ' …' : ''}`;
 }

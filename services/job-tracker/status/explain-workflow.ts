@@ -9,7 +9,7 @@ import type { Execution } from '../queue/owned-groups.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
 /** Maximum number of steps that one explanation covers. */
-const mostSteps = 5;
+const maxSteps = 5;
 
 /**
  * Explains why a running workflow does not continue: it is held, a user has to decide, or its steps wait themselves.
@@ -34,13 +34,13 @@ export async function explainWorkflow(
   const causes = isHeld ? [cause(`the workflow is held; let it go on with: lts workflow release ${id}`)] : [];
   const { over, failures } = planSteps(job.workflow ?? {}, begun, rerun);
   if (over && job.workflow?.on_failure === 'FAILURE_ACTION_HOLD')
-    for (const step of failures.slice(0, mostSteps))
+    for (const step of failures.slice(0, maxSteps))
       causes.push(
         cause(
           `step ${step} has failed, and somebody has to decide: lts step retry (or succeed, or skip) ${id} ${step}`,
         ),
       );
-  const open = [...parts].filter(([, part]) => part.ended_at === 0).slice(0, mostSteps);
+  const open = [...parts].filter(([, part]) => part.ended_at === 0).slice(0, maxSteps);
   for (const [step, part] of open) {
     const { causes: own = [] } = await explainStep(part.id);
     if (own.length === 0) causes.push(cause(`step ${step} runs: lts job get ${part.id}`));

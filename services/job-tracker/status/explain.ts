@@ -35,7 +35,7 @@ export interface ExplainInput {
 }
 
 /** Maximum number of jobs ahead that are counted. */
-export const mostCounted = 10_000;
+export const maxCountedJobs = 10_000;
 
 /**
  * Returns the causes for which the instance does not run or end, the main one first. Empty when it runs or has ended.
@@ -82,7 +82,7 @@ export function explain(input: ExplainInput): WaitCause[] {
   if (before > 0)
     causes.push({
       reason: 'WAIT_REASON_BEHIND_OTHERS',
-      message: `${before >= mostCounted ? `at least ${before}` : before} ready ${before === 1 ? 'job' : 'jobs'} of group ${instance.nodeGroup} ${before === 1 ? 'comes' : 'come'} first`,
+      message: `${before >= maxCountedJobs ? `at least ${before}` : before} ready ${before === 1 ? 'job' : 'jobs'} of group ${instance.nodeGroup} ${before === 1 ? 'comes' : 'come'} first`,
     });
   return causes;
 }

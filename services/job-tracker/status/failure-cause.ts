@@ -2,12 +2,12 @@ import { createHash } from 'node:crypto';
 import type { InstanceRow } from '../store/status-store.js';
 
 /** Maximum characters and lines that are compared. Later lines are mostly a stack trace. */
-const [mostCharacters, mostLines] = [600, 3];
+const [maxCharacters, maxLines] = [600, 3];
 /**
  * Patterns of values that differ between failures of one cause, with their placeholders. Each pattern ends within a
  * line.
  */
-const variable: readonly (readonly [RegExp, string])[] = [
+const variablePatterns: readonly (readonly [RegExp, string])[] = [
   [/\b[a-z][a-z0-9+.-]{1,20}:\/\/[^\s"'<>]{1,300}/gi, '<address>'],
   [/"[^"\n]{1,300}"|`[^`\n]{1,300}`|“[^”\n]{1,300}”|「[^」\n]{1,300}」/g, '<text>'],
   // An apostrophe within a word is no quotation mark.
@@ -20,14 +20,14 @@ const variable: readonly (readonly [RegExp, string])[] = [
 /** Returns the message of a failure with placeholders for its varying values. */
 export function commonText(message: string): string {
   const lines = message
-    .slice(0, mostCharacters)
+    .slice(0, maxCharacters)
     .split('\n')
     .map((line) => line.trim())
     .filter((line) => line !== '' && !/^at\s/.test(line));
-  return variable.reduce(
+  return variablePatterns.reduce(
     (text, [pattern, sign]) => text.replaceAll(pattern, sign),
     lines
-      .slice(0, mostLines)
+      .slice(0, maxLines)
       .join('\n')
       .replaceAll(/[ \t]+/g, ' '),
   );

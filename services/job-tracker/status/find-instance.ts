@@ -16,7 +16,7 @@ import type { Searches } from './searches.js';
 /** The name of an instance in a request: its id, or a task whose newest instance is meant. */
 export type Target = Pick<GetInstanceRequest__Output, 'instance_id' | 'task_id' | 'node_group'>;
 
-export interface FindParts {
+export interface FindDeps {
   store: WithStatus<'findInstance' | 'findSchedule'>;
   searches: Searches;
   ownership: Ownership;
@@ -25,9 +25,9 @@ export interface FindParts {
 }
 
 /** Returns one instance. With `wait` it returns when the instance has ended. */
-export async function getInstance(parts: FindParts, request: GetInstanceRequest__Output): Promise<GetInstanceResponse> {
-  const { store, groups } = parts;
-  const row = await findEnded(parts, request);
+export async function getInstance(deps: FindDeps, request: GetInstanceRequest__Output): Promise<GetInstanceResponse> {
+  const { store, groups } = deps;
+  const row = await findEnded(deps, request);
   const retry = row.endedAt > 0 ? await store.status.findInstance({ id: retryIdOf(row) }) : undefined;
   const instance = toInstance(row, groups);
   if (request.without_payload && instance.job) {
@@ -38,39 +38,39 @@ export async function getInstance(parts: FindParts, request: GetInstanceRequest_
 }
 
 /** Poll intervals for an instance that runs, whose polls cost nothing, and for one that waits. */
-const lookMs = { executing: 10, waiting: 100 };
-const longestLookMs = 500;
-const longestWaitMs = 10_000;
+const pollMs = { executing: 10, waiting: 100 };
+const maxPollMs = 500;
+const maxWaitMs = 10_000;
 
 /** Returns the instance. With `wait` it returns when the instance has ended or the time is up. */
-async function findEnded(parts: FindParts, request: GetInstanceRequest__Output): Promise<InstanceRow> {
-  const { clock, groups } = parts;
+async function findEnded(deps: FindDeps, request: GetInstanceRequest__Output): Promise<InstanceRow> {
+  const { clock, groups } = deps;
   const { wait } = request;
-  if (wait < 0 || wait > longestWaitMs)
-    throw new LtsError('INVALID_ARGUMENT', `wait is ${wait}; use 0 to ${longestWaitMs} milliseconds`);
+  if (wait < 0 || wait > maxWaitMs)
+    throw new LtsError('INVALID_ARGUMENT', `wait is ${wait}; use 0 to ${maxWaitMs} milliseconds`);
   const until = clock.monotonic() + wait;
   for (;;) {
-    const row = await findInstance(parts, request);
+    const row = await findInstance(deps, request);
     // Only the owner knows the progress.
-    if (row.state === 'EXECUTING' || row.state === 'CANCELLING') requireNoOtherOwner(parts, row.nodeGroup);
+    if (row.state === 'EXECUTING' || row.state === 'CANCELLING') requireNoOtherOwner(deps, row.nodeGroup);
     if (isFinal(row.state) || clock.monotonic() >= until) return row;
-    if (!groups.executions.has(row.id)) await clock.sleep(lookMs.waiting);
+    if (!groups.executions.has(row.id)) await clock.sleep(pollMs.waiting);
     // The poll ends from time to time, to check that this tracker still serves the group.
-    const lookUntil = Math.min(until, clock.monotonic() + longestLookMs);
-    while (groups.executions.has(row.id) && clock.monotonic() < lookUntil) await clock.sleep(lookMs.executing);
+    const pollUntil = Math.min(until, clock.monotonic() + maxPollMs);
+    while (groups.executions.has(row.id) && clock.monotonic() < pollUntil) await clock.sleep(pollMs.executing);
   }
 }
 
 /** Returns the named instance. Throws INSTANCE_NOT_FOUND, and INVALID_ARGUMENT for an invalid name. */
 export async function findInstance(
-  parts: Pick<FindParts, 'store' | 'searches' | 'ownership'>,
+  deps: Pick<FindDeps, 'store' | 'searches' | 'ownership'>,
   request: Target,
 ): Promise<InstanceRow> {
-  const { store, ownership } = parts;
+  const { store, ownership } = deps;
   ownership.requireAccepting();
   checkTarget(request);
   const { instance_id, task_id, node_group } = request;
-  const row = await (instance_id === '' ? newestOf(parts, request) : store.status.findInstance({ id: instance_id }));
+  const row = await (instance_id === '' ? newestOf(deps, request) : store.status.findInstance({ id: instance_id }));
   if (row !== undefined) return row;
   if (instance_id === '' && (await store.status.findSchedule(node_group, task_id)) !== undefined) {
     throw new LtsError(
@@ -87,7 +87,7 @@ export async function findInstance(
 
 /** Returns the newest instance of a task, live or ended. */
 export function newestOf(
-  { store, searches }: Pick<FindParts, 'store' | 'searches'>,
+  { store, searches }: Pick<FindDeps, 'store' | 'searches'>,
   { task_id, node_group }: Target,
 ): Promise<InstanceRow | undefined> {
   return searches.run(() => store.status.findInstance({ taskId: task_id, nodeGroup: node_group }));
@@ -95,7 +95,7 @@ export function newestOf(
 
 /** Throws NOT_OWNER when the group is another tracker's, so that the caller goes there. */
 export function requireNoOtherOwner(
-  { groups, ownership }: Pick<FindParts, 'groups' | 'ownership'>,
+  { groups, ownership }: Pick<FindDeps, 'groups' | 'ownership'>,
   nodeGroup: string,
 ): void {
   if (groups.isOpen(groups.partitionOf(nodeGroup))) return;

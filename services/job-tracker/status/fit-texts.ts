@@ -9,6 +9,6 @@ export function textLimit(texts: number): number {
 }
 
 /** Cuts a text that exceeds the limit, and marks the cut. */
-export function fitText(text: string, mostBytes: number): string {
-  return capText(text, mostBytes).text;
+export function fitText(text: string, maxBytes: number): string {
+  return capText(text, maxBytes).text;
 }

@@ -4,18 +4,18 @@ import { placementOf } from '../admit/placement-of.js';
 import { mayRun } from '../dispatch/choose-worker.js';
 import type { Worker } from '../dispatch/worker.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
-import { findInstance, type FindParts } from './find-instance.js';
+import { findInstance, type FindDeps } from './find-instance.js';
 
 /**
  * Returns the workers that may run the shards of an instance, including those that may reconnect. Throws LOADING while
  * the workers of an earlier owner are not all known.
  */
 export async function fittingWorkers(
-  parts: FindParts & { directory: WorkerDirectory },
+  deps: FindDeps & { directory: WorkerDirectory },
   instanceId: string,
 ): Promise<Worker[]> {
-  const { directory, groups, ownership } = parts;
-  const row = await findInstance(parts, { instance_id: instanceId, task_id: '', node_group: '' });
+  const { directory, groups, ownership } = deps;
+  const row = await findInstance(deps, { instance_id: instanceId, task_id: '', node_group: '' });
   const owned = groups.partitions.get(ownership.require(row.nodeGroup));
   if (owned === undefined || directory.masters.settlesInMs(owned) > 0)
     throw new LtsError('LOADING', 'workers may still come back, because the group has a new owner');

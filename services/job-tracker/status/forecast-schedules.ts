@@ -14,14 +14,14 @@ import { chosenGroups } from './chosen-groups.js';
 import { pageSize } from './paging.js';
 
 const dayMs = 86_400_000;
-const [mostDays, mostSteps, leastStepMs] = [31, 1_500, 60_000] as const;
+const [maxDays, maxSteps, minStepMs] = [31, 1_500, 60_000] as const;
 const pageRows = 1_000;
 /** Maximum number of schedules that one call reads. */
-const mostRead = 100_000;
+const maxSchedulesRead = 100_000;
 /** Maximum number of fires that one call computes, which takes about a second. */
-const mostTimes = 500_000;
+const maxTimes = 500_000;
 /** Maximum number of fires that are computed for one schedule, and between two pauses. */
-const [mostOfOne, timesAtOnce] = [50_000, 5_000];
+const [maxTimesPerSchedule, timesAtOnce] = [50_000, 5_000];
 
 interface Steps {
   from: number;
@@ -51,7 +51,7 @@ export async function forecastSchedules(
   let total = 0;
   let rest = forecaster.left - timesAtOnce;
   let [read, after] = [0, undefined as ScheduleRow | undefined];
-  for (let isLast = false; !isLast && read < mostRead && forecaster.left > 0;) {
+  for (let isLast = false; !isLast && read < maxSchedulesRead && forecaster.left > 0;) {
     const rows = await store.status.listSchedules({ nodeGroup, state: 'ACTIVE', after, limit: pageRows });
     for (const row of rows) {
       if (forecaster.left < rest) {
@@ -80,7 +80,7 @@ export async function forecastSchedules(
       first_at: firstAt,
     })),
     more: total - found.length,
-    partial: read >= mostRead || forecaster.left <= 0,
+    partial: read >= maxSchedulesRead || forecaster.left <= 0,
   };
 }
 
@@ -93,15 +93,15 @@ function stepsOf(
   refuseSeconds('time_before', before);
   const from = given === 0 ? now : given;
   const until = before === 0 ? from + dayMs : before;
-  const step = asked === 0 ? Math.max(leastStepMs, Math.ceil((until - from) / 24)) : asked;
+  const step = asked === 0 ? Math.max(minStepMs, Math.ceil((until - from) / 24)) : asked;
   const refuse = (message: string): never => {
     throw new LtsError('INVALID_ARGUMENT', message);
   };
-  if (from < 0 || until <= from || until - from > mostDays * dayMs)
-    refuse(`the time range from ${from} to ${until} is not between 1 ms and ${mostDays} days`);
+  if (from < 0 || until <= from || until - from > maxDays * dayMs)
+    refuse(`the time range from ${from} to ${until} is not between 1 ms and ${maxDays} days`);
   if (until > lastTime) refuse(`the time range ends at ${until}, after the year 9999; give milliseconds since 1970`);
-  if (step < leastStepMs || (until - from) / step > mostSteps)
-    refuse(`step is ${asked}; use at least ${leastStepMs} ms, and at most ${mostSteps} steps`);
+  if (step < minStepMs || (until - from) / step > maxSteps)
+    refuse(`step is ${asked}; use at least ${minStepMs} ms, and at most ${maxSteps} steps`);
   return { from, until, step };
 }
 
@@ -112,7 +112,7 @@ class Forecaster {
   readonly #count: number;
   readonly #known = new Map<string, Omit<Fires, 'row'> | undefined>();
   /** Number of times that may still be computed. */
-  left = mostTimes;
+  left = maxTimes;
 
   constructor(plans: PlanCache, steps: Steps, count: number) {
     this.#plans = plans;
@@ -143,7 +143,7 @@ class Forecaster {
     return this.#known.get(key);
   }
 
-  #compute(timetable: Timetable, first: number, most: number): Omit<Fires, 'row'> | undefined {
+  #compute(timetable: Timetable, first: number, max: number): Omit<Fires, 'row'> | undefined {
     const { from, until, step } = this.#steps;
     const fires = Array.from({ length: this.#count }, () => 0);
     const firstAt = timetable.next(first);
@@ -151,7 +151,7 @@ class Forecaster {
     let at: number | undefined = firstAt;
     for (
       let made = 0;
-      at !== undefined && at < until && made < Math.min(most, mostOfOne) && this.left > 0;
+      at !== undefined && at < until && made < Math.min(max, maxTimesPerSchedule) && this.left > 0;
       made++, this.left--
     ) {
       const place = Math.floor((at - from) / step);

@@ -48,9 +48,9 @@ function toOutcome(outcome: AttemptOutcome | undefined): NonNullable<Attempt['ou
   return outcome === undefined ? 'ATTEMPT_OUTCOME_UNSPECIFIED' : `ATTEMPT_OUTCOME_${outcome}`;
 }
 
-/** @param mostBytes longer messages are cut */
-export function toAttempt(row: AttemptRow, mostBytes: number): Attempt {
-  const message = fitText(row.message, mostBytes);
+/** @param maxBytes longer messages are cut */
+export function toAttempt(row: AttemptRow, maxBytes: number): Attempt {
+  const message = fitText(row.message, maxBytes);
   return {
     attempt: row.attempt,
     task_tracker: row.worker,
@@ -62,7 +62,7 @@ export function toAttempt(row: AttemptRow, mostBytes: number): Attempt {
     message,
     truncated: row.truncated || message !== row.message,
     late_outcome: toOutcome(row.lateOutcome),
-    late_message: fitText(row.lateMessage, mostBytes),
+    late_message: fitText(row.lateMessage, maxBytes),
     fencing_token: row.fence,
   };
 }

@@ -6,7 +6,7 @@ import { groupForm } from '../../../shared/job/job-names.js';
 import { type GroupLimits, type LimitChange, splitPause } from '../store/group-limits.js';
 
 /** The value that removes a limit. */
-const remove = -1;
+const removeLimit = -1;
 
 /** Converts limits to their message. Returns undefined if the group has none of its own. */
 export function toLimits(limits: GroupLimits | undefined): GroupLimitsView | undefined {
@@ -52,7 +52,7 @@ function checked(
   rule: string,
 ): LimitChange {
   if (value === undefined) return {};
-  if (value === remove) return { [name]: null };
+  if (value === removeLimit) return { [name]: null };
   if (fits(value)) return { [name]: value };
   const field = name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
   throw new LtsError('INVALID_ARGUMENT', `limits.${field} is ${value}; ${rule}, or -1 to remove the limit`);

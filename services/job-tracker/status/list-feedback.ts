@@ -9,7 +9,7 @@ import { fitText, textLimit } from './fit-texts.js';
 import { toJobResult } from './instance-views.js';
 import { pageSize } from './paging.js';
 
-export interface FeedbackListParts {
+export interface FeedbackListDeps {
   store: WithStatus<'listFeedback'>;
   ownership: Pick<Ownership, 'requireAccepting'>;
   unclaimed: UnclaimedFeedback;
@@ -17,16 +17,16 @@ export interface FeedbackListParts {
 
 /** Lists owed results, and the groups of JobClients that have no receiver. */
 export async function listFeedback(
-  { store, ownership, unclaimed }: FeedbackListParts,
+  { store, ownership, unclaimed }: FeedbackListDeps,
   request: ListFeedbackRequest__Output,
 ): Promise<ListFeedbackResponse> {
   ownership.requireAccepting();
   const choice = chosenGroups(request.submit_node_group, request.submit_node_groups);
   const rows = await store.status.listFeedback(choice, request.dead_only, pageSize(request.page_size, 100, 1_000));
-  const most = textLimit(rows.length);
+  const max = textLimit(rows.length);
   return {
     entries: rows.map((row) => ({
-      result: toJobResult({ ...row, message: fitText(row.message, most) }),
+      result: toJobResult({ ...row, message: fitText(row.message, max) }),
       dead: row.dead,
       next_at: row.nextAt,
       last_error: row.lastError,

@@ -21,21 +21,21 @@ import { pageSize, pageToken } from './paging.js';
 import { TextSearch } from './text-search.js';
 import { listed, withJobs } from './with-jobs.js';
 
-export interface ListParts {
+export interface ListDeps {
   store: WithStatus<'findInstance' | 'listInstances' | 'listByIds' | 'listLive' | 'findJobs'>;
   ownership: Pick<Ownership, 'requireAccepting'>;
   groups: OwnedGroups;
 }
 
 /** Maximum pages that one call reads to skip unwanted rows, and their size. */
-const mostPages = 20;
-const mostRows = 1_000;
+const maxPages = 20;
+const maxRows = 1_000;
 
 type InstancePage = Awaited<ReturnType<StatusStore['listInstances']>>;
 
 /** Returns a page of the matching instances, newest first, and how far back the search went. */
 export async function listInstances(
-  { store, ownership, groups }: ListParts,
+  { store, ownership, groups }: ListDeps,
   request: ListInstancesRequest__Output,
 ): Promise<ListInstancesResponse> {
   ownership.requireAccepting();
@@ -59,7 +59,7 @@ export async function listInstances(
 
 /** Searches among all instances. */
 async function search(
-  store: ListParts['store'],
+  store: ListDeps['store'],
   request: ListInstancesRequest__Output,
   filter: Omit<InstanceFilter, 'before'>,
 ): Promise<TokenPage> {
@@ -72,7 +72,7 @@ async function search(
 }
 
 async function partsOf(
-  store: ListParts['store'],
+  store: ListDeps['store'],
   request: ListInstancesRequest__Output,
   filter: Omit<InstanceFilter, 'before'>,
 ): Promise<TokenPage> {
@@ -92,14 +92,14 @@ async function partsOf(
  * many were skipped.
  */
 async function listWanted(
-  store: ListParts['store'],
+  store: ListDeps['store'],
   filter: InstanceFilter,
   request: ListInstancesRequest__Output,
 ): Promise<InstancePage> {
   const runs: InstanceRow[] = [];
   let { before } = filter;
-  for (let pages = 0; pages < mostPages; pages++) {
-    const read = await store.status.listInstances({ ...filter, before, limit: pages === 0 ? filter.limit : mostRows });
+  for (let pages = 0; pages < maxPages; pages++) {
+    const read = await store.status.listInstances({ ...filter, before, limit: pages === 0 ? filter.limit : maxRows });
     const found = await wantedOf(store, read, request);
     runs.push(...found.rows);
     const { rows, full } = page(runs, filter.limit, ({ message }) => message);
@@ -112,7 +112,7 @@ async function listWanted(
 
 /** Applies the filters that no index covers. The page ends earlier if its jobs are too large to be read at once. */
 async function wantedOf(
-  store: ListParts['store'],
+  store: ListDeps['store'],
   { rows, nextBefore }: InstancePage,
   request: ListInstancesRequest__Output,
 ): Promise<InstancePage> {

@@ -2,25 +2,28 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { ListLogsRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListLogsRequest.js';
 import type { ListLogsResponse } from '../../../shared/grpc/generated/lts/v1/ListLogsResponse.js';
 import type { WithStatus } from '../store/status-store.js';
-import { findInstance, type FindParts } from './find-instance.js';
+import { findInstance, type FindDeps } from './find-instance.js';
 import { toLogLine } from './instance-views.js';
 import { pageSize, pageToken } from './paging.js';
 
-const mostLast = 100_000;
+const maxTailLines = 100_000;
 
 /** Returns a page of the log of an instance. Tokens are the numbers of lines. */
 export async function listLogs(
-  parts: FindParts & { store: WithStatus<'listLogs' | 'lastLogLine'> },
+  deps: FindDeps & { store: WithStatus<'listLogs' | 'lastLogLine'> },
   { attempt, instance_id, last, ...request }: ListLogsRequest__Output,
 ): Promise<ListLogsResponse> {
   if (attempt < 0) throw new LtsError('INVALID_ARGUMENT', `attempt is ${attempt}; use its number, or 0 for all`);
-  if (last < 0 || last > mostLast)
-    throw new LtsError('INVALID_ARGUMENT', `last is ${last}; use 1 to ${mostLast}, or 0 for a page from page_token on`);
+  if (last < 0 || last > maxTailLines)
+    throw new LtsError(
+      'INVALID_ARGUMENT',
+      `last is ${last}; use 1 to ${maxTailLines}, or 0 for a page from page_token on`,
+    );
   const [place, limit] = [pageToken(request.page_token), pageSize(request.page_size, 1_000, 10_000)];
-  const { id } = await findInstance(parts, { instance_id, task_id: '', node_group: '' });
-  const end = last === 0 ? undefined : (place ?? (await parts.store.status.lastLogLine(id, attempt, 0)));
-  const after = end === undefined ? (place ?? 0) : await parts.store.status.lastLogLine(id, attempt, last, end);
-  const page = await parts.store.status.listLogs(id, attempt, after, limit, end);
+  const { id } = await findInstance(deps, { instance_id, task_id: '', node_group: '' });
+  const end = last === 0 ? undefined : (place ?? (await deps.store.status.lastLogLine(id, attempt, 0)));
+  const after = end === undefined ? (place ?? 0) : await deps.store.status.lastLogLine(id, attempt, last, end);
+  const page = await deps.store.status.listLogs(id, attempt, after, limit, end);
   return {
     lines: page.rows.map(toLogLine),
     next_page_token: page.nextAfter === undefined ? '' : String(page.nextAfter),

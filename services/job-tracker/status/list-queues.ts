@@ -7,7 +7,7 @@ import type { OwnedGroups } from '../queue/owned-groups.js';
 import type { WithStatus } from '../store/status-store.js';
 import { toQueue } from './instance-views.js';
 
-export interface QueueParts {
+export interface QueueDeps {
   store: WithStatus<'countFeedback'>;
   ownership: Pick<Ownership, 'requireAccepting'>;
   groups: OwnedGroups;
@@ -17,7 +17,7 @@ export interface QueueParts {
 
 /** Lists the queues of every group that has jobs, workers or owed results here. */
 export async function listQueues(
-  { store, ownership, groups, directory, unclaimed }: QueueParts,
+  { store, ownership, groups, directory, unclaimed }: QueueDeps,
   { node_group }: ListQueuesRequest__Output,
 ): Promise<Queue[]> {
   ownership.requireAccepting();

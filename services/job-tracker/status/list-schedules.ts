@@ -14,8 +14,8 @@ import { withJobs } from './with-jobs.js';
 type Store = WithStatus<'listSchedules' | 'listNextSchedules' | 'findSchedule'>;
 
 /** Maximum pages that one call reads to skip unwanted rows, and their size. */
-const mostPages = 20;
-const mostRows = 1_000;
+const maxPages = 20;
+const maxRows = 1_000;
 /** Delay from which a fire is overdue. */
 const lateMs = 60_000;
 
@@ -49,8 +49,8 @@ export async function listSchedules(
   const wanted = new TextSearch(request.text);
   const found: ScheduleRow[] = [];
   let token = request.page_token;
-  for (let pages = 0; pages < mostPages && found.length < limit; pages++) {
-    const size = pages === 0 ? limit : mostRows;
+  for (let pages = 0; pages < maxPages && found.length < limit; pages++) {
+    const size = pages === 0 ? limit : maxRows;
     const rows = await order.read(token, size);
     found.push(...rows.filter((row) => chosen.has(row.nodeGroup) && wanted.isIn(row.taskId, row.type, row.nodeGroup)));
     const last = rows[size - 1];

@@ -23,7 +23,7 @@ export type TrackerFacts = {
   leaving: boolean;
 } & Pick<Node, 'since' | 'version' | 'pid' | 'host' | 'clock_offset' | 'tzdata'>;
 
-export interface NodeParts {
+export interface NodeDeps {
   trackers: readonly TrackerFacts[];
   directory: WorkerDirectory;
   delivery: FeedbackDelivery;
@@ -32,7 +32,7 @@ export interface NodeParts {
 }
 
 /** Lists the trackers, workers and receivers that this tracker knows. */
-export function listNodes({ trackers, directory, delivery, clientMasters, clock }: NodeParts): Node[] {
+export function listNodes({ trackers, directory, delivery, clientMasters, clock }: NodeDeps): Node[] {
   return [
     ...trackers.map(({ nodeId, drained, leaving, ...facts }): Node => ({
       kind: 'NODE_KIND_JOB_TRACKER',
@@ -96,7 +96,7 @@ function stateOf(worker: Worker): NonNullable<Node['state']> {
   return worker.session.blockedMs >= blockedFromMs ? 'NODE_STATE_BLOCKED' : 'NODE_STATE_ONLINE';
 }
 
-export interface TrackerFactsParts {
+export interface TrackerFactsDeps {
   view: ClusterView;
   drained: DrainedNodes;
   member: () => Member | undefined;
@@ -104,7 +104,7 @@ export interface TrackerFactsParts {
 }
 
 /** Returns the trackers of the map, with further facts about this one. */
-export function trackerFacts({ view, drained, member, clock }: TrackerFactsParts): TrackerFacts[] {
+export function trackerFacts({ view, drained, member, clock }: TrackerFactsDeps): TrackerFacts[] {
   const { assignment, tzdata } = view;
   const self = member();
   const own = {

@@ -2,9 +2,9 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 
 /** Returns the size of a page, or another count that `field` limits. Throws INVALID_ARGUMENT. */
-export function pageSize(asked: number, usual: number, most: number, field = 'page_size'): number {
-  if (asked < 0 || asked > most)
-    throw new LtsError('INVALID_ARGUMENT', `${field} is ${asked}; use 1 to ${most}, or 0 for ${usual}`);
+export function pageSize(asked: number, usual: number, max: number, field = 'page_size'): number {
+  if (asked < 0 || asked > max)
+    throw new LtsError('INVALID_ARGUMENT', `${field} is ${asked}; use 1 to ${max}, or 0 for ${usual}`);
   return asked === 0 ? usual : asked;
 }
 

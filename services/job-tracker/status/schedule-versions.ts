@@ -8,9 +8,9 @@ import type { PastDefinition } from '../store/schedule-store.js';
 import type { WithStatus } from '../store/status-store.js';
 
 /** Maximum number of audit records that are read to find the authors of changes. */
-const mostRecords = 1_000;
+const maxRecords = 1_000;
 /** Maximum size of all texts in one reply, because a message may have 4 MiB. */
-const mostBytes = 2 * 1024 * 1024;
+const maxBytes = 2 * 1024 * 1024;
 
 /** Lists the current and earlier definitions of a schedule, with their authors. */
 export async function listVersions(
@@ -26,7 +26,7 @@ export async function listVersions(
     throw new LtsError('NOT_FOUND', `group ${nodeGroup} has no live schedule ${taskId}; check the task and the group`);
   const all: PastDefinition[] = [{ ...now, job: now.job }, ...before];
   let bytes = 0;
-  const fitting = all.filter(({ job }, i) => (bytes += job.length) <= mostBytes || i === 0);
+  const fitting = all.filter(({ job }, i) => (bytes += job.length) <= maxBytes || i === 0);
   return {
     versions: fitting.map(({ version, id, createdAt, job }) => ({
       version,
@@ -52,7 +52,7 @@ async function callersOf(
     from: 0,
     until: 0,
     before: undefined,
-    limit: mostRecords,
+    limit: maxRecords,
   });
   return new Map(
     rows.flatMap(({ newValue, caller, reason }) => {

@@ -1,7 +1,7 @@
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 
 /** Maximum size of the jobs in a reply. It may have 4 MiB, of which texts take up to half. A single job always fits. */
-const mostBytes = 1_900_000;
+const maxBytes = 1_900_000;
 /** Number of jobs that are read at once. */
 const readAtOnce = 20;
 
@@ -26,7 +26,7 @@ export async function withJobs<T extends { job: Buffer | undefined }>(
     for (const [i, row] of some.entries()) {
       const job = found[i]?.job;
       bytes += job?.length ?? 0;
-      if (bytes > mostBytes && whole.length > 0) return whole;
+      if (bytes > maxBytes && whole.length > 0) return whole;
       whole.push({ ...row, job });
     }
   }

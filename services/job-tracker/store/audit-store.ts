@@ -45,6 +45,6 @@ export interface AuditStore {
 export type WithAudit<K extends keyof AuditStore> = { readonly audit: Pick<AuditStore, K> };
 
 /** Maximum number of records that one page scans. */
-export const auditLooked = 20_000;
+export const maxAuditScan = 20_000;
 /** Number of records that are deleted at once. */
 export const auditStep = 1_000;

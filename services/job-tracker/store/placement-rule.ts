@@ -52,7 +52,7 @@ export const ruleMark = '\u001f@';
 /**
  * Maximum number of parsed rules in memory. Usually there are few, unless many jobs name nodes or keys of their own.
  */
-const mostParsed = 10_000;
+const maxParsedRules = 10_000;
 const parsed = new Map<string, PlacementRule>();
 
 /** Parses a stored rule. The result is shared and must not be changed. */
@@ -63,7 +63,7 @@ export function ruleOf(text: string): PlacementRule {
   const { order = 'ANY', wait, onlyNodes, notNodes, tags, shards, workflows, maxPerNode } = stored;
   const binds = [wait, onlyNodes, notNodes, tags, shards, workflows, maxPerNode].some((member) => member !== undefined);
   const rule = Object.freeze({ ...stored, order, text, binds });
-  if (parsed.size >= mostParsed) parsed.clear();
+  if (parsed.size >= maxParsedRules) parsed.clear();
   parsed.set(text, rule);
   return rule;
 }
@@ -98,7 +98,7 @@ export function readDemand(demand: string): Demanding {
     at < 0
       ? { type: demand, policy: {} }
       : { type: demand.slice(0, at), policy: { placement: ruleOf(demand.slice(at + ruleMark.length)) } };
-  if (read.size >= mostParsed) read.clear();
+  if (read.size >= maxParsedRules) read.clear();
   read.set(demand, demanding);
   return demanding;
 }

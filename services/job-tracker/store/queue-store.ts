@@ -58,7 +58,7 @@ export interface QueueStore extends ScheduleReads {
   /** Reads attempts on workers after a sequence number, in the order of arrival. */
   readExecuting(partition: number, afterSeq: number, limit: number): Promise<ExecutingRow[]>;
   /** Counts the rows of a group, up to about `most` of each kind. */
-  recount(nodeGroup: string, most: number): Promise<GroupCounts>;
+  recount(nodeGroup: string, max: number): Promise<GroupCounts>;
   /** Returns when the next waiting row of the partition is due, or undefined if none waits for a time. */
   nextDue(partition: number): Promise<number | undefined>;
   /**
@@ -113,7 +113,7 @@ export interface QueueStore extends ScheduleReads {
   /** Frees space in the queues that the store does not reuse by itself. This can take minutes, but delays no other call. */
   compact?(): Promise<void>;
   /** Adds the newest arrivals to the search index, in the background. Call this about every second. */
-  noteArrivals(): Promise<void>;
+  indexArrivals(): Promise<void>;
   /**
    * Deletes the oldest ended instances with all that belongs to them while the store is larger than `maxBytes`, in the
    * background. Instances stay if they owe a result, dead or not, or if their id was made at `until` or later. Before

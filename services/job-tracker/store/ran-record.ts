@@ -20,7 +20,7 @@ export const setBackMark = '?';
  * Maximum length of the text. Earlier series are forgotten beyond it, which takes as many changes while the clock is
  * wrong.
  */
-const longestText = 4_000;
+const maxTextLength = 4_000;
 
 /**
  * Begins a new series, because the schedule was changed at this moment, and the clock may have been set since its last
@@ -60,7 +60,7 @@ export function setBackTo(before: RanRecord & { createdAt: number }, now: number
 function closed({ ran, lastAt, createdAt }: RanRecord & { createdAt: number }, next: string): string | undefined {
   const known = ran?.replace(setBackMark, '');
   if (lastAt === undefined) return known === undefined ? known : `${known},${next}`;
-  const series = known === undefined ? `${createdAt}-` : known.length > longestText ? '0-' : known;
+  const series = known === undefined ? `${createdAt}-` : known.length > maxTextLength ? '0-' : known;
   return `${series}${lastAt},${next}`;
 }
 

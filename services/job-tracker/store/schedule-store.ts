@@ -175,14 +175,14 @@ export interface FireOutcome {
  * for `endRuns`; the next owner gets that record with its load. Undefined means all at once.
  */
 export interface Bounded {
-  bound?: { most: number; halted: boolean } | undefined;
+  bound?: { max: number; halted: boolean } | undefined;
 }
 
 /** Ends waiting and ready runs that remain after an alter or a cancel, at most `most` of them. */
 export interface EndRuns extends LeftRuns {
   kind: 'endRuns';
   partition: number;
-  most: number;
+  max: number;
   at: number;
 }
 

@@ -2,7 +2,7 @@ import type { GroupChoice } from './group-choice.js';
 
 /** Sizes of the time buckets in which counts are kept, in milliseconds. */
 export const [minuteMs, hourMs] = [60_000, 3_600_000] as const;
-export type Stretch = typeof minuteMs | typeof hourMs;
+export type Bucket = typeof minuteMs | typeof hourMs;
 
 /** The counts of some runs in one time bucket, see run-counts.ts. */
 export interface CountedRuns {
@@ -10,7 +10,7 @@ export interface CountedRuns {
   nodeGroup: string;
   /** The type. Undefined for all types together. */
   type: string | undefined;
-  stretch: Stretch;
+  bucket: Bucket;
   /** Start of the bucket. */
   at: number;
   counts: string;
@@ -22,7 +22,7 @@ export interface CountsFilter {
   nodeGroup: GroupChoice;
   /** With `types`: only this one. */
   type?: string | undefined;
-  stretch: Stretch;
+  bucket: Bucket;
   /** Start of the time range, inclusive, and its end, exclusive. */
   from: number;
   until: number;
@@ -42,9 +42,9 @@ export interface StatisticsStore {
   /** Reads counts in the order of time. A bucket has a row for each process that has counted in it. */
   readCounts(filter: CountsFilter): Promise<CountedRuns[]>;
   /** Deletes some counts of buckets that began before this time. Returns how many. */
-  forgetCounts(stretch: Stretch, before: number): Promise<number>;
+  forgetCounts(bucket: Bucket, before: number): Promise<number>;
   /** Stores a release. Does nothing if it is known. */
-  noteRelease(release: SeenRelease): Promise<void>;
+  saveRelease(release: SeenRelease): Promise<void>;
   /** Lists the newest releases that were first seen before this time, newest first. */
   listReleases(nodeGroup: GroupChoice, until: number, limit: number): Promise<SeenRelease[]>;
 }

@@ -44,7 +44,7 @@ export interface StatusStore extends ScheduleQueries {
   /** Counts the owed results of each JobClient group, and the dead ones among them. */
   countFeedback(): Promise<{ submitNodeGroup: string; owed: number; dead: number }[]>;
   /** Counts the ready instances of the group before this key, up to `most`. */
-  countBefore(nodeGroup: string, key: { priority: number; dueAt: number; seq: number }, most: number): Promise<number>;
+  countBefore(nodeGroup: string, key: { priority: number; dueAt: number; seq: number }, max: number): Promise<number>;
 }
 
 /** A store with some calls of its status facet. */

@@ -30,7 +30,7 @@ export function isGuarded(key: TaskKey): boolean {
 }
 
 /** Whether the run is a manual one. */
-export function isByHand(key: TaskKey): boolean {
+export function isManual(key: TaskKey): boolean {
   return isRunKey(key) && key.charAt(key.lastIndexOf('#') + 1) === 'm';
 }
 

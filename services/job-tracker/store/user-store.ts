@@ -33,7 +33,7 @@ export interface SessionRow {
 export interface SessionLimits {
   /** Maximum time without use. */
   idleMs: number;
-  longestMs: number;
+  maxLifetimeMs: number;
 }
 
 export interface UsedSession {

@@ -8,13 +8,13 @@ import { Passwords } from './passwords.js';
 import { TryLimit } from './try-limit.js';
 
 /** Maximum number of wrong tries a minute, for one name and from one address. */
-const mostWrong = 5;
+const maxWrongTries = 5;
 /**
  * Maximum number of all tries a minute for one name, since each login leaves a session that all servers may have to
  * know.
  */
-const mostTries = 30;
-const mostCharacters = 1_024;
+const maxTries = 30;
+const maxCharacters = 1_024;
 
 /** Checks the passwords of users who log in, and limits how often somebody can guess. */
 export class PasswordCheck {
@@ -34,9 +34,9 @@ export class PasswordCheck {
     this.#store = store.users;
     this.#log = log;
     this.#throttle = new LogThrottle(clock);
-    this.#all = new TryLimit(mostTries, clock);
-    this.#names = new TryLimit(mostWrong, clock);
-    this.#addresses = new TryLimit(mostWrong, clock);
+    this.#all = new TryLimit(maxTries, clock);
+    this.#names = new TryLimit(maxWrongTries, clock);
+    this.#addresses = new TryLimit(maxWrongTries, clock);
   }
 
   /**
@@ -45,8 +45,8 @@ export class PasswordCheck {
    */
   async userWith(name: string, password: string, address: string): Promise<UserRow> {
     if (name === '' || password === '') throw new LtsError('INVALID_ARGUMENT', 'give a name and a password');
-    if (name.length > mostCharacters || password.length > mostCharacters)
-      throw new LtsError('INVALID_ARGUMENT', `the name or the password has more than ${mostCharacters} characters`);
+    if (name.length > maxCharacters || password.length > maxCharacters)
+      throw new LtsError('INVALID_ARGUMENT', `the name or the password has more than ${maxCharacters} characters`);
     const network = networkOf(address);
     // Counted before the check, since many can run at the same time. Many users can share an address, but only their
     // mistakes count.

@@ -2,20 +2,20 @@ import { randomBytes, scrypt, type ScryptOptions, timingSafeEqual } from 'node:c
 import { LtsError } from '../../../shared/errors/lts-error.js';
 
 /** Default cost of scrypt: 128 MiB and about half a second for each password. */
-const usualCost = 2 ** 17;
+const defaultCost = 2 ** 17;
 const hashBytes = 32;
 /** Maximum number of passwords that are hashed at the same time, and that wait for it. */
-const mostAtOnce = 2;
-const mostWaiting = 8;
+const maxConcurrentHashes = 2;
+const maxWaitingHashes = 8;
 
-const fewestCharacters = 10;
-const mostCharacters = 256;
+const minCharacters = 10;
+const maxCharacters = 256;
 
 /** Throws INVALID_ARGUMENT if nobody should have this password. */
 export function checkPassword(password: string, name: string): void {
   const length = Array.from(password).length;
-  if (length < fewestCharacters || length > mostCharacters)
-    throw new LtsError('INVALID_ARGUMENT', `the password needs ${fewestCharacters} to ${mostCharacters} characters`);
+  if (length < minCharacters || length > maxCharacters)
+    throw new LtsError('INVALID_ARGUMENT', `the password needs ${minCharacters} to ${maxCharacters} characters`);
   if (password.toLowerCase() === name.toLowerCase())
     throw new LtsError('INVALID_ARGUMENT', 'the password is the name; choose another one');
 }
@@ -27,7 +27,7 @@ export class Passwords {
   #running = 0;
 
   /** @param cost memory and time that each password takes, as a power of two */
-  constructor(cost = usualCost) {
+  constructor(cost = defaultCost) {
     this.#cost = cost;
   }
 
@@ -47,8 +47,8 @@ export class Passwords {
   }
 
   async #derive(password: string, salt: Buffer, cost: number): Promise<Buffer> {
-    if (this.#running >= mostAtOnce) {
-      if (this.#waiting.length >= mostWaiting)
+    if (this.#running >= maxConcurrentHashes) {
+      if (this.#waiting.length >= maxWaitingHashes)
         throw new LtsError('TOO_MANY_CALLS', 'too many people log in right now; try again in a moment');
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     } else this.#running++;

@@ -5,7 +5,7 @@ import { LogThrottle } from '../../../shared/log/log-throttle.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { UserRow } from '../store/user-store.js';
 import { networkOf } from './addresses.js';
-import type { LoginOrigin, OpenSession, SessionParts, Sessions } from './sessions.js';
+import type { LoginOrigin, OpenSession, SessionDeps, Sessions } from './sessions.js';
 import { TryLimit } from './try-limit.js';
 
 /** Maximum logins per name and minute, since each leaves a session that all servers may have to know. */
@@ -13,7 +13,7 @@ const maxLogins = 30;
 /** Maximum length of the roles, since the token must fit into the cookies of a browser. */
 const maxRoleCharacters = 5_000;
 
-export interface ProviderLoginDeps extends Pick<SessionParts, 'store' | 'clock' | 'revoked'> {
+export interface ProviderLoginDeps extends Pick<SessionDeps, 'store' | 'clock' | 'revoked'> {
   access: { tokens: Pick<TokenChecks, 'verifyIdToken'> } | undefined;
   sessions: Pick<Sessions, 'open'>;
   log: Logger;

@@ -11,10 +11,10 @@ import type { PasswordCheck } from './password-check.js';
 const hourMs = 3_600_000;
 /** Time without use after which a session ends: each of its tokens is valid for so long. */
 const idleMs = 12 * hourMs;
-const longestMs = 7 * 24 * hourMs;
+const maxLifetimeMs = 7 * 24 * hourMs;
 /** Time for which an ended session is kept, since servers with other clocks may still accept its tokens. */
 const keptMs = hourMs;
-const mostDevice = 100;
+const maxDeviceLength = 100;
 
 /** A session with a token for it. */
 export interface OpenSession {
@@ -28,7 +28,7 @@ export interface LoginOrigin {
   device: string;
 }
 
-export interface SessionParts {
+export interface SessionDeps {
   store: { users: UserStore };
   clock: Clock;
   loginKeys: LoginKeys;
@@ -41,12 +41,12 @@ export interface SessionParts {
  * The sessions of users who have logged in. Each is a row in the store and a token that is renewed while it is used.
  */
 export class Sessions {
-  readonly #parts: SessionParts;
+  readonly #deps: SessionDeps;
   readonly #store: UserStore;
 
-  constructor(parts: SessionParts) {
-    this.#parts = parts;
-    this.#store = parts.store.users;
+  constructor(deps: SessionDeps) {
+    this.#deps = deps;
+    this.#store = deps.store.users;
   }
 
   /** Rejects with LOGIN_FAILED or TOO_MANY_CALLS. */
@@ -54,18 +54,18 @@ export class Sessions {
     { name, password, device }: { name: string; password: string; device: string },
     address: string,
   ): Promise<OpenSession> {
-    const user = await this.#parts.passwordCheck.userWith(name, password, address);
+    const user = await this.#deps.passwordCheck.userWith(name, password, address);
     return this.open(randomBytes(16).toString('hex'), user, { address, device });
   }
 
   /** Starts a session of somebody who has proved to be this user. Rejects with LOGIN_FAILED if the id is taken. */
   async open(id: string, user: UserRow, { address, device }: LoginOrigin): Promise<OpenSession> {
-    const now = this.#parts.clock.now();
+    const now = this.#deps.clock.now();
     const session: SessionRow = {
       id,
       name: user.name,
       address: hostOf(address),
-      device: device.replaceAll(/\p{C}/gu, '').slice(0, mostDevice),
+      device: device.replaceAll(/\p{C}/gu, '').slice(0, maxDeviceLength),
       stamp: user.stamp,
       createdAt: now,
       usedAt: now,
@@ -80,8 +80,8 @@ export class Sessions {
   /** Returns a new token for a session that is used. Rejects with NOT_FOUND if it is over. */
   async renew({ name, tokenId }: Asker): Promise<OpenSession> {
     // Only a new login shows that a provider still knows the user, so use does not extend such a session.
-    const limits = { idleMs, longestMs: providerIn(name) === undefined ? longestMs : idleMs };
-    const used = await this.#store.useSession(tokenId, this.#parts.clock.now(), limits);
+    const limits = { idleMs, maxLifetimeMs: providerIn(name) === undefined ? maxLifetimeMs : idleMs };
+    const used = await this.#store.useSession(tokenId, this.#deps.clock.now(), limits);
     if (used?.session.name !== name)
       throw new LtsError('NOT_FOUND', 'the token is of no session that goes on; log in again');
     return { token: await this.#sign(used.session, used.user), session: used.session };
@@ -94,7 +94,7 @@ export class Sessions {
   async list({ name, tokenId, administers }: Asker, everyone: boolean): Promise<SessionRow[]> {
     if (everyone && !administers)
       throw new LtsError('NOT_PERMITTED', 'the sessions of other people need the role administer in all groups');
-    const now = this.#parts.clock.now();
+    const now = this.#deps.clock.now();
     const open = (await this.#store.listSessions()).filter((session) => !session.isOver && session.endsAt > now);
     if (everyone) return open;
     const own = open.filter((session) => session.name === name);
@@ -107,14 +107,14 @@ export class Sessions {
     const found = (await this.list(asker, asker.administers)).some((session) => session.id === id);
     if (!found) throw new LtsError('NOT_FOUND', 'there is no such session; it may have ended already');
     await this.#store.endSession(id);
-    await this.#parts.revoked.refresh();
+    await this.#deps.revoked.refresh();
   }
 
   #sign({ id, createdAt, endsAt }: SessionRow, { name, roles }: UserRow): Promise<string> {
-    const now = this.#parts.clock.now();
+    const now = this.#deps.clock.now();
     // The issue time is that of the login, so that revoking the tokens of a name ends its sessions, although their
     // tokens are renewed.
     const times = { now, validMs: endsAt - now, issuedAt: createdAt };
-    return this.#parts.loginKeys.sign({ name, roles: roles.split(' '), id, ...times });
+    return this.#deps.loginKeys.sign({ name, roles: roles.split(' '), id, ...times });
   }
 }

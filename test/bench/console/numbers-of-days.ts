@@ -26,10 +26,10 @@ export async function writeNumbers({ statistics }: Pick<QueueStore, 'statistics'
   }
   const text = counts.toText();
   let written = 0;
-  for (const [stretch, span] of kept) {
-    const newest = systemClock.now() - (systemClock.now() % stretch);
-    for (let at = newest - span + stretch; at <= newest; at += stretch) {
-      const rows = pairs.map(([nodeGroup, type]): CountedRuns => ({ nodeGroup, type, stretch, at, counts: text }));
+  for (const [bucket, span] of kept) {
+    const newest = systemClock.now() - (systemClock.now() % bucket);
+    for (let at = newest - span + bucket; at <= newest; at += bucket) {
+      const rows = pairs.map(([nodeGroup, type]): CountedRuns => ({ nodeGroup, type, bucket, at, counts: text }));
       await statistics.writeCounts(1, rows);
       written += rows.length;
     }

@@ -1,5 +1,5 @@
 import type { Browser } from 'playwright-core';
-import { type CounterParts, RunCounter } from '../../../services/job-tracker/statistics/run-counter.js';
+import { type CounterDeps, RunCounter } from '../../../services/job-tracker/statistics/run-counter.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { Child } from '../frame/child.js';
 import { storeParent } from '../frame/disk.js';
@@ -73,11 +73,11 @@ export function meanRatio(
 export function costOfCounting(): number {
   const jobs = 1_000_000;
   // Only adding up and storing, once a second at most, use the parts.
-  const counter = new RunCounter({} as CounterParts, '1');
+  const counter = new RunCounter({} as CounterDeps, '1');
   const from = systemClock.monotonic();
   for (let job = 0; job < jobs; job++) {
     const type = `type-${job % 20}`;
-    counter.noted('group', type, 'submitted');
+    counter.count('group', type, 'submitted');
     counter.started('group', type, job % 1_000);
     counter.ended('group', type, 'succeeded', job % 60_000);
   }

@@ -108,7 +108,7 @@ export async function grownPostgres(
 
 /** Notes all arrivals for searches, as a tracker does every second. */
 export async function noteAll(store: QueueStore, runs: number): Promise<void> {
-  for (let calls = 0; calls < runs / 40_000 + 10; calls++) await store.noteArrivals();
+  for (let calls = 0; calls < runs / 40_000 + 10; calls++) await store.indexArrivals();
 }
 
 async function makeSchema(store: QueueStore): Promise<void> {

@@ -130,7 +130,7 @@ function operations(): Operation[] {
       name: 'the next 1,000 jobs for a cancel by filter',
       run: async ({ open }) => void (await open.store.status.listLive('backlog', '', 1_000)),
     },
-    { name: 'note what has arrived', run: ({ open }) => open.store.noteArrivals() },
+    { name: 'note what has arrived', run: ({ open }) => open.store.indexArrivals() },
     {
       name: 'restart: open, take over and load',
       run: async (grown) => {

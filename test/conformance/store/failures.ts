@@ -54,8 +54,8 @@ export function failures(bench: () => StoreBench): void {
     const counts = new RunCounts([0, 0, succeeded, badly]).toText();
     const row = { nodeGroup, type: 'invoice', counts };
     await open.store.statistics.writeCounts(1, [
-      { ...row, stretch: minuteMs, at },
-      { ...row, stretch: hourMs, at: at - (at % hourMs) },
+      { ...row, bucket: minuteMs, at },
+      { ...row, bucket: hourMs, at: at - (at % hourMs) },
     ]);
   }
 
@@ -68,11 +68,11 @@ export function failures(bench: () => StoreBench): void {
       'is new': [],
     };
     for (const [nodeGroup, minutes] of Object.entries(minutesOfSuccess)) {
-      await open.store.statistics.noteRelease({ nodeGroup, name: '2.0', firstAt: released });
+      await open.store.statistics.saveRelease({ nodeGroup, name: '2.0', firstAt: released });
       for (const minute of minutes) await ended(open, released + minute * minuteMs, 40, 0, nodeGroup);
       await failed(open, 'a', firstFailure, `${nodeGroup} fails`, nodeGroup);
     }
-    await open.store.statistics.noteRelease({ nodeGroup: 'other', name: '9.0', firstAt: released + 1 });
+    await open.store.statistics.saveRelease({ nodeGroup: 'other', name: '9.0', firstAt: released + 1 });
     const { causes = [] } = await listFailures({ store: open.store, searches }, failuresRequest, now);
     const known = causes.map(({ message, release, succeeded_since: since }) => [message, [release?.name, since]]);
     expect(Object.fromEntries(known)).toEqual({
@@ -90,7 +90,7 @@ export function failures(bench: () => StoreBench): void {
     const open = await OpenStore.of(bench().connect());
     const seq = await open.running({ type: 'invoice', createdAt: succeededAt, dueAt: succeededAt });
     await open.one(finish(seq, { at: succeededAt }));
-    await open.store.statistics.noteRelease({ nodeGroup: 'group', name: '2.0', firstAt: released + 5_000 });
+    await open.store.statistics.saveRelease({ nodeGroup: 'group', name: '2.0', firstAt: released + 5_000 });
     await failed(open, 'a', failedAt);
     const { causes } = await listFailures({ store: open.store, searches }, failuresRequest, failedAt + hourMs);
     expect(causes).toMatchObject([{ release: { name: '2.0' } }]);
@@ -98,13 +98,13 @@ export function failures(bench: () => StoreBench): void {
 
   it('does not take the shards of failed runs for runs that have succeeded', async () => {
     const open = await OpenStore.of(bench().connect());
-    await open.store.statistics.noteRelease({ nodeGroup: 'group', name: '2.0', firstAt: released });
+    await open.store.statistics.saveRelease({ nodeGroup: 'group', name: '2.0', firstAt: released });
     await ended(open, released - 10 * minuteMs, 40);
     await failed(open, 'a', firstFailure, '1 of 5 shards failed');
     const counts = new RunCounts();
     Object.assign(counts.numbers, { succeeded: 4, parts_succeeded: 4, failed: 2, parts_failed: 1 });
     await open.store.statistics.writeCounts(1, [
-      { nodeGroup: 'group', type: 'invoice', counts: counts.toText(), stretch: minuteMs, at: now - minuteMs },
+      { nodeGroup: 'group', type: 'invoice', counts: counts.toText(), bucket: minuteMs, at: now - minuteMs },
     ]);
     const { causes } = await listFailures({ store: open.store, searches }, failuresRequest, now);
     expect(causes).toMatchObject([{ succeeded_since: 0, release: { name: '2.0' } }]);
@@ -112,7 +112,7 @@ export function failures(bench: () => StoreBench): void {
 
   it('names no release when the cause is older, or may be', async () => {
     const open = await OpenStore.of(bench().connect());
-    await open.store.statistics.noteRelease({ nodeGroup: 'group', name: '2.0', firstAt: released });
+    await open.store.statistics.saveRelease({ nodeGroup: 'group', name: '2.0', firstAt: released });
     await ended(open, released - 10 * minuteMs, 40, 1);
     await failed(open, 'a', released - 9 * minuteMs, 'disk full');
     await failed(open, 'b', firstFailure, 'disk full');

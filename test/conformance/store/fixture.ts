@@ -207,7 +207,7 @@ export function alter(change: Alter['change'], values: Partial<Alter> = {}): Alt
 }
 
 export function endRuns(by: EndRuns['by'], values: Partial<EndRuns> = {}): EndRuns {
-  return { kind: 'endRuns', by, partition: 0, nodeGroup: 'group', taskId: 'task', most: 2, at: t0 + 5, ...values };
+  return { kind: 'endRuns', by, partition: 0, nodeGroup: 'group', taskId: 'task', max: 2, at: t0 + 5, ...values };
 }
 
 export function release(seq: number, values: Partial<Release> = {}): Release {

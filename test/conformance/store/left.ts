@@ -21,8 +21,8 @@ import {
 /** Runs of a task that are too many to end in one transition. */
 export function leftRuns(bench: () => StoreBench): void {
   const opened = () => OpenStore.of(bench().connect());
-  const tried = { bound: { most: 2, halted: false } };
-  const halted = { bound: { most: 2, halted: true } };
+  const tried = { bound: { max: 2, halted: false } };
+  const halted = { bound: { max: 2, halted: true } };
   const free = (scheduledAt: number, values: Partial<FireRun> = {}) =>
     fireRun(scheduledAt, { taskKey: runKey('task', false, scheduledAt), ...values });
   const slot = { start: { worker, fence: 1 } };
@@ -66,7 +66,7 @@ export function leftRuns(bench: () => StoreBench): void {
       await open.commit([
         alter('suspend', tried),
         alter('delete', tried),
-        alter('delete', { bound: { most: 7, halted: false } }),
+        alter('delete', { bound: { max: 7, halted: false } }),
       ]),
     ).toEqual([many, many, many]);
     expect(await open.one(cancel({ taskId: 'task' }, tried))).toEqual({
@@ -84,7 +84,7 @@ export function leftRuns(bench: () => StoreBench): void {
 
   it('ends few runs all at once, without a bound', async () => {
     const { open, schedule } = await crowd();
-    const outcome = await open.one(alter('delete', { bound: { most: 8, halted: false } }));
+    const outcome = await open.one(alter('delete', { bound: { max: 8, halted: false } }));
     expect(outcome).toMatchObject({ result: 'done', ...schedule });
     expect([outcome.cancelled.length, outcome.running.length, outcome.left]).toEqual([6, 2, undefined]);
   });
@@ -136,7 +136,7 @@ export function leftRuns(bench: () => StoreBench): void {
     });
     expect((await open.load(0)).schedules.left).toEqual([{ nodeGroup: 'group', taskId: 'task', by: 'suspend' }]);
     expect(await open.one(endRuns('delete'))).toEqual({ kind: 'endRuns', cancelled: [], left: false });
-    expect(await open.one(endRuns('suspend', { most: 8 }))).toEqual({
+    expect(await open.one(endRuns('suspend', { max: 8 }))).toEqual({
       kind: 'endRuns',
       cancelled: [ended(0, 'waiting'), ended(1), ended(3), ended(4)],
       left: false,
@@ -150,7 +150,7 @@ export function leftRuns(bench: () => StoreBench): void {
     await open.one(alter('delete', halted));
     const job = admit();
     const seq = await open.admitted(job);
-    expect(await open.one(cancel({ taskId: 'task' }, { bound: { most: 1, halted: true } }))).toEqual({
+    expect(await open.one(cancel({ taskId: 'task' }, { bound: { max: 1, halted: true } }))).toEqual({
       kind: 'cancel',
       cancelled: [{ id: job.id, seq, placement: 'ready' }],
       cancelling: [
@@ -162,7 +162,7 @@ export function leftRuns(bench: () => StoreBench): void {
     });
     expect(await open.stateOf(id(2).id)).toBe('CANCELLING');
     expect((await open.load(0)).schedules.left.map(({ by }) => by)).toEqual(['delete', 'cancel']);
-    expect(await open.one(endRuns('cancel', { most: 9 }))).toMatchObject({
+    expect(await open.one(endRuns('cancel', { max: 9 }))).toMatchObject({
       cancelled: [ended(0, 'waiting'), ended(1), ended(3), ended(4)],
       left: false,
     });
@@ -196,14 +196,14 @@ export function leftRuns(bench: () => StoreBench): void {
       { sched: (await open.store.readSchedule('group', 'task'))?.sched ?? 0, version },
       [run],
     );
-    expect(await open.one(alter('suspend', { bound: { most: 3, halted: true } }))).toMatchObject({
+    expect(await open.one(alter('suspend', { bound: { max: 3, halted: true } }))).toMatchObject({
       result: 'done',
       version: 4,
       cancelled: [{ id: run.id, seq }],
       left: true,
     });
     expect((await open.load(0)).schedules.left).toHaveLength(1);
-    expect(await open.one(endRuns('suspend', { most: 9 }))).toMatchObject({
+    expect(await open.one(endRuns('suspend', { max: 9 }))).toMatchObject({
       cancelled: [ended(0, 'waiting'), ended(1), ended(3), ended(4)],
       left: false,
     });

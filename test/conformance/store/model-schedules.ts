@@ -42,7 +42,7 @@ export type ScheduleStep =
       nextIn: number | undefined;
       bound: Bounded['bound'];
     }
-  | { do: 'endRuns'; task: number; by: LeftRuns['by']; most: number };
+  | { do: 'endRuns'; task: number; by: LeftRuns['by']; max: number };
 
 interface RunStep {
   held: boolean;
@@ -71,10 +71,10 @@ const nextIn = fc.constantFrom(undefined, 5, 5, 5, 40);
 /** Maximum number of runs of an alter, or of a cancel by task. */
 export const bound: fc.Arbitrary<Bounded['bound']> = fc.constantFrom(
   undefined,
-  { most: 1, halted: true },
-  { most: 2, halted: true },
-  { most: 2, halted: true },
-  { most: 2, halted: false },
+  { max: 1, halted: true },
+  { max: 2, halted: true },
+  { max: 2, halted: true },
+  { max: 2, halted: false },
 );
 
 export const scheduleStep: fc.Arbitrary<ScheduleStep> = fc.oneof(
@@ -134,7 +134,7 @@ export const scheduleStep: fc.Arbitrary<ScheduleStep> = fc.oneof(
       do: fc.constant('endRuns' as const),
       task,
       by: fc.constantFrom('suspend' as const, 'suspend' as const, 'delete' as const, 'cancel' as const),
-      most: fc.constantFrom(1, 2),
+      max: fc.constantFrom(1, 2),
     }),
   },
 );
@@ -182,7 +182,7 @@ export function scheduleTransition(step: ScheduleStep, context: ScheduleContext)
       return alter(step.change, { nodeGroup, taskId, at: now, nextAt, version, bound: step.bound });
     }
     case 'endRuns':
-      return endRuns(step.by, { nodeGroup, taskId, at: now, most: step.most });
+      return endRuns(step.by, { nodeGroup, taskId, at: now, max: step.max });
   }
 }
 

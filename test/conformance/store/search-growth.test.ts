@@ -122,7 +122,7 @@ it('an SQLite store skips the notes of a worker that never ran a type, unless an
   const search = new RunSearch(db);
   const filter = { nodeGroup: '', taskId: '', states: [], worker: 'worker-7', before: undefined, limit: 50 };
   const find = (type: string): number[] => search.next({ ...filter, type }, { before: 16_000, want: 50 }).seqs;
-  expect([find('type-4'), search.notesRead]).toEqual([[], 0]);
+  expect([find('type-4'), search.entriesRead]).toEqual([[], 0]);
   const found = find('type-6');
   expect(found.length).toBeGreaterThanOrEqual(50);
   db.exec(`CREATE TEMP TABLE former AS SELECT * FROM block_worker; DELETE FROM block_worker;
@@ -169,7 +169,7 @@ it('a PostgreSQL store with ten times the history reads as many pages for the sa
     await admin.query(`CREATE DATABASE runs_${runs}`);
     const url = server.url.replace(/\/postgres$/, `/runs_${runs}`);
     await noted(runs, await grownPostgres(url, runs, { apart }));
-    const options = { url, pooled: false, who: 'test', what: 'looks', answerWithinMs: 60_000 };
+    const options = { url, pooled: false, who: 'test', what: 'looks', answerTimeoutMs: 60_000 };
     await onConnection(options, systemClock, async (connection) => {
       const reads = new PostgresReads((text, values) => connection.query(text, values));
       const pages = async (): Promise<number> => {

@@ -188,5 +188,5 @@ async function found(store: QueueStore, filter: Wanted): Promise<number[]> {
  * again every 30 calls.
  */
 async function noteAll(store: QueueStore, calls = 3): Promise<void> {
-  for (let i = 0; i < calls; i++) await store.noteArrivals();
+  for (let i = 0; i < calls; i++) await store.indexArrivals();
 }

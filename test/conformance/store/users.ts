@@ -12,7 +12,7 @@ const session = (change: Partial<SessionRow>): SessionRow => ({
   ...change,
 });
 
-const limits = { idleMs: 200, longestMs: 1_000 };
+const limits = { idleMs: 200, maxLifetimeMs: 1_000 };
 
 /** People, their sessions, and the key that signs these. */
 export function users(bench: () => StoreBench): void {

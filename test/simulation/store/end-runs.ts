@@ -5,7 +5,7 @@ import type {
   EndRunsOutcome,
   LeftRuns,
 } from '../../../services/job-tracker/store/schedule-store.js';
-import { isByHand, isRunKey } from '../../../services/job-tracker/store/task-key.js';
+import { isManual, isRunKey } from '../../../services/job-tracker/store/task-key.js';
 import { advance, cancelIdle, runs } from './changes.js';
 import { type Row, type Tables, taskKey } from './rows.js';
 
@@ -23,28 +23,28 @@ export function runsOf(tables: Tables, { nodeGroup, taskId }: { nodeGroup: strin
 }
 
 export function areTooMany(tables: Tables, task: { nodeGroup: string; taskId: string } & Bounded): boolean {
-  return task.bound !== undefined && !task.bound.halted && runsOf(tables, task).length > task.bound.most;
+  return task.bound !== undefined && !task.bound.halted && runsOf(tables, task).length > task.bound.max;
 }
 
 /** Ends waiting runs, or a part of them. Running ones get no further attempt, or must stop. */
 export function stopRuns(tables: Tables, stop: Stop): Pick<AlterOutcome, 'cancelled' | 'running' | 'left'> {
   const all = runsOf(tables, stop);
-  const most = stop.bound?.most ?? Infinity;
+  const max = stop.bound?.max ?? Infinity;
   const stopped: ReturnType<typeof stopRuns> = { cancelled: [], running: [] };
   for (const row of all) {
     if (isSpared(stop, row)) continue;
     if (!runs(row)) {
-      if (all.length <= most) stopped.cancelled.push(endIdle(tables, row, stop));
+      if (all.length <= max) stopped.cancelled.push(endIdle(tables, row, stop));
       continue;
     }
     if (stop.by === 'cancel') row.state = 'CANCELLING';
     else row.last = true;
     stopped.running.push({ id: row.id, seq: row.seq, attempt: row.attempts });
   }
-  if (all.length <= most) return stopped;
+  if (all.length <= max) return stopped;
   const { partition, nodeGroup, taskId, by } = stop;
   tables.left.set(noteOf(stop), { partition, nodeGroup, taskId, by, lastSeq: tables.lastSeq, nextKey: '' });
-  const { cancelled, left } = endRuns(tables, { ...stop, kind: 'endRuns', most });
+  const { cancelled, left } = endRuns(tables, { ...stop, kind: 'endRuns', max });
   return { ...stopped, cancelled, ...(left ? { left } : {}) };
 }
 
@@ -54,16 +54,16 @@ export function endRuns(tables: Tables, t: EndRuns): EndRunsOutcome {
   const inOrder = runsOf(tables, t)
     .filter(({ key }) => key >= note.nextKey)
     .sort((a, b) => (a.key < b.key ? -1 : 1));
-  const page = inOrder.slice(0, t.most).filter((row) => row.seq <= note.lastSeq && !runs(row) && !isSpared(t, row));
+  const page = inOrder.slice(0, t.max).filter((row) => row.seq <= note.lastSeq && !runs(row) && !isSpared(t, row));
   const cancelled = page.sort((a, b) => a.seq - b.seq).map((row) => endIdle(tables, row, t));
-  const next = inOrder[t.most];
+  const next = inOrder[t.max];
   if (next === undefined) tables.left.delete(noteOf(t));
   else note.nextKey = next.key;
   return { kind: 'endRuns', cancelled, left: next !== undefined };
 }
 
 function isSpared({ by }: LeftRuns, { key }: Row): boolean {
-  return by === 'suspend' && isByHand(key);
+  return by === 'suspend' && isManual(key);
 }
 
 function endIdle(tables: Tables, row: Row, { by, at }: LeftRuns & { at: number }): AlterOutcome['cancelled'][number] {

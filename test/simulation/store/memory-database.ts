@@ -30,7 +30,7 @@ import {
   type ScheduleRow,
 } from '../../../services/job-tracker/store/schedule-store.js';
 import type { Outcome, Transition } from '../../../services/job-tracker/store/transitions.js';
-import { isByHand, isGuarded, isRunKey, namesOf } from '../../../services/job-tracker/store/task-key.js';
+import { isManual, isGuarded, isRunKey, namesOf } from '../../../services/job-tracker/store/task-key.js';
 import { timeOfId } from '../../../shared/ids.js';
 import { runsOf } from './end-runs.js';
 import {
@@ -116,9 +116,9 @@ export class MemoryDatabase {
   }
 
   #bounded(t: Transition): Transition {
-    if (t.kind === 'endRuns') return { ...t, most: Math.min(t.most, this.mostRuns) };
+    if (t.kind === 'endRuns') return { ...t, max: Math.min(t.max, this.mostRuns) };
     if ((t.kind !== 'alter' && t.kind !== 'cancel') || t.bound === undefined) return t;
-    return { ...t, bound: { ...t.bound, most: Math.min(t.bound.most, this.mostRuns) } };
+    return { ...t, bound: { ...t.bound, max: Math.min(t.bound.max, this.mostRuns) } };
   }
 
   take(partitions: readonly number[], { nodeId, incarnation }: OwnerIdentity, now: number): HeldEpoch[] {
@@ -277,7 +277,7 @@ export class MemoryDatabase {
     );
     if (past === undefined) return undefined;
     const times = [...this.tables.rows.values()].filter(
-      (row) => row.nodeGroup === nodeGroup && row.taskId === taskId && isRunKey(row.key) && !isByHand(row.key),
+      (row) => row.nodeGroup === nodeGroup && row.taskId === taskId && isRunKey(row.key) && !isManual(row.key),
     );
     const lastAt = times.findLast(({ state }) => state !== 'MISSED' && state !== 'DISCARDED')?.scheduledAt;
     return {

@@ -195,7 +195,7 @@ export class MemoryStore implements QueueStore {
     return this.#run('readUnguardedRuns', (db) => db.readUnguardedRuns(nodeGroup, taskId, limit));
   }
 
-  async noteArrivals(): Promise<void> {}
+  async indexArrivals(): Promise<void> {}
 
   async health(): Promise<StoreHealth> {
     return {

@@ -51,11 +51,11 @@ export class MemoryUsers implements Sync<UserStore> {
     return true;
   }
 
-  useSession(id: string, usedAt: number, { idleMs, longestMs }: SessionLimits): UsedSession | undefined {
+  useSession(id: string, usedAt: number, { idleMs, maxLifetimeMs }: SessionLimits): UsedSession | undefined {
     const found = this.#sessions.get(id);
     const user = this.#users.get(found?.name ?? '');
     if (found === undefined || user?.stamp !== found.stamp) return undefined;
-    const endsAt = Math.min(usedAt + idleMs, found.createdAt + longestMs);
+    const endsAt = Math.min(usedAt + idleMs, found.createdAt + maxLifetimeMs);
     if (endsAt <= usedAt) return undefined;
     const session = { ...found, usedAt, endsAt };
     this.#sessions.set(id, session);

@@ -17,11 +17,11 @@ const ofGroup = 'JOIN node_group g ON g.group_id = i.group_id';
 /** PostgreSQL keeps the submission of a live schedule outside the table of instances. */
 const isLiveSchedule = 'i.answer >= 3 AND NOT EXISTS (SELECT 1 FROM ended e WHERE e.seq = i.seq)';
 
-const notesForSearches = ['block', 'block_kind', 'block_task', 'block_worker', 'chapter_task', 'ended_late'];
+const searchIndexTables = ['block', 'block_kind', 'block_task', 'block_worker', 'chapter_task', 'ended_late'];
 
 /** Tables and columns of PostgreSQL that get no rows of the source, by the reason. A test compares both schemas. */
 export const notFilled: Record<string, readonly string[]> = {
-  'the tracker indexes the runs again': [...notesForSearches, 'arrivals'],
+  'the tracker indexes the runs again': [...searchIndexTables, 'arrivals'],
   'opening the store fills it, and `setNumbers` carries over the id and the epochs': [
     'meta',
     'ownership',
@@ -35,7 +35,7 @@ export const notFilled: Record<string, readonly string[]> = {
 
 /** Tables of SQLite that no query of `copiedTables` reads, by the reason. */
 export const notRead: Record<string, readonly string[]> = {
-  'the tracker indexes the runs again': [...notesForSearches, 'block_worker_kinds', 'kind'],
+  'the tracker indexes the runs again': [...searchIndexTables, 'block_worker_kinds', 'kind'],
   '`setNumbers` carries over the id, the numbers and the epochs': ['meta', 'counter', 'ownership'],
   'a store with running jobs or unfinished cancels is refused': ['executing', 'left_runs'],
   'it follows from other columns': ['ready.job_type', 'schedule.part'],

@@ -13,12 +13,12 @@ import { type CopiedTable, copiedTables } from './copied-tables.js';
 type Database = ReturnType<typeof openForReading>;
 
 /** Maximum number of rows in one statement, and approximate maximum size of their jobs. */
-const mostRows = 2_000;
-const mostBytes = 8 * 1024 * 1024;
+const maxRows = 2_000;
+const maxBytes = 8 * 1024 * 1024;
 /** Owed results are numbered in steps of one commit. See lts.commit. */
 const owedPerCommit = 8_192;
 /** Deadline of the copy, because a large history takes long. */
-const withinMs = 24 * 3_600_000;
+const timeoutMs = 24 * 3_600_000;
 
 /** The store to be copied. Nobody else may work on it. */
 export interface Source {
@@ -115,7 +115,7 @@ function copy(db: Database, file: string, target: Target, clock: Clock): Promise
         throw error;
       }
     },
-    withinMs,
+    timeoutMs,
   );
 }
 
@@ -184,7 +184,7 @@ async function copyTable(
       if (Buffer.isBuffer(value)) bytes += value.length;
     });
     count++;
-    if (values[0]?.length === mostRows || bytes > mostBytes) await send();
+    if (values[0]?.length === maxRows || bytes > maxBytes) await send();
   }
   if ((values[0]?.length ?? 0) > 0) await send();
   return count;

@@ -1,5 +1,5 @@
 import type { Revocation } from '../../../../shared/access/tokens/revocations.js';
-import { type AuditFilter, auditLooked, type AuditRow, auditStep } from '../audit-store.js';
+import { type AuditFilter, maxAuditScan, type AuditRow, auditStep } from '../audit-store.js';
 import type { RunStatement } from './connections/ordered-calls.js';
 
 const columns = `at, jobs, caller, via, address, method, node_group AS "nodeGroup", target, old_value AS "oldValue", new_value AS "newValue",
@@ -10,7 +10,7 @@ const addText = `INSERT INTO lts.audit (at, jobs, caller, via, address, method, 
 const listText = `SELECT seq, ${columns} FROM lts.audit WHERE seq < $1 AND seq >= $2 AND ($3 = '' OR caller = $3) AND ($4 = '' OR method = $4)
   AND lts.is_chosen(node_group, $5) AND ($6 = '' OR target = $6) AND at >= $7 AND ($8::bigint = 0 OR at < $8) ORDER BY seq DESC LIMIT $9`;
 
-export async function appendAudit(low: RunStatement, rows: readonly Omit<AuditRow, 'seq'>[]): Promise<void> {
+export async function appendAudit(background: RunStatement, rows: readonly Omit<AuditRow, 'seq'>[]): Promise<void> {
   for (let from = 0; from < rows.length; from += auditStep) {
     const step = rows.slice(from, from + auditStep);
     const texts = (
@@ -27,20 +27,20 @@ export async function appendAudit(low: RunStatement, rows: readonly Omit<AuditRo
         'message',
       ] as const
     ).map((name) => step.map((row) => row[name]));
-    await low(addText, [step.map(({ at }) => at), step.map(({ jobs }) => jobs), ...texts]);
+    await background(addText, [step.map(({ at }) => at), step.map(({ jobs }) => jobs), ...texts]);
   }
 }
 
-export async function forgetAudit(low: RunStatement, before: number, keep: number): Promise<number> {
+export async function forgetAudit(background: RunStatement, before: number, keep: number): Promise<number> {
   const text = `DELETE FROM lts.audit WHERE seq IN (SELECT seq FROM lts.audit ORDER BY seq LIMIT ${auditStep})
     AND (at < $1 OR seq <= (SELECT max(seq) FROM lts.audit) - $2::bigint)`;
-  return (await low(text, [before, keep])).rowCount ?? 0;
+  return (await background(text, [before, keep])).rowCount ?? 0;
 }
 
-export async function revoke(low: RunStatement, { name, tokenId, revokedAt }: Revocation): Promise<void> {
+export async function revoke(background: RunStatement, { name, tokenId, revokedAt }: Revocation): Promise<void> {
   const text = `INSERT INTO lts.revoked (name, token_id, revoked_at) VALUES ($1, $2, $3)
     ON CONFLICT (name, token_id) DO UPDATE SET revoked_at = excluded.revoked_at`;
-  await low(text, [name, tokenId, revokedAt]);
+  await background(text, [name, tokenId, revokedAt]);
 }
 
 export async function listAudit(
@@ -48,7 +48,7 @@ export async function listAudit(
   { before = Number.MAX_SAFE_INTEGER, caller, method, nodeGroup, target, from, until, limit }: AuditFilter,
 ): Promise<{ rows: AuditRow[]; nextBefore: number | undefined }> {
   const bound = 'SELECT seq FROM lts.audit WHERE seq < $1 ORDER BY seq DESC LIMIT 1 OFFSET $2';
-  const first = (await read<{ seq: number }>(bound, [before, auditLooked - 1])).rows[0]?.seq;
+  const first = (await read<{ seq: number }>(bound, [before, maxAuditScan - 1])).rows[0]?.seq;
   const values = [before, first ?? 0, caller, method, nodeGroup, target, from, until, limit];
   const { rows } = await read<AuditRow & Record<string, unknown>>(listText, values);
   return { rows, nextBefore: rows.length === limit ? rows.at(-1)?.seq : first };

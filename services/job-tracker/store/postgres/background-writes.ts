@@ -8,7 +8,7 @@ const stepRows = 200;
 const stepSettlements = 500;
 const stepBytes = 256 * 1024;
 /** Maximum number of attempts to number log lines, since a former and a new owner may do so at the same time. */
-const mostTries = 4;
+const maxTries = 4;
 
 const appendSql = `WITH place AS MATERIALIZED (
     SELECT d.id, coalesce((SELECT max(line) FROM lts.log WHERE log.id = d.id), 0) AS last FROM (SELECT DISTINCT unnest($1::uuid[]) AS id) d
@@ -26,7 +26,7 @@ const deadOfGroup =
   '(ARRAY(SELECT id FROM lts.feedback WHERE dead AND client_id = (SELECT client_id FROM lts.client_group WHERE name = $2) LIMIT $3))';
 
 /** Appends lines; those of unknown instances, and of other groups, are dropped. */
-export async function appendLogs(low: RunStatement, nodeGroup: string, lines: readonly LogRow[]): Promise<void> {
+export async function appendLogs(background: RunStatement, nodeGroup: string, lines: readonly LogRow[]): Promise<void> {
   for (let from = 0, to = 0; from < lines.length; from = to) {
     to = stepEnd(lines, from);
     const step = lines.slice(from, to);
@@ -39,7 +39,7 @@ export async function appendLogs(low: RunStatement, nodeGroup: string, lines: re
       step.map(({ truncated }) => truncated),
       nodeGroup,
     ];
-    await againOnConflict(() => low(appendSql, values));
+    await againOnConflict(() => background(appendSql, values));
   }
 }
 
@@ -49,7 +49,7 @@ async function againOnConflict(work: () => Promise<unknown>): Promise<void> {
       await work();
       return;
     } catch (error) {
-      if (!(error instanceof PgFailure) || error.sqlState !== '23505' || tries === mostTries) throw error;
+      if (!(error instanceof PgFailure) || error.sqlState !== '23505' || tries === maxTries) throw error;
     }
   }
 }
@@ -62,9 +62,11 @@ function stepEnd(lines: readonly LogRow[], from: number): number {
 }
 
 /** Stores which results were acknowledged and which deliveries failed. */
-export async function settleFeedback(low: RunStatement, { taken, failed }: FeedbackSettlement): Promise<void> {
+export async function settleFeedback(background: RunStatement, { taken, failed }: FeedbackSettlement): Promise<void> {
   for (let from = 0; from < taken.length; from += stepSettlements) {
-    await low('DELETE FROM lts.feedback WHERE id = ANY ($1::uuid[])', [taken.slice(from, from + stepSettlements)]);
+    await background('DELETE FROM lts.feedback WHERE id = ANY ($1::uuid[])', [
+      taken.slice(from, from + stepSettlements),
+    ]);
   }
   for (let from = 0; from < failed.length; from += stepSettlements) {
     const step = failed.slice(from, from + stepSettlements);
@@ -74,23 +76,23 @@ export async function settleFeedback(low: RunStatement, { taken, failed }: Feedb
       step.map(({ nextAt }) => nextAt),
       step.map(({ dead }) => dead),
     ];
-    await low(failSql, values);
+    await background(failSql, values);
   }
 }
 
 /** Delivers dead results again, the given ones or all of a group, and returns their number. */
 export async function resendFeedback(
-  low: RunStatement,
+  background: RunStatement,
   ids: readonly string[],
   submitNodeGroup: string,
   now: number,
 ): Promise<number> {
   let total = 0;
   for (let from = 0; from < ids.length; from += stepRows) {
-    total += (await low(`${resendSql} ($2::uuid[])`, [now, ids.slice(from, from + stepRows)])).rowCount ?? 0;
+    total += (await background(`${resendSql} ($2::uuid[])`, [now, ids.slice(from, from + stepRows)])).rowCount ?? 0;
   }
   for (let changed = ids.length === 0 ? stepRows : 0; changed === stepRows; total += changed) {
-    changed = (await low(`${resendSql} ${deadOfGroup}`, [now, submitNodeGroup, stepRows])).rowCount ?? 0;
+    changed = (await background(`${resendSql} ${deadOfGroup}`, [now, submitNodeGroup, stepRows])).rowCount ?? 0;
   }
   return total;
 }

@@ -8,7 +8,7 @@ import type { PostgresAddress } from './connections/address.js';
 import type { Target } from './connections/connection.js';
 
 /** Parameters that pg_dump gets as they are. It refuses those of other drivers. */
-const passedOn = ['options', 'channel_binding', 'connect_timeout', 'gssencmode', 'sslcrl'];
+const dumpParameters = ['options', 'channel_binding', 'connect_timeout', 'gssencmode', 'sslcrl'];
 
 /** Writes a file that only this user can read, and returns its path. */
 type KeepPrivate = (name: string, content: string) => string;
@@ -45,7 +45,7 @@ export function connectionInfo({ parameters }: PostgresAddress, target: Target, 
   const isVerified = sslmode?.startsWith('verify') === true;
   const values = {
     ...target,
-    ...Object.fromEntries(passedOn.map((name) => [name, parameters.get(name)])),
+    ...Object.fromEntries(dumpParameters.map((name) => [name, parameters.get(name)])),
     // All users of this host can see the arguments of a process.
     passfile: password && keep('pgpass', `*:*:*:*:${password.replaceAll(/[\\:]/g, String.raw`\$&`)}\n`),
     sslmode,

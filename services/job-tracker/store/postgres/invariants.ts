@@ -66,19 +66,19 @@ const invariants: readonly { what: string; broken: string }[] = [
   },
 ];
 
-const mostNamed = 5;
+const maxListedRows = 5;
 
 /** Returns a sentence for each violated invariant. */
 export async function findProblems(connection: Connection): Promise<string[]> {
   const problems: string[] = [];
   for (const { what, broken } of invariants) {
     const { rows } = await connection.query<{ name: string }>(
-      `SELECT b.name FROM (${broken}) AS b(name) LIMIT ${mostNamed + 1}`,
+      `SELECT b.name FROM (${broken}) AS b(name) LIMIT ${maxListedRows + 1}`,
       undefined,
     );
     if (rows.length === 0) continue;
-    const names = rows.slice(0, mostNamed).map(({ name }) => name);
-    problems.push(`${names.join(', ')}${rows.length > mostNamed ? ' and others' : ''}: ${what}`);
+    const names = rows.slice(0, maxListedRows).map(({ name }) => name);
+    problems.push(`${names.join(', ')}${rows.length > maxListedRows ? ' and others' : ''}: ${what}`);
   }
   return problems;
 }

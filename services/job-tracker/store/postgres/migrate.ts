@@ -25,10 +25,10 @@ export interface Migrated {
 /** Key of the advisory lock under which one process at a time changes the schema: "lts" as a number. */
 const lockKey = 0x6c7473;
 /** Maximum time that a change of the schema waits for a table, since every commit waits behind it. */
-const lockWithinMs = 2_000;
+const lockTimeoutMs = 2_000;
 /** SQLSTATE of a deadlock. */
 const deadlock = '40P01';
-const mostRepeats = 5;
+const maxRepeats = 5;
 
 /** Reads the migrations of a folder, in order. */
 export function readMigrations(folder: string): Migration[] {
@@ -55,7 +55,7 @@ export async function alone<T>(connection: Connection, work: () => Promise<T>): 
     try {
       return await inTransaction(connection, work);
     } catch (error) {
-      if (connection.isLost || repeats === mostRepeats || (error as { code?: unknown }).code !== deadlock) throw error;
+      if (connection.isLost || repeats === maxRepeats || (error as { code?: unknown }).code !== deadlock) throw error;
     }
   }
 }
@@ -63,7 +63,7 @@ export async function alone<T>(connection: Connection, work: () => Promise<T>): 
 async function inTransaction<T>(connection: Connection, work: () => Promise<T>): Promise<T> {
   await connection.query('BEGIN', undefined);
   try {
-    await connection.query(`SET LOCAL lock_timeout = ${lockWithinMs}`, undefined);
+    await connection.query(`SET LOCAL lock_timeout = ${lockTimeoutMs}`, undefined);
     await connection.query('SELECT pg_advisory_xact_lock($1)', [lockKey]);
     const result = await work();
     await connection.query('COMMIT', undefined);

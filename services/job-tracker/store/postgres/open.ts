@@ -11,7 +11,7 @@ import type { FunctionTexts } from './function-texts.js';
 import { alone, type Migrated, migrate, type Migration, migrations } from './migrate.js';
 import { failureOf, PgFailure } from './pg-errors.js';
 import { acksNotReplicated } from './connections/replication.js';
-import { type Keeps, makeStretches } from './retention/time-partitions.js';
+import { type RetentionLimits, makeTimePartitions } from './retention/time-partitions.js';
 
 /** Requirements of the store to open. */
 export interface Wanted {
@@ -23,7 +23,7 @@ export interface Wanted {
   /** Settings of durability that may be off, because the operator vouches for the storage. */
   acceptOff?: readonly DurabilitySetting[] | undefined;
   /** Determines the length of the time partitions. Undefined leaves their creation to a tracker. */
-  keeps?: Keeps | undefined;
+  keeps?: RetentionLimits | undefined;
   /** The migrations. Default: those of this release. */
   migrations?: readonly Migration[] | undefined;
   /** The functions. Default: those of this release. */
@@ -35,20 +35,20 @@ export interface Wanted {
 /** The oldest server on which the store's tests pass. */
 const oldestServer = 14;
 /** Maximum time of the opening with its migrations. */
-const openWithinMs = 60_000;
+const openTimeoutMs = 60_000;
 
 /** Runs several statements on a connection of their own. Rejects with PgFailure. */
 export async function onConnection<T>(
   options: Omit<ConnectionOptions, 'statementTimeoutMs'>,
   clock: Clock,
   work: (connection: Connection, server: string) => Promise<T>,
-  withinMs = openWithinMs,
+  timeoutMs = openTimeoutMs,
 ): Promise<T> {
   const server = serverName(options.url);
   let connection: Connection | undefined;
   try {
     connection = await Connection.make({ ...options, statementTimeoutMs: 0 }, clock);
-    const result = await withDeadline(work(connection, server), withinMs, `the work on store ${server}`, clock);
+    const result = await withDeadline(work(connection, server), timeoutMs, `the work on store ${server}`, clock);
     await connection.close();
     return result;
   } catch (error) {
@@ -70,7 +70,7 @@ export async function openStore(
     return { identity: await identify(connection, server, wanted), migrated };
   });
   if (wanted.keeps !== undefined && wanted.migrations === undefined)
-    await makeStretches((text, values) => connection.query(text, values), wanted.keeps);
+    await makeTimePartitions((text, values) => connection.query(text, values), wanted.keeps);
   return opened;
 }
 

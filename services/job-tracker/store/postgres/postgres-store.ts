@@ -44,18 +44,18 @@ import { InstanceReads } from './reads/instance-reads.js';
 import { Lanes } from './connections/lanes.js';
 import type { FunctionTexts } from './function-texts.js';
 import type { Migration } from './migrate.js';
-import { BlockNotes } from './search/index-blocks.js';
+import { BlockIndexer } from './search/index-blocks.js';
 import { appendLogs, resendFeedback, settleFeedback } from './background-writes.js';
 import { onConnection, openStore } from './open.js';
 import { type CallKind, OrderedCalls, type RunStatement } from './connections/ordered-calls.js';
 import { load, nextDue, readExecuting, readReady, recount, seekReady } from './reads/owner-reads.js';
 import { fenced, owners, release, take } from './ownership.js';
-import { Cutting } from './retention/cutting.js';
+import { PartitionMaker } from './retention/partition-maker.js';
 import { Purge } from './retention/purge.js';
 import { QueueReads } from './reads/queue-reads.js';
 import { IndexRebuilds } from './retention/rebuild-indexes.js';
 import { Shrinking, sizeOf } from './retention/shrink.js';
-import { dayMs, type Keeps } from './retention/time-partitions.js';
+import { dayMs, type RetentionLimits } from './retention/time-partitions.js';
 import { PostgresStatistics } from './statistics.js';
 import {
   findPastSchedule,
@@ -83,9 +83,9 @@ export interface PostgresStoreOptions {
   who?: string;
   clock?: Clock;
   /** Timeout of every call. Default 30 s. */
-  answerWithinMs?: number;
+  answerTimeoutMs?: number;
   /** Retention of ended runs, which determines the length of the time partitions. Default: 7 days. */
-  keeps?: Keeps;
+  keeps?: RetentionLimits;
   /** For tests: the migrations of another release. */
   migrations?: readonly Migration[];
   functions?: FunctionTexts;
@@ -94,10 +94,10 @@ export interface PostgresStoreOptions {
 }
 
 /** Options without a default here. */
-type OfAnother = 'migrations' | 'functions' | 'spareIndexBytes';
+type TestOptions = 'migrations' | 'functions' | 'spareIndexBytes';
 
 /** Maximum time of a purge. Dropping a time partition first reads all of it. */
-const purgeWithinMs = 600_000;
+const purgeTimeoutMs = 600_000;
 
 /** The queues in a PostgreSQL database. */
 export function createPostgresStore(options: PostgresStoreOptions): QueueStore {
@@ -105,7 +105,7 @@ export function createPostgresStore(options: PostgresStoreOptions): QueueStore {
 }
 
 class PostgresStore implements QueueStore {
-  readonly #options: Required<Omit<PostgresStoreOptions, OfAnother>> & Pick<PostgresStoreOptions, OfAnother>;
+  readonly #options: Required<Omit<PostgresStoreOptions, TestOptions>> & Pick<PostgresStoreOptions, TestOptions>;
   readonly #lanes: Lanes;
   readonly #ordered: OrderedCalls;
   readonly #health: ServerHealth;
@@ -118,12 +118,12 @@ class PostgresStore implements QueueStore {
 
   readonly #read: RunStatement = (text, values) =>
     this.#isOpen ? this.#lanes.read(text, values) : Promise.reject(this.#notOpen());
-  readonly #low: RunStatement = (text, values) =>
-    this.#isOpen ? this.#lanes.low.query(text, values) : Promise.reject(this.#notOpen());
+  readonly #background: RunStatement = (text, values) =>
+    this.#isOpen ? this.#lanes.background.query(text, values) : Promise.reject(this.#notOpen());
 
   readonly #feedback = methodsOf(new FeedbackReads(this.#read));
   readonly #queues = methodsOf(new QueueReads(this.#read));
-  readonly #searchIndex = new BlockNotes(this.#low);
+  readonly #searchIndex = new BlockIndexer(this.#background);
 
   readonly status: StatusStore = {
     ...methodsOf(new InstanceReads(this.#read)),
@@ -133,17 +133,17 @@ class PostgresStore implements QueueStore {
     size: () => sizeOf(this.#read),
   };
   readonly audit: AuditStore = {
-    ...bindAll(this.#low, { appendAudit, forgetAudit, revoke }),
+    ...bindAll(this.#background, { appendAudit, forgetAudit, revoke }),
     ...bindAll(this.#read, { listAudit, listRevocations }),
   };
-  readonly statistics: StatisticsStore = new PostgresStatistics(this.#read, this.#low);
-  readonly users: UserStore = new PostgresUsers(this.#low);
+  readonly statistics: StatisticsStore = new PostgresStatistics(this.#read, this.#background);
+  readonly users: UserStore = new PostgresUsers(this.#background);
 
   readonly readDemands = this.#queues.readDemands;
   readonly readFeedback = this.#feedback.readFeedback;
-  readonly appendLogs = appendLogs.bind(undefined, this.#low);
-  readonly settleFeedback = settleFeedback.bind(undefined, this.#low);
-  readonly resendFeedback = resendFeedback.bind(undefined, this.#low);
+  readonly appendLogs = appendLogs.bind(undefined, this.#background);
+  readonly settleFeedback = settleFeedback.bind(undefined, this.#background);
+  readonly resendFeedback = resendFeedback.bind(undefined, this.#background);
 
   constructor(options: PostgresStoreOptions) {
     this.#options = {
@@ -152,24 +152,24 @@ class PostgresStore implements QueueStore {
       acceptOff: [],
       who: String(process.pid),
       clock: systemClock,
-      answerWithinMs: 30_000,
+      answerTimeoutMs: 30_000,
       keeps: { retentionMs: 7 * dayMs },
       ...options,
     };
-    const { clock, answerWithinMs, requireSyncReplica, acceptOff } = this.#options;
+    const { clock, answerTimeoutMs, requireSyncReplica, acceptOff } = this.#options;
     this.#lanes = new Lanes(this.#options);
-    this.#ordered = new OrderedCalls(this.#lanes.commits, clock, answerWithinMs);
+    this.#ordered = new OrderedCalls(this.#lanes.commits, clock, answerTimeoutMs);
     this.#health = new ServerHealth(this.#lanes, clock, requireSyncReplica, undefined, acceptOff);
     const forgetting = {
-      low: this.#low,
+      background: this.#background,
       onConnection: <T>(work: (connection: Connection) => Promise<T>): Promise<T> =>
-        onConnection({ ...this.#options, what: 'purge' }, clock, work, purgeWithinMs),
+        onConnection({ ...this.#options, what: 'purge' }, clock, work, purgeTimeoutMs),
       clock,
-      cutting: new Cutting(this.#low, clock, this.#options.keeps),
+      partitionMaker: new PartitionMaker(this.#background, clock, this.#options.keeps),
     };
     this.#purge = new Purge(forgetting);
     this.#shrinking = new Shrinking(forgetting);
-    this.#indexes = new IndexRebuilds(this.#low, forgetting.onConnection, options.spareIndexBytes);
+    this.#indexes = new IndexRebuilds(this.#background, forgetting.onConnection, options.spareIndexBytes);
   }
 
   async open(): Promise<StoreIdentity> {
@@ -206,8 +206,8 @@ class PostgresStore implements QueueStore {
     return this.#run('read', (query) => readExecuting(query, [partition], afterSeq, limit));
   }
 
-  recount(nodeGroup: string, most: number): Promise<GroupCounts> {
-    return this.#run('read', (query) => recount(query, nodeGroup, most));
+  recount(nodeGroup: string, max: number): Promise<GroupCounts> {
+    return this.#run('read', (query) => recount(query, nodeGroup, max));
   }
 
   nextDue(partition: number): Promise<number | undefined> {
@@ -235,8 +235,8 @@ class PostgresStore implements QueueStore {
     return this.#indexes.run();
   }
 
-  noteArrivals(): Promise<void> {
-    return this.#searchIndex.note();
+  indexArrivals(): Promise<void> {
+    return this.#searchIndex.index();
   }
 
   shrink(maxBytes: number, until: number, limit: number): Promise<number> {

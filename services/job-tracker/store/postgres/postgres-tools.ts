@@ -11,7 +11,7 @@ import { migrations, presentVersions } from './migrate.js';
 import { onConnection, openStore, type Wanted } from './open.js';
 
 /** Maximum time of a check, a backup or a contracting migration. */
-const withinMs = 3_600_000;
+const timeoutMs = 3_600_000;
 
 /** Tools on the schema lts of one database. */
 export class PostgresTools implements StoreTools {
@@ -96,7 +96,7 @@ export class PostgresTools implements StoreTools {
       { url: this.#url, what, who: String(process.pid), pooled: this.#pooled },
       this.#clock,
       work,
-      withinMs,
+      timeoutMs,
     );
   }
 }

@@ -6,7 +6,7 @@ import {
   type SeenRelease,
   type StatisticsStore,
   statisticsStep,
-  type Stretch,
+  type Bucket,
   typeKey,
   typeOfKey,
 } from '../statistics-store.js';
@@ -28,7 +28,7 @@ const which = {
 };
 
 const readText = (of: CountsFilter['of']): string =>
-  `SELECT c.node_group AS "nodeGroup", c.type, n.stretch, n.at, n.counts FROM lts.counted c CROSS JOIN LATERAL (
+  `SELECT c.node_group AS "nodeGroup", c.type, n.stretch AS bucket, n.at, n.counts FROM lts.counted c CROSS JOIN LATERAL (
       SELECT * FROM lts.run_count WHERE counted_id = c.counted_id AND stretch = $3 AND at >= $4 AND at < $5 OFFSET 0) n
     WHERE $1::text IS NOT NULL AND $2::text IS NOT NULL AND ${which[of]} ORDER BY n.at`;
 
@@ -39,44 +39,44 @@ const forgetText = `DELETE FROM lts.run_count WHERE (counted_id, stretch, at, pr
 /** The statistics in PostgreSQL. */
 export class PostgresStatistics implements StatisticsStore {
   readonly #read: RunStatement;
-  readonly #low: RunStatement;
+  readonly #background: RunStatement;
 
-  constructor(read: RunStatement, low: RunStatement) {
+  constructor(read: RunStatement, background: RunStatement) {
     this.#read = read;
-    this.#low = low;
+    this.#background = background;
   }
 
   async writeCounts(process: number, rows: readonly CountedRuns[]): Promise<void> {
     for (let from = 0; from < rows.length; from += statisticsStep) {
       const step = rows.slice(from, from + statisticsStep);
-      await this.#low(writeText, [
+      await this.#background(writeText, [
         process,
         step.map(({ nodeGroup }) => nodeGroup),
         step.map(({ type }) => typeKey(type)),
-        step.map(({ stretch }) => stretch),
+        step.map(({ bucket }) => bucket),
         step.map(({ at }) => at),
         step.map(({ counts }) => counts),
       ]);
     }
   }
 
-  async readCounts({ of, nodeGroup, type, stretch, from, until }: CountsFilter): Promise<CountedRuns[]> {
+  async readCounts({ of, nodeGroup, type, bucket, from, until }: CountsFilter): Promise<CountedRuns[]> {
     type Row = Omit<CountedRuns, 'type'> & { type: string };
-    const { rows } = await this.#read<Row>(readText(of), [nodeGroup, typeKey(type), stretch, from, until]);
+    const { rows } = await this.#read<Row>(readText(of), [nodeGroup, typeKey(type), bucket, from, until]);
     return rows.map((row) => ({ ...row, type: typeOfKey(row.type) }));
   }
 
-  async forgetCounts(stretch: Stretch, before: number): Promise<number> {
-    const forgotten = (await this.#low(forgetText, [stretch, before])).rowCount ?? 0;
+  async forgetCounts(bucket: Bucket, before: number): Promise<number> {
+    const forgotten = (await this.#background(forgetText, [bucket, before])).rowCount ?? 0;
     // Its last numbers were those of an hour, so none are left.
-    if (forgotten === 0 && stretch === hourMs)
-      await this.#low('DELETE FROM lts.counted WHERE used_at < $1', [before - hourMs]);
+    if (forgotten === 0 && bucket === hourMs)
+      await this.#background('DELETE FROM lts.counted WHERE used_at < $1', [before - hourMs]);
     return forgotten;
   }
 
-  async noteRelease({ nodeGroup, name, firstAt }: SeenRelease): Promise<void> {
+  async saveRelease({ nodeGroup, name, firstAt }: SeenRelease): Promise<void> {
     const text = 'INSERT INTO lts.release (node_group, name, first_at) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING';
-    await this.#low(text, [nodeGroup, name, firstAt]);
+    await this.#background(text, [nodeGroup, name, firstAt]);
   }
 
   async listReleases(nodeGroup: GroupChoice, until: number, limit: number): Promise<SeenRelease[]> {

@@ -23,45 +23,46 @@ const listText = `SELECT ${sessionColumns}, u.stamp IS DISTINCT FROM s.stamp AS 
 
 /** Users and their sessions in PostgreSQL. */
 export class PostgresUsers implements UserStore {
-  readonly #low: RunStatement;
+  readonly #background: RunStatement;
 
-  constructor(low: RunStatement) {
-    this.#low = low;
+  constructor(background: RunStatement) {
+    this.#background = background;
   }
 
   async keepKey(key: string): Promise<string> {
-    if (key !== '') await this.#low('INSERT INTO lts.login_key (id, key) VALUES (1, $1) ON CONFLICT DO NOTHING', [key]);
-    return (await this.#low<{ key: string }>('SELECT key FROM lts.login_key')).rows[0]?.key ?? '';
+    if (key !== '')
+      await this.#background('INSERT INTO lts.login_key (id, key) VALUES (1, $1) ON CONFLICT DO NOTHING', [key]);
+    return (await this.#background<{ key: string }>('SELECT key FROM lts.login_key')).rows[0]?.key ?? '';
   }
 
   async findUser(name: string): Promise<UserRow | undefined> {
     const text = `SELECT ${userColumns} FROM lts.login_user u WHERE name = $1`;
-    return (await this.#low<Row<UserRow>>(text, [name])).rows[0];
+    return (await this.#background<Row<UserRow>>(text, [name])).rows[0];
   }
 
   async listUsers(): Promise<UserRow[]> {
     const text = `SELECT ${userColumns} FROM lts.login_user u ORDER BY name COLLATE "C"`;
-    return (await this.#low<Row<UserRow>>(text)).rows;
+    return (await this.#background<Row<UserRow>>(text)).rows;
   }
 
   async saveUser(user: UserRow, from: string, keptSession: string): Promise<boolean> {
     const { name, password, roles, stamp, createdAt, changedAt } = user;
     const { rowCount } =
       from === ''
-        ? await this.#low(addText, [name, password, roles, stamp, createdAt, changedAt])
-        : await this.#low(changeText, [name, password, roles, stamp, changedAt, from, keptSession]);
+        ? await this.#background(addText, [name, password, roles, stamp, createdAt, changedAt])
+        : await this.#background(changeText, [name, password, roles, stamp, changedAt, from, keptSession]);
     return rowCount === 1;
   }
 
   async deleteUser(name: string): Promise<boolean> {
-    return (await this.#low('DELETE FROM lts.login_user WHERE name = $1', [name])).rowCount === 1;
+    return (await this.#background('DELETE FROM lts.login_user WHERE name = $1', [name])).rowCount === 1;
   }
 
   async addSession(session: SessionRow, endedBefore: number): Promise<boolean> {
     const { id, name, address, device, stamp, createdAt, usedAt, endsAt } = session;
-    await this.#low('DELETE FROM lts.login_session WHERE ends_at < $1', [endedBefore]);
-    await this.#low(forgetText, [endedBefore]);
-    const { rowCount } = await this.#low(
+    await this.#background('DELETE FROM lts.login_session WHERE ends_at < $1', [endedBefore]);
+    await this.#background(forgetText, [endedBefore]);
+    const { rowCount } = await this.#background(
       `INSERT INTO lts.login_session (id, name, address, device, stamp, created_at, used_at, ends_at)
          VALUES ($1, $2, $3, $4, $5, $6, $7, $8) ON CONFLICT (id) DO NOTHING`,
       [id, name, address, device, stamp, createdAt, usedAt, endsAt],
@@ -70,18 +71,18 @@ export class PostgresUsers implements UserStore {
   }
 
   async useSession(id: string, usedAt: number, limits: SessionLimits): Promise<UsedSession | undefined> {
-    const values = [id, usedAt, usedAt + limits.idleMs, limits.longestMs];
-    const session = (await this.#low<Row<SessionRow>>(useText, values)).rows[0];
+    const values = [id, usedAt, usedAt + limits.idleMs, limits.maxLifetimeMs];
+    const session = (await this.#background<Row<SessionRow>>(useText, values)).rows[0];
     const user = session && (await this.findUser(session.name));
     // The user may have changed since.
     return user === undefined || user.stamp !== session?.stamp ? undefined : { session, user };
   }
 
   async endSession(id: string): Promise<void> {
-    await this.#low("UPDATE lts.login_session SET stamp = '' WHERE id = $1", [id]);
+    await this.#background("UPDATE lts.login_session SET stamp = '' WHERE id = $1", [id]);
   }
 
   async listSessions(): Promise<Listed[]> {
-    return (await this.#low<Row<Listed>>(listText)).rows;
+    return (await this.#background<Row<Listed>>(listText)).rows;
   }
 }

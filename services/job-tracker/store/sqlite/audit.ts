@@ -1,8 +1,8 @@
 import type { Database } from 'better-sqlite3';
 import type { Revocation } from '../../../../shared/access/tokens/revocations.js';
-import { type AuditFilter, auditLooked, type AuditRow, auditStep } from '../audit-store.js';
+import { type AuditFilter, maxAuditScan, type AuditRow, auditStep } from '../audit-store.js';
 import { hasChosen, patternsOf } from './reads/chosen-groups.js';
-import type { LowerLaneWork } from './background-writes.js';
+import type { BackgroundWork } from './background-writes.js';
 import type { Writer } from './threads/writer.js';
 
 const columns = `at, jobs, caller, via, address, method, node_group AS nodeGroup, target, old_value AS oldValue, new_value AS newValue,
@@ -10,7 +10,7 @@ const columns = `at, jobs, caller, via, address, method, node_group AS nodeGroup
 const addText = `INSERT INTO audit (at, jobs, caller, via, address, method, node_group, target, old_value, new_value, reason, message)
   VALUES (@at, @jobs, @caller, @via, @address, @method, @nodeGroup, @target, @oldValue, @newValue, @reason, @message)`;
 
-export function* appendAudit(writer: Writer, rows: readonly Omit<AuditRow, 'seq'>[]): LowerLaneWork<void> {
+export function* appendAudit(writer: Writer, rows: readonly Omit<AuditRow, 'seq'>[]): BackgroundWork<void> {
   for (let from = 0; from < rows.length; from += auditStep) {
     writer.transact(({ db }) => {
       const add = db.prepare(addText);
@@ -20,7 +20,7 @@ export function* appendAudit(writer: Writer, rows: readonly Omit<AuditRow, 'seq'
   }
 }
 
-export function* forgetAudit(writer: Writer, before: number, keep: number): LowerLaneWork<number> {
+export function* forgetAudit(writer: Writer, before: number, keep: number): BackgroundWork<number> {
   const text = `DELETE FROM audit WHERE seq IN (SELECT seq FROM audit ORDER BY seq LIMIT ${auditStep})
     AND (at < ? OR seq <= (SELECT max(seq) FROM audit) - ?)`;
   const forgotten = writer.transact(({ db }) => db.prepare(text).run(before, keep).changes);
@@ -28,7 +28,7 @@ export function* forgetAudit(writer: Writer, before: number, keep: number): Lowe
   return forgotten;
 }
 
-export function* revoke(writer: Writer, { name, tokenId, revokedAt }: Revocation): LowerLaneWork<void> {
+export function* revoke(writer: Writer, { name, tokenId, revokedAt }: Revocation): BackgroundWork<void> {
   const text = 'INSERT OR REPLACE INTO revoked (name, token_id, revoked_at) VALUES (?, ?, ?)';
   writer.transact(({ db }) => db.prepare(text).run(name, tokenId, revokedAt));
   yield;
@@ -41,7 +41,7 @@ export function listAudit(
   const first = db
     .prepare<[number, number], number>('SELECT seq FROM audit WHERE seq < ? ORDER BY seq DESC LIMIT 1 OFFSET ?')
     .pluck()
-    .get(before, auditLooked - 1);
+    .get(before, maxAuditScan - 1);
   const rows = db
     .prepare<[object], AuditRow>(
       `SELECT seq, ${columns} FROM audit WHERE seq < @before AND seq >= @first AND (@caller = '' OR caller = @caller)

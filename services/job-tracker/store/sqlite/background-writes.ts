@@ -13,10 +13,10 @@ const stepSettlements = 500;
 const stepBytes = 256 * 1024;
 
 /** Work of the background queue. Every step is one small transaction, and commits may run between two steps. */
-export type LowerLaneWork<T> = Generator<void, T>;
+export type BackgroundWork<T> = Generator<void, T>;
 
 /** Appends log lines. Lines of unknown instances, and of other groups, are dropped. */
-export function* appendLogs(writer: Writer, nodeGroup: string, lines: readonly LogRow[]): LowerLaneWork<void> {
+export function* appendLogs(writer: Writer, nodeGroup: string, lines: readonly LogRow[]): BackgroundWork<void> {
   let from = 0;
   while (from < lines.length) {
     const to = stepEnd(lines, from);
@@ -55,7 +55,7 @@ function stepEnd(lines: readonly LogRow[], from: number): number {
 }
 
 /** Removes delivered results and records failed deliveries. */
-export function* settleFeedback(writer: Writer, settled: FeedbackSettlement): LowerLaneWork<void> {
+export function* settleFeedback(writer: Writer, settled: FeedbackSettlement): BackgroundWork<void> {
   for (let from = 0; from < settled.taken.length; from += stepSettlements) {
     const step = settled.taken.slice(from, from + stepSettlements);
     writer.transact(({ db }) => {
@@ -86,7 +86,7 @@ export function* resendFeedback(
   ids: readonly string[],
   submitNodeGroup: string,
   now: number,
-): LowerLaneWork<number> {
+): BackgroundWork<number> {
   const again = 'UPDATE feedback SET dead = 0, deliveries = 0, next_at = ?';
   if (ids.length === 0) {
     let total = 0;

@@ -51,9 +51,9 @@ export interface SqliteStoreOptions {
   /** The clock for deadlines on this side of the threads. */
   clock?: Clock;
   /** Time beyond lockWaitMs after which a call without an answer fails, in milliseconds. Default 30 s. */
-  answerWithinMs?: number;
+  answerTimeoutMs?: number;
   /** Maximum time in which the threads may close before they are ended, in milliseconds. Default 10 s. */
-  closeWithinMs?: number;
+  closeTimeoutMs?: number;
   /** Faults for tests. */
   faults?: readonly StoreFault[];
 }
@@ -87,7 +87,7 @@ class SqliteStore implements QueueStore {
     ...pick(this.#reads, 'listAudit', 'listRevocations'),
   };
   readonly statistics: StatisticsStore = {
-    ...pick(this.#writes, 'writeCounts', 'forgetCounts', 'noteRelease'),
+    ...pick(this.#writes, 'writeCounts', 'forgetCounts', 'saveRelease'),
     ...pick(this.#reads, 'readCounts', 'listReleases'),
   };
   readonly users: UserStore = this.#writes;
@@ -101,7 +101,7 @@ class SqliteStore implements QueueStore {
   readonly appendLogs = this.#writes.appendLogs;
   readonly settleFeedback = this.#writes.settleFeedback;
   readonly resendFeedback = this.#writes.resendFeedback;
-  readonly noteArrivals = this.#writes.noteArrivals;
+  readonly indexArrivals = this.#writes.indexArrivals;
   readonly shrink = this.#writes.shrink;
   readonly readUnguardedRuns = this.#writes.readUnguardedRuns;
   readonly owners = this.#reads.owners;
@@ -114,7 +114,7 @@ class SqliteStore implements QueueStore {
     this.#clock = options.clock ?? systemClock;
     const { file, cluster, partitions, lockWaitMs = 10_000, faults = [] } = options;
     const data: WriterOptions = { file, cluster, partitions, lockWaitMs, faults };
-    this.#writer = this.#thread('./threads/writer-thread.js', data, lockWaitMs + (options.answerWithinMs ?? 30_000));
+    this.#writer = this.#thread('./threads/writer-thread.js', data, lockWaitMs + (options.answerTimeoutMs ?? 30_000));
   }
 
   async open(): Promise<StoreIdentity> {
@@ -194,7 +194,7 @@ class SqliteStore implements QueueStore {
     const enough = new AbortController();
     await Promise.race([
       closing,
-      this.#clock.sleep(this.#options.closeWithinMs ?? 10_000, enough.signal).catch(() => undefined),
+      this.#clock.sleep(this.#options.closeTimeoutMs ?? 10_000, enough.signal).catch(() => undefined),
     ]);
     enough.abort();
     await thread.end();
@@ -220,7 +220,7 @@ class SqliteStore implements QueueStore {
     this.#reader ??= this.#thread<StoreThread<ReaderCalls, never>>(
       './threads/reader-thread.js',
       { file: this.#options.file },
-      this.#options.answerWithinMs ?? 30_000,
+      this.#options.answerTimeoutMs ?? 30_000,
     );
     return withBuffers(await this.#reader.call(name as never, args as never));
   }

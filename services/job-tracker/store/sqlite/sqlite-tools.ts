@@ -12,7 +12,7 @@ import { latestVersion, schemaVersion } from './migrate.js';
 import { describeFailure, reasonOfDriver } from './sqlite-errors.js';
 
 /** Maximum number of problems that are listed. */
-const mostProblems = 20;
+const maxProblems = 20;
 
 /** Tools on one SQLite file. */
 export class SqliteTools implements StoreTools {
@@ -26,7 +26,7 @@ export class SqliteTools implements StoreTools {
 
   async check(): Promise<StoreReport> {
     return this.#reading((db) => {
-      const found = db.pragma(`integrity_check(${mostProblems})`) as { integrity_check: string }[];
+      const found = db.pragma(`integrity_check(${maxProblems})`) as { integrity_check: string }[];
       const problems = found.map((row) => row.integrity_check).filter((text) => text !== 'ok');
       const schema = schemaVersion(db);
       const latest = latestVersion();

@@ -1,6 +1,6 @@
 import type { Database } from 'better-sqlite3';
 import type { SessionLimits, SessionRow, UsedSession, UserRow, UserStore } from '../user-store.js';
-import type { LowerLaneWork } from './background-writes.js';
+import type { BackgroundWork } from './background-writes.js';
 import type { Writer } from './threads/writer.js';
 
 type Listed = SessionRow & { isOver: boolean };
@@ -51,7 +51,7 @@ const calls = {
     const session = db.prepare<[string], SessionRow>(find).get(id);
     const user = session && calls.findUser(db, session.name);
     if (session === undefined || user?.stamp !== session.stamp) return undefined;
-    const endsAt = Math.min(usedAt + limits.idleMs, session.createdAt + limits.longestMs);
+    const endsAt = Math.min(usedAt + limits.idleMs, session.createdAt + limits.maxLifetimeMs);
     if (endsAt <= usedAt) return undefined;
     db.prepare('UPDATE login_session SET used_at = ?, ends_at = ? WHERE id = ?').run(usedAt, endsAt, id);
     return { session: { ...session, usedAt, endsAt }, user };
@@ -67,12 +67,12 @@ const calls = {
 } satisfies { [K in keyof UserStore]: (db: Database, ...args: Parameters<UserStore[K]>) => unknown };
 
 type UserCalls = {
-  [K in keyof UserStore]: (...args: Parameters<UserStore[K]>) => LowerLaneWork<Awaited<ReturnType<UserStore[K]>>>;
+  [K in keyof UserStore]: (...args: Parameters<UserStore[K]>) => BackgroundWork<Awaited<ReturnType<UserStore[K]>>>;
 };
 
 /** Returns the calls of a UserStore for the background queue. Each runs in one transaction. */
 export function userCalls(writer: Writer): UserCalls {
-  function* transact(run: (db: Database, ...args: never[]) => unknown, ...args: never[]): LowerLaneWork<unknown> {
+  function* transact(run: (db: Database, ...args: never[]) => unknown, ...args: never[]): BackgroundWork<unknown> {
     const result = writer.transact(({ db }) => run(db, ...args));
     yield;
     return result;

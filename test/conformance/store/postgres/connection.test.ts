@@ -78,7 +78,7 @@ function newLane(url = server.url, options: Partial<LaneOptions> = {}): Lane {
     pooled: false,
     statementTimeoutMs: 0,
     clock: systemClock,
-    answerWithinMs: 10_000,
+    answerTimeoutMs: 10_000,
     isPatient: true,
     onReadOnly: () => undefined,
     ...options,

@@ -124,7 +124,7 @@ describe('a PostgreSQL that fails', () => {
 
   it('turns read-only and back: the store is AWAY in the meantime and recovers by itself', async () => {
     const made = await server();
-    const open = await OpenStore.of(connect(made.url, { answerWithinMs: 2_000 }));
+    const open = await OpenStore.of(connect(made.url, { answerTimeoutMs: 2_000 }));
     await set(made.url, 'default_transaction_read_only', 'on');
     // The session of the commits gets the new setting a little later.
     const { job, outcome } = await eventually(async () => {
@@ -177,7 +177,7 @@ describe('a PostgreSQL that fails', () => {
 
   it('holds a lock: the server gives the commit up in time, and nothing of it is stored', async () => {
     const made = await server();
-    const open = await OpenStore.of(connect(made.url, { answerWithinMs: 1_500 }));
+    const open = await OpenStore.of(connect(made.url, { answerTimeoutMs: 1_500 }));
     const blocker = await session(made.url);
     await blocker.query('BEGIN; LOCK TABLE lts.instance');
     const job = admit();
@@ -189,7 +189,7 @@ describe('a PostgreSQL that fails', () => {
 
   it('holds a lock without a time limit: the outcome is unknown until the partition is taken again', async () => {
     const made = await server();
-    const open = await OpenStore.of(connect(made.url, { answerWithinMs: 1_000, pooled: true }));
+    const open = await OpenStore.of(connect(made.url, { answerTimeoutMs: 1_000, pooled: true }));
     const blocker = await session(made.url);
     await blocker.query('BEGIN; LOCK TABLE lts.instance');
     const job = admit();
@@ -214,7 +214,7 @@ describe('a PostgreSQL that fails', () => {
     onTestFinished(() => proxy.stop());
     const url = new URL(made.url);
     url.port = String(proxy.port);
-    const open = await OpenStore.of(connect(url.href, { answerWithinMs: 1_500 }));
+    const open = await OpenStore.of(connect(url.href, { answerTimeoutMs: 1_500 }));
     const lost = admit({ taskId: 'lost' });
     proxy.swallowOnce('down');
     await expect(open.one(lost)).rejects.toMatchObject({ rolledBack: false });
@@ -423,7 +423,7 @@ describe('the health of PostgreSQL', () => {
   it('warns of a snapshot that is open for long and names its session, while the queues still answer', async () => {
     ({ url } = await made);
     const open = await OpenStore.of(connect(url));
-    const lanes = new Lanes({ url, pooled: false, who: 'health', clock: systemClock, answerWithinMs: 5_000 });
+    const lanes = new Lanes({ url, pooled: false, who: 'health', clock: systemClock, answerTimeoutMs: 5_000 });
     onTestFinished(() => lanes.close());
     const health = new ServerHealth(lanes, systemClock, false, { longSnapshotMs: 300, clockOffsetMs: 5_000 });
     const reader = await session(url, 'a report');

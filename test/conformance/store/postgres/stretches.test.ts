@@ -6,7 +6,7 @@ import { partKey } from '../../../../services/job-tracker/store/task-key.js';
 import { idMaker } from '../../../../shared/ids.js';
 import { systemClock } from '../../../../shared/time/clock.js';
 import { Connection } from '../../../../services/job-tracker/store/postgres/connections/connection.js';
-import { dropStretch } from '../../../../services/job-tracker/store/postgres/retention/time-partitions.js';
+import { dropTimePartition } from '../../../../services/job-tracker/store/postgres/retention/time-partitions.js';
 import { admit, finish, OpenStore } from '../fixture.js';
 import { type PostgresBench, SharedPostgres } from './fixture.js';
 
@@ -231,7 +231,7 @@ describe('the days of the histories', () => {
       },
     };
     const day = { name: date, from: noon - dayMs / 2, to: noon + dayMs / 2 };
-    expect(await dropStretch(meddled, day, noon + dayMs)).toBe('busy');
+    expect(await dropTimePartition(meddled, day, noon + dayMs)).toBe('busy');
     await connection.close();
     expect(await tables()).toHaveLength(4);
     expect(await open.stateOf(late.id)).toBe('EXECUTING');

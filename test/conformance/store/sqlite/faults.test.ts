@@ -111,7 +111,7 @@ describe('faults of SQLite', () => {
   it('the outcome of a commit without an answer in time is unknown, and the next take waits for it', async () => {
     const faults = [fault(2, 'work', { stallMs: 5_000 })];
     const open = await eventually(() =>
-      OpenStore.of(bench.connect({ lockWaitMs: 500, answerWithinMs: 1_500, faults })),
+      OpenStore.of(bench.connect({ lockWaitMs: 500, answerTimeoutMs: 1_500, faults })),
     );
     const job = admit();
     await expect(open.one(job)).rejects.toMatchObject({
@@ -126,7 +126,7 @@ describe('faults of SQLite', () => {
 
   it('close ends a blocked thread', async () => {
     const open = await OpenStore.of(
-      bench.connect({ closeWithinMs: 200, faults: [fault(2, 'work', { stallMs: 600_000 })] }),
+      bench.connect({ closeTimeoutMs: 200, faults: [fault(2, 'work', { stallMs: 600_000 })] }),
     );
     const hanging = open.one(admit()).catch((error: unknown) => error);
     // The thread would hang for ten minutes.

@@ -14,7 +14,7 @@ import { EnrollSet, FireSet } from './schedule-codec.js';
 export const commitText = `SELECT * FROM lts.commit(${Array.from({ length: 19 }, (_, i) => `$${i + 1}`).join(', ')})`;
 
 /** Maximum transitions of a commit. It has 8,192 numbers for owed results, two for each transition. */
-export const mostTransitions = 4_095;
+export const maxTransitions = 4_095;
 
 /** In a round, `ends` and `hands` name each arrival only once. */
 interface Round {
@@ -95,7 +95,7 @@ export class BatchPacker {
             t.partition,
             this.#group(t.nodeGroup, -1),
             t.at,
-            t.bound?.most ?? 0,
+            t.bound?.max ?? 0,
             t.taskId ?? '',
             t.bound?.halted ? 'halted' : '',
           );
@@ -149,7 +149,7 @@ export class BatchPacker {
           t.at,
           changeCodes[t.change],
           t.taskId,
-          JSON.stringify({ next: t.nextAt, version: t.version, ...t.bound }),
+          JSON.stringify({ next: t.nextAt, version: t.version, most: t.bound?.max, halted: t.bound?.halted }),
         );
       case 'endRuns':
         return this.#single(
@@ -160,7 +160,7 @@ export class BatchPacker {
           t.at,
           leftCodes[t.by],
           t.taskId,
-          String(t.most),
+          String(t.max),
         );
       case 'release':
         return this.#single(ord, aloneCodes.release, t.partition, 0, t.seq, t.at, '', '');
@@ -271,7 +271,7 @@ export class BatchPacker {
     this.#round = { admits: 0, hands: 0, ends: 0 };
     this.#inRound.clear();
     if (this.#fires.size > 0)
-      this.#pushAlone(0, aloneCodes.fires, 0, 0, this.#fires.usedAt, this.#fires.most, ...this.#fires.texts());
+      this.#pushAlone(0, aloneCodes.fires, 0, 0, this.#fires.usedAt, this.#fires.max, ...this.#fires.texts());
     if (this.#enrolls.size > 0) this.#pushAlone(0, aloneCodes.enrolls, 0, 0, 0, 0, ...this.#enrolls.texts());
     this.#fires = new FireSet();
     this.#enrolls = new EnrollSet();

@@ -2,7 +2,7 @@ import { messageOf } from '../../../../../shared/errors/lts-error.js';
 import { CommitFailed } from '../../commit-failed.js';
 import type { CommitBatch } from '../../queue-store.js';
 import type { Outcome, Transition } from '../../transitions.js';
-import { BatchPacker, commitText, mostTransitions } from './commit-codec.js';
+import { BatchPacker, commitText, maxTransitions } from './commit-codec.js';
 import { isClash, outcomesOf, type OutcomeRow } from './commit-outcomes.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 import { refused } from '../../common/refused.js';
@@ -36,7 +36,7 @@ export class Clashes {
     return this.#careful > 0;
   }
 
-  note(rows: readonly OutcomeRow[]): void {
+  record(rows: readonly OutcomeRow[]): void {
     if (rows.some(isClash)) this.#careful = carefulCommits;
     else if (this.#careful > 0) this.#careful--;
   }
@@ -59,7 +59,7 @@ class Commit {
     try {
       const { rows } = await this.#query<OutcomeRow>(commitText, BatchPacker.values(batch, this.#clashes.areLikely));
       this.#isStored = true;
-      this.#clashes.note(rows);
+      this.#clashes.record(rows);
       return outcomesOf(batch, rows);
     } catch (error) {
       if (!(error instanceof PgFailure) || error.kind !== 'data') throw error;
@@ -117,10 +117,10 @@ function forgotten(t: Transition, ids: ReadonlySet<string>): Outcome | undefined
 }
 
 function refuseUnfit({ epochs, transitions }: CommitBatch): void {
-  if (transitions.length > mostTransitions) {
+  if (transitions.length > maxTransitions) {
     throw new CommitFailed(
       'STORE_FAILED',
-      `a commit brings ${transitions.length} transitions, at most ${mostTransitions} are possible`,
+      `a commit brings ${transitions.length} transitions, at most ${maxTransitions} are possible`,
       true,
     );
   }

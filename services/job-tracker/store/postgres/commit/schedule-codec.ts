@@ -75,7 +75,7 @@ export class FireSet {
   readonly #ids = new Set<string>();
   readonly #workers = new WorkerPlaces();
   #usedAt = 0;
-  #most = 0;
+  #max = 0;
 
   get size(): number {
     return this.#rows.length;
@@ -87,8 +87,8 @@ export class FireSet {
   }
 
   /** Greatest number of times in one fire. */
-  get most(): number {
-    return this.#most;
+  get max(): number {
+    return this.#max;
   }
 
   conflictsWith({ sched, runs, passed }: Fire): boolean {
@@ -102,7 +102,7 @@ export class FireSet {
     this.#scheds.add(sched);
     for (const { id } of [...runs, ...passed]) this.#ids.add(id);
     this.#usedAt = Math.max(this.#usedAt, at);
-    this.#most = Math.max(this.#most, times.length);
+    this.#max = Math.max(this.#max, times.length);
     this.#rows.push({
       ord,
       part,

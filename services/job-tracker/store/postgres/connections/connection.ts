@@ -32,8 +32,8 @@ type Check = (connection: Connection) => Promise<void>;
 const lastPrimary = new Map<string, number>();
 
 /** Maximum time to connect to one host. */
-const connectWithinMs = 5_000;
-const goodByeWithinMs = 1_000;
+const connectTimeoutMs = 5_000;
+const goodByeTimeoutMs = 1_000;
 /** Time within which the server notices that the client is gone, also during a statement. */
 const goneAfterMs = 10_000;
 const checkEveryMs = 2_000;
@@ -63,7 +63,7 @@ export class Connection {
     this.#client = makeClient(options, host, this.#socket);
     this.#client.on('error', (error) => this.#end(error));
     this.#client.on('end', () => this.#end(undefined));
-    this.#client.on('notice', (notice) => this.#hear(notice));
+    this.#client.on('notice', (notice) => this.#onNotice(notice));
   }
 
   /**
@@ -100,8 +100,8 @@ export class Connection {
   ): Promise<Connection> {
     const connection = new Connection(options, host, clock);
     const timer = clock.after(
-      connectWithinMs,
-      () => connection.destroy(new Error(`no connection within ${connectWithinMs} ms`)),
+      connectTimeoutMs,
+      () => connection.destroy(new Error(`no connection within ${connectTimeoutMs} ms`)),
       { unref: true },
     );
     try {
@@ -149,7 +149,7 @@ export class Connection {
   /** Ends the session, without waiting for a server that no longer answers. */
   async close(): Promise<void> {
     this.#isLost = true;
-    const timer = this.#clock.after(goodByeWithinMs, () => this.#socket.destroy());
+    const timer = this.#clock.after(goodByeTimeoutMs, () => this.#socket.destroy());
     await this.#client.end().catch(() => undefined);
     timer.cancel();
   }
@@ -181,7 +181,7 @@ export class Connection {
    * server reports success. The warning has no code of its own and a translated text, so only the name of its function
    * identifies it.
    */
-  #hear({ routine, message = '' }: { routine?: string | undefined; message?: string | undefined }): void {
+  #onNotice({ routine, message = '' }: { routine?: string | undefined; message?: string | undefined }): void {
     if (routine !== standbyWait) return;
     const text = `store ${this.#server}: ${message}; what was committed may be missing on the stand-by, so it is not confirmed`;
     this.destroy(new PgFailure('STORE_FAILED', text, { rolledBack: false, kind: 'away' }));

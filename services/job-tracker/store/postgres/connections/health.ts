@@ -22,7 +22,7 @@ export interface WarningLimits {
 
 export const warningLimits: WarningLimits = { longSnapshotMs: 60_000, clockOffsetMs: 5_000 };
 
-const readWithinMs = 2_000;
+const readTimeoutMs = 2_000;
 /** Interval between checks for warnings. */
 const warningsEveryMs = 5_000;
 
@@ -59,7 +59,7 @@ export class ServerHealth {
         // The first measurement may include the time to connect.
         if (this.#serverClock.against(this.#clock) === undefined) await this.#measure();
         await this.#measure();
-        if (this.#clock.monotonic() - this.#warnedAt >= warningsEveryMs) await this.#look();
+        if (this.#clock.monotonic() - this.#warnedAt >= warningsEveryMs) await this.#checkSessions();
       } catch (error) {
         if (!(error instanceof PgFailure)) throw error;
         away = error;
@@ -75,15 +75,15 @@ export class ServerHealth {
     const { rows } = await this.#lanes.read<{ now: number }>(
       'SELECT (extract(epoch FROM clock_timestamp()) * 1000)::bigint AS now',
       undefined,
-      readWithinMs,
+      readTimeoutMs,
     );
     this.#serverClock.heard(rows[0]?.now ?? 0, sent, this.#clock.monotonic());
   }
 
-  async #look(): Promise<void> {
+  async #checkSessions(): Promise<void> {
     const warnings: StoreWarning[] = [];
     const query = <R extends pg.QueryResultRow>(text: string): Promise<pg.QueryResult<R>> =>
-      this.#lanes.read<R>(text, undefined, readWithinMs);
+      this.#lanes.read<R>(text, undefined, readTimeoutMs);
     const losable = await acksNotDurable(query, this.#acceptOff);
     if (losable !== undefined) warnings.push({ reason: 'ACKS_NOT_DURABLE', message: losable });
     const unsafe = await acksNotReplicated(query, this.#demanded);
@@ -93,7 +93,7 @@ export class ServerHealth {
        WHERE datname = current_database() AND backend_type = 'client backend' AND pid <> pg_backend_pid() AND backend_xmin IS NOT NULL
          AND xact_start < clock_timestamp() - $1 * interval '1 ms' ORDER BY xact_start LIMIT 3`,
       [this.#limits.longSnapshotMs],
-      readWithinMs,
+      readTimeoutMs,
     );
     for (const { pid, name, age } of rows) {
       const message = `session ${pid} (${name === '' ? 'no application_name' : name}) has held a snapshot for ${formatDuration(Math.round(age / 1000) * 1000)}: vacuum cannot clean the queues, which get slow; end it, or SELECT pg_terminate_backend(${pid})`;

@@ -8,7 +8,7 @@ import { failureOf, PgFailure } from '../pg-errors.js';
 export interface LaneOptions extends ConnectionOptions {
   clock: Clock;
   /** Timeout of every call. */
-  answerWithinMs: number;
+  answerTimeoutMs: number;
   /** Whether calls wait while the server is away. Otherwise they are rejected. */
   isPatient: boolean;
   /** Called when the server accepts no writes, which concerns its other connections, too. */
@@ -33,7 +33,7 @@ interface Call {
   mayRepeat: boolean;
   repeats: number;
   /** Timeout for the wait and the answer together, and its start by the monotonic clock. */
-  withinMs: number;
+  timeoutMs: number;
   since: number;
   timer: Timer | undefined;
   resolve(result: pg.QueryResult): void;
@@ -41,11 +41,11 @@ interface Call {
 }
 
 /** Maximum number of repetitions of a statement that the server rolled back in favour of another one. */
-const mostRepeats = 5;
+const maxRepeats = 5;
 /** Share of its time that a call of an impatient lane may wait for its turn. */
 const maxWaitShare = 0.75;
 const firstPauseMs = 25;
-const mostPauseMs = 2_000;
+const maxPauseMs = 2_000;
 
 /**
  * Runs calls on one connection, one after the other. A call is one statement and one transaction. It is sent after the
@@ -84,7 +84,7 @@ export class Lane {
   query<R extends pg.QueryResultRow>(
     text: string,
     values?: readonly unknown[],
-    withinMs = this.#options.answerWithinMs,
+    timeoutMs = this.#options.answerTimeoutMs,
     { behind, repeats }: Sending = { behind: false, repeats: true },
   ): Promise<pg.QueryResult<R>> {
     if (this.#closing.signal.aborted) return Promise.reject(this.#notOpen());
@@ -97,13 +97,13 @@ export class Lane {
         sent: undefined,
         mayRepeat: repeats,
         repeats: 0,
-        withinMs,
+        timeoutMs,
         since: this.#options.clock.monotonic(),
         timer: undefined,
         resolve: resolve as (result: pg.QueryResult) => void,
         reject,
       };
-      call.timer = this.#options.clock.after(withinMs, () => this.#giveUp(call));
+      call.timer = this.#options.clock.after(timeoutMs, () => this.#giveUp(call));
       const connection = this.#usable;
       this.#waiting.push(call);
       if (behind && connection !== undefined && this.#runsAllBefore(call, connection))
@@ -180,7 +180,7 @@ export class Lane {
         );
         this.#away = failure;
       }
-      if (failure.kind !== 'repeat' || !call.mayRepeat || ++call.repeats > mostRepeats)
+      if (failure.kind !== 'repeat' || !call.mayRepeat || ++call.repeats > maxRepeats)
         return this.#settle(call, () => call.reject(failure));
       call.on = undefined;
       await this.#sleep(call.repeats);
@@ -204,16 +204,16 @@ export class Lane {
    * A read that is sent just before its deadline costs the connection. With more reads than the server can answer, that would
    * be nearly each one, and none would be answered for as long as their callers repeat them.
    */
-  #isTooLate({ sent, since, withinMs }: Call): boolean {
+  #isTooLate({ sent, since, timeoutMs }: Call): boolean {
     const { isPatient, clock } = this.#options;
-    return !isPatient && sent === undefined && clock.monotonic() - since > withinMs * maxWaitShare;
+    return !isPatient && sent === undefined && clock.monotonic() - since > timeoutMs * maxWaitShare;
   }
 
   #giveUp(call: Call): void {
-    const { withinMs } = call;
-    if (call.on !== undefined) return call.on.destroy(new Error(`no answer within ${Math.round(withinMs)} ms`));
+    const { timeoutMs } = call;
+    if (call.on !== undefined) return call.on.destroy(new Error(`no answer within ${Math.round(timeoutMs)} ms`));
     const why = this.#away === undefined ? '; earlier calls took too long' : ` (${this.#away.message})`;
-    const message = `store ${this.server}: no turn within ${Math.round(withinMs)} ms${why}`;
+    const message = `store ${this.server}: no turn within ${Math.round(timeoutMs)} ms${why}`;
     this.#settle(call, () => call.reject(new PgFailure('STORE_FAILED', message, { rolledBack: true, kind: 'away' })));
   }
 
@@ -240,7 +240,7 @@ export class Lane {
 
   async #sleep(tries: number): Promise<void> {
     await this.#options.clock
-      .sleep(backoffMs(tries, firstPauseMs, mostPauseMs), this.#closing.signal)
+      .sleep(backoffMs(tries, firstPauseMs, maxPauseMs), this.#closing.signal)
       .catch(() => undefined);
   }
 }

@@ -11,18 +11,18 @@ export interface LanesOptions {
   who: string;
   clock: Clock;
   /** Timeout of every call. */
-  answerWithinMs: number;
+  answerTimeoutMs: number;
 }
 
 /** Maximum time of a read. Its caller does not wait longer. */
-const readWithinMs = 8_000;
+const readTimeoutMs = 8_000;
 /** Number of simultaneous status reads. */
 const readers = 3;
 /**
  * Part of the deadline after which the server gives up a statement. As it does so before the client, the client learns
  * that nothing is stored.
  */
-const serverPart = 0.8;
+const serverTimeoutShare = 0.8;
 
 /**
  * The connections of one store: one for commits and calls of the owner, in their order; a few for reads, so that they
@@ -30,24 +30,24 @@ const serverPart = 0.8;
  */
 export class Lanes {
   readonly commits: Lane;
-  readonly low: Lane;
+  readonly background: Lane;
   readonly #reads: Lane[];
 
   constructor(options: LanesOptions) {
-    const lane = (what: string, isPatient: boolean, mostMs = Infinity): Lane => {
-      const answerWithinMs = Math.min(options.answerWithinMs, mostMs);
+    const lane = (what: string, isPatient: boolean, maxMs = Infinity): Lane => {
+      const answerTimeoutMs = Math.min(options.answerTimeoutMs, maxMs);
       return new Lane({
         ...options,
         what,
-        answerWithinMs,
+        answerTimeoutMs,
         isPatient,
-        statementTimeoutMs: Math.round(answerWithinMs * serverPart),
+        statementTimeoutMs: Math.round(answerTimeoutMs * serverTimeoutShare),
         onReadOnly: () => this.#renew(),
       } satisfies LaneOptions);
     };
     this.commits = lane('commit', true);
-    this.low = lane('low', true);
-    this.#reads = Array.from({ length: readers }, () => lane('read', false, readWithinMs));
+    this.background = lane('low', true);
+    this.#reads = Array.from({ length: readers }, () => lane('read', false, readTimeoutMs));
   }
 
   get server(): string {
@@ -63,10 +63,10 @@ export class Lanes {
   read<R extends pg.QueryResultRow>(
     text: string,
     values?: readonly unknown[],
-    withinMs?: number,
+    timeoutMs?: number,
   ): Promise<pg.QueryResult<R>> {
-    const least = this.#reads.reduce((a, b) => (b.depth < a.depth ? b : a));
-    return least.query<R>(text, values, withinMs);
+    const min = this.#reads.reduce((a, b) => (b.depth < a.depth ? b : a));
+    return min.query<R>(text, values, timeoutMs);
   }
 
   async close(): Promise<void> {
@@ -74,7 +74,7 @@ export class Lanes {
   }
 
   get #all(): Lane[] {
-    return [this.commits, this.low, ...this.#reads];
+    return [this.commits, this.background, ...this.#reads];
   }
 
   /** Replaces every connection, because after a failover all of them lead to the old server. */

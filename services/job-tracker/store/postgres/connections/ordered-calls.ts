@@ -51,16 +51,16 @@ interface Call {
 export class OrderedCalls {
   readonly #lane: Pick<Lane, 'query' | 'server'>;
   readonly #clock: Clock;
-  readonly #withinMs: number;
+  readonly #timeoutMs: number;
   readonly #waiting: Call[] = [];
   readonly #running = new Set<Call>();
   /** Resolves when the caller of the newest call has acted on its result. */
   #lastHandled: Promise<void> = Promise.resolve();
 
-  constructor(lane: Pick<Lane, 'query' | 'server'>, clock: Clock, withinMs: number) {
+  constructor(lane: Pick<Lane, 'query' | 'server'>, clock: Clock, timeoutMs: number) {
     this.#lane = lane;
     this.#clock = clock;
-    this.#withinMs = withinMs;
+    this.#timeoutMs = timeoutMs;
   }
 
   /** Runs `work` in its turn. Rejects with the error of `work`, which is a PgFailure when a statement has failed. */
@@ -98,14 +98,14 @@ export class OrderedCalls {
 
   /** Returns a function that runs the statements of a call that is made now. */
   #statementsOf(call: Call): RunStatement {
-    const until = this.#clock.monotonic() + this.#withinMs;
+    const until = this.#clock.monotonic() + this.#timeoutMs;
     let statements = 0;
     return (text, values) => {
       // No further call may get between the parts of a split commit.
       if (++statements > 1) call.kind = 'alone';
       const leftMs = until - this.#clock.monotonic();
       if (leftMs > 0) return this.#lane.query(text, values, leftMs, sendings[call.kind]);
-      const message = `store ${this.#lane.server}: no turn within ${this.#withinMs} ms; earlier calls took too long`;
+      const message = `store ${this.#lane.server}: no turn within ${this.#timeoutMs} ms; earlier calls took too long`;
       return Promise.reject(new PgFailure('STORE_FAILED', message, { rolledBack: true, kind: 'away' }));
     };
   }

@@ -10,7 +10,7 @@ interface FeedbackData extends Omit<FeedbackRow, 'state' | 'outcome'> {
 }
 
 /** Maximum number of owed results that are counted in a group. */
-const mostCounted = 100_000;
+const maxCountedResults = 100_000;
 
 /**
  * Reads by the index (client_id, part, …) of the queue: a page from each partition, then the oldest rows of all pages.
@@ -41,7 +41,7 @@ const listSelect = select(
 );
 
 const countSelect = `SELECT c.name AS "submitNodeGroup", q.owed, q.dead FROM lts.client_group c CROSS JOIN LATERAL (
-    SELECT count(*) AS owed, count(*) FILTER (WHERE r.dead) AS dead FROM (SELECT dead FROM lts.feedback WHERE client_id = c.client_id LIMIT ${mostCounted}) r) q
+    SELECT count(*) AS owed, count(*) FILTER (WHERE r.dead) AS dead FROM (SELECT dead FROM lts.feedback WHERE client_id = c.client_id LIMIT ${maxCountedResults}) r) q
   WHERE q.owed > 0 ORDER BY c.name`;
 
 /** Reads of the feedback queue. */

@@ -18,9 +18,9 @@ import { byteLimited } from './page-bytes.js';
 /** Maximum number of instances that one page of a list checks. */
 const scanRows = 5_000;
 /** Least and greatest number of instances that a search reads at once. The number grows while few of them match. */
-const [leastWanted, mostWanted] = [100, 2_000];
+const [minBatchRows, maxBatchRows] = [100, 2_000];
 /** Maximum number of steps without a match before the caller has to continue the search. */
-const mostSteps = 8;
+const maxSteps = 8;
 
 interface InstanceData extends Omit<InstanceRow, 'state' | 'blocked' | 'worker' | 'message' | 'job'> {
   state: number;
@@ -150,16 +150,16 @@ export class InstanceReads {
   async #search(filter: InstanceFilter, before: number): Promise<InstancePage> {
     const { nodeGroup, taskId, type = '', worker = '', from = 0, until = Number.MAX_SAFE_INTEGER, limit } = filter;
     const states = codesOf(filter);
-    let want = Math.max(limit, leastWanted);
+    let want = Math.max(limit, minBatchRows);
     let reached = before;
-    for (let step = 0; step < mostSteps && reached > 0; step++) {
+    for (let step = 0; step < maxSteps && reached > 0; step++) {
       const found = await findRuns(this.#read, filter, reached, want);
       reached = found.reached;
       if (found.seqs.length === 0) continue;
       const values = [found.seqs, nodeGroup, taskId, type, worker, states, from, until, limit];
       const fitting = await this.#read<InstanceData>(pageOfFitting, values);
       if (fitting.rows.length > 0) return pageOf(fitting.rows, limit, reached || undefined);
-      want = Math.min(4 * want, mostWanted);
+      want = Math.min(4 * want, maxBatchRows);
     }
     return { rows: [], nextBefore: reached || undefined };
   }
@@ -170,10 +170,10 @@ export class InstanceReads {
     const states = codesOf(filter);
     if (states.every((state) => state > stateCodes.CANCELLING)) return this.#endedByIds(filter, range);
     // All rows in the range are joined before the page is cut off.
-    const looked = filter.states.length === 0 && worker === '' ? limit : scanRows;
+    const scanned = filter.states.length === 0 && worker === '' ? limit : scanRows;
     const { rows: ends } = await this.#read<{ id: string }>(
       'SELECT id FROM lts.instance WHERE id >= $1 AND id < $2 ORDER BY id DESC OFFSET $3 LIMIT 1',
-      [range.from, range.before, looked - 1],
+      [range.from, range.before, scanned - 1],
     );
     const end = ends[0]?.id;
     const values = [end ?? range.from, nodeGroup, taskId, type, worker, states, from, until, limit, range.before];

@@ -143,7 +143,7 @@ function timeOf(dueAt: number | null | undefined): number | undefined {
  * Counts the rows of each kind, up to `most` + 1. Waiting rows are counted in the partition, and from these those of
  * the group.
  */
-export async function recount(query: RunStatement, nodeGroup: string, most: number): Promise<GroupCounts> {
+export async function recount(query: RunStatement, nodeGroup: string, max: number): Promise<GroupCounts> {
   const { rows } = await query<{ seen: number; waiting: number; blocked: number; ready: number }>(
     `SELECT w.seen, w.waiting, (SELECT count(*) FROM (SELECT 1 FROM lts.live WHERE group_id = g.group_id AND state = 0 LIMIT $2) b) AS blocked,
        (SELECT count(*) FROM (SELECT 1 FROM lts.live WHERE group_id = g.group_id AND state = 2 ORDER BY priority, due_at, seq LIMIT $2) r) AS ready
@@ -151,12 +151,12 @@ export async function recount(query: RunStatement, nodeGroup: string, most: numb
        SELECT count(*) AS seen, count(*) FILTER (WHERE l.group_id = g.group_id) AS waiting
        FROM (SELECT group_id FROM lts.live WHERE part = g.part AND state = 1 ORDER BY due_at, seq LIMIT $2) l) w
      WHERE g.name = $1`,
-    [nodeGroup, most + 1],
+    [nodeGroup, max + 1],
   );
   const { seen, waiting, blocked, ready } = rows[0] ?? { seen: 0, waiting: 0, blocked: 0, ready: 0 };
   return {
-    waiting: seen > most || blocked > most ? undefined : waiting + blocked,
-    ready: ready > most ? undefined : ready,
+    waiting: seen > max || blocked > max ? undefined : waiting + blocked,
+    ready: ready > max ? undefined : ready,
   };
 }
 

@@ -74,13 +74,13 @@ export class QueueReads {
     return (await this.#read<{ line: number }>(text, [id, attempt, skipped, lastLine])).rows[0]?.line ?? 0;
   }
 
-  async countBefore(nodeGroup: string, key: ReadyKey, most: number): Promise<number> {
+  async countBefore(nodeGroup: string, key: ReadyKey, max: number): Promise<number> {
     const { rows } = await this.#read<{ rows: number }>(beforeSelect, [
       nodeGroup,
       key.priority,
       key.dueAt,
       key.seq,
-      most,
+      max,
     ]);
     return rows[0]?.rows ?? 0;
   }

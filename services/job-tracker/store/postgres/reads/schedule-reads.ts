@@ -106,7 +106,7 @@ const freeText = `SELECT l.seq, l.id, $1::text AS "nodeGroup", l.task_id AS "tas
 
 const leftText = `SELECT g.name AS "nodeGroup", l.task_id AS "taskId", l.change FROM lts.left_runs l JOIN lts.node_group g USING (group_id) WHERE l.part = ANY ($1::int[]) ORDER BY l.last_seq`;
 
-const mostSafe = Number.MAX_SAFE_INTEGER;
+const maxSafeInteger = Number.MAX_SAFE_INTEGER;
 
 export async function readSchedules(
   query: RunStatement,
@@ -115,7 +115,7 @@ export async function readSchedules(
   until: number,
   limit: number,
 ): Promise<ScheduleRow[]> {
-  const { nextAt, sched } = after ?? { nextAt: -mostSafe, sched: 0 };
+  const { nextAt, sched } = after ?? { nextAt: -maxSafeInteger, sched: 0 };
   return scheduleRows(query, dueText, [partition, nextAt, sched, Math.min(until, heldUntil - 1), limit]);
 }
 

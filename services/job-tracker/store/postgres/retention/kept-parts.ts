@@ -2,7 +2,7 @@ import { partIds } from '../../part-id.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 
 /** Ids that were made from one time up to another, in tables of their own. */
-interface Stretch {
+interface TimePartition {
   name: string;
   from: number;
   to: number;
@@ -12,7 +12,7 @@ interface Stretch {
  * The rows of ended instances of a time partition that stay: those that ended at `before` or later or, without a time,
  * those that owe a result.
  */
-export function stayIn({ name, from, to }: Stretch, before: number | undefined): string {
+export function stayIn({ name, from, to }: TimePartition, before: number | undefined): string {
   return before === undefined
     ? `lts.feedback WHERE id >= lts.least_id(${from}) AND id < lts.least_id(${to})`
     : `lts.ended_${name} WHERE ended_at >= ${before}`;
@@ -24,26 +24,26 @@ export function stayIn({ name, from, to }: Stretch, before: number | undefined):
  */
 export async function partsOf(
   run: RunStatement,
-  stretch: Stretch,
+  partition: TimePartition,
   before: number | undefined,
-  most: number,
+  max: number,
 ): Promise<string[]> {
-  const { name, from, to } = stretch;
+  const { name, from, to } = partition;
   const idsOf = async (text: string, values: unknown[]): Promise<string[]> =>
     (await run<{ id: string }>(text, values)).rows.map(({ id }) => id);
   let level = await idsOf(
     `SELECT id FROM lts.live WHERE id >= lts.least_id(${from}) AND id < lts.least_id(${to}) AND attempts > 0
-       UNION ALL SELECT id FROM ${stayIn(stretch, before)} LIMIT $1`,
-    [most + 1],
+       UNION ALL SELECT id FROM ${stayIn(partition, before)} LIMIT $1`,
+    [max + 1],
   );
-  if (level.length > most) return [];
+  if (level.length > max) return [];
   const found = new Set<string>();
-  while (level.length > 0 && found.size <= most) {
+  while (level.length > 0 && found.size <= max) {
     const ranges = level.map(partIds);
     const parts = await idsOf(
       `SELECT e.id FROM unnest($1::uuid[], $2::uuid[]) r (first, last),
          LATERAL (SELECT id FROM lts.ended_${name} WHERE id BETWEEN r.first AND r.last LIMIT $3) e LIMIT $3`,
-      [ranges.map((range) => range.from), ranges.map((range) => range.before), most + 1],
+      [ranges.map((range) => range.from), ranges.map((range) => range.before), max + 1],
     );
     level = parts.filter((id) => !found.has(id));
     for (const id of level) found.add(id);

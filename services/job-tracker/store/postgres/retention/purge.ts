@@ -2,17 +2,17 @@ import type { Clock } from '../../../../../shared/time/clock.js';
 import { partIds } from '../../part-id.js';
 import type { Connection } from '../connections/connection.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
-import type { Cutting } from './cutting.js';
+import type { PartitionMaker } from './partition-maker.js';
 import { keptParts } from './kept-parts.js';
-import { renewStretch } from './renew-time-partition.js';
-import { dayMs, dropStretch, readStretches } from './time-partitions.js';
+import { renewTimePartition } from './renew-time-partition.js';
+import { dayMs, dropTimePartition, readTimePartitions } from './time-partitions.js';
 
 /** Maximum number of instances that one statement deletes. */
 const stepInstances = 500;
 /** Additional time before the name of an unused worker is deleted, so that no kept record still needs it. */
 const workerGraceMs = 2 * dayMs;
 /** Interval between checks of a time partition that still has many live runs. */
-export const lookAgainMs = 10 * 60_000;
+export const recheckMs = 10 * 60_000;
 
 /**
  * Finds ended instances in one partition of the tables. Time partitions that can be dropped as a whole are not
@@ -24,7 +24,7 @@ const findIn = (name: string): string =>
  * Name of the default partitions, for runs that outlive their time partition and for ids outside all time partitions.
  */
 const others = 'other';
-const leastId = '00000000-0000-0000-0000-000000000000';
+const minId = '00000000-0000-0000-0000-000000000000';
 
 /** Ended rows no longer change, so the tables can be cleaned one after the other. */
 export const deleteSql = `WITH feedback AS (DELETE FROM lts.feedback WHERE id = ANY ($1::uuid[])), log AS (DELETE FROM lts.log WHERE id = ANY ($1::uuid[])),
@@ -36,10 +36,10 @@ export const deleteSql = `WITH feedback AS (DELETE FROM lts.feedback WHERE id = 
 export type OnConnection = <T>(work: (connection: Connection) => Promise<T>) => Promise<T>;
 
 export interface PurgeOptions {
-  low: RunStatement;
+  background: RunStatement;
   onConnection: OnConnection;
   clock: Clock;
-  cutting: Cutting;
+  partitionMaker: PartitionMaker;
 }
 
 /**
@@ -48,24 +48,24 @@ export interface PurgeOptions {
  * default partitions. There, and in time partitions with very many such instances, rows are deleted one by one.
  */
 export class Purge {
-  readonly #low: RunStatement;
+  readonly #background: RunStatement;
   readonly #onConnection: OnConnection;
   readonly #clock: Clock;
-  readonly #cutting: Cutting;
+  readonly #partitionMaker: PartitionMaker;
   /** Time partitions with very many live instances, and when they were checked. */
   readonly #kept = new Map<string, number>();
 
-  constructor({ low, onConnection, clock, cutting }: PurgeOptions) {
-    this.#low = low;
+  constructor({ background, onConnection, clock, partitionMaker }: PurgeOptions) {
+    this.#background = background;
     this.#onConnection = onConnection;
     this.#clock = clock;
-    this.#cutting = cutting;
+    this.#partitionMaker = partitionMaker;
   }
 
   /** Returns the number of deleted instances: those of whole time partitions, or up to `limit` rows. */
   async run(before: number, limit: number): Promise<number> {
-    await this.#cutting.ahead();
-    const dropped = await this.#dropStretches(before);
+    await this.#partitionMaker.ahead();
+    const dropped = await this.#dropTimePartitions(before);
     let deleted = dropped;
     for (const name of [others, ...this.#kept.keys()])
       if (deleted < limit) deleted += await this.#deleteRows(name, before, limit - deleted);
@@ -73,20 +73,21 @@ export class Purge {
     return deleted;
   }
 
-  async #dropStretches(before: number): Promise<number> {
+  async #dropTimePartitions(before: number): Promise<number> {
     const now = this.#clock.monotonic();
-    const all = await readStretches(this.#low);
+    const all = await readTimePartitions(this.#background);
     // Another tracker may have dropped the time partition.
-    for (const name of this.#kept.keys()) if (!all.some((stretch) => stretch.name === name)) this.#kept.delete(name);
-    const over = all.filter(({ name, to }) => to <= before && now - (this.#kept.get(name) ?? -Infinity) > lookAgainMs);
+    for (const name of this.#kept.keys())
+      if (!all.some((partition) => partition.name === name)) this.#kept.delete(name);
+    const over = all.filter(({ name, to }) => to <= before && now - (this.#kept.get(name) ?? -Infinity) > recheckMs);
     let dropped = 0;
-    for (const stretch of over) {
+    for (const partition of over) {
       const gone = await this.#onConnection(async (connection) => {
-        const dropped = await dropStretch(connection, stretch, before);
-        return dropped === 'alive' ? renewStretch(connection, stretch, before) : dropped;
+        const dropped = await dropTimePartition(connection, partition, before);
+        return dropped === 'alive' ? renewTimePartition(connection, partition, before) : dropped;
       });
-      if (gone === 'alive') this.#kept.set(stretch.name, now);
-      else this.#kept.delete(stretch.name);
+      if (gone === 'alive') this.#kept.set(partition.name, now);
+      else this.#kept.delete(partition.name);
       if (typeof gone === 'number') dropped += gone;
     }
     return dropped;
@@ -94,15 +95,15 @@ export class Purge {
 
   async #deleteRows(name: string, before: number, limit: number): Promise<number> {
     let deleted = 0;
-    let after = leastId;
+    let after = minId;
     while (deleted < limit) {
       const step = Math.min(stepInstances, limit - deleted);
-      const { rows } = await this.#low<{ id: string }>(findIn(name), [after, before, step]);
+      const { rows } = await this.#background<{ id: string }>(findIn(name), [after, before, step]);
       const last = rows.at(-1);
       if (last === undefined) break;
-      const kept = await keptParts(this.#low, rows, before);
+      const kept = await keptParts(this.#background, rows, before);
       const old = rows.filter(({ id }) => !kept.has(id)).map(({ id }) => id);
-      if (old.length > 0) deleted += (await this.#low<{ gone: number }>(deleteSql, [old])).rows[0]?.gone ?? 0;
+      if (old.length > 0) deleted += (await this.#background<{ gone: number }>(deleteSql, [old])).rows[0]?.gone ?? 0;
       if (rows.length < step) break;
       // Continues after the deleted rows, and after all parts of a run that keeps them.
       const run = kept.get(last.id);
@@ -117,10 +118,10 @@ export class Purge {
    */
   async #forgetWorkers(before: number): Promise<void> {
     const now = this.#clock.now();
-    await this.#low(
+    await this.#background(
       'UPDATE lts.worker SET used_at = $1 WHERE used_at < $1 - $2::bigint AND worker_id = ANY (ARRAY(SELECT worker_id FROM lts.live WHERE state >= 3))',
       [now, dayMs],
     );
-    await this.#low('DELETE FROM lts.worker WHERE used_at < $1', [before - workerGraceMs]);
+    await this.#background('DELETE FROM lts.worker WHERE used_at < $1', [before - workerGraceMs]);
   }
 }

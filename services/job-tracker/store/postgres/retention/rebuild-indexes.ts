@@ -3,7 +3,7 @@ import type { RunStatement } from '../connections/ordered-calls.js';
 import type { OnConnection } from './purge.js';
 
 /** Size that an index reaches between two vacuums under full load. */
-const usualSpareBytes = 128 * 1024 * 1024;
+const defaultSpareBytes = 128 * 1024 * 1024;
 /** Assumed size of an entry, several times the usual one. */
 const bytesPerEntry = 256;
 
@@ -29,7 +29,7 @@ const indexesSql = `SELECT format('lts.%I', c.relname) AS name, pg_relation_size
  * or result that stays among quick ones keeps a page of every index.
  */
 export class IndexRebuilds {
-  readonly #low: RunStatement;
+  readonly #background: RunStatement;
   readonly #onConnection: OnConnection;
   readonly #spareBytes: number;
   /** Sizes after the last rebuild. An index with very long keys is large without being bloated. */
@@ -37,14 +37,14 @@ export class IndexRebuilds {
   #connection: Connection | undefined;
   #isClosed = false;
 
-  constructor(low: RunStatement, onConnection: OnConnection, spareBytes = usualSpareBytes) {
-    this.#low = low;
+  constructor(background: RunStatement, onConnection: OnConnection, spareBytes = defaultSpareBytes) {
+    this.#background = background;
     this.#onConnection = onConnection;
     this.#spareBytes = spareBytes;
   }
 
   async run(): Promise<void> {
-    const { rows } = await this.#low<QueueIndex>(indexesSql);
+    const { rows } = await this.#background<QueueIndex>(indexesSql);
     const due = rows.filter((index) => index.isLeftover || this.#isBloated(index));
     if (due.length === 0) return;
     try {

@@ -1,7 +1,14 @@
 import type { Connection } from '../connections/connection.js';
 import { partsOf, stayIn } from './kept-parts.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
-import { isPassing, lockHistories, lockWithin, mostMoved, type Stretch, tables } from './time-partitions.js';
+import {
+  isTransient,
+  lockHistories,
+  lockTimeout,
+  maxMovedRuns,
+  type TimePartition,
+  tables,
+} from './time-partitions.js';
 
 /** The three histories in which waiting instances have no rows. */
 const ofBegun = tables.filter((table) => table !== 'instance');
@@ -12,13 +19,13 @@ const ofBegun = tables.filter((table) => table !== 'instance');
  * few others. The copy also keeps what ended at `before` or later or, without a time, what owes a result, and the parts
  * of runs that it keeps. Returns the number of deleted instances, or why the time partition was left as it is.
  */
-export async function renewStretch(
+export async function renewTimePartition(
   connection: Pick<Connection, 'query' | 'isLost'>,
-  stretch: Stretch,
+  partition: TimePartition,
   before?: number,
 ): Promise<number | 'alive' | 'busy'> {
-  const { name, from, to } = stretch;
-  const inStretch = `id >= lts.least_id(${from}) AND id < lts.least_id(${to})`;
+  const { name, from, to } = partition;
+  const inPartition = `id >= lts.least_id(${from}) AND id < lts.least_id(${to})`;
   const query: RunStatement = (text, values) => connection.query(text, values);
   const run = async <R extends Record<string, unknown>>(text: string, values?: unknown[]): Promise<R[]> =>
     (await query<R>(text, values)).rows;
@@ -26,22 +33,22 @@ export async function renewStretch(
     (await run<{ last: number | null }>(`SELECT max(seq) AS last FROM lts.instance_${name}`))[0]?.last ?? null;
   try {
     const [counts] = await run<{ ended: number; all: number; stay: number }>(
-      `SELECT (SELECT count(*) FROM lts.ended_${name}) AS ended, (SELECT count(*) FROM lts.instance_${name}) AS all, (SELECT count(*) FROM ${stayIn(stretch, before)}) AS stay`,
+      `SELECT (SELECT count(*) FROM lts.ended_${name}) AS ended, (SELECT count(*) FROM lts.instance_${name}) AS all, (SELECT count(*) FROM ${stayIn(partition, before)}) AS stay`,
     );
     const { ended = 0, all = 0, stay: staying = 0 } = counts ?? {};
     if (2 * ended < all) return 'alive';
-    if (staying > mostMoved) return before === undefined ? 'alive' : 'busy';
+    if (staying > maxMovedRuns) return before === undefined ? 'alive' : 'busy';
     await run('BEGIN');
     const seen = await last();
-    for (const table of tables) await run(copyOf(table, stretch));
-    await copyInstances(query, stretch, before);
+    for (const table of tables) await run(copyOf(table, partition));
+    await copyInstances(query, partition, before);
     await run(`ANALYZE lts.instance_${name}_new`);
-    await run(`SET LOCAL lock_timeout = '${lockWithin}'`);
+    await run(`SET LOCAL lock_timeout = '${lockTimeout}'`);
     await run(lockHistories);
     const begun = await run<{ id: string }>(
-      `SELECT n.id FROM lts.instance_${name}_new n LEFT JOIN lts.live l ON l.seq = n.seq WHERE l.attempts IS DISTINCT FROM 0 LIMIT ${mostMoved + 1}`,
+      `SELECT n.id FROM lts.instance_${name}_new n LEFT JOIN lts.live l ON l.seq = n.seq WHERE l.attempts IS DISTINCT FROM 0 LIMIT ${maxMovedRuns + 1}`,
     );
-    const isTooMuch = begun.length > mostMoved;
+    const isTooMuch = begun.length > maxMovedRuns;
     if (isTooMuch || (await last()) !== seen) {
       await run('ROLLBACK');
       return isTooMuch ? 'alive' : 'busy';
@@ -53,15 +60,15 @@ export async function renewStretch(
         ids,
       );
     const [left] = await run<{ ended: number }>(`SELECT count(*) AS ended FROM lts.ended_${name}_new`);
-    for (const table of tables) await run(swap(table, stretch));
+    for (const table of tables) await run(swap(table, partition));
     if (before !== undefined)
       await run(
-        `DELETE FROM lts.feedback f WHERE ${inStretch} AND NOT EXISTS (SELECT FROM lts.instance_${name} i WHERE i.id = f.id)`,
+        `DELETE FROM lts.feedback f WHERE ${inPartition} AND NOT EXISTS (SELECT FROM lts.instance_${name} i WHERE i.id = f.id)`,
       );
     await run('COMMIT');
     return ended - (left?.ended ?? 0);
   } catch (error) {
-    if (connection.isLost || !isPassing(error)) throw error;
+    if (connection.isLost || !isTransient(error)) throw error;
     await run('ROLLBACK');
     return 'busy';
   }
@@ -71,18 +78,18 @@ export async function renewStretch(
  * Copies live instances and those that stay, then the parts of these: one that ends in between is among either. The caller
  * notices if there are too many.
  */
-async function copyInstances(query: RunStatement, stretch: Stretch, before: number | undefined): Promise<void> {
-  const { name } = stretch;
+async function copyInstances(query: RunStatement, partition: TimePartition, before: number | undefined): Promise<void> {
+  const { name } = partition;
   await query(`INSERT INTO lts.instance_${name}_new SELECT i.* FROM lts.instance_${name} i
-    WHERE EXISTS (SELECT FROM lts.live l WHERE l.seq = i.seq) OR i.id IN (SELECT id FROM ${stayIn(stretch, before)})`);
+    WHERE EXISTS (SELECT FROM lts.live l WHERE l.seq = i.seq) OR i.id IN (SELECT id FROM ${stayIn(partition, before)})`);
   await query(
     `INSERT INTO lts.instance_${name}_new SELECT * FROM lts.instance_${name} WHERE id = ANY ($1::uuid[]) ON CONFLICT DO NOTHING`,
-    [await partsOf(query, stretch, before, mostMoved)],
+    [await partsOf(query, partition, before, maxMovedRuns)],
   );
 }
 
 /** Creates a table that can replace one of the time partition without a check of its rows. */
-function copyOf(table: string, { name, from, to }: Stretch): string {
+function copyOf(table: string, { name, from, to }: TimePartition): string {
   return `DO $$ BEGIN
     CREATE TABLE lts.${table}_${name}_new (LIKE lts.${table}_${name} INCLUDING DEFAULTS INCLUDING STORAGE INCLUDING INDEXES);
     ALTER TABLE lts.${table}_${name}_new SET (${table === 'instance' ? 'toast_tuple_target = 8160, ' : ''}autovacuum_enabled = false);
@@ -90,7 +97,7 @@ function copyOf(table: string, { name, from, to }: Stretch): string {
   END $$`;
 }
 
-function swap(table: string, { name, from, to }: Stretch): string {
+function swap(table: string, { name, from, to }: TimePartition): string {
   return `DO $$ BEGIN
     DROP TABLE lts.${table}_${name};
     ALTER TABLE lts.${table}_${name}_new RENAME TO ${table}_${name};

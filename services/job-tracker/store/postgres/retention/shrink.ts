@@ -1,15 +1,15 @@
 import type { Clock } from '../../../../../shared/time/clock.js';
 import { heldUntil } from '../../schedule-store.js';
-import type { Cutting } from './cutting.js';
+import type { PartitionMaker } from './partition-maker.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 import { keptParts } from './kept-parts.js';
-import { deleteSql, lookAgainMs, type OnConnection } from './purge.js';
-import { renewStretch } from './renew-time-partition.js';
-import { dropStretch, isPassing, readSizes, type Stretch } from './time-partitions.js';
+import { deleteSql, recheckMs, type OnConnection } from './purge.js';
+import { renewTimePartition } from './renew-time-partition.js';
+import { dropTimePartition, isTransient, readSizes, type TimePartition } from './time-partitions.js';
 
 /** Maximum number of rows of the default partitions that one statement reads. */
 const stepInstances = 500;
-const leastId = '00000000-0000-0000-0000-000000000000';
+const minId = '00000000-0000-0000-0000-000000000000';
 
 /**
  * Ended instances in the default partitions, where they were moved when they were live or owed a result. They are
@@ -27,10 +27,10 @@ export async function sizeOf(run: RunStatement): Promise<number> {
 }
 
 export interface ShrinkOptions {
-  low: RunStatement;
+  background: RunStatement;
   onConnection: OnConnection;
   clock: Clock;
-  cutting: Cutting;
+  partitionMaker: PartitionMaker;
 }
 
 /**
@@ -43,7 +43,7 @@ export class Shrinking {
   /** Time partitions with too many rows to keep, and when they were checked. */
   readonly #kept = new Map<string, number>();
   /** Position from which the search in the default partitions continues. */
-  #after = leastId;
+  #after = minId;
 
   constructor(parts: ShrinkOptions) {
     this.#parts = parts;
@@ -51,9 +51,9 @@ export class Shrinking {
 
   /** Drops only time partitions that are over at `until`. Returns the number of deleted instances. */
   async run(maxBytes: number, until: number, limit: number): Promise<number> {
-    const { low, cutting } = this.#parts;
-    await cutting.ahead();
-    const tooMuch = (await sizeOf(low)) - maxBytes;
+    const { background, partitionMaker } = this.#parts;
+    await partitionMaker.ahead();
+    const tooMuch = (await sizeOf(background)) - maxBytes;
     if (tooMuch <= 0) return 0;
     const deleted = await this.#deleteOthers(limit);
     const oldest = await this.#oldest(tooMuch, until);
@@ -63,55 +63,55 @@ export class Shrinking {
   }
 
   /** Returns the oldest time partitions that have this size together. */
-  async #oldest(bytes: number, until: number): Promise<Stretch[]> {
-    const { low, clock } = this.#parts;
+  async #oldest(bytes: number, until: number): Promise<TimePartition[]> {
+    const { background, clock } = this.#parts;
     const now = clock.monotonic();
-    const found: Stretch[] = [];
+    const found: TimePartition[] = [];
     let left = bytes;
-    for (const stretch of await readSizes(low)) {
-      if (left <= 0 || stretch.to > until) break;
-      if (now - (this.#kept.get(stretch.name) ?? -Infinity) < lookAgainMs) continue;
-      found.push(stretch);
-      left -= stretch.bytes;
+    for (const partition of await readSizes(background)) {
+      if (left <= 0 || partition.to > until) break;
+      if (now - (this.#kept.get(partition.name) ?? -Infinity) < recheckMs) continue;
+      found.push(partition);
+      left -= partition.bytes;
     }
     return found;
   }
 
   async #forgetBefore(time: number): Promise<boolean> {
     try {
-      await this.#parts.low('SELECT lts.forget_before($1)', [time]);
+      await this.#parts.background('SELECT lts.forget_before($1)', [time]);
       return true;
     } catch (error) {
-      if (isPassing(error)) return false;
+      if (isTransient(error)) return false;
       throw error;
     }
   }
 
-  async #drop(stretches: readonly Stretch[]): Promise<number> {
+  async #drop(partitions: readonly TimePartition[]): Promise<number> {
     const { onConnection, clock } = this.#parts;
     let dropped = 0;
-    for (const stretch of stretches) {
+    for (const partition of partitions) {
       const gone = await onConnection(async (connection) => {
-        const dropped = await dropStretch(connection, stretch, undefined);
-        return dropped === 'alive' ? renewStretch(connection, stretch) : dropped;
+        const dropped = await dropTimePartition(connection, partition, undefined);
+        return dropped === 'alive' ? renewTimePartition(connection, partition) : dropped;
       });
-      this.#kept.delete(stretch.name);
-      if (gone === 'alive') this.#kept.set(stretch.name, clock.monotonic());
+      this.#kept.delete(partition.name);
+      if (gone === 'alive') this.#kept.set(partition.name, clock.monotonic());
       else if (gone !== 'busy') dropped += gone;
     }
     return dropped;
   }
 
   async #deleteOthers(limit: number): Promise<number> {
-    const { low } = this.#parts;
+    const { background } = this.#parts;
     let deleted = 0;
-    for (let looked = 0; looked < limit; looked += stepInstances) {
-      const { rows } = await low<{ id: string; stays: boolean }>(oldSql, [this.#after, stepInstances]);
+    for (let scanned = 0; scanned < limit; scanned += stepInstances) {
+      const { rows } = await background<{ id: string; stays: boolean }>(oldSql, [this.#after, stepInstances]);
       const free = rows.filter(({ stays }) => !stays);
-      const kept = await keptParts(low, free, heldUntil);
+      const kept = await keptParts(background, free, heldUntil);
       const old = free.filter(({ id }) => !kept.has(id)).map(({ id }) => id);
-      if (old.length > 0) deleted += (await low<{ gone: number }>(deleteSql, [old])).rows[0]?.gone ?? 0;
-      this.#after = rows.length < stepInstances ? leastId : (rows.at(-1)?.id ?? leastId);
+      if (old.length > 0) deleted += (await background<{ gone: number }>(deleteSql, [old])).rows[0]?.gone ?? 0;
+      this.#after = rows.length < stepInstances ? minId : (rows.at(-1)?.id ?? minId);
       if (rows.length < stepInstances) break;
     }
     return deleted;

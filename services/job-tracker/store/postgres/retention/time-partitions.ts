@@ -12,12 +12,12 @@ export const dayMs = 86_400_000;
 /** Possible lengths of time partitions: whole minutes that divide a day. */
 const lengths = [dayMs, 6 * 60 * minuteMs, 60 * minuteMs, 10 * minuteMs, minuteMs];
 /** Minimum number of time partitions within the retention, where possible. Many more would make every commit slower. */
-const leastKept = 4;
+const minPartitions = 4;
 /** Maximum number of time partitions within the retention, and within a limit by size at the greatest pace. */
-const mostKept = 200;
-const leastInLimit = 20;
+const maxPartitions = 200;
+const minPartitionsInLimit = 20;
 /** Time partitions are created in advance for at least this time, and then two more. */
-const leastAheadMs = 5 * minuteMs;
+const minAheadMs = 5 * minuteMs;
 
 /** The histories. Each is partitioned into time partitions by id. */
 export const tables = ['log', 'attempt', 'ended', 'instance'] as const;
@@ -25,13 +25,13 @@ export const tables = ['log', 'attempt', 'ended', 'instance'] as const;
  * Maximum number of instances that move from a time partition to the default partitions. With more the time partition
  * stays.
  */
-export const mostMoved = 5_000;
+export const maxMovedRuns = 5_000;
 /** Maximum time that dropping a time partition waits for the lock of the histories, since commits wait behind it. */
-export const lockWithin = '200ms';
+export const lockTimeout = '200ms';
 export const lockHistories = `LOCK TABLE ${tables.map((table) => `ONLY lts.${table}`).join(', ')} IN ACCESS EXCLUSIVE MODE`;
 
 /** A part of the histories, with the ids that were made from one time up to another. */
-export interface Stretch {
+export interface TimePartition {
   /** Suffix of the names of its tables. */
   name: string;
   from: number;
@@ -39,7 +39,7 @@ export interface Stretch {
 }
 
 /** Limits of the history by time and, if set, by size. */
-export interface Keeps {
+export interface RetentionLimits {
   retentionMs: number;
   maxBytes?: number | undefined;
 }
@@ -48,11 +48,13 @@ export interface Keeps {
  * Length of a time partition. With a limit by size, a full store drops whole time partitions, so each may take only a
  * small part of the limit at the greatest pace so far, even while there is little to do.
  */
-export function stretchMs({ retentionMs, maxBytes }: Keeps, bytesPerMs = Infinity): number {
-  const wanted = lengths.filter((length) => length * leastKept <= retentionMs);
+export function partitionMs({ retentionMs, maxBytes }: RetentionLimits, bytesPerMs = Infinity): number {
+  const wanted = lengths.filter((length) => length * minPartitions <= retentionMs);
   if (maxBytes === undefined) return wanted[0] ?? minuteMs;
-  const short = wanted.findLast((length) => length * mostKept >= retentionMs) ?? minuteMs;
-  return lengths.find((length) => length <= short && length * bytesPerMs <= maxBytes / leastInLimit) ?? minuteMs;
+  const short = wanted.findLast((length) => length * maxPartitions >= retentionMs) ?? minuteMs;
+  return (
+    lengths.find((length) => length <= short && length * bytesPerMs <= maxBytes / minPartitionsInLimit) ?? minuteMs
+  );
 }
 
 /**
@@ -61,15 +63,15 @@ export function stretchMs({ retentionMs, maxBytes }: Keeps, bytesPerMs = Infinit
  * length.
  * @param bytesPerMs how fast the store grows, as far as that is known
  */
-export async function makeStretches(run: RunStatement, keeps: Keeps, bytesPerMs = 0): Promise<number> {
-  const length = stretchMs(keeps, keeps.maxBytes === undefined ? 0 : Math.max(bytesPerMs, await greatestPace(run)));
+export async function makeTimePartitions(run: RunStatement, keeps: RetentionLimits, bytesPerMs = 0): Promise<number> {
+  const length = partitionMs(keeps, keeps.maxBytes === undefined ? 0 : Math.max(bytesPerMs, await greatestPace(run)));
   const now = '(extract(epoch FROM clock_timestamp()) * 1000)::bigint';
-  const ahead = Math.max(leastAheadMs, 2 * length);
+  const ahead = Math.max(minAheadMs, 2 * length);
   const unlessBusy = async (text: string, values: number[]): Promise<void> => {
     try {
       await run(text, values);
     } catch (error) {
-      if (!isPassing(error)) throw error;
+      if (!isTransient(error)) throw error;
     }
   };
   await unlessBusy(`SELECT lts.drop_unbegun(${now}, $1)`, [length]);
@@ -84,16 +86,16 @@ async function greatestPace(run: RunStatement): Promise<number> {
 }
 
 /** Returns the existing time partitions, oldest first. */
-export async function readStretches(run: RunStatement): Promise<Stretch[]> {
-  const { rows } = await run<Stretch & Record<string, unknown>>(
+export async function readTimePartitions(run: RunStatement): Promise<TimePartition[]> {
+  const { rows } = await run<TimePartition & Record<string, unknown>>(
     'SELECT name, from_at AS "from", to_at AS "to" FROM lts.stretches()',
   );
   return rows;
 }
 
 /** Returns the time partitions with their sizes, oldest first. */
-export async function readSizes(run: RunStatement): Promise<(Stretch & { bytes: number; heldMs: number })[]> {
-  const { rows } = await run<Stretch & { bytes: number; heldMs: number } & Record<string, unknown>>(
+export async function readSizes(run: RunStatement): Promise<(TimePartition & { bytes: number; heldMs: number })[]> {
+  const { rows } = await run<TimePartition & { bytes: number; heldMs: number } & Record<string, unknown>>(
     `SELECT name, from_at AS "from", to_at AS "to", least(to_at, (extract(epoch FROM clock_timestamp()) * 1000)::bigint) - from_at AS "heldMs",
        (SELECT coalesce(sum(pg_total_relation_size(to_regclass('lts.' || t || '_' || name))), 0)::bigint FROM unnest($1::text[]) t) AS bytes
      FROM lts.stretches()`,
@@ -108,20 +110,20 @@ export async function readSizes(run: RunStatement): Promise<(Stretch & { bytes: 
  * instances, or why the time partition stays: because too many must be kept, or because it is in use and can be tried
  * again soon.
  */
-export async function dropStretch(
+export async function dropTimePartition(
   connection: Session,
-  stretch: Stretch,
+  partition: TimePartition,
   before: number | undefined,
 ): Promise<number | 'alive' | 'busy'> {
   try {
-    const seen = await look(connection, stretch, before);
-    if (seen.wanted.length > mostMoved) return seen.alive > mostMoved || before === undefined ? 'alive' : 'busy';
-    await connection.query(`BEGIN; SET LOCAL lock_timeout = '${lockWithin}'`, undefined);
-    const isDropped = await drop(connection, stretch, seen);
+    const seen = await inspect(connection, partition, before);
+    if (seen.wanted.length > maxMovedRuns) return seen.alive > maxMovedRuns || before === undefined ? 'alive' : 'busy';
+    await connection.query(`BEGIN; SET LOCAL lock_timeout = '${lockTimeout}'`, undefined);
+    const isDropped = await drop(connection, partition, seen);
     await connection.query(isDropped ? 'COMMIT' : 'ROLLBACK', undefined);
     return isDropped ? seen.ended - seen.stay : 'busy';
   } catch (error) {
-    if (connection.isLost || !isPassing(error)) throw error;
+    if (connection.isLost || !isTransient(error)) throw error;
     await connection.query('ROLLBACK', undefined);
     return 'busy';
   }
@@ -139,20 +141,20 @@ interface Seen {
   last: number | null;
 }
 
-async function look(connection: Session, stretch: Stretch, before: number | undefined): Promise<Seen> {
-  const { name, from, to } = stretch;
+async function inspect(connection: Session, partition: TimePartition, before: number | undefined): Promise<Seen> {
+  const { name, from, to } = partition;
   const { rows: counts } = await connection.query<{ last: number | null; ended: number }>(
     `SELECT (SELECT max(seq) FROM lts.instance_${name}) AS last, count(*) AS ended FROM lts.ended_${name}`,
     undefined,
   );
   const ids = async (text: string, values: unknown[]): Promise<string[]> =>
-    (await connection.query<{ id: string }>(`${text} LIMIT ${mostMoved + 1}`, values)).rows.map(({ id }) => id);
+    (await connection.query<{ id: string }>(`${text} LIMIT ${maxMovedRuns + 1}`, values)).rows.map(({ id }) => id);
   // Live instances are read first, so that one that ends in between is found among the ended ones.
-  const inStretch = 'id >= lts.least_id($1) AND id < lts.least_id($2)';
-  const alive = await ids(`SELECT id FROM lts.live WHERE ${inStretch}`, [from, to]);
-  const stay = await ids(`SELECT id FROM ${stayIn(stretch, before)}`, []);
+  const inPartition = 'id >= lts.least_id($1) AND id < lts.least_id($2)';
+  const alive = await ids(`SELECT id FROM lts.live WHERE ${inPartition}`, [from, to]);
+  const stay = await ids(`SELECT id FROM ${stayIn(partition, before)}`, []);
   const run: RunStatement = (text, values) => connection.query(text, values);
-  const parts = await partsOf(run, stretch, before, mostMoved);
+  const parts = await partsOf(run, partition, before, maxMovedRuns);
   return {
     wanted: [...new Set([...alive, ...stay, ...parts])],
     alive: new Set([...alive, ...parts]).size,
@@ -162,7 +164,7 @@ async function look(connection: Session, stretch: Stretch, before: number | unde
 }
 
 /** Under the lock nothing is added. A live instance may have ended, but then it still counts as one to keep. */
-async function drop(connection: Session, { name, from, to }: Stretch, { wanted, last }: Seen): Promise<boolean> {
+async function drop(connection: Session, { name, from, to }: TimePartition, { wanted, last }: Seen): Promise<boolean> {
   await connection.query(lockHistories, undefined);
   const { rows } = await connection.query<{ last: number | null }>(
     `SELECT max(seq) AS last FROM lts.instance_${name}`,
@@ -186,7 +188,7 @@ async function drop(connection: Session, { name, from, to }: Stretch, { wanted, 
 }
 
 /** Whether the error only means that the table is in use, or that another tracker was faster. */
-export function isPassing(error: unknown): boolean {
+export function isTransient(error: unknown): boolean {
   const code = error instanceof PgFailure ? error.sqlState : (error as { code?: unknown }).code;
   return code === '55P03' || code === '40P01' || code === '42P01';
 }

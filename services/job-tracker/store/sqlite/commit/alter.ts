@@ -39,7 +39,7 @@ export function alter(w: WriterState, t: Alter): AlterOutcome {
     ...stopRuns(
       w,
       { partition: t.partition, groupId: live.groupId, taskId: t.taskId, by: ends, at: t.at },
-      t.bound?.most,
+      t.bound?.max,
     ),
   };
 }

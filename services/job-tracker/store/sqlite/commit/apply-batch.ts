@@ -2,7 +2,7 @@ import type { CommitBatch, HeldEpoch } from '../../queue-store.js';
 import type { Outcome, Transition } from '../../transitions.js';
 import { admit } from './admit.js';
 import { alter } from './alter.js';
-import { applyBulk, bulkLength, fewestInBulk } from './bulk.js';
+import { applyBulk, bulkLength, minInBulk } from './bulk.js';
 import { cancel } from './cancel.js';
 import { endRuns } from './end-runs.js';
 import { enroll } from './enroll.js';
@@ -25,7 +25,7 @@ export function applyBatch(w: WriterState, batch: CommitBatch): Outcome[] {
   while (outcomes.length < transitions.length) {
     const from = outcomes.length;
     const some = transitions.slice(from, from + Math.max(1, bulkLength(transitions, from)));
-    const isBulk: boolean = !hadConflict && some.length >= fewestInBulk;
+    const isBulk: boolean = !hadConflict && some.length >= minInBulk;
     const applied: Outcome[] | undefined = isBulk ? applyBulk(w, some) : undefined;
     hadConflict ||= isBulk && applied === undefined;
     outcomes.push(...(applied ?? some.map((t) => apply(w, t))));

@@ -2,7 +2,7 @@ import type { Admit, Finish, Outcome, Placement, Start, Transition } from '../..
 import { outcomeCodes, stateCodes } from '../../common/codes.js';
 import { policyText } from '../../common/policy-text.js';
 import { factsOfAdmit, isForgottenJob } from './admit.js';
-import { noteEnd } from './ended-row.js';
+import { recordEnd } from './ended-row.js';
 import type { Facts } from './facts-cache.js';
 import { scheduleOf } from './live-schedules.js';
 import { oweResult } from './run-transitions.js';
@@ -15,16 +15,16 @@ import { factsOf, type WriterState } from './writer-state.js';
  */
 
 /** Minimum number of transitions for which the savepoint pays. */
-export const fewestInBulk = 8;
+export const minInBulk = 8;
 /** Maximum number of transitions at once. Each number has statements of its own. */
-const mostInBulk = 64;
+const maxInBulk = 64;
 
 /** Counts the transitions from this place on that can be applied together. */
 export function bulkLength(transitions: readonly Transition[], from: number): number {
   const kind = transitions[from]?.kind;
-  const most = Math.min(transitions.length, from + mostInBulk);
+  const max = Math.min(transitions.length, from + maxInBulk);
   let to = from;
-  while (to < most && transitions[to]?.kind === kind && isUsual(transitions[to] as Transition)) to++;
+  while (to < max && transitions[to]?.kind === kind && isUsual(transitions[to] as Transition)) to++;
   return to - from;
 }
 
@@ -114,7 +114,7 @@ function endAll(w: WriterState, ends: readonly Finish[]): Outcome[] | undefined 
   if (!isStored) return undefined;
   return ends.map(({ seq, at }, index) => {
     const facts = known[index] as Facts;
-    noteEnd(w, seq, at);
+    recordEnd(w, seq, at);
     w.facts.delete(seq);
     const owedTo = oweResult(w, seq, facts, facts.clientId === 0 ? null : w.lastOwed + 1);
     return { kind: 'finish', applied: true, owedTo };

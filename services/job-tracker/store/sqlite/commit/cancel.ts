@@ -49,7 +49,7 @@ function cancelTask(w: WriterState, t: Cancel, taskId: string, groupId: number, 
   const { cancelled, running, left } = stopRuns(
     w,
     { partition: t.partition, groupId, taskId, by: 'cancel', at: t.at },
-    t.bound?.most,
+    t.bound?.max,
   );
   outcome.cancelled.push(...cancelled);
   outcome.cancelling.push(...running);

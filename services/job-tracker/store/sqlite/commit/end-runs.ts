@@ -1,5 +1,5 @@
 import type { AlterOutcome, Bounded, EndRuns, EndRunsOutcome, LeftRuns } from '../../schedule-store.js';
-import { isByHand } from '../../task-key.js';
+import { isManual } from '../../task-key.js';
 import { leftCodes } from '../../common/codes.js';
 import { endCurrent } from './end-queued.js';
 import { storedId } from './known-ids.js';
@@ -18,40 +18,40 @@ type Stopped = Pick<AlterOutcome, 'cancelled' | 'running' | 'left'>;
 
 /** Whether the task has more live runs than one transition handles, while some of them may start at any moment. */
 export function areTooMany(w: WriterState, groupId: number, taskId: string, { bound }: Bounded): boolean {
-  return bound !== undefined && !bound.halted && runsUpTo(w, groupId, taskId, bound.most) === undefined;
+  return bound !== undefined && !bound.halted && runsUpTo(w, groupId, taskId, bound.max) === undefined;
 }
 
 /** Stops the live runs of a task. If there are very many, some of the waiting ones remain for `endRuns`. */
-export function stopRuns(w: WriterState, stop: Stop, most = Infinity): Stopped {
+export function stopRuns(w: WriterState, stop: Stop, max = Infinity): Stopped {
   const { partition, groupId, taskId, by } = stop;
   const stopped: Stopped = { cancelled: [], running: [] };
-  const all = runsUpTo(w, groupId, taskId, most);
+  const all = runsUpTo(w, groupId, taskId, max);
   for (const run of all ?? runningOf(w, groupId, taskId)) stopRun(w, stop, run, stopped);
   if (all !== undefined) return stopped;
   w.schedules.leave.run(partition, groupId, taskId, leftCodes[by], w.lastSeq);
-  const { cancelled, left } = endLeft(w, stop, most);
+  const { cancelled, left } = endLeft(w, stop, max);
   stopped.cancelled.push(...cancelled);
   if (left) stopped.left = true;
   return stopped;
 }
 
 /** Ends a part of the remaining runs. */
-export function endRuns(w: WriterState, { partition, nodeGroup, taskId, by, most, at }: EndRuns): EndRunsOutcome {
+export function endRuns(w: WriterState, { partition, nodeGroup, taskId, by, max, at }: EndRuns): EndRunsOutcome {
   const groupId = w.names.knownGroup(nodeGroup);
   return groupId === undefined
     ? { kind: 'endRuns', cancelled: [], left: false }
-    : endLeft(w, { partition, groupId, taskId, by, at }, most);
+    : endLeft(w, { partition, groupId, taskId, by, at }, max);
 }
 
-function endLeft(w: WriterState, stop: Stop, most: number): EndRunsOutcome {
+function endLeft(w: WriterState, stop: Stop, max: number): EndRunsOutcome {
   const { partition, groupId, taskId, by } = stop;
-  const note = w.schedules.leftOf.get(partition, groupId, taskId, leftCodes[by]);
-  if (note === undefined) return { kind: 'endRuns', cancelled: [], left: false };
-  const runs = runsFrom(w, groupId, taskId, note.nextKey, most + 1);
-  const next = runs[most];
+  const left = w.schedules.leftOf.get(partition, groupId, taskId, leftCodes[by]);
+  if (left === undefined) return { kind: 'endRuns', cancelled: [], left: false };
+  const runs = runsFrom(w, groupId, taskId, left.nextKey, max + 1);
+  const next = runs[max];
   const cancelled: AlterOutcome['cancelled'] = [];
-  for (const run of runs.slice(0, most).toSorted((a, b) => a.seq - b.seq)) {
-    if (run.seq > note.lastSeq || isSpared(stop, run) || w.sql.executing.get(run.seq) !== undefined) continue;
+  for (const run of runs.slice(0, max).toSorted((a, b) => a.seq - b.seq)) {
+    if (run.seq > left.lastSeq || isSpared(stop, run) || w.sql.executing.get(run.seq) !== undefined) continue;
     cancelled.push(endRun(w, stop, run));
   }
   if (next === undefined) w.schedules.removeLeft.run(partition, groupId, taskId, leftCodes[by]);
@@ -73,7 +73,7 @@ function stopRun(w: WriterState, stop: Stop, run: LiveRun, stopped: Stopped): vo
 }
 
 function isSpared({ by }: Stop, { taskKey }: LiveRun): boolean {
-  return by === 'suspend' && isByHand(taskKey);
+  return by === 'suspend' && isManual(taskKey);
 }
 
 function endRun(w: WriterState, { partition, by, at }: Stop, run: LiveRun): AlterOutcome['cancelled'][number] {

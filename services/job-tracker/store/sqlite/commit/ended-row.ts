@@ -15,17 +15,17 @@ interface WaitingEnd extends Counts {
 /** Ends an instance that was not running. */
 export function endWaiting(w: WriterState, seq: number, end: WaitingEnd): void {
   w.sql.endWaiting.run(seq, end.state, end.at, end.attempts, end.retryTimes, end.lostTimes, end.message, end.owed);
-  noteEnd(w, seq, end.at);
+  recordEnd(w, seq, end.at);
 }
 
 /**
  * Records an end for later deletes and searches. Call this at each end. Retention deletes runs that outlived their
  * range by the time of their end, and searches find ends that came after their block was indexed separately.
  */
-export function noteEnd(w: WriterState, seq: number, endedAt: number): void {
+export function recordEnd(w: WriterState, seq: number, endedAt: number): void {
   if (seq <= w.purgedSeq) w.sql.outlive.run(endedAt, seq);
   const block = blockOf(seq);
-  if (block >= w.nextBlock && block !== w.noting) return;
+  if (block >= w.nextBlock && block !== w.indexing) return;
   w.sql.endLate.run(seq);
   w.late.add(block);
 }

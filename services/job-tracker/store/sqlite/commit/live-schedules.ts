@@ -5,7 +5,7 @@ import type { LiveRun, LiveSchedule } from './schedule-sql.js';
 import type { WriterState } from './writer-state.js';
 
 /** Number of runs above which those on workers are searched among all attempts. */
-const few = 1_000;
+const maxRunsByKey = 1_000;
 
 /** Returns the live schedule of a task. Costs nothing if the group has no schedules. */
 export function scheduleOf(w: WriterState, groupId: number, taskId: string): LiveSchedule | undefined {
@@ -46,9 +46,9 @@ export function runsFrom(w: WriterState, groupId: number, taskId: string, key: s
 }
 
 /** Returns the live runs of a task in the order of arrival, or undefined if there are more than `most`. */
-export function runsUpTo(w: WriterState, groupId: number, taskId: string, most: number): LiveRun[] | undefined {
-  const runs = runsFrom(w, groupId, taskId, '', most + 1);
-  return runs.length > most ? undefined : runs.sort((a, b) => a.seq - b.seq);
+export function runsUpTo(w: WriterState, groupId: number, taskId: string, max: number): LiveRun[] | undefined {
+  const runs = runsFrom(w, groupId, taskId, '', max + 1);
+  return runs.length > max ? undefined : runs.sort((a, b) => a.seq - b.seq);
 }
 
 /** Returns runs on workers in the order of arrival. */
@@ -58,7 +58,7 @@ export function runningOf(w: WriterState, groupId: number, taskId: string): Live
 
 /** Allows the runs to wait for retries again. */
 export function allowRetries(w: WriterState, groupId: number, taskId: string): void {
-  for (const { seq } of runsUpTo(w, groupId, taskId, few) ?? runningOf(w, groupId, taskId))
+  for (const { seq } of runsUpTo(w, groupId, taskId, maxRunsByKey) ?? runningOf(w, groupId, taskId))
     w.schedules.unmarkLast.run(seq);
 }
 

@@ -5,7 +5,7 @@ import type { WorkerIdentity } from '../../queue-rows.js';
 const touchMs = 86_400_000;
 
 /** Maximum number of worker names in memory. */
-const mostWorkers = 10_000;
+const maxWorkers = 10_000;
 
 /**
  * Stores each name once and gives it a small number, which rows hold instead. Used inside transactions. After a
@@ -83,7 +83,7 @@ export class Names {
     const known = this.#workers.get(worker.incarnation);
     if (known?.nodeId === worker.nodeId && at - known.usedAt < touchMs) return known.id;
     const id = this.#sql.useWorker.get(worker.nodeId, worker.incarnation, at) as number;
-    if (this.#workers.size >= mostWorkers) this.#workers.clear();
+    if (this.#workers.size >= maxWorkers) this.#workers.clear();
     this.#workers.set(worker.incarnation, { nodeId: worker.nodeId, id, usedAt: at });
     return id;
   }

@@ -12,9 +12,9 @@ import type {
   Start,
   StartOutcome,
 } from '../../transitions.js';
-import { isByHand, isRunKey, taskIdOf } from '../../task-key.js';
+import { isManual, isRunKey, taskIdOf } from '../../task-key.js';
 import { outcomeCodes, stateCodes } from '../../common/codes.js';
-import { noteEnd } from './ended-row.js';
+import { recordEnd } from './ended-row.js';
 import type { Facts } from './facts-cache.js';
 import {
   advanceTask,
@@ -77,7 +77,7 @@ function end(w: WriterState, t: Finish, facts: Facts, state: keyof typeof stateC
     t.attempt,
   );
   if (ended.changes === 0) return { kind: 'finish', applied: false };
-  noteEnd(w, t.seq, t.at);
+  recordEnd(w, t.seq, t.at);
   w.sql.removeExecuting.run(t.seq);
   const freed = advanceTask(w, facts.groupId, facts.taskId, t.partition, t.at);
   w.facts.delete(t.seq);
@@ -105,7 +105,7 @@ export function oweResult(w: WriterState, seq: number, facts: Facts, owed: numbe
 
 /** Whether the instance is a run for a scheduled time of a suspended schedule. */
 function isSuspended(w: WriterState, { groupId, taskId: key }: Facts): boolean {
-  return isRunKey(key) && !isByHand(key) && w.schedules.byTask.get(groupId, taskIdOf(key))?.active === 0;
+  return isRunKey(key) && !isManual(key) && w.schedules.byTask.get(groupId, taskIdOf(key))?.active === 0;
 }
 
 function runAgain(w: WriterState, t: Finish, facts: Facts, next: NextAttempt): FinishOutcome {

@@ -28,7 +28,7 @@ export interface WriterState {
   /** All blocks before this one are indexed. See blocks.ts. */
   nextBlock: number;
   /** The block that is being indexed. */
-  noting: number | undefined;
+  indexing: number | undefined;
   late: LateEnds;
   /** Ids that were made before this time and are not stored are refused. */
   knownSince: number;

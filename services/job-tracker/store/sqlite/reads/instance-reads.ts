@@ -14,14 +14,14 @@ import { isOpen, page, pageByTask } from '../../page.js';
 import { namesOf } from '../../task-key.js';
 import { ChosenGroups } from './chosen-groups.js';
 import { answers } from '../commit/known-ids.js';
-import { isOfTask, mostNotes, RunSearch } from '../search/run-search.js';
+import { isOfTask, maxEntries, RunSearch } from '../search/run-search.js';
 
 /** Approximate maximum number of instances that one page of a list scans. */
-const mostLooked = 10_000;
+const maxScannedRows = 10_000;
 /** Number of rows that one page of all instances scans. Not all rows are instances. */
 const scanRows = 5_000;
 /** Maximum number of instances that a search requests at once. It requests more and more while few of them match. */
-const mostWanted = 2_000;
+const maxBatchRows = 2_000;
 
 interface InstanceData extends Omit<InstanceRow, 'id' | 'state' | 'blocked' | 'worker' | 'message' | 'job'> {
   id: Buffer;
@@ -205,14 +205,14 @@ export class InstanceReads {
     const { nodeGroup, taskId, type = '', worker = '', from = -Infinity, until = Infinity, limit } = filter;
     const groups = this.#groups.ids(nodeGroup);
     const values = { groups, taskId, type, worker, from, until, limit, states: statesOf(filter) };
-    const lastNote = this.#search.notesRead + mostNotes;
+    const lastMark = this.#search.entriesRead + maxEntries;
     let want = limit;
-    for (let looked = 0; looked < mostLooked && place.reached > 0; looked += want) {
+    for (let scanned = 0; scanned < maxScannedRows && place.reached > 0; scanned += want) {
       const { seqs, reached } = this.#search.next(filter, { before: place.reached, want });
       if (seqs.length > 0) yield* this.#fitting.all({ ...values, seqs: JSON.stringify(seqs) });
       place.reached = reached;
-      if (this.#search.notesRead >= lastNote) return;
-      want = Math.min(4 * want, mostWanted);
+      if (this.#search.entriesRead >= lastMark) return;
+      want = Math.min(4 * want, maxBatchRows);
     }
   }
 
@@ -221,8 +221,8 @@ export class InstanceReads {
     const { nodeGroup, taskId, type = '', worker = '', from = -Infinity, until = Infinity, limit } = filter;
     const last = idToBytes(range.before);
     // All rows in the range are joined before the page is cut off.
-    const looked = filter.states.length === 0 && worker === '' ? limit : mostLooked;
-    const end = this.#rangeEnd.get(idToBytes(range.from), last, looked - 1);
+    const scanned = filter.states.length === 0 && worker === '' ? limit : maxScannedRows;
+    const end = this.#rangeEnd.get(idToBytes(range.from), last, scanned - 1);
     const groups = this.#groups.ids(nodeGroup);
     const values = { groups, taskId, type, worker, from, until, limit, states: statesOf(filter) };
     const found = this.#byIds.iterate({ ...values, first: end ?? idToBytes(range.from), last });

@@ -159,15 +159,15 @@ export class OwnerReads {
     return this.#executing.all(afterSeq, partition, limit).map(executingRow);
   }
 
-  recount(nodeGroup: string, most: number): GroupCounts {
+  recount(nodeGroup: string, max: number): GroupCounts {
     const groupId = this.#w.names.knownGroup(nodeGroup);
     if (groupId === undefined) return { waiting: 0, ready: 0 };
-    const timed = this.#countWaiting.get(groupId, this.#part.get(groupId) ?? 0, most + 1) ?? { seen: 0, rows: 0 };
-    const blocked = this.#countBlocked.get(groupId, most + 1) ?? 0;
-    const ready = this.#countReady.get(groupId, most + 1) ?? 0;
+    const timed = this.#countWaiting.get(groupId, this.#part.get(groupId) ?? 0, max + 1) ?? { seen: 0, rows: 0 };
+    const blocked = this.#countBlocked.get(groupId, max + 1) ?? 0;
+    const ready = this.#countReady.get(groupId, max + 1) ?? 0;
     return {
-      waiting: timed.seen > most || blocked > most ? undefined : timed.rows + blocked,
-      ready: ready > most ? undefined : ready,
+      waiting: timed.seen > max || blocked > max ? undefined : timed.rows + blocked,
+      ready: ready > max ? undefined : ready,
     };
   }
 

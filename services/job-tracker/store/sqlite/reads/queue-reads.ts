@@ -86,8 +86,8 @@ export class QueueReads {
     return this.#lastLog.get({ id, attempt, skipped, lastLine }) ?? 0;
   }
 
-  countBefore(nodeGroup: string, key: ReadyKey, most: number): number {
-    return this.#before.get(nodeGroup, key.priority, key.dueAt, key.seq, most) ?? 0;
+  countBefore(nodeGroup: string, key: ReadyKey, max: number): number {
+    return this.#before.get(nodeGroup, key.priority, key.dueAt, key.seq, max) ?? 0;
   }
 
   /**

@@ -1,14 +1,14 @@
 import type { Database } from 'better-sqlite3';
 import { systemClock } from '../../../../../shared/time/clock.js';
 import type { Transition } from '../../transitions.js';
-import { type Cutoff, lastOfNext, leastOwed, removeRange, stepArrivals } from './purge.js';
+import { type Cutoff, lastOfNext, minOwed, removeRange, stepArrivals } from './purge.js';
 
 /** Minimum number of new jobs with which a commit deletes old ones. For fewer, the statements cost more than they save. */
-const fewestAdmits = 100;
+const minAdmits = 100;
 /** Arrivals that are deleted for each new job. More than one makes up for the small commits. */
 const perAdmit = 1.125;
 /** Minimum age of a cutoff: half of the shortest retention. A younger one shows that the clock was set back. */
-const leastAgeMs = 30_000;
+const minAgeMs = 30_000;
 
 /**
  * Lets large commits delete about as many old runs as they add. The new rows then take the pages that the old ones
@@ -19,7 +19,7 @@ export class Expiry {
 
   /** Allows commits to delete what `purge` would delete with these times. */
   allow(db: Database, before: number, waitMs: number): void {
-    this.#cutoff = { before, waitMs, oldestOwed: leastOwed(db) };
+    this.#cutoff = { before, waitMs, oldestOwed: minOwed(db) };
   }
 
   /** Leaves the rest to the next purge. */
@@ -32,9 +32,9 @@ export class Expiry {
     const cutoff = this.#cutoff;
     if (cutoff === undefined) return;
     // Runs that end from now on would count as old.
-    if (systemClock.now() - cutoff.before < leastAgeMs) return this.stop();
+    if (systemClock.now() - cutoff.before < minAgeMs) return this.stop();
     const admits = transitions.reduce((count, { kind }) => count + (kind === 'admit' ? 1 : 0), 0);
-    if (admits < fewestAdmits) return;
+    if (admits < minAdmits) return;
     const last = lastOfNext(db, Math.min(stepArrivals, Math.floor(admits * perAdmit)));
     if (last === undefined || last.cameAt >= cutoff.before || removeRange(db, last, cutoff) === undefined) this.stop();
   }

@@ -2,7 +2,7 @@ import type { Database } from 'better-sqlite3';
 import { systemClock } from '../../../../../shared/time/clock.js';
 import { blockOf } from '../search/blocks.js';
 import { endAbove, isPart } from './kept-parts.js';
-import type { LowerLaneWork } from '../background-writes.js';
+import type { BackgroundWork } from '../background-writes.js';
 import { forgetBlocks } from '../search/index-blocks.js';
 import { statement } from '../statement.js';
 import type { Writer } from '../threads/writer.js';
@@ -14,7 +14,7 @@ const stepRuns = 100;
 /** Number of arrivals that one step skips to find one that came while the clock was right. */
 const stepAhead = 20_000;
 /** Minimum number of runs for which a range waits. */
-const fewestAwaited = 50;
+const minAwaitedRuns = 50;
 /** Time without attempts after which no kept record names a worker. */
 const workerGraceMs = 2 * 86_400_000;
 
@@ -25,17 +25,17 @@ const workerGraceMs = 2 * 86_400_000;
  * A range in which many runs ended within `waitMs` waits for them: otherwise every run that was queued or ran for more
  * than a few seconds would be deleted alone.
  */
-export function* purge(writer: Writer, before: number, limit: number, waitMs: number): LowerLaneWork<number> {
+export function* purge(writer: Writer, before: number, limit: number, waitMs: number): BackgroundWork<number> {
   const now = systemClock.now();
   let deleted = 0;
   for (;;) {
     const step = Math.min(stepRuns, limit - deleted);
-    const { looked, gone } = writer.transact(({ db }) => removeOutlived(db, before, now, step));
+    const { scanned, gone } = writer.transact(({ db }) => removeOutlived(db, before, now, step));
     deleted += gone;
-    if (looked < step || deleted === limit) break;
+    if (scanned < step || deleted === limit) break;
     yield;
   }
-  const cutoff = writer.read(({ db }) => ({ before, waitMs, oldestOwed: leastOwed(db) }));
+  const cutoff = writer.read(({ db }) => ({ before, waitMs, oldestOwed: minOwed(db) }));
   const arrivals = new Arrivals(writer, now);
   let size = stepArrivals;
   while (size > 0 && deleted < limit) {
@@ -73,8 +73,8 @@ export class Arrivals {
   }
 
   /** Returns the last of the next arrivals, up to a maximum, and its arrival time. */
-  *next(most: number): LowerLaneWork<Arrival | undefined> {
-    const last = this.#writer.read(({ db }) => lastOfNext(db, most));
+  *next(max: number): BackgroundWork<Arrival | undefined> {
+    const last = this.#writer.read(({ db }) => lastOfNext(db, max));
     if (last !== undefined && last.cameAt > this.#now) last.cameAt = yield* this.#beforeNext(last.seq);
     return last;
   }
@@ -83,7 +83,7 @@ export class Arrivals {
    * Returns the time that counts for an arrival from while the clock was ahead: that of the next arrival with a right
    * time.
    */
-  *#beforeNext(seq: number): LowerLaneWork<number> {
+  *#beforeNext(seq: number): BackgroundWork<number> {
     if (seq >= this.#ahead.from && seq < this.#ahead.to) return this.#ahead.cameAt;
     let passed = seq;
     for (;;) {
@@ -111,13 +111,13 @@ export class Arrivals {
 }
 
 /** Returns the last of the next arrivals that were not purged yet, up to a maximum, with its stored arrival time. */
-export function lastOfNext(db: Database, most: number): Arrival | undefined {
+export function lastOfNext(db: Database, max: number): Arrival | undefined {
   // Nearly all numbers are in use: this is a lookup, not a count.
   return statement<[number], Arrival>(
     db,
     `SELECT seq, created_at AS cameAt FROM instance
        WHERE seq < ? + (SELECT min(seq) FROM instance WHERE seq > (SELECT purged_seq FROM counter)) ORDER BY seq DESC LIMIT 1`,
-  ).get(most);
+  ).get(max);
 }
 
 /** The bounds that decide which runs are old. */
@@ -145,8 +145,8 @@ export function removeRange(
     `SELECT count(*) AS ended, json_group_array(seq) FILTER (WHERE ended_at < @before) AS old FROM ended WHERE ${inRange}`,
   ).get(place);
   const expired = JSON.parse(seen?.old ?? '[]') as number[];
-  const mayWait = (seen?.ended ?? 0) - expired.length >= fewestAwaited;
-  if (mayWait && countEnds(db, { ...place, waitsUntil: cameAt + waitMs }) >= fewestAwaited) return undefined;
+  const mayWait = (seen?.ended ?? 0) - expired.length >= minAwaitedRuns;
+  if (mayWait && countEnds(db, { ...place, waitsUntil: cameAt + waitMs }) >= minAwaitedRuns) return undefined;
   const hasParts = statement(db, `SELECT 1 FROM instance i WHERE ${inRange} AND ${isPart}`).get(place) !== undefined;
   // Parts must not go before their run, which may be old and still in `outlived`: a retry needs their results.
   if (hasParts && statement(db, 'SELECT 1 FROM outlived WHERE ended_at < @before').get(place) !== undefined)
@@ -224,7 +224,7 @@ const deleteFeedback = `DELETE FROM feedback WHERE (client_id, dead, owed) IN
   (${owedOf} WHERE e.seq > @from AND e.seq <= @to AND e.ended_at < @before AND e.owed >= @oldestOwed)`;
 
 /** Returns the lowest number of a result that waits to be delivered. */
-export function leastOwed(db: Database): number {
+export function minOwed(db: Database): number {
   const least = statement<[], number | null>(
     db,
     `SELECT min((SELECT owed FROM feedback f WHERE f.client_id = c.client_id AND f.dead = d.dead ORDER BY owed LIMIT 1))
@@ -239,7 +239,7 @@ export function leastOwed(db: Database): number {
  * Removes runs that outlived their range and are old by now, except parts whose run is not. Those are checked again
  * when that run may be old. Returns how many it has scanned, and how many it has removed.
  */
-function removeOutlived(db: Database, before: number, now: number, limit: number): { looked: number; gone: number } {
+function removeOutlived(db: Database, before: number, now: number, limit: number): { scanned: number; gone: number } {
   // These runs ended while the clock was ahead.
   statement(db, 'UPDATE outlived SET ended_at = @now WHERE ended_at > @now').run({ now });
   const runs = statement<[number, number], OutlivedRun & { above: number | null }>(
@@ -255,7 +255,7 @@ function removeOutlived(db: Database, before: number, now: number, limit: number
   for (const { above, endedAt, seq } of runs)
     if ((above ?? 0) >= before) postpone.run(Math.max(before, Math.min(above ?? 0, now)), endedAt, seq);
   if (old.length > 0) removeRuns(db, old);
-  return { looked: runs.length, gone: old.length };
+  return { scanned: runs.length, gone: old.length };
 }
 
 /** A row of `outlived`. */

@@ -1,8 +1,8 @@
 import type { Database } from 'better-sqlite3';
 import { systemClock } from '../../../../../shared/time/clock.js';
 import { endAbove, isPart, notEnded } from './kept-parts.js';
-import type { LowerLaneWork } from '../background-writes.js';
-import { Arrivals, leastOwed, type OutlivedRun, passRange, removeArrivals, removeRuns, stepArrivals } from './purge.js';
+import type { BackgroundWork } from '../background-writes.js';
+import { Arrivals, minOwed, type OutlivedRun, passRange, removeArrivals, removeRuns, stepArrivals } from './purge.js';
 import { usedBytes } from '../database.js';
 import { statement } from '../statement.js';
 import type { Writer } from '../threads/writer.js';
@@ -10,11 +10,11 @@ import type { Writer } from '../threads/writer.js';
 /** Number of outlived runs that one step checks one by one. */
 const stepRuns = 100;
 /** Maximum number of runs that one call skips, because very many may owe results. */
-const mostLooked = 10_000;
+const maxScannedRows = 10_000;
 /** Number of arrivals in the first step. Later steps take as many as are likely to be needed. */
 const firstArrivals = 50;
 /** Maximum lead of a client's clock. Ids that are further ahead stay until their time has come. */
-const aheadMs = 600_000;
+const maxClockLeadMs = 600_000;
 
 const start: OutlivedRun = { endedAt: -1, seq: 0 };
 
@@ -33,20 +33,20 @@ export class Shrinking {
   }
 
   /** Deletes about `limit` runs, but none that was created at `until` or later. Returns their number. */
-  *run(maxBytes: number, until: number, limit: number): LowerLaneWork<number> {
+  *run(maxBytes: number, until: number, limit: number): BackgroundWork<number> {
     const writer = this.#writer;
     const tooMuch = (): number => writer.read(({ db }) => usedBytes(db)) - maxBytes;
     if (tooMuch() <= 0) return 0;
     const arrivals = new Arrivals(writer, systemClock.now());
     const first = yield* arrivals.next(1);
     let gone = yield* this.#removeOutlived(Math.min(first?.cameAt ?? until, until), limit, () => tooMuch() > 0);
-    const oldestOwed = writer.read(({ db }) => leastOwed(db));
+    const oldestOwed = writer.read(({ db }) => minOwed(db));
     for (let size = firstArrivals; size > 0 && gone < limit;) {
       const before = tooMuch();
       const last = before > 0 ? yield* arrivals.next(size) : undefined;
       if (last === undefined) break;
       if (last.cameAt < until) {
-        const range = { to: last.seq, before: Math.min(last.cameAt + aheadMs, until), oldestOwed };
+        const range = { to: last.seq, before: Math.min(last.cameAt + maxClockLeadMs, until), oldestOwed };
         gone += writer.transact(({ db }) => removeRange(db, range));
         const after = tooMuch();
         size = Math.ceil(
@@ -60,10 +60,10 @@ export class Shrinking {
     return gone;
   }
 
-  *#removeOutlived(before: number, limit: number, isFull: () => boolean): LowerLaneWork<number> {
+  *#removeOutlived(before: number, limit: number, isFull: () => boolean): BackgroundWork<number> {
     let gone = 0;
-    for (let looked = 0; looked < mostLooked && gone < limit && isFull(); looked += stepRuns) {
-      const values = { ...this.#after, before, least: leastId(before), stepRuns };
+    for (let scanned = 0; scanned < maxScannedRows && gone < limit && isFull(); scanned += stepRuns) {
+      const values = { ...this.#after, before, least: minId(before), stepRuns };
       const rows = this.#writer.read(({ db }) =>
         statement<[typeof values], OutlivedRun & { stays: number }>(
           db,
@@ -105,7 +105,7 @@ const stays = `(i.id >= @least OR coalesce(${endAbove}, 0) = ${notEnded} OR e.ow
 /** Deletes the runs of a range that may go, and returns their number. */
 function removeRange(db: Database, { to, before, oldestOwed }: Range): number {
   const from = statement<[], number>(db, 'SELECT purged_seq FROM counter').pluck().get() ?? 0;
-  const place = { from, to, least: leastId(before) };
+  const place = { from, to, least: minId(before) };
   const seen = statement<
     [typeof place],
     { ended: number; owed: number | null; young: number; parts: number; newest: Buffer | null }
@@ -138,7 +138,7 @@ function forgetBefore(db: Database, time: number): void {
 }
 
 /** Returns the smallest id that can be made at a time. */
-function leastId(time: number): Buffer {
+function minId(time: number): Buffer {
   const id = Buffer.alloc(16);
   id.writeUIntBE(time, 0, 6);
   return id;

@@ -96,11 +96,11 @@ export function findTask(block: number, runs: Buffer, mark: number): number[] {
 }
 
 /** Finds runs of a chapter before an arrival, newest first, up to a maximum. */
-export function findInChapter(chapter: number, runs: Buffer, mark: number, before: number, most: number): number[] {
+export function findInChapter(chapter: number, runs: Buffer, mark: number, before: number, max: number): number[] {
   const first = chapter * chapterArrivals;
   const found: number[] = [];
   const entries = unpackTasks(runs);
-  for (let i = entries.length - 1; i >= 0 && found.length < most; i--) {
+  for (let i = entries.length - 1; i >= 0 && found.length < max; i--) {
     const place = (entries[i] ?? 0) - mark;
     if (place >= 0 && place < chapterArrivals && first + place < before) found.push(first + place);
   }

@@ -2,14 +2,14 @@ import type { Database } from 'better-sqlite3';
 import { systemClock } from '../../../../../shared/time/clock.js';
 import { answers } from '../commit/known-ids.js';
 import { blockArrivals, blockOf, chapterBlocks, packPlaces, packTasks, taskMark, taskParts } from './blocks.js';
-import type { LowerLaneWork } from '../background-writes.js';
-import { forgetChapter, isAnyLeft, noteChapter } from './index-chapters.js';
+import type { BackgroundWork } from '../background-writes.js';
+import { forgetChapter, isAnyLeft, indexChapter } from './index-chapters.js';
 import { statement } from '../statement.js';
 import type { Writer } from '../threads/writer.js';
 import type { WriterState } from '../commit/writer-state.js';
 
 /** Maximum number of distinct types in the index entries of a block. */
-const mostKinds = 256;
+const maxKinds = 256;
 /** Number of arrivals that one step reads. Small, because a commit may have to wait for it. */
 const stepArrivals = 1_024;
 /**
@@ -18,26 +18,26 @@ const stepArrivals = 1_024;
  */
 const waitsForMs = 10_000;
 /** Number of ended arrivals at which a block is indexed at once. */
-const fewestEnded = (blockArrivals * 63) / 64;
+const minEnded = (blockArrivals * 63) / 64;
 /** Maximum number of blocks that one call indexes for the first time. A large store of an earlier release has many. */
-const mostNew = 64;
+const maxNewBlocks = 64;
 /** Maximum number of blocks that one call indexes again. */
-const mostAgain = 8;
+const maxReindexedBlocks = 8;
 
 /** Indexes complete blocks, and indexes those again in which many runs have ended since. */
-export function* noteBlocks(writer: Writer): LowerLaneWork<void> {
-  for (let noted = 0; noted < mostNew; noted++) {
+export function* indexBlocks(writer: Writer): BackgroundWork<void> {
+  for (let indexed = 0; indexed < maxNewBlocks; indexed++) {
     const block = writer.read((w) => nextBlock(w));
     if (block === undefined) break;
-    writer.read((w) => (w.noting = block));
+    writer.read((w) => (w.indexing = block));
     try {
-      yield* note(writer, block);
+      yield* indexBlock(writer, block);
     } finally {
-      writer.read((w) => (w.noting = undefined));
+      writer.read((w) => (w.indexing = undefined));
     }
   }
-  yield* noteChapter(writer);
-  for (const block of writer.read(({ late }) => late.take(mostAgain))) yield* note(writer, block);
+  yield* indexChapter(writer);
+  for (const block of writer.read(({ late }) => late.take(maxReindexedBlocks))) yield* indexBlock(writer, block);
 }
 
 /** Deletes the index entries of blocks from which nothing is left. */
@@ -45,7 +45,7 @@ export function forgetBlocks(db: Database, blocks: readonly number[]): void {
   const chapters = new Set<number>();
   for (const block of new Set(blocks)) {
     if (isAnyLeft(db, block, blockArrivals)) continue;
-    eraseNotes(db, block);
+    eraseEntries(db, block);
     chapters.add(Math.floor(block / chapterBlocks));
   }
   for (const chapter of chapters) forgetChapter(db, chapter);
@@ -71,7 +71,7 @@ function nextBlock({ db }: WriterState): number | undefined {
        (SELECT created_at FROM instance WHERE seq < @to ORDER BY seq DESC LIMIT 1) AS cameAt`,
   ).get({ from, to });
   const { ended = 0, cameAt = 0 } = seen ?? {};
-  return ended >= fewestEnded || Math.abs(systemClock.now() - (cameAt ?? 0)) >= waitsForMs ? block : undefined;
+  return ended >= minEnded || Math.abs(systemClock.now() - (cameAt ?? 0)) >= waitsForMs ? block : undefined;
 }
 
 /** The columns: seq, group, task, type, answer, state (0: not ended), worker (0: none). */
@@ -93,7 +93,7 @@ interface Kind {
 }
 
 /** The index entries of a block. */
-class Notes {
+class BlockIndex {
   readonly kinds = new Map<string, Kind>();
   readonly workers = new Map<number, number[]>();
   readonly tasks = Array.from({ length: taskParts }, (): number[] => []);
@@ -127,15 +127,15 @@ class Notes {
     const key = `${groupId} ${state} ${type === null ? 'any' : `of ${type}`}`;
     const kind = this.kinds.get(key);
     if (kind !== undefined) kind.places.push(place);
-    else if (type === null || this.kinds.size < mostKinds)
+    else if (type === null || this.kinds.size < maxKinds)
       this.kinds.set(key, { groupId, state, type, places: [place] });
     else this.#addKind(place, groupId, state, null);
   }
 }
 
 /** Reads a block step by step and writes its index entries at once. Runs that end meanwhile are in `ended_late`. */
-function* note(writer: Writer, block: number): LowerLaneWork<void> {
-  const notes = new Notes(block);
+function* indexBlock(writer: Writer, block: number): BackgroundWork<void> {
+  const index = new BlockIndex(block);
   const end = (block + 1) * blockArrivals;
   for (let from = block * blockArrivals; from < end; from += stepArrivals) {
     writer.read(({ db }) => {
@@ -144,40 +144,40 @@ function* note(writer: Writer, block: number): LowerLaneWork<void> {
         `SELECT json_group_array(json_array(i.seq, i.group_id, i.task_id, i.type, i.answer, coalesce(e.state, 0), coalesce(e.worker_id, 0))) AS arrivals,
            min(e.ended_at) AS firstAt, max(e.ended_at) AS lastAt FROM instance i LEFT JOIN ended e ON e.seq = i.seq WHERE i.seq >= ? AND i.seq < ?`,
       ).get(from, from + stepArrivals);
-      for (const arrival of JSON.parse(step?.arrivals ?? '[]') as Arrival[]) notes.add(arrival);
-      notes.firstAt = Math.min(notes.firstAt, step?.firstAt ?? Infinity);
-      notes.lastAt = Math.max(notes.lastAt, step?.lastAt ?? 0);
+      for (const arrival of JSON.parse(step?.arrivals ?? '[]') as Arrival[]) index.add(arrival);
+      index.firstAt = Math.min(index.firstAt, step?.firstAt ?? Infinity);
+      index.lastAt = Math.max(index.lastAt, step?.lastAt ?? 0);
     });
     yield;
   }
-  writer.transact((w) => write(w, block, notes));
+  writer.transact((w) => write(w, block, index));
   writer.read((w) => (w.nextBlock = Math.max(w.nextBlock, block + 1)));
   yield;
 }
 
-function write({ db }: WriterState, block: number, notes: Notes): void {
-  eraseNotes(db, block);
+function write({ db }: WriterState, block: number, index: BlockIndex): void {
+  eraseEntries(db, block);
   // The block may have been purged meanwhile.
-  if (notes.tasks.every((entries) => entries.length === 0)) return;
+  if (index.tasks.every((entries) => entries.length === 0)) return;
   statement<[number, number, number]>(db, 'INSERT INTO block VALUES (?, ?, ?)').run(
     block,
-    notes.lastAt === 0 ? 0 : notes.firstAt,
-    notes.lastAt,
+    index.lastAt === 0 ? 0 : index.firstAt,
+    index.lastAt,
   );
-  writeWorkers(db, block, notes, writeKinds(db, block, notes));
+  writeWorkers(db, block, index, writeKinds(db, block, index));
   if (!isInChapter(db, block)) {
     const addTask = statement<unknown[]>(db, 'INSERT INTO block_task VALUES (?, ?, ?)');
-    notes.tasks.forEach((entries, part) => entries.length > 0 && addTask.run(part, block, packTasks(entries)));
+    index.tasks.forEach((entries, part) => entries.length > 0 && addTask.run(part, block, packTasks(entries)));
   }
   statement<[number, number, string]>(
     db,
     'DELETE FROM ended_late WHERE seq >= ? AND seq < ? AND seq NOT IN (SELECT value FROM json_each(?))',
-  ).run(block * blockArrivals, (block + 1) * blockArrivals, JSON.stringify(notes.alive));
+  ).run(block * blockArrivals, (block + 1) * blockArrivals, JSON.stringify(index.alive));
   statement<[number]>(db, 'UPDATE counter SET next_block = max(next_block, ?)').run(block + 1);
 }
 
 /** Returns the id of the kind at each place. */
-function writeKinds(db: Database, block: number, { kinds }: Notes): Uint32Array {
+function writeKinds(db: Database, block: number, { kinds }: BlockIndex): Uint32Array {
   const add = statement<[number, number, Buffer]>(db, 'INSERT INTO block_kind VALUES (?, ?, ?)');
   const kindAt = new Uint32Array(blockArrivals);
   for (const kind of kinds.values()) {
@@ -188,7 +188,7 @@ function writeKinds(db: Database, block: number, { kinds }: Notes): Uint32Array 
   return kindAt;
 }
 
-function writeWorkers(db: Database, block: number, { workers }: Notes, kindAt: Uint32Array): void {
+function writeWorkers(db: Database, block: number, { workers }: BlockIndex, kindAt: Uint32Array): void {
   const addRuns = statement<[number, number, Buffer]>(db, 'INSERT INTO block_worker VALUES (?, ?, ?)');
   const addKinds = statement<[number, number, string]>(db, 'INSERT INTO block_worker_kinds VALUES (?, ?, ?)');
   for (const [workerId, places] of workers) {
@@ -203,7 +203,7 @@ function isInChapter(db: Database, block: number): boolean {
   return block < next * chapterBlocks;
 }
 
-function eraseNotes(db: Database, block: number): void {
+function eraseEntries(db: Database, block: number): void {
   statement<[number]>(db, 'DELETE FROM block WHERE block = ?').run(block);
   statement<[number]>(db, 'DELETE FROM block_kind WHERE block = ? AND kind_id IN (SELECT kind_id FROM kind)').run(
     block,

@@ -8,7 +8,7 @@ import {
   toChapter,
   unpackTasks,
 } from './blocks.js';
-import type { LowerLaneWork } from '../background-writes.js';
+import type { BackgroundWork } from '../background-writes.js';
 import { statement } from '../statement.js';
 import type { Writer } from '../threads/writer.js';
 
@@ -23,7 +23,7 @@ const stepParts = 256;
  * Indexes the tasks of the next chapter together when all its blocks are indexed. Searches read the chapter only when
  * it is complete.
  */
-export function* noteChapter(writer: Writer): LowerLaneWork<void> {
+export function* indexChapter(writer: Writer): BackgroundWork<void> {
   const { chapter, blocks } = writer.read(({ db }) => nextChapter(db));
   const first = chapter * chapterBlocks;
   const end = first + chapterBlocks;

@@ -1,9 +1,9 @@
 /** Number of later ends after which a block is indexed again. */
-const worthwhile = 512;
+const reindexThreshold = 512;
 /**
  * Maximum number of blocks with counted ends. Beyond it, counting starts over for the block that has waited longest.
  */
-const mostCounted = 4_096;
+const maxCountedBlocks = 4_096;
 
 /**
  * Counts the runs that have ended since their block was indexed. Searches also find ends that were not counted, but
@@ -15,17 +15,17 @@ export class LateEnds {
 
   add(block: number): void {
     const count = (this.#counts.get(block) ?? 0) + 1;
-    if (count < worthwhile) this.#counts.set(block, count);
+    if (count < reindexThreshold) this.#counts.set(block, count);
     else {
       this.#counts.delete(block);
       this.#full.add(block);
     }
-    if (this.#counts.size > mostCounted) this.#counts.delete(this.#counts.keys().next().value ?? block);
+    if (this.#counts.size > maxCountedBlocks) this.#counts.delete(this.#counts.keys().next().value ?? block);
   }
 
   /** Removes and returns some of the blocks to be indexed again. */
-  take(most: number): number[] {
-    const blocks = [...this.#full].slice(0, most);
+  take(max: number): number[] {
+    const blocks = [...this.#full].slice(0, max);
     for (const block of blocks) this.#full.delete(block);
     return blocks;
   }

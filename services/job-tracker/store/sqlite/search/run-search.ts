@@ -24,10 +24,10 @@ export const isOfTask = `(i.task_id = @taskId OR (i.task_id >= '#' || @taskId ||
  * Maximum number of live runs of one kind that are sorted at once. If there are more, the search uses the index entries
  * of their blocks.
  */
-const mostSorted = 20_000;
+const maxSortedRuns = 20_000;
 /** Approximate number of index entries of blocks that one step reads. */
-export const mostNotes = 2_000;
-const mostChapters = 5_000;
+export const maxEntries = 2_000;
+const maxChapters = 5_000;
 
 /** Greatest number of arrivals without index entries that are scanned at once. */
 const stepArrivals = 5_000;
@@ -47,7 +47,7 @@ interface Place {
 }
 
 /** Selects arrivals without index entries. */
-interface NotNoted extends Pick<InstanceFilter, 'nodeGroup' | 'taskId' | 'type'> {
+interface Unindexed extends Pick<InstanceFilter, 'nodeGroup' | 'taskId' | 'type'> {
   /** Codes of final states, as JSON: only runs that have ended so. */
   ended?: string;
 }
@@ -66,7 +66,7 @@ export class RunSearch {
   readonly #statements = new Map<string, Statement<[object], Row>>();
   readonly #groups: ChosenGroups;
   /** Number of index entries of blocks that all searches have unpacked. */
-  notesRead = 0;
+  entriesRead = 0;
 
   constructor(db: Database) {
     this.#db = db;
@@ -116,7 +116,7 @@ export class RunSearch {
     const { part, mark } = chapterMark(taskId);
     const seqs: number[] = [];
     let last = Math.floor((before - 1) / chapterArrivals);
-    for (let read = 0; read < mostChapters; read++) {
+    for (let read = 0; read < maxChapters; read++) {
       // Earlier chapters may be empty.
       const { chapter, runs } = this.#get(
         `SELECT c.chapter, t.runs FROM (SELECT max(chapter) AS chapter FROM chapter_task WHERE chapter <= @last) c
@@ -145,9 +145,9 @@ export class RunSearch {
     // Runs that had not ended have no known time.
     const isOpen = states.includes(0);
     const inTime = isOpen ? 'true' : blocksInTime(filter);
-    const notNoted = isOpen ? filter : { ...filter, ended: values.states };
+    const unindexed = isOpen ? filter : { ...filter, ended: values.states };
     const where = worker === '' ? inTime : `${inTime} AND ${blocksOnWorker(kinds)}`;
-    return (place) => this.#inBlocks(notNoted, place, text, values, placesIn, where);
+    return (place) => this.#inBlocks(unindexed, place, text, values, placesIn, where);
   }
 
   /** Finds runs that had not ended when their block was indexed. The index entries do not have their workers. */
@@ -182,15 +182,15 @@ export class RunSearch {
   #queued(filter: InstanceFilter, queue: keyof typeof queues): Source {
     const { nodeGroup, from = 0, until = Infinity } = filter;
     const { seq, rows, due, along } = queues[queue];
-    const values = { groups: this.#groups.ids(nodeGroup), from, until, most: mostSorted };
+    const values = { groups: this.#groups.ids(nodeGroup), from, until, max: maxSortedRuns };
     const ofGroup = nodeGroup === '' ? '' : `AND ${isOfGroups}`;
     const inTime = due === '' || !isTimed(filter) ? '' : `AND ${due} >= @from AND ${due} < @until`;
     // Counts only with an index, because the count would otherwise scan all rows.
-    const found = `SELECT 1 FROM ${rows} ${along === 'group' ? ofGroup : inTime} LIMIT @most`;
+    const found = `SELECT 1 FROM ${rows} ${along === 'group' ? ofGroup : inTime} LIMIT @max`;
     const those = `SELECT ${seq} AS seq FROM ${rows} ${ofGroup} ${inTime}`;
     return (place) => {
       const { count = 0 } = this.#get(`SELECT count(*) AS count FROM (${found})`, values);
-      if (count >= mostSorted) return this.#ofOpen(filter)(place);
+      if (count >= maxSortedRuns) return this.#ofOpen(filter)(place);
       return this.#first(place, `SELECT seq FROM (${those}) WHERE seq < @before ORDER BY seq DESC LIMIT @want`, values);
     };
   }
@@ -205,7 +205,7 @@ export class RunSearch {
    * Finds runs in the index entries, beginning with the newest block. The condition for the blocks is added to `text`.
    */
   #inBlocks(
-    filter: NotNoted,
+    filter: Unindexed,
     { before, want }: Place,
     text: string,
     values: object,
@@ -213,12 +213,12 @@ export class RunSearch {
     /** Condition for the blocks. */
     where = 'true',
   ): Found {
-    const noted = (this.#get('SELECT next_block AS block FROM counter', {}).block ?? 0) * blockArrivals;
-    if (before > noted) return this.#notNoted(filter, noted, before);
+    const indexed = (this.#get('SELECT next_block AS block FROM counter', {}).block ?? 0) * blockArrivals;
+    if (before > indexed) return this.#unindexed(filter, indexed, before);
     const seqs: number[] = [];
     let last = blockOf(before - 1);
     // Reads one block at first, because most filters match much, then more and more for rare runs.
-    for (let [blocks, read] = [1, 0]; read < mostNotes && seqs.length < want; blocks *= 4) {
+    for (let [blocks, read] = [1, 0]; read < maxEntries && seqs.length < want; blocks *= 4) {
       last =
         this.#get(`SELECT max(block) AS block FROM block WHERE block <= @last AND ${where}`, { ...values, last })
           .block ?? -1;
@@ -229,11 +229,11 @@ export class RunSearch {
       for (const row of this.#statement(`${text} b.block BETWEEN @first AND @last ORDER BY b.block DESC`).iterate(
         range,
       )) {
-        if ((seqs.length >= want || read >= mostNotes) && row.block < block)
+        if ((seqs.length >= want || read >= maxEntries) && row.block < block)
           return { seqs, reached: block * blockArrivals };
         block = row.block;
         read++;
-        this.notesRead++;
+        this.entriesRead++;
         for (const seq of unpack(row)) if (seq < before) seqs.push(seq);
       }
       last = first - 1;
@@ -242,10 +242,10 @@ export class RunSearch {
   }
 
   /** Finds the newest arrivals, which have no index entries yet. */
-  #notNoted({ nodeGroup, taskId, type = '', ended }: NotNoted, noted: number, before: number): Found {
+  #unindexed({ nodeGroup, taskId, type = '', ended }: Unindexed, indexed: number, before: number): Found {
     const { seq: newest = 0 } = this.#get('SELECT max(seq) AS seq FROM instance', {});
     // To count the arrivals would read them all once more.
-    const reached = Math.max(noted, Math.min(before, newest + 1) - stepArrivals);
+    const reached = Math.max(indexed, Math.min(before, newest + 1) - stepArrivals);
     // Under load these are thousands, and a search for failed runs finds none of them: their states are checked first.
     const all =
       ended === undefined

@@ -23,7 +23,7 @@ const policy = fc.record(
 const partition = fc.nat({ max: 255 });
 const ofKind = <K extends Transition['kind']>(kind: K) => ({ kind: fc.constant(kind), partition });
 
-const bound = fc.option(fc.record({ most: count, halted: fc.boolean() }), { nil: undefined });
+const bound = fc.option(fc.record({ max: count, halted: fc.boolean() }), { nil: undefined });
 const optionalTime = fc.option(time, { nil: undefined });
 const start = fc.option(fc.record({ worker, fence: time }), { nil: undefined });
 
@@ -143,7 +143,7 @@ const transition = fc.oneof(
     by: fc.constantFrom('suspend', 'delete', 'cancel'),
     nodeGroup: text,
     taskId: text,
-    most: count,
+    max: count,
     at: time,
   }),
   fc.record({ ...ofKind('release'), nodeGroup: text, seq: time, at: time }),

@@ -128,7 +128,7 @@ export class BatchPacker {
 
   bound({ bound }: Bounded): void {
     this.numbers.push(bound === undefined ? 0 : bound.halted ? 2 : 1);
-    if (bound !== undefined) this.numbers.push(bound.most);
+    if (bound !== undefined) this.numbers.push(bound.max);
   }
 
   job(job: Buffer | undefined): void {
@@ -264,7 +264,7 @@ export class BatchReader {
 
   bound(): Bounded {
     const kind = this.number();
-    return kind === 0 ? {} : { bound: { most: this.number(), halted: kind === 2 } };
+    return kind === 0 ? {} : { bound: { max: this.number(), halted: kind === 2 } };
   }
 
   job(): Buffer | undefined {

@@ -50,7 +50,7 @@ export function packSchedule(packer: BatchPacker, t: OfSchedule): void {
       break;
     case 'endRuns':
       packer.texts(t.taskId);
-      packer.numbers.push(packer.name(t.nodeGroup), enders.indexOf(t.by), t.most, t.at);
+      packer.numbers.push(packer.name(t.nodeGroup), enders.indexOf(t.by), t.max, t.at);
       break;
     case 'release':
       packer.numbers.push(packer.name(t.nodeGroup), t.seq, t.at);
@@ -90,7 +90,7 @@ export function unpackSchedule(reader: BatchReader, kind: OfSchedule['kind'], pa
         taskId: reader.text(),
         nodeGroup: reader.name(),
         by: enders[reader.number()] as EndRuns['by'],
-        most: reader.number(),
+        max: reader.number(),
         at: reader.number(),
       };
     case 'release':

@@ -5,12 +5,12 @@ import { bindAll, methodsOf } from '../../common/facets.js';
 import { type PackedBatch, unpackBatch } from './batch-codec.js';
 import { packOutcomes } from './outcome-codec.js';
 import { appendAudit, forgetAudit, revoke } from '../audit.js';
-import { appendLogs, type LowerLaneWork, resendFeedback, settleFeedback } from '../background-writes.js';
-import { noteBlocks } from '../search/index-blocks.js';
+import { appendLogs, type BackgroundWork, resendFeedback, settleFeedback } from '../background-writes.js';
+import { indexBlocks } from '../search/index-blocks.js';
 import { purge } from '../retention/purge.js';
 import { answer, servedBy } from './serve-calls.js';
 import { Shrinking } from '../retention/shrink.js';
-import { forgetCounts, noteRelease, writeCounts } from '../statistics.js';
+import { forgetCounts, saveRelease, writeCounts } from '../statistics.js';
 import { userCalls } from '../users.js';
 import type { CallMessage } from './store-thread.js';
 import { type PackedRows, packRows } from './packed-jobs.js';
@@ -19,7 +19,7 @@ import { Writer, type WriterOptions } from './writer.js';
 /** Time without a call that counts as idle. */
 const idleMs = 50;
 /** Longest time that the background queue gets between two commits. */
-const longestShareMs = 20;
+const maxShareMs = 20;
 
 const port = parentPort as MessagePort;
 const writer = new Writer(workerData as WriterOptions, (notice) => port.postMessage({ notice }));
@@ -32,32 +32,32 @@ const served = {
   readSchedules: (...which: Parameters<Writer['readSchedules']>) => packRows(writer.readSchedules(...which)),
   commit: (packed: PackedBatch) => packOutcomes(writer.commit(unpackBatch(packed))),
   close: () => {
-    while (lane.length > 0) runStep();
+    while (backgroundQueue.length > 0) runStep();
     writer.close();
   },
 };
 
 /** Calls of the background queue. It runs step by step, between the other calls. */
-const lower = {
-  ...bindAll(writer, { appendLogs, settleFeedback, resendFeedback, purge, noteArrivals: noteBlocks }),
-  ...bindAll(writer, { appendAudit, forgetAudit, revoke, writeCounts, forgetCounts, noteRelease }),
+const background = {
+  ...bindAll(writer, { appendLogs, settleFeedback, resendFeedback, purge, indexArrivals: indexBlocks }),
+  ...bindAll(writer, { appendAudit, forgetAudit, revoke, writeCounts, forgetCounts, saveRelease }),
   ...userCalls(writer),
   shrink: (maxBytes: number, until: number, limit: number) => shrinking.run(maxBytes, until, limit),
 };
 
-type Results<L extends Record<string, (...args: never[]) => LowerLaneWork<unknown>>> = {
-  [K in keyof L]: (...args: Parameters<L[K]>) => ReturnType<L[K]> extends LowerLaneWork<infer T> ? T : never;
+type Results<L extends Record<string, (...args: never[]) => BackgroundWork<unknown>>> = {
+  [K in keyof L]: (...args: Parameters<L[K]>) => ReturnType<L[K]> extends BackgroundWork<infer T> ? T : never;
 };
 
 /** The calls that this thread serves. */
-export type WriterCalls = typeof served & Results<typeof lower>;
+export type WriterCalls = typeof served & Results<typeof background>;
 
-const lane: { call: number; work: LowerLaneWork<unknown> }[] = [];
+const backgroundQueue: { call: number; work: BackgroundWork<unknown> }[] = [];
 let stepping = false;
 
 /** Runs one step of the background queue per turn of the event loop, so that arriving calls come first. */
 function turn(): void {
-  if (lane.length === 0) {
+  if (backgroundQueue.length === 0) {
     stepping = false;
     return;
   }
@@ -69,22 +69,22 @@ function turn(): void {
  * Gives the background queue as much time as a commit has taken, and at least one step. The event loop has no turn
  * while commits follow each other without a pause, so nothing would be deleted, indexed or logged under full load.
  */
-function shareWithLane(commitMs: number): void {
-  const until = systemClock.monotonic() + Math.min(commitMs, longestShareMs);
+function shareWithBackground(commitMs: number): void {
+  const until = systemClock.monotonic() + Math.min(commitMs, maxShareMs);
   do runStep();
-  while (lane.length > 0 && systemClock.monotonic() < until);
+  while (backgroundQueue.length > 0 && systemClock.monotonic() < until);
 }
 
 function runStep(): void {
-  const [first] = lane;
+  const [first] = backgroundQueue;
   if (first === undefined) return;
   try {
     const { done, value } = first.work.next();
     if (done !== true) return;
-    lane.shift();
+    backgroundQueue.shift();
     answer(port, first.call, () => value);
   } catch (error) {
-    lane.shift();
+    backgroundQueue.shift();
     answer(port, first.call, () => {
       throw error;
     });
@@ -119,15 +119,15 @@ function transferOf(value: unknown): ArrayBuffer[] {
 
 port.on('message', (message: CallMessage) => {
   calls++;
-  if (message.name in lower) {
-    lane.push({ call: message.call, work: servedBy(lower, message)() as LowerLaneWork<unknown> });
+  if (message.name in background) {
+    backgroundQueue.push({ call: message.call, work: servedBy(background, message)() as BackgroundWork<unknown> });
     wake();
   } else {
     const from = systemClock.monotonic();
     answer(port, message.call, servedBy(served, message), transferOf);
     if (message.name === 'commit') {
       writer.checkpoint(false);
-      shareWithLane(systemClock.monotonic() - from);
+      shareWithBackground(systemClock.monotonic() - from);
     }
   }
   if (message.name !== 'close') watchIdle();

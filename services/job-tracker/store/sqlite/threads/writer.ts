@@ -130,8 +130,8 @@ export class Writer {
     return this.read((_state, reads) => reads.readExecuting(partition, afterSeq, limit));
   }
 
-  recount(nodeGroup: string, most: number): GroupCounts {
-    return this.read((_state, reads) => reads.recount(nodeGroup, most));
+  recount(nodeGroup: string, max: number): GroupCounts {
+    return this.read((_state, reads) => reads.recount(nodeGroup, max));
   }
 
   nextDue(partition: number): number | undefined {
@@ -213,7 +213,7 @@ export class Writer {
       lastOwed: 0,
       purgedSeq: 0,
       nextBlock: 0,
-      noting: undefined,
+      indexing: undefined,
       late: new LateEnds(),
       knownSince: 0,
     };

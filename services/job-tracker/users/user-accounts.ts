@@ -5,15 +5,15 @@ import { roles as allRoles } from '../../../shared/access/roles.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { UserRow, UserStore } from '../store/user-store.js';
 import { checkPassword } from './passwords.js';
-import type { SessionParts } from './sessions.js';
+import type { SessionDeps } from './sessions.js';
 
-const mostPeople = 1_000;
+const maxUsers = 1_000;
 /** Maximum length of the roles. They are in the token, which each call carries. */
-const mostRoleCharacters = 1_800;
+const maxRoleCharacters = 1_800;
 const nameForm = /^[\p{L}\p{N}][\p{L}\p{M}\p{N}._@:-]{0,127}$/u;
 
 /** A new user, or a change of one. */
-export interface PersonChange {
+export interface UserChange {
   name: string;
   /** New password. Empty keeps the old one. */
   password: string;
@@ -23,13 +23,13 @@ export interface PersonChange {
 }
 
 /** The users who can log in. Each change ends the sessions of its user. */
-export class People {
-  readonly #parts: SessionParts;
+export class UserAccounts {
+  readonly #deps: SessionDeps;
   readonly #store: UserStore;
 
-  constructor(parts: SessionParts) {
-    this.#parts = parts;
-    this.#store = parts.store.users;
+  constructor(deps: SessionDeps) {
+    this.#deps = deps;
+    this.#store = deps.store.users;
   }
 
   /** Returns the users with a password. Those of providers show in the list of sessions. */
@@ -38,7 +38,7 @@ export class People {
   }
 
   /** Throws INVALID_ARGUMENT. */
-  async set({ name, password, roles, mustBeNew }: PersonChange): Promise<UserRow> {
+  async set({ name, password, roles, mustBeNew }: UserChange): Promise<UserRow> {
     checkName(name);
     checkRoles(roles);
     const known = await this.#store.findUser(name);
@@ -46,8 +46,8 @@ export class People {
       throw new LtsError('INVALID_ARGUMENT', `there is a person ${name} already; choose another name`);
     if (known === undefined && (password === '' || roles.length === 0))
       throw new LtsError('INVALID_ARGUMENT', `there is no person ${name} yet; give a password and roles`);
-    if (known === undefined && (await this.list()).length >= mostPeople)
-      throw new LtsError('INVALID_ARGUMENT', `there are ${mostPeople.toLocaleString('en-US')} people already`);
+    if (known === undefined && (await this.list()).length >= maxUsers)
+      throw new LtsError('INVALID_ARGUMENT', `there are ${maxUsers.toLocaleString('en-US')} people already`);
     const given = [...new Set(roles)].toSorted().join(' ');
     if (known !== undefined && password === '' && (given === '' || given === known.roles)) return known;
     return this.#save(known, name, password, given || (known?.roles ?? ''), '');
@@ -56,13 +56,13 @@ export class People {
   /** Throws NOT_FOUND. */
   async delete(name: string): Promise<void> {
     if (!(await this.#store.deleteUser(name))) throw new LtsError('NOT_FOUND', 'there is no person of this name');
-    await this.#parts.revoked.refresh();
+    await this.#deps.revoked.refresh();
   }
 
   /** Changes the password of the caller, whose session goes on. Rejects with LOGIN_FAILED if the old one is wrong. */
   async changePassword({ name, tokenId, address }: Asker, oldPassword: string, newPassword: string): Promise<void> {
     checkPassword(newPassword, name);
-    const known = await this.#parts.passwordCheck.userWith(name, oldPassword, address);
+    const known = await this.#deps.passwordCheck.userWith(name, oldPassword, address);
     await this.#save(known, name, newPassword, known.roles, tokenId);
   }
 
@@ -74,8 +74,8 @@ export class People {
     keptSession: string,
   ): Promise<UserRow> {
     if (password !== '') checkPassword(password, name);
-    const hash = password === '' ? undefined : await this.#parts.passwordCheck.passwords.hash(password);
-    const now = this.#parts.clock.now();
+    const hash = password === '' ? undefined : await this.#deps.passwordCheck.passwords.hash(password);
+    const now = this.#deps.clock.now();
     const user: UserRow = {
       name,
       roles,
@@ -86,7 +86,7 @@ export class People {
     };
     if (!(await this.#store.saveUser(user, known?.stamp ?? '', keptSession)))
       throw new LtsError('VERSION_CONFLICT', `somebody else has just changed ${name}; look again`);
-    await this.#parts.revoked.refresh();
+    await this.#deps.revoked.refresh();
     return user;
   }
 }
@@ -98,10 +98,10 @@ function checkName(name: string): void {
 }
 
 function checkRoles(roles: readonly string[]): void {
-  if (roles.join(' ').length > mostRoleCharacters)
+  if (roles.join(' ').length > maxRoleCharacters)
     throw new LtsError(
       'INVALID_ARGUMENT',
-      `the roles have more than ${mostRoleCharacters} characters; use patterns such as read:etl-*`,
+      `the roles have more than ${maxRoleCharacters} characters; use patterns such as read:etl-*`,
     );
   const wrong = roles.find((role) => !isGrant(role));
   if (wrong === undefined) return;

@@ -1,25 +1,25 @@
 import type { Clock } from '../../../../../shared/time/clock.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
-import { type Keeps, makeStretches, readSizes } from './time-partitions.js';
+import { type RetentionLimits, makeTimePartitions, readSizes } from './time-partitions.js';
 
 /**
  * Maximum time between two creations of time partitions. With a limit by size they are more frequent, since the pace
  * may change.
  */
-const mostBetweenMs = 10 * 60_000;
-const mostBetweenWithLimitMs = 60_000;
+const maxIntervalMs = 10 * 60_000;
+const maxIntervalWithLimitMs = 60_000;
 
 /** Creates the time partitions of the histories before jobs arrive for them. */
-export class Cutting {
-  readonly #low: RunStatement;
+export class PartitionMaker {
+  readonly #background: RunStatement;
   readonly #clock: Clock;
-  readonly #keeps: Keeps;
+  readonly #keeps: RetentionLimits;
   #nextAt = -Infinity;
   /** Size of all time partitions at the last check. */
   #seen: { bytes: number; at: number } | undefined;
 
-  constructor(low: RunStatement, clock: Clock, keeps: Keeps) {
-    this.#low = low;
+  constructor(background: RunStatement, clock: Clock, keeps: RetentionLimits) {
+    this.#background = background;
     this.#clock = clock;
     this.#keeps = keeps;
   }
@@ -28,14 +28,14 @@ export class Cutting {
   async ahead(): Promise<void> {
     if (this.#clock.monotonic() < this.#nextAt) return;
     const hasLimit = this.#keeps.maxBytes !== undefined;
-    const length = await makeStretches(this.#low, this.#keeps, hasLimit ? await this.#growth() : 0);
-    const most = hasLimit ? mostBetweenWithLimitMs : mostBetweenMs;
-    this.#nextAt = this.#clock.monotonic() + Math.min(most, length);
+    const length = await makeTimePartitions(this.#background, this.#keeps, hasLimit ? await this.#growth() : 0);
+    const max = hasLimit ? maxIntervalWithLimitMs : maxIntervalMs;
+    this.#nextAt = this.#clock.monotonic() + Math.min(max, length);
   }
 
   /** Bytes per millisecond since the last check. The average of a long time partition would hide a sudden rise. */
   async #growth(): Promise<number> {
-    const sizes = await readSizes(this.#low);
+    const sizes = await readSizes(this.#background);
     const now = { bytes: sizes.reduce((sum, { bytes }) => sum + bytes, 0), at: this.#clock.monotonic() };
     const before = this.#seen ?? now;
     this.#seen = now;
