@@ -1,4 +1,5 @@
-// `npm run build`: types and descriptors from proto/, then the compiler, then the pages of the console. `dist/.built` notes which sources were compiled.
+// `npm run build`: types and descriptors from proto/, then the compiler, then the pages of the console. `dist/.built`
+// records which sources were compiled.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -22,7 +23,7 @@ function filesIn(folder) {
   });
 }
 
-/** Changes whenever a source is added, removed or written. */
+/** A fingerprint of the sources. It changes whenever one is added, removed or written. */
 function fingerprint() {
   const hash = createHash('sha256');
   for (const path of [
@@ -45,7 +46,7 @@ export function canBuild() {
   return existsSync(compiler) && existsSync(join(root, 'node_modules/.bin/buf'));
 }
 
-/** What was compiled from sources that are gone would still be run as tests. */
+/** Removes the output of deleted sources, which would still be run as tests. */
 function removeOrphans() {
   for (const path of ['services', 'shared', 'test'].flatMap((name) => filesIn(join(root, 'dist', name)))) {
     const compiled = relative(join(root, 'dist'), path).replace(/(\.d\.ts|\.js|\.js\.map)$/, '.ts');
@@ -53,7 +54,9 @@ function removeOrphans() {
   }
 }
 
-/** TypeScript 5 compiles for ES5 when it is told nothing else, and then refuses `#private` even in declarations. */
+/**
+ * Simplifies the declarations for TypeScript 5, which targets ES5 by default and then refuses `#private` even there.
+ */
 function simplifyDeclarations() {
   for (const path of ['services', 'shared'].flatMap((name) => filesIn(join(root, 'dist', name)))) {
     if (!path.endsWith('.d.ts')) continue;
@@ -63,7 +66,7 @@ function simplifyDeclarations() {
   }
 }
 
-/** Builds without asking whether it is needed. False: it failed, and the reason is on standard error. */
+/** Builds unconditionally. Returns false on failure, with the reason on standard error. */
 export function build() {
   const built = fingerprint();
   rmSync(stampFile, { force: true });

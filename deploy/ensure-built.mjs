@@ -1,6 +1,7 @@
-// Installs and builds what is missing or old, before a script of package.json needs it. Does nothing, fast, when all is fresh.
-// With `types` it makes only what follows from proto/ and compiles nothing: for tests that run from the TypeScript source.
-// Runs before anything is installed: plain Node, no packages. Everything it says goes to standard error.
+// Installs missing packages and rebuilds stale output, before a script of package.json needs it. Does nothing, fast,
+// when all is fresh. With `types` it makes only the files generated from proto/ and compiles nothing: for tests that
+// run from the TypeScript source. Runs before anything is installed: plain Node, no packages. All output goes to
+// standard error.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { closeSync, existsSync, openSync, readFileSync, rmSync, statSync, writeSync } from 'node:fs';
@@ -17,13 +18,16 @@ function give(text) {
   process.exit(1);
 }
 
-/** npm writes its own list into node_modules last; the lock file is newer when it was changed since. */
+/**
+ * Whether the packages are up to date. npm writes its list into node_modules last, so a newer lock file has changed
+ * since.
+ */
 function isInstalled() {
   const list = join(root, 'node_modules/.package-lock.json');
   return existsSync(list) && statSync(list).mtimeMs >= statSync(join(root, 'package-lock.json')).mtimeMs;
 }
 
-/** npm by the very program that runs us, where there is one. */
+/** Runs npm: the same one that started this script, if there is one. */
 function npm(args) {
   const [command, first] = process.env.npm_execpath?.endsWith('.js')
     ? [process.execPath, [process.env.npm_execpath]]
@@ -60,7 +64,7 @@ function isAlive(pid) {
   }
 }
 
-/** One of us at a time per checkout. The lock lies outside of it, since npm ci deletes node_modules. */
+/** Takes a lock per checkout. The lock is outside the checkout, since npm ci deletes node_modules. */
 function lock() {
   const file = join(tmpdir(), `lts-build-${createHash('sha256').update(root).digest('hex').slice(0, 16)}.lock`);
   const until = Date.now() + 600_000;

@@ -1,5 +1,5 @@
-// Makes what is derived from proto/: TypeScript types and the descriptors that reflection serves. Does nothing when they
-// are there and neither the contract nor the generators have changed.
+// Generates from proto/ the TypeScript types and the descriptors that reflection serves. Does nothing when they are
+// there and neither the contract nor the generators have changed.
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -27,10 +27,10 @@ const isMade =
   descriptors.every((path) => existsSync(join(root, path)));
 if (isMade) process.exit();
 
-// Types of messages that are gone would still compile.
+// Stale types of deleted messages would still compile.
 rmSync(join(root, types), { recursive: true, force: true });
 mkdirSync(join(root, 'dist/descriptors'), { recursive: true });
-// The options are those of shared/grpc/contract.ts: what is generated is what is loaded.
+// The options are those of shared/grpc/contract.ts, so that the generated types match the loaded messages.
 run('proto-loader-gen-types', [
   '--longs=Number',
   '--enums=String',

@@ -11,8 +11,8 @@ const { findPart, howToGet, packageManager, partNames, systemParts, variableOf }
 const policyFile = '/usr/sbin/policy-rc.d';
 
 /**
- * Runs `work` while no package may start a service. 101 is the policy's word for "not allowed". A policy that is there
- * already is somebody's decision and stays as it is.
+ * Runs `work` while no package may start a service (exit code 101 means "not allowed"). An existing policy is left
+ * unchanged.
  */
 function withoutServices(work) {
   const ours = !existsSync(policyFile);
@@ -44,16 +44,20 @@ const run = (command, args) => {
   return error === undefined && status === 0;
 };
 
-/** What would start a fresh service at the next boot is switched off, unless something enabled or started it before us. */
+/**
+ * Stops and disables services, which would otherwise start at the next boot. Only for those that this script installed.
+ */
 function keepServicesOff(services) {
   if (!existsSync('/run/systemd/system')) return;
   for (const service of services) run('systemctl', ['disable', '--now', service]);
 }
 
-/** A fresh machine installs its own updates in its first minutes and holds the locks of the lists and of the packages. */
+/** Timeout for the locks of apt. A fresh machine holds them in its first minutes, while it installs its own updates. */
 const lockWaitS = 600;
 
-/** apt-get waits for the lock of the packages by itself, but not for that of the lists. */
+/**
+ * Updates the package lists, with retries: apt-get waits for the lock of the packages, but not for that of the lists.
+ */
 function updateLists() {
   const until = Date.now() + lockWaitS * 1_000;
   for (;;) {
@@ -95,7 +99,7 @@ const needed = wanted === 'peers' ? ['postgres', 'redis'] : partNames.filter((na
 const isMissing = (name) => findPart(name) === undefined;
 
 if (process.getuid?.() === 0 && packageManager() === 'apt-get') {
-  // A part whose variable names a folder is not looked for where a package would put it.
+  // A part whose variable names a folder is not expected at the location of its package.
   const packaged = needed.filter((name) => systemParts[name].packages['apt-get'] && !process.env[variableOf(name)]);
   const missing = packaged.filter(isMissing).map((name) => systemParts[name]);
   if (missing.length > 0) install(missing);

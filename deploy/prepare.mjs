@@ -1,6 +1,6 @@
-// What npm runs as `prepare`: after `npm ci` here, before packing, and when another project installs this folder or a git
-// address. Only the last needs it, since a clone has no `dist/`; everywhere else it does nothing that is not needed.
-// Never calls ensure-built.mjs: that one runs `npm ci` under a lock for which this would wait.
+// The `prepare` script of npm. It runs after `npm ci` here, before packing, and when another project installs this
+// folder or a git address. Only the last case needs it, since a clone has no `dist/`; in the others it does no needless
+// work. Never calls ensure-built.mjs, which runs `npm ci` under a lock that this script would wait for.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { isAbsolute, join, relative } from 'node:path';
@@ -12,11 +12,11 @@ function isDependency() {
   return path.startsWith('..') || isAbsolute(path);
 }
 
-/** npm links a folder without installing what it needs. Its own `prepare` then builds. */
+/** Installs the dependencies, which npm omits when it links a folder. The `prepare` of that install then builds. */
 function installAll() {
   const npm = process.env.npm_execpath;
   const [command, first] = npm?.endsWith('.js') ? [process.execPath, [npm]] : ['npm', []];
-  // The outer npm hands its options down in the environment; these are not meant for here.
+  // Overrides the options that the outer npm passes down in the environment.
   const args = ['ci', '--no-audit', '--no-fund', '--include=dev', '--no-global', '--no-dry-run', '--no-install-links'];
   const env = { ...process.env, INIT_CWD: root };
   return spawnSync(command, [...first, ...args], { cwd: root, env, stdio: ['ignore', 2, 2] }).status === 0;

@@ -2,13 +2,13 @@ import { createHash, randomFillSync } from 'node:crypto';
 
 const digits = Buffer.from('0123456789abcdef');
 const poolBytes = 8 * 512;
-/** Step back that counts as a set clock, which ids follow. Smaller steps must not change their order. */
+/** Minimum backward step that counts as a clock reset, which ids follow. Smaller steps must not change their order. */
 const setBackMs = 10_000;
 
 /**
- * A maker of UUIDv7 (RFC 9562): 48 bits of milliseconds, then a 12-bit counter within the millisecond (method 1 of
- * section 6.2, so ids of one maker sort in the order they were made, unless the clock is set back), then 62 random bits,
- * which `fill` gives.
+ * A generator of UUIDv7 (RFC 9562): 48 bits of milliseconds, then a 12-bit counter within the millisecond (method 1 of
+ * section 6.2, so ids of one generator sort in the order they were made, unless the clock is set back), then 62 random
+ * bits, which `fill` gives.
  */
 export function idMaker(fill: (bytes: Buffer) => void): (nowMs?: number) => string {
   // The id is written into one buffer, digit by digit: the cheapest way to a text, and every job has one.
@@ -54,7 +54,7 @@ export function isId(text: string): boolean {
   return uuidV7.test(text);
 }
 
-/** The same UUIDv7 for the same text and time, so that what is made twice is recognised. */
+/** Derives a UUIDv7 from a text and a time, so that duplicates get the same id. */
 export function derivedId(text: string, atMs: number): string {
   const bytes = createHash('sha256').update(text).digest().subarray(0, 16);
   bytes.writeUIntBE(atMs, 0, 6);
@@ -63,7 +63,7 @@ export function derivedId(text: string, atMs: number): string {
   return idFromBytes(bytes);
 }
 
-/** When the id was made, in milliseconds since 1970 UTC, by its maker's clock. */
+/** The creation time of an id, in milliseconds since 1970 UTC, by the clock of its generator. */
 export function timeOfId(id: string): number {
   let time = 0;
   // Twelve hexadecimal digits around a hyphen. Parsing them as a text takes several times as long.

@@ -13,7 +13,7 @@ function findRoot(): string {
   return folder;
 }
 
-/** The folder of this package: where proto/ and package.json lie, also when installed from npm. */
+/** The root folder of this package, with proto/ and package.json, also when installed from npm. */
 export const packageRoot = findRoot();
 
 /** The version of this package. */

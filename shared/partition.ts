@@ -1,4 +1,4 @@
-/** Jobs in a row mostly have the same group. */
+/** Cache of the last hash, since consecutive jobs mostly have the same group. */
 let last = { nodeGroup: '', hash: hashOf('') };
 
 /**

@@ -1,4 +1,4 @@
-/** 0-3,7 for 0, 1, 2, 3, 7; whatever the order. */
+/** Formats numbers in any order as ranges: 0, 1, 2, 3, 7 becomes 0-3,7. */
 export function formatRanges(numbers: readonly number[]): string {
   const ranges: [number, number][] = [];
   for (const number of numbers.toSorted((a, b) => a - b)) {

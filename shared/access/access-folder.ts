@@ -8,13 +8,13 @@ import { LtsError, messageOf } from '../errors/lts-error.js';
 export const accessFiles = {
   /** Certificates of the authorities that are trusted. */
   authorities: 'ca.crt',
-  /** Certificate and key of the node. Callers have them for those who want to see a certificate. */
+  /** Certificate and key of the node. Callers have them for servers that require a client certificate. */
   certificate: 'tls.crt',
   key: 'tls.key',
   /** Certificate and key that the console shows to browsers, in place of those of the node. */
   consoleCertificate: 'console.crt',
   consoleKey: 'console.key',
-  /** The token with which this node or person calls others. */
+  /** The token with which this node or user calls others. */
   token: 'token',
   /** Public keys and identity providers with which a server checks the tokens of its callers. */
   keys: 'keys.json',
@@ -39,7 +39,7 @@ interface IdentityFiles {
 const usageIds = { serverAuth: '1.3.6.1.5.5.7.3.1', clientAuth: '1.3.6.1.5.5.7.3.2' } as const;
 export type KeyUsage = keyof typeof usageIds;
 
-/** Throws CONFIG_INVALID if the folder lacks what callers need. */
+/** Throws CONFIG_INVALID if the folder lacks a file that callers need. */
 export function checkCallerFolder(folder: string, now: number): void {
   checkAuthorities(folder, now);
   if (hasCertificate(folder)) checkCertificate(folder, now);
@@ -85,7 +85,9 @@ function checkValid(setting: FolderSetting, path: string, certificates: readonly
   if (validTo < now) throw unusable(setting, path, `it has expired on ${new Date(validTo).toISOString()}`);
 }
 
-/** The certificates of a file one by one; the whole file if there is none, so that reading it says why. */
+/**
+ * Splits a file into its certificates. Returns the whole file if there is none, so that parsing it reports the reason.
+ */
 export function pemBlocks(content: Buffer | string): readonly string[] {
   const text = content.toString();
   return text.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? [text];
@@ -104,7 +106,7 @@ export function checkCertificate(
   const key = readAccessFile(folder, files.key, setting);
   try {
     createSecureContext({ cert, key });
-    // OpenSSL takes a key of another algorithm without a word, and fails at each handshake.
+    // OpenSSL silently accepts a key of another algorithm, and then fails at each handshake.
     if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(key))) throw new Error('it is another key');
   } catch (error) {
     throw unusable(
@@ -117,7 +119,7 @@ export function checkCertificate(
   return { cert, key };
 }
 
-/** The same for a server, whose certificate must allow these usages. */
+/** Like `checkCertificate`, for a server, whose certificate must allow these usages. */
 export function checkServerCertificate(
   folder: string,
   now: number,
@@ -139,7 +141,9 @@ export function consoleFiles(folder: string): IdentityFiles {
   return hasCertificate(folder, own) ? own : accessFiles;
 }
 
-/** Whether the folder has a certificate of its node. With one file alone it has, so that the check says which one is missing. */
+/**
+ * Whether the folder has a node certificate. One of the two files is enough, so that the check reports the missing one.
+ */
 export function hasCertificate(folder: string, files: IdentityFiles = accessFiles): boolean {
   return existsSync(join(folder, files.certificate)) || existsSync(join(folder, files.key));
 }

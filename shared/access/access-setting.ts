@@ -10,7 +10,7 @@ export const accessSetting = {
     'Folder with the certificates and the token of this node, made by `lts access init`. With it, all calls use TLS and need a token.',
 } as const;
 
-/** The setting of all that connect to ZooKeeper. */
+/** The TLS setting of every service that connects to ZooKeeper. */
 export const zookeeperTlsSetting = {
   schema: path('folder'),
   neverEmpty: true,
@@ -18,13 +18,13 @@ export const zookeeperTlsSetting = {
     'Folder with the certificates for ZooKeeper: ca.crt, and tls.crt and tls.key if it wants a certificate. With it, the connection uses TLS; name the secure ports in --zookeeper.',
 } as const;
 
-/** Refuses certificates for a ZooKeeper that is not named: a misspelt setting must not go unnoticed. */
+/** Refuses ZooKeeper certificates without a ZooKeeper address, so that a misspelt setting is noticed. */
 export function checkZookeeper(settings: { zookeeper: string | undefined; zookeeperTls: string | undefined }): void {
   if (settings.zookeeperTls !== undefined && settings.zookeeper === undefined)
     throw new LtsError('CONFIG_INVALID', 'zookeeperTls: is given without --zookeeper; name the servers too');
 }
 
-/** The setting of servers for the time in which the callers of a running cluster get their access folders. */
+/** The server setting that accepts plain text while the callers of a running cluster get their access folders. */
 export const acceptPlainTextSetting = {
   schema: bool(),
   default: false,
@@ -32,7 +32,7 @@ export const acceptPlainTextSetting = {
     'Also accept calls in plain text on the same port. They need no token. Use it only while a running cluster changes to --access.',
 } as const;
 
-/** The setting of servers that let only callers with a certificate in. */
+/** The server setting that requires a client certificate. */
 export const requireCertificateSetting = {
   schema: bool(),
   default: false,
@@ -40,13 +40,13 @@ export const requireCertificateSetting = {
     'Refuse callers without a certificate of the authority in the access folder. `lts access init` and `lts token create --out` make one for each caller.',
 } as const;
 
-/** What the settings of a server ask of its callers, as the registry shows it. */
+/** The TLS requirement of a server, as the registry shows it. */
 export function tlsOf(settings: { access: string | undefined; acceptPlainText: boolean }): Member['tls'] {
   if (settings.access === undefined) return undefined;
   return settings.acceptPlainText ? 'optional' : 'required';
 }
 
-/** Refuses settings that need an access folder without one: one that was forgotten must not go unnoticed. */
+/** Refuses settings that need an access folder if none is given, so that a forgotten folder is noticed. */
 export function checkServerAccess(settings: {
   access: string | undefined;
   acceptPlainText: boolean;

@@ -18,25 +18,25 @@ import {
 import { timeIn, unverifiedClaims } from './tokens/claims.js';
 import { rereadMs } from './last-good.js';
 
-/** A fault of certificates, tokens or keys that an administrator should mend. */
+/** A fault of certificates, tokens or keys that an administrator should fix. */
 export interface AccessWarning {
   reason: 'ACCESS_EXPIRES' | 'ACCESS_FILE_INVALID' | 'ISSUER_UNCHECKED' | 'PROVIDER_UNAVAILABLE';
   message: string;
 }
 
-/** Time before its end from which a certificate or token is warned of. */
+/** Time before the expiry of a certificate or token at which warnings start. */
 export const warnBeforeMs = 30 * 86_400_000;
-/** Beginning of the name of each authority that `lts access init` makes. */
+/** Prefix of the name of each authority that `lts access init` makes. */
 export const authorityName = 'CN=LTS cluster authority';
 const logAgainMs = 3_600_000;
 
-/** Returns the warning that a certificate or token ends soon. */
+/** Returns the warning that a certificate or token expires soon. */
 export function expiryWarning(what: string, endsAt: number): AccessWarning {
   const cure = '"lts access renew" makes new folders for nodes, "lts token create --out" for applications';
   return { reason: 'ACCESS_EXPIRES', message: `${what} is valid until ${new Date(endsAt).toISOString()}; ${cure}` };
 }
 
-/** Returns the warning that a file has changed for the worse. */
+/** Returns the warning that a changed file cannot be used. */
 export function fileWarning(problem: string): AccessWarning {
   return {
     reason: 'ACCESS_FILE_INVALID',
@@ -45,7 +45,7 @@ export function fileWarning(problem: string): AccessWarning {
 }
 
 /**
- * Returns the warnings about the files of an access folder, as they are now. Files that it lacks are no concern.
+ * Returns the warnings about the files of an access folder, as they are now. Missing files are ignored.
  *
  * @param identity reads and checks the certificate of a server. Default: that of a caller, if there is one
  */
@@ -75,7 +75,7 @@ export function folderWarnings(folder: string, now: number, identity?: () => Ide
   ];
 }
 
-/** Returns the end of the certificate that lasts longest, if it is near. */
+/** Returns the latest expiry among the certificates, if it is near. */
 function nearEndOf(blocks: readonly string[], now: number): number | undefined {
   const ends = blocks.map((block) => {
     const { issuer, validFrom, validTo } = new X509Certificate(block);

@@ -12,7 +12,7 @@ export const serverName = 'server.lts.internal';
 
 const opened = new Map<string, ChannelCredentials>();
 
-/** Returns the credentials with which this process calls others: TLS, and its token. Throws CONFIG_INVALID. */
+/** Returns the credentials for outgoing calls: TLS, and its token. Throws CONFIG_INVALID. */
 export function channelAccess(folder: string): ChannelCredentials {
   const known = opened.get(folder);
   if (known !== undefined) return known;
@@ -28,7 +28,7 @@ export function channelAccess(folder: string): ChannelCredentials {
   return made;
 }
 
-/** Returns credentials for who passes on the tokens of others: TLS alone. Throws CONFIG_INVALID. */
+/** Returns credentials with TLS alone, for a caller that forwards the tokens of others. Throws CONFIG_INVALID. */
 export function tlsOnly(folder: string): ChannelCredentials {
   const authorities = (): Buffer => checkAuthorities(folder, systemClock.now());
   // Folders of earlier releases have no certificate for callers.

@@ -7,9 +7,9 @@ import { authorityName } from './access-warnings.js';
 
 export { makeSigningKeys, makeToken, type SigningKeys } from './tokens/signing.js';
 
-/** Elliptic curve keys: every TLS library knows them, and they are made in a moment. */
+/** Elliptic curve keys: every TLS library supports them, and they are quick to generate. */
 const keyKind = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
-/** A certificate is valid a little earlier, for hosts whose clocks are behind. */
+/** Time by which a certificate is backdated, for hosts whose clocks are behind. */
 const earlierMs = 3_600_000;
 /** Apple's systems refuse a server whose certificate is valid for more than 825 days. */
 export const maxBrowserValidMs = 824 * 86_400_000;
@@ -36,7 +36,7 @@ export async function renewAuthority(authority: Certificate, now: number, validM
   return signAuthority(signer, now, Math.max(signer.endsAt, now + validMs));
 }
 
-/** Returns the end of an authority, which none of its certificates outlives. */
+/** Returns the expiry of an authority, which none of its certificates outlives. */
 export function authorityEnd(authority: Certificate): number {
   return ownCertificate(authority).notAfter.getTime();
 }
@@ -71,7 +71,7 @@ export function makeServerCertificate(
   ]);
 }
 
-/** Makes the certificate of a caller. Nobody can serve with it. */
+/** Makes a client certificate. It is not valid for a server. */
 export function makeCallerCertificate(
   authority: Certificate,
   name: string,
@@ -82,7 +82,7 @@ export function makeCallerCertificate(
   return makeCertificate(authority, name, now, validMs, [uses]);
 }
 
-/** An authority as it signs. */
+/** An authority that is loaded for signing. */
 interface Signer {
   name: x509.Name;
   publicKey: x509.PublicKey;
@@ -91,7 +91,7 @@ interface Signer {
   keyId: string;
 }
 
-/** The file of an authority may be a bundle. */
+/** Returns the authority's own certificate. Its file may be a bundle. */
 function ownCertificate({ certificate, key }: Certificate): x509.X509Certificate {
   const own = pemBlocks(certificate).find((block) => new X509Certificate(block).checkPrivateKey(createPrivateKey(key)));
   if (own === undefined) throw new Error('the key of the authority does not fit its certificate');

@@ -7,12 +7,12 @@ import { groupIn, isChange, type Message, type Rpc } from './rpc-row.js';
 import { rpcAt } from './rpc-table.js';
 
 const minuteMs = 60_000;
-/** Refused changes of one caller within a minute that get a record each. Further ones are counted. */
+/** Maximum refused changes per caller and minute that get a record each. Further ones are counted. */
 export const maxRefusedRecords = 20;
-/** Counts that are kept between two calls of `take`. Beyond this, callers share theirs. */
+/** Maximum number of counters between two calls of `take`. Beyond this, callers share a counter. */
 const maxCounts = 10_000;
 
-/** A record of the audit, without what a tracker adds. */
+/** An audit record, without the fields that a tracker adds. */
 export interface CallRecord {
   /** Milliseconds since 1970 UTC. For a count, the start of its minute. */
   at: number;
@@ -24,7 +24,7 @@ export interface CallRecord {
   /** Name of the RPC, such as DeleteSchedule. */
   method: string;
   nodeGroup: string;
-  /** The task, the instance or the node that was to change. */
+  /** The task, instance or node that the call targets. */
   target: string;
   /** A JSON text. Empty if unknown. */
   newValue: string;
@@ -55,14 +55,14 @@ export function recordOf(call: IncomingCall, at: number): CallRecord | undefined
   };
 }
 
-/** The record with how its call has ended. */
+/** Returns the record with the outcome of its call. */
 export function endedWith(record: CallRecord, error: LtsError | undefined, at: number): CallRecord {
   return { ...record, at, reason: error?.reason ?? '', message: error?.message ?? '' };
 }
 
 /**
- * Counts by caller and minute what is too much for a record each: submitted jobs, guesses of hidden values, and refused
- * calls. Callers without tokens have no names, and are not counted.
+ * Counts, by caller and minute, the events that are too frequent for a record each: submitted jobs, guesses of hidden
+ * values, and refused calls. Callers without tokens have no names, and are not counted.
  */
 export class CallCounts {
   readonly #counts = new Map<string, CallRecord>();
@@ -77,9 +77,10 @@ export class CallCounts {
   }
 
   /**
-   * Notes a call that was refused with NOT_PERMITTED. Returns its record if it was a change, unless its caller has too many.
+   * Records a call that was refused with NOT_PERMITTED. Returns its record if it was a change, unless its caller has
+   * too many.
    *
-   * @param jobs how many jobs of a batch were refused. Default: all
+   * @param jobs number of refused jobs of a batch. Default: all
    */
   noteRefused(call: IncomingCall, error: LtsError, now: number, jobs?: number): CallRecord | undefined {
     const rpc = rpcAt(call.getPath());
@@ -143,7 +144,7 @@ export function jobsIn(request: unknown): number {
   return Array.isArray(jobs) ? jobs.length : 1;
 }
 
-/** A gateway has the requests that it passes on as bytes. */
+/** Returns the request as a message. A gateway holds forwarded requests as bytes. */
 function messageOf({ name }: Rpc, request: unknown): Message {
   const message: unknown = Buffer.isBuffer(request) ? methodNamed(name).requestDeserialize(request) : request;
   return message === unreadable || message === undefined ? {} : (message as Message);

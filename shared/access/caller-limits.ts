@@ -2,7 +2,7 @@ import { int } from '../config/kinds.js';
 import { LtsError } from '../errors/lts-error.js';
 import type { Clock } from '../time/clock.js';
 
-/** The settings of the limits, which servers with access have. */
+/** The settings of the caller limits, for servers with an access folder. */
 export const callerLimitSettings = {
   callerCalls: {
     schema: int({ min: 1 }),
@@ -19,7 +19,7 @@ export const callerLimitSettings = {
   },
 } as const;
 
-/** Undefined means no limit. */
+/** The limits of each caller. Undefined means no limit. */
 export interface LimitsOfCallers {
   callerCalls?: number | undefined;
   callerStreams?: number | undefined;
@@ -34,7 +34,7 @@ interface Use {
   filledAt: number;
 }
 
-/** Keeps each caller within its share of a server. */
+/** Enforces the limits of each caller on a server. */
 export class CallerLimits {
   readonly #limits: LimitsOfCallers;
   readonly #clock: Clock;

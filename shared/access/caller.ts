@@ -1,6 +1,6 @@
 import type { Rights } from './rights.js';
 
-/** Who calls, by a valid token. */
+/** The identity of a caller with a valid token. */
 export interface Caller {
   name: string;
   rights: Rights;
@@ -10,12 +10,12 @@ export interface Caller {
 
 const callers = new WeakMap<object, Caller>();
 
-/** Notes who makes this call. */
+/** Records the caller of a call. */
 export function noteCaller(call: object, caller: Caller): void {
   callers.set(call, caller);
 }
 
-/** Returns who makes this call, or undefined if the server asks for no tokens. */
+/** Returns the caller of a call, or undefined if the server requires no tokens. */
 export function callerOf(call: object): Caller | undefined {
   return callers.get(call);
 }

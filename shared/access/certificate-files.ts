@@ -6,7 +6,7 @@ import { LastGood } from './last-good.js';
 
 const pollMs = 1_000;
 
-/** Tells listeners the last good value of files: soon after they subscribe, and each time the files were read again. */
+/** Sends listeners the last good value of files: soon after they subscribe, and after each reload. */
 class Feed<T> {
   readonly #files: LastGood<T>;
   readonly #clock: Clock;
@@ -46,7 +46,7 @@ export interface CertificateReaders {
 
 /**
  * Gives grpc-js the certificates of a folder, and new ones when the files change. The file watcher of grpc-js passes on
- * whatever it finds, so one bad file would end all new connections. Throws what the readers throw at first.
+ * whatever it finds, so one bad file would end all new connections. Throws the errors of the first read.
  */
 export function certificateFiles(
   { authorities, identity }: CertificateReaders,

@@ -16,8 +16,9 @@ import { type GroupOf, guardSubmit, requireRuns } from './submit-guard.js';
 type Handle<Req, Res> = (request: Req) => Promise<Res> | Res;
 
 /**
- * Keeps callers within the node groups of their tokens, by the tables of RPCs and of job fields. The first server that they
- * reach does this, for all behind it. Stored jobs are known to their owner alone, which checks them with `startCheckOf`.
+ * Restricts callers to the node groups of their tokens, by the tables of RPCs and of job fields. The first server that
+ * a call reaches checks it for all servers behind it. Stored jobs are known to their owner alone, which checks them
+ * with `startCheckOf`.
  */
 export class GroupGuard {
   readonly #groupOf: GroupOf;
@@ -27,10 +28,10 @@ export class GroupGuard {
   }
 
   /**
-   * Handles a call as far as the caller may make it. Requests are messages, or their bytes where a gateway passes them
-   * on. Throws NOT_PERMITTED.
+   * Handles a call within the caller's rights. Requests are messages, or their bytes where a gateway passes them on.
+   * Throws NOT_PERMITTED.
    *
-   * @param onRejected hears of the jobs of a batch that are refused while the call goes on
+   * @param onRejected called for the jobs of a batch that are refused while the call goes on
    */
   async handle<Req, Res>(
     caller: Caller,
@@ -77,7 +78,7 @@ export function requireGroup(call: { getPath(): string }, group: string): void {
 
 const refusalListeners = new WeakMap<object, (error: LtsError) => void>();
 
-/** Sets who hears that `requireGroup` has refused a stream. */
+/** Sets the listener that is called when `requireGroup` refuses a stream. */
 export function onStreamRefused(call: object, listener: (error: LtsError) => void): void {
   refusalListeners.set(call, listener);
 }
@@ -93,7 +94,7 @@ function refusal({ name }: Caller, rpc: Rpc, what: string, groups: GroupSet): Lt
 class GuardedCall {
   readonly #caller: Caller;
   readonly #rpc: Rpc;
-  /** Undefined if the request names no groups. */
+  /** The scope of the RPC. Undefined if the request names no groups. */
   readonly #scope: AnyScope | undefined;
   readonly #inspected: GroupSet;
   /** The groups in which the caller may make the call. */
@@ -109,7 +110,7 @@ class GuardedCall {
     this.#inspected = caller.rights.groupsOf(seesPayloads);
   }
 
-  /** The request as the caller may make it: the same object, or one that asks for less. Throws NOT_PERMITTED. */
+  /** Returns the permitted request: the same object, or a narrowed one. Throws NOT_PERMITTED. */
   async allowed(request: Message, groupOf: GroupOf): Promise<Message> {
     this.#applyStricter(request);
     const scope = this.#scope;
@@ -124,12 +125,12 @@ class GuardedCall {
     return scope.search === undefined ? allowed : this.#searching(allowed, scope.search);
   }
 
-  /** Whether the response passes as it is. */
+  /** Whether the response needs no filtering. */
   get showsAll(): boolean {
     return !this.#filters && (this.#inspected.isAll || !showsInspected(typesOf(this.#rpc.name).response));
   }
 
-  /** The response without the entries of other groups, and without what needs the role `inspect`. */
+  /** The response without the entries of other groups, and without the values that need the role `inspect`. */
   shown(response: Message): Message {
     const visible = { ...response };
     if (this.#filters)
@@ -171,7 +172,10 @@ class GuardedCall {
     throw refusal(this.#caller, this.#rpc, what, this.#groups);
   }
 
-  /** Undefined if there is no such run, which the handler then says, or if its group decides nothing. */
+  /**
+   * Returns the group of a run. Undefined if there is no such run, which the handler then reports, or if the group is
+   * irrelevant.
+   */
   async #groupOfRun(id: string, groupOf: GroupOf): Promise<string | undefined> {
     if (this.#groups.isAll && (this.#inspected.isAll || this.#inspected.isEmpty)) return undefined;
     const group = await groupOf(id);

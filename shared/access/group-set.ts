@@ -1,4 +1,4 @@
-/** Node groups by their names. A name that ends with `*` stands for all groups that begin with it. */
+/** A set of node groups. A name that ends with `*` stands for all groups with that prefix. */
 export class GroupSet {
   readonly #names: ReadonlySet<string>;
   readonly #prefixes: readonly string[];
@@ -13,7 +13,7 @@ export class GroupSet {
     return this.#names.has(group) || this.#prefixes.some((prefix) => group.startsWith(prefix));
   }
 
-  /** Whether it has all groups that a name or a beginning such as `etl-*` stands for. */
+  /** Whether the set has all groups that match a name or a pattern such as `etl-*`. */
   includes(pattern: string): boolean {
     if (!pattern.endsWith('*')) return this.has(pattern);
     return this.#prefixes.some((prefix) => pattern.slice(0, -1).startsWith(prefix));

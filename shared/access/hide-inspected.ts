@@ -11,7 +11,7 @@ import type { Message } from './rpc-row.js';
 
 /** A type of message with values that need the role `inspect`. */
 interface Hider<Value> {
-  /** The group that decides. Undefined: all groups that the request is about. */
+  /** The group whose rights apply. Undefined means all groups of the request. */
   group(value: Value): string | undefined;
   /** The fields as callers without the role see them. */
   hidden(value: Value): Partial<Value>;
@@ -19,7 +19,7 @@ interface Hider<Value> {
 
 const hider = <Value>(given: Hider<Value>): Hider<Message> => given as unknown as Hider<Message>;
 
-/** By the names of the types. They apply wherever such a message stands in a response, so no method can forget them. */
+/** Hiders by type name. They apply wherever such a message occurs in a response, so no method can forget them. */
 const hiders: Readonly<Record<string, Hider<Message>>> = {
   Job: hider<Job__Output>({ group: (job) => job.node_group, hidden: withoutInspected }),
   Instance: hider<Instance__Output>({

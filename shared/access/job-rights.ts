@@ -54,7 +54,9 @@ export function requireWriter({ name: caller, rights }: Caller, job: AnyJob, gro
 /** Throws NOT_PERMITTED if the caller of an operation may not start this stored job. */
 export type StartCheck = (job: AnyJob) => void;
 
-/** The check for a caller who has one of `startRoles` in these groups. Undefined if that is all groups. */
+/**
+ * Returns the start check for a caller who has one of `startRoles` in these groups. Undefined if that is all groups.
+ */
 export function startCheck(caller: string, groups: GroupSet): StartCheck | undefined {
   if (groups.isAll) return undefined;
   return (job) => requireNamedGroups(caller, namedBy(job).groups, (group) => groups.has(group), 'operate');

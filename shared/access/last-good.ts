@@ -4,7 +4,7 @@ import type { Clock } from '../time/clock.js';
 /** Interval at which the files of an access folder are read again. */
 export const rereadMs = 10_000;
 
-/** A value from files that may be replaced at any time. While they cannot be used, the last good value stays. */
+/** A value from files that may be replaced at any time. The last good value is kept while they are unusable. */
 export class LastGood<T> {
   readonly #read: () => T;
   readonly #clock: Pick<Clock, 'monotonic'>;
@@ -12,7 +12,7 @@ export class LastGood<T> {
   #problem: string | undefined;
   #readAt: number;
 
-  /** Throws what `read` throws, since there is no earlier value. */
+  /** Throws the error of `read`, since there is no earlier value. */
   constructor(read: () => T, clock: Pick<Clock, 'monotonic'>) {
     this.#read = read;
     this.#clock = clock;

@@ -7,7 +7,7 @@ import type { Role } from './roles.js';
 /**
  * Refuses a folder that is for another kind of node: each of its calls would be refused later. Throws CONFIG_INVALID.
  *
- * @param who what the node is, such as "a gateway"
+ * @param who the kind of node, such as "a gateway"
  * @param group the group for which the role is needed. Undefined means all groups
  */
 export function requireOwnRole(folder: string, who: string, role: Role, group?: string): void {

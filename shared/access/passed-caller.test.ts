@@ -11,7 +11,7 @@ const callerWith = (name: string, ...roles: string[]): Caller => ({
 });
 const gateway = callerWith('gateway', 'administer');
 
-/** Who asks, if this caller makes the call from this address. */
+/** The requester of a call that this caller makes from this address. */
 function askedBy(caller: Caller | undefined, metadata = new Metadata(), peer = '10.0.0.1:5000'): Asker {
   const call = { metadata, getPeer: () => peer };
   if (caller !== undefined) noteCaller(call, caller);

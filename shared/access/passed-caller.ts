@@ -11,12 +11,12 @@ const tokenKey = 'lts-caller-token-id';
 const administersKey = 'lts-caller-administers';
 /** The groups in which the caller may start work, separated by commas. */
 const startsKey = 'lts-caller-starts';
-/** How gateways call JobTrackers. */
+/** The user agent with which gateways call JobTrackers. */
 export const gatewayAgent = 'lts-gateway';
 
-/** Who made a call, as the audit shows it. */
+/** The origin of a call, as the audit shows it. */
 export interface Origin {
-  /** Empty if the servers ask for no tokens. */
+  /** Name of the caller. Empty if the servers require no tokens. */
   caller: string;
   /** The gateway through which the call came, by its token. */
   via: string;
@@ -24,8 +24,8 @@ export interface Origin {
 }
 
 /**
- * Names the caller to the server to which a gateway passes a call on. Replaces what the caller says of itself, except that
- * the console, which calls with the token of a gateway, names the address of a browser.
+ * Adds the caller's identity to a call that a gateway forwards. Overwrites the caller's own claims, except that the
+ * console, which calls with the token of a gateway, may name the address of a browser.
  */
 export function passCaller(metadata: Metadata, call: Pick<IncomingCall, 'getPeer'>): void {
   const caller = callerOf(call);
@@ -55,16 +55,18 @@ export function nameAddress(metadata: Metadata, address: string): void {
   metadata.set(addressKey, encodeURIComponent(address));
 }
 
-/** Who asks about people and sessions. */
+/** The caller of a request about users and sessions. */
 export interface Asker {
-  /** Empty without a token. */
+  /** Name in the token. Empty without a token. */
   name: string;
   tokenId: string;
   administers: boolean;
   address: string;
 }
 
-/** Returns who asks, directly or through a gateway. Unlike `originOf`, this believes nobody without a token. */
+/**
+ * Returns the requester, whether direct or behind a gateway. Unlike `originOf`, this trusts no caller without a token.
+ */
 export function askerOf(call: Pick<IncomingCall, 'metadata' | 'getPeer'>): Asker {
   const caller = callerOf(call);
   const administers = administersAll(caller);
@@ -83,7 +85,7 @@ function administersAll(caller: Caller | undefined): boolean {
   return caller?.rights.groupsOf(['administer']).isAll === true;
 }
 
-/** Returns who made a call. Only gateways may name another caller; with tokens they may administer all groups. */
+/** Returns the origin of a call. Only gateways may name another caller; with tokens they may administer all groups. */
 export function originOf(call: Pick<IncomingCall, 'metadata' | 'getPeer'>): Origin {
   const caller = callerOf(call);
   const direct = { caller: caller?.name ?? '', via: '', address: call.getPeer() };

@@ -4,7 +4,7 @@ import { isRole, type Role, withIncluded } from './roles.js';
 /** A grant of a token: a role in all groups, or `role:group` for one group, or `role:prefix*` for several. */
 export const grantForm = /^(\w+)(?::([\w.:-]{0,64}\*?))?$/;
 
-/** What a caller may do, and in which node groups. */
+/** The roles of a caller, and the node groups in which they apply. */
 export class Rights {
   readonly #groups = new Map<Role, string[]>();
   readonly #sets = new Map<string, GroupSet>();

@@ -1,4 +1,4 @@
-/** What tokens can allow. Each includes those that `included` names. */
+/** The roles that a token can grant. Each includes those that `included` names. */
 export const roles = ['submit', 'work', 'read', 'inspect', 'operate', 'administer'] as const;
 export type Role = (typeof roles)[number];
 
@@ -15,7 +15,7 @@ export function isRole(name: unknown): name is Role {
   return (roles as readonly unknown[]).includes(name);
 }
 
-/** Adds the roles that this one includes. */
+/** Returns a role together with the roles that it includes. */
 export function withIncluded(role: Role): readonly Role[] {
   return [role, ...included[role]];
 }

@@ -15,13 +15,13 @@ type EntryGroups<Response> = {
   ) => string | undefined;
 };
 
-/** How a request names groups. Each member is the name of a field of the request. */
+/** The groups that a request names. Each member is the name of a field of the request. */
 export interface GroupScope<Request, Response> {
   /** The group. Required, unless `run` is given or `list` is set. */
   group?: FieldOf<Request, string>;
   /** The id of a run, whose group counts too. */
   run?: FieldOf<Request, string>;
-  /** A job, all of whose fields count as its table says. */
+  /** A job, whose fields are checked by the table of job fields. */
   job?: FieldOf<Request, Job | null>;
   /** Several groups. If a request names none, the guard fills in those of the caller. */
   groups?: FieldOf<Request, readonly string[]>;
@@ -31,8 +31,8 @@ export interface GroupScope<Request, Response> {
    */
   list?: EntryGroups<Response> | 'sums';
   /**
-   * Flags of a search for text, which reveals what it searches letter by letter. Without the right to inspect all of its
-   * groups, `refused` is refused and `forced` is set.
+   * Flags of a text search, which reveals the searched values. Without the right to inspect all of its groups,
+   * `refused` is refused and `forced` is set.
    */
   search?: { refused: FieldOf<Request, boolean>; forced: FieldOf<Request, boolean> };
 }
@@ -60,14 +60,14 @@ type Effect<Request> =
   | { effect: 'read' | 'probe' | 'submit' | 'login' | 'upkeep' }
   | {
       effect: 'change' | 'access';
-      /** Fields that name what is changed, the most exact one first. */
+      /** Fields that name the target of the change, the most exact one first. */
       target: readonly FieldOf<Request, string | readonly string[]>[];
       /** Flag with which the call changes nothing. */
       dryRun?: FieldOf<Request, boolean>;
     };
 
 /**
- * Where a call is answered. A gateway passes these on to JobTrackers:
+ * The route of a call. A gateway passes these on to JobTrackers:
  * - `owner`: to the owner of the group of the scope, or to any owner
  * - `all`: to all, and merges their answers
  * - `node`: to one after the other, until one knows the node
@@ -79,19 +79,19 @@ type Route<Request> = 'owner' | 'all' | 'node' | { by: FieldOf<Request, string> 
 
 /** One row of the table of RPCs. */
 export type RpcRow<Request, Response> = Effect<Request> & {
-  /** A token needs one of these roles. `everyone` is every valid token. */
+  /** The roles of which a token needs one. `everyone` is every valid token. */
   roles: readonly Role[] | 'everyone';
   /** Whether callers without a token may call it, too. */
   needsNoToken?: true;
-  /** Fewer roles for some requests, with words for such a request. */
+  /** A smaller set of roles for some requests, with a description of such a request. */
   stricter?: { when: (request: Request) => boolean; roles: readonly Role[]; what: string };
   scope: Scope<Request, Response>;
   route: Route<Request>;
-  /** Id of what the call makes. A gateway fills it in, so that a call which it repeats has its effect once. */
+  /** Field with the id of the created object. A gateway fills it in, so that its retries are idempotent. */
   idField?: FieldOf<Request, string>;
-  /** Time for which a tracker may hold back its answer, in milliseconds. */
+  /** Field with the time for which a tracker may delay its answer, in milliseconds. */
   waitField?: FieldOf<Request, number>;
-  /** Time that a gateway gives the trackers, if the usual one is too short. */
+  /** Timeout of a gateway's call to the trackers, if the default is too short. */
   timeoutMs?: number;
 };
 
@@ -140,7 +140,7 @@ export function groupIn({ scope }: Rpc, request: Message): string {
   return typeof scope === 'string' ? '' : textIn(request, scope.group);
 }
 
-/** Whether calls of a method change something for people. */
+/** Whether calls of a method make a change that users see. */
 export function isChange({ effect }: Rpc): boolean {
   return effect === 'change' || effect === 'access';
 }

@@ -6,14 +6,14 @@ import type { Rpc, RpcRows } from './rpc-row.js';
 export const seesPayloads: readonly Role[] = ['submit', 'work', 'inspect'];
 
 /**
- * Maximum time of a call that changes up to a thousand jobs. Callers give up after ten seconds, and must learn before that
- * that no tracker answers.
+ * Timeout of a call that changes up to a thousand jobs. Callers give up after ten seconds, and must learn earlier that
+ * no tracker answers.
  */
 export const stepTimeoutMs = 8_000;
-/** Passwords are checked a few at a time, and each check takes long on purpose. */
+/** Timeout of calls with a password. Passwords are checked a few at a time, and each check is slow on purpose. */
 const passwordTimeoutMs = 20_000;
 
-/** Workers add parts to their runs, and watch them. */
+/** Roles of clients. They include `work`, because workers add parts to their runs and watch them. */
 const clients = ['submit', 'work', 'read'] as const;
 const senders = ['submit', 'read'] as const;
 
@@ -30,9 +30,9 @@ const submits = { scope: 'jobs', effect: 'submit', route: 'both' } as const;
 const changesRuns = { ...operates, timeoutMs: stepTimeoutMs } as const;
 const changesSchedule = { ...operates, scope: ofGroup, target: ['task_id'] } as const;
 const administers = { roles: ['administer'], scope: 'cluster', route: 'owner' } as const;
-/** The JobTracker lets callers who are no administrators see and change only their own. */
+/** Calls on the caller's own account. The JobTracker lets only administrators see and change those of others. */
 const ofSelf = { roles: 'everyone', scope: 'none', route: 'owner', timeoutMs: passwordTimeoutMs } as const;
-/** All tries with one name go to one tracker, which counts them. */
+/** Routes all attempts with one name to one tracker, which counts them. */
 const byName = { route: { by: 'name' }, timeoutMs: passwordTimeoutMs } as const;
 
 /** The methods of the contract. `rpc-row.ts` explains the columns. */
@@ -146,7 +146,7 @@ export const rpcs: readonly Rpc[] = Object.entries(rows).map(
 
 const byPath = new Map(rpcs.map((rpc) => [pathOf(rpc.name), rpc]));
 
-/** The row of a path such as /lts.v1.JobService/SubmitJob. Nobody may call a path that has none. */
+/** The row of a path such as /lts.v1.JobService/SubmitJob. A path without a row is refused. */
 export function rpcAt(path: string): Rpc | undefined {
   return byPath.get(path);
 }

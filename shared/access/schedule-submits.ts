@@ -4,7 +4,7 @@ import { decodeJob, firesAgain } from '../grpc/codecs/job-codec.js';
 import { auditValue } from './audit-value.js';
 import { isFromGateway, originOf } from './passed-caller.js';
 
-/** A schedule that somebody has submitted, for the audit. */
+/** A submitted schedule, for the audit. */
 export interface SubmittedSchedule {
   caller: string;
   address: string;
@@ -14,7 +14,7 @@ export interface SubmittedSchedule {
   value: string;
 }
 
-/** Maximum number of schedules of one batch that are recorded. Nobody makes more of them by hand. */
+/** Maximum number of recorded schedules per batch. Only programs submit more. */
 const mostOfBatch = 100;
 
 /** The schedules that a call has made or replaced. A gateway reports those of its callers itself. */

@@ -5,7 +5,7 @@ import { type AccessWarning, folderWarnings } from './access-warnings.js';
 import { certificateFiles } from './certificate-files.js';
 import { TokenChecks } from './tokens/token-checks.js';
 
-/** The means of a server to let only certain callers in. */
+/** The credentials and token checks of a server. */
 export interface ServerAccess {
   credentials: ServerCredentials;
   tokens: TokenChecks;
@@ -14,7 +14,8 @@ export interface ServerAccess {
 }
 
 /**
- * Throws CONFIG_INVALID if a file is missing, since a server without a check would let everyone in.
+ * Creates the access control of a server. Throws CONFIG_INVALID if a file is missing, since a server without a check
+ * would accept everyone.
  *
  * @param requireCertificate whether callers need a certificate of the authority besides their token
  */

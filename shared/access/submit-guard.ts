@@ -15,7 +15,7 @@ export type GroupOf = (instanceId: string) => Promise<string | undefined>;
 export interface Submit {
   caller: Caller;
   groupOf: GroupOf;
-  /** Hears of the jobs of a batch that the caller may not submit, with the error of the first. */
+  /** Called for the jobs of a batch that the caller may not submit, with the error of the first. */
   onRejected: (error: LtsError, jobs: number) => void;
 }
 
@@ -56,7 +56,10 @@ async function errorsOf(caller: Caller, jobs: readonly unknown[], groupOf: Group
   return errors;
 }
 
-/** Throws NOT_PERMITTED, or as `unknownField` does. Returns the runs whose groups are still to be checked, if there are any. */
+/**
+ * Checks one job. Throws NOT_PERMITTED, or the errors of `unknownField`. Returns the runs whose groups are still to be
+ * checked, if there are any.
+ */
 function requireJob(caller: Caller, bytes: Buffer): { named: Reference[]; group: string } | undefined {
   const unknown = unknownField(bytes);
   const job = readGivenFields(bytes);

@@ -9,8 +9,8 @@ import { parseYaml, YamlRefusal } from './parse-yaml.js';
 const maxFileBytes = 1024 * 1024;
 
 /**
- * The one document of a YAML or JSON file: as YAML takes it, and with all values as they were typed. Both are undefined
- * for an empty file. Throws an Error that names the file.
+ * Reads the single document of a YAML or JSON file, both with parsed values and with the values as typed. Both are
+ * undefined for an empty file. Throws an Error that names the file.
  */
 export function readYamlFile(file: string): { values: unknown; typed: unknown } {
   try {
@@ -49,7 +49,7 @@ export function readRegularFile(file: string, maxBytes: number = maxFileBytes): 
   return readText(readBounded(file, maxBytes));
 }
 
-/** Editors and `echo` end a file with a line break, which is no part of its value. */
+/** Removes the final line break that editors and `echo` add, which is not part of the value. */
 export const withoutFinalNewline = (text: string): string => text.replace(/\r?\n$/, '');
 
 function readBounded(file: string, maxBytes: number): Buffer {
@@ -58,7 +58,7 @@ function readBounded(file: string, maxBytes: number): Buffer {
   return bytes;
 }
 
-/** Empty documents, as after a last ---, do not count. */
+/** Parses the only document. Empty ones, as after a final ---, are ignored. */
 function parseDocument(text: string, schema: 'core' | 'failsafe'): unknown {
   const { documents } = parseYaml(text, { maxTokens: 10_000, maxDepth: 20 }, { schema });
   const contents = documents.map((document): unknown => document.toJS()).filter((each) => each !== null && each !== '');

@@ -1,7 +1,7 @@
 import type { LoadedSettings } from './load-settings.js';
 import { type AnySettings, envNameOf, flagOf, type SettingField } from './settings.js';
 
-/** What help and tables say about one setting. */
+/** The description of one setting for help and tables. */
 export interface SettingDescription {
   key: string;
   flag: string;
@@ -9,7 +9,7 @@ export interface SettingDescription {
   form: string;
   /** The placeholder of the value in help. */
   word: string;
-  /** Undefined: there is none. */
+  /** The default as text. Undefined if there is none. */
   default: string | undefined;
   required: boolean;
   description: string;
@@ -20,7 +20,7 @@ export interface SettingDescription {
 /** A setting with its present value. */
 export interface EffectiveSetting {
   key: string;
-  /** Secrets are masked; '' when not set. */
+  /** The value as text, with secrets masked. '' when not set. */
   value: string;
   source: string;
 }

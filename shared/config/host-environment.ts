@@ -1,4 +1,4 @@
-/** The variables of this process with these names, as far as they are set. */
+/** The environment variables with these names, if they are set. */
 export function hostEnvironment(names: readonly string[]): Record<string, string> {
   return Object.fromEntries(
     names.flatMap((name) => {

@@ -1,23 +1,23 @@
 import { z } from 'zod';
 import { formatDuration, parseDuration } from '../time/duration.js';
 
-/** How the values of a setting are read, checked and shown. */
+/** The parser, check and formatter for the values of a setting. */
 export interface SettingKind<T> {
-  /** Converts what a flag, the environment or a file contains to the value. */
+  /** Converts the input from a flag, the environment or a file to the value. */
   schema: z.ZodType<T, unknown>;
   /** The allowed form, for messages and tables. */
   form: string;
   /** The placeholder of the value in help: --listen <host:port>. */
   word: string;
-  /** The text that reads back to the value. */
+  /** Formats a value as text that parses to the same value. */
   format(value: T): string;
-  /** Never shown. */
+  /** Whether the value is never shown. */
   secret?: boolean;
-  /** Given as a flag without a value. */
+  /** Whether the flag takes no value. */
   isSwitch?: boolean;
   /** Finds the first invalid entry of a list, with the expected form. */
   firstBad?(raw: unknown): { entry: unknown; form: string } | undefined;
-  /** A flag may be given several times. */
+  /** Whether the flag may be given several times. */
   isList?: boolean;
 }
 
@@ -27,7 +27,7 @@ export interface Range {
   max?: number;
 }
 
-/** Where a server listens or is found. */
+/** The host and port of a server. */
 export interface Address {
   host: string;
   port: number;
@@ -45,7 +45,7 @@ const sizeUnits = {
   TB: 1e12,
 } as const;
 
-/** Text in, value out; undefined from `read` means that the text has not the form. */
+/** Makes a kind from a text parser. `read` returns undefined for an invalid text. */
 function fromText<T>(
   word: string,
   form: string,
@@ -89,7 +89,7 @@ export function text(
   return fromText(word, form, read, (value) => value);
 }
 
-/** The path of a file or folder. Quotes and ~ are for a shell: where none reads them they would be part of the name. */
+/** The path of a file or folder. Quotes and ~ need a shell: without one they would become part of the name. */
 export function path(word: 'file' | 'folder'): SettingKind<string> {
   return text({
     pattern: /^(?!~(?:\/|$))(?!(["']).*\1$)/s,
@@ -172,7 +172,7 @@ export function orNone<T>(kind: SettingKind<T>): SettingKind<T | 'none'> {
   };
 }
 
-/** "250ms", "10s", "5m", "2h", "7d"; the value and the limits are milliseconds. */
+/** A duration such as "250ms", "10s", "5m", "2h" or "7d". The value and the limits are milliseconds. */
 export function duration(range: Range = {}): SettingKind<number> {
   const form = rangeForm('a duration such as 250ms, 10s, 5m, 2h, 7d', range, formatDuration);
   return fromText('duration', form, (value) => inRange(parseDuration(value), range), formatDuration);
@@ -190,13 +190,13 @@ export function formatSize(bytes: number): string {
   return `${bytes}B`;
 }
 
-/** "512B", "64KiB", "4MiB", "1GiB", "50GB"; the value and the limits are bytes. */
+/** A size such as "512B", "64KiB", "4MiB", "1GiB" or "50GB". The value and the limits are bytes. */
 export function size(range: Range = {}): SettingKind<number> {
   const form = rangeForm('a size such as 512B, 64KiB, 4MiB, 1GiB', range, formatSize);
   return fromText('size', form, (value) => inRange(parseSize(value), range), formatSize);
 }
 
-/** The address of host:port, also [::1]:port; undefined for anything else. */
+/** Parses host:port or [::1]:port. Returns undefined for anything else. */
 export function parseAddress(value: string): Address | undefined {
   const match = /^(?:\[([0-9a-fA-F:.]+)\]|([A-Za-z0-9._-]{1,253})):(\d{1,5})$/.exec(value);
   const host = match?.[1] ?? match?.[2];

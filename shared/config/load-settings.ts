@@ -14,13 +14,13 @@ import {
 /** Variables that belong to the command itself and not to the settings of a service. */
 export const commandVariables = ['LTS_CONFIG', 'LTS_TARGET', 'LTS_TIMEOUT', 'LTS_OUTPUT'];
 
-/** Where settings come from; each overrules the ones after it: flags, env, file, default. */
+/** The sources of settings, in order of precedence: flags, env, file, default. */
 export interface SettingSources {
   /** Flags by key in camelCase. Undefined counts as not given. */
   flags?: Readonly<Record<string, unknown>>;
   /** Default: the environment of this process. */
   env?: Readonly<Record<string, string | undefined>>;
-  /** Path of a YAML or JSON file; null: none is read. Default: LTS_CONFIG. */
+  /** Path of a YAML or JSON file; null reads none. Default: LTS_CONFIG. */
   file?: string | null | undefined;
   /** Keys of other services, whose variables may stand in the same environment. */
   otherKeys?: readonly string[];
@@ -28,10 +28,10 @@ export interface SettingSources {
   allowMissing?: boolean;
 }
 
-/** Settings with where each came from. */
+/** Settings with the source of each. */
 export interface LoadedSettings<F extends SettingFields = SettingFields> {
   values: ValuesOf<F>;
-  /** "flag --listen", "env LTS_LISTEN", "file lts.yaml" or "default", by key. */
+  /** The source by key: "flag --listen", "env LTS_LISTEN", "file lts.yaml" or "default". */
   sources: Record<string, string>;
   /** Variables that are set and belong to settings of other services. */
   foreign: string[];
@@ -81,7 +81,10 @@ export function loadSettings<F extends SettingFields>(
   return { values: Object.freeze(values) as ValuesOf<F>, sources: origins, foreign };
 }
 
-/** Kubernetes gives every pod such variables of each Service in its namespace: of lts-gateway LTS_GATEWAY_SERVICE_HOST and others. */
+/**
+ * Whether a variable is a service link. Kubernetes sets them in every pod for each Service of its namespace, such as
+ * LTS_GATEWAY_SERVICE_HOST for lts-gateway.
+ */
 function isServiceLink(name: string, value: string): boolean {
   return (
     /_SERVICE_(HOST|PORT(_\w+)?)$|_PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$/.test(name) ||
@@ -89,7 +92,7 @@ function isServiceLink(name: string, value: string): boolean {
   );
 }
 
-/** What was given, by key, the strongest source last written. */
+/** Collects the given values by key. Sources with higher precedence overwrite the others. */
 function collect(
   settings: AnySettings,
   sources: SettingSources,
@@ -110,7 +113,7 @@ function collect(
   const names = new Map(keys.map((key) => [envNameOf(key), key]));
   const others = new Set((sources.otherKeys ?? []).map(envNameOf));
   for (const [name, raw] of Object.entries(env)) {
-    // An empty variable counts as not set: this is what compose files make of a missing one.
+    // An empty variable counts as not set, because compose files turn a missing variable into an empty one.
     if (!name.startsWith('LTS_') || raw === undefined) continue;
     const key = names.get(name);
     if (raw === '' && key !== undefined && settings.fields[key]?.neverEmpty === true)
@@ -132,7 +135,7 @@ function collect(
 
 type Entries = Record<string, unknown>;
 
-/** The entries of a file, as YAML takes them and with all values as they were typed. */
+/** Reads the entries of a file, both with parsed values and with the values as typed. */
 function readFile(file: string, problems: string[]): { values: Entries; typed: Entries } {
   try {
     const { values, typed } = readYamlFile(file);
@@ -146,7 +149,7 @@ function readFile(file: string, problems: string[]): { values: Entries; typed: E
   return { values: {}, typed: {} };
 }
 
-/** Names the bad entry of a list rather than the whole list. */
+/** Explains an invalid value. For a list, it names the bad entry. */
 function whyNot(field: SettingField, { raw, source }: Found): string {
   const { entry, form } = field.schema.firstBad?.(raw) ?? { entry: raw, form: field.schema.form };
   return `${shown(field, entry)} (${source}) is not ${form}`;
@@ -156,7 +159,7 @@ function shown(field: SettingField, raw: unknown): string {
   return field.schema.secret ? '(secret)' : JSON.stringify(raw);
 }
 
-/** A check that reads a bad value stumbles: then it has nothing to say. */
+/** Runs the checks across settings. A check that crashes on an already invalid value reports nothing. */
 function runChecks<F extends SettingFields>(settings: Settings<F>, values: ValuesOf<F>, problems: string[]): void {
   const isWhole = problems.length === 0;
   for (const check of settings.checks) {

@@ -1,4 +1,4 @@
-/** How many single-character edits lead from one text to the other. */
+/** The number of single-character edits between two texts. */
 function editDistance(from: string, to: string): number {
   let previous = Array.from({ length: to.length + 1 }, (_, column) => column);
   for (let row = 1; row <= from.length; row++) {

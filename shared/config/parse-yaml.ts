@@ -1,9 +1,9 @@
 import { createRequire } from 'node:module';
 import type yaml from 'yaml';
 
-/** A text that is no YAML, or that is past a limit. */
+/** The error for a text that is not valid YAML or exceeds a limit. */
 export class YamlRefusal extends Error {
-  /** From 1. */
+  /** Line number, from 1. */
   readonly line: number;
 
   constructor(line: number, cause: string) {
@@ -12,11 +12,11 @@ export class YamlRefusal extends Error {
   }
 }
 
-/** The parser needs minutes and gigabytes for some texts of a few megabytes. */
+/** Limits of a YAML text. Without them, some texts of a few megabytes cost the parser minutes and gigabytes. */
 export interface YamlLimits {
   /** Maximum number of names, values and punctuation marks. */
   maxTokens: number;
-  /** Maximum number of lists and objects in each other. */
+  /** Maximum nesting depth of lists and objects. */
   maxDepth: number;
 }
 

@@ -5,11 +5,11 @@ export interface SettingField {
   schema: SettingKind<unknown>;
   /** The default as a user would write it. Without one the value may be undefined, unless `required`. */
   default?: string | number | boolean | readonly string[];
-  /** A list that has no entries by default, instead of `default`, when the setting of this key is given. */
+  /** Key of another setting. When that is given, this list defaults to empty instead of `default`. */
   emptyWith?: string;
-  /** The user must give the value. */
+  /** Whether the user must give the value. */
   required?: boolean;
-  /** An empty variable is an error. For other settings it counts as not set. */
+  /** Whether an empty variable is an error. Otherwise it counts as not set. */
   neverEmpty?: boolean;
   /** A sentence for help and tables. */
   description: string;
@@ -27,10 +27,10 @@ type ValueOf<F extends SettingField> = F extends { schema: SettingKind<infer T> 
 /** The values of settings, as services get them. */
 export type ValuesOf<F extends SettingFields> = { -readonly [K in keyof F]: ValueOf<F[K]> };
 
-/** What defineSettings gives. */
+/** The result of defineSettings. */
 export interface Settings<F extends SettingFields = SettingFields> {
   readonly fields: F;
-  /** Each throws an LtsError when values do not go together. */
+  /** Checks across settings. Each throws an LtsError for values that conflict. */
   readonly checks: readonly ((values: ValuesOf<F>) => void)[];
 }
 
@@ -54,8 +54,8 @@ export function envNameOf(key: string): string {
 }
 
 /**
- * The settings of one service. `checks` look at all values together (see requireInsecure). A default that its own
- * kind refuses is a fault of the program and throws at once.
+ * Defines the settings of one service. `checks` validate all values together (see requireInsecure). Throws at once for
+ * a default that its own kind refuses, which is a bug.
  */
 export function defineSettings<const F extends SettingFields>(
   fields: F,

@@ -1,9 +1,10 @@
 import { readFileSync } from 'node:fs';
 import tls from 'node:tls';
 
-/** The authorities that this process trusts when it is given none, as one text of certificates in PEM. */
+/** The default trusted authorities of this process, as one text of PEM certificates. */
 export function trustedCertificates(): string {
-  // Missing before Node.js 22.15. It also knows the options by which Node.js takes the system's own.
+  // This function is missing before Node.js 22.15. It also respects the options by which Node.js uses the system's
+  // certificates.
   const { getCACertificates } = tls as { getCACertificates?: () => string[] };
   if (getCACertificates !== undefined) return getCACertificates().join('\n');
   const more = process.env['NODE_EXTRA_CA_CERTS'];

@@ -26,7 +26,7 @@ import { TrackerSearch } from './tracker-search.js';
  * nothing else for `settleMs`.
  */
 
-/** Where trackers are found and how patient the watcher is. */
+/** The sources of tracker addresses and the timeouts of a watcher. */
 export interface ClusterWatcherOptions {
   /** host:port of known trackers. */
   trackers?: readonly string[];
@@ -36,9 +36,9 @@ export interface ClusterWatcherOptions {
   /** Folder with certificates and token. Undefined means plain text. */
   access?: string | undefined;
   clock?: Clock;
-  /** Longest wait for the first map of a stream. Default 2,000 ms. */
+  /** Timeout for the first map of a stream. Default 2,000 ms. */
   mapTimeoutMs?: number;
-  /** How long a smaller version must stay to be believed. Default 10,000 ms. */
+  /** Time for which a lower map version must persist to be accepted. Default 10,000 ms. */
   settleMs?: number;
 }
 
@@ -49,7 +49,7 @@ interface Watch {
   close(): void;
 }
 
-/** Knows the live trackers and the owner of each node group. Starts at once; nothing here blocks or throws. */
+/** Tracks the live trackers and the owner of each node group. Starts at once; nothing here blocks or throws. */
 export class ClusterWatcher {
   readonly #options: ClusterWatcherOptions;
   readonly #clock: Clock;
@@ -57,14 +57,14 @@ export class ClusterWatcher {
   readonly #listeners = new Set<() => void>();
   readonly #registrySubscription: Subscription | undefined;
   readonly #search: TrackerSearch;
-  /** Undefined until the registry has said which there are. */
+  /** Tracker addresses from the registry. Undefined until it has reported them. */
   #registryAddresses: string[] | undefined;
   #watch: Watch | undefined;
   #watching = false;
   #retry: Timer | undefined;
   #tries = 0;
   #next = 0;
-  /** The tracker that is not watched next. */
+  /** The tracker to skip at the next connection. */
   #avoided: string | undefined;
   #closed = false;
 
@@ -101,7 +101,7 @@ export class ClusterWatcher {
     return this.#watching;
   }
 
-  /** The tried addresses with their failures, for people, while no tracker answers. */
+  /** The tried addresses with their failures, for messages, while no tracker answers. */
   get tried(): readonly string[] {
     return this.#search.tried;
   }
@@ -128,14 +128,14 @@ export class ClusterWatcher {
     if (this.#routes.noteOwner(nodeGroup, address)) this.#emit();
   }
 
-  /** The tracker lives and is not the owner that it was said to be. */
+  /** Forgets the hint to a tracker that is alive but is not the owner. */
   forgetOwner(address: string): void {
     this.#routes.forgetHints(address);
   }
 
   /**
-   * A tracker does not do what is asked of it: forgets what NOT_OWNER said of it, and watches another one, as far as
-   * there is one. A tracker that stands still keeps its streams open and would hide for long that it was displaced.
+   * Records that a tracker does not respond: forgets the NOT_OWNER hints to it, and watches another tracker if there is
+   * one. A frozen tracker keeps its streams open and would long hide that it was replaced.
    */
   noteUnreachable(address: string): void {
     this.#routes.forgetHints(address);
@@ -239,7 +239,7 @@ export class ClusterWatcher {
     this.#retryLater();
   }
 
-  /** All candidates are tried quickly once; only then the pauses grow. */
+  /** Schedules the next try. All candidates are tried quickly once before the backoff grows. */
   #retryLater(): void {
     if (this.#closed) return;
     const rounds = Math.floor(this.#tries++ / Math.max(this.trackers.length, 1));
@@ -267,7 +267,7 @@ export class ClusterWatcher {
 
 function whyEnded(error: Error): string {
   const { code, details, metadata } = error as Partial<ServiceError>;
-  // A gateway says itself what it is, and where trackers are.
+  // A gateway explains itself in its own error, with the addresses of the trackers.
   if (code === status.UNIMPLEMENTED && (metadata?.get(reasonKey).length ?? 0) === 0)
     return 'it is not a JobTracker but a gateway or another service; name a JobTracker';
   return connectionText(details ?? messageOf(error));

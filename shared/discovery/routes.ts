@@ -2,20 +2,20 @@ import type { ClusterMap__Output } from '../grpc/generated/lts/v1/ClusterMap.js'
 import { partitionOf } from '../partition.js';
 
 const hostAndPort = /^(?:[A-Za-z0-9](?:[A-Za-z0-9.-]{0,253})|\[[0-9A-Fa-f:]{2,45}\]):\d{1,5}$/;
-/** Bounds what a peer can make us remember. */
+/** Maximum number of owner hints, which bounds the memory that a peer can use. */
 const maxHints = 1_000;
 
-/** Whether the text is host:port; what comes from peers and from the registry is checked with it. */
+/** Whether the text is host:port. Validates addresses from peers and from the registry. */
 export function isAddress(text: string): boolean {
   return hostAndPort.test(text);
 }
 
-/** Where calls for a node group go: the newest map, corrected by what trackers said since. Holds state, does no I/O. */
+/** The routes of node groups: the newest map, corrected by later hints of trackers. Holds state, does no I/O. */
 export class Routes {
   #map: ClusterMap__Output | undefined;
   #ownerByPartition = new Map<number, string>();
   #addresses: string[] = [];
-  /** By node group: owners that NOT_OWNER named since the last map. */
+  /** Owners that NOT_OWNER named since the last map, by node group. */
   readonly #hints = new Map<string, string>();
 
   get map(): ClusterMap__Output | undefined {

@@ -1,29 +1,28 @@
 import type { Logger } from '../log/logger.js';
 import type { Clock, Timer } from '../time/clock.js';
 
-/** Trackers and workers that are started together find each other sooner. */
+/** Delay before the first report. Trackers and workers that start together find each other sooner. */
 const firstAfterMs = 3_000;
 const againAfterMs = 30_000;
 
-/** What a search needs. */
 export interface TrackerSearchParts {
   log: Logger;
   clock: Clock;
-  /** host:port of all that are tried. */
+  /** host:port of all candidates. */
   candidates: () => readonly string[];
-  /** What the registry has said; undefined without one. */
+  /** The state of the registry as text. Undefined without a registry. */
   registry: () => string | undefined;
 }
 
 /**
- * The time without a tracker: knows why none was found. Tells it after 3 s, so that a wrong address shows, and every 30 s
- * again.
+ * Collects the reasons why no tracker was found. Logs them after 3 s, so that a wrong address is noticed, and then
+ * every 30 s.
  */
 export class TrackerSearch {
   readonly #parts: TrackerSearchParts;
-  /** By host:port: the last failure of this search. */
+  /** The last failure of this search, by host:port. */
   readonly #failures = new Map<string, string>();
-  /** Monotonic milliseconds. */
+  /** Start of the search, in monotonic milliseconds. */
   #since = 0;
   #timer: Timer | undefined;
 
@@ -31,7 +30,7 @@ export class TrackerSearch {
     this.#parts = parts;
   }
 
-  /** No tracker answers from now on. */
+  /** Starts the search, because no tracker answers. */
   begin(): void {
     this.#since = this.#parts.clock.monotonic();
     this.#logAfter(firstAfterMs);

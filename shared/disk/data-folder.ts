@@ -3,8 +3,8 @@ import { isAbsolute, join, relative, resolve, sep } from 'node:path';
 
 /**
  * Creates the data folder if it is missing. Inside the folder where the process was started, often a user's project, it
- * gets a .gitignore, because services use `./data` by default. An existing folder stays as it is. Never throws: whoever
- * uses the folder reports what is wrong with it.
+ * gets a .gitignore, because services use `./data` by default. An existing folder stays as it is. Never throws: the
+ * code that uses the folder reports its problems.
  */
 export function makeDataFolder(dataDir: string, startedIn = process.cwd()): void {
   try {
@@ -14,6 +14,6 @@ export function makeDataFolder(dataDir: string, startedIn = process.cwd()): void
     if (mkdirSync(folder, { recursive: true }) !== undefined && isWithin)
       writeFileSync(join(folder, '.gitignore'), '# Made by lts, with all that is here: its data.\n*\n');
   } catch {
-    // See above.
+    // The code that uses the folder reports the problem.
   }
 }

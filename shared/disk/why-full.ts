@@ -10,7 +10,7 @@ const reasons = new Map([
   [EFBIG, 'files may not grow any further (ulimit -f)'],
 ]);
 
-/** Why a file could not grow, by the error of the write; undefined: something else is wrong. */
+/** The reason why a file could not grow, from the write error. Undefined for other errors. */
 export function noRoomFor(error: unknown): string | undefined {
   return reasons.get(-((error as NodeJS.ErrnoException).errno ?? 0));
 }
@@ -24,7 +24,7 @@ export function whyFull(file: string): string | undefined {
   try {
     const handle = openSync(beside, 'w');
     try {
-      // The last bytes that find room are written before the error comes.
+      // A write that partly fits succeeds, and only the next one fails.
       for (let written = 0; written < trial.length;)
         written += writeSync(handle, trial, written, undefined, end + written);
     } finally {
@@ -38,7 +38,7 @@ export function whyFull(file: string): string | undefined {
   }
 }
 
-/** SQLite reports a full disk only for ENOSPC, and not for its shared memory. Otherwise it reports a failed write. */
+/** SQLite codes that may mean a full disk. It reports SQLITE_FULL only for ENOSPC, and not for its shared memory. */
 const failedWrites = new Set(['SQLITE_IOERR_WRITE', 'SQLITE_IOERR_SHMSIZE']);
 
 /** Returns the error as SQLITE_FULL if the disk has no room, whatever SQLite reported. */

@@ -3,7 +3,7 @@ export function connectionText(details: string): string {
   return tlsText(details) ?? shortened(details);
 }
 
-/** What is wrong with the TLS of a connection. Undefined if nothing is known to be. */
+/** Describes the TLS problem of a connection. Undefined if none is known. */
 export function tlsText(details: string): string | undefined {
   if (/wrong version number|packet length too long/.test(details))
     return 'it speaks plain text, not TLS (see --access)';

@@ -16,7 +16,10 @@ const instanceIdKey = 'lts-instance-id';
 /** Trailing metadata with the time to wait before the next try. gRPC clients that retry by themselves follow it. */
 const waitKey = 'grpc-retry-pushback-ms';
 
-/** What the caller gets. The text of an unknown error is never sent: `onUnknown` gets it with the id that is. */
+/**
+ * Converts an error to the status for the caller. Unknown errors go to `onUnknown`, and the caller gets only a
+ * correlation id.
+ */
 export function toGrpcStatus(error: unknown, onUnknown: (error: unknown, correlationId: string) => void): StatusObject {
   const known = toLtsError(error);
   const metadata = new Metadata();
@@ -34,16 +37,18 @@ export function toGrpcStatus(error: unknown, onUnknown: (error: unknown, correla
   return { code: reasons[known.reason].code, details: sendable(details), metadata };
 }
 
-/** Longer texts would not fit into the trailing headers, and the caller would get none at all. */
+/**
+ * Maximum length of the details. Longer texts would not fit into the trailers, and the caller would get none at all.
+ */
 const longestDetails = 1_024;
 
-/** The text cut to length and without halves of characters, which cannot be encoded. */
+/** Truncates a text and replaces lone surrogates, which cannot be encoded. */
 function sendable(text: string): string {
   const cut = text.length <= longestDetails ? text : `${text.slice(0, longestDetails)}…`;
   return cut.replaceAll(/[\uD800-\uDBFF](?![\uDC00-\uDFFF])|(?<![\uD800-\uDBFF])[\uDC00-\uDFFF]/g, '\uFFFD');
 }
 
-/** How gRPC servers refuse a call that they do not have. */
+/** The message with which gRPC servers refuse an unknown method. */
 const missingMethod = /does not implement the method \/(?:lts\.v1\.)?(\S+)/;
 
 /** The LtsError behind a failed call; statuses without lts-reason get the nearest reason. */

@@ -2,10 +2,13 @@ import type { ServiceError } from '@grpc/grpc-js';
 import { LtsError } from './lts-error.js';
 
 const httpStatus = /^Received HTTP status code (\d{3})/;
-/** How gRPC servers and proxies report a message above their limit. */
+/** The messages with which gRPC servers and proxies refuse a message above their size limit. */
 const tooLarge = /larger than max|(?:payload|entity|content) too large/i;
 
-/** What a proxy, or the gRPC server itself, answered in place of the service at the address; undefined: it was neither. */
+/**
+ * Returns the error for an answer from a proxy or the gRPC server itself instead of the service. Undefined for other
+ * answers.
+ */
 export function proxyAnswer(error: Partial<ServiceError>, address: string, advice: string): LtsError | undefined {
   const { details = '' } = error;
   const http = httpStatus.exec(details)?.[1];
@@ -24,7 +27,7 @@ export function proxyAnswer(error: Partial<ServiceError>, address: string, advic
   });
 }
 
-/** The same of answers that only a proxy gives: those with a status of HTTP. */
+/** Like `proxyAnswer`, only for answers with an HTTP status, which come from a proxy. */
 export function httpAnswer(error: Partial<ServiceError>, address: string, advice: string): LtsError | undefined {
   return httpStatus.test(error.details ?? '') ? proxyAnswer(error, address, advice) : undefined;
 }

@@ -1,6 +1,6 @@
 const longest = 128;
 
-/** A value of a caller as an error message shows it: in quotes, cut, and without anything that could act as more than text. */
+/** Quotes a caller's value for an error message: truncated, and without characters that could act as more than text. */
 export function quoted(text: string): string {
   return JSON.stringify(text.length > longest ? `${text.slice(0, longest)}…` : text);
 }

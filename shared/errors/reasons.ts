@@ -1,8 +1,8 @@
 import { status } from '@grpc/grpc-js';
 
 /**
- * Every reason an error of this system can have, with its gRPC status and what the caller should do. The reason
- * travels as trailing metadata `lts-reason`. The table in docs/reference/errors.md is made from this one.
+ * Every reason an error of this system can have, with its gRPC status and the advice for the caller. The reason travels
+ * as trailing metadata `lts-reason`. The table in docs/reference/errors.md is made from this one.
  */
 export const reasons = {
   INVALID_ARGUMENT: { code: status.INVALID_ARGUMENT, action: 'Correct the named field and call again.' },

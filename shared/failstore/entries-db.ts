@@ -5,7 +5,7 @@ import { recogniseFullDisk } from '../disk/why-full.js';
 import { LtsError, messageOf } from '../errors/lts-error.js';
 import type { Logger } from '../log/logger.js';
 
-/** "LTSF" marks our files among SQLite files. */
+/** The application id "LTSF", which identifies FailStore files among SQLite files. */
 const applicationId = 0x4c545346;
 const formatVersion = 1;
 
@@ -103,7 +103,10 @@ function openSound(path: string): Database.Database {
   }
 }
 
-/** The library's default after the first open would lose acked entries on power loss: set at every open, and read back. */
+/**
+ * Sets the pragmas at every open and reads them back. The library's default after the first open would lose
+ * acknowledged entries on power loss.
+ */
 function setPragmas(database: Database.Database, path: string): void {
   database.pragma('journal_mode = WAL');
   database.pragma('synchronous = FULL');
@@ -117,7 +120,7 @@ function setPragmas(database: Database.Database, path: string): void {
     );
 }
 
-/** Files of the first version do not have the column; programs of that version do not mind it. */
+/** Adds the column `origin` to files of the first version. Programs of that version ignore it. */
 function addOrigin(database: Database.Database): void {
   const known = database.prepare("SELECT 1 FROM pragma_table_info('entries') WHERE name = 'origin'").get();
   if (known === undefined) database.exec("ALTER TABLE entries ADD COLUMN origin TEXT NOT NULL DEFAULT ''");

@@ -1,17 +1,20 @@
 /** An entry to store. */
 export interface NewEntry {
-  /** Unique; a repeat of a pending one is ignored, a repeat of a dead one takes its place, at the end. */
+  /**
+   * Unique id. A duplicate of a pending entry is ignored. A duplicate of a dead entry replaces it, at the end of the
+   * queue.
+   */
   id: string;
-  /** What it is, for its owner. */
+  /** The type of the entry, defined by its owner. */
   kind: string;
-  /** What it concerns: entries of one key are sent in their order. */
+  /** The ordering key: entries with the same key are sent in order. */
   key: string;
   body: Buffer;
 }
 
 /** Facts about a stored entry, without its body. */
 export interface EntryInfo {
-  /** Place in the order of arrival; only grows. */
+  /** Sequence number in the order of arrival. It only grows. */
   seq: number;
   id: string;
   kind: string;
@@ -23,33 +26,33 @@ export interface EntryInfo {
   dead: boolean;
   tries: number;
   lastError: string;
-  /** Node id of the dead neighbour from whose store it came; empty: stored by this node. */
+  /** Node id of the dead neighbour from whose store it came. Empty if this node stored it. */
   origin: string;
 }
 
-/** A kept entry. */
+/** A stored entry with its body. */
 export interface StoredEntry extends EntryInfo {
   body: Buffer;
 }
 
-/** How much is kept. */
+/** The size of a FailStore. */
 export interface FailStoreCounts {
-  /** All of them, with the dead ones. */
+  /** Number of entries, including dead ones. */
   entries: number;
   dead: number;
-  /** What counts against the limit. */
+  /** Size that counts against the limit. */
   bytes: number;
 }
 
-/** What came of one try to send an entry. */
+/** The outcome of one try to send an entry. */
 export interface EntryTry {
   id: string;
   error: string;
-  /** Whether it was refused for good. */
+  /** Whether it was refused permanently. */
   dead: boolean;
 }
 
-/** Which entries to show. */
+/** The filter and limit of a list of entries. */
 export interface ListOptions {
   deadOnly?: boolean;
   limit: number;

@@ -8,7 +8,7 @@ import type { EntryInfo, EntryTry, FailStoreCounts, ListOptions, NewEntry, Store
 
 /** Approximate cost of an entry besides its body: row and indexes. */
 const overheadBytes = 300;
-/** How many earlier process starts are remembered. */
+/** Maximum number of remembered incarnations. */
 const maxIncarnations = 64;
 const maxErrorChars = 1_024;
 
@@ -17,7 +17,6 @@ const infoColumns =
 
 type Row = Omit<StoredEntry, 'dead'> & { dead: number };
 
-/** Options besides the folder. */
 export interface FailStoreFileOptions {
   incarnation: string;
   maxBytes: number;
@@ -82,14 +81,14 @@ export class FailStoreFile {
     });
   }
 
-  /** How many of the first entries there is room for. */
+  /** The number of leading entries that fit. */
   countFitting(entries: readonly { body: Buffer }[]): number {
     let bytes = this.#counts.bytes;
     const tooMany = entries.findIndex(({ body }) => (bytes += body.length + overheadBytes) > this.#options.maxBytes);
     return tooMany < 0 ? entries.length : tooMany;
   }
 
-  /** Place of the newest entry; 0 when there never was one. */
+  /** Sequence number of the newest entry. 0 if there never was one. */
   get lastSeq(): number {
     return this.#run(() => this.#prepare('SELECT coalesce(max(seq), 0) FROM entries').pluck().get() as number);
   }
@@ -169,7 +168,7 @@ export class FailStoreFile {
     );
   }
 
-  /** Adds process starts that have ended, from a folder that is emptied into this one. */
+  /** Adds ended incarnations from a folder that is merged into this one. */
   notePredecessors(incarnations: readonly string[]): void {
     this.#change(() => this.#remember(incarnations));
     this.#predecessors = this.#readPredecessors();
@@ -227,7 +226,7 @@ export class FailStoreFile {
     });
   }
 
-  /** A file that turns out to be damaged is set aside and the work done on a fresh one. */
+  /** Runs work on the file. If the file turns out to be damaged, sets it aside and runs the work on a fresh one. */
   #run<T>(work: () => T): T {
     const path = join(this.folder, 'entries.db');
     try {

@@ -11,59 +11,64 @@ import { type OwnerLock, requireWritable, takeOwnerLock } from './owner-lock.js'
 import { TakeOver, type TakeOverPlace, type TakeOverStep } from './take-over.js';
 
 /*
- * The FailStore: a queue on this disk for what could not be sent.
+ * The FailStore: a queue on the local disk for entries that could not be sent.
  *
- * Who owns what: a folder has one owner at a time, who holds its `owner.lock` (owner-lock.ts) from before it opens
- * `entries.db` until after it has closed it. A dead owner's lock is free at once; a paused one keeps it and is not
- * robbed. A process that finds `<dir>/<node id>` held takes `<dir>/<node id>-<incarnation>` instead.
+ * Ownership: a folder has one owner at a time, which holds its `owner.lock` (owner-lock.ts) from before it opens
+ * `entries.db` until after it has closed it. A dead owner's lock is free at once; a paused one keeps it. A process that
+ * finds `<dir>/<node id>` held takes `<dir>/<node id>-<incarnation>` instead.
  *
- * States of an entry: pending (is sent, in the order of `seq`) → removed (its receiver has it), or → dead (refused for
- * good; waits for a person) → pending again by revive().
+ * States of an entry: pending (is sent, in the order of `seq`) → removed (its receiver has it), or → dead (refused
+ * permanently; waits for a user) → pending again by revive().
  *
- * Take-over (take-over.ts): whoever owns a folder also empties those that dead processes left: at once the folders
- * `<node id>-<incarnation>` of its own node, and step by step, while it runs, those of its neighbours: nodes of the same
- * kind, cluster and group whose folders lie beside its own (folder-identity.ts). It holds their lock for the whole move;
- * first the entries are durable here, then they are deleted there. A crash between the two leaves them in both places:
- * they have the same ids, so their receiver sees a repeat.
+ * Take-over (take-over.ts): the owner of a folder also empties those that dead processes left: at once the folders
+ * `<node id>-<incarnation>` of its own node, and step by step, while it runs, those of its neighbours: nodes of the
+ * same kind, cluster and group whose folders lie beside its own (folder-identity.ts). It holds their lock for the whole
+ * move; first the entries are durable here, then they are deleted there. A crash between the two leaves them in both
+ * places: they have the same ids, so their receiver sees a duplicate.
  *
  * On failure: a damaged file is set aside under a new name, with a log line, and a fresh one begun. A full disk or a full
  * store refuses the new entries only.
  */
 
 /**
- * A store for what cannot be sent. All calls are synchronous, and changes are durable when they return. Throws
- * STORE_FAILED.
+ * A local store for entries that cannot be sent yet. All calls are synchronous, and changes are durable when they
+ * return. Throws STORE_FAILED.
  */
 export interface FailStore {
   readonly folder: string;
   /** Incarnations, of this node or of neighbours, that wrote here, or into a folder emptied into this one, and have certainly ended. */
   readonly predecessors: readonly string[];
   readonly counts: Readonly<FailStoreCounts>;
-  /** Keeps all of them in one durable transaction, or none: FAIL_STORE_FULL beyond the limit or on a full disk. */
+  /**
+   * Stores all entries in one durable transaction, or none. Throws FAIL_STORE_FULL beyond the limit or on a full disk.
+   */
   put(entries: readonly NewEntry[]): void;
-  /** Pending entries after this place, in order: at most `limit`, and at most `maxBytes` of bodies (but at least one). */
+  /**
+   * Pending entries after this sequence number, in order: at most `limit`, and at most `maxBytes` of bodies (but at
+   * least one).
+   */
   pending(afterSeq: number, limit: number, maxBytes?: number): StoredEntry[];
   get(id: string): StoredEntry | undefined;
-  /** Forgets entries that their receiver has. */
+  /** Removes delivered entries. */
   remove(ids: readonly string[]): void;
   noteTry(id: string, error: string, dead: boolean): void;
-  /** Like noteTry, in one transaction. */
+  /** Like noteTry, for several entries in one transaction. */
   noteTries(tries: readonly EntryTry[]): void;
-  /** Dead ones first, then oldest first. */
+  /** Lists entries: dead ones first, then oldest first. */
   list(options: ListOptions): EntryInfo[];
-  /** Makes these dead entries, or all dead ones, pending again; gives their number. */
+  /** Makes these dead entries, or all dead ones, pending again. Returns their number. */
   revive(ids: readonly string[] | 'all'): number;
   /** Whether the key has a pending entry. */
   hasKey(key: string): boolean;
   /**
-   * Moves in a piece of what dead processes of this node or of its neighbours left. To be called every 10 s or so, and
+   * Takes over one batch of entries from dead processes of this node or its neighbours. Call it about every 10 s, and
    * again at once while there is more. Never throws.
    */
   takeOver(): TakeOverStep;
   close(): void;
 }
 
-/** Where the FailStore lies and how large it may grow. */
+/** The location and size limit of a FailStore. */
 export interface FailStoreOptions {
   /** Folder of all FailStores of this kind on this machine; made when missing. */
   dir: string;
@@ -140,7 +145,7 @@ class OwnedFailStore extends FailStoreFile implements FailStore {
   }
 }
 
-/** Without the file neighbours ignore this folder, which is no reason to fail the start. */
+/** Writes the identity file. Without it neighbours ignore this folder, which is no reason to fail the start. */
 function introduce(folder: string, identity: FolderIdentity, log: Logger): void {
   try {
     writeIdentity(folder, identity);

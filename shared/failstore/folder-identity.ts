@@ -7,19 +7,25 @@ export interface StoreScope {
   cluster: string;
   /** Empty for services without a group. */
   nodeGroup: string;
-  /** Where the cluster is: see endpointsOf. Clusters of one name that share none are taken for different ones. */
+  /**
+   * The endpoints of the cluster: see endpointsOf. Clusters with the same name and no common endpoint count as
+   * different.
+   */
   endpoints: readonly string[];
 }
 
-/** What a folder says about its owner. */
+/** The identity of a folder's owner. */
 export interface FolderIdentity extends StoreScope {
   nodeId: string;
 }
 
-/** Read by other processes, which must not open the folder's database while its owner lives. */
+/**
+ * The file from which other processes read the identity. They must not open the folder's database while its owner
+ * lives.
+ */
 export const identityFile = 'identity.json';
 
-/** Puts it there in one step. The caller holds the owner lock. */
+/** Writes the identity file atomically. The caller holds the owner lock. */
 export function writeIdentity(folder: string, identity: FolderIdentity): void {
   const { kind, cluster, nodeGroup, nodeId, endpoints } = identity;
   const path = join(folder, identityFile);
@@ -27,7 +33,7 @@ export function writeIdentity(folder: string, identity: FolderIdentity): void {
   renameSync(`${path}.new`, path);
 }
 
-/** Undefined: the folder is of an earlier version, or the file cannot be read. */
+/** Reads the identity file. Undefined if the folder is of an earlier version, or the file cannot be read. */
 export function readIdentity(folder: string): FolderIdentity | undefined {
   try {
     const { kind, cluster, nodeGroup, nodeId, endpoints } = JSON.parse(

@@ -15,7 +15,7 @@ afterEach(() => {
   syncBuiltinESMExports();
 });
 
-/** Calls back after each look at the file system, but not after those that the callback makes. */
+/** Calls back after each read of the file system, except those that the callback makes. */
 function afterEachLook(callback: () => void): void {
   let busy = false;
   for (const name of looks) {

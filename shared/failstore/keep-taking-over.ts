@@ -1,15 +1,15 @@
 import type { Clock, Timer } from '../time/clock.js';
 import type { FailStore } from './fail-store.js';
 
-/** The first look comes soon after the start, the others at this pace. Milliseconds. */
+/** Delay of the first poll in milliseconds. Later ones follow at the interval below. */
 const firstMs = 1_000;
 const everyMs = 10_000;
-/** Between two steps other work has its turn. */
+/** Pause between two steps, so that other work can run. */
 const stepMs = 5;
 
 /**
- * Takes over what dead processes leave, for as long as this one lives. `moved`: entries behind this place, or
- * predecessors, are new.
+ * Takes over the entries of dead processes until it is closed. Calls `moved` when there are new predecessors, or new
+ * entries after the given sequence number.
  */
 export function keepTakingOver(store: FailStore, clock: Clock, moved: (afterSeq: number) => void): { close(): void } {
   let timer: Timer;

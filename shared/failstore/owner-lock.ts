@@ -5,16 +5,16 @@ import { whyNotWritable } from '../disk/writable.js';
 import { LtsError, messageOf } from '../errors/lts-error.js';
 import { requireNativeBuild } from './native-build.js';
 
-/** The right to a folder, held until it is released or this process ends. */
+/** The exclusive lock of a folder, held until it is released or this process ends. */
 export interface OwnerLock {
   release(): void;
 }
 
 /**
- * Takes the folder, or gives undefined when a living process (paused counts as living) has it, or has just removed it.
- * The lock is an exclusive transaction on a database of its own that never holds data: the operating system frees it
- * when its process ends in any way, and only then. Nobody may open `owner.lock` in any other way in a process that holds
- * it, not even to read it: closing any descriptor of a file drops all POSIX locks that the process has on it.
+ * Locks the folder. Returns undefined if a live process (even a paused one) holds it, or has just removed it. The lock
+ * is an exclusive transaction on a database of its own that never holds data: the operating system frees it when its
+ * process ends in any way, and only then. Nobody may open `owner.lock` in any other way in a process that holds it, not
+ * even to read it: closing any descriptor of a file drops all POSIX locks that the process has on it.
  */
 export function takeOwnerLock(folder: string): OwnerLock | undefined {
   const path = join(folder, 'owner.lock');
@@ -26,8 +26,8 @@ export function takeOwnerLock(folder: string): OwnerLock | undefined {
     database = new Database(path, { timeout: 0, fileMustExist: true });
     database.pragma('locking_mode = EXCLUSIVE');
     database.exec('BEGIN EXCLUSIVE');
-    // Who has emptied a folder deletes it with its lock, and a lock on a deleted file keeps nobody out. Only who holds
-    // the lock of the present file deletes it, so what is true now stays true.
+    // The process that empties a folder deletes its lock file, and a lock on a deleted file excludes nobody. Only the
+    // holder of the current file's lock deletes it, so this check stays valid.
     if (before !== undefined && fileAt(path) === before) return releaseOf(database);
     database.close();
     return undefined;
@@ -45,13 +45,13 @@ export function takeOwnerLock(folder: string): OwnerLock | undefined {
   }
 }
 
-/** Rejects with CONFIG_INVALID when this user may not write to the folder or to what lies in it. */
+/** Throws CONFIG_INVALID if this user may not write to the folder or its files. */
 export function requireWritable(folder: string, isOurs?: (name: string) => boolean): void {
   const why = whyNotWritable(folder, isOurs);
   if (why !== undefined) throw new LtsError('CONFIG_INVALID', `data-dir: ${why}`);
 }
 
-/** Whether a living process has the folder, this one included. */
+/** Whether a live process, including this one, holds the folder. */
 export function isHeld(folder: string): boolean {
   if (!existsSync(folder)) return false;
   const lock = takeOwnerLock(folder);
@@ -67,7 +67,7 @@ function releaseOf(held: Database.Database): OwnerLock {
   };
 }
 
-/** Which file lies there now; undefined: none. Asking opens no descriptor. */
+/** The identity of the file at this path, or undefined if there is none. Opens no descriptor. */
 function fileAt(path: string): string | undefined {
   const stat = statSync(path, { bigint: true, throwIfNoEntry: false });
   return stat && `${stat.dev} ${stat.ino} ${stat.birthtimeNs}`;

@@ -10,14 +10,14 @@ import { identityFile, readIdentity, sameNames, sameScope, type StoreScope } fro
 import { requireLocalDisk } from './local-disk.js';
 import { type OwnerLock, takeOwnerLock } from './owner-lock.js';
 
-/** Where to look for folders of dead processes. */
+/** The location of the folders of dead processes. */
 export interface TakeOverPlace {
   dir: string;
   /** Folder name of the node. Its further processes have `<name>-<incarnation>`. */
   name: string;
-  /** The folder that is this process's own. */
+  /** This process's own folder. */
   own: string;
-  /** Without a scope, folders of other nodes are ignored. */
+  /** The scope of neighbours. Without one, folders of other nodes are ignored. */
   scope: StoreScope | undefined;
   log: Logger;
 }
@@ -25,7 +25,7 @@ export interface TakeOverPlace {
 /** A dead process's folder: this node's own from another start, or a neighbour's. */
 interface Found {
   folder: string;
-  /** Node id of the neighbour; empty: this node. */
+  /** Node id of the neighbour. Empty for this node. */
   neighbour: string;
 }
 
@@ -36,13 +36,13 @@ interface Taking extends Found {
   moved: number;
 }
 
-/** What one step did. */
+/** The result of one takeover step. */
 export interface TakeOverStep {
-  /** Entries that are now here. */
+  /** Number of moved entries. */
   moved: number;
   /** New entries come after this position. */
   afterSeq: number;
-  /** More entries can be moved at once. */
+  /** Whether more entries can be moved at once. */
   more: boolean;
 }
 
@@ -54,9 +54,9 @@ const stepBytes = 1024 * 1024;
  * Moves entries of dead processes into the store of a living one: those of its own node and, within a scope, of its
  * neighbours.
  *
- * look round → lock a folder → move entries, step by step → empty: remove the folder → unlock → next folder
+ * scan → lock a folder → move entries, step by step → empty: remove the folder → unlock → next folder
  *
- * The lock is held from the first look into a folder until the folder is removed. Entries are durable here before they
+ * The lock is held from the first read of a folder until the folder is removed. Entries are durable here before they
  * are deleted there, under the same ids, so a kill in between leaves repeats and never a loss. An owner that returns
  * meanwhile finds its folder locked and uses another. Entries that do not fit stay in their unlocked folder for a
  * process with room.
@@ -74,7 +74,7 @@ export class TakeOver {
     this.#place = place;
   }
 
-  /** A bounded piece of the work. `neighbours`: begin with their folders too. Never throws. */
+  /** Does one bounded step of the takeover. With `neighbours`, it also starts on their folders. Never throws. */
   step(neighbours: boolean): TakeOverStep {
     let afterSeq = 0;
     this.#guard(this.#place.dir, () => {
@@ -92,7 +92,7 @@ export class TakeOver {
     return { moved: taking.moved - before, afterSeq, more: this.#taking !== undefined || this.#found.length > 0 };
   }
 
-  /** Lets go of a folder that is not empty yet. */
+  /** Releases a folder that is not empty yet. */
   close(): void {
     this.#endTaking(false);
     this.#found = [];
@@ -109,7 +109,7 @@ export class TakeOver {
       .toSorted((a, b) => (a.folder < b.folder ? -1 : 1));
   }
 
-  /** Undefined: it is none of this process's business. */
+  /** Classifies a folder. Undefined if this process must not take it over. */
   #judge(name: string): Found | undefined {
     const { dir, name: node, scope } = this.#place;
     const folder = join(dir, name);
@@ -131,7 +131,7 @@ export class TakeOver {
     const lock = takeOwnerLock(folder);
     if (lock === undefined) return;
     try {
-      // Another process may have emptied it, or may have made it its own, since it was looked at.
+      // Another process may have emptied or claimed the folder since the scan.
       const still = existsSync(join(folder, 'entries.db'))
         ? this.#judge(folder.slice(this.#place.dir.length + 1))
         : undefined;
@@ -165,7 +165,7 @@ export class TakeOver {
       taking.moved += fitting.length;
     }
     if (from.counts.entries > 0) return;
-    // Not earlier, because naming an ended incarnation means having all of its results.
+    // Records the predecessors only now, because naming an ended incarnation means having all of its results.
     this.#into.notePredecessors(from.predecessors);
     this.#endTaking(true);
   }
@@ -211,7 +211,7 @@ export class TakeOver {
   }
 }
 
-/** The order matters: after a kill, the rest is found again or is empty. */
+/** The files of a store, in the order of deletion: after a kill, the rest is found again or is empty. */
 const ownFiles = [
   'entries.db-wal',
   'entries.db-shm',
@@ -222,7 +222,7 @@ const ownFiles = [
   'owner.lock',
 ];
 
-/** The lock is held, and only files that hold nothing are deleted: one that was set aside stays, with the folder. */
+/** Removes an emptied folder, whose lock is held. A file that was set aside stays, together with the folder. */
 function removeFolder(folder: string): void {
   for (const name of ownFiles) rmSync(join(folder, name), { force: true });
   try {

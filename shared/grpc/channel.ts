@@ -4,14 +4,17 @@ import { clientOptions, ownConnection } from './options.js';
 
 type ClientClass<C> = new (address: string, channel: ChannelCredentials, options: ChannelOptions) => C;
 
-/** Shared, because clients with the same credentials, address and options share a connection. */
+/**
+ * Plain-text credentials. They are shared, because clients with the same credentials, address and options share a
+ * connection.
+ */
 const insecure = credentials.createInsecure();
 
 /**
  * Opens a client for short calls. All calls within the cluster go through this file.
  *
- * @param access folder with what the caller needs for TLS and tokens. Undefined means plain text
- * @param agent what the caller is, for servers that must know it
+ * @param access folder with the certificates and the token. Undefined means plain text
+ * @param agent user agent, for servers that must know the kind of caller
  */
 export function openClient<C>(service: ClientClass<C>, address: string, access?: string, agent?: string): C {
   return new service(address, credentialsOf(access), {

@@ -1,6 +1,9 @@
 import type { Client } from '@grpc/grpc-js';
 
-/** Servers and proxies take a limited number of streams per connection, commonly 100 or more. Further ones would wait. */
+/**
+ * Maximum open calls per connection. Servers and proxies limit the streams of a connection, commonly to 100 or more,
+ * and further ones would wait.
+ */
 const maxCallsPerConnection = 100;
 
 interface Connection<C> {
@@ -37,7 +40,7 @@ export class ConnectionPool<C extends Client> {
     return call;
   }
 
-  /** Calls that are open end by themselves. */
+  /** Closes the pool. Open calls end by themselves. */
   close(): void {
     for (const connection of this.#open) this.#close(connection);
   }

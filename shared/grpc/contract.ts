@@ -30,7 +30,7 @@ root.loadSync(
   { keepCase: true },
 );
 
-/** What a server gets in place of a request whose bytes are no such message; handlers refuse it. */
+/** The marker that a handler gets in place of a request that cannot be decoded. Handlers refuse it. */
 export const unreadable: unique symbol = Symbol('unreadable');
 /** Throws INVALID_ARGUMENT for `unreadable`. */
 export function requireReadable(request: unknown): void {
@@ -41,7 +41,7 @@ export function requireReadable(request: unknown): void {
     );
 }
 
-/** The same for a frame of a stream. */
+/** The marker for a stream frame that cannot be decoded. */
 const unreadableFrame = { frame: 'unreadable' };
 
 function copyOfTypes(): protobuf.Namespace {
@@ -49,8 +49,8 @@ function copyOfTypes(): protobuf.Namespace {
 }
 
 /**
- * Clients and service definitions of the types as they are now. @grpc/proto-loader would make the same, and with it a
- * description of each type that nobody reads, for which every command would start later.
+ * Clients and service definitions for the current types. @grpc/proto-loader would also build an unused description of
+ * each type, which would slow the start of every command.
  *
  * @param hot quick codecs by the names of their messages. A client keeps the codecs with which its class was made
  */
@@ -108,7 +108,10 @@ function notingUnknown(type: protobuf.Type, read: (bytes: Buffer) => object): (b
   };
 }
 
-/** The library answers bytes that it cannot read with INTERNAL and no reason: they go to the handler instead. */
+/**
+ * Wraps a decoder so that unreadable bytes reach the handler. The library would answer them with INTERNAL and no
+ * reason.
+ */
 function readGently(read: (bytes: Buffer) => object, isStream: boolean): (bytes: Buffer) => object {
   return (bytes) => {
     try {
@@ -151,7 +154,7 @@ export function typesOf(name: MethodName): { request: Type; response: Type } {
   };
 }
 
-/** Where a job is carried as its bytes: message and field. On the wire a message and bytes are the same. */
+/** The messages and fields that carry a job as bytes. On the wire a message and bytes are the same. */
 const jobFields = [
   ['SubmitJobRequest', 'job'],
   ['SubmitJobsRequest', 'jobs'],
@@ -166,9 +169,7 @@ for (const [message, field] of jobFields) {
   definition.type = 'bytes';
 }
 
-/**
- * The contract in which jobs are bytes (see Raw): who only passes jobs on does not decode them. Same wire format.
- */
+/** The contract in which jobs are bytes (see Raw), so that forwarding a job does not decode it. Same wire format. */
 export const rawContract: Contract = toContract(hotCodecs);
 
 /** The services in which jobs are bytes, with codecs by protobufjs alone. For tests of the quick ones. */

@@ -1,4 +1,4 @@
-/** Whether a field of a message has the value that it has when nobody gives one. */
+/** Whether a field of a message has its default value. */
 export function isEmptyValue(value: unknown): boolean {
   if (value instanceof Uint8Array) return value.length === 0;
   if (typeof value === 'object' && value !== null) return Object.keys(value).length === 0;

@@ -22,31 +22,34 @@ export interface Handlers {
   duplex<Req, Res>(open: (call: ServerDuplexStream<Req, Res>) => void): (call: ServerDuplexStream<Req, Res>) => void;
 }
 
-/** What is known of a call before its request is handled. */
+/** The properties of a call that are known before its request is handled. */
 export type IncomingCall = Pick<ServerUnaryCall<unknown, unknown>, 'metadata' | 'getPath' | 'getPeer'> & {
-  /** Missing when a stream begins. */
+  /** The request. Missing when a stream begins. */
   request?: unknown;
 };
 
-/** Decides whether a call may go on, and returns who makes it. Throws, or rejects with, an LtsError if it may not. */
+/** Authorizes a call and returns its caller. Throws, or rejects with, an LtsError if the call is refused. */
 export type Authorize = (call: IncomingCall) => Caller | undefined | Promise<Caller | undefined>;
 
-/** Hears of each unary call that its caller may make, before it is handled. The reply waits for the returned function. */
+/** Called for each authorized unary call before it is handled. The reply waits for the returned function. */
 export type Observe = (call: IncomingCall) => Promise<CallEnd> | undefined;
 
-/** Hears how a call has ended. Never rejects. */
+/** Called with the outcome of a call. Never rejects. */
 export type CallEnd = (error: LtsError | undefined) => Promise<void>;
 
-/** What a server does with all its calls. */
+/** The checks and hooks that a server applies to all its calls. */
 export interface CallRules {
-  /** Default: everyone who reaches the port may call everything. */
+  /** The authorization of calls. Default: everyone who reaches the port may call everything. */
   authorize?: Authorize | undefined;
   /** Keeps callers within their node groups. Required with `authorize`. */
   guard?: GroupGuard | undefined;
   observe?: Observe | undefined;
-  /** Hears of each unary call by a token that is handled. `request` has only what its caller may send. */
+  /** Called for each handled unary call with a token. `request` has only the content that its caller may send. */
   handling?: ((call: IncomingCall, request: unknown) => void) | undefined;
-  /** Hears of each call that is refused with NOT_PERMITTED before it is handled, and of the refused `jobs` of a batch. */
+  /**
+   * Called for each call that is refused with NOT_PERMITTED before it is handled, and for the refused `jobs` of a
+   * batch.
+   */
   refused?: ((call: IncomingCall, error: LtsError, jobs?: number) => void) | undefined;
   /** Limits of callers with tokens. Default: none. */
   limits?: CallerLimits | undefined;
@@ -158,7 +161,7 @@ interface StreamEvents {
   once(event: 'close' | 'cancelled' | 'error' | 'finish', listener: () => void): unknown;
 }
 
-/** Ends a stream whose token has ended or was revoked. */
+/** Ends a stream whose token has expired or was revoked. */
 function checkAgain(call: IncomingCall & StreamEvents, authorize: Authorize, refuse: (error: unknown) => void): void {
   const timer = every(systemClock, streamCheckMs, () => {
     void new Promise((resolve) => resolve(authorize(call))).catch(refuse);
@@ -186,7 +189,9 @@ function beginLimited(
   return limits.begin(caller.name, 'calls', rpcAt(call.getPath())?.effect === 'submit' ? jobsIn(call.request) : 0);
 }
 
-/** Gateways call for all their callers, whom they limit themselves. */
+/**
+ * Whether limits apply to a caller. Gateways are exempt: they call for all their callers, and limit them themselves.
+ */
 function isLimited({ rights }: Caller): boolean {
   return !rights.groupsOf(['administer']).isAll;
 }

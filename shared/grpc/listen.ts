@@ -19,7 +19,7 @@ export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^127\.\d+\.\d+\.\d+$/.test(host);
 }
 
-/** What the system said, in plain words. */
+/** Translates the system's error to plain words. */
 function whyNot(message: string): string {
   if (message.includes('EADDRINUSE')) return 'another process listens there';
   if (message.includes('EADDRNOTAVAIL')) return 'this machine does not have that address';
@@ -37,7 +37,7 @@ export function cannotListen(host: string, port: number, error: Error): LtsError
   return new LtsError('CONFIG_INVALID', `${what}; choose another address`, { cause: error });
 }
 
-/** Rejects with CONFIG_INVALID when it could not be listened there now: for what must not begin anything in vain. */
+/** Rejects with CONFIG_INVALID if the address is not free now. Lets a service fail before it starts other work. */
 export async function requireFree(host: string, port: number): Promise<void> {
   if (port === 0) return;
   const probe = createNetServer();
@@ -47,7 +47,7 @@ export async function requireFree(host: string, port: number): Promise<void> {
   });
 }
 
-/** Where and how a service listens. */
+/** The listen settings of a service. */
 export interface ListenSettings {
   listen: Address;
   /** Whether the port accepts plain text beside TLS. */

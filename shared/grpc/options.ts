@@ -21,22 +21,24 @@ export const serverOptions: ChannelOptions = {
 /** Options of every client: no hidden retries (ours carry ids), no proxy, dead peers are noticed. */
 export const clientOptions: ChannelOptions = {
   ...keepalive,
-  // Nobody reads these statistics of each message. Servers keep them: without them, forceShutdown closes no connection.
+  // Disables the unused statistics per message. Servers keep them, because otherwise forceShutdown closes no
+  // connection.
   'grpc.enable_channelz': 0,
   'grpc.enable_retries': 0,
   'grpc.enable_http_proxy': 0,
   'grpc.initial_reconnect_backoff_ms': 200,
   'grpc.min_reconnect_backoff_ms': 200,
   'grpc.max_reconnect_backoff_ms': 2_000,
-  // A node that was moved comes back under the same name at another address. The library asks for it every 30 s by default.
+  // A moved node returns under the same name at another address. By default the library resolves a name at most every
+  // 30 s.
   'grpc.dns_min_time_between_resolutions_ms': 1_000,
 };
 
 /**
- * Options of a client for a stream that stays: a connection that hangs is given up with its stream, and very many
- * streams of one process do not meet the server's limit of streams per connection.
+ * Client options for a long-lived stream on its own connection. A hung connection is closed with its stream, and many
+ * streams of one process do not hit the server's limit per connection.
  */
 export const ownConnection: ChannelOptions = { ...clientOptions, 'grpc.use_local_subchannel_pool': 1 };
 
-/** Maximum time until the first frame of a stream, in milliseconds. Then the stream is closed. */
+/** Timeout for the first frame of a stream, in milliseconds. Then the stream is closed. */
 export const helloWithinMs = 10_000;

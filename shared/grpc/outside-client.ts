@@ -4,7 +4,7 @@ import { ChannelCredentials, Client, credentials, type experimental } from '@grp
 import { formatAddress } from '../config/kinds.js';
 import { ownConnection } from './options.js';
 
-/** A server of somebody else, whose name was resolved before. */
+/** An external server whose name is already resolved. */
 export interface OutsideServer {
   host: string;
   port: number;

@@ -58,7 +58,7 @@ function echo({ instance_id: id }: GetInstanceRequest__Output, call: IncomingCal
   return { instance: { instance_id: id } };
 }
 
-/** How a call ends with this access folder, or in plain text without one. It is longer than what a server reads at once. */
+/** The outcome of a call with this access folder, or in plain text. The call exceeds one read of the server. */
 function call(access?: string): Promise<string> {
   const client = openStreamClient(contract.AdminService, `127.0.0.1:${port}`, access && join(folder, access));
   const id = 'long'.repeat(100_000);

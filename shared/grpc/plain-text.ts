@@ -17,16 +17,16 @@ import { helloWithinMs } from './options.js';
 
 /*
  * A port that accepts plain text beside TLS, for the time in which the callers of a running cluster change from one to
- * the other. The first byte of a connection says which it is, so no address changes anywhere.
+ * the other. The first byte of a connection identifies the protocol, so no address changes anywhere.
  */
 
-/** Each connection by TLS begins with this byte. HTTP/2 in plain text begins with "PRI". */
+/** The first byte of every TLS connection. HTTP/2 in plain text begins with "PRI". */
 const tlsHandshake = 0x16;
 const reportEveryMs = 60_000;
 /** Maximum number of hosts in a line of the log. */
 const mostHosts = 20;
 
-/** Metadata of the calls in plain text. Kept apart from its content, which callers choose. */
+/** Marks the metadata of plain-text calls. The mark is not in the metadata itself, which callers control. */
 const plainCalls = new WeakSet<Metadata>();
 
 const notePlainCalls: ServerInterceptor = (_method, call) =>
@@ -47,10 +47,10 @@ export function exceptPlainText(authorize: Authorize): Authorize {
   return (call) => (plainCalls.has(call.metadata) ? undefined : authorize(call));
 }
 
-/** How the ports of a server are closed that accept both. */
+/** The functions that close the ports of servers that accept both TLS and plain text. */
 const closers = new WeakMap<Server, () => void>();
 
-/** Takes no more connections on such a port. Open ones stay. */
+/** Stops accepting connections on a port for both TLS and plain text. Open ones stay. */
 export function stopAccepting(server: Server): void {
   closers.get(server)?.();
 }
@@ -93,7 +93,7 @@ export async function listenForBoth(
   return opened.port;
 }
 
-/** Opens the port at all addresses of the host, since localhost has two. One that this machine has not is left out. */
+/** Opens the port at all addresses of the host, since localhost has two. Skips an address that this machine lacks. */
 async function openAll(
   host: string,
   port: number,
@@ -120,7 +120,7 @@ async function openAll(
   return { servers, port: chosen };
 }
 
-/** Who still speaks plain text. */
+/** Tracks the callers that still use plain text. */
 class PlainCallers {
   readonly #open = new Set<Socket>();
   /** Hosts whose connections have ended since the last report. */

@@ -7,8 +7,8 @@ import type { ServiceName } from './methods.js';
 const same = (bytes: Buffer): Buffer => bytes;
 
 /**
- * Answers every call of a service that only another kind of node has with UNSUPPORTED and what `where` says: who has come
- * to the wrong port learns which one is right. Reflection and health do not name the service.
+ * Answers every call of a service of another kind of node with UNSUPPORTED and the text of `where`, which names the
+ * right port. Reflection and health do not list the service.
  */
 export function refuseService(server: Server, handlers: Handlers, name: ServiceName, where: () => string): void {
   const refuse = (): never => {

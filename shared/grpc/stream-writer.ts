@@ -7,7 +7,6 @@ export interface Writable<T> {
   once(event: 'drain', listener: () => void): unknown;
 }
 
-/** Options besides the stream. */
 export interface StreamWriterOptions {
   /** Maximum time without reads by the peer before the stream is closed. Default 20,000 ms. */
   stallMs?: number;
@@ -38,7 +37,7 @@ export class StreamWriter<T> {
     return !this.#full && !this.#closed;
   }
 
-  /** Called each time the stream takes frames again. */
+  /** Sets the listener that is called each time the stream accepts frames again. */
   onDrain(listener: () => void): void {
     this.#listeners.push(listener);
   }
@@ -64,7 +63,7 @@ export class StreamWriter<T> {
     });
   }
 
-  /** Writes no more. */
+  /** Stops writing. */
   close(): void {
     this.#closed = true;
     this.#stall?.cancel();

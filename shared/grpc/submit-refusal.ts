@@ -3,7 +3,7 @@ import { mayRepeat, type Reason, reasons } from '../errors/reasons.js';
 import type { SubmitResult, SubmitResult__Output } from './generated/lts/v1/SubmitResult.js';
 import { newSubmitResult } from './codecs/hot-codecs.js';
 
-/** Makes the answer REJECTED. */
+/** Makes a result with the outcome REJECTED. */
 export function rejectedResult(
   instanceId: string,
   { reason, message }: Pick<LtsError, 'reason' | 'message'>,

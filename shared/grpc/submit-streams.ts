@@ -17,7 +17,7 @@ import type { Handlers, IncomingCall } from './handlers.js';
 import type { ReceivedOf } from './methods.js';
 import { requireAccepted } from './submit-refusal.js';
 
-/** Batches of a stream that are handled at once. The next ones wait in the connection. */
+/** Maximum concurrent batches of a stream. Further ones wait in the connection. */
 const mostAtOnce = 64;
 
 type Batch = Raw<SubmitStreamRequest__Output>;
@@ -78,8 +78,8 @@ export class SubmitStreams {
       call.end();
     };
     this.#open.add(end);
-    // So an error without headers tells the client that no batch was read. Earlier ones would keep a proxy from
-    // answering a first batch that is too large with 413.
+    // Sends the headers at the first batch, so that an error without headers tells the client that no batch was read.
+    // Earlier headers would keep a proxy from answering an oversized first batch with 413.
     call.once('data', () => call.sendMetadata(new Metadata()));
     call.on('data', (batch: Batch) => {
       if (++unanswered === mostAtOnce) call.pause();
@@ -91,7 +91,7 @@ export class SubmitStreams {
       };
       handle(single as unknown as ServerUnaryCall<Batch, SubmitStreamResponse>, (error, reply) => {
         if (unanswered-- === mostAtOnce) call.resume();
-        // What the stream cannot carry any more is an unknown outcome for the client.
+        // If the reply cannot be sent any more, the client sees an unknown outcome.
         if (!call.cancelled)
           call.write(error ? { number: batch.number, error: toSubmitError(error) } : (reply as SubmitStreamResponse));
         if (isEnding) end();

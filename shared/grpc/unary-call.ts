@@ -7,7 +7,7 @@ export interface UnaryCall {
   name: UnaryName;
   request: object;
   metadata?: Metadata | undefined;
-  /** Submitted jobs in the request are their bytes: see Raw. */
+  /** Whether the jobs in the request are bytes: see Raw. */
   hasRawJobs?: boolean;
 }
 

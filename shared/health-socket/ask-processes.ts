@@ -6,25 +6,25 @@ import { type Clock, systemClock } from '../time/clock.js';
 import { parseSocketName } from './socket-path.js';
 import type { ProcessState } from './health-socket.js';
 
-/** What asking a process gave. */
+/** The result of querying a process. */
 export type ProcessAnswer =
   | { kind: 'state'; state: ProcessState }
   /** Nobody listens: the process was killed. */
   | { kind: 'dead' }
-  /** The process has left meanwhile. */
+  /** The process has exited meanwhile. */
   | { kind: 'gone' }
   /** The process exists and does not answer. */
   | { kind: 'silent' }
   | { kind: 'failed'; why: string };
 
-/** A process of this host, and what it answered. */
+/** A process of this host with its answer. */
 export interface AskedProcess {
   service: string;
   pid: number;
   answer: ProcessAnswer;
 }
 
-/** Asks all processes of this host whose sockets lie in this folder, at once; each within withinMs. */
+/** Queries in parallel all processes of this host whose sockets are in this folder, each with the timeout. */
 export async function askProcesses(
   folder: string,
   withinMs: number,

@@ -7,20 +7,19 @@ import type { Logger } from '../log/logger.js';
 import { askSocket } from './ask-processes.js';
 import { socketFolder, socketName } from './socket-path.js';
 
-/** What a process reports about itself. */
+/** The state that a process reports. */
 export interface ProcessState {
   nodeId: string;
   /** host:port of its gRPC server, whose health reports the rest. '' if it opens no port. */
   address: string;
-  /** The process was asked to leave and will end. */
+  /** Whether the process was asked to shut down. */
   leaving: boolean;
-  /** Why a process without a port takes no work. '' if it does. */
+  /** The reason why a process without a port accepts no work. '' if it does. */
   unready: string;
   /** Access folder of a server with TLS. */
   access?: string | undefined;
 }
 
-/** The owner of the socket and its answers. */
 export interface HealthSocketOptions {
   dataDir: string;
   /** The service name, as in `lts <service>`. */
@@ -34,28 +33,32 @@ export interface HealthSocket {
   close(): void;
 }
 
-/** Paths of the sockets that this thread answers: with very many workers in one process they would keep each other busy. */
+/**
+ * Paths of the sockets that this thread serves. Many workers in one process would otherwise keep each other busy with
+ * probes.
+ */
 const own = new Set<string>();
 
 /** Time after which a silent socket counts as that of a suspended process. It is not removed. */
 const staleWithinMs = 1_000;
 
 /*
- * How `lts node check --self` learns how a process on this host is: a Unix socket in its data folder, which answers each
- * connection with one line of JSON. The thread that does the work answers it, so an answer is the proof of life: a paused
- * or hanging process gives none, and one that was killed refuses at once, whatever file it has left. Nothing is written
- * while the process runs, so neither clocks nor a full disk can make a good process look dead.
+ * The health socket, by which `lts node check --self` checks a process on this host: a Unix socket in its data folder,
+ * which answers each connection with one line of JSON. The thread that does the work answers it, so an answer is the
+ * proof of life: a paused or hanging process gives none, and one that was killed refuses at once, whatever file it has
+ * left. Nothing is written while the process runs, so neither clocks nor a full disk can make a healthy process appear
+ * dead.
  *
- * Who owns what: the process owns its socket and removes it when it leaves. What killed processes have left is removed
- * by the next one that starts with the same data folder, and shown as dead until then. A socket gets its name only once
- * it listens, so that none that is about to listen looks like a left one.
+ * Ownership: the process owns its socket and removes it when it exits. Sockets of killed processes are removed by the
+ * next one that starts with the same data folder, and shown as dead until then. A socket gets its name only once it
+ * listens, so that a starting one is not mistaken for a stale one.
  */
 export function openHealthSocket({ dataDir, service, state, log }: HealthSocketOptions): HealthSocket {
   const mark = randomBytes(2).toString('hex');
   const name = socketName(service, process.pid, mark);
   const failed = (error: unknown): void => log.warn('self.failed', { dataDir, error });
   const server = createServer((socket) => {
-    // Whoever asked may be gone.
+    // The client may have disconnected.
     socket.on('error', () => undefined);
     socket.end(`${JSON.stringify(state())}\n`);
   });

@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import { relative, resolve } from 'node:path';
 import { LtsError } from '../errors/lts-error.js';
 
-/** The longest path of a socket that every system takes (macOS: 104 bytes with its end mark), in bytes. */
+/** Maximum length in bytes of a socket path on every system (macOS: 104 with the terminator). */
 const longestPath = 103;
 const longestName = '/task-tracker.4194304.0123abcd.sock'.length;
 

@@ -4,7 +4,7 @@ import { withJobs } from '../workflow/with-jobs.js';
 import { type FieldCheck, flag, formed, message, milliseconds, refuse, whole } from './field-checks.js';
 import { hiddenValue } from './hidden-value.js';
 
-/** Fields that say what a worker does without code of the user, with the type that each of them needs. */
+/** The fields of built-in jobs, which need no user code, with the job type that each requires. */
 export const builtInTypes = {
   script: 'lts.script',
   web_call: 'lts.web-call',
@@ -20,7 +20,7 @@ const mostScriptBytes = 256 * 1024;
 const tokenForm = /^[A-Za-z0-9!#$%&'*+.^_`|~-]+$/;
 const statusForm = /^[1-5]\d\d(-[1-5]\d\d)?( *, *[1-5]\d\d(-[1-5]\d\d)?)*$/;
 
-/** The fields of jobs that need no runner of the user, each member by itself. */
+/** The checks of the fields of built-in jobs, each member by itself. */
 export const builtInFields: Record<Exclude<BuiltInField, 'workflow'>, FieldCheck> = {
   script: message({
     program: text(1_024),
@@ -54,7 +54,7 @@ export const builtInFields: Record<Exclude<BuiltInField, 'workflow'>, FieldCheck
   }),
 };
 
-/** Sets the type of a job that needs no runner of the user, unless it has one. */
+/** Sets the type of a built-in job, unless it has one. */
 export function withBuiltInType(job: Job): void {
   const name = names.find((each) => job[each]);
   if (name !== undefined && !job.type) job.type = builtInTypes[name];
@@ -62,7 +62,7 @@ export function withBuiltInType(job: Job): void {
 
 /** Refuses members that are missing, contradict each other or have no effect. */
 export function checkBuiltIn(job: Job | Job__Output): void {
-  // This runs for every job, and nearly all have none of them.
+  // Fast path: this runs for every job, and few are built-in.
   if (!job.script && !job.web_call && !job.grpc_call && !job.workflow) return refuseBareType(job.type ?? '');
   const [name = 'script', other] = names.filter((each) => job[each]);
   if (other !== undefined) refuse(other, job[other], `the job has ${name}, too; give only one of them`);
@@ -113,7 +113,7 @@ export function secretsOf(job: Job | Job__Output): Map<string, string> {
   return found;
 }
 
-/** Paths of the secrets that both jobs have, with different values. A hidden value of `after` is the same. */
+/** Paths of the secrets that both jobs have, with different values. A hidden value of `after` counts as unchanged. */
 export function changedSecrets(before: Job | Job__Output, after: Job | Job__Output): string[] {
   const known = secretsOf(before);
   return [...secretsOf(after)].flatMap(([path, value]) =>
@@ -142,7 +142,7 @@ function argumentsCheck(value: unknown, field: string): unknown {
   return value;
 }
 
-/** Named texts that no message shows. */
+/** The check for a map of texts whose values never appear in error messages. */
 function secrets(form: RegExp, rule: string, refused = /[\0\r\n]/): FieldCheck {
   return (value, field) => {
     if (typeof value !== 'object' || value === null || Array.isArray(value))
@@ -168,7 +168,7 @@ function encodingCheck(value: unknown, field: string): unknown {
   try {
     if (typeof value === 'string' && (value === '' || new TextDecoder(value).encoding !== '')) return value;
   } catch {
-    // Refused below.
+    // An unknown encoding is refused below.
   }
   return refuse(field, value, 'give the name of an encoding, such as utf-8, gbk or windows-1252');
 }

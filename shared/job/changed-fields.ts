@@ -11,7 +11,7 @@ export interface ChangedField {
 /** Fields that name the definition, not the job. */
 const ofDefinition = new Set(['instance_id', 'replace_on_exist']);
 
-/** What differs between two definitions of a job. */
+/** The fields that differ between two definitions of a job. */
 export function changedFields(before: object, after: object): ChangedField[] {
   const [from, to] = [givenFields(before), givenFields(after)];
   return [...new Set([...Object.keys(from), ...Object.keys(to)])]

@@ -29,7 +29,7 @@ export function checkHeaders(job: Pick<Job, 'web_call' | 'grpc_call' | 'workflow
 
 export const repeatedHeaderRule = 'give each header once, with its values separated by commas';
 
-/** The first name that stands twice, in whatever case. */
+/** The first name that occurs twice, ignoring case. */
 export function repeatedHeader(names: readonly string[]): string | undefined {
   return names.find((name, index) => names.findIndex((each) => each.toLowerCase() === name.toLowerCase()) < index);
 }

@@ -27,8 +27,9 @@ export function checkJobFields(values: unknown): Job {
 }
 
 /**
- * The job with values that serialise as they were meant; the tracker checks them again. Throws INVALID_ARGUMENT with the field, its value and the rule, CRON_INVALID for a cron expression.
- * `submitNodeGroup`: receives the result when the job needs feedback and names no group.
+ * Checks a job and returns it with values normalised for encoding; the tracker checks them again. Throws
+ * INVALID_ARGUMENT with the field, its value and the rule, CRON_INVALID for a cron expression. `submitNodeGroup`:
+ * receives the result when the job needs feedback and names no group.
  */
 export function checkJob(job: unknown, submitNodeGroup = ''): Job {
   if (typeof job !== 'object' || job === null || Array.isArray(job)) return refuse('the job', job, 'give an object');
@@ -82,7 +83,7 @@ function checkTogether(job: Job | Job__Output): void {
   planOf(job, 0);
 }
 
-/** A job that followed itself would run for ever. */
+/** Checks the followers. A job that followed itself would run forever. */
 function checkFollowers(job: Job | Job__Output): void {
   const { task_id: taskId, followers = [], follows_all: all = [] } = job;
   if (followers.includes(taskId ?? '')) refuse('followers', taskId, 'a job cannot follow itself');
@@ -90,7 +91,7 @@ function checkFollowers(job: Job | Job__Output): void {
   if (all.length > 0 && !isSchedule(job)) refuse('follows_all', all, 'only schedules can follow others');
 }
 
-/** A part runs once, and its result is for its run alone. */
+/** Checks a part, which runs once and returns its result only to its run. */
 function checkPart(job: Job | Job__Output): void {
   if (!job.parent) return;
   if (!job.parent.instance_id) refuse('parent.instance_id', job.parent.instance_id, 'give the id of the run');

@@ -1,7 +1,7 @@
 import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.js';
 import { flag, message, oneOf, refuse, shortText, texts, whole } from './field-checks.js';
 
-/** Orders that name one node, for which a job can wait. */
+/** Orders that select exactly one node, for which a job can wait. */
 const definite = ['FIRST', 'LAST', 'TURN', 'HASH', 'LEAST_USED', 'LONGEST_UNUSED'];
 
 export const placementCheck = message({

@@ -64,8 +64,8 @@ const listFields: Record<keyof ListSchedulesRequest, FieldCheck> = {
 };
 
 /*
- * Requests of ScheduleService with values that serialise as they were meant. Each check throws INVALID_ARGUMENT with
- * the field, its value and the rule.
+ * Checks of the requests of ScheduleService, which normalise the values for encoding. Each check throws
+ * INVALID_ARGUMENT with the field, its value and the rule.
  */
 
 export function checkScheduleName(request: unknown): ScheduleName {

@@ -33,7 +33,7 @@ export const scheduleChecks = {
   daily_window: message({ from: timeOfDay, to: timeOfDay, weekdays }),
 };
 
-/** Whether the job fires again and again, of one whose fields go together. */
+/** Whether a valid job is recurring. */
 export function isSchedule({
   cron_expression: expression,
   repeat_interval: interval,

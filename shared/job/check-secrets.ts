@@ -6,10 +6,10 @@ import type { AnyJob } from './job-field.js';
 const maxSecrets = 16;
 const places = 'a value of environment, headers or metadata, or the path or query of url';
 
-/** The names of the secrets of a job. */
+/** The check of the secret names of a job. */
 export const secretsCheck: FieldCheck = listOf(formed(secretNameForm, `give ${secretNameRule}`, false), maxSecrets);
 
-/** Refuses references that would stay as they are, and secrets that nothing refers to. Throws INVALID_ARGUMENT. */
+/** Refuses references that would not be replaced, and unreferenced secrets. Throws INVALID_ARGUMENT. */
 export function checkSecrets(job: AnyJob): void {
   const { secrets = [], script, web_call: webCall, grpc_call: grpcCall } = job;
   if (secrets.length === 0) return;

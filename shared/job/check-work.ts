@@ -5,7 +5,7 @@ import { checkSecrets } from './check-secrets.js';
 import type { AnyJob } from './job-field.js';
 import { checkSharding } from './sharding.js';
 
-/** Checks the fields that say what a job or step does, and where, against each other. Throws INVALID_ARGUMENT. */
+/** Checks the work and placement fields of a job or step against each other. Throws INVALID_ARGUMENT. */
 export function checkWork(job: AnyJob): void {
   checkPlacement(job);
   checkSharding(job);

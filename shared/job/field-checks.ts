@@ -7,7 +7,10 @@ import { LtsError } from '../errors/lts-error.js';
 
 const longestMs = 366 * 86_400_000;
 const maxPayloadBytes = 1024 * 1024;
-/** 9999-12-31T23:59:59.999Z. Beyond lie times that no Date can show, and what stores keep for "not yet". */
+/**
+ * The maximum time, 9999-12-31T23:59:59.999Z. Later values are times that no Date can show, and the stores' marker for
+ * "not yet".
+ */
 export const lastTime = 253_402_300_799_999;
 
 export type Values = Record<string, unknown>;
@@ -100,14 +103,14 @@ export function refuseSeconds(field: string, value: unknown): void {
   if (isInSeconds(time)) refuse(field, time, `that is in seconds; give milliseconds since 1970, here ${time * 1_000}`);
 }
 
-/** A time of a request that is not kept anywhere. */
+/** Checks a time in a request, which is not stored. */
 export function requestTime(value: unknown, field: string): unknown {
   const checked = time(value, field);
   refuseSeconds(field, checked);
   return checked;
 }
 
-/** Names of the contract with or without their prefix; numbers are for other languages. */
+/** The check of an enum: its names with or without their prefix. Numbers are for other languages. */
 export function oneOf(names: readonly string[], prefix: string): FieldCheck {
   const full = new Map(
     [...names, 'UNSPECIFIED'].flatMap(
@@ -129,7 +132,7 @@ export function delays(value: unknown, field: string): unknown {
   return value;
 }
 
-/** Names that other tools have for something that a job has, too, with what to write. */
+/** Field names of other tools, with their equivalent in a job. */
 const otherNames: Readonly<Record<string, string>> = {
   steps: 'steps belong into workflow: { steps: […] }',
   ...Object.fromEntries(
@@ -140,7 +143,11 @@ const otherNames: Readonly<Record<string, string>> = {
   ),
 };
 
-/** @param suggested the names that an error lists. Default: all */
+/**
+ * Checks each field of an object.
+ *
+ * @param suggested the names that an error lists. Default: all
+ */
 export function checkFields(
   values: Values,
   checks: Record<string, FieldCheck>,
@@ -162,7 +169,7 @@ export function checkFields(
   return checked;
 }
 
-/** A message of its own fields; unset in a decoded job it is null. */
+/** The check of a nested message. In a decoded job an unset one is null. */
 export function message(checks: Record<string, FieldCheck>): FieldCheck {
   return (value, field) => {
     if (typeof value !== 'object' || value === null || Array.isArray(value))
@@ -188,7 +195,7 @@ export function text(max: number): FieldCheck {
       : refuse(field, value, `give a text of at most ${max.toLocaleString('en-US')} characters`);
 }
 
-/** Up to `most` texts of 1 to 128 characters. */
+/** Up to `maxCount` texts of 1 to 128 characters. */
 export function texts(most: number): FieldCheck {
   return (value, field) => {
     if (!Array.isArray(value) || value.length > most)

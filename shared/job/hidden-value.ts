@@ -1,2 +1,2 @@
-/** Stands for a value that lists of jobs do not show. */
+/** The placeholder for a value that job lists hide. */
 export const hiddenValue = '(hidden)';

@@ -32,11 +32,12 @@ export interface JobField<Value> {
   check: FieldCheck;
   form: FileForm;
   writer: Writer;
-  /** Null if the value names no group and no run. */
+  /** Returns the groups and runs that the value names. Null if it names none. */
   names: ((value: Value, job: AnyJob) => Named) | null;
   /** Returns the value as callers without the role `inspect` see it. Null if they see all of it. */
   hide: ((value: Value) => Value) | null;
   /**
+   * The kind of field:
    * - `identity`: names the job or its submission, so an update of a schedule cannot change it
    * - `timetable`: says when a schedule fires, so a single run that is made from the schedule drops it
    * - `content`: a runner sees it, so a part whose value differs does not take the result of an earlier run
@@ -45,13 +46,16 @@ export interface JobField<Value> {
   kind: 'identity' | 'timetable' | 'content' | 'policy';
   /** Whether the shards of a job inherit it. Parts inherit no field: their runner gives them what they need. */
   inShards: boolean;
-  /** `own`: a step may have it. `merged`: it also inherits the entries of its workflow. Otherwise why it may not. */
+  /**
+   * The use in steps. `own`: a step may have it. `merged`: it also inherits the entries of its workflow. Otherwise the
+   * reason why it is refused.
+   */
   inSteps: 'own' | 'merged' | { refused: string };
   /** First release whose JobTrackers know the field. It is refused while an older one is registered. */
   since?: string;
   /**
-   * Set if a worker that drops the field would do wrong work. The job and each run around it then demand the tag
-   * `lts.can:NAME`, which only workers that know the field have.
+   * The capability that a worker needs, if dropping the field would make it do wrong work. The job and each run around
+   * it then demand the tag `lts.can:NAME`, which only workers that know the field have.
    */
   capability?: string;
 }

@@ -50,7 +50,7 @@ function retryPolicyCheck(value: unknown, field: string): unknown {
 }
 
 const int32 = 2 ** 31;
-/** Maximum number of workflows in each other. */
+/** Maximum nesting depth of workflows. */
 const maxWorkflowDepth = 8;
 
 const open = { writer: 'anyone', names: null, hide: null } as const;
@@ -189,7 +189,7 @@ export const changeableFields: readonly string[] = fieldsWhere(
   ({ writer, kind }) => writer !== 'scheduler' && kind !== 'identity',
 );
 
-/** A step can be all that a job can be, except a schedule. */
+/** Checks the job of a step, which can be any job except a schedule. */
 function stepJobCheck(value: unknown, field: string): unknown {
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     return refuse(field, value, 'give an object');

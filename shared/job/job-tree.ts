@@ -78,7 +78,7 @@ export function withoutInspected<T extends AnyJob>(job: T): T {
 
 const tagOf = ({ capability }: JobField<unknown>): string => `lts.can:${capability}`;
 
-/** The tags by which a worker of this release says which fields it knows. */
+/** The tags by which a worker of this release announces the fields that it knows. */
 export const capabilityTags: readonly string[] = [...new Set(demanding.map(([, row]) => tagOf(row)))];
 
 /** The tags among `capabilityTags` that the worker of a job must have. */

@@ -49,7 +49,7 @@ export interface NewEdge {
   conditions?: (Pick<Condition, 'path' | 'above' | 'below'> & { equals?: string | number | boolean })[];
 }
 
-/** What steps and parts have in common. */
+/** The fields that steps and parts share. */
 export interface CommonFields extends Pick<
   Job,
   | 'type'

@@ -5,9 +5,9 @@ import { checkDecodedJob, refuseTimesInSeconds } from './check-job.js';
 import { unreadableJob } from './unknown-field.js';
 
 /**
- * The job of its bytes, checked against the limits of the contract. Throws INVALID_ARGUMENT with the field and its value.
+ * Decodes a job and checks it against the limits of the contract. Throws INVALID_ARGUMENT with the field and its value.
  *
- * @param isStored it was taken before, and comes out of a FailStore
+ * @param isStored whether the job was accepted before and comes from a FailStore
  */
 export function readJob(bytes: Uint8Array, isStored = false): Job__Output {
   const job = decode(bytes);

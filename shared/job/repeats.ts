@@ -1,5 +1,5 @@
 /**
- * Maximum number of earlier runs in which a run looks for work that is done. A run that repeats another one may end before
- * it has taken over all of that, so the next one looks further back.
+ * Maximum number of earlier runs that a run searches for finished work. A run that repeats another may end before it
+ * has taken over all of that work, so the next one searches further back.
  */
 export const maxRepeats = 100;

@@ -2,8 +2,8 @@ import { LtsError } from '../errors/lts-error.js';
 import type { ListSchedulesRequest } from '../grpc/generated/lts/v1/ListSchedulesRequest.js';
 
 /**
- * Returns a page of runs or schedules. Throws UNSUPPORTED if an older server has ignored a filter: a script that cancels
- * what is listed would otherwise cancel everything.
+ * Returns a page of runs or schedules. Throws UNSUPPORTED if an older server has ignored a filter: a script that
+ * cancels the listed items would otherwise cancel everything.
  */
 export function requireFiltered<Page extends { filtered: boolean }>(
   request: Pick<ListSchedulesRequest, 'text' | 'overdue' | 'by_next_time'>,

@@ -3,9 +3,9 @@ import { LtsError } from '../errors/lts-error.js';
 import { jobMessage } from '../grpc/codecs/job-codec.js';
 import { readNumber } from '../grpc/codecs/wire.js';
 
-/** Fields from this number on may be ignored by a release that does not know them. */
+/** The first field number that a release may ignore if it does not know the field. */
 const firstIgnorable = 1_000;
-/** Messages in each other. The check of a job refuses fewer than that. */
+/** Maximum nesting depth of messages. The check of a job has a lower limit. */
 const maxDepth = 64;
 
 const [varint, fixed64, delimited, fixed32] = [0, 1, 2, 5];
@@ -20,12 +20,12 @@ const wireTypes: Readonly<Record<string, number>> = {
   sfixed32: fixed32,
 };
 
-/** The members of a field that decide about its bytes. */
+/** The properties of a field that determine its encoding. */
 type Field = Pick<protobuf.Field, 'name' | 'type' | 'resolvedType' | 'repeated' | 'map'>;
 type Fields = Readonly<Record<number, Field | undefined>>;
 
 const text: Field = { name: 'entry', type: 'string', resolvedType: null, repeated: false, map: false };
-/** All maps of a job have texts as keys and values. */
+/** The fields of a map entry. All maps of a job have texts as keys and values. */
 const mapEntry: Fields = { 1: text, 2: text };
 
 /**
@@ -41,7 +41,7 @@ export function unknownField(job: Buffer): string | undefined {
   return walk.unknown;
 }
 
-/** The error for bytes that are no job. */
+/** The error for bytes that are not a job. */
 export function unreadableJob(cause?: unknown): LtsError {
   const message = 'the job is not a readable lts.v1.Job; generate the client from proto/lts/v1';
   return new LtsError('INVALID_ARGUMENT', message, { cause });
@@ -113,7 +113,7 @@ class Walk {
     return valueEnd;
   }
 
-  /** A tag or a length. */
+  /** Reads a tag or a length. */
   #size(end: number): number {
     const from = this.#at;
     const value = this.#number(end, false);
@@ -121,7 +121,7 @@ class Walk {
     return value;
   }
 
-  /** Returns -1 beyond 53 bits. A number of 32 bits has at most 5 bytes, or 10 if it is negative. */
+  /** Reads a varint. Returns -1 beyond 53 bits. A number of 32 bits has at most 5 bytes, or 10 if it is negative. */
   #number(end: number, has64Bits: boolean): number {
     const from = this.#at;
     while (this.#at < end && (this.#bytes[this.#at] ?? 0) >= 0x80) this.#at++;

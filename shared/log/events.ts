@@ -1,7 +1,4 @@
-/**
- * Every kind of line that a process writes to its log, with what it means. The name is the field `event`; dashboards
- * and alerts may rely on it.
- */
+/** All log events with their meanings. The name is the field `event`; dashboards and alerts may rely on it. */
 export const events = {
   'settings.ignored':
     'Environment variables are set that have no effect here: they belong to services that work with others.',

@@ -3,10 +3,10 @@ import type { Clock } from '../time/clock.js';
 const intervalMs = 30_000;
 const mostKept = 10_000;
 
-/** Keeps the log quiet while something is tried again and again: each message is logged once, and again after 30 s. */
+/** Throttles the log during retries: each message is logged once, and again after 30 s. */
 export class LogThrottle {
   readonly #clock: Pick<Clock, 'monotonic'>;
-  /** When each message was logged last, in monotonic milliseconds. */
+  /** The time at which each message was last logged, in monotonic milliseconds. */
   readonly #loggedAt = new Map<string, number>();
 
   constructor(clock: Pick<Clock, 'monotonic'>) {
@@ -21,7 +21,7 @@ export class LogThrottle {
     return true;
   }
 
-  /** It works again, so the next failure is logged at once. */
+  /** Resets the throttle after a success, so that the next failure is logged at once. */
   clear(): void {
     this.#loggedAt.clear();
   }

@@ -50,7 +50,7 @@ export function createLogger(service: string, level: LogLevelName, fields: LogFi
   );
 }
 
-/** Writes nothing. */
+/** A logger that writes nothing. */
 export const silentLogger: Logger = wrap(pino({ level: 'silent' }));
 
 /** The logger for the option `log` of the libraries. pino takes the fields first, and would drop them after a text. */

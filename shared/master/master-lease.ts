@@ -15,7 +15,7 @@ export interface Mastership {
 /** Listener for changes of the master. */
 export type MasterListener = (mastership: Mastership) => void;
 
-/** Tells listeners of a change. The error of one is logged. */
+/** Notifies listeners of a change, and logs their errors. */
 export function tellListeners(listeners: Iterable<MasterListener>, mastership: Mastership, log: Logger): void {
   for (const listener of listeners)
     try {
@@ -44,7 +44,7 @@ export class MasterLease {
     this.#onChange = onChange;
   }
 
-  /** The token under which this node is master now; 0: it is not. */
+  /** The fencing token while this node is master, otherwise 0. */
   get token(): number {
     return this.#known.master && this.#clock.monotonic() < this.#until ? this.#known.token : 0;
   }
@@ -61,10 +61,11 @@ export class MasterLease {
     return Math.max(Math.floor(this.#clock.monotonic()), 1);
   }
 
-  /** A tracker said who it is. */
+  /** Handles a GroupMaster frame from a tracker. */
   heard({ self, node_id: nodeId, token, lease, heard }: GroupMaster__Output): void {
     if (this.#closed) return;
-    // A token belongs to one choice, so another stream of this node with the same token is about the other stream.
+    // A token belongs to one election, so a frame with the same token that denies mastership refers to another stream
+    // of this node.
     if (token < this.#known.token || (token === this.#known.token && this.#known.master && !self)) return;
     this.#timer?.cancel();
     if (self) return this.#hold(nodeId, token, heard, lease);
@@ -72,7 +73,7 @@ export class MasterLease {
     this.#change({ master: false, nodeId, token });
   }
 
-  /** The node leaves its group. */
+  /** Ends the lease when the node leaves its group. */
   close(): void {
     this.#closed = true;
     this.#timer?.cancel();
@@ -85,7 +86,7 @@ export class MasterLease {
 
   #hold(nodeId: string, token: number, heard: number, leaseMs: number): void {
     const now = this.#clock.monotonic();
-    // Frames of several streams come in any order: an earlier one takes nothing back.
+    // Frames of several streams come in any order, so an earlier one must not shorten the lease.
     this.#until = Math.max(this.#until, (heard > 0 ? Math.min(heard, now) : now) + leaseMs);
     if (this.#until <= now) return this.#change({ master: false, nodeId: '', token });
     this.#timer = this.#clock.after(this.#until - now, () => this.#end(), { unref: true });

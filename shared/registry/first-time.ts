@@ -1,4 +1,4 @@
-/** Something that is waited for once. A rejection that nobody waits for is no unhandled one. */
+/** A promise for a one-time event. Its rejection never counts as unhandled. */
 export class FirstTime {
   readonly promise: Promise<void>;
   #resolve: () => void = () => undefined;
@@ -16,7 +16,7 @@ export class FirstTime {
     this.#resolve();
   }
 
-  /** Rejects, because it will not happen any more. Without effect if it has happened. */
+  /** Rejects the promise, because the event can no longer happen. No effect if it has happened. */
   never(error: Error): void {
     this.#reject(error);
   }

@@ -1,10 +1,10 @@
 import { LtsError } from '../errors/lts-error.js';
 
-/** Largest document, in bytes; well below what a ZooKeeper server takes (1 MiB with its frame). */
+/** Maximum document size in bytes, well below the limit of a ZooKeeper server (1 MiB with its frame). */
 export const maxDocumentBytes = 512 * 1024;
-/** Most members of one kind that are read; more are ignored with a warning. */
+/** Maximum members of one kind that are read. Further ones are ignored with a warning. */
 export const maxMembers = 20_000;
-/** Most documents that one registry watches: each costs the server one watch per session. */
+/** Maximum documents that one registry watches. Each costs the server one watch per session. */
 export const maxDocumentWatches = 10_000;
 
 const name = /^[A-Za-z0-9._-]{1,64}$/;
@@ -38,7 +38,7 @@ export function isCandidate(id: string): boolean {
   return /^\P{Cc}{1,256}$/u.test(id);
 }
 
-/** Returns the path when it is made of up to 8 names parted by "/"; INVALID_ARGUMENT otherwise. */
+/** Returns the path when it is made of up to 8 names separated by "/"; INVALID_ARGUMENT otherwise. */
 export function checkDocumentPath(path: string): string {
   const parts = path.split('/');
   if (parts.length > 8)
@@ -50,7 +50,7 @@ export function checkDocumentPath(path: string): string {
   return path;
 }
 
-/** INVALID_ARGUMENT when the bytes are too many for a document. */
+/** Throws INVALID_ARGUMENT if the data is too large for a document. */
 export function checkDocumentSize(path: string, data: Uint8Array): void {
   if (data.byteLength > maxDocumentBytes)
     throw new LtsError(
@@ -59,7 +59,7 @@ export function checkDocumentSize(path: string, data: Uint8Array): void {
     );
 }
 
-/** INVALID_ARGUMENT for a version that no document ever has. */
+/** Throws INVALID_ARGUMENT for an impossible document version. */
 export function checkExpected(path: string, expected: number | 'create'): void {
   if (expected !== 'create' && (!Number.isInteger(expected) || expected < 1))
     throw new LtsError('INVALID_ARGUMENT', `document ${path} cannot have version ${expected}: versions begin at 1`);

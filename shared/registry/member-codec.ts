@@ -3,10 +3,10 @@ import { LtsError } from '../errors/lts-error.js';
 import type { Member } from './registry.js';
 import { memberKinds } from './registry.js';
 
-/** Most bytes of one encoded member. */
+/** Maximum size of an encoded member in bytes. */
 export const maxMemberBytes = 4096;
 
-// No control characters: the texts end up in logs and terminals.
+// A text without control characters, because the texts end up in logs and terminals.
 const text = (least: number, most: number) =>
   z
     .string()
@@ -26,11 +26,11 @@ const schema = z.object({
   version: text(0, 64),
   startedAt: z.int().min(0),
   tzdata: text(0, 64).optional(),
-  // A word of a later release must not hide the member.
+  // An unknown value from a later release must not hide the member.
   tls: z.enum(['required', 'optional']).optional().catch(undefined),
 });
 
-/** The member, when every field is within its bounds; INVALID_ARGUMENT otherwise. Unknown fields are left out. */
+/** Validates a member and drops unknown fields. Throws INVALID_ARGUMENT for a field out of bounds. */
 export function checkMember(member: unknown): Member {
   const result = schema.safeParse(member);
   if (result.success) return result.data;
@@ -40,7 +40,7 @@ export function checkMember(member: unknown): Member {
   throw new LtsError('INVALID_ARGUMENT', `not a member: ${problems.join('; ')}`);
 }
 
-/** The bytes that the registry keeps. */
+/** Encodes a member for the registry. */
 export function encodeMember(member: Member): Buffer {
   const bytes = Buffer.from(JSON.stringify(checkMember(member)));
   if (bytes.length > maxMemberBytes)
@@ -51,7 +51,7 @@ export function encodeMember(member: Member): Buffer {
   return bytes;
 }
 
-/** A member from bytes that anybody may have written. INVALID_ARGUMENT when they are none. */
+/** Decodes a member from untrusted bytes. Throws INVALID_ARGUMENT if they are invalid. */
 export function decodeMember(bytes: Uint8Array | null | undefined): Member {
   if (!bytes || bytes.byteLength > maxMemberBytes)
     throw new LtsError('INVALID_ARGUMENT', `not a member: ${bytes?.byteLength ?? 'no'} bytes`);

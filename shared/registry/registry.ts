@@ -1,11 +1,11 @@
 /**
- * How good the word of the registry is right now.
+ * The current state of the registry:
  * - CONNECTED: the session is good and answers.
  * - SUSPENDED: it does not answer, or this process was too slow to know; nobody is evicted yet and nobody may lead.
- * - LOST: there is no session, or it must be taken for ended; what was registered is registered anew at the next one.
- *   Also the state before the first connection.
+ * - LOST: there is no session, or it must be taken for ended; registrations are renewed in the next one. Also the state
+ *   before the first connection.
  * - LOCAL: a registry inside this process, always good.
- * - CLOSED: closed by its owner, for good.
+ * - CLOSED: permanently closed by its owner.
  */
 export type RegistryState = 'CONNECTED' | 'SUSPENDED' | 'LOST' | 'LOCAL' | 'CLOSED';
 
@@ -18,18 +18,18 @@ export function isGood(state: RegistryState): boolean {
 export const memberKinds = ['job-tracker', 'job-client', 'task-tracker'] as const;
 export type MemberKind = (typeof memberKinds)[number];
 
-/** A live process. Facts from others are checked for form and size and never trusted. */
+/** A live process. Data from other processes is checked for form and size and never trusted. */
 export interface Member {
   kind: MemberKind;
   nodeId: string;
-  /** Fresh at each process start, so that an address which comes back is a new member. */
+  /** Id of the process start, so that an address which comes back is a new member. */
   incarnation: string;
-  /** Empty for services without a group. */
+  /** The node group. Empty for services without one. */
   nodeGroup: string;
   /** host:port of its gRPC server; empty when it has none. */
   address: string;
   version: string;
-  /** Wall time in milliseconds since 1970 UTC, by its own clock; for display only. */
+  /** Start time in milliseconds since 1970 UTC, by the member's own clock. For display only. */
   startedAt: number;
   /** Version of a tracker's time zone rules. Earlier releases send none. */
   tzdata?: string | undefined;
@@ -37,7 +37,7 @@ export interface Member {
   tls?: 'required' | 'optional' | undefined;
 }
 
-/** Something that calls back until it is closed. */
+/** A subscription, whose listener is called until it is closed. */
 export interface Subscription {
   close(): void;
 }
@@ -45,11 +45,14 @@ export interface Subscription {
 /** A member that this process keeps registered, through every lost session, until it is closed. */
 export interface Registration {
   readonly member: Member;
-  /** Whether it was in the registry when last looked at, in the current session. */
+  /** Whether it was in the registry at the last check, in the current session. */
   readonly registered: boolean;
   /** Resolves when it is registered for the first time; rejects with CANCELLED when it is closed before. */
   ready(): Promise<void>;
-  /** Removes it. Resolves when it is gone, or at once while the registry is away (it is then removed at the next contact). */
+  /**
+   * Removes it. Resolves when it is gone, or at once while the registry is unreachable (it is then removed at the next
+   * contact).
+   */
   close(): Promise<void>;
 }
 
@@ -57,7 +60,7 @@ export interface Registration {
 export interface Election {
   readonly name: string;
   readonly candidateId: string;
-  /** True only while this process may act as leader: checked against the clock at each read, not a remembered event. */
+  /** Whether this process may act as leader now. Each read checks the clock. */
   readonly leading: boolean;
   /**
    * Number of the candidate's place in the queue. A later leader has a greater one. It distinguishes leaders but is no
@@ -66,7 +69,7 @@ export interface Election {
   readonly sequence: number | undefined;
   /** Called at each change of `leading`, and once at the beginning when it leads already. */
   onChange(listener: (leading: boolean) => void): Subscription;
-  /** Leaves the queue. Resolves when the place is gone, or at once while the registry is away. */
+  /** Leaves the queue. Resolves when the place is gone, or at once while the registry is unreachable. */
   close(): Promise<void>;
 }
 
@@ -76,7 +79,10 @@ export interface ElectionNode {
   sequence: number;
 }
 
-/** The bytes of a document with the number of its version, 1 or more. One above the size limit, which none of us wrote, is shown without its bytes. */
+/**
+ * The data of a document with its version, 1 or more. A document above the size limit, which LTS never writes, is
+ * returned without its data.
+ */
 export interface DocumentValue {
   data: Uint8Array;
   version: number;
@@ -85,7 +91,9 @@ export interface DocumentValue {
 /** A small shared value that changes by compare-and-set. */
 export interface RegistryDocument {
   readonly path: string;
-  /** The value; null when there is none. REGISTRY_UNAVAILABLE while the registry does not answer. */
+  /**
+   * Reads the value, or null if there is none. Rejects with REGISTRY_UNAVAILABLE while the registry does not answer.
+   */
   read(): Promise<DocumentValue | null>;
   /**
    * Replaces exactly the expected version, or creates, and returns the new version. VERSION_CONFLICT when another was
@@ -97,13 +105,13 @@ export interface RegistryDocument {
 }
 
 /**
- * Who is alive, who leads, and who is assigned what. It is never the fence: that is the epoch in the store.
+ * The registry of live members, leaders and assignments. It is never the fence: that is the epoch in the store.
  *
- * No call waits for an absent registry: registrations, elections and watches take effect when it returns, and reads and
- * writes of documents are refused at once.
+ * No call waits for an unreachable registry: registrations, elections and watches take effect when it returns, and
+ * reads and writes of documents are refused at once.
  */
 export interface Registry {
-  /** Checked against the clock at each read. */
+  /** The current state. Each read checks the clock. */
   readonly state: RegistryState;
   /** Called at each change, never with the state it had already. */
   onState(listener: (state: RegistryState) => void): Subscription;
@@ -113,17 +121,17 @@ export interface Registry {
   register(member: Member): Registration;
   /**
    * Calls with the whole list as soon as it is known, at each change, and after every reconnect when it differs. While
-   * the registry is away the last known list stands.
+   * the registry is unreachable, the last known list stays valid.
    */
   watchMembers(kind: MemberKind, listener: (members: readonly Member[]) => void): Subscription;
   /** Takes part in the election from now on. */
   elect(name: string, candidateId: string): Election;
   /** The queue of an election in its order: the first leads. */
   electionNodes(name: string): Promise<ElectionNode[]>;
-  /** Calls with each node of this process that belonged to nothing any more and was removed, by its path. */
+  /** Calls with the path of each orphaned node of this process that was removed. */
   onOrphan(listener: (path: string) => void): Subscription;
-  /** A document by its path: names of letters, digits, `.`, `_`, `-`, parted by `/`. */
+  /** A document by its path: names of letters, digits, `.`, `_`, `-`, separated by `/`. */
   document(path: string): RegistryDocument;
-  /** Leaves: removes what this process has registered, ends the session. Never rejects. */
+  /** Removes the registrations of this process and ends the session. Never rejects. */
   close(): Promise<void>;
 }

@@ -42,7 +42,7 @@ export function toCivilDate(dayNumber: number): CivilDate {
   };
 }
 
-/** 0 is Sunday. */
+/** Returns the weekday of a day number. 0 is Sunday. */
 export function weekdayOf(dayNumber: number): number {
   return (((dayNumber + 4) % 7) + 7) % 7;
 }

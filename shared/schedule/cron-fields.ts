@@ -11,11 +11,14 @@ export interface CronFields {
   minutes: NumberSet;
   hours: NumberSet;
   days: DayTable;
-  /** Quartz only: W with several times a day. Then this decides the days, and `days` lists only the possible ones. */
+  /**
+   * The days with W, for Quartz with several times a day. If set, this decides the days, and `days` lists only the
+   * possible ones.
+   */
   nearest: NearestWeekday | undefined;
   /** 1 to 12. */
   months: NumberSet;
-  /** Undefined means every year. */
+  /** The matching years. Undefined means every year. */
   years: ReadonlySet<number> | undefined;
   /** Whether hour or minute is `*` or has a step. Then the expression means an interval, not a time of the day. */
   interval: boolean;

@@ -4,19 +4,19 @@ import { nextLocal } from './next-local.js';
 import type { Timetable } from './timetable.js';
 import type { Stretch, Zone } from './zone.js';
 
-/** What happens to local times that a forward jump of the clocks skips. DEFAULT: see CronTimetable. */
+/** The policy for local times that a forward jump of the clocks skips. DEFAULT: see CronTimetable. */
 export type GapPolicy = 'DEFAULT' | 'SKIP' | 'RUN_BEFORE' | 'RUN_AFTER';
-/** What happens to local times that a backward jump of the clocks repeats. DEFAULT: see CronTimetable. */
+/** The policy for local times that a backward jump of the clocks repeats. DEFAULT: see CronTimetable. */
 export type OverlapPolicy = 'DEFAULT' | 'FIRST' | 'SECOND' | 'BOTH';
 
-/** Longer than any jump of a zone together with its offset. */
+/** A margin longer than any jump of a zone together with its offset. */
 const farMs = 2 * dayMs;
 
 /**
  * The instants whose local time matches the fields, with rules for local times that a zone skips or repeats.
  *
- * Between two jumps of a zone's clocks, local time runs like real time. So the search goes stretch by stretch: the next
- * matching local time, minus the offset, counts if it lies in the stretch. At a jump:
+ * Between two jumps of a zone's clocks, local time runs like real time. So the search takes one offset period at a
+ * time: the next matching local time, minus the offset, counts if it lies in the period. At a jump:
  *
  * - Forward (gap): if a time in the gap matches, SKIP adds nothing, RUN_BEFORE adds one fire a second before the jump,
  *   and RUN_AFTER one at the jump. An existing fire at that instant counts as this one.
@@ -62,7 +62,7 @@ export class CronTimetable implements Timetable {
     }
   }
 
-  /** Returns the bounds of the local times of a stretch that count, from an instant in it on. */
+  /** Returns the bounds of the eligible local times of an offset period, from an instant in it on. */
   #localBounds({ start, end, offset, before, after }: Stretch, instant: number): { low: number; high: number } {
     const skipsRepeated = this.#overlap === 'FIRST' && before > offset;
     const leavesToSecond = this.#overlap === 'SECOND' && after < offset;

@@ -13,7 +13,7 @@ import { zoneOf } from './zone.js';
 
 const unitMs = { S: 1_000, M: 60_000, H: 3_600_000, D: 86_400_000 } as const;
 
-/** A hundred years. */
+/** Maximum interval of @every: a hundred years. */
 const longestMs = 36_525 * unitMs.D;
 
 /**
@@ -32,7 +32,7 @@ function parseEvery(text: string, spread: string, refuse: Refuse): Timetable {
 }
 
 // Cron expressions. See unix-cron.ts and quartz-cron.ts for the dialects, field-parser.ts for their common parts and H,
-// every-macro.ts for @every, and cron-timetable.ts for zones with their skipped and repeated times.
+// `parseEvery` for @every, and cron-timetable.ts for zones with their skipped and repeated times.
 //
 // LTS has its own parser because no library returns Quartz's times. cron-parser, the best maintained one, accepts many
 // Quartz expressions and silently returns other days: "0 0 12 ? * 2" is Monday in Quartz and Tuesday there, and 6#3 and
@@ -41,12 +41,12 @@ function parseEvery(text: string, spread: string, refuse: Refuse): Timetable {
 
 export type { GapPolicy, OverlapPolicy } from './cron-timetable.js';
 
-/** How the fields are read. AUTO chooses only if there is no doubt. */
+/** The dialect of an expression. AUTO chooses only if there is no doubt. */
 export type CronDialect = 'AUTO' | 'UNIX' | 'QUARTZ';
 
 /** A cron schedule as the user wrote it. */
 export interface CronSpec {
-  /** At most 256 characters. */
+  /** The expression, at most 256 characters. */
   expression: string;
   dialect: CronDialect;
   /** A name of the IANA list. '' means UTC. */

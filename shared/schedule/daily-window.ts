@@ -3,12 +3,12 @@ import { dayMs, lastYear, toDayNumber, weekdayOf } from './civil-date.js';
 import type { Timetable } from './timetable.js';
 import { type Zone, zoneOf } from './zone.js';
 
-/** Fires at an interval within a part of the day. */
+/** A schedule that fires at an interval within a part of the day. */
 export interface DailyWindowSpec {
   /** Milliseconds from local midnight, 0 to 86,399,999, inclusive. If from > to, the window continues past midnight. */
   from: number;
   to: number;
-  /** Milliseconds, 1,000 or more. An interval longer than the window means once per window. */
+  /** The interval in milliseconds, 1,000 or more. An interval longer than the window means once per window. */
   every: number;
   /** ISO weekdays on which a window begins: 1 is Monday, 7 is Sunday. Empty means all. */
   weekdays: readonly number[];

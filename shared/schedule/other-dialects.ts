@@ -4,7 +4,7 @@ export interface Reading {
   dialect?: 'AUTO' | 'QUARTZ' | 'UNIX';
   /** The time zone, if the expression named one. */
   zone?: string;
-  /** Explanation for people. */
+  /** Explanation for the user. */
   because: string;
 }
 

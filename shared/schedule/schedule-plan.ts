@@ -8,10 +8,10 @@ import { formatInstant } from './instant.js';
 import { isSpread } from './spread.js';
 import type { Timetable } from './timetable.js';
 
-/** When a schedule fires, and how its fires are handled. A plain value with times in milliseconds. */
+/** The fire times of a schedule and the policies for its fires. A plain value with times in milliseconds. */
 export interface SchedulePlan {
   times: CronTimes | RepeatTimes | WindowTimes;
-  /** The schedule fires neither before nor after these times. 0 means no such bound. */
+  /** The bounds of the fires. 0 means no bound. */
   startAt: number;
   endAt: number;
   /** Maximum runs in all, without those of `before`. -1 means no limit. */
@@ -36,10 +36,10 @@ interface CronTimes {
 
 interface RepeatTimes {
   kind: 'repeat';
-  /** Nothing fires before. Without a given start it is only a phase: the first time of the grid since 1970. */
+  /** The earliest fire. Without a given start it is only a phase: the first time of the grid since 1970. */
   first: number;
   interval: number;
-  /** Counts from the end of a run to the next fire, instead of using a grid. */
+  /** Whether the interval counts from the end of a run to the next fire, instead of using a grid. */
   fixedDelay: boolean;
 }
 

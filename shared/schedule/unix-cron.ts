@@ -5,7 +5,7 @@ import { NumberSet } from './number-set.js';
 const specs = {
   minute: { name: 'minute', min: 0, max: 59 },
   hour: { name: 'hour', min: 0, max: 23 },
-  // Every month has 28 days, so a spread day comes every month.
+  // H chooses only up to 28, so that a spread day occurs in every month.
   day: { name: 'day of month', min: 1, max: 31, spread: { from: 1, to: 28 } },
   month: { name: 'month', min: 1, max: 12, names: monthNames },
   weekday: { name: 'day of week', min: 0, max: 7, names: dayNames, spread: { from: 0, to: 6 } },

@@ -37,7 +37,7 @@ describe('a zone', () => {
     expect(wrong).toEqual([]);
   });
 
-  it('is divided into adjacent stretches, each with the offsets of its neighbours', () => {
+  it('is divided into adjacent offset periods, each with the offsets of its neighbours', () => {
     for (const name of ['Europe/Berlin', 'Asia/Kathmandu', 'America/Boa_Vista', 'UTC']) {
       const zone = zoneOf(name);
       for (let stretch = zone.at(Date.UTC(1999, 0, 1)); stretch.end < Date.UTC(2010, 0, 1);) {

@@ -2,12 +2,12 @@ import { LtsError } from '../errors/lts-error.js';
 import { quoted } from '../errors/quoted.js';
 
 /**
- * A stretch of time in which a zone's clocks run without a jump. A stretch also ends where a table of offsets ends,
- * without a jump. Times are milliseconds. The offset is local time minus UTC.
+ * A period in which a zone has one UTC offset. It also ends, without a jump, where a table of offsets ends. Times are
+ * milliseconds. The offset is local time minus UTC.
  */
 export interface Stretch {
   readonly start: number;
-  /** The first instant after the stretch. */
+  /** The first instant after the period. */
   readonly end: number;
   readonly offset: number;
   /** The offsets just before `start`, and from `end` on. */
@@ -15,7 +15,7 @@ export interface Stretch {
   readonly after: number;
 }
 
-/** A time zone. It finds the stretch of an instant. */
+/** A time zone. It finds the offset period of an instant. */
 export interface Zone {
   /** The requested name. UTC for ''. */
   readonly name: string;
@@ -24,12 +24,15 @@ export interface Zone {
 
 /** A table of offsets spans about 398 days. It ends between two whole seconds, where no zone changes its offset. */
 const tableMs = 2 ** 35;
-/** Three days. No zone has changed its offset twice within seven days since 1970, so no change is missed. */
+/**
+ * The sampling interval: three days. No zone has changed its offset twice within seven days since 1970, so no change is
+ * missed.
+ */
 const sampleMs = 2 ** 28;
 
 /**
- * Gets its offsets from Intl, which takes about a microsecond per call. So each table is built only once, by samples
- * and bisection, and only for years that are needed.
+ * A zone that gets its offsets from Intl, which takes about a microsecond per call. So each table is built only once,
+ * by samples and bisection, and only for years that are needed.
  */
 class IanaZone implements Zone {
   readonly name: string;

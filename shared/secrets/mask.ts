@@ -15,7 +15,7 @@ const entities: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>',
 
 const escapings: readonly Escaping[] = [
   { pattern: new RegExp(percent, 'gi'), decode: (escape) => percentDecoded(escape) },
-  // Forms write a blank as a plus.
+  // URL encoding of forms, which write a space as a plus.
   { pattern: new RegExp(`${percent}|\\+`, 'gi'), decode: (escape) => (escape === '+' ? ' ' : percentDecoded(escape)) },
   // JSON, and the backslashes of shells.
   {
@@ -37,7 +37,7 @@ const escapings: readonly Escaping[] = [
 /** Removes secret values from texts. Masks stop accidents: a program that wants to show a value finds another encoding. */
 export class Mask {
   readonly #forms: readonly string[];
-  /** Characters before a cut that can be the beginning of an escaped form. */
+  /** Maximum number of characters before a cut that can be the beginning of an escaped form. */
   readonly #reach: number;
 
   /** @param forms texts to remove: see secret-forms.ts */

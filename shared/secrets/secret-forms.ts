@@ -1,13 +1,13 @@
 import { unescape as percentDecoded } from 'node:querystring';
 
-/** Shorter texts are not masked, since that would blot out ordinary words. */
+/** Minimum length of a masked text. Masking shorter ones would blot out ordinary words. */
 export const minSecretCharacters = 4;
-/** Addresses in one value whose passwords are masked by themselves. */
+/** Maximum number of URLs in one value whose passwords are masked separately. */
 const maxUrls = 16;
 /** Widths at which `base64` and `openssl base64` break their lines. */
 const base64Widths = [76, 64];
 
-/** The texts by which a secret value shows in output. Escapes within them are found by mask.ts. */
+/** The forms in which a secret value can appear in output. Escapes within them are found by mask.ts. */
 export function formsOf(value: string): string[] {
   const wholes = [value, value.trim(), ...credentialsIn(value)].filter(isLongEnough);
   const lines = value.split(/[\r\n]+/).map((line) => line.trim());

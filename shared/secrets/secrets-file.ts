@@ -21,7 +21,7 @@ export type Secrets = ReadonlyMap<string, Secret>;
 
 export const noSecrets: Secrets = new Map();
 
-/** Encoded, such a value still fits into the text that is kept beyond a cut: see mask.ts. */
+/** Maximum size of a secret. Encoded, it still fits into the text that is kept beyond a cut: see mask.ts. */
 const maxValueBytes = 16 * 1024;
 
 const entrySchema = z
@@ -45,7 +45,7 @@ const fileSchema = z
   })
   .default({});
 
-/** Reads the file of --secrets, but no value: whoever delivers these may come later. Throws CONFIG_INVALID. */
+/** Reads the file of --secrets, but not the values, which may be provided later. Throws CONFIG_INVALID. */
 export function readSecrets(file: string): Secrets {
   const entries = Object.entries(readConfigFile('secrets', file, fileSchema));
   return new Map(

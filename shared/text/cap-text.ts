@@ -1,21 +1,21 @@
 import { cutMark, isTruncated, sizedMark } from './truncated.js';
 
-/** Longest message of a result and longest log line, in bytes of UTF-8. */
+/** Maximum size of a result message and of a log line, in bytes of UTF-8. */
 export const maxTextBytes = 64 * 1024;
 
-/** A text that the contract takes. */
+/** A text within the limits of the contract. */
 export interface CappedText {
   text: string;
   truncated: boolean;
 }
 
 // NUL is refused by the contract, a lone surrogate has no UTF-8.
-// oxlint-disable-next-line no-control-regex -- NUL is what is looked for.
+// oxlint-disable-next-line no-control-regex -- the pattern must match NUL.
 const suspicious = /[\0\ud800-\udfff]/;
-// oxlint-disable-next-line no-control-regex -- NUL is what is looked for.
+// oxlint-disable-next-line no-control-regex -- the pattern must match NUL.
 const bad = /\0|[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]/g;
 
-/** Removes what the contract refuses and cuts the text to this number of bytes. */
+/** Removes the characters that the contract refuses and cuts the text to this number of bytes. */
 export function capText(raw: string, maxBytes: number = maxTextBytes, mark: string = cutMark): CappedText {
   const text = suspicious.test(raw) ? raw.replace(bad, '\ufffd') : raw;
   // A character of a string is at most three bytes.

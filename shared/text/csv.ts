@@ -1,8 +1,8 @@
-/** A spreadsheet would run a text that begins like this as a formula. */
+/** The prefixes that make a spreadsheet run a text as a formula. */
 const likeFormula = /^[=+\-@\t\r＝＋－＠]/;
 const needsQuotes = /[",;\r\n]|^\s|\s$/;
 
-/** A row of a CSV file. Texts stay texts in a spreadsheet: those that look like a formula get an apostrophe. */
+/** Formats a CSV row. Texts that resemble a formula get an apostrophe, so that a spreadsheet keeps them as texts. */
 export function csvLine(cells: readonly (string | number)[]): string {
   return `${cells.map(toCell).join(',')}\r\n`;
 }

@@ -12,10 +12,10 @@ export class ExactNumber {
   }
 }
 
-/** Doubles hold every number of up to 15 digits whose exponent has up to two. */
+/** Matches numbers that may be rounded. Doubles hold every number of up to 15 digits whose exponent has up to two. */
 const mayBeRounded = /\d[\d.]{15}|\d[eE][+-]?\d{3}/;
 const escapeQuoteOrNumber = /\\.|"|-?\d[\d.eE+-]*/g;
-/** Begins the strings that stand for numbers while JSON is parsed or written. No input can guess it. */
+/** Prefix of the strings that stand for numbers while JSON is parsed or written. No input can guess it. */
 const marker = `${crypto.getRandomValues(new Uint32Array(4)).join('-')}:`;
 const marked = new RegExp(`"${marker}([^"]*)"`, 'g');
 

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 
-/** Text is in an encoding that is not known for certain. */
+/** The error for a text whose encoding is uncertain. */
 export class UnknownEncoding extends Error {
   constructor(line: number, isWide: boolean) {
     const why = isWide ? 'has NUL bytes, as UTF-16 without a byte-order mark has' : 'is not UTF-8';
@@ -16,7 +16,7 @@ const marks: readonly (readonly [mark: Buffer, encoding: string])[] = [
 ];
 const longestMark = 3;
 
-/** Text as people save it: UTF-8 with or without a byte-order mark, or UTF-16 with one. Throws UnknownEncoding. */
+/** Decodes a text file: UTF-8 with or without a byte-order mark, or UTF-16 with one. Throws UnknownEncoding. */
 export function readText(bytes: Buffer): string {
   const marked = markOf(bytes);
   if (marked !== undefined && marked.encoding !== 'utf-8') return new TextDecoder(marked.encoding).decode(bytes);

@@ -6,7 +6,7 @@ export interface Shebang {
   options: string[];
   /** Variables that the line sets through `env`. */
   environment: Record<string, string>;
-  /** Why the line cannot be followed. */
+  /** The reason why the line is not supported. */
   refusal?: string;
 }
 
@@ -36,7 +36,7 @@ export function readShebang(text: string): Shebang | undefined {
   };
 }
 
-/** A comment begins with #, or with the -*- of a mode line for Emacs. */
+/** Returns the words before a comment, which begins with # or with the -*- of an Emacs mode line. */
 function beforeComment(words: string[]): string[] {
   const comment = words.findIndex((word) => /^(?:#|-\*-)/.test(word));
   return comment === -1 ? words : words.slice(0, comment);

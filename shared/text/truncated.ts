@@ -1,6 +1,6 @@
 /*
- * A truncated text says so itself, at its end. So the fact stays with it wherever it goes: into the store, the result of a
- * workflow, the inputs of a step, or a run that takes the result over.
+ * A truncated text ends with a mark, which stays with it wherever it goes: into the store, the result of a workflow,
+ * the inputs of a step, or a run that takes the result over.
  */
 
 /** The end of every truncated text. */
@@ -16,7 +16,7 @@ export function sizedMark(bytes: number): string {
   return ` (of ${bytes} bytes)${cutMark}`;
 }
 
-/** Says of a truncated result how large it was, to go on after its name. */
+/** Describes the original size of a truncated result, as text to follow its name. */
 export function truncationOf(result: string): string {
   const bytes = /\(of (\d+) bytes\)$/.exec(result.slice(-64, -cutMark.length))?.[1];
   return bytes === undefined ? 'was truncated at 64 KiB' : `has ${bytes} bytes and was truncated at 64 KiB`;

@@ -1,5 +1,5 @@
 /**
- * Delay before try number `tries` + 1: doubles from `firstMs` up to `mostMs`, with the upper half spread at random so
+ * Delay before try number `tries` + 1: doubles from `firstMs` up to `maxMs`, with the upper half spread at random so
  * that many callers do not come back at the same instant ("equal jitter").
  */
 export function backoffMs(tries: number, firstMs: number, mostMs: number, random: () => number = Math.random): number {

@@ -1,15 +1,15 @@
 import type { Clock } from './clock.js';
 
-/** How long the best measurement counts in milliseconds, because clocks drift. */
+/** Lifetime of the best measurement in milliseconds. It is limited because clocks drift. */
 const holdsMs = 60_000;
 
 /**
- * How far the clock of a peer is off, by questions that bring its time back. A clock that is read on the way can be off
- * by half of the way there and back: of those in the last minute the quickest counts. A clock that was set shows as more
- * than the ways explain. The estimate rests on the monotonic clock here, so that setting this host's clock does not harm it.
+ * Estimates the clock offset of a peer from requests that return its time. The error is at most half the round trip, so
+ * the fastest sample of the last minute counts. A difference that the round trips cannot explain means that the clock
+ * was set. The estimate uses the local monotonic clock, so setting this host's clock does not affect it.
  */
 export class ClockEstimate {
-  /** `ms`: the peer's clock minus the monotonic one here. */
+  /** The best sample. `ms` is the peer's clock minus the local monotonic one. */
   #best: { ms: number; tripMs: number; at: number } | undefined;
 
   /** Records the peer's wall time in milliseconds, with the monotonic times of request and answer. */
@@ -22,7 +22,7 @@ export class ClockEstimate {
     if (outdated || tripMs <= best.tripMs) this.#best = { ms, tripMs, at: heardAt };
   }
 
-  /** The peer's clock minus this one, in whole milliseconds; undefined: not known. */
+  /** The peer's clock minus this one, in whole milliseconds. Undefined if unknown. */
   against(clock: Clock): number | undefined {
     return this.#best === undefined ? undefined : Math.round(this.#best.ms - (clock.now() - clock.monotonic())) + 0;
   }

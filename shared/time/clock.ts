@@ -15,13 +15,13 @@ export interface Clock {
   monotonic(): number;
   /** Calls back once after delayMs (monotonic; below 0 counts as 0, any length). Does not keep the process alive when `unref`. */
   after(delayMs: number, callback: () => void, options?: { unref?: boolean }): Timer;
-  /** Calls back in the next turn of the loop: what this turn still brings is handled before. */
+  /** Calls back in the next turn of the event loop, after the remaining events of this turn. */
   soon(callback: () => void): void;
   /** Resolves after delayMs; rejects with the signal's reason when it is aborted first. */
   sleep(delayMs: number, signal?: AbortSignal): Promise<void>;
 }
 
-/** setTimeout fires at once for longer delays, so longer ones are made of several. */
+/** Maximum delay of setTimeout, which fires at once for longer ones. Longer delays use several timers. */
 const longestTimeoutMs = 2 ** 31 - 1;
 
 class SystemClock implements Clock {

@@ -1,6 +1,6 @@
 const unitMs = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
 
-/** "250ms", "10s", "5m", "2h", "7d" in milliseconds; undefined for anything else. */
+/** Parses "250ms", "10s", "5m", "2h" or "7d" to milliseconds. Returns undefined for anything else. */
 export function parseDuration(text: string): number | undefined {
   const match = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/.exec(text.trim());
   if (match === null) return undefined;
@@ -14,7 +14,7 @@ export function formatDuration(ms: number): string {
   return `${ms}ms`;
 }
 
-/** Formats a duration for people, rounded to its two largest units: 19,586,000 becomes "5 h 26 min". */
+/** Formats a duration for display, rounded to its two largest units: 19,586,000 becomes "5 h 26 min". */
 export function roughDuration(ms: number): string {
   if (ms < 1_000) return `${Math.round(ms)} ms`;
   const seconds = Math.ceil(ms / 1_000);

@@ -3,7 +3,7 @@ import type { Rerun } from '../grpc/generated/lts/v1/Rerun.js';
 import type { BegunStep } from './plan-steps.js';
 
 /*
- * What people change in a workflow that goes on is stored as parts of its run, beside its steps. The names of these parts
+ * Changes by users to a running workflow are stored as parts of its run, beside its steps. The names of these parts
  * have a mark that no name of a step has:
  *
  *   check              the step
@@ -18,16 +18,16 @@ import type { BegunStep } from './plan-steps.js';
 const mark = '@';
 const hold = `${mark}hold`;
 
-/** The decisions of a person about a step. */
+/** A user's decision about a step. */
 export type Decision = (typeof decisions)[number];
 const decisions = ['succeeded', 'skipped', 'undecided'] as const;
 
-/** The part that runs a step once more, after so many times. */
+/** Name of the part that runs a step again, after `earlier` runs. */
 export function repeatPart(step: string, earlier: number): string {
   return `${step}${mark}${earlier + 1}`;
 }
 
-/** The part that stores a decision about a step, after so many others. */
+/** Name of the part that stores a decision about a step, after `earlier` decisions. */
 export function decisionPart(step: string, decision: Decision, earlier: number): string {
   return [step, decision, ...(earlier === 0 ? [] : [earlier + 1])].join(mark);
 }
@@ -42,7 +42,7 @@ export function isHoldPart(name: string): boolean {
   return name.startsWith(hold);
 }
 
-/** The part that holds a run for the time after so many others. */
+/** Name of the part that holds a run, after `earlier` holds. */
 export function holdPart(earlier: number): string {
   return `${hold}${earlier + 1}`;
 }
@@ -51,19 +51,19 @@ export function holdPart(earlier: number): string {
 export interface StoredSteps<Part> {
   /** The newest run of each step, by the name of the step. */
   parts: ReadonlyMap<string, Part>;
-  /** The same with the failed runs that a decision has replaced, and how often each step has begun. */
+  /** Like `parts`, but including failed runs that a decision has replaced, with the number of starts of each step. */
   newest: ReadonlyMap<string, { part: Part; count: number }>;
-  /** How often people have decided about each step in this run. */
+  /** Number of user decisions about each step in this run. */
   decisionCounts: ReadonlyMap<string, number>;
   begun: ReadonlyMap<string, BegunStep>;
-  /** What people have decided, in this run and before it. */
+  /** The decisions of users, in this run and before it. */
   rerun: Required<Pick<Rerun, 'succeeded_steps' | 'skipped_steps'>>;
   /** Parts that hold the run, or have held it. */
   holds: readonly Part[];
   isHeld: boolean;
 }
 
-/** What an instance says about a part. */
+/** The state of a part, from its instance. */
 export interface PartState {
   state: InstanceState;
   message: string;
@@ -108,7 +108,7 @@ export function readSteps<P extends PartState>(parts: Iterable<P>, before?: Reru
   };
 }
 
-/** What a run says about its step. */
+/** Returns the state of a step from its run. */
 export function begunStep({ state, message, ended_at: endedAt }: Omit<PartState, 'job'>): BegunStep {
   if (Number(endedAt) === 0) return { end: undefined, result: '' };
   return { end: state === 'INSTANCE_STATE_SUCCEEDED' ? 'SUCCEEDED' : 'FAILED', result: message };

@@ -1,7 +1,7 @@
 import { derivedId } from '../ids.js';
 
 /**
- * The id of the job that a step is in another group. It is the same for all attempts.
+ * The id of the job that runs a step in another group. It is the same for all attempts.
  *
  * @param proxyId the run that stands for the step in its workflow
  * @param dueAt when that run was first due

@@ -4,7 +4,7 @@ import { ExactNumber, parseExactly } from '../text/exact-json.js';
 /** A value in a result, as it is written there. */
 interface Value {
   text: string;
-  /** A JSON number, which is compared by its value. All else is compared by its text. */
+  /** Whether it is a JSON number, which is compared by value. All else is compared as text. */
   isNumber: boolean;
 }
 

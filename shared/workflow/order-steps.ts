@@ -1,6 +1,6 @@
 import type { Step } from '../grpc/generated/lts/v1/Step.js';
 
-/** Steps so that each comes after those that it follows, or the names of steps that follow each other in a circle. */
+/** The steps in topological order, or the names of steps that form a cycle. */
 export type StepOrder = { steps: Step[]; circle?: undefined } | { steps?: undefined; circle: string[] };
 
 /** Orders steps whose names are unique. Edges to unknown steps do not count. */
@@ -27,7 +27,7 @@ export function orderSteps(steps: readonly Step[]): StepOrder {
     }
   if (ordered.length === steps.length) return { steps: ordered };
   const isOpen = (name: string): boolean => (open.get(byName.get(name) as Step) ?? 0) > 0;
-  // Every open step follows an open one, so going back ends in a circle.
+  // Every open step follows an open one, so walking back ends in a cycle.
   const way = [nameOf(steps.find((step) => isOpen(nameOf(step))) as Step)];
   for (;;) {
     const step = byName.get(way.at(-1) ?? '');

@@ -7,27 +7,27 @@ import { meetsCondition } from './meets-condition.js';
 import { orderSteps } from './order-steps.js';
 import { inputError, truncatedError } from './step-inputs.js';
 
-/** What is known of a step whose job has begun. */
+/** The state of a step whose job has begun. */
 export interface BegunStep {
   end: 'SUCCEEDED' | 'FAILED' | undefined;
   result: string;
 }
 
 /**
- * Where a step is:
+ * The state of a step:
  * - WAITING: a step before it has not ended
  * - READY: its job can begin, or has begun
  * - SUCCEEDED, FAILED: its job has ended so. A step that cannot get the results that it needs has FAILED without a job
  * - ASSUMED: does not run, and counts as succeeded
- * - SKIPPED: does not run, because of how the steps before it have ended, or because a person said so
+ * - SKIPPED: does not run, because of how the steps before it have ended, or because a user skipped it
  */
 export type StepState = 'WAITING' | 'READY' | 'SUCCEEDED' | 'FAILED' | 'ASSUMED' | 'SKIPPED';
 
-/** The states of the steps of a workflow, and what they amount to. */
+/** The states of the steps of a workflow, and the overall outcome. */
 export interface StepPlan {
-  /** By name, in an order in which each step comes after those that it follows. */
+  /** The states by step name, in topological order. */
   states: ReadonlyMap<string, StepState>;
-  /** By name: the steps that have begun, and those that have failed without a job. */
+  /** The steps that have begun or have failed without a job, by name. */
   ends: ReadonlyMap<string, BegunStep>;
   /** Steps whose failure fails the run: it is not optional, and no handler has begun or may still begin. */
   failures: readonly string[];
@@ -36,7 +36,7 @@ export interface StepPlan {
 }
 
 /**
- * How an edge judges the step before:
+ * The verdict of an edge on the preceding step:
  * - OPEN: it has not ended
  * - TAKEN, REFUSED: it has ended as the edge asks, or otherwise
  * - IGNORED: it does not run
@@ -47,7 +47,7 @@ type Verdict = 'OPEN' | 'TAKEN' | 'REFUSED' | 'IGNORED' | 'UNDECIDABLE';
 /** A set of failed steps, with one bit for each. */
 type Failures = bigint;
 
-/** A step as those after it see it. */
+/** A planned step, as its successors see it. */
 interface Planned {
   state: StepState;
   isOptional: boolean;
@@ -66,7 +66,7 @@ interface Joined {
   verdicts: Verdict[];
   /** The failures that have cut off a step before it, or are that step's own. */
   cutBy: Failures;
-  /** Those that have cut off a step whose success it waits for. */
+  /** The failures that have cut off a step whose success it waits for. */
   missing: Failures;
   /** The failures that it waits for. */
   awaits: Failures;
@@ -77,7 +77,7 @@ interface Joined {
   isSettled: boolean;
 }
 
-/** A run plans again at each end of a step, and most of the time would go into the same order. */
+/** Cache of the step order. A run plans again at each end of a step, and sorting would take most of that time. */
 const orders = new WeakMap<readonly Step[], readonly Step[]>();
 
 function inOrder(steps: readonly Step[]): readonly Step[] {
@@ -136,7 +136,7 @@ class Planner {
     const isDecided = this.#assumed.has(name) || this.#skipped.has(name);
     if (isDecided && this.#ends.get(name)?.end === 'FAILED') this.#ends.delete(name);
     const joined = this.#join(step);
-    // Only a step that runs handles a failure, or one that a person counts as succeeded.
+    // Only a step that runs handles a failure, or one that a user marked as succeeded.
     const isLeftOut = this.#skipped.has(name) || (step.disabled === true && !this.#assumed.has(name));
     const awaits = isLeftOut && !this.#ends.has(name) ? 0n : joined.awaits;
     const handles = awaits | joined.inherits;
@@ -156,7 +156,7 @@ class Planner {
     };
   }
 
-  /** The state of a step without a job. Notes the error of one that fails. */
+  /** The state of a step without a job. Records the error of one that fails. */
   #stateOf(step: Step, joined: Joined, handles: Failures): StepState | 'STOPPED' {
     const { name = '', after = [] } = step;
     const state = stateBy(joined, handles, step.any === true);

@@ -10,7 +10,7 @@ const optionalName = formed(stepNameForm, 'give the name of a step', true);
 
 const conditionFields = message({ path: text(1_024), equals: comparedValue, above: number, below: number });
 
-/** The contract has the value as text. */
+/** Converts the compared value to text, as the contract requires. */
 function comparedValue(value: unknown, field: string): unknown {
   if (typeof value === 'number' && !(Math.abs(value) <= Number.MAX_SAFE_INTEGER))
     refuse(field, value, 'give a number of this size as text, in quotes, so that it keeps its digits');
@@ -69,7 +69,7 @@ export function inputsCheck(value: unknown, field: string): unknown {
   return bytes <= maxInputBytes ? value : refuse(field, `${bytes} bytes long`, 'at most 1 MiB');
 }
 
-/** A single name stands for a list of it. */
+/** The check of a list that also accepts a single name. */
 function namesOrList(check: FieldCheck, most: number): FieldCheck {
   const list = listOf(check, most);
   return (value, field) => list(typeof value === 'string' ? [value] : value, field);

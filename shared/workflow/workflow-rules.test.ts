@@ -10,7 +10,7 @@ import { type BegunStep, planSteps } from './plan-steps.js';
 interface Case {
   steps: Step[];
   failing: ReadonlySet<string>;
-  /** Decisions of a person, made before the run. */
+  /** Decisions of a user, made before the run. */
   rerun?: Required<Pick<Rerun, 'succeeded_steps' | 'skipped_steps'>>;
   onFailure?: Workflow['on_failure'];
 }

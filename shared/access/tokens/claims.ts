@@ -16,7 +16,7 @@ export function unverifiedClaims(token: string): Claims | undefined {
   }
 }
 
-/** Whether an identity provider has issued the token, by its own word. */
+/** Whether the token claims to be issued by an identity provider. */
 export function isFromProvider({ iss }: Claims): boolean {
   return iss !== undefined && iss !== loginIssuer;
 }

@@ -5,14 +5,14 @@ import { accessFiles, readAccessFile } from '../access-folder.js';
 import { isGrant } from '../rights.js';
 import { roles } from '../roles.js';
 
-/** Whether nobody can change on their way the keys that come from this address. */
+/** Whether keys from this address are safe from tampering in transit. */
 export function isSafeAddress(address: string): boolean {
   if (!URL.canParse(address)) return false;
   const { protocol, hostname } = new URL(address);
   return protocol === 'https:' || (protocol === 'http:' && ['localhost', '127.0.0.1', '[::1]'].includes(hostname));
 }
 
-/** Keys of other types are ignored, as RFC 7517 asks. */
+/** Whether a key is a supported public key. Other types are ignored, as RFC 7517 requires. */
 function isPublicKey(key: JsonWebKey): boolean {
   if (typeof key.kty === 'string' && !['RSA', 'EC', 'OKP'].includes(key.kty)) return true;
   try {
@@ -71,7 +71,7 @@ const providers = z
   )
   .default([]);
 
-/** A JWK set may have further members. */
+/** The schema of keys.json. A JWK set may have further members. */
 const keyFile = z
   .looseObject({ keys, address: address.optional(), providers })
   .refine(
@@ -82,7 +82,7 @@ const keyFile = z
 /** The content of keys.json: the keys of the cluster, the address of further ones, and the identity providers. */
 export type KeyFile = z.infer<typeof keyFile>;
 
-/** Throws CONFIG_INVALID. */
+/** Reads keys.json. Throws CONFIG_INVALID. */
 export function readKeyFile(folder: string): KeyFile {
   const content = readAccessFile(folder, accessFiles.keys);
   let why: string;
@@ -99,7 +99,7 @@ export function readKeyFile(folder: string): KeyFile {
   throw new LtsError('CONFIG_INVALID', `access: ${accessFiles.keys} in ${folder} cannot be used: ${why}`);
 }
 
-/** Returns the members of the file that have no meaning, such as a misspelt `providers`. */
+/** Returns the unknown members of the file, such as a misspelt `providers`. */
 export function unknownMembers(file: KeyFile): string[] {
   return Object.keys(file).filter((name) => !Object.hasOwn(keyFile.shape, name));
 }

@@ -2,7 +2,7 @@ import type { Clock } from '../../time/clock.js';
 import { readToken } from '../access-folder.js';
 import { LastGood } from '../last-good.js';
 
-/** The token with which this process calls others. A new one in the file is used soon. */
+/** The token for outgoing calls. It is reloaded soon after its file changes. */
 export class OwnToken {
   readonly #file: LastGood<string>;
 

@@ -2,13 +2,13 @@ import { type Claims, claimAt, listPaths, textsOf } from './claims.js';
 import type { Provider } from './key-file.js';
 import { isGrant } from '../rights.js';
 
-/** No name of a user or of a token of the cluster has this character. */
+/** Separator of provider and name. No name of a user or of a cluster token contains it. */
 const separator = '/';
 const nameForm = /^\P{C}{1,200}$/u;
 
 /** Returns the name under which LTS knows the owner of a token, such as okta/anna@example.com. Throws an Error. */
 export function nameOf({ name: provider, nameClaim }: Provider, claims: Claims): string {
-  // Tokens of applications lack the claims of people.
+  // Tokens of applications lack the claims of users.
   const [name = ''] = [...valuesAt(claims, nameClaim), ...textsOf(claims['sub'])];
   if (!nameForm.test(name)) throw new Error('its name needs 1 to 200 characters, without control characters');
   return provider + separator + name;
@@ -29,7 +29,7 @@ export function grantsOf({ rolesClaim, roleMap = {} }: Provider, claims: Claims)
 }
 
 function valuesAt(claims: Claims, path: string): string[] {
-  // Anyone can enter the address of somebody else.
+  // An unverified address may belong to somebody else.
   if (path === 'email' && String(claims['email_verified']) === 'false') return [];
   const values = textsOf(claimAt(claims, path));
   return path === 'scope' || path === 'scp' ? values.flatMap((value) => value.split(' ')) : values;

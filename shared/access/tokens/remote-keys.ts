@@ -12,7 +12,7 @@ const maxAnswerBytes = 1024 * 1024;
 /** The address of a JWK set, or the issuer whose discovery document names it. */
 export type KeySource = { address: string } | { issuer: string };
 
-/** The public keys that an identity provider publishes. They stay valid while it is away. */
+/** The public keys that an identity provider publishes. They stay valid while it is unreachable. */
 export class RemoteKeys {
   readonly #source: KeySource;
   readonly #clock: Clock;

@@ -1,7 +1,7 @@
 /** Tokens that are no longer valid: one by its id, or all of a name that were made up to a moment. */
 export interface Revocation {
   name: string;
-  /** Empty for all tokens of the name. */
+  /** Id of the token. Empty for all tokens of the name. */
   tokenId: string;
   /** Milliseconds since 1970 UTC. */
   revokedAt: number;
@@ -20,7 +20,7 @@ export class Revocations {
     this.#ids = new Set(all.flatMap(({ tokenId }) => (tokenId === '' ? [] : [tokenId])));
   }
 
-  /** `issuedAt` is in milliseconds; 0 means unknown. */
+  /** Whether a token is revoked. `issuedAt` is in milliseconds; 0 means unknown. */
   has({ name, tokenId, issuedAt }: { name: string; tokenId: string; issuedAt: number }): boolean {
     const revokedAt = this.#names.get(name);
     return (revokedAt !== undefined && issuedAt <= revokedAt) || (tokenId !== '' && this.#ids.has(tokenId));

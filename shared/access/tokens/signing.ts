@@ -17,20 +17,20 @@ export async function makeSigningKeys(): Promise<SigningKeys> {
   };
 }
 
-/** What a token says. */
+/** The content of a token. */
 export interface TokenContent {
   name: string;
   roles: readonly string[];
   now: number;
   validMs: number;
-  /** Default: a new id. */
+  /** Id of the token. Default: a new id. */
   id?: string;
-  /** Default: `now`. */
+  /** Time of issue. Default: `now`. */
   issuedAt?: number;
   issuer?: string;
 }
 
-/** Makes a token that says who calls and what for. */
+/** Makes a token with a name and roles. */
 export async function makeToken(
   secret: JWK,
   { name, roles, now, validMs, id = randomBytes(16).toString('hex'), issuedAt = now, issuer }: TokenContent,
@@ -40,7 +40,7 @@ export async function makeToken(
     .setSubject(name)
     .setAudience(audience)
     .setJti(id)
-    // With milliseconds: a token that is made right after a revocation is valid.
+    // Keeps the milliseconds, so that a token made right after a revocation is valid.
     .setIssuedAt(issuedAt / 1_000)
     .setExpirationTime(Math.floor((now + validMs) / 1_000));
   return (issuer === undefined ? token : token.setIssuer(issuer)).sign(await importJWK(secret, 'EdDSA'));

@@ -31,7 +31,7 @@ beforeAll(async () => {
 const tokenFor = (given: readonly Role[], secret = keys.secret): Promise<string> =>
   makeToken(secret, { name: 'app', roles: given, now: clock.now(), validMs: day });
 
-/** How a call with this metadata ends: ok, or the reason. */
+/** The outcome of a call with this metadata: ok, or the reason. */
 async function call(path: string, ...authorization: string[]): Promise<string> {
   const metadata = new Metadata();
   for (const each of authorization) metadata.add('authorization', each);

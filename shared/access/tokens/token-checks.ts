@@ -10,25 +10,28 @@ import { Rights } from '../rights.js';
 import { rpcAt } from '../rpc-table.js';
 import { TokenKeys, type VerifiedToken } from './token-keys.js';
 
-/** Time after which a known token is checked again, with the keys that the file has then. */
+/** Time after which a cached token is verified again, with the current keys of the file. */
 const knownMs = 30_000;
-/** Maximum number of known tokens. */
+/** Maximum number of cached tokens. */
 const mostKnown = 10_000;
-/** Time after its last check for which a token that expires soon is warned of. */
+/** Time after its last check during which an expiring token causes a warning. */
 const inUseMs = 120_000;
 const maxExpiryWarnings = 10;
 
-/** What a valid token says. */
+/** The content of a valid token. */
 interface Token extends Caller {
   tokenId: string;
   /** Milliseconds since 1970 UTC. 0 means unknown. */
   issuedAt: number;
-  /** When it is checked again, by the monotonic clock. */
+  /** Monotonic time of the next check. */
   until: number;
   whyNoRoles: string | undefined;
 }
 
-/** Checks the tokens of incoming calls against the keys of an access folder. It asks no other node, so it works while others are away. */
+/**
+ * Checks the tokens of incoming calls against the keys of an access folder. It asks no other node, so it works while
+ * others are unreachable.
+ */
 export class TokenChecks {
   readonly revocations = new Revocations();
   readonly #keys: TokenKeys;
@@ -62,7 +65,7 @@ export class TokenChecks {
 
   /**
    * Returns the caller, or undefined if the call needs no token and has none. Throws, or rejects with, TOKEN_INVALID,
-   * NOT_PERMITTED, or a passing reason while the keys for the token cannot be had.
+   * NOT_PERMITTED, or a transient reason while the keys for the token are unavailable.
    */
   readonly authorize = (call: Pick<IncomingCall, 'metadata' | 'getPath'>): Caller | undefined | Promise<Caller> => {
     const hasToken = call.metadata.get('authorization').length > 0;
@@ -103,7 +106,10 @@ export class TokenChecks {
     return token;
   }
 
-  /** A token that was made for less than the time of warning is meant to end, and one with an issuer is replaced anyway. */
+  /**
+   * Records a token that expires soon. Skips tokens with an issuer, which are replaced anyway, and those whose lifetime
+   * is shorter than the warning period.
+   */
   #noteExpiry({ name, claims, endsAt }: VerifiedToken): void {
     const isLasting = claims['iss'] === undefined && endsAt - timeIn(claims, 'iat') > warnBeforeMs;
     if (!isLasting || endsAt - this.#clock.now() >= warnBeforeMs) return;

@@ -11,7 +11,7 @@ import { grantsOf, isIdToken, nameOf, whyNoRoles } from './provider-claims.js';
 import { RemoteKeys } from './remote-keys.js';
 import { isGrant } from '../rights.js';
 
-/** Signatures that are accepted. The caller has no say in this. */
+/** The accepted signature algorithms. The caller cannot choose others. */
 const algorithms = [
   'EdDSA',
   'Ed25519',
@@ -30,7 +30,7 @@ export interface VerifiedToken {
   grants: readonly string[];
   /** Time from which it is refused, in milliseconds since 1970 UTC. */
   endsAt: number;
-  /** Set if a provider's token gives no role. */
+  /** Explanation, set if a provider's token gives no role. */
   whyNoRoles: string | undefined;
 }
 
@@ -48,7 +48,7 @@ export class TokenKeys {
   readonly #path: string;
   readonly #file: LastGood<KeyFile>;
   readonly #clock: Clock;
-  /** By address or issuer, so that keys outlive a change of the file. */
+  /** Remote keys by address or issuer, so that they outlive a change of the file. */
   readonly #remotes = new Map<string, RemoteKeys>();
   #learned: readonly JWK[] = [];
 
@@ -64,7 +64,9 @@ export class TokenKeys {
     this.#learned = keys;
   }
 
-  /** Verifies the token of a call. Rejects with TOKEN_INVALID, or with a passing reason if its keys cannot be had. */
+  /**
+   * Verifies the token of a call. Rejects with TOKEN_INVALID, or with a transient reason if its keys are unavailable.
+   */
   async verify(token: string): Promise<VerifiedToken> {
     try {
       const claims = requireClaims(token);

@@ -12,7 +12,9 @@ import { WireReader, WireWriter } from './wire.js';
 /*
  * Quick codecs for the messages that every job needs: the job, the answer to its submission, its task and its result.
  * Anything unusual in them, such as rare fields or texts beyond ASCII, makes protobufjs handle the whole message.
- * hot-codecs.test.ts holds both against each other.
+ * hot-codecs.test.ts compares the two.
+ *
+ * This code is hand-written for speed. Add no field without a measurement by `npm run bench`.
  */
 
 const writer = new WireWriter();
@@ -71,7 +73,7 @@ export function decodePlainJob(bytes: Buffer, job: Job__Output): Job__Output | u
     if (r.has(13)) job.replace_on_exist = r.bool(13);
     if (r.has(14)) job.execution_timeout = r.int64(14);
     if (r.has(17)) job.instance_id = r.text(17);
-    // In the order in which parts are sent and stored.
+    // The order is that in which parts are sent and stored.
     if (r.has(1000)) job.root_run = r.message(1000, readRootRun);
     if (r.has(33)) job.parent = r.message(33, readParent);
     return job;
@@ -191,7 +193,7 @@ function readTaskResult(r: WireReader): TaskResult__Output {
   };
 }
 
-/** An answer to a submit without any value. */
+/** An empty submit result. */
 export const newSubmitResult = (): SubmitResult__Output => ({
   instance_id: '',
   outcome: 'SUBMIT_OUTCOME_UNSPECIFIED',
@@ -210,7 +212,11 @@ export interface HotCodec {
   read(bytes: Buffer): object | undefined;
 }
 
-/** @param names the members that `write` knows */
+/**
+ * Makes the codec of a message.
+ *
+ * @param names the members that `write` knows
+ */
 function hotCodec<T>(
   names: readonly (keyof T)[],
   write: (w: WireWriter, message: T) => void,

@@ -6,21 +6,27 @@ import { afterNumber, readNumber, writeNumber } from './wire.js';
 import { decodePlainJob, encodePlainJob } from './hot-codecs.js';
 import type { Job, Job__Output } from '../generated/lts/v1/Job.js';
 
+/*
+ * Encodes and decodes jobs, and edits their bytes without decoding them.
+ *
+ * This code is hand-written for speed. Add no field without a measurement by `npm run bench`.
+ */
+
 const given: protobuf.IConversionOptions = { longs: Number, enums: String };
 const output: protobuf.IConversionOptions = { ...given, defaults: true };
 
-/** What is known of a job's message. */
+/** The reflected type of the message Job. */
 interface JobType {
   type: protobuf.Type;
   /** The fields that are messages. */
   parts: string[];
-  /** A job of which nothing is given. */
+  /** A job with no field set. */
   blank: Job__Output;
 }
 
 let made: JobType | undefined;
 
-/** Read when it is first needed: that takes a tenth of a second, and most commands and threads need it not at all. */
+/** Loads the type on first use. That takes a tenth of a second, and most commands and threads never need it. */
 function jobType(): JobType {
   if (made !== undefined) return made;
   const { Root, Type } = createRequire(import.meta.url)('protobufjs') as typeof protobuf;
@@ -37,25 +43,25 @@ export function jobMessage(): protobuf.Type {
   return jobType().type;
 }
 
-/** The bytes of a job. Values are coerced silently: check them first. */
+/** Encodes a job. Values are coerced silently: check them first. */
 export function encodeJob(job: Job): Buffer {
   return encodePlainJob(job) ?? encodeSlowly(job);
 }
 
-/** The same by protobufjs, which knows every field. */
+/** Encodes a job with protobufjs, which knows every field. */
 export function encodeSlowly(job: Job): Buffer {
   const { type } = jobType();
   return type.encode(type.fromObject(job)).finish() as Buffer;
 }
 
-/** The job of its bytes; throws on bytes that are none. */
+/** Decodes a job. Throws on invalid bytes. */
 export function decodeJob(bytes: Uint8Array): Job__Output {
   const { type } = jobType();
   return type.toObject(type.decode(bytes), output) as Job__Output;
 }
 
 /**
- * Decodes a job on its way through, where most fields are never read. Only given fields are its own; the others come
+ * Decodes a job in transit, where most fields are never read. Only given fields are own properties; the others come
  * from a shared blank job. Read it, but do not list, compare or change it.
  */
 export function readGivenFields(bytes: Uint8Array): Job__Output {
@@ -63,11 +69,11 @@ export function readGivenFields(bytes: Uint8Array): Job__Output {
   return decodePlainJob(bytes, Object.create(jobType().blank) as Job__Output) ?? readSlowly(bytes);
 }
 
-/** The same by protobufjs, which knows every field. */
+/** Reads the given fields with protobufjs, which knows every field. */
 export function readSlowly(bytes: Uint8Array): Job__Output {
   const { type, parts, blank } = jobType();
   const message = type.decode(bytes);
-  // Parts have defaults of their own.
+  // Nested messages have defaults of their own.
   if (parts.some((part) => Object.hasOwn(message, part))) return type.toObject(message, output) as Job__Output;
   return Object.assign(Object.create(blank) as Job__Output, type.toObject(message, given));
 }
@@ -97,7 +103,7 @@ function withoutFields(bytes: Buffer, fields: readonly number[]): Buffer[] {
   return kept;
 }
 
-/** Whether the job fires again and again. Reads only which fields it has. */
+/** Whether the job is recurring. Reads only the field tags. */
 export function firesAgain(bytes: Buffer): boolean {
   for (let at = 0; at < bytes.length && at >= 0;) {
     const tag = readNumber(bytes, at);
@@ -107,7 +113,7 @@ export function firesAgain(bytes: Buffer): boolean {
   return false;
 }
 
-/** Where the value of a field ends that begins here; -1 if it cannot be read. */
+/** Returns the end offset of the field value that begins here, or -1 if it cannot be read. */
 function afterField(bytes: Buffer, wireType: number, at: number): number {
   if (wireType === 1) return at + 8;
   if (wireType === 5) return at + 4;
@@ -121,7 +127,7 @@ function afterField(bytes: Buffer, wireType: number, at: number): number {
 }
 
 const instanceIdField = 17;
-/** cron_expression and repeat_interval. */
+/** The field numbers of cron_expression and repeat_interval. */
 const scheduleMarks: ReadonlySet<number> = new Set([18, 23]);
 const parentField = 33;
 const repeatsField = 36;
@@ -137,7 +143,7 @@ const parentAddedByTag = Buffer.from([0x2a, 36]);
 /** Field 36, a text of 36 bytes. */
 const repeatsTag = Buffer.from([0xa2, 0x02, 36]);
 
-/** The run of a part, and what follows from it for the part. */
+/** The run of a part, and the values that the part derives from it. */
 export interface PartOrigin {
   runId: string;
   /** The run that the run of the part repeats. Empty if there is none. */
@@ -176,7 +182,10 @@ function knownResultOf(result: string): Buffer[] {
   return [tag.subarray(0, end), text];
 }
 
-/** The bytes of a job that runs again. `repeats`: the run whose succeeded parts do not run again; empty: all run. */
+/**
+ * The bytes of a job that runs again. `repeats`: the run whose succeeded parts do not run again. If it is empty, all
+ * parts run.
+ */
 export function asRepeated(bytes: Buffer, { repeats, rerun }: Pick<Job__Output, 'repeats' | 'rerun'>): Buffer {
   const kept = withoutFields(bytes, [parentField, repeatsField, knownResultField, rerunField]);
   if (repeats !== '') kept.push(repeatsTag, Buffer.from(repeats, 'latin1'));

@@ -1,9 +1,14 @@
 /*
  * The wire format of protobuf, for plain values: ASCII texts, bytes, numbers from 0, flags and enums. Writer and reader
  * give up on anything else, and their callers then use protobufjs.
+ *
+ * This code is hand-written for speed. Add no field without a measurement by `npm run bench`.
  */
 
-/** A method of Buffer that its types lack. It skips the checks of `toString`, which take longer than short texts. */
+/**
+ * A Buffer with a method that its types lack. `latin1Slice` skips the checks of `toString`, which cost more than
+ * decoding a short text.
+ */
 type RawBuffer = Buffer & {
   latin1Slice(from: number, to: number): string;
 };
@@ -17,7 +22,7 @@ const headBytes = 12;
 /** Size of the buffer that a writer keeps between messages. */
 const keptBytes = 256 * 1024;
 
-/** Where the last read has ended. */
+/** End position of the last read. */
 let end = 0;
 
 /** Reads a number of up to 53 bits; `end` is behind it. Returns -1 for any other. */
@@ -114,7 +119,11 @@ export class WireWriter {
     if (value !== undefined) this.int64(field, typeof value === 'boolean' ? Number(value) : -1);
   }
 
-  /** @param names the values of the enum, in order from 0 */
+  /**
+   * Writes an enum value.
+   *
+   * @param names the values of the enum, in order from 0
+   */
   enum(field: number, value: unknown, names: readonly unknown[]): void {
     if (value !== undefined) this.int64(field, names.indexOf(value));
   }
@@ -196,7 +205,7 @@ export class WireReader {
     return from === to || bits >= 0x80 ? '' : bytes.latin1Slice(from, to);
   }
 
-  /** Reads a text that is mostly equal from message to message, without making it again. */
+  /** Reads a text that rarely changes between messages, and reuses the last string if it is equal. */
   name(field: number): string {
     if (!this.#isAt(field, lengthDelimited)) return '';
     const last = WireReader.#names[field] ?? '';
@@ -230,7 +239,11 @@ export class WireReader {
     return this.int64(field, 1) === 1;
   }
 
-  /** @param names the values of the enum, in order from 0 */
+  /**
+   * Reads an enum value.
+   *
+   * @param names the values of the enum, in order from 0
+   */
   enum<Name>(field: number, names: readonly Name[]): Name {
     return names[this.int64(field, names.length - 1)] as Name;
   }

@@ -5,13 +5,15 @@ import { Listeners } from '../listeners.js';
 import type { Election, Member, Registration, Subscription } from '../registry.js';
 import type { LocalRegistryHub } from './local-hub.js';
 
-/** What a local registry keeps for its user through suspended and expired sessions. */
+/** An entry that a local registry maintains across suspended and expired sessions. */
 export interface LocalEntry {
-  /** The session is good: be there, and see who leads. */
+  /** Called when the session is good: adds the entry and checks the leader. */
   enter(): void;
-  /** The session does not answer: what is there stays there, but may not be relied on. */
+  /** Called when the session is suspended: the entry stays, but cannot be relied on. */
   pause(): void;
-  /** The session has ended: all of it is gone. Also what follows a close, as soon as the session answers. */
+  /**
+   * Called when the session has ended: removes the entry. Also called after a close, as soon as the session answers.
+   */
   leave(): void;
 }
 

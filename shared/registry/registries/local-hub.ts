@@ -1,11 +1,11 @@
 import type { DocumentValue, ElectionNode, Member, MemberKind } from '../registry.js';
 
-/** A place in a queue, with whose it is. */
+/** A position in an election queue, with its owner. */
 export interface LocalNode extends ElectionNode {
   readonly owner: object;
 }
 
-/** What a registry object shows to its hub, so that tests can play faults on it. */
+/** The session controls that a registry exposes to its hub, so that tests can inject faults. */
 export interface LocalSession {
   suspend(): void;
   resume(): void;
@@ -23,7 +23,7 @@ export class LocalRegistryHub {
   readonly #watchers = new Set<() => void>();
   #notifying = false;
 
-  /** Called in a later turn after every change of anything; changes of one turn coalesce. */
+  /** Adds a watcher that is called in a later turn after any change. Changes of one turn coalesce. */
   onChange(watcher: () => void): () => void {
     this.#watchers.add(watcher);
     return () => void this.#watchers.delete(watcher);

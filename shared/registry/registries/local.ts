@@ -98,28 +98,28 @@ export class LocalRegistry implements Registry, LocalSession {
 
   async close(): Promise<void> {
     for (const entry of this.#entries) await entry.close();
-    // The end of the session takes along what could not leave by itself.
+    // The end of the session removes the entries that could not leave by themselves.
     for (const entry of this.#entries) entry.leave();
     this.#unwatch();
     this.#looks.clear();
     this.#set('CLOSED');
   }
 
-  /** The session stops answering; what is registered stays. */
+  /** Suspends the session. Registrations stay. */
   suspend(): void {
     if (this.#state === 'CLOSED') return;
     this.#set('SUSPENDED');
     for (const entry of this.#entries) entry.pause();
   }
 
-  /** The session answers again. */
+  /** Resumes the session. */
   resume(): void {
     if (this.#state === 'CLOSED') return;
     this.#set('LOCAL');
     this.#refresh();
   }
 
-  /** The session ends; a new one begins in a later turn, unless it is suspended. */
+  /** Ends the session. A new one begins in a later turn, unless it is suspended. */
   expire(): void {
     if (this.#state === 'CLOSED') return;
     const suspended = this.#state === 'SUSPENDED';

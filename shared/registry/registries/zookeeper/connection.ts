@@ -5,12 +5,12 @@ import type { Server } from './servers.js';
 import { PathWatchers } from './path-watchers.js';
 import { fromServerCode, ZkError } from './zk-error.js';
 
-/** What is known of a node. */
+/** The metadata of a node. */
 export interface Stat {
   version: number;
   /** Transaction that created it. */
   created: bigint;
-  /** Session that it lives with; 0 for a persistent node. */
+  /** Session that owns the node. 0 for a persistent node. */
   owner: bigint;
 }
 
@@ -18,17 +18,17 @@ export interface ConnectionOptions {
   server: Server;
   /** Folder with certificates for TLS. Undefined means plain text. */
   tls: string | undefined;
-  /** Asked for; the server answers with what it grants. */
+  /** The requested session timeout. The server answers with the granted one. */
   sessionTimeoutMs: number;
-  /** For connect and handshake together. */
+  /** Timeout for connect and handshake together. */
   handshakeMs: number;
-  /** The session to go on with. */
+  /** The session to resume. */
   key: SessionKey | undefined;
-  /** The connection is replaced after so many requests, before the library's counter runs over. */
+  /** Maximum requests before the connection is replaced, so that the library's counter does not overflow. */
   mostRequests: number;
   clock: Clock;
   onOpen(connection: Connection): void;
-  /** The session has certainly lived at this monotonic time. */
+  /** Reports a monotonic time at which the session was certainly alive. */
   onAlive(sentAt: number): void;
   onEnd(cause: string, expired: boolean): void;
 }
@@ -40,16 +40,16 @@ interface Operation {
   sentAt: number;
 }
 
-/** Operations that wait for an answer at the same time; more wait in line. */
+/** Maximum operations in flight. Further ones are queued. */
 const mostInFlight = 100;
 const mostWaiting = 100_000;
 const nothing = Buffer.alloc(0);
 
 /**
- * Operations on one connection, from the handshake to its end. It notices by itself when the server falls silent:
- * with T the granted session time, an `exists('/')` goes out every T/5 and must be answered within T/5, any other
- * operation within T/3, and the event loop must not stand still for T/5; otherwise the connection is ended, and with
- * it every operation on it. There is no second connection for the same object.
+ * Operations on one connection, from the handshake to its end. It detects a silent server: with T the granted session
+ * time, an `exists('/')` goes out every T/5 and must be answered within T/5, any other operation within T/3, and the
+ * event loop must not stall for T/5; otherwise the connection is ended, and with it every operation on it. There is no
+ * second connection for the same object.
  */
 export class Connection {
   readonly #options: ConnectionOptions;
@@ -106,7 +106,7 @@ export class Connection {
     return this.#link.client.getSessionTimeout();
   }
 
-  /** Whether this process has been standing still for too long to know anything. */
+  /** Whether this process has stalled for too long to trust the state of the connection. */
   get stalled(): boolean {
     return this.#clock.monotonic() - this.#tickAt > this.sessionMs / 5;
   }
@@ -158,7 +158,7 @@ export class Connection {
     );
   }
 
-  /** Puts an ephemeral node of this session in the place of another session's, with no moment in between without one. */
+  /** Atomically replaces another session's ephemeral node with one of this session. */
   replaceEphemeral(path: string, data: Buffer): Promise<void> {
     return this.#call(`replace ${path}`, (client, done) =>
       client
@@ -174,7 +174,7 @@ export class Connection {
     this.#watchers.forget(onChange);
   }
 
-  /** Ends the session, and with it all that lives with it; gives up after the limit. */
+  /** Ends the session, which removes its ephemeral nodes. Gives up after the timeout. */
   async closeSession(limitMs: number): Promise<void> {
     if (!this.#open || this.#ended) return this.end('closed');
     this.#open = false;

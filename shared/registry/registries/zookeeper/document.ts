@@ -64,7 +64,7 @@ export class ZooKeeperDocument implements RegistryDocument {
   }
 }
 
-/** Tells one listener of the changes of one document. Costs one watch of the server. */
+/** Notifies one listener of the changes of one document. Costs one watch of the server. */
 export class DocumentWatch implements Part {
   readonly #context: PartContext;
   readonly #node: string;
@@ -101,7 +101,7 @@ export class DocumentWatch implements Part {
         this.#show(`${stat.created} ${stat.version}`, { data: bounded(data), version: stat.version });
     } catch (error) {
       if (codeOf(error) !== 'NO_NODE') throw error;
-      // It may have come since: then that is a change that the watch on the missing node does not tell.
+      // The node may have been created meanwhile, which the new watch would not report.
       if ((await connection.exists(this.#node, this.#loop.poke)) !== null) return this.#loop.poke();
       if (connection.open) this.#show('none', null);
     }
@@ -118,7 +118,10 @@ export class DocumentWatch implements Part {
   }
 }
 
-/** Whoever reads it finds it unreadable and writes it anew; refused here, it would stand in the way for ever. */
+/**
+ * Replaces oversized data with none. A reader then finds it unreadable and rewrites it; refusing it here would block
+ * the document forever.
+ */
 function bounded(data: Uint8Array): Uint8Array {
   return data.byteLength > maxDocumentBytes ? new Uint8Array() : data;
 }

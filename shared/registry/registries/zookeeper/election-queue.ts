@@ -7,7 +7,7 @@ export interface QueueNode {
 
 const pattern = /^n-([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})-(\d{10})$/;
 
-/** The queue in its order. Names that no candidate writes are left out: anything may lie in the folder. */
+/** Returns the queue in order. Skips names that no candidate writes, since the folder may contain anything. */
 export function queueOf(names: readonly string[]): QueueNode[] {
   const nodes: QueueNode[] = [];
   for (const name of names) {
@@ -15,6 +15,6 @@ export function queueOf(names: readonly string[]): QueueNode[] {
     if (match?.[1] !== undefined && match[2] !== undefined)
       nodes.push({ name, uuid: match[1], sequence: Number(match[2]) });
   }
-  // By the number alone: in front of it stands a random id.
+  // Sorts by the sequence number alone, because a random id precedes it in the name.
   return nodes.sort((a, b) => a.sequence - b.sequence);
 }

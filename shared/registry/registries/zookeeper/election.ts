@@ -1,30 +1,30 @@
 /**
- * Protocol: who leads.
+ * The protocol of leader election.
  *
  * Every candidate has one node `n-<uuid>-<sequence>` in the election's folder: ephemeral, so that it goes with its
- * session, and sequential, so that ZooKeeper gives the order. The smallest sequence leads; every other candidate watches
- * only the one before it, so that one leaving wakes one, not all.
+ * session, and sequential, so that ZooKeeper gives the order. The smallest sequence leads; every other candidate
+ * watches only the one before it, so that one leaving wakes one, not all.
  *
  * States of a candidate: outside (no node known in this session) -> waiting (has a node, is not the first) -> leading.
  *
- * Who owns what: the candidate owns its uuid and every node that carries it. ZooKeeper owns the order and the end of a
+ * Ownership: the candidate owns its uuid and every node that carries it. ZooKeeper owns the order and the end of a
  * session. The session object owns the clock: `leading` is true only within two thirds of the session time after the
  * last answered probe was sent, hence before ZooKeeper can name another leader.
  *
- * What happens on failure:
- * - The answer to the create never comes: the node may be there and would live as long as our session, smallest perhaps,
- *   with nobody behind it. So every step begins with a list: nodes with our uuid and our session are adopted, the
- *   smallest one kept and others removed; those of an earlier session are removed.
- * - The connection ends or this process stands still: leading ends at once. The node is kept. With the connection back
- *   in the same session the candidate has its old place again, and leads again when that is the first.
+ * Failures:
+ * - The answer to the create never comes: the node may be there and would live as long as our session, smallest
+ *   perhaps, with nobody behind it. So every step begins with a list: nodes with our uuid and our session are adopted,
+ *   the smallest one kept and others removed; those of an earlier session are removed.
+ * - The connection ends or this process stalls: leading ends at once. The node is kept. With the connection back in the
+ *   same session the candidate has its old place again, and leads again when that is the first.
  * - The session is lost: the place is lost too; the same step finds no node and takes a new place at the end.
  * - Somebody removes our node: its watch fires, the next step takes a new place.
  * - Reads may be stale (a server that lags behind): before it claims the lead, a candidate writes to its own node. Only
  *   the ensemble's majority can answer that, and the answer names the session that owns the node.
  * - close() during any of this: the loop goes on, now removing, until a list without our uuid was seen.
  *
- * Why not rest correctness on it: a leader can be stopped between looking at `leading` and acting. What it writes must
- * be checked where it is written: the epoch in the store, the version of a document.
+ * Correctness must not depend on it: a leader can be paused between reading `leading` and acting. Its writes must be
+ * checked where they are stored: the epoch in the store, the version of a document.
  */
 import { randomUUID } from 'node:crypto';
 import { Listeners } from '../../listeners.js';
@@ -38,10 +38,10 @@ import type { Part, PartContext } from './part.js';
 import { ReconcileLoop } from './reconcile-loop.js';
 import { codeOf, toRegistryError } from './zk-error.js';
 
-/** Most places of a queue that are shown. */
+/** Maximum listed positions of a queue. */
 const mostShown = 1_000;
 
-/** A candidate. */
+/** A candidate in an election on ZooKeeper. */
 export class ZooKeeperElection implements Election, Part {
   readonly name: string;
   readonly candidateId: string;
@@ -131,7 +131,7 @@ export class ZooKeeperElection implements Election, Part {
     return queueOf(await withFolder(connection, this.#folder, () => connection.children(this.#folder)));
   }
 
-  /** Our one node in this session, watched; whatever else carries our uuid is removed. */
+  /** Returns and watches this candidate's node in this session. Removes other nodes with its uuid. */
   async #ownNode(connection: Connection, candidates: readonly QueueNode[]): Promise<QueueNode | undefined> {
     let own: QueueNode | undefined;
     for (const node of candidates) {
@@ -150,7 +150,7 @@ export class ZooKeeperElection implements Election, Part {
   async #waitFor(connection: Connection, before: QueueNode): Promise<void> {
     this.#set(false);
     try {
-      // Reading sets the watch only when the node is there; asking whether it exists would leave one behind.
+      // `get` sets the watch only if the node exists, whereas `exists` would leave one behind.
       await connection.get(`${this.#folder}/${before.name}`, this.#loop.poke);
     } catch (error) {
       if (codeOf(error) !== 'NO_NODE') throw error;
@@ -160,7 +160,7 @@ export class ZooKeeperElection implements Election, Part {
 
   async #claim(connection: Connection, own: QueueNode): Promise<void> {
     if (this.#leading) return;
-    // Writing uses up our own watch, so the next step looks at the node again; it then finds itself leading.
+    // Writing fires our own watch, so the next step reads the node again and then finds itself leading.
     const stat = await connection.set(`${this.#folder}/${own.name}`, this.#data, -1);
     if (stat.owner !== connection.sessionId) throw new Error(`node ${own.name} belongs to another session`);
     if (connection.open && !this.#closing) this.#set(true);

@@ -1,16 +1,16 @@
-/** Largest answer of a server that is taken, in bytes. A server limits what it takes (1 MiB), not what it sends. */
+/** Maximum size of a server's answer in bytes. A server limits requests (1 MiB), but not answers. */
 export const maxFrameBytes = 16 * 1024 * 1024;
 
 /**
  * Cuts the bytes of one TCP connection into ZooKeeper's frames: a length of 4 bytes, big-endian, then that many bytes.
  * The library does this itself, but keeps half a frame over a reconnect, copies all that is pending for each frame, and
- * believes any length; so it is only ever given one whole frame.
+ * trusts any length; so it is only ever given one whole frame.
  */
 export class FrameReader {
   #chunks: Buffer[] = [];
   #bytes = 0;
 
-  /** The frames that are whole now, each with its length in front. Throws on a length that cannot be. */
+  /** Returns the complete frames, each with its length prefix. Throws on an impossible length. */
   push(chunk: Buffer): Buffer[] {
     this.#chunks.push(chunk);
     this.#bytes += chunk.length;

@@ -3,7 +3,7 @@ import type { Member, MemberKind } from '../../registry.js';
 import type { Connection } from './connection.js';
 import { codeOf } from './zk-error.js';
 
-/** Where everything of one cluster is kept. */
+/** The ZooKeeper paths of one cluster. */
 export interface Layout {
   members(kind: MemberKind): string;
   member(member: Member): string;
@@ -11,13 +11,13 @@ export interface Layout {
   document(path: string): string;
 }
 
-/** `{chroot}/lts/{cluster}/…`. INVALID_ARGUMENT when the cluster's name is none. */
+/** Returns the paths under `{chroot}/lts/{cluster}`. Throws INVALID_ARGUMENT for an invalid cluster name. */
 export function layoutOf(chroot: string, cluster: string): Layout {
   const root = `${chroot}/lts/${checkName('cluster', cluster)}`;
   const members = (kind: MemberKind): string => `${root}/members/${kind}`;
   return {
     members,
-    // The incarnation makes it unique; the node id is there for people and cut to what a name may hold.
+    // The incarnation makes the name unique. The node id is only for readability, and is cut to fit a name.
     member: (member) =>
       `${members(member.kind)}/${member.nodeId.replaceAll(/[^A-Za-z0-9._-]/g, '_').slice(0, 64)}-${member.incarnation}`,
     election: (name) => `${root}/elections/${checkName('election', name)}`,
@@ -36,7 +36,7 @@ export async function ensurePath(connection: Connection, path: string): Promise<
   const names = path.split('/').slice(1);
   for (let depth = 1; depth <= names.length; depth++) {
     const node = `/${names.slice(0, depth).join('/')}`;
-    // Where this user may create nothing, ZooKeeper refuses to create even what is there.
+    // Without the right to create, ZooKeeper refuses a create even for an existing node.
     if ((await connection.exists(node)) !== null) continue;
     try {
       await connection.create(node, Buffer.alloc(0), 'PERSISTENT');

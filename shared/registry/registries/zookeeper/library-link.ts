@@ -26,7 +26,7 @@ export interface LinkEvents {
 // States inside the library's ConnectionManager.
 const connecting = 1;
 const sessionExpired = -3;
-/** The session has moved to another server: this connection is dead for good. */
+/** The code for a session that has moved to another server. The connection is permanently dead. */
 const sessionMoved = -118;
 const movedAway = 'the session has moved to another server';
 const knownCodes = new Set(Object.values(Exception).filter((value) => typeof value === 'number'));
@@ -86,7 +86,7 @@ export class LibraryLink {
     this.client.on('authenticationFailed', () => this.end('authentication failed'));
   }
 
-  /** Connects; may end the link at once. */
+  /** Connects. This may end the link at once. */
   open(): void {
     const { host, port, address } = this.#server;
     if (this.#tls === undefined) return this.#connect(address ?? host, port);
@@ -125,17 +125,17 @@ export class LibraryLink {
     return { id: this.client.getSessionId(), password: this.client.getSessionPassword(), zxid: this.#zxid };
   }
 
-  /** How many requests were numbered; the library cannot go beyond 2^31 - 1. */
+  /** The number of requests so far. The library cannot go beyond 2^31 - 1. */
   get requests(): number {
     return this.#manager.xid;
   }
 
-  /** During an answer: the code that the library does not know and received as -1. */
+  /** The error code of the current answer, if the library does not know it and received -1 instead. */
   get unknownCode(): number | undefined {
     return this.#unknownCode;
   }
 
-  /** Retires the client object: its socket is destroyed, it never connects again, and nothing of it is heard any more. */
+  /** Retires the client object: its socket is destroyed, it never connects again, and its events are ignored. */
   end(cause: string, expired = false): void {
     if (this.#ended) return;
     this.#ended = true;
@@ -157,7 +157,7 @@ export class LibraryLink {
     }
   }
 
-  /** A transaction has the codes of its operations within its answer, where the library throws on the same ones. */
+  /** Checks the result codes within the answer to a transaction, where the library also throws on unknown ones. */
   #checkResults(response: Response | undefined): void {
     const failed = response?.payload?.results?.find(({ err }) => err !== undefined && err !== 0);
     if (failed?.err === undefined || knownCodes.has(failed.err)) return;

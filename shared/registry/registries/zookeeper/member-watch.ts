@@ -9,7 +9,9 @@ import type { Part, PartContext } from './part.js';
 import { ReconcileLoop } from './reconcile-loop.js';
 import { codeOf } from './zk-error.js';
 
-/** Many members that come at once cost a few lists, not one each: each list is as long as there are members. */
+/**
+ * Minimum pause between two lists, so that many new members cost a few lists, not one each. Each list has all members.
+ */
 const restMs = 50;
 
 /**
@@ -21,7 +23,7 @@ export class MemberWatch implements Part {
   readonly #kind: MemberKind;
   readonly #loop: ReconcileLoop;
   readonly #listeners: Listeners<readonly Member[]>;
-  /** By node name. Null for a node that is no member. */
+  /** Members by node name. Null for a node that is not a member. */
   readonly #read = new Map<string, Member | null>();
   #session = 0n;
   #members: readonly Member[] | undefined;
@@ -86,7 +88,7 @@ export class MemberWatch implements Part {
       const { data } = await connection.get(`${folder}/${name}`);
       this.#read.set(name, this.#decode(name, data));
     } catch (error) {
-      // Gone since the list was read: the watch has fired, or will.
+      // The node was removed after the list was read, so the watch has fired or will fire.
       if (codeOf(error) !== 'NO_NODE') throw error;
     }
   }

@@ -1,4 +1,4 @@
-/** The part of node-zookeeper-client 1.1.3 that is used here, internals included: they are what makes it safe to use. */
+/** The part of node-zookeeper-client 1.1.3 that is used here, internals included: they are needed to use it safely. */
 declare module 'node-zookeeper-client' {
   import type { Socket } from 'node:net';
 
@@ -17,12 +17,14 @@ declare module 'node-zookeeper-client' {
     remove(path: string, version: number): ZooKeeperTransaction;
     commit(callback: (error: Failure) => void): void;
   }
-  /** Of a transaction: one result for each of its operations; `err` is 0 or missing for those that did not fail. */
+  /**
+   * The response to a transaction, with one result per operation. `err` is 0 or missing for those that did not fail.
+   */
   interface Response {
     payload?: { results?: { err?: number }[] } | null;
   }
   type Answered = (error: Failure, response?: Response) => void;
-  /** Private in the library: one TCP connection at a time, with its codec and its queues. */
+  /** The library's private manager of one TCP connection at a time, with its codec and its queues. */
   interface ConnectionManager {
     state: number;
     xid: number;

@@ -8,23 +8,23 @@ const everyMs = 60_000;
 /** Maximum nodes of a folder whose owner one sweep reads. The next sweep continues after them. */
 const mostAsked = 100;
 
-/** What a sweep looks at. */
+/** The folders and nodes that a sweep checks. */
 export interface SweepOptions {
   /** Folders in which this process has made nodes of its session. */
   folders(): Iterable<string>;
-  /** Whether the node belongs to something that is still kept. */
+  /** Whether the node is still in use. */
   isClaimed(path: string): boolean;
 }
 
 /**
- * Removes ephemeral nodes of this very session that belong to nothing any more: a create whose answer was lost can be
- * carried out after its place was given up, and would stay for as long as the session lives, leading an election
- * perhaps. Nodes of other sessions and persistent ones are never touched.
+ * Removes unclaimed ephemeral nodes of this session. A create whose answer was lost can take effect after its place was
+ * given up, and its node would stay for the whole session and might lead an election. Nodes of other sessions and
+ * persistent ones are never touched.
  */
 export class OrphanSweep implements Part {
   readonly #context: PartContext;
   readonly #options: SweepOptions;
-  /** By folder: the last name that was read. */
+  /** The last name that was read, by folder. */
   readonly #cursors = new Map<string, string>();
   #connection: Connection | undefined;
   #timer: Timer | undefined;

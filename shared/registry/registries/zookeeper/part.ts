@@ -4,24 +4,23 @@ import type { Connection } from './connection.js';
 import type { Layout } from './layout.js';
 import type { Session } from './session.js';
 
-/** Something that a registry keeps for its user from one connected period to the next. */
+/** A registration, election or watch that a registry maintains across connected periods. */
 export interface Part {
-  /** A period begins or, with undefined, has ended. */
+  /** Called with the connection when a period begins, and with undefined when it ends. */
   attach(connection: Connection | undefined): void;
-  /** Removes what it keeps in ZooKeeper, if anything. */
+  /** Removes its nodes from ZooKeeper, if it has any. */
   close?(): Promise<void>;
-  /** Whether the node is this part's. */
+  /** Whether the node belongs to this resource. */
   claims?(path: string): boolean;
 }
 
-/** What the parts need of their registry. */
 export interface PartContext {
   layout: Layout;
   session: Session;
   clock: Clock;
   log: Logger;
-  /** The part is done for good and hears of no further period. */
+  /** Removes a closed resource, which is not attached again. */
   forget(part: Part): void;
-  /** A node of this session that belonged to nothing was removed. */
+  /** Reports the removal of an orphaned node of this session. */
   onOrphan(path: string): void;
 }

@@ -5,7 +5,7 @@
 export class PathWatchers {
   readonly #entries = new Map<string, { callbacks: Set<() => void>; fire: () => void }>();
 
-  /** The function to give to the library. It calls back everyone who was added until then, once. */
+  /** Adds a callback and returns the watcher for the library, which calls each callback added so far once. */
   add(key: string, callback: () => void): () => void {
     let entry = this.#entries.get(key);
     if (entry === undefined) {

@@ -4,13 +4,16 @@ import type { Clock, Timer } from '../../../time/clock.js';
 import type { Connection } from './connection.js';
 
 export interface LoopOptions {
-  /** What it keeps, for log lines. */
+  /** Name of the reconciled object, for log lines. */
   what: string;
-  /** Makes the world as it should be, or learns how it is, from any beginning; may be repeated at any time. */
+  /**
+   * Establishes the desired state, or reads the actual one. It must work from any state and may be repeated at any
+   * time.
+   */
   step: (connection: Connection) => Promise<void>;
   clock: Clock;
   log: Logger;
-  /** Least pause between two steps in milliseconds, for things that change often. Default 0. */
+  /** Minimum pause between two steps in milliseconds, for things that change often. Default 0. */
   restMs?: number;
 }
 
@@ -35,7 +38,7 @@ export class ReconcileLoop {
     this.#options = options;
   }
 
-  /** A period begins or, with undefined, has ended. */
+  /** Called with the connection when a period begins, and with undefined when it ends. */
   attach(connection: Connection | undefined): void {
     this.#connection = connection;
     this.#retry?.cancel();
@@ -43,13 +46,13 @@ export class ReconcileLoop {
     this.poke();
   }
 
-  /** Bound, so that it can be given as a watch callback; the same function each time. */
+  /** Requests a step. It is bound, so that the same function can serve as a watch callback each time. */
   readonly poke = (): void => {
     this.#due = true;
     if (!this.#running) void this.#run();
   };
 
-  /** No further step begins. */
+  /** Stops the loop. No further step begins. */
   stop(): void {
     this.#stopped = true;
     this.#retry?.cancel();

@@ -10,8 +10,8 @@ import { codeOf } from './zk-error.js';
 
 /**
  * Keeps one ephemeral node of this process in place. Its name has the incarnation in it, so after an answer that never
- * came the node is simply looked for again. A reconnect within the session changes nothing; a node of an earlier session
- * is replaced in one transaction, so that no other member ever sees it gone; one that somebody removed comes back.
+ * came the node is simply read again. A reconnect within the session changes nothing; a node of an earlier session is
+ * replaced in one transaction, so that no other member ever sees it gone; one that somebody removed comes back.
  */
 export class ZooKeeperRegistration implements Registration, Part {
   readonly member: Member;

@@ -5,11 +5,11 @@ import { LtsError } from '../../../errors/lts-error.js';
 export interface Server {
   host: string;
   port: number;
-  /** A present address of the host. Without it the system chooses. */
+  /** A resolved address of the host. Without it the system chooses. */
   address?: string;
 }
 
-/** Where ZooKeeper is, and the path below which everything is kept ("" for none). */
+/** The ZooKeeper servers and the chroot path ("" for none). */
 export interface ConnectAddress {
   servers: Server[];
   chroot: string;
@@ -17,7 +17,7 @@ export interface ConnectAddress {
 
 const defaultPort = 2181;
 
-/** Reads `host[:port],[v6]:port,…[/chroot]`. CONFIG_INVALID with the part that is wrong. */
+/** Parses `host[:port],[v6]:port,…[/chroot]`. Throws CONFIG_INVALID with the invalid part. */
 export function parseConnect(connect: string): ConnectAddress {
   const slash = connect.indexOf('/');
   const hosts = slash < 0 ? connect : connect.slice(0, slash);

@@ -23,7 +23,7 @@ export interface SessionOptions {
 }
 
 /**
- * ZooKeeper sessions, one after another, each over one connection after another.
+ * Maintains a ZooKeeper session across connections, and replaces it when it ends.
  *
  * - CONNECTED: the present connection is good. Everything is read again at the start of each such period.
  * - SUSPENDED: the connection ended, and the same session continues on the next server.
@@ -61,7 +61,7 @@ export class Session {
     this.#states = new Listeners(options.log);
     this.#periods = new Listeners(options.log);
     this.#sessionMs = options.sessionTimeoutMs;
-    // Each client begins somewhere else, so that they spread over the ensemble.
+    // Each client starts at a random server, so that clients spread over the ensemble.
     const first = Math.floor(options.random() * options.servers.length);
     this.#servers = [...options.servers.slice(first), ...options.servers.slice(0, first)];
   }
@@ -87,7 +87,7 @@ export class Session {
     return this.#state === 'LOST' ? 0n : (this.#key?.id.readBigUInt64BE() ?? 0n);
   }
 
-  /** The current connection; REGISTRY_UNAVAILABLE without one. */
+  /** Returns the current connection. Throws REGISTRY_UNAVAILABLE without one. */
   require(): Connection {
     if (this.#connection?.open && this.state === 'CONNECTED') return this.#connection;
     throw new LtsError('REGISTRY_UNAVAILABLE', `ZooKeeper does not answer (${this.state}): ${this.#lastFailure}`);
@@ -124,7 +124,7 @@ export class Session {
     }
   }
 
-  /** Ends the session on the server when that can be done at once; else what lives with it goes at its expiry. */
+  /** Ends the session on the server if that is possible at once. Otherwise its ephemeral nodes go when it expires. */
   async close(): Promise<void> {
     if (this.#state === 'CLOSED') return;
     this.#stop.abort(new Error('closed'));
@@ -146,7 +146,7 @@ export class Session {
       this.#lastFailure = `${server.host}:${server.port}: ${cause}`;
       const again = expired && this.#key !== undefined;
       if (expired) this.#endSession(cause);
-      // A session that ended is replaced at once; a connection that lasted counts as a new beginning.
+      // An ended session is replaced at once. A connection that lasted resets the backoff.
       if (again) continue;
       if (this.#clock.monotonic() - openedAt > this.#sessionMs) tries = 0;
       const pauseMs = backoffMs(
@@ -230,7 +230,7 @@ export class Session {
     const leftMs = this.#aliveAt + this.#sessionMs - this.#clock.monotonic();
     this.#lostTimer?.cancel();
     this.#lostTimer = this.#clock.after(leftMs, () => {
-      // A server with wiped or restored data refuses everyone who has seen more than it has.
+      // A server with wiped or restored data refuses clients that have seen a later transaction.
       if (this.#key !== undefined) this.#key.zxid = 0n;
       this.#lose(`no answer for ${this.#sessionMs} ms`);
     });

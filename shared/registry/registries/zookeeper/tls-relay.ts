@@ -21,14 +21,14 @@ export function checkZooKeeperTls(folder: string, now: number): void {
 
 /** Events of a relay: one of them comes, at most once. */
 export interface RelayEvents {
-  /** The server is reached by TLS; the library can connect to this port of 127.0.0.1. */
+  /** Called when the server is reached by TLS. The library can then connect to this port of 127.0.0.1. */
   opened(port: number): void;
   failed(cause: string): void;
 }
 
 /**
- * Carries one connection of the client library, which knows no TLS, to a server that wants it. The library connects to
- * a port of this host, and what it sends goes on by TLS. The port takes only that connection: another process could
+ * Relays one connection of the client library, which has no TLS, to a server that requires it. The library connects to
+ * a port of this host, and its data is forwarded by TLS. The port takes only that connection: another process could
  * otherwise use the certificate of this node.
  */
 export class TlsRelay {
@@ -51,12 +51,15 @@ export class TlsRelay {
     this.#listener.on('error', (error) => this.#fail(`no port of this host is free: ${messageOf(error)}`));
   }
 
-  /** Why the connection to the server has failed. Undefined if it has not, or if the server closed it without an error. */
+  /**
+   * The reason why the connection to the server has failed. Undefined if it has not, or if the server closed it without
+   * an error.
+   */
   get failure(): string | undefined {
     return this.#failure;
   }
 
-  /** Names the socket of the library, so that no other is taken. */
+  /** Registers the socket of the library, so that no other connection is accepted. */
   expect(library: Socket | undefined): void {
     this.#library = library;
   }
@@ -113,7 +116,7 @@ function optionsOf({ host, port, address }: Server, folder: string): ConnectionO
   };
 }
 
-/** Explains why there is no TLS connection, with what to do about it. */
+/** Explains a failed TLS connection, with the remedy. */
 function explained(error: Error, folder: string): string {
   const message = messageOf(error);
   if (/alert/.test(message)) {

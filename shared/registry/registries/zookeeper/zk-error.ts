@@ -1,8 +1,8 @@
 import { LtsError, messageOf } from '../../../errors/lts-error.js';
 
 /**
- * The fate of an operation. NOT_SENT: certainly without effect. UNKNOWN: the connection ended before the answer, so it
- * may have had its effect, and the session may continue.
+ * The outcome of an operation. NOT_SENT: certainly without effect. UNKNOWN: the connection ended before the answer, so
+ * it may have had its effect, and the session may continue.
  */
 export type ZkCode = 'NO_NODE' | 'NODE_EXISTS' | 'BAD_VERSION' | 'NOT_SENT' | 'UNKNOWN' | 'REFUSED';
 
@@ -30,7 +30,7 @@ const codes = new Map<number, ZkCode>([
   [-112, 'UNKNOWN'],
 ]);
 
-/** The failure behind an error code of the server. */
+/** Converts an error code of the server to a ZkError. */
 export function fromServerCode(what: string, code: number | undefined, cause: unknown): ZkError {
   const known = code === undefined ? undefined : codes.get(code);
   if (known === 'UNKNOWN') return new ZkError(known, `${what}: outcome unknown: the connection ended`, { cause });
@@ -39,7 +39,7 @@ export function fromServerCode(what: string, code: number | undefined, cause: un
   });
 }
 
-/** The error as users of the registry get it. */
+/** Converts an error to the one that users of the registry get. */
 export function toRegistryError(error: unknown): LtsError {
   if (error instanceof LtsError) return error;
   return new LtsError('REGISTRY_UNAVAILABLE', `ZooKeeper: ${messageOf(error)}`, { cause: error });

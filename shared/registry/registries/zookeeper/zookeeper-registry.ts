@@ -31,7 +31,7 @@ import { checkZooKeeperTls } from './tls-relay.js';
 const closeLimitMs = 3_000;
 
 export interface ZooKeeperRegistryOptions {
-  /** `host:port,host:port`, with a path behind it when everything is to lie below one. */
+  /** The connection string `host:port,host:port`, optionally followed by a chroot path. */
   connect: string;
   /**
    * Folder with the certificates of the authorities (ca.crt) and, if the servers want one, the certificate of this node
@@ -39,16 +39,19 @@ export interface ZooKeeperRegistryOptions {
    */
   tls?: string | undefined;
   cluster: string;
-  /** Asked of the server, which grants 2 to 20 of its ticks. A dead process is noticed after this time. Default 10,000. */
+  /**
+   * The requested session timeout; the server grants 2 to 20 of its ticks. A dead process is noticed after this time.
+   * Default 10,000.
+   */
   sessionTimeoutMs?: number;
-  /** How long start() waits for the first contact, in milliseconds. Default 10,000. */
+  /** Timeout of start() for the first contact, in milliseconds. Default 10,000. */
   startDeadlineMs?: number;
   /** Whether it continues to connect after start() has rejected. Default false: then it is closed. */
   keepTrying?: boolean;
   log: Logger;
   clock?: Clock;
   random?: () => number;
-  /** Requests after which a connection is replaced; below 2^31 - 1. Default 2,000,000,000. */
+  /** Maximum requests before a connection is replaced, below 2^31 - 1. Default 2,000,000,000. */
   mostRequests?: number;
 }
 
@@ -60,7 +63,7 @@ export class ZooKeeperRegistry implements Registry {
   readonly #keepTrying: boolean;
   readonly #parts = new Set<Part>();
   readonly #orphanListeners: Listeners<string>;
-  /** Where this process has made nodes of its session. */
+  /** Folders in which this process has created ephemeral nodes. */
   readonly #folders = new Set<string>();
   readonly #sweep: OrphanSweep;
   readonly #memberWatches = new Map<MemberKind, MemberWatch>();
@@ -161,7 +164,7 @@ export class ZooKeeperRegistry implements Registry {
 
   async close(): Promise<void> {
     const closing = Promise.all([...this.#parts].map(async (part) => part.close?.()));
-    // The end of the session removes what could not be removed until then.
+    // The end of the session removes the remaining nodes.
     await withDeadline(closing, closeLimitMs, 'leaving ZooKeeper', this.#context.clock).catch(() => undefined);
     for (const watch of this.#memberWatches.values()) watch.stop();
     this.#sweep.stop();
