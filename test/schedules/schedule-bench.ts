@@ -1,5 +1,5 @@
 import { randomFillSync } from 'node:crypto';
-import { explainInstance } from '../../services/job-tracker/status/explain-instance.js';
+import { explainInstance } from '../../services/job-tracker/status/explain/explain-instance.js';
 import type { WaitCause } from '../../shared/grpc/generated/lts/v1/WaitCause.js';
 import type { Schedule } from '../../shared/grpc/generated/lts/v1/Schedule.js';
 import { idMaker } from '../../shared/ids.js';

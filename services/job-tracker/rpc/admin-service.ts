@@ -17,7 +17,7 @@ import type { NodeDrain } from '../manage/node-drain.js';
 import type { ClientMasters } from '../masters/client-masters.js';
 import { listAudit, toRecords } from '../status/audit-views.js';
 import { type ClusterDeps, clusterStatus } from '../status/cluster-status.js';
-import { type ExplainDeps, explainTarget } from '../status/explain-instance.js';
+import { type ExplainDeps, explainTarget } from '../status/explain/explain-instance.js';
 import { findInstance, getInstance } from '../status/find-instance.js';
 import { textLimit } from '../status/fit-texts.js';
 import { fittingWorkers } from '../status/fitting-workers.js';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { GroupWorkers } from '../dispatch/group-workers.js';
-import { explain } from './explain.js';
+import { explain } from './explain/explain.js';
 import { OwnedGroups } from '../queue/owned-groups.js';
 import { heldUntil } from '../store/schedule-store.js';
 import type { InstanceRow } from '../store/status-store.js';

@@ -1,7 +1,7 @@
-import type { ExplainInstanceResponse } from '../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
-import type { WaitCause } from '../../../shared/grpc/generated/lts/v1/WaitCause.js';
-import type { InstanceRow, WithStatus } from '../store/status-store.js';
-import { partKey } from '../store/task-key.js';
+import type { ExplainInstanceResponse } from '../../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
+import type { WaitCause } from '../../../../shared/grpc/generated/lts/v1/WaitCause.js';
+import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import { partKey } from '../../store/task-key.js';
 
 /** Maximum number of live parts that one explanation reads. It equals the limit on shards. */
 const maxParts = 1_000;

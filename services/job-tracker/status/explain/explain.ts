@@ -1,14 +1,14 @@
-import type { WaitCause } from '../../../shared/grpc/generated/lts/v1/WaitCause.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
-import { roughDuration } from '../../../shared/time/duration.js';
-import type { GroupWorkers } from '../dispatch/group-workers.js';
-import type { Worker } from '../dispatch/worker.js';
-import { splitPause } from '../store/group-limits.js';
-import { busyOf, type GroupQueue } from '../queue/owned-groups.js';
-import type { PlacementRule } from '../store/placement-rule.js';
-import { heldUntil } from '../store/schedule-store.js';
-import type { InstanceRow } from '../store/status-store.js';
+import type { WaitCause } from '../../../../shared/grpc/generated/lts/v1/WaitCause.js';
+import type { Clock } from '../../../../shared/time/clock.js';
+import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
+import { roughDuration } from '../../../../shared/time/duration.js';
+import type { GroupWorkers } from '../../dispatch/group-workers.js';
+import type { Worker } from '../../dispatch/worker.js';
+import { splitPause } from '../../store/group-limits.js';
+import { busyOf, type GroupQueue } from '../../queue/owned-groups.js';
+import type { PlacementRule } from '../../store/placement-rule.js';
+import { heldUntil } from '../../store/schedule-store.js';
+import type { InstanceRow } from '../../store/status-store.js';
 import { explainPlacement } from './explain-placement.js';
 
 /** The facts about an instance at one moment. */

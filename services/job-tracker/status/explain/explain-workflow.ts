@@ -1,12 +1,12 @@
-import type { ExplainInstanceResponse } from '../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
-import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import type { WaitCause } from '../../../shared/grpc/generated/lts/v1/WaitCause.js';
-import { elsewhereId } from '../../../shared/workflow/elsewhere-id.js';
-import { planSteps } from '../../../shared/workflow/plan-steps.js';
-import { proxiedStep } from '../../../shared/workflow/step-elsewhere.js';
-import { storedSteps } from './stored-steps.js';
-import type { Execution } from '../queue/owned-groups.js';
-import type { InstanceRow, WithStatus } from '../store/status-store.js';
+import type { ExplainInstanceResponse } from '../../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import type { WaitCause } from '../../../../shared/grpc/generated/lts/v1/WaitCause.js';
+import { elsewhereId } from '../../../../shared/workflow/elsewhere-id.js';
+import { planSteps } from '../../../../shared/workflow/plan-steps.js';
+import { proxiedStep } from '../../../../shared/workflow/step-elsewhere.js';
+import { storedSteps } from '../stored-steps.js';
+import type { Execution } from '../../queue/owned-groups.js';
+import type { InstanceRow, WithStatus } from '../../store/status-store.js';
 
 /** Maximum number of steps that one explanation covers. */
 const maxSteps = 5;

@@ -1,19 +1,19 @@
-import type { ExplainInstanceResponse } from '../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
-import type { WaitCause } from '../../../shared/grpc/generated/lts/v1/WaitCause.js';
-import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { roughDuration } from '../../../shared/time/duration.js';
-import { placementOf } from '../admit/placement-of.js';
-import type { GroupWorkers } from '../dispatch/group-workers.js';
-import type { WorkerDirectory } from '../dispatch/worker-directory.js';
-import type { Ownership } from '../lead/ownership.js';
-import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { QueueStore } from '../store/queue-store.js';
-import type { ScheduleRow } from '../store/schedule-store.js';
-import type { StoreHealth } from '../store/store-health.js';
-import { partsTask } from '../store/task-key.js';
-import type { InstanceRow } from '../store/status-store.js';
-import type { Scheduler } from '../schedule/scheduler.js';
+import type { ExplainInstanceResponse } from '../../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
+import type { WaitCause } from '../../../../shared/grpc/generated/lts/v1/WaitCause.js';
+import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.js';
+import type { Clock } from '../../../../shared/time/clock.js';
+import { roughDuration } from '../../../../shared/time/duration.js';
+import { placementOf } from '../../admit/placement-of.js';
+import type { GroupWorkers } from '../../dispatch/group-workers.js';
+import type { WorkerDirectory } from '../../dispatch/worker-directory.js';
+import type { Ownership } from '../../lead/ownership.js';
+import type { OwnedGroups } from '../../queue/owned-groups.js';
+import type { QueueStore } from '../../store/queue-store.js';
+import type { ScheduleRow } from '../../store/schedule-store.js';
+import type { StoreHealth } from '../../store/store-health.js';
+import { partsTask } from '../../store/task-key.js';
+import type { InstanceRow } from '../../store/status-store.js';
+import type { Scheduler } from '../../schedule/scheduler.js';
 import { explainParts } from './explain-parts.js';
 import { explainWorkflow } from './explain-workflow.js';
 import { explain, holdingLimit, maxCountedJobs } from './explain.js';
@@ -24,7 +24,7 @@ import {
   newestOf,
   requireNoOtherOwner,
   type Target,
-} from './find-instance.js';
+} from '../find-instance.js';
 
 export interface ExplainDeps extends FindDeps {
   store: QueueStore;

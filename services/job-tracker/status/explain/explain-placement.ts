@@ -1,10 +1,10 @@
-import type { WaitCause } from '../../../shared/grpc/generated/lts/v1/WaitCause.js';
-import { capabilityTags } from '../../../shared/job/job-tree.js';
-import { secretOfTag } from '../../../shared/secrets/references.js';
-import { firstNode, isFull, mayRun } from '../dispatch/choose-worker.js';
-import type { GroupWorkers } from '../dispatch/group-workers.js';
-import type { Worker } from '../dispatch/worker.js';
-import type { PlacementRule } from '../store/placement-rule.js';
+import type { WaitCause } from '../../../../shared/grpc/generated/lts/v1/WaitCause.js';
+import { capabilityTags } from '../../../../shared/job/job-tree.js';
+import { secretOfTag } from '../../../../shared/secrets/references.js';
+import { firstNode, isFull, mayRun } from '../../dispatch/choose-worker.js';
+import type { GroupWorkers } from '../../dispatch/group-workers.js';
+import type { Worker } from '../../dispatch/worker.js';
+import type { PlacementRule } from '../../store/placement-rule.js';
 
 /** Maximum nodes that an explanation names. */
 const maxListedNodes = 20;

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { GroupWorkers } from '../dispatch/group-workers.js';
-import type { Worker } from '../dispatch/worker.js';
-import { ruleOf, type StoredRule } from '../store/placement-rule.js';
-import { heldUntil, type ScheduleRow } from '../store/schedule-store.js';
-import type { InstanceRow } from '../store/status-store.js';
+import { GroupWorkers } from '../../dispatch/group-workers.js';
+import type { Worker } from '../../dispatch/worker.js';
+import { ruleOf, type StoredRule } from '../../store/placement-rule.js';
+import { heldUntil, type ScheduleRow } from '../../store/schedule-store.js';
+import type { InstanceRow } from '../../store/status-store.js';
 import { explain } from './explain.js';
 import { explainSchedule } from './explain-instance.js';
 
