@@ -1,3 +1,6 @@
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { packageRoot } from '../../shared/package-root.js';
 import { describe, expect, it } from 'vitest';
 import { type Module, parseModule, readModules } from './modules.js';
 import { rules } from './rules.js';
@@ -99,6 +102,16 @@ describe('the rules of the tree', () => {
     for (const [path, source] of snippets)
       expect({ source, broken: rule.broken(parseModule(path, source)).length }).toEqual({ source, broken: 1 });
     expect(modules.flatMap((module) => rule.broken(module))).toEqual([]);
+  });
+
+  it('allow at most 40 files in a folder of the source, tests and SQL included', () => {
+    const files = ['services', 'shared']
+      .flatMap((room) => readdirSync(join(packageRoot, room), { recursive: true, withFileTypes: true }))
+      .filter((entry) => entry.isFile() && !/\/(generated|migrations)\b/.test(entry.parentPath));
+    const counts = new Map<string, number>();
+    for (const { parentPath } of files) counts.set(parentPath, (counts.get(parentPath) ?? 0) + 1);
+    expect(counts.size).toBeGreaterThan(50);
+    expect([...counts].filter(([, count]) => count > 40)).toEqual([]);
   });
 
   it('call unit tests that start threads or processes *.built.test.ts, since these need the compiled output', () => {

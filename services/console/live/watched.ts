@@ -1,10 +1,9 @@
+import { rpcAt } from '../../../shared/access/rpc-table.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { type UnaryMethod, unaryMethods } from '../rpc/methods.js';
 
 /** Maximum number of calls that one page watches. */
 const maxWatchedCalls = 20;
-/** Pattern of read-only methods. */
-const readOnlyMethodPattern = /^\/lts\.v1\.\w+\/(Get|List|Explain|Preview|Forecast)/;
 
 /** One call that a page watches. */
 export interface Watched {
@@ -28,7 +27,7 @@ export function readWatched(text: string): Watched[] {
     const [name, request] = Array.isArray(call) ? (call as unknown[]) : [];
     const path = `/lts.v1.${String(name)}`;
     const method = unaryMethods.get(path);
-    if (method === undefined || !readOnlyMethodPattern.test(path))
+    if (method === undefined || rpcAt(path)?.effect !== 'read')
       throw new LtsError('INVALID_ARGUMENT', `${String(name).slice(0, 100)} cannot be watched`);
     return { key: JSON.stringify(call), method, request: method.encode(request ?? {}) };
   });

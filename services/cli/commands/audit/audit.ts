@@ -7,7 +7,7 @@ import { systemClock } from '../../../../shared/time/clock.js';
 import type { exportAuditOptions, listAuditOptions } from './options.js';
 import type { Column } from '../../output/columns.js';
 import type { ClientHandler } from '../../command.js';
-import { counted } from '../../output/counted.js';
+import { counted } from '../../../../shared/text/counted.js';
 import { groupFilter } from '../../options/group-filter.js';
 import { formatTime } from '../../output/output.js';
 import { parsePeriod } from '../../options/parse-time.js';

@@ -19,7 +19,7 @@ import { readInput } from '../../options/read-input.js';
 import { scheduleChanges } from '../schedule/schedule-changes.js';
 import type { Target } from '../../target.js';
 import { UsageError } from '../../usage-error.js';
-import { counted } from '../../output/counted.js';
+import { counted } from '../../../../shared/text/counted.js';
 
 type ImportOptions = ValuesOf<typeof importCrontabOptions>;
 

@@ -1,7 +1,7 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import type { ClientHandler } from '../../command.js';
-import { counted } from '../../output/counted.js';
+import { counted } from '../../../../shared/text/counted.js';
 import type { applyOptions } from './options.js';
 import { groupSteps } from './group-steps.js';
 import { jobStep, pruneSteps } from './job-steps.js';

@@ -6,7 +6,7 @@ import { systemClock } from '../../../../shared/time/clock.js';
 import type { Column } from '../../output/columns.js';
 import type { ClientCall } from '../../command.js';
 import type { cancelOptions } from './options.js';
-import { counted } from '../../output/counted.js';
+import { counted } from '../../../../shared/text/counted.js';
 import type { ExitName } from '../../exit-codes.js';
 import { refuseEmptyState, stateOf, withJobIdentityOnly } from '../../runs/instances.js';
 import { formatTime } from '../../output/output.js';

@@ -1,26 +1,13 @@
 import { bool, choice, duration, int, list, path, text, verbatim } from '../../../../shared/config/kinds.js';
+import { finalStates, runStates } from '../../../../shared/job/run-states.js';
 import { causeOption, group, taskId, time, selectorOptions } from '../../options/common-options.js';
 import { groupsOption } from '../../options/group-filter.js';
-
-const stateNames = [
-  'WAITING',
-  'READY',
-  'EXECUTING',
-  'CANCELLING',
-  'SUCCEEDED',
-  'FAILED',
-  'CANCELLED',
-  'REPLACED',
-  'LOST',
-  'MISSED',
-  'DISCARDED',
-] as const;
 
 export const listJobsOptions = {
   taskId: { ...taskId, description: 'Only this task.' },
   group: groupsOption,
   type: { schema: text({ max: 255 }), description: 'Only this type.' },
-  state: { schema: list(choice(stateNames)), description: 'Only these states. Can be repeated.' },
+  state: { schema: list(choice(runStates)), description: 'Only these states. Can be repeated.' },
   worker: { schema: text({ word: 'id' }), description: 'Only jobs that run on this TaskTracker or ended on it.' },
   cause: causeOption,
   text: {
@@ -66,7 +53,7 @@ export const retryOptions = {
   group: { ...group, description: 'node_group of the jobs. Not needed with an instance id.' },
   type: { schema: text({ max: 128 }), description: 'Only this type.' },
   state: {
-    schema: list(choice(['SUCCEEDED', 'FAILED', 'CANCELLED', 'REPLACED', 'LOST', 'MISSED', 'DISCARDED'])),
+    schema: list(choice(finalStates)),
     description: 'Only these states. Can be repeated. Default: FAILED and LOST.',
   },
   cause: causeOption,

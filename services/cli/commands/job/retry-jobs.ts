@@ -8,7 +8,7 @@ import { systemClock } from '../../../../shared/time/clock.js';
 import type { Column } from '../../output/columns.js';
 import type { ClientCall, ClientHandler } from '../../command.js';
 import type { retryOptions } from './options.js';
-import { counted } from '../../output/counted.js';
+import { counted } from '../../../../shared/text/counted.js';
 import type { ExitName } from '../../exit-codes.js';
 import { readInstance, refuseEmptyState, stateOf, withJobIdentityOnly } from '../../runs/instances.js';
 import { readPayload } from '../../options/read-input.js';

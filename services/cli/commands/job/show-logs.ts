@@ -3,7 +3,7 @@ import type { LogLine__Output } from '../../../../shared/grpc/generated/lts/v1/L
 import { systemClock } from '../../../../shared/time/clock.js';
 import type { ClientHandler } from '../../command.js';
 import type { logsOptions } from './options.js';
-import { counted } from '../../output/counted.js';
+import { counted } from '../../../../shared/text/counted.js';
 import { hasEnded, instanceName, readInstance } from '../../runs/instances.js';
 import { formatTime, type Output, shortName } from '../../output/output.js';
 import type { Target } from '../../target.js';

@@ -3,7 +3,7 @@ import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.j
 import { changedFields } from '../../../../shared/job/changed-fields.js';
 import { systemClock } from '../../../../shared/time/clock.js';
 import type { ClientHandler } from '../../command.js';
-import { counted } from '../../output/counted.js';
+import { counted } from '../../../../shared/text/counted.js';
 import { describeChanges } from '../../output/describe-changes.js';
 import { groupFilter } from '../../options/group-filter.js';
 import { formatTime } from '../../output/output.js';

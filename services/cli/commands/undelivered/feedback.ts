@@ -1,7 +1,7 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { ClientHandler } from '../../command.js';
 import type { feedbackListOptions, feedbackResendOptions } from './options.js';
-import { counted } from '../../output/counted.js';
+import { counted } from '../../../../shared/text/counted.js';
 import { formatTime, shortName } from '../../output/output.js';
 import { exitOfResend } from './resend.js';
 import { UsageError } from '../../usage-error.js';

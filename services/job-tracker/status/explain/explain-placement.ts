@@ -1,6 +1,7 @@
 import type { WaitCause } from '../../../../shared/grpc/generated/lts/v1/WaitCause.js';
 import { capabilityTags } from '../../../../shared/job/job-tree.js';
 import { secretOfTag } from '../../../../shared/secrets/references.js';
+import { counted } from '../../../../shared/text/counted.js';
 import { firstNode, isFull, mayRun } from '../../dispatch/choose-worker.js';
 import type { GroupWorkers } from '../../dispatch/group-workers.js';
 import type { Worker } from '../../dispatch/worker.js';
@@ -66,7 +67,7 @@ function whyBusy(rule: PlacementRule, fitting: readonly Worker[], workers: Group
   const names = named(among.map(({ identity }) => identity.nodeId));
   const isAtLimit = among.every((worker) => isFull(rule, worker, workers.usage));
   const why = isAtLimit
-    ? `${among.length === 1 ? 'has' : 'have'} ${maxPerNode} running ${maxPerNode === 1 ? 'job' : 'jobs'} with the key ${key}, as many as max_per_node allows`
+    ? `${among.length === 1 ? 'has' : 'have'} ${counted(maxPerNode, 'running job')} with the key ${key}, as many as max_per_node allows`
     : `${among.length === 1 ? 'has' : 'have'} no free slot`;
   if (first !== undefined) return `the job waits for node ${names}, which comes first and ${why}`;
   return `${names} ${why}, and no other connected worker may run the job`;

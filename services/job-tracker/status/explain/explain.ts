@@ -1,6 +1,7 @@
 import type { WaitCause } from '../../../../shared/grpc/generated/lts/v1/WaitCause.js';
 import type { Clock } from '../../../../shared/time/clock.js';
 import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
+import { counted } from '../../../../shared/text/counted.js';
 import { roughDuration } from '../../../../shared/time/duration.js';
 import type { GroupWorkers } from '../../dispatch/group-workers.js';
 import type { Worker } from '../../dispatch/worker.js';
@@ -102,7 +103,7 @@ function noWorker(nodeGroup: string, silent: readonly Worker[]): WaitCause {
 function whyNoSlot(online: readonly Worker[]): string {
   const running = online.reduce((sum, worker) => sum + worker.executions.size, 0);
   const who = online.length === 1 ? 'connected worker' : `${online.length} connected workers`;
-  if (running > 0) return `all slots of the ${who} are taken (${running} ${running === 1 ? 'task runs' : 'tasks run'})`;
+  if (running > 0) return `all slots of the ${who} are taken (${counted(running, 'task runs', 'tasks run')})`;
   const granted = online.reduce((sum, { session }) => sum + (session?.granted ?? 0), 0);
   return granted === 0
     ? `the ${who} ${online.length === 1 ? 'has' : 'have'} granted no slots yet`
@@ -167,7 +168,7 @@ export function holdingLimit(group: GroupQueue | undefined, clock: Clock): WaitC
   const { name, gate } = group;
   const executing = busyOf(group);
   const { maxRunning, startsPerSecond } = gate.limits;
-  const running = `${executing} ${executing === 1 ? 'task' : 'tasks'} of group ${name} ${executing === 1 ? 'runs' : 'run'}`;
+  const running = `${counted(executing, 'task')} of group ${name} ${executing === 1 ? 'runs' : 'run'}`;
   switch (gate.reachedLimit(executing, clock)) {
     case 'maxRunning':
       if (splitPause(gate.limits).isPaused)

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import { idFromBytes } from '../../../../shared/ids.js';
 import { partitionOf } from '../../../../shared/partition.js';
+import { counted } from '../../../../shared/text/counted.js';
 import type { Clock } from '../../../../shared/time/clock.js';
 import type { Connection } from '../postgres/connections/connection.js';
 import { findProblems } from '../postgres/invariants.js';
@@ -131,7 +132,7 @@ function refuseUnfinished(db: Database, file: string): void {
   if (executing > 0)
     throw new LtsError(
       'STORE_LOCKED',
-      `${executing} ${executing === 1 ? 'job' : 'jobs'} of ${file} ${executing === 1 ? 'is' : 'are'} with workers; start the tracker again, drain it with "lts node drain", and stop it when nothing runs any more`,
+      `${counted(executing, 'job')} of ${file} ${executing === 1 ? 'is' : 'are'} with workers; start the tracker again, drain it with "lts node drain", and stop it when nothing runs any more`,
     );
   if (count('left_runs') > 0)
     throw new LtsError(
