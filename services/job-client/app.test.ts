@@ -463,7 +463,7 @@ describe('the gateway', () => {
     say(1, 8);
     await eventually(() => heard.length === 1);
     expect(await reconnect()).toBe(5);
-    // What it was before it came here is no answer to who is master now.
+    // The token from before this connection does not say who is master now.
     expect(claims()).toEqual([0]);
     say(500_000_000, 9);
     await eventually(() => alive().at(-1) === 500_000_000);

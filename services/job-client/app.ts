@@ -21,25 +21,30 @@ import { type ClientParts, wireClient } from './wire-client.js';
 import { watchReadiness } from './readiness.js';
 import { serve } from './rpc/serve.js';
 
-/** What surrounds the gateway. */
 export interface JobClientSurroundings {
   log: Logger;
-  /** Default: ZooKeeper when it is configured, otherwise none. A given one is not closed. */
+  /**
+   * Registry of the cluster. Default: ZooKeeper if it is configured, otherwise none. One that is passed in is not
+   * closed.
+   */
   registry?: Registry;
   clock?: Clock;
 }
 
 /** A running gateway. */
 export interface RunningJobClient {
-  /** host:port that it serves on. */
+  /** Listen address, as host:port. */
   readonly address: string;
-  /** A planned leave: takes no more, answers what it has, closes. Never rejects. */
+  /** Shuts down gracefully: refuses new calls, answers the open ones, and closes. Never rejects. */
   drain(): Promise<void>;
 }
 
 const callsWithinMs = 1_000;
 
-/** Starts the gateway. It needs no tracker to be there. Rejects with CONFIG_INVALID, or what opening the FailStore throws. */
+/**
+ * Starts the gateway, even if no tracker is reachable. Rejects with CONFIG_INVALID, or an error from opening the
+ * FailStore.
+ */
 export async function startJobClient(
   config: JobClientConfig,
   { log, registry: given, clock = systemClock }: JobClientSurroundings,
@@ -124,7 +129,7 @@ function openParts(config: JobClientConfig, registry: Registry | undefined, log:
   });
 }
 
-/** Resolves when every submitted job has its answer, or when that takes too long. */
+/** Resolves when every submitted job has its answer, or after a timeout. */
 async function answered({ submitter }: ClientParts, config: JobClientConfig, log: Logger, clock: Clock): Promise<void> {
   const withinMs = config.submitTimeout + callsWithinMs;
   await withDeadline(submitter.whenIdle(), withinMs, 'answering what was submitted', clock).catch((error: unknown) =>

@@ -72,5 +72,5 @@ export const jobClientSettings = defineSettings(
   checkZookeeper,
 );
 
-/** The values of the settings. */
+/** Parsed settings of the gateway. */
 export type JobClientConfig = SettingsOf<typeof jobClientSettings>;

@@ -34,7 +34,7 @@ async function startTracker(port = 0): Promise<FakeTracker> {
 }
 
 function connect(options: JobClientOptions): JobClient {
-  // What nobody takes goes to the disk soon; without one a busy machine gets the time that it needs.
+  // With a data folder, jobs that no tracker accepts go to the disk soon. Without one, a busy machine gets enough time.
   const client = new JobClient({ submitTimeout: options.dataDir === undefined ? 20_000 : 500, ...options });
   clients.push(client);
   return client;
@@ -191,7 +191,7 @@ describe('submit', () => {
     expect(() => new JobClient({ gateway: '127.0.0.1:1', nodeGroup: 'a b' })).toThrow('"a b"');
     const client = connect({ gateway: '127.0.0.1:1' });
     const closed = client.close();
-    // Whoever closes it again waits for the same end, and it takes nothing from now on.
+    // A second close waits for the same end, and the client accepts no more jobs.
     expect(client.close()).toBe(closed);
     expect((await errorOf(client.submit(job('a')))).reason).toBe('CANCELLED');
     await closed;

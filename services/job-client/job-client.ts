@@ -92,7 +92,7 @@ export type SubmittedJob = SubmitResult__Output;
 /** Outcome of a cancel. */
 export type CancelledJobs = CancelJobResponse__Output;
 
-/** A search looks at much. */
+/** Timeout of a search, which may scan many rows. */
 const searchWithinMs = 10_000;
 
 /** Options of `onResult`. */
@@ -136,7 +136,7 @@ export class JobClient {
         'INVALID_ARGUMENT',
         `nodeGroup is ${JSON.stringify(nodeGroup)}; give 1 to 64 of the characters A-Z a-z 0-9 . _ : -`,
       );
-    // Each job that somebody waits for listens.
+    // Each awaited job adds a listener.
     setMaxListeners(0, this.#closing.signal);
     this.#nodeGroup = nodeGroup;
     this.#nodeId = options.nodeId ?? defaultNodeId(nodeGroup, options.dataDir !== undefined);
@@ -319,7 +319,7 @@ export class JobClient {
    * s), and for the replies to pending submits.
    */
   close(): Promise<void> {
-    // What the close causes must find the client closed.
+    // Deferred, so that callbacks triggered by the close find the client closed.
     return (this.#closed ??= Promise.resolve().then(() => this.#close()));
   }
 
@@ -342,8 +342,8 @@ export class JobClient {
 }
 
 /**
- * A client with a data folder has a stable id, so that it finds its stored jobs again. Without one, each client has its
- * own.
+ * Returns the default node id. It is stable with a data folder, so that the client finds its stored jobs again, and
+ * otherwise unique.
  */
 function defaultNodeId(nodeGroup: string, isStable: boolean): string {
   const name = `${hostname()}-${nodeGroup === '' ? 'client' : nodeGroup}`;

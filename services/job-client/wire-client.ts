@@ -14,41 +14,43 @@ import { Outbox } from './outbox/outbox.js';
 import { Canceller } from './submit/canceller.js';
 import { Submitter } from './submit/submitter.js';
 
-/** What the library and the gateway have in common. */
+/** Options that the library and the gateway share. */
 export interface ClientPartsOptions {
   router: Router;
   log: Logger;
   clock: Clock;
   /** Folder with certificates and token. Undefined means plain text. */
   access: string | undefined;
-  /** What the process is, for trackers. */
+  /** User agent that trackers see. */
   agent?: string;
-  /** Milliseconds; see SubmitterSettings. */
+  /** Submit timeout in milliseconds: see SubmitterSettings. */
   submitTimeoutMs: number;
   /** Folder of this node's data; without it there is no FailStore. */
   dataDir: string | undefined;
-  /** Stable name of the node: it finds its FailStore again by it. */
+  /** Stable name of the node, by which it finds its FailStore again. */
   nodeId: string;
   /** Identifies the nodes that share FailStores in the data folder: see StoreScope. */
   scope: Omit<StoreScope, 'kind'>;
   failStoreBytes: number;
 }
 
-/** The parts of a JobClient, wired. */
+/** The wired components of a JobClient. */
 export interface ClientParts extends CallParts {
   submitter: Submitter;
   canceller: Canceller;
   outbox: Outbox | undefined;
-  /** A reason for the drain to look again soon. */
+  /** Makes the drain start a pass soon. */
   wakeDrain(): void;
-  /** Waits for answers of what was given, then closes all. What has no answer by then is stored, or refused. */
+  /**
+   * Waits for the answers to submitted jobs, then closes all components. Jobs still unanswered are stored or refused.
+   */
   close(): Promise<void>;
 }
 
 const maxJobs = 20_000;
 const maxBytes = 64 * 1024 * 1024;
 
-/** Wires the parts. Throws the errors of openFailStore. */
+/** Wires the components. Throws the errors of openFailStore. */
 export function wireClient(options: ClientPartsOptions): ClientParts {
   const { router, log, clock, submitTimeoutMs: timeoutMs } = options;
   const clients = new TrackerClients(clock, options.access, options.agent);

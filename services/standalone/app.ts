@@ -26,17 +26,20 @@ export interface RunningStandalone {
   trackerAddress: string;
   /** Address of the console for browsers. Undefined if it does not run. */
   consoleUrl: string | undefined;
-  /** Where everything is and what to try, for the person who started it. */
+  /** Startup message for the user: addresses, and commands to try. */
   lines: readonly string[];
-  /** Rejects when the tracker or the worker fails for good. */
+  /** Rejects when the tracker or the worker fails permanently. */
   closed: Promise<void>;
   /** Handles promises that runners left unhandled: see RunningTaskTracker. */
   onStray: (error: unknown) => void;
-  /** The worker leaves first, then the gateway, then the tracker: nothing is lost on the way. */
+  /** Stops the worker, then the gateway, then the tracker, so that nothing in flight is lost. */
   drain(): Promise<void>;
 }
 
-/** The settings of a part: its own defaults, what is given here under the same names, and what only the suite knows. */
+/**
+ * Builds the settings of one service from its defaults, the suite's settings of the same names, and values that only
+ * the suite knows.
+ */
 function settingsFor<F extends SettingFields>(
   { fields }: Settings<F>,
   config: StandaloneConfig,
@@ -47,14 +50,14 @@ function settingsFor<F extends SettingFields>(
   return { ...values, ...Object.fromEntries(given), ...own };
 }
 
-/** Each part has its own folder, as in a cluster. */
+/** Returns the access folder of a service. Each has its own, as in a cluster. */
 function accessOf({ access }: StandaloneConfig, part: string): { access?: string } {
   return access === undefined ? {} : { access: join(access, part) };
 }
 
 /**
- * Earlier releases created the store with the default number of partitions, whatever was set. Such a store keeps its
- * number.
+ * Starts the tracker. An existing store keeps its number of partitions, because earlier releases created it with the
+ * default whatever was set.
  */
 async function startTracker(config: StandaloneConfig, log: Logger): Promise<RunningJobTracker> {
   const own = { listen: config.trackerListen, advertise: config.trackerAdvertise, ...accessOf(config, 'tracker') };
@@ -72,10 +75,10 @@ async function startTracker(config: StandaloneConfig, log: Logger): Promise<Runn
   }
 }
 
-/** Why the console does not run; undefined if nobody asked for it. */
+/** Reason why the console does not run. Undefined if it was not requested. */
 type NoConsole = string | undefined;
 
-/** Starts the console. If it cannot start, as when its port is taken, the others are no worse for it. */
+/** Starts the console. A failure, such as a port in use, does not affect the other services. */
 async function openConsole(
   config: StandaloneConfig,
   gateway: string,
@@ -94,7 +97,7 @@ async function openConsole(
 
 /**
  * Starts a JobTracker of its own (local registry; an SQLite store unless another is set), a gateway and a worker.
- * Throws the errors of the parts, after stopping those that had started.
+ * Throws the errors of these services, after stopping those that had started.
  */
 export async function startStandalone(config: StandaloneConfig, { log }: { log: Logger }): Promise<RunningStandalone> {
   const started: { drain(): Promise<void> }[] = [];
@@ -174,14 +177,14 @@ function submitByGrpc(job: object, gateway: string, folder: string | undefined, 
   ].join(' ');
   const data = `-d '${JSON.stringify({ job })}'`;
   const method = 'lts.v1.JobService/SubmitJob';
-  // Elsewhere npx would find another package of that name.
+  // Outside a folder with buf installed, npx would find another package of that name.
   if (!existsSync('node_modules/@bufbuild/buf'))
     return `grpcurl ${folder === undefined ? '-plaintext' : secure} ${data} ${gateway} ${method}`;
   const call = folder === undefined ? `${data} http` : `${secure} ${data} https`;
   return `npx buf curl --protocol grpc ${call}://${gateway}/${method}`;
 }
 
-/** Returns a path as one word of a shell. */
+/** Quotes a path as one word for a shell. */
 function quoted(path: string): string {
   return /^[\w./:-]+$/.test(path) ? path : `'${path.replaceAll("'", String.raw`'\''`)}'`;
 }

@@ -16,8 +16,8 @@ import { taskTrackerSettings } from '../task-tracker/config.js';
 const tracker = jobTrackerSettings.fields;
 
 /**
- * Settings of all services in one process, under the same names. A setting applies to every part that has it. Addresses
- * of other processes are left out.
+ * Settings of all services in one process, under the same names. A setting applies to every service that has it.
+ * Addresses of other processes are left out.
  */
 export const standaloneSettings = defineSettings(
   {
@@ -125,5 +125,5 @@ export const standaloneSettings = defineSettings(
   checkStore,
 );
 
-/** The values of the settings. */
+/** Parsed settings of the suite. */
 export type StandaloneConfig = SettingsOf<typeof standaloneSettings>;

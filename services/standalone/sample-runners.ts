@@ -3,11 +3,11 @@ import { DoNotRetry, RetryLater, type RunnerContext, type Runners } from '../tas
 import { systemClock } from '../../shared/time/clock.js';
 import { parseDuration } from '../../shared/time/duration.js';
 
-// Something to try the suite with: lts job submit --group demo --type <one of these>.
+// Sample runners for trying the suite: lts job submit --group demo --type <one of these>.
 
 const longestSleepMs = 3_600_000;
 
-/** Gives the payload back. */
+/** Returns the payload. */
 function echo({ job, log }: RunnerContext): string {
   log.info(`got ${job.payload.length} bytes`);
   return job.text();
@@ -54,7 +54,7 @@ function checksum({ job }: RunnerContext): object {
   };
 }
 
-/** The runners of the worker that `npm start` brings along. */
+/** The runners of the worker that `npm start` starts. */
 export const sampleRunners: Runners = {
   default: echo,
   echo,
@@ -65,5 +65,5 @@ export const sampleRunners: Runners = {
   checksum,
 };
 
-/** Under the name by which a worker of its own finds them: --runners dist/services/standalone/sample-runners.js. */
+/** Export name that a separate worker expects: --runners dist/services/standalone/sample-runners.js. */
 export { sampleRunners as runners };

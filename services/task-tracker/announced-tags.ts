@@ -3,7 +3,7 @@ import { capabilityTags } from '../../shared/job/job-tree.js';
 import { secretTag } from '../../shared/secrets/references.js';
 import type { Secrets } from '../../shared/secrets/secrets-file.js';
 
-/** Maximum number of tags that a JobTracker takes from a worker. */
+/** Maximum number of tags that a JobTracker accepts from a worker. */
 export const maxTags = 100;
 
 /** The tags of a worker: those of its settings, its secrets, and the fields of jobs that it knows. Throws CONFIG_INVALID. */

@@ -11,12 +11,12 @@ import { TaskTracker } from './task-tracker.js';
 export interface RunningTaskTracker {
   /** The node id, because a worker opens no port. */
   address: string;
-  /** Takes no more tasks, lets runs finish or aborts them, delivers or stores their results, and says goodbye. */
+  /** Accepts no more tasks, lets runs finish or aborts them, delivers or stores their results, and disconnects. */
   drain(): Promise<void>;
   lines: readonly string[];
   /**
-   * Rejects when the worker fails for good (a newer process of this node, a bug in the stream thread). Resolves after
-   * drain().
+   * Rejects when the worker fails permanently (a newer process of this node, a bug in the stream thread). Resolves
+   * after drain().
    */
   closed: Promise<void>;
   /**

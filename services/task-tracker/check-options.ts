@@ -88,7 +88,7 @@ function isTags(tags: unknown): boolean {
   return Array.isArray(tags) && tags.length <= maxTags && tags.every(isTag);
 }
 
-/** Names a number that is out of its bounds. */
+/** Adds a problem if the number is out of bounds. */
 export function checkNumber(name: string, value: number, least: number, most: number, problems: string[]): void {
   if (!Number.isInteger(value) || value < least || value > most)
     problems.push(`${name}: ${String(value)} is not a whole number from ${least} to ${most}`);

@@ -81,7 +81,7 @@ export const taskTrackerSettings = defineSettings(
   checkZookeeper,
 );
 
-/** The values of the settings. */
+/** Parsed settings of a worker. */
 export type TaskTrackerConfig = SettingsOf<typeof taskTrackerSettings>;
 
 const { runners: _runners, ...withoutRunners } = taskTrackerSettings.fields;
@@ -96,5 +96,5 @@ export const agentSettings = defineSettings(
   checkZookeeper,
 );
 
-/** The values of the settings of an agent. */
+/** Parsed settings of an agent. */
 export type AgentConfig = SettingsOf<typeof agentSettings>;

@@ -19,7 +19,7 @@ async function restart(tracker: FakeJobTracker): Promise<void> {
   await eventually(() => tracker.sessions.length > before && tracker.session.granted > 0);
 }
 
-/** What lies in the FailStore of the node, by kind, from a process that has ended. */
+/** Returns the entries that an ended process left in the node's FailStore, by kind. */
 function stored(dataDir: string, nodeId: string): { kind: string; incarnation: string }[] {
   const store = openFailStore({
     dir: join(dataDir, 'task-tracker', 'g'),
@@ -225,7 +225,7 @@ describe('the node id', () => {
     ];
     expect(first.nodeId).not.toBe(second.nodeId);
     await first.drain(0);
-    // While the second one looks through what the first one left, its name is not free.
+    // While the second worker scans the first one's FailStore, that name is not free.
     await eventually(async () => {
       const next = await startWorker(tracker, () => undefined, { dataDir });
       if (next.nodeId !== first.nodeId) await next.drain(0);

@@ -122,7 +122,7 @@ describe('a time-out', () => {
     expect([tracker.results, tracker.session.granted]).toEqual([[], 1]);
     held.open();
     await eventually(() => tracker.session.granted === 2);
-    // What the code gave after its time is no success.
+    // A result returned after the timeout is no success.
     expect(tracker.results).toMatchObject([
       { outcome: 'ATTEMPT_OUTCOME_EXCEPTION', message: 'timed out after 100 ms' },
     ]);

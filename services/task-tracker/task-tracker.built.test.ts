@@ -236,7 +236,7 @@ describe('a worker', () => {
       const count = Math.min(left, session.unused);
       session.tasks(Array.from({ length: count }, () => taskOf({})));
       left -= count;
-      // What may be out now: what runs and what the tracker may still send.
+      // Tasks in flight: the running ones and those that the tracker may still send.
       expect(session.granted - session.results.length).toBeLessThanOrEqual(4 + 4);
     }
     await eventually(() => session.results.length === 200);

@@ -227,7 +227,7 @@ export class TaskTracker {
 
   #died(error: LtsError): void {
     this.#fail(error);
-    // The thread cannot confirm it any more.
+    // The thread can no longer confirm the shutdown.
     this.#left.resolve();
   }
 
@@ -243,7 +243,7 @@ export class TaskTracker {
   }
 
   async #failLater(error: LtsError): Promise<void> {
-    // Only a thread that lives can still store results; one that does not answer is not waited for.
+    // Only a live thread can still store results. One that does not answer is not waited for.
     this.#thread?.post({ kind: 'leave', graceMs: 0 });
     await withDeadline(this.#left.promise, 5_000, 'storing results').catch(() => undefined);
     await this.#end();
@@ -258,10 +258,10 @@ export class TaskTracker {
   }
 }
 
-/** Workers that leave on a signal. They share one listener, because Node.js warns of a leak when there are many. */
+/** Workers that drain on a signal. They share one listener, because Node.js warns of a leak when there are many. */
 const untilSignal = new Set<TaskTracker>();
 
-/** A second signal ends the process. */
+/** Drains all these workers. A second signal ends the process. */
 function leaveAll(): void {
   removeSignalHandlers();
   for (const worker of untilSignal) void worker.drain();
@@ -271,7 +271,7 @@ function removeSignalHandlers(): void {
   process.off('SIGTERM', leaveAll).off('SIGINT', leaveAll);
 }
 
-/** A promise with its levers, whose rejection need not be listened to. */
+/** A promise with its resolve and reject functions. Its rejection needs no handler. */
 interface Signal {
   promise: Promise<void>;
   resolve(): void;

@@ -9,7 +9,6 @@ import { isPassing, OwnerSearch, toCallError } from './owner-search.js';
 import type { Router } from './router.js';
 import type { TrackerClients } from './tracker-clients.js';
 
-/** What calls need. */
 export interface CallParts {
   router: Router;
   clients: TrackerClients;
@@ -17,8 +16,8 @@ export interface CallParts {
 }
 
 /**
- * Calls the owner of the group that a request names, or any owner: follows NOT_OWNER and tries again elsewhere until the
- * time is up. For calls that may be repeated. Throws LtsError.
+ * Calls the owner of the request's group, or any owner. Follows NOT_OWNER and retries elsewhere until the timeout, so
+ * the call must be idempotent. Throws LtsError.
  */
 export function callOwner<Name extends UnaryName>(
   parts: CallParts,
@@ -32,9 +31,9 @@ export function callOwner<Name extends UnaryName>(
 }
 
 /**
- * The same for any call and group.
+ * Like callOwner, for any call and group.
  *
- * @param heldMs time for which the tracker may hold its answer back, besides `timeoutMs`
+ * @param heldMs time for which the tracker may delay its answer (long poll), in addition to `timeoutMs`
  */
 export async function sendToOwner(
   { router, clients, clock }: CallParts,

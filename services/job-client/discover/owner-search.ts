@@ -8,7 +8,7 @@ import type { Clock } from '../../../shared/time/clock.js';
 import { proxyAnswer } from '../../../shared/errors/proxy-answer.js';
 import type { Router } from './router.js';
 
-/** Another try, maybe elsewhere, can help; the same ids make it safe. */
+/** Reasons for which a retry, perhaps at another tracker, can help. The same ids make it safe. */
 const passing = new Set<Reason>([
   'NOT_OWNER',
   'LOADING',
@@ -23,10 +23,10 @@ const passing = new Set<Reason>([
   'CANCELLED',
 ]);
 
-/** The address is the right one; it only needs time. */
+/** Reasons that mean the address is right and only needs time. */
 const staying = new Set<Reason>(['LOADING', 'OLDER_TRACKER', 'STORE_LOCKED', 'STORE_FAILED']);
 
-/** Whether it is worth to try again with the same ids. */
+/** Whether a retry with the same ids can help. */
 export function isPassing(reason: string): boolean {
   return passing.has(reason as Reason);
 }
@@ -35,7 +35,7 @@ const brokenCodes = new Set([status.UNAVAILABLE, status.CANCELLED, status.INTERN
 
 const adviceForTrackers = 'start a JobTracker, or check the setting trackers';
 
-/** The error of a call to this address. What no tracker said, but the connection, is NO_TRACKER. */
+/** Converts the error of a call to this address. A connection error becomes NO_TRACKER. */
 export function toCallError(error: unknown, address: string, advice = adviceForTrackers): LtsError {
   const { code, metadata, details } = error as Partial<ServiceError>;
   const hasReason = (metadata?.get(reasonKey).length ?? 0) > 0;
@@ -66,9 +66,9 @@ export class OwnerSearch {
   readonly #clock: Clock;
   readonly #until: number;
   readonly #failed = new Set<string>();
-  /** By group: trackers that refused it and were not named as its owner since. */
+  /** Trackers that refused a group and were not named as its owner since, by group. */
   readonly #refused = new Map<string, Set<string>>();
-  /** By group: the owner that a tracker named. */
+  /** Owner that a tracker named, by group. */
   readonly #named = new Map<string, string>();
   #pauses = 0;
   #hops = 0;
@@ -79,20 +79,20 @@ export class OwnerSearch {
     this.#until = clock.monotonic() + timeoutMs;
   }
 
-  /** Longest time for one try: while others can be tried, a silent tracker must not use up all of it. */
+  /** Timeout of one try. While other trackers can be tried, a silent one must not use up all the time. */
   get tryMs(): number {
     const left = Math.max(this.#until - this.#clock.monotonic(), 1);
     return this.#router.trackers.length > 1 ? Math.max(left * 0.5, Math.min(left, 250)) : left;
   }
 
-  /** Whether time is up. */
+  /** Whether the deadline has passed. */
   get isOver(): boolean {
     return this.#clock.monotonic() >= this.#until;
   }
 
   /**
-   * Where to send what concerns the group; undefined when no address is known. What names no group goes to an owner too:
-   * only owners know workers and queues.
+   * Returns the address for a call about the group, or undefined if none is known. A call without a group also goes to
+   * an owner, because only owners know workers and queues.
    */
   pick(nodeGroup: string): string | undefined {
     const refused = this.#refused.get(nodeGroup);
@@ -105,7 +105,7 @@ export class OwnerSearch {
     return other ?? owner ?? trackers[0];
   }
 
-  /** The address did not take it, for this reason; others are tried first, where that can help. */
+  /** Records that the address failed for this reason. Other addresses are then tried first, if that can help. */
   failed(address: string, reason: Reason): void {
     if (staying.has(reason)) return;
     this.#failed.add(address);
@@ -114,16 +114,18 @@ export class OwnerSearch {
     this.#router.noteUnreachable(address);
   }
 
-  /** The address does not own the group. Gives whether it named an owner to which it is worth to go at once. */
+  /**
+   * Records that the address does not own the group. Returns whether it named an owner that is worth trying at once.
+   */
   follow(nodeGroup: string, address: string, owner: string): boolean {
     this.#named.delete(nodeGroup);
     const refused = this.#refused.get(nodeGroup) ?? new Set();
     this.#refused.set(nodeGroup, refused.add(address));
     if (owner === '' || owner === address) return false;
     this.#named.set(nodeGroup, owner);
-    // It may have refused during its takeover, so the newer answer counts.
+    // The owner may have refused during its takeover, so the newer answer counts.
     refused.delete(owner);
-    // What names no group goes to whom it concerns this time.
+    // The owner for a call without a group is valid only for that call.
     if (nodeGroup !== '') this.#router.noteOwner(nodeGroup, owner);
     return !this.#failed.has(owner) && this.#hops < 4;
   }
@@ -141,7 +143,7 @@ export class OwnerSearch {
     }
     const untried = this.#router.trackers.some((address) => !this.#failed.has(address));
     if (!untried) this.#failed.clear();
-    // A tracker names it as the owner now, so the earlier failure no longer counts.
+    // A tracker names this address as the owner now, so its earlier failure no longer counts.
     for (const owner of this.#named.values()) this.#failed.delete(owner);
     const pause = backoffMs(this.#pauses++, untried ? 10 : 50, 500);
     await this.#clock.sleep(Math.min(pause, left));

@@ -1,16 +1,16 @@
 import type { Subscription } from '../../../shared/registry/registry.js';
 
-/** Knows where calls go. A ClusterWatcher is one. */
+/** Routing table for calls. ClusterWatcher implements it. */
 export interface Router {
-  /** host:port of all that may be tried, the best first. */
+  /** host:port of all trackers that may be tried, best first. */
   readonly trackers: readonly string[];
   /** host:port of the live trackers, as far as known. Results come from each of them. */
   readonly live: readonly string[];
-  /** Whether one of them answers right now, as far as is known. */
+  /** Whether a tracker is known to answer right now. */
   readonly connected: boolean;
   /** Version of the newest map. 0 before the first. */
   readonly mapVersion: number;
-  /** What to do when an address does not answer. Default: for addresses of JobTrackers. */
+  /** Advice for the error when an address does not answer. Default: the advice for JobTrackers. */
   readonly advice?: string;
   ownerOf(nodeGroup: string): string | undefined;
   noteOwner(nodeGroup: string, address: string): void;
@@ -19,7 +19,7 @@ export interface Router {
   close(): void;
 }
 
-/** Everything goes to one gateway, which finds the owners itself. */
+/** Creates a router that sends all calls to one gateway, which finds the owners itself. */
 export function gatewayRouter(address: string): Router {
   return {
     trackers: [address],

@@ -7,12 +7,12 @@ import { answerOf, startCall, type UnaryCall } from '../../../shared/grpc/unary-
 import type { Clock } from '../../../shared/time/clock.js';
 import { SubmitStream } from '../submit/submit-stream.js';
 
-/** The clients of one address; those for calls share a connection. */
+/** The gRPC clients of one address. Those for calls share a connection. */
 export interface ClientsOfTracker {
   /**
    * Makes a unary call. Rejects with the error of gRPC.
    *
-   * @param isHeld the tracker holds its answer back, so the call goes on a connection for such calls
+   * @param isHeld whether the call is a long poll, which uses a separate connection
    */
   send(call: UnaryCall, deadline: number, isHeld: boolean): Promise<unknown>;
   submits: SubmitStream;
@@ -32,7 +32,7 @@ export class TrackerClients {
 
   /**
    * @param access folder with certificates and token. Undefined means plain text
-   * @param agent what this process is; see openClient
+   * @param agent user agent of this process; see openClient
    */
   constructor(clock: Clock, access?: string, agent?: string) {
     this.#clock = clock;
@@ -40,7 +40,7 @@ export class TrackerClients {
     this.#agent = agent;
   }
 
-  /** Whether each call has a token of this process. */
+  /** Whether each call carries a token of this process. */
   get hasToken(): boolean {
     return this.#access !== undefined;
   }

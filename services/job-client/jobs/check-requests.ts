@@ -68,7 +68,7 @@ const pageToken = formed(/^[ -~]{0,1000}$/, 'give next_page_token of the page be
 const pageSize = whole(0, 1_000, '');
 
 const nameFields = { instance_id: instanceIdCheck, task_id: taskIdCheck, node_group: groupCheck };
-// The type checker asks for new fields of the contract.
+// Checks of the filter's fields. A new field of the contract does not compile until it is listed.
 const filterFields: Record<keyof ListInstancesRequest, FieldCheck> = {
   node_group: groupCheck,
   task_id: taskIdCheck,
@@ -126,7 +126,7 @@ export function checkJobFilter(filter: JobFilter): ListInstancesRequest {
   return checkRequest(filter, filterFields);
 }
 
-/** Fields that say which jobs run again. */
+/** Fields that select the jobs to run again. */
 const choosing = [
   'instance_id',
   'task_id',
@@ -139,7 +139,7 @@ const choosing = [
 ] as const;
 
 export function checkJobRetry(retry: JobRetry): RetryJobsRequest {
-  // A variable without a value must not stand for all jobs of the group.
+  // An empty value must not select all jobs of the group.
   for (const field of choosing) {
     const value: unknown = retry?.[field];
     const isEmpty =

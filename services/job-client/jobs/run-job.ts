@@ -31,7 +31,6 @@ export class JobFailed extends Error {
   }
 }
 
-/** What running needs of the client. */
 export interface RunParts {
   submit(job: NewJob): Promise<SubmitResult__Output>;
   waiter: EndWaiter;

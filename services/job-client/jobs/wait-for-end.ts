@@ -4,25 +4,25 @@ import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Ins
 import { callOwner, type CallParts } from '../discover/call-owner.js';
 import { isPassing } from '../discover/owner-search.js';
 
-/** How long one call takes at most, while trackers are looked for. */
+/** Timeout of one call, including the search for a tracker. */
 const callWithinMs = 10_000;
-/** How long a tracker holds back its answer: less than a gateway's deadline. */
+/** Duration of a long poll at the tracker. It is shorter than a gateway's deadline. */
 const answerWithinMs = 1_500;
 /**
- * Maximum calls that wait for an end at the same time, because a connection has room for about a hundred. The others
- * poll.
+ * Maximum concurrent long polls, because a connection has room for about a hundred calls. Further waits use short
+ * polls.
  */
 const mostHeld = 50;
 const firstPauseMs = 20;
 const longestPauseMs = 1_000;
-/** An accepted job that is not found so often in a row is gone. */
+/** Number of consecutive misses after which an accepted job counts as gone. */
 const mostMisses = 5;
 
-/** Which run. */
+/** The run to wait for. */
 export interface AwaitedRun {
   id: string;
   nodeGroup: string;
-  /** The job is still in a FailStore and cannot be found before it is sent. */
+  /** Whether the job is still in a FailStore. It cannot be found before it is sent. */
   isStored: boolean;
 }
 
@@ -45,7 +45,7 @@ export class EndWaiter {
     this.#parts = parts;
   }
 
-  /** Resolves with the ended run, whatever its state. Rejects with the reason of the signal, or what asking ended with. */
+  /** Resolves with the ended run, whatever its state. Rejects with the reason of the signal, or the error of a poll. */
   async end({ id, nodeGroup, isStored }: AwaitedRun, signal: AbortSignal): Promise<Instance__Output> {
     const { clock } = this.#parts;
     for (let pauseMs = firstPauseMs, misses = 0; ; pauseMs = Math.min(pauseMs * 2, longestPauseMs)) {
@@ -60,7 +60,7 @@ export class EndWaiter {
         const { reason } = toLtsError(error);
         if (reason === 'INSTANCE_NOT_FOUND' ? !isStored && ++misses >= mostMisses : !mayPass(reason)) throw error;
       }
-      // Older trackers hold no answer back.
+      // Older trackers do not support long polls and answer at once.
       const leftMs = pauseMs - (clock.monotonic() - askedAt);
       if (leftMs > 0) await clock.sleep(leftMs, signal);
     }

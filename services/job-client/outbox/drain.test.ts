@@ -80,7 +80,7 @@ it('sends all other entries when one entry makes each call fail that contains it
     drain.wake();
     return store.get(breaking)?.lastError?.includes('the connection is gone');
   });
-  // What comes later passes it, too.
+  // A later entry overtakes it, too.
   ids.push(put(store, 'later'));
   await eventually(() => !left());
   tracker.onCall = () => undefined;
@@ -93,7 +93,7 @@ it('sends all waiting entries once a tracker is back, although new ones keep arr
   const { store, dir } = openStore();
   const first = put(store, 'first');
   let reads = 0;
-  // Whenever the drain looks for more, there is more.
+  // Each read of the drain finds more entries.
   const growing = new Proxy(store, {
     get: (target, name): unknown => {
       const value: unknown = Reflect.get(target, name, target);

@@ -19,31 +19,31 @@ const batchEntries = 500;
 const batchBytes = 3 * 1024 * 1024;
 const cancelsAtOnce = 16;
 const firstPauseMs = 50;
-/** Number of tries after which an entry that makes the scheduler fail is set apart. */
+/** Number of tries after which an entry that makes the scheduler fail is marked dead. */
 const maxFaults = 10;
 /** Interval between checks while there is nothing to send. New entries wake it earlier. */
 const restMs = 30_000;
 
-/** What one pass over the entries left undone: they wait for the next one, and so do those behind them. */
+/** State of one pass over the entries. Held groups and keys, with all their later entries, wait for the next pass. */
 interface Pass {
   heldGroups: Set<string>;
   heldKeys: Set<string>;
   sent: number;
 }
 
-/** What became of a tried entry. */
+/** Outcome of one try to send an entry. */
 interface Fate {
   entry: StoredEntry;
-  /** `unanswered` and `full` let the group wait, `later` only the key. */
+  /** Kind of outcome. `unanswered` and `full` hold the group, `later` only the key. */
   was: 'taken' | 'unanswered' | 'full' | 'later' | 'refused';
   error: string;
 }
 
 /**
- * Empties the outbox, pass by pass in the order of arrival. A pass tries what was there at its start: what it holds back
- * gets its next chance however much arrives meanwhile. In a batch each key is there once, so entries of a key keep their
- * order. Each entry has an outcome of its own: taken → removed; refused for good → dead; a full backlog → its
- * group waits for the next pass; no answer → likewise. Passes that move nothing come at growing intervals.
+ * Empties the outbox in passes, in order of arrival. A pass tries the entries that existed at its start, so held
+ * entries get their next try however many arrive meanwhile. A batch has each key once, so entries of a key keep their
+ * order. Each entry has its own outcome: accepted → removed; refused permanently → dead; full backlog or no answer →
+ * its group waits for the next pass. Passes without progress back off.
  */
 export class Drain {
   readonly #parts: CallParts;
@@ -55,7 +55,7 @@ export class Drain {
   #timer: Timer | undefined;
   #running: Promise<void> | undefined;
   #idlePasses = 0;
-  /** A pass is about to begin because of wake(). */
+  /** Whether wake() has scheduled a pass. */
   #woken = false;
   #closed = false;
 
@@ -68,21 +68,21 @@ export class Drain {
     this.#arm(0);
   }
 
-  /** A new entry was stored. It waits while older entries cannot be sent. */
+  /** Schedules a pass for a newly stored entry. The entry waits while older ones cannot be sent. */
   stored(): void {
     if (this.#idlePasses === 0) this.wake();
   }
 
-  /** The world has changed: look soon. */
+  /** Starts a pass soon, because sending may succeed now. */
   wake(): void {
     this.#idlePasses = 0;
-    // Only the first call of a pause sets its end: calls that come all the time must not put it off for ever.
+    // Only the first call during a pause sets the timer, so that frequent calls cannot postpone the pass forever.
     if (this.#running !== undefined || this.#woken) return;
     this.#woken = true;
     this.#arm(firstPauseMs);
   }
 
-  /** Ends after the batch that is out. */
+  /** Stops after the batch in flight. */
   async close(): Promise<void> {
     this.#closed = true;
     this.#timer?.cancel();
@@ -219,7 +219,7 @@ export class Drain {
       if (was === 'later') pass.heldKeys.add(entry.key);
       if (was !== 'unanswered') this.#outbox.release(nodeGroup);
       if (was === 'taken') taken.push(entry.id);
-      // While nobody answers, one entry with that error is enough.
+      // While no tracker answers, it is enough to record that error on one entry.
       else if (was !== 'unanswered' || unanswered++ === 0) tries.push({ id: entry.id, error, dead: was === 'refused' });
       if (was === 'refused')
         this.#log.warn('failstore.dead', {
@@ -235,10 +235,13 @@ export class Drain {
   }
 }
 
-/** Entries that may be sent now: nothing before them of the same key or of a group that waits, and no more than its share. */
+/**
+ * Selects the entries that may be sent now: those without an earlier entry of the same key, of groups that are not
+ * held, up to each group's share.
+ */
 function choose(entries: readonly StoredEntry[], pass: Pass, poison: PoisonSearch, now: number): StoredEntry[] {
   const keys = new Set<string>();
-  /** By group: the number of entries taken, and the room for them. */
+  /** Number of selected entries and their limit, by group. */
   const taken = new Map<string, { count: number; room: number }>();
   const chosen = entries.filter((entry) => {
     const { nodeGroup } = splitKey(entry.key);

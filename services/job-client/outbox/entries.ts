@@ -3,20 +3,20 @@ import type { CancelJobRequest } from '../../../shared/grpc/generated/lts/v1/Can
 import { newId } from '../../../shared/ids.js';
 import { keyOf, type PendingJob } from '../submit/pending-job.js';
 
-/** What entries are: a job as its bytes, or a cancel as JSON. */
+/** Kind of an entry: a job as bytes, or a cancel as JSON. */
 export type EntryKind = 'SUBMIT' | 'CANCEL';
 
-/** A cancel that waits. */
+/** A cancel in the outbox. */
 export interface StoredCancel {
-  /** Empty: by task. */
+  /** Id of the run. Empty for a cancel by task. */
   instanceId: string;
   taskId: string;
   nodeGroup: string;
-  /** Wall time in milliseconds: what was submitted later is not meant. */
+  /** Wall time of the cancel in milliseconds. Later submissions are not affected. */
   at: number;
 }
 
-/** A submit to keep. Its id is the instance id, so that a repeat is no second entry. */
+/** Creates the entry of a submit. Its id is the instance id, so a repeat creates no second entry. */
 export function submitEntry(job: PendingJob): NewEntry {
   return {
     id: job.instanceId,
@@ -26,25 +26,25 @@ export function submitEntry(job: PendingJob): NewEntry {
   };
 }
 
-/** A cancel to keep, behind the entries of this key. */
+/** Creates the entry of a cancel, which queues behind the entries of this key. */
 export function cancelEntry(request: CancelJobRequest, key: string, at: number): NewEntry {
   const { instance_id: instanceId = '', node_group: nodeGroup = '' } = request;
   const stored: StoredCancel = { instanceId, taskId: splitKey(key).taskId, nodeGroup, at };
   return { id: newId(), kind: 'CANCEL' satisfies EntryKind, key, body: Buffer.from(JSON.stringify(stored)) };
 }
 
-/** The cancel in an entry. */
+/** Parses the cancel in an entry. */
 export function storedCancel(entry: StoredEntry): StoredCancel {
   return JSON.parse(entry.body.toString()) as StoredCancel;
 }
 
-/** Group and task of a key. */
+/** Splits a key into group and task. */
 export function splitKey(key: string): { nodeGroup: string; taskId: string } {
   const at = key.indexOf('\n');
   return { nodeGroup: key.slice(0, at), taskId: key.slice(at + 1) };
 }
 
-/** The instance that an entry is about; empty for a cancel by task. */
+/** Returns the instance id of an entry. Empty for a cancel by task. */
 export function instanceOf(info: EntryInfo, read: (id: string) => StoredEntry | undefined): string {
   if (info.kind === 'SUBMIT') return info.id;
   const entry = read(info.id);

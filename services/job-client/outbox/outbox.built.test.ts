@@ -86,7 +86,7 @@ describe('what was answered STORED_LOCALLY', () => {
     expect(stored.length).toBe(first.acked.length);
     const tracker = new FakeTracker();
     trackers.push(tracker);
-    // Each batch is answered, but some of the senders die before they can note it.
+    // Each batch is answered, but some of the senders die before they can record it.
     const delivered: string[] = [];
     tracker.onJob = ({ instance_id }) => void delivered.push(instance_id);
     await tracker.start(port);

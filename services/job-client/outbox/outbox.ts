@@ -28,9 +28,9 @@ import { cancelEntry, submitEntry } from './entries.js';
  * younger one (by the time in its id), and a cancel by task spares instances younger than the cancel.
  */
 
-/** How long entries wait for others to share their transaction, in milliseconds. */
+/** Time for which entries are collected for one transaction, in milliseconds. */
 const gatherMs = 1;
-/** More are not gathered. */
+/** Maximum entries in one transaction. */
 const gatherEntries = 1_000;
 const gatherBytes = 4 * 1024 * 1024;
 
@@ -45,11 +45,11 @@ export class Outbox {
   readonly #log: Logger;
   readonly #clock: Clock;
   readonly #onStored: () => void;
-  /** Groups whose last job was not taken in time. */
+  /** Groups whose last job was not accepted in time. */
   readonly #heldGroups = new Set<string>();
   #waiting: Waiting[] = [];
   #waitingBytes = 0;
-  /** Keys of those in `#waiting`. */
+  /** Keys of the entries in `#waiting`. */
   readonly #waitingKeys = new Set<string>();
   #timer: Timer | undefined;
 
@@ -68,14 +68,17 @@ export class Outbox {
     return this.#holdsKey(keyOf(nodeGroup, taskId));
   }
 
-  /** Keeps a job and answers STORED_LOCALLY, or a refusal when there is no room. */
+  /** Stores a job and answers STORED_LOCALLY, or refuses it if there is no room. */
   add(job: PendingJob): void {
     this.#enqueue(submitEntry(job), (error) =>
       job.sink.settle(job.index, error === undefined ? stored(job) : rejected(job, error)),
     );
   }
 
-  /** Keeps jobs that no tracker took in time; more of their groups come straight here until one is taken. */
+  /**
+   * Stores jobs that no tracker accepted in time. Further jobs of their groups come straight here until one is
+   * accepted.
+   */
   addUnsent(jobs: readonly PendingJob[]): void {
     for (const job of jobs) {
       if (job.needsUpdate !== true) this.#heldGroups.add(job.nodeGroup);
@@ -83,7 +86,7 @@ export class Outbox {
     }
   }
 
-  /** Keeps a cancel when its job, or an earlier call for it, is still here. Gives undefined when it is not. */
+  /** Stores a cancel if its job, or an earlier call for it, is still here. Otherwise returns undefined. */
   addCancel(request: CancelJobRequest): Promise<void> | undefined {
     const key = this.#keyOfCancel(request);
     if (key === undefined || !this.#holdsKey(key)) return undefined;
@@ -94,17 +97,17 @@ export class Outbox {
     });
   }
 
-  /** The scheduler answers for the group again. */
+  /** Stops holding a group, because the scheduler answers for it again. */
   release(nodeGroup: string): void {
     this.#heldGroups.delete(nodeGroup);
   }
 
-  /** Nothing is left to send: nothing is held. */
+  /** Stops holding all groups, because nothing is left to send. */
   releaseAll(): void {
     this.#heldGroups.clear();
   }
 
-  /** Stores now what still gathers. */
+  /** Stores the buffered entries now. */
   flush(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
@@ -166,7 +169,7 @@ function stored(job: PendingJob): SubmitResult__Output {
   });
 }
 
-/** An answer that no tracker has given. It has all fields, as those of trackers have. */
+/** Creates a result that comes from no tracker. It has all fields, like a tracker's result. */
 function localResult(result: Partial<SubmitResult__Output>): SubmitResult__Output {
   return Object.assign(newSubmitResult(), result);
 }

@@ -2,16 +2,16 @@
 const nextTurnMs = 10_000;
 
 interface Share {
-  /** Entries that the next call takes at most. */
+  /** Maximum entries in the next call. */
   most: number;
-  /** Entries that were alone in vain, and when they have their turn. */
+  /** Time of the next try, by id of an entry that failed alone. */
   readonly postponed: Map<string, number>;
 }
 
 /**
- * Finds an entry that breaks every call with it and gives no answer that says so. After a failed call the next one
- * takes half as much of the group, and an entry that failed alone lets the others go first, so they get through. While
- * no tracker can be reached this costs nothing, because each pass makes one call of any size.
+ * Isolates a poison entry, which breaks every call that contains it without an answer that identifies it. After a
+ * failed call the next one takes half as many entries of the group, and an entry that failed alone lets the others go
+ * first. This costs nothing while no tracker is reachable, because each pass makes one call of any size.
  */
 export class PoisonSearch {
   readonly #shares = new Map<string, Share>();
@@ -28,7 +28,7 @@ export class PoisonSearch {
     return taken === 0 && turn <= now ? 1 : 0;
   }
 
-  /** Nobody answered a call with these entries of the group. */
+  /** Records that a call with these entries of the group got no answer. */
   failed(group: string, ids: readonly string[], now: number): void {
     const share = this.#shares.get(group) ?? { most: 0, postponed: new Map<string, number>() };
     this.#shares.set(group, share);
@@ -38,7 +38,7 @@ export class PoisonSearch {
     share.most = ids.length === 1 ? Math.max(1, share.most) : ids.length >> 1;
   }
 
-  /** A call with these entries of the group was answered. */
+  /** Records that a call with these entries of the group was answered. */
   answered(group: string, ids: readonly string[]): void {
     const share = this.#shares.get(group);
     if (share === undefined) return;
@@ -46,13 +46,13 @@ export class PoisonSearch {
     for (const id of ids) share.postponed.delete(id);
   }
 
-  /** Nothing else is left of the group: what was postponed has its turn. */
+  /** Makes the postponed entries of the group due, because no others are left. */
   resume(group: string): void {
     const postponed = this.#shares.get(group)?.postponed;
     for (const id of postponed?.keys() ?? []) postponed?.set(id, 0);
   }
 
-  /** Nothing at all is left. */
+  /** Forgets all groups, because the outbox is empty. */
   clear(): void {
     this.#shares.clear();
   }

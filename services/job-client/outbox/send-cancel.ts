@@ -7,8 +7,8 @@ import { storedCancel } from './entries.js';
 const alive = ['INSTANCE_STATE_WAITING', 'INSTANCE_STATE_READY', 'INSTANCE_STATE_EXECUTING'] as const;
 
 /**
- * Sends a cancel that waited. One by task means what was there when it was made: it goes to the schedule of the task
- * when that is not younger, otherwise to its living instances that are not. What is gone needs no cancel. Throws LtsError.
+ * Sends a stored cancel. A cancel by task applies only to jobs that existed at its time: the task's schedule if that is
+ * old enough, otherwise its live instances that are. Jobs that are gone are ignored. Throws LtsError.
  */
 export async function sendCancel(parts: CallParts, entry: StoredEntry, timeoutMs: number): Promise<void> {
   const { instanceId, taskId, nodeGroup, at } = storedCancel(entry);
@@ -29,12 +29,12 @@ export async function sendCancel(parts: CallParts, entry: StoredEntry, timeoutMs
   }
 }
 
-/** What it gives; undefined when what is meant is not there. */
+/** Returns the result of the call, or undefined if its target does not exist. */
 async function unlessGone<T>(call: Promise<T>): Promise<T | undefined> {
   try {
     return await call;
   } catch (error) {
-    // A tracker of the former release knows no schedules.
+    // A tracker of the previous release does not support schedules.
     if (['INSTANCE_NOT_FOUND', 'NOT_FOUND', 'UNSUPPORTED'].includes(toLtsError(error).reason)) return undefined;
     throw error;
   }

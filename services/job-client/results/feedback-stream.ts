@@ -13,10 +13,10 @@ import type { Clock, Timer } from '../../../shared/time/clock.js';
 import { toCallError } from '../discover/owner-search.js';
 import type { TrackerClients } from '../discover/tracker-clients.js';
 
-/** Acks are sent after this time, or when this number is reached. */
+/** Delay and number of acks after which a frame is sent. */
 const gatherMs = 1;
 const ackIds = 500;
-/** Longest wait for the first frame of a tracker. */
+/** Timeout for the first frame of a tracker. */
 const helloTimeoutMs = 3_000;
 /** Maximum time for a tracker to store the last acks when the receiver leaves. */
 const leaveTimeoutMs = 3_000;
@@ -25,22 +25,21 @@ const steadyMs = 5_000;
 /** Maximum characters of a handler's error. */
 const messageChars = 1_024;
 
-/** What the stream to one tracker needs. */
 export interface FeedbackStreamParts {
   clients: TrackerClients;
   clock: Clock;
   log: Logger;
-  /** The first frame. Its `master_token` says what the receiver was before it connected here. */
+  /** The first frame. Its `master_token` is the token that the receiver had before it connected here. */
   hello: FeedbackHello;
-  /** Results of one frame; each is later acked or failed on the stream that it came from. */
+  /** Called with the results of one frame. Each is later acked or failed on the stream that it came from. */
   onResults: (from: FeedbackStream, results: readonly JobResult__Output[]) => void;
   /** Called with the master of the group, according to this tracker. */
   onMaster: (master: GroupMaster__Output) => void;
-  /** The token under which this receiver takes itself for the master now; 0: it does not. */
+  /** Returns the token with which this receiver is the master now, or 0 if it is not. */
   masterToken: () => number;
-  /** The time of this receiver, which GroupMaster brings back; 0: it has none. */
+  /** Returns the clock time of this receiver, which GroupMaster echoes, or 0 if it has none. */
   clientTime: () => number;
-  /** The tracker knows the receiver. */
+  /** Called when the tracker has registered the receiver. */
   onOpen?: () => void;
 }
 
@@ -50,7 +49,9 @@ interface Open {
   timer: Timer;
 }
 
-/** The receiver at one tracker: connected again after every loss, until it is closed. So long the process does not end by itself. */
+/**
+ * A receiver's stream to one tracker. It reconnects after every loss, and keeps the process alive until it is closed.
+ */
 export class FeedbackStream {
   readonly address: string;
   readonly #parts: FeedbackStreamParts;
@@ -74,27 +75,30 @@ export class FeedbackStream {
     this.#connect();
   }
 
-  /** The result was taken. Lost with the stream: the tracker then sends the result again. */
+  /** Acknowledges a result. If the ack is lost with the stream, the tracker sends the result again. */
   ack(feedbackId: string): void {
     if (this.#closed) return;
     this.#acked.push(feedbackId);
     this.#flushSoon();
   }
 
-  /** The handler failed. */
+  /** Reports that the handler of a result failed. */
   fail(feedbackId: string, message: string): void {
     if (this.#closed) return;
     this.#failures.push({ feedback_id: feedbackId, message: message.slice(0, messageChars) });
     this.#flushSoon();
   }
 
-  /** The world has changed: no need to wait longer. */
+  /** Reconnects at once instead of waiting for the back-off. */
   hurry(): void {
     this.#tries = 0;
     if (this.#retry !== undefined) this.#connect();
   }
 
-  /** Sends what is acked and leaves. Resolves when the tracker has stored it, when the stream is lost, or after 3 s. */
+  /**
+   * Sends the pending acks and disconnects. Resolves when the tracker has stored them, when the stream is lost, or
+   * after 3 s.
+   */
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;

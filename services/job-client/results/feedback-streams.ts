@@ -2,7 +2,6 @@ import type { Subscription } from '../../../shared/registry/registry.js';
 import type { Router } from '../discover/router.js';
 import { FeedbackStream, type FeedbackStreamParts } from './feedback-stream.js';
 
-/** What the streams of one receiver need. */
 export interface FeedbackParts extends FeedbackStreamParts {
   router: Router;
 }
@@ -31,7 +30,7 @@ export class FeedbackStreams {
     await Promise.all(left);
   }
 
-  /** What a caller learns of one owner is no reason to try all streams at once; a new map is, and a tracker that answers again. */
+  /** Keeps one stream per live tracker. Reconnects at once only if the cluster map or the connection changed. */
   #follow(): void {
     const { router } = this.#parts;
     const live = new Set(router.live);

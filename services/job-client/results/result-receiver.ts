@@ -27,7 +27,7 @@ export class ResultReceiver {
   readonly #maxRunning: number;
   readonly #clock: Clock;
   readonly #streams: FeedbackStreams;
-  /** By feedback id: the stream that delivered it last. A repeat does not start a second handler. */
+  /** Stream that last delivered a result, by feedback id. A repeat does not start a second handler. */
   readonly #held = new Map<string, FeedbackStream>();
   readonly #queue: JobResult[] = [];
   #running = 0;

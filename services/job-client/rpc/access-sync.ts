@@ -15,17 +15,17 @@ import { type CallParts, callOwner } from '../discover/call-owner.js';
 
 const roundMs = 15_000;
 const callWithinMs = 5_000;
-/** The same while the gateway leaves. */
+/** Timeout of a call during shutdown. */
 const lastCallWithinMs = 500;
-/** For the last round, with one that may still run. */
+/** Timeout of the last round, including one that may still be running. */
 const leaveWithinMs = 1_000;
-/** Entries that wait for a tracker. Later ones are dropped. */
+/** Maximum entries that wait for a tracker. Later ones are dropped. */
 const mostWaiting = 10_000;
 const mostAtOnce = 1_000;
 
 /**
- * What a gateway shares with the trackers about access. It asks which tokens are revoked, and which key signs those of
- * people who log in. It tells what its callers did that no tracker has seen.
+ * Syncs a gateway's access data with the trackers. It fetches the revoked tokens and the keys that sign login tokens,
+ * and sends audit records of the calls that no tracker has seen.
  */
 export class AccessSync {
   readonly #parts: CallParts;
@@ -48,7 +48,7 @@ export class AccessSync {
     void this.#round(0);
   }
 
-  /** Hears of each call before it is handled. Trackers record the calls that reach them. */
+  /** Observes each call before it is handled. Trackers record the calls that reach them. */
   readonly observe = (call: IncomingCall): Promise<CallEnd> | undefined => {
     const { clock } = this.#parts;
     const { effect, route } = rpcAt(call.getPath()) ?? {};
@@ -62,20 +62,20 @@ export class AccessSync {
   readonly count = (call: IncomingCall, request: unknown): void =>
     this.#counts.noteHandled(call, request, this.#parts.clock.now());
 
-  /** Records or counts a call that its caller may not make. */
+  /** Records or counts a call that was denied. */
   readonly refused = (call: IncomingCall, error: LtsError, jobs?: number): void => {
     const record = this.#counts.noteRefused(call, error, this.#parts.clock.now(), jobs);
     if (record !== undefined) this.#send(record);
   };
 
-  /** Records who made schedules. */
+  /** Records the creation of schedules, with their callers. */
   readonly noteSchedules = (made: readonly SubmittedSchedule[]): void => {
     const at = this.#parts.clock.now();
     for (const { taskId: target, value: newValue, ...origin } of made)
       this.#send({ ...blankRecord, ...origin, target, newValue, at, method: 'SubmitJob' });
   };
 
-  /** Tells the rest, as far as a tracker answers soon. */
+  /** Sends the remaining records, if a tracker answers soon. */
   async close(): Promise<void> {
     this.#timer.cancel();
     this.#callWithinMs = lastCallWithinMs;
@@ -83,13 +83,13 @@ export class AccessSync {
     await withDeadline(last, leaveWithinMs, 'telling the trackers', this.#parts.clock).catch(() => undefined);
   }
 
-  /** Sends a record soon. While earlier ones wait for a tracker, it goes with them. */
+  /** Sends a record soon, together with earlier ones that still wait for a tracker. */
   #send(record: CallRecord): void {
     if (this.#waiting.length >= mostWaiting) return;
     if (this.#waiting.push(toEntry(record)) === 1) void this.#round(this.#parts.clock.now());
   }
 
-  /** One round at a time, with the counts of the minutes that are over by `until`. */
+  /** Queues a sync round, with the counts of the minutes that have ended by `until`. Rounds do not overlap. */
   #round(until: number): Promise<void> {
     this.#last = this.#last.then(async () => {
       const counts = this.#counts.take(until).map(toEntry);
@@ -124,7 +124,7 @@ export class AccessSync {
     this.#tokens.revocations.set(
       revoked.map(({ name, token_id: tokenId, revoked_at: revokedAt }) => ({ name, tokenId, revokedAt })),
     );
-    // A tracker without an access folder has none.
+    // A tracker without an access folder has no keys.
     if (keys.length > 0) this.#tokens.learnKeys(keys.map((key) => JSON.parse(key) as JWK));
   }
 }

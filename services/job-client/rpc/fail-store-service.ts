@@ -6,10 +6,13 @@ import type { Handlers } from '../../../shared/grpc/handlers.js';
 import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
 import { instanceOf, splitKey } from '../outbox/entries.js';
 
-/** Most entries of one page, and most ids of one call. */
+/** Maximum entries per page, and ids per call. */
 const maxEntries = 1_000;
 
-/** FailStoreService: shows what is stored here and sends dead entries again. `onRevived`: there is something to send. */
+/**
+ * Implements FailStoreService, which lists stored entries and resends dead ones. Calls `onRevived` when there are
+ * entries to send.
+ */
 export function failStoreService(
   handlers: Handlers,
   store: FailStore,

@@ -38,7 +38,7 @@ export class FeedbackRelays {
     this.#log = log;
   }
 
-  /** FeedbackService: each receiver of an application becomes one at every tracker. */
+  /** Implements FeedbackService: each receiver of an application is relayed to every tracker. */
   service(handlers: Handlers): Record<string, UntypedHandleCall> {
     return {
       WatchFeedback: handlers.duplex<WatchFeedbackRequest__Output, WatchFeedbackResponse>((call) => {
@@ -49,7 +49,9 @@ export class FeedbackRelays {
     };
   }
 
-  /** Tells all receivers to connect elsewhere. Resolves when the trackers have stored what they acked, as far as they do so in time. */
+  /**
+   * Tells all receivers to connect elsewhere. Resolves when the trackers have stored their acks, or after a timeout.
+   */
   async leaveAll(): Promise<void> {
     this.#closed = true;
     await Promise.all([...this.#open].map((relay) => relay.leave()));
@@ -67,7 +69,8 @@ class FeedbackRelay {
   readonly #onClose: () => void;
   readonly #writer: StreamWriter<WatchFeedbackResponse>;
   /**
-   * By feedback id: the tracker that delivered it last, in order of arrival. The first ones are with the application.
+   * Tracker that last delivered a result, by feedback id and in order of arrival. The first ones were sent to the
+   * application.
    */
   readonly #held = new Map<string, FeedbackStream>();
   readonly #queue: JobResult__Output[] = [];
@@ -78,7 +81,7 @@ class FeedbackRelay {
   /** Clock times that the application sent, newest last, with their arrival here. */
   #times: { sentAt: number; at: number }[] = [];
   #known = false;
-  /** Set when the gateway leaves: called when nothing is out any more. */
+  /** Called during shutdown when no result is in flight any more. */
   #onSettled: (() => void) | undefined;
   #closed: Promise<void> | undefined;
 
@@ -102,8 +105,8 @@ class FeedbackRelay {
   }
 
   /**
-   * Hands out no more results, collects the acks of those that are out, and asks the receiver to leave. Resolves when
-   * the trackers have stored the acks.
+   * Stops delivering results, collects the acks of those in flight, and asks the receiver to leave. Resolves when the
+   * trackers have stored the acks.
    */
   async leave(): Promise<void> {
     if (this.#closed === undefined && this.#out.size > 0) {
@@ -170,7 +173,10 @@ class FeedbackRelay {
     });
   }
 
-  /** The application is the member of the group; what it takes itself for is remembered for other trackers. */
+  /**
+   * Forwards the master to the application, which is the member of the group. Its token is remembered for other
+   * trackers.
+   */
   #passOn(master: GroupMaster__Output): void {
     if (this.#closed !== undefined || !this.#writer.ready) return;
     const heard = this.#timeHere(master.heard);
@@ -183,8 +189,8 @@ class FeedbackRelay {
   }
 
   /**
-   * When this time of the application arrived, by the clock of this process. 0 means it sends none, undefined that it
-   * was long ago.
+   * Returns the local arrival time of this application time: 0 if the application sends none, undefined if it is too
+   * old.
    */
   #timeHere(heard: number): number | undefined {
     return heard === 0 ? 0 : this.#times.find(({ sentAt }) => sentAt === heard)?.at;
@@ -198,7 +204,7 @@ class FeedbackRelay {
 
   #take(from: FeedbackStream, results: readonly JobResult__Output[]): void {
     for (const result of results) {
-      // A repeat of what is out already: the application has it, only its ack goes elsewhere.
+      // A repeat of a result in flight is not sent again. Only its ack goes to the new stream.
       if (!this.#held.has(result.feedback_id)) this.#queue.push(result);
       this.#held.set(result.feedback_id, from);
     }
@@ -241,7 +247,7 @@ class FeedbackRelay {
     return from;
   }
 
-  /** Resolves when the trackers have stored what the application acked. */
+  /** Closes the relay. Resolves when the trackers have stored the application's acks. */
   #close(): Promise<void> {
     this.#closed ??= this.#leaveTrackers();
     return this.#closed;

@@ -20,13 +20,13 @@ import { passedMetadata } from './passed-metadata.js';
 const usualTimeoutMs = 5_000;
 /** Maximum time per tracker when several are asked. */
 const eachTimeoutMs = 2_000;
-/** Maximum time that a request can let a tracker hold back its answer. */
+/** Maximum duration of a long poll that a request can ask for. */
 const maxWaitMs = 10_000;
 
-/** A response of one tracker, which names the others that it does not speak for. */
+/** Merges the responses of trackers into one. `missing` lists the trackers that did not answer. */
 type Merge<Response> = (answers: Response[], missing: readonly string[]) => Omit<Response, 'missing'>;
 
-/** For each method with the route `all`, how the answers become one. */
+/** Merge function of each method with the route `all`. */
 export const merges: { [Name in MethodName]?: Merge<ResponseOf<Name>> } = {
   'AdminService/ListNodes': (answers, missing) => ({
     nodes: mergeNodes(
@@ -54,7 +54,9 @@ export function addForwarded(server: Server, handlers: Handlers, parts: CallPart
   }
 }
 
-/** A call that is tried again must not start a second run, or undo a change that came after the first try. */
+/**
+ * Adds an id to the request, so that a retry neither starts a second run nor undoes a change made after the first try.
+ */
 function withId({ name, idField }: Rpc, request: Message, bytes: Buffer): Buffer {
   if (idField === undefined || textIn(request, idField) !== '') return bytes;
   // Appending a field to a message sets it.
@@ -78,7 +80,7 @@ async function merged(parts: CallParts, call: UnaryCall, toOwner: () => Promise<
   const method = methodNamed(call.name);
   const asked = await askAll(parts, call);
   const answers = asked.flatMap(({ answer }) => (answer ? [method.responseDeserialize(answer as Buffer)] : []));
-  // Nobody is reached who owns something: that may be a matter of a moment.
+  // No owner was reached. That may be transient, so retry at an owner.
   if (answers.length === 0) return toOwner();
   const missing = asked.flatMap(({ address, error }) =>
     error === undefined || error.reason === 'NOT_OWNER' ? [] : [address],
@@ -86,7 +88,7 @@ async function merged(parts: CallParts, call: UnaryCall, toOwner: () => Promise<
   return method.responseSerialize({ ...(merges[call.name] as Merge<object>)(answers, missing), missing });
 }
 
-/** The first answer of a tracker that knows the node. */
+/** Returns the first answer of a tracker that knows the node. */
 async function toKnowing(parts: CallParts, call: UnaryCall, nodeId: string): Promise<Buffer> {
   let failed: LtsError | undefined;
   for (const address of parts.router.live) {

@@ -12,7 +12,10 @@ import { passedMetadata } from './passed-metadata.js';
 
 const maxJobs = 1_000;
 
-/** JobService: jobs in as their bytes, checked, and on to the owner or into the FailStore. `accepting`: throws when the gateway leaves. */
+/**
+ * Implements JobService: checks jobs and forwards their bytes to the owner or into the FailStore. `accepting` throws
+ * during shutdown.
+ */
 export function jobService(
   handlers: Handlers,
   parts: ClientParts,

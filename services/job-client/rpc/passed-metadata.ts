@@ -2,7 +2,7 @@ import type { Metadata } from '@grpc/grpc-js';
 import { passCaller } from '../../../shared/access/passed-caller.js';
 import type { IncomingCall } from '../../../shared/grpc/handlers.js';
 
-/** These describe the connection of the caller, not its call. */
+/** Headers that describe the caller's connection, not its call. */
 const ofConnection = /^(:|grpc-|(host|te|content-type|content-length|connection|user-agent)$)/;
 
 /**

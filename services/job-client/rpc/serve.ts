@@ -25,10 +25,12 @@ import { jobService } from './job-service.js';
 
 const services = servedBy('gateway');
 
-/** The served gateway. */
+/** Handle of the gateway's running services. */
 export interface Serving {
   health: Health;
-  /** Refuses new work with DRAINING and ends the receivers. Resolves when what these acked is stored, or a few seconds later. */
+  /**
+   * Refuses new work with DRAINING and ends the receivers. Resolves when their acks are stored, or after a few seconds.
+   */
   stopTaking(): Promise<void>;
 }
 
@@ -100,7 +102,7 @@ function groupAt(parts: ClientParts): GroupOf {
   };
 }
 
-/** So many trackers are named to who has come to the wrong port. */
+/** Maximum tracker addresses in the error. */
 const mostNamed = 5;
 
 function notHere({ router }: ClientParts, what: string): string {

@@ -98,7 +98,7 @@ export class Schedules {
   async update(change: ScheduleChange): Promise<Schedule__Output> {
     const { task_id, node_group, instance_id = newId(), version = 0, ...job } = change;
     const name = checkScheduleName({ task_id, node_group });
-    // A version that is lost on the way must not let the change overwrite another one.
+    // An undefined version must not let the change overwrite another one.
     if (Object.hasOwn(change, 'version') && !Number.isSafeInteger(change.version))
       throw new LtsError(
         'INVALID_ARGUMENT',

@@ -1,23 +1,24 @@
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 import type { PendingJob } from './pending-job.js';
 
-/** How single submits are gathered into calls. */
+/** Options for batching single submits into calls. */
 export interface BatcherOptions {
   /** Sends one batch; never rejects. */
   send(jobs: PendingJob[]): Promise<void>;
   clock: Clock;
-  /** Calls out at once. */
+  /** Maximum concurrent calls. */
   maxInFlight: number;
   /** Limits of one call. */
   maxJobs: number;
   maxBytes: number;
-  /** Longest wait for company while a call is out. */
+  /** Maximum wait for more jobs while a call is in flight. */
   windowMs: number;
 }
 
 /**
- * The queue to one owner. An idle one sends at once; while a call is out, jobs gather until it returns, until a batch is
- * full or until the window ends. No more calls than allowed are out: what comes then waits, and callers watch `jobs`.
+ * The queue to one owner. An idle queue sends at once. While a call is in flight, jobs are collected until it returns,
+ * a batch is full or the window ends. At `maxInFlight` calls further jobs wait, and callers watch `jobs` for
+ * backpressure.
  */
 export class Batcher {
   readonly #options: BatcherOptions;
@@ -32,7 +33,7 @@ export class Batcher {
     this.#options = options;
   }
 
-  /** Nothing waits and nothing is out. */
+  /** Whether no job is waiting or in flight. */
   get isIdle(): boolean {
     return this.#queue.length === 0 && this.#inFlight === 0;
   }
@@ -53,7 +54,7 @@ export class Batcher {
     else this.#window ??= clock.after(windowMs, () => this.#send());
   }
 
-  /** Resolves when nothing waits and nothing is out. */
+  /** Resolves when no job is waiting or in flight. */
   whenIdle(): Promise<void> {
     if (this.isIdle) return Promise.resolve();
     return new Promise((resolve) => this.#idle.push(resolve));

@@ -7,7 +7,7 @@ import { callOwner, type CallParts } from '../discover/call-owner.js';
 import type { Outbox } from '../outbox/outbox.js';
 import { groupForm, taskIdForm } from '../../../shared/job/job-names.js';
 
-/** Takes jobs back: at the owner, or behind what is still stored of the job. */
+/** Cancels jobs at the owner, or queues the cancel behind the job's entries in the outbox. */
 export class Canceller {
   readonly #parts: CallParts;
   readonly #outbox: Outbox | undefined;
@@ -19,7 +19,10 @@ export class Canceller {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** Cancels. A cancel of a job that is not stored here is never stored: without a tracker it fails with NO_TRACKER. */
+  /**
+   * Cancels a job. The cancel is stored only if the job is stored here; otherwise it fails with NO_TRACKER without a
+   * tracker.
+   */
   async cancel(request: CancelJobRequest, metadata?: Metadata): Promise<CancelJobResponse__Output> {
     check(request);
     const stored = this.#outbox?.addCancel(request);

@@ -5,12 +5,12 @@ import { checkJob } from '../../../shared/job/check-job.js';
 import { readJob } from '../../../shared/job/read-job.js';
 import { unknownField } from '../../../shared/job/unknown-field.js';
 
-/** Takes the results of one call of the caller; a job is known to it by its place. */
+/** Receives the results of one submit call, by the index of each job. */
 export interface ResultSink {
   settle(index: number, result: SubmitResult__Output): void;
 }
 
-/** A job under way: its bytes, and what routing and answering need. */
+/** A job in flight: its bytes, and the data needed to route and answer it. */
 export interface PendingJob {
   readonly bytes: Buffer;
   readonly nodeGroup: string;
@@ -18,17 +18,17 @@ export interface PendingJob {
   readonly instanceId: string;
   readonly sink: ResultSink;
   readonly index: number;
-  /** The job comes from a FailStore and must not replace later submissions. */
+  /** Whether the job comes from a FailStore. It must then not replace later submissions. */
   readonly late: boolean;
-  /** Set for good once a try has ended without a sure answer. */
+  /** Set once a try has ended with an unknown outcome, and never cleared. */
   mayBeStored?: true;
-  /** The last answer was OLDER_TRACKER, which holds up no other job of the group. */
+  /** Whether the last answer was OLDER_TRACKER, which blocks no other job of the group. */
   needsUpdate?: boolean;
-  /** The job has a field that this release does not know. */
+  /** Whether the job has a field that this release does not know. */
   readonly isNewer?: boolean;
 }
 
-/** A checked job of this language, made into bytes. Throws INVALID_ARGUMENT. */
+/** Checks and encodes a job given as a JavaScript object. Throws INVALID_ARGUMENT. */
 export function fromValues(job: unknown, submitNodeGroup: string, sink: ResultSink, index: number): PendingJob {
   const checked = checkJob(job, submitNodeGroup);
   if (!checked.instance_id) checked.instance_id = newId();
@@ -36,7 +36,7 @@ export function fromValues(job: unknown, submitNodeGroup: string, sink: ResultSi
   return { bytes: encodeJob(checked), nodeGroup, taskId, instanceId, sink, index, late: false };
 }
 
-/** A job that came as bytes, checked; it passes on as it is, with fields that this version does not know. Throws INVALID_ARGUMENT. */
+/** Checks an encoded job. Its bytes are forwarded unchanged, including unknown fields. Throws INVALID_ARGUMENT. */
 export function fromBytes(bytes: Buffer, sink: ResultSink, index: number, late = false): PendingJob {
   const isNewer = unknownField(bytes) !== undefined;
   const { node_group: nodeGroup, task_id: taskId, instance_id: sent } = readJob(bytes, late);
@@ -45,7 +45,7 @@ export function fromBytes(bytes: Buffer, sink: ResultSink, index: number, late =
   return { bytes: withInstanceId(bytes, instanceId), nodeGroup, taskId, instanceId, sink, index, late, isNewer };
 }
 
-/** What entries of one job are queued behind: its group and its task. */
+/** Returns the ordering key of a job's entries: its group and its task. */
 export function keyOf(nodeGroup: string, taskId: string): string {
   return `${nodeGroup}\n${taskId}`;
 }

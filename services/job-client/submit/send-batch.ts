@@ -9,39 +9,40 @@ import { isPassing, OwnerSearch, toCallError } from '../discover/owner-search.js
 import type { PendingJob } from './pending-job.js';
 import { mayCallHaveStored, mayResultBeStored } from './unknown-outcome.js';
 
-/** Jobs that nobody took in time; those with `mayBeStored` may have been taken after all. */
+/** Jobs that no tracker accepted in time. Those with `mayBeStored` may have been accepted after all. */
 export interface Unsent {
   jobs: PendingJob[];
-  /** The last thing that was heard. */
+  /** The last error. */
   why: LtsError;
 }
 
-/** Made once, because taking the stack of an error costs as much as sending a job. */
+/** Shared error, because capturing a stack costs as much as sending a job. */
 const noTracker = new LtsError('NO_TRACKER', 'no JobTracker is known; start one, or check the addresses');
 
-/** A call that fails so may fail because of one of its jobs. */
+/** Status codes that a single job of the call may have caused. */
 const mayBeOneJob = new Set([status.INVALID_ARGUMENT, status.INTERNAL]);
 
-/** A job is not lost because of the token of this process: it can be stored, and sent when there is another one. */
+/** Reasons caused by the token of this process. The job is not lost: it can be stored, and sent with a new token. */
 const ofToken = new Set<Reason>(['TOKEN_INVALID', 'NOT_PERMITTED']);
 
-/** What one call left: jobs to send again, and whether it is known where. */
+/** Remainder of one call: the jobs to send again, and whether their next address is known. */
 interface Left {
   jobs: PendingJob[];
   progress: boolean;
-  /** Another try would fail as well. */
+  /** Whether a retry would fail as well. */
   isFinal?: boolean;
   why?: LtsError;
 }
 
-/** Makes the answer for a job that is not confirmed. */
+/** Creates the result of an unconfirmed job. */
 export function rejected(job: PendingJob, error: LtsError): SubmitResult__Output {
   return rejectedResult(job.instanceId, error, job.mayBeStored === true || error.mayBeStored);
 }
 
 /**
- * Sends a batch, split by owner, until each job has its answer or the time is up: follows NOT_OWNER, tries other
- * trackers, always with the same ids. Either all or none of the jobs are `late`. A refusal is an answer; only what is passing is tried again.
+ * Sends a batch, split by owner, until each job has its answer or the timeout passes. Follows NOT_OWNER and tries other
+ * trackers, always with the same ids. Either all or none of the jobs are `late`. A refusal is an answer; only transient
+ * errors are retried.
  */
 export async function sendBatch(parts: CallParts, jobs: PendingJob[], timeoutMs: number): Promise<Unsent> {
   const search = new OwnerSearch(parts.router, parts.clock, timeoutMs);
@@ -173,8 +174,8 @@ function onAnswer(
 }
 
 /**
- * Whether the job stops waiting for the update of its tracker. A stored job waits for it in its FailStore. A field that this
- * process does not know either may never come, so its job is not stored, which would look like success.
+ * Whether the job stops waiting for the update of its tracker. A stored job waits for it in its FailStore. A field that
+ * this process does not know either may never come, so its job is not stored, which would suggest success.
  */
 function isUpdateFar({ needsUpdate, late, isNewer }: PendingJob): boolean {
   return needsUpdate === true && (late || isNewer === true);

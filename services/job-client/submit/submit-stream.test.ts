@@ -87,7 +87,7 @@ describe('a submit stream', () => {
       return accept(jobs);
     });
     expect(await send('last')).toEqual(['last']);
-    // What crosses the end of the call has no reply.
+    // A batch that crosses the end of the call has no reply.
     expect(await send('next').catch(() => send('next'))).toEqual(['next']);
   });
 

@@ -32,7 +32,7 @@ interface Open {
 }
 
 /**
- * Sends batches of jobs to one address over a call that stays open while there are some.
+ * Sends batches of jobs to one address over a streaming call that stays open while it is in use.
  *
  * On failure: batches without a reply are rejected. Whether their jobs were stored is unknown, so callers send the same
  * ids again. A node of a release without this call refuses it. From then on, each batch is a call of its own.
@@ -49,7 +49,7 @@ export class SubmitStream {
     this.#clock = clock;
   }
 
-  /** Rejects with the status of the call, or of the batch. */
+  /** Sends a batch. Rejects with the status of the call, or of the batch. */
   async send(request: Raw<SubmitJobsRequest>, limitMs: number): Promise<Answer> {
     if (!this.#isSupported) return this.#sendAlone(request, limitMs);
     try {
@@ -154,7 +154,7 @@ function settle({ waiting }: Open, { number, results, error }: SubmitStreamRespo
   else batch.reject(statusIn(error));
 }
 
-/** The status with which a call of its own would have failed. */
+/** Converts the error of a batch to the status with which a unary call would have failed. */
 function statusIn({ code, message, reason, owner }: SubmitError__Output): StatusObject {
   const failed = statusOf(code, message);
   if (reason !== '') failed.metadata.set(reasonKey, reason);

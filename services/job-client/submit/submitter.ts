@@ -7,14 +7,14 @@ import { Batcher } from './batcher.js';
 import type { PendingJob, ResultSink } from './pending-job.js';
 import { rejected, sendBatch } from './send-batch.js';
 
-/** How jobs are sent. */
+/** Limits and timeout for sending jobs. */
 export interface SubmitterSettings {
   /** Maximum time without a tracker that accepts the job, in milliseconds. Then it is stored or refused. */
   timeoutMs: number;
-  /** Jobs and bytes on their way in this process; more must wait or is refused. */
+  /** Maximum jobs and bytes in flight in this process. Further jobs wait or are refused. */
   maxJobs: number;
   maxBytes: number;
-  /** Where jobs are kept that could not be sent; without it they are refused. */
+  /** Store for jobs that could not be sent. Without it they are refused. */
   outbox: Outbox | undefined;
 }
 
@@ -25,13 +25,13 @@ const callsInFlight = 8;
 const windowMs = 2;
 
 /**
- * The way of a job out of this process: behind its key in the outbox, or into the batch to its owner, and into the
- * outbox when no one takes it in time.
+ * Routes each job: into the outbox if its key is held there, otherwise into the batch for its owner. Jobs that no
+ * tracker accepts in time also go to the outbox.
  */
 export class Submitter {
   readonly #parts: CallParts;
   readonly #settings: SubmitterSettings;
-  /** By owner, '' while unknown. Late jobs have their own. */
+  /** Batchers by owner, or '' while it is unknown. Late jobs have separate ones. */
   readonly #batchers = new Map<string, Batcher>();
   readonly #room: (() => void)[] = [];
   #jobs = 0;
@@ -42,7 +42,7 @@ export class Submitter {
     this.#settings = settings;
   }
 
-  /** Whether more jobs may be given now. */
+  /** Whether more jobs may be submitted now. */
   get hasRoom(): boolean {
     return this.#jobs < this.#settings.maxJobs && this.#bytes < this.#settings.maxBytes;
   }
@@ -62,7 +62,7 @@ export class Submitter {
     );
   }
 
-  /** Takes a job; its sink gets the answer in any case. */
+  /** Submits a job. Its sink always gets an answer. */
   submit(job: PendingJob): void {
     const { outbox } = this.#settings;
     try {
@@ -75,7 +75,7 @@ export class Submitter {
     this.#batcherTo(`${job.late ? 'late ' : ''}${this.#parts.router.ownerOf(job.nodeGroup) ?? ''}`).add(job);
   }
 
-  /** Resolves when all that was given has its answer. */
+  /** Resolves when all submitted jobs have their answers. */
   async whenIdle(): Promise<void> {
     while (this.#jobs > 0) await Promise.all([...this.#batchers.values()].map((batcher) => batcher.whenIdle()));
     this.#settings.outbox?.flush();
@@ -113,7 +113,7 @@ export class Submitter {
   }
 }
 
-/** Collects the results of one call of the caller. */
+/** Collects the results of one submit call. */
 export class ResultList implements ResultSink {
   readonly results: SubmitResult__Output[];
   readonly #settled: Promise<SubmitResult__Output[]>;
@@ -141,7 +141,7 @@ export class ResultList implements ResultSink {
   }
 }
 
-/** The answer for a job that did not pass the check. */
+/** Creates the result of a job that failed validation. */
 export function refusedValue(error: unknown): SubmitResult__Output {
   return rejectedResult('', toLtsError(error));
 }

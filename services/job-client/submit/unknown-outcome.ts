@@ -21,6 +21,6 @@ export function mayCallHaveStored(error: unknown): boolean {
 export function mayResultBeStored({ outcome, reason, may_be_stored, may_repeat }: SubmitResult__Output): boolean {
   if (outcome !== 'SUBMIT_OUTCOME_REJECTED') return false;
   if (may_be_stored || reason === 'INTERNAL') return true;
-  // Servers before 0.15 mark nothing. They show by not setting may_repeat for these reasons.
+  // Servers before 0.15 do not set may_be_stored. For these reasons, a missing may_repeat means the same.
   return !may_repeat && (isPassing(reason) || reason === 'DISK_LOW' || reason === 'FAIL_STORE_FULL');
 }

@@ -1,7 +1,7 @@
 import { list, target, text } from '../../../shared/config/kinds.js';
 import type { Allowed } from './allowed.js';
 
-/** What a worker may do without runners of the user. Each list is empty by default, which allows nothing. */
+/** Settings that allow jobs without user runners. Each list is empty by default, which allows nothing. */
 export const allowSettings = {
   allowPrograms: {
     schema: list(text({ word: 'program' })),
@@ -35,7 +35,7 @@ export const allowSettings = {
 
 type AllowConfig = { readonly [K in keyof typeof allowSettings]: readonly string[] };
 
-/** The lists in the settings of a worker. */
+/** Extracts the allowlists from a worker's settings. */
 export function allowedBy(config: AllowConfig): Allowed {
   const { allowPrograms, allowFolders, allowEndings, allowUsers, allowTargets } = config;
   return {

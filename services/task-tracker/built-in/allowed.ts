@@ -1,4 +1,4 @@
-// Kept apart from the settings, so that the public types do not need those of zod.
+// This type is separate from the settings, so that the public types do not depend on zod.
 /** Allowlists of a worker for scripts and calls. */
 export interface Allowed {
   /** Programs that may run, with any arguments and script text. */

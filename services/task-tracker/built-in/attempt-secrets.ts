@@ -10,10 +10,10 @@ import { plainSecretForms } from './plain-secrets.js';
 import { RunFailed } from './run-failed.js';
 import { type Destination, Targets } from './targets.js';
 
-/** Characters that the references of one text may add. Linux takes no longer variable. */
+/** Maximum characters that the references of one text may add. Linux accepts no longer variable. */
 const maxInsertedCharacters = 128 * 1024;
 
-/** The places of references, with the values that each can carry. */
+/** Places where a secret can be referenced, with the values that each allows. */
 const places = {
   environment: { form: /^[^\0]*$/, rule: 'NUL' },
   headers: { form: headerForm, rule: 'a line break or a character outside Latin-1' },
@@ -27,12 +27,15 @@ interface ReadSecret extends Secret {
 
 /** The secrets of one attempt, read when it begins. Messages name a secret, never its value. */
 export class AttemptSecrets {
-  /** Hides these secrets, and those that the job carries itself. */
+  /** Masks these secrets, and those that the job itself contains. */
   readonly mask: Mask;
   readonly #secrets: readonly ReadSecret[];
   readonly #log: RunnerLog;
 
-  /** Throws RunFailed if a value cannot be read: it may come, or another worker may have it. */
+  /**
+   * Reads the secrets. Throws RunFailed if a value cannot be read, because it may appear later or exist on another
+   * worker.
+   */
   constructor({ job, log }: RunnerContext, known: Secrets) {
     this.#log = log;
     this.#secrets = (job.secrets ?? []).map((name) => read(name, known));
@@ -41,7 +44,7 @@ export class AttemptSecrets {
     this.mask = new Mask([...this.#secrets.flatMap(({ value }) => formsOf(value)), ...plainSecretForms(job)]);
   }
 
-  /** Variables, headers or metadata with the values in place of their references. Throws DoNotRetry. */
+  /** Replaces the references in variables, headers or metadata with their values. Throws DoNotRetry. */
   fill(place: keyof typeof places, texts: Readonly<Record<string, string>>): Record<string, string> {
     const { form, rule } = places[place];
     const filled = Object.entries(texts).map(([key, text]): [string, string] => [
@@ -54,7 +57,7 @@ export class AttemptSecrets {
     return Object.fromEntries(filled);
   }
 
-  /** An address with the values, percent-encoded, in its path and query. Throws DoNotRetry. */
+  /** Replaces the references in a URL's path and query with their percent-encoded values. Throws DoNotRetry. */
   fillUrl(text: string): URL {
     const filled = this.#replace(text, 'url', ({ value }) => encodeURIComponent(value));
     if (URL.canParse(filled) && new URL(filled).origin === new URL(text).origin) return new URL(filled);
@@ -73,7 +76,7 @@ export class AttemptSecrets {
   /**
    * Throws DoNotRetry unless the server is among the targets of each secret.
    *
-   * @param sent all that the server gets, if that is only the address of a redirect: only the secrets in it count
+   * @param sent address of a redirect, if the server gets nothing else. Only the secrets in it are checked
    */
   requireTarget(server: Destination & { addresses: readonly string[] }, sent?: string): void {
     for (const { name, value, targets } of this.#secrets) {

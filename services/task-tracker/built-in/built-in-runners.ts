@@ -17,7 +17,7 @@ interface BuiltInDeps {
   clock: Clock;
 }
 
-/** Runners for jobs that need no code of the user, by type: those that the lists of the worker allow. */
+/** Creates the built-in runners that the worker's allowlists permit, by job type. */
 export function builtInRunners(allowed: Allowed, { secrets, connections, clock }: BuiltInDeps): Record<string, Runner> {
   const runners: Record<string, Runner> = {};
   if (allowed.programs.length > 0 || allowed.folders.length > 0)

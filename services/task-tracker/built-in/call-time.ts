@@ -2,7 +2,7 @@ import { messageOf } from '../../../shared/errors/lts-error.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { RunFailed } from './run-failed.js';
 
-/** The time limits that calls have in common, in milliseconds. 0 stands for the default. */
+/** Timeouts that all calls have, in milliseconds. 0 means the default. */
 export interface CallLimits {
   connect_timeout: number;
   response_timeout: number;
@@ -15,14 +15,14 @@ export const limitOf = {
 
 interface Limit {
   clock: Clock;
-  /** Ends the work early, with its reason. */
+  /** Signal that aborts the step with its reason. */
   signal: AbortSignal;
   limitMs: number;
-  /** For the message: connecting to a host. */
+  /** Name of the step for the error message, such as "connecting to a host". */
   what: string;
 }
 
-/** Does one step of a call. Throws RunFailed when it takes too long, and the reason of the signal when that is aborted. */
+/** Runs one step of a call. Throws RunFailed after the timeout, and the reason of the signal on an abort. */
 export async function withTimeLimit<T>(
   { clock, signal, limitMs, what }: Limit,
   work: (limited: AbortSignal) => Promise<T>,

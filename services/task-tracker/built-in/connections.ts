@@ -7,11 +7,14 @@ import { list, path, target } from '../../../shared/config/kinds.js';
 import { LtsError, messageOf } from '../../../shared/errors/lts-error.js';
 import { type Destination, destinationOf, Targets } from './targets.js';
 
-/** An entry of --connections: the way to some targets. Its files are read for each call, so they can be renewed. */
+/**
+ * An entry of --connections: TLS and proxy settings for some targets. Its files are read for each call, so they can be
+ * renewed.
+ */
 export interface Connection {
   targets: Targets;
   hasProxy: boolean;
-  /** Throws an Error that names the file. */
+  /** Reads the files of the entry. Throws an Error that names the file. */
   load(): ConnectionSettings;
 }
 
@@ -57,7 +60,7 @@ function entrySchema(folder: string) {
 
 type Entry = z.infer<ReturnType<typeof entrySchema>>;
 
-/** Reads the file of --connections, and once each file that it names. Throws CONFIG_INVALID. */
+/** Reads the file of --connections, and checks each file that it names. Throws CONFIG_INVALID. */
 export function readConnections(file: string): Connection[] {
   const schema = z.array(entrySchema(dirname(file)), 'give a list of entries, each with targets').default([]);
   return readConfigFile('connections', file, schema).map((entry, index) => {

@@ -2,11 +2,13 @@ import type { Mask } from '../../../shared/secrets/mask.js';
 import { capText, maxTextBytes } from '../../../shared/text/cap-text.js';
 import { cutMark, sizedMark } from '../../../shared/text/truncated.js';
 
-/** Characters that a runner keeps of a longer result: enough to hide a secret that lies across the cut of the report. */
+/**
+ * Characters that a runner keeps of a longer result: enough to mask a secret that spans the report's truncation point.
+ */
 export const maxKeptCharacters = 2 * maxTextBytes;
 
 /**
- * The beginning of a longer result, marked as truncated however much the hiding of secrets has shortened it.
+ * Returns the beginning of a longer result, marked as truncated even if masking has shortened it.
  *
  * @param beginning text before any masking
  * @param bytes size of the whole result, if it is known

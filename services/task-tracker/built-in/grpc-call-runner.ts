@@ -18,7 +18,7 @@ import { RunFailed } from './run-failed.js';
 import { requireSendable } from './sendable-headers.js';
 import type { Destination } from './targets.js';
 
-/** Codes that another attempt does not change. */
+/** Status codes for which a retry does not help. */
 const lasting = new Set<status>([
   status.INVALID_ARGUMENT,
   status.NOT_FOUND,
@@ -29,10 +29,10 @@ const lasting = new Set<status>([
   status.UNIMPLEMENTED,
   status.UNAUTHENTICATED,
 ]);
-/** Begins the details of the error by which grpc-js drops a response that is too large. */
+/** Prefix of the error with which grpc-js drops a response that is too large. */
 const tooLarge = /^Received message (?:that decompresses to a size )?larger than/;
 const probeTimeoutMs = 1_000;
-/** Payloads that are sent as they are. */
+/** Content types of payloads that are sent without conversion. */
 const encoded = /^application\/(x-|vnd\.google\.)?protobuf\b/;
 
 /** Makes the runner of jobs with a gRPC call. */
@@ -73,7 +73,10 @@ function targetOf(address: string): Destination {
   return { host: address.slice(0, colon).replace(/^\[(.*)\]$/, '$1'), port: Number(address.slice(colon + 1)) };
 }
 
-/** @param tunnels ends the tunnels of the client. A proxy that refuses one aborts it, so that it is not asked again and again */
+/**
+ * @param tunnels aborts the client's tunnels. A refusal by the proxy aborts it, so that the proxy is not asked
+ * repeatedly
+ */
 function clientOf(route: Route, call: GrpcCall__Output, routes: Routes, tunnels: AbortController): Client {
   const { host, port, tls, proxy } = route;
   const tunnel = async (toProxy: Socket): Promise<Socket> => {
@@ -106,7 +109,7 @@ async function connected(
   });
   for (const each of signals) each.throwIfAborted();
   if (failure === undefined) return;
-  // Only a failed call tells why there is no connection. This one would do no harm if it arrived.
+  // Only a failed call reveals why there is no connection. This probe is harmless if it arrives.
   const probe = { metadata: new Metadata(), deadline: clock.now() + probeTimeoutMs, signal };
   const { code, details = '' } = await send(client, 'grpc.health.v1.Health/Check', Buffer.alloc(0), probe).then(
     (): Partial<ServiceError> => ({}),

@@ -30,7 +30,7 @@ export interface ReflectionDeps {
   client: Client;
   /** Metadata of the job. Servers that want a token want it for their reflection, too. */
   metadata: Metadata;
-  /** Wall time. */
+  /** Deadline as wall time. */
   deadline: number;
   signal: AbortSignal;
 }
@@ -50,7 +50,7 @@ export class ServerTypes {
     this.#deps = deps;
   }
 
-  /** Asks for the file that declares a service or message, and for those that it needs. Returns all types known so far. */
+  /** Fetches the file that declares a service or message, and its imports. Returns all types known so far. */
   async load(symbol: string): Promise<Registry> {
     const files = this.#files;
     this.#add(await ask(this.#deps, { file_containing_symbol: symbol }));
@@ -68,14 +68,14 @@ export class ServerTypes {
   }
 }
 
-/** Python, Java and C++ leave out the JSON name of a field where it is the default: lowerCamelCase, as protoc makes it. */
+/** Adds missing JSON names. Python, Java and C++ omit the name of a field if it is protoc's default, lowerCamelCase. */
 function addJsonNames({ field: fields, nestedType }: DescriptorProto): void {
   for (const field of fields)
     field.jsonName ||= field.name.replaceAll(/_+(.?)/g, (_all, letter: string) => letter.toUpperCase());
   nestedType.forEach(addJsonNames);
 }
 
-/** Each file behind those that it needs, as a registry wants them. */
+/** Sorts files after their imports, as a registry requires. */
 function inOrder(files: ReadonlyMap<string, FileDescriptorProto>): FileDescriptorProto[] {
   const ordered = new Set<FileDescriptorProto>();
   const begun = new Set<string>();
@@ -103,7 +103,7 @@ async function ask(deps: ReflectionDeps, asked: object): Promise<Uint8Array[]> {
   return files.file_descriptor_proto;
 }
 
-/** One question to one version of the service. Undefined: the server does not have it. */
+/** Sends one request to one version of the service. Returns undefined if the server lacks that version. */
 function stream(
   { client, metadata, deadline, signal }: ReflectionDeps,
   version: string,

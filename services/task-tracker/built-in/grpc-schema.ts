@@ -17,7 +17,7 @@ function isLargeInteger(literal: string): boolean {
 
 /** Converts between JSON and the messages of one method. */
 export interface MethodSchema {
-  /** Rejects with DoNotRetry if the JSON is no request. */
+  /** Encodes a request. Rejects with DoNotRetry if the JSON is not a valid one. */
   toRequest(json: string): Promise<Buffer>;
   toText(response: Buffer): Promise<string>;
 }
@@ -36,7 +36,10 @@ export async function readSchema(method: string, deps: ReflectionDeps): Promise<
   const { input, output } = found;
   const asked = new Set<string>();
 
-  /** An Any can hold a type that the file of the service does not import. The server is asked for each that is missed. */
+  /**
+   * Converts with all needed types. An Any can hold a type that the service's file does not import, so each missing one
+   * is fetched from the server.
+   */
   async function withTypes<T>(convert: (registry: Registry) => T): Promise<T> {
     for (;;) {
       let missed = '';

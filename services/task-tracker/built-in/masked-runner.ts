@@ -6,10 +6,10 @@ import { messageOfError, messageOfValue } from '../run/settle.js';
 import { AttemptSecrets } from './attempt-secrets.js';
 import { RunFailed } from './run-failed.js';
 
-/** A built-in runner. It masks only texts that it cuts, before it does so. */
+/** A built-in runner. It masks only the texts that it truncates, before it does so. */
 export type SecretRunner = (context: RunnerContext, secrets: AttemptSecrets) => Promise<string | Outcome | undefined>;
 
-/** The one exit of the built-in runners: each log line, result and error leaves through the mask of the attempt. */
+/** Wraps a built-in runner so that each log line, result and error passes through the attempt's mask. */
 export function maskedRunner(known: Secrets, run: SecretRunner): Runner {
   return async (context) => {
     const secrets = new AttemptSecrets(context, known);
@@ -38,7 +38,7 @@ function maskedOutcome({ outcome, message, retryAt }: Outcome, mask: Mask): Outc
   return outcome === 'ATTEMPT_OUTCOME_SUCCESS' ? Outcome.success(shown) : Outcome.failed(shown);
 }
 
-/** A new error with the same effect, since the stack and the causes of the old one have the text, too. */
+/** Creates a masked error with the same effect, because the stack and causes of the original also contain the text. */
 function maskedError(error: unknown, mask: Mask): Error {
   if (error instanceof RetryLater) return new RetryLater(timeOf(error.at), mask.hide(error.message));
   const shown = mask.hide(messageOfError(error));

@@ -6,9 +6,9 @@ import { messageOf } from '../../../shared/errors/lts-error.js';
 import { RunFailed } from './run-failed.js';
 import type { Destination } from './targets.js';
 
-/** How calls reach other hosts. Tests put their own in its place. */
+/** Network access of calls. Tests replace it. */
 export interface Network {
-  /** All addresses of a name. */
+  /** Resolves a name to all its addresses. */
   resolve(host: string): Promise<string[]>;
   /** Opens a connection to an address. */
   connect(address: string, port: number, signal: AbortSignal): Promise<Socket>;
@@ -29,7 +29,7 @@ export const hostNetwork: Network = {
   },
 };
 
-/** The addresses of a name, or the address that `host` is. Throws RunFailed. */
+/** Resolves `host`, or returns it if it is an address. Throws RunFailed. */
 export async function addressesOf(host: string, network: Network): Promise<string[]> {
   let addresses: string[];
   try {
@@ -44,7 +44,7 @@ export async function addressesOf(host: string, network: Network): Promise<strin
 /**
  * Connects to the first address that answers. Throws RunFailed.
  *
- * @param role stands before the name in the message
+ * @param role prefix of the name in the error message
  */
 export async function openConnection(
   { host, port, addresses }: Destination & { addresses: readonly string[] },
@@ -65,9 +65,10 @@ export async function openConnection(
 }
 
 /**
- * Starts TLS on a connection, and checks the certificate against `host`, wherever the connection leads. Throws RunFailed.
+ * Starts TLS on a connection, and checks the certificate against `host`, wherever the connection leads. Throws
+ * RunFailed.
  *
- * @param name the server in the message
+ * @param name name of the server in the error message
  */
 export async function startTls(
   socket: Socket,

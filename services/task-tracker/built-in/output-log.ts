@@ -4,14 +4,14 @@ import { cutMark } from '../../../shared/text/truncated.js';
 import type { RunnerLog } from '../run/runner.js';
 import { asCutResult, maxKeptCharacters } from './cut-result.js';
 
-/** Within what a run may log: see run-log.ts. The rest is for the end of the output. */
+/** Number of lines logged at once. The rest of a run's limit (see run-log.ts) is for the end of the output. */
 const firstLines = 900;
 const firstCharacters = 800 * 1024;
 const lastLines = 90;
 const lastCharacters = 64 * 1024;
 const maxLineCharacters = 32 * 1024;
 
-/** Where lines of one stream go. */
+/** Log level of a stream's lines. */
 type Level = 'info' | 'warn';
 
 interface Line {
@@ -20,10 +20,10 @@ interface Line {
   isLogged: boolean;
 }
 
-/** Takes the bytes of one stream. */
+/** Sink for the bytes of one stream. */
 export interface OutputStream {
   write(bytes: Uint8Array): void;
-  /** Call this after the last bytes. */
+  /** Ends the stream. Call it after the last bytes. */
   end(): void;
 }
 
@@ -49,7 +49,7 @@ export class OutputLog {
     this.#mask = mask;
   }
 
-  /** Takes the bytes of one stream of the program. */
+  /** Creates the sink for one stream of the program. */
   stream(level: Level, encoding: string): OutputStream {
     const decoder = new TextDecoder(encoding || 'utf-8');
     let open = '';
@@ -57,7 +57,7 @@ export class OutputLog {
       const lines = text.split('\n');
       lines[0] = open + (lines[0] ?? '');
       open = withoutOverwritten(lines.pop() ?? '').slice(0, maxKeptCharacters);
-      // Of what comes after the first lines, only the end can be kept.
+      // After the first lines, only the last ones can be kept.
       const skipped = this.#isFull ? Math.max(lines.length - lastLines, 0) : 0;
       this.#leftOut += skipped;
       const lastSkipped = lines.slice(0, skipped).findLast((line) => line.trim() !== '');
@@ -79,13 +79,13 @@ export class OutputLog {
     return this.#last.slice(-count).map(({ text }) => text);
   }
 
-  /** Logs what was kept back. */
+  /** Logs the buffered last lines. */
   end(): void {
     if (this.#leftOut > 0) this.#log.warn(`${this.#leftOut} lines were left out here; the last ones follow`);
     for (const { level, text, isLogged } of this.#last) if (!isLogged) this.#log[level](text);
   }
 
-  /** Returns a line as a terminal would show it, and notes it as the result. */
+  /** Returns a line as a terminal would show it, and records it as the result. */
   #read(level: Level, raw: string): string {
     const shown = withoutOverwritten(raw);
     const isCut = shown.length >= maxKeptCharacters;
@@ -118,7 +118,7 @@ export class OutputLog {
   }
 }
 
-/** A progress bar returns to the start of its line, so only what it wrote last is seen. */
+/** Removes text that a carriage return overwrites, as progress bars do. */
 function withoutOverwritten(line: string): string {
   return line.slice(line.lastIndexOf('\r', withoutReturns(line).length - 1) + 1);
 }

@@ -3,14 +3,20 @@ import type { RunnerJob } from '../run/runner.js';
 
 /** Names of variables and headers whose values are secrets. PWD alone is the working folder. */
 const secretName = /pass|secret|token|key|auth|cookie|credential|[-_]pwd$|(?:^|[-_])sig(?:nature)?$/i;
-/** Names in a query. These are fewer, since `author` and `sort_key` ask for words that the response must keep. */
+/**
+ * Names of secret query parameters. The list is shorter, because `author` and `sort_key` have values that the response
+ * must keep.
+ */
 const secretParameter = /(?:token|secret|password|signature|api[-_]?key|^sig)$/i;
-/** Cookies and parameters also have values such as `false` and `en-US`. */
+/** Minimum length of a masked cookie or parameter, since these also have values such as `false` and `en-US`. */
 const minPartCharacters = 6;
-/** Forms beside the whole values. Each is searched in all output, so a job cannot have any number of them. */
+/** Maximum masked forms besides the whole values. It is limited because each is searched in all output. */
 const maxForms = 1_000;
 
-/** Texts to mask for secrets that a job carries itself, in place of a reference. They are known by their names only. */
+/**
+ * Returns the texts to mask for secrets that a job contains directly instead of by reference. They are recognised only
+ * by their names.
+ */
 export function plainSecretForms({ script, webCall, grpcCall }: RunnerJob): string[] {
   const entries = Object.entries(script?.environment ?? webCall?.headers ?? grpcCall?.metadata ?? {});
   const named = entries.filter(([name]) => secretName.test(name));
@@ -23,7 +29,7 @@ export function plainSecretForms({ script, webCall, grpcCall }: RunnerJob): stri
   return [...forms.flatMap((each) => each.slice(0, 1)), ...forms.flatMap((each) => each.slice(1)).slice(0, maxForms)];
 }
 
-/** Each cookie of a header, or the credentials after any scheme. */
+/** Returns each cookie of a header, or the credentials after any scheme. */
 function partsOf(name: string, value: string): string[] {
   if (/authorization$/i.test(name)) return [value.replace(/^\S+ +/, '')];
   if (!/cookie/i.test(name)) return [];

@@ -5,13 +5,13 @@ import type { Clock } from '../../../shared/time/clock.js';
 export interface ProcessTree {
   /** Process that was started, which leads a process group of its own. */
   root: number;
-  /** NAME=value, which every process of the run has in its environment unless it removes it. */
+  /** Marker as NAME=value, which every process of the run has in its environment unless it removes it. */
   mark: string;
 }
 
 const live = new Set<ProcessTree>();
 
-/** Ends the run with this process at the latest. Call the result when the run is over. */
+/** Kills the run's processes when this process exits. Call the returned function when the run is over. */
 export function endWithUs(tree: ProcessTree): () => void {
   if (live.size === 0) process.on('exit', killAll);
   live.add(tree);
@@ -29,7 +29,7 @@ function killAll(): void {
  * Ends all processes of a run: first by SIGTERM, then by SIGKILL. Resolves when none is left.
  *
  * @param politeMs time between the two in milliseconds
- * @returns how many there were
+ * @returns the number of processes
  */
 export async function endProcesses(tree: ProcessTree, clock: Clock, politeMs: number): Promise<number> {
   const began = clock.monotonic();
@@ -48,14 +48,14 @@ function signal(pid: number, name: NodeJS.Signals): boolean {
   try {
     return process.kill(pid, name);
   } catch {
-    // It has ended.
+    // The process has ended.
     return false;
   }
 }
 
 /**
- * The processes of a run that are alive. A process can leave its group (setsid), and its parent can end before it, so
- * Linux is also asked who has the mark. Elsewhere the group stands for all, as a negative number.
+ * Returns the live processes of a run. A process can leave its group (setsid) or outlive its parent, so on Linux those
+ * with the marker are included. Elsewhere it returns the group, as a negative number.
  */
 export function processesOf({ root, mark }: ProcessTree): number[] {
   if (process.platform !== 'linux') return isGroupAlive(root) ? [-root] : [];
@@ -70,7 +70,7 @@ function isGroupAlive(root: number): boolean {
   }
 }
 
-/** Processes that may have been started since this one. Numbers grow until they begin again at the lowest. */
+/** Returns the processes that may have started after this one. Process ids grow until they wrap around. */
 function processesAfter(root: number): number[] {
   const newest = Number(readFileSync('/proc/loadavg', 'latin1').trim().split(' ').at(-1));
   const all = readdirSync('/proc').map(Number).filter(Number.isInteger);
@@ -80,17 +80,17 @@ function processesAfter(root: number): number[] {
 function isPartOf(pid: number, root: number, mark: string): boolean {
   if (pid === process.pid) return false;
   try {
-    // After the name, which may hold anything: state, parent, group.
+    // State, parent and group follow the name, which may contain any character.
     const [state, , group] = readFileSync(`/proc/${pid}/stat`, 'latin1')
       .replace(/^.*\) /s, '')
       .split(' ');
-    // A process that has ended waits for its parent to notice.
+    // A zombie has ended and only waits for its parent.
     if (state === 'Z' || state === 'X') return false;
     const isPart = Number(group) === root || readFileSync(`/proc/${pid}/environ`, 'latin1').split('\0').includes(mark);
     // This throws for a process of another user, such as one that was started with sudo.
     return isPart && process.kill(pid, 0);
   } catch {
-    // It has ended, or belongs to somebody whom this worker cannot stop anyway.
+    // The process has ended, or belongs to a user whose processes this worker cannot stop.
     return false;
   }
 }

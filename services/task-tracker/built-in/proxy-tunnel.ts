@@ -34,7 +34,7 @@ export async function openTunnel(toProxy: Socket, proxy: Proxy, to: Destination,
       socket.destroy();
       return { status, refusal: `${name} answers CONNECT ${authority} with ${status} ${STATUS_CODES[status] ?? ''}` };
     }
-    // A server of HTTP/2 speaks first, and its bytes can arrive with the answer.
+    // An HTTP/2 server sends first, and its bytes can arrive with the answer.
     if (head.length > 0) socket.unshift(head);
     return { socket };
   } catch (error) {

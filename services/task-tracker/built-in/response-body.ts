@@ -5,19 +5,19 @@ import { messageOf } from '../../../shared/errors/lts-error.js';
 import { DoNotRetry } from '../run/outcome.js';
 import { maxKeptCharacters } from './cut-result.js';
 
-/** A few kilobytes can unpack to gigabytes, which would keep the worker busy. */
+/** Maximum decompressed size. A few kilobytes can unpack to gigabytes, which would keep the worker busy. */
 const maxUnpackedBytes = 256 * 1024 * 1024;
-/** Codes of zlib and Brotli for data that is wrong, unlike data that breaks off. */
+/** Error codes of zlib and Brotli for corrupt data, as opposed to truncated data. */
 const wrongData = /^(?:Z_DATA_ERROR|Z_NEED_DICT|ERR__ERROR_FORMAT_)/;
 
 /** The body of a response as text. */
 export interface ResponseBody {
-  /** All of it, or its beginning. */
+  /** The body, or its beginning. */
   text: string;
   isCut: boolean;
-  /** Size of all of it, unpacked. */
+  /** Size of the whole decompressed body. */
   bytes: number;
-  /** Whether the expected text stands anywhere in it. */
+  /** Whether the expected text occurs anywhere in the body. */
   hasExpected: boolean;
 }
 
@@ -64,7 +64,7 @@ async function* unpacked(response: IncomingMessage): AsyncGenerator<Buffer> {
   const unpacker = unpackerOf(headers['content-encoding']?.toLowerCase() ?? '', first.value[0] ?? 0);
   if (unpacker === undefined) return yield* packed;
   let bytes = 0;
-  // A fault of either stream ends the loop below.
+  // An error in either stream ends the loop below.
   pipeline(packed, unpacker, () => undefined);
   try {
     for await (const chunk of unpacker as AsyncIterable<Buffer>) {
@@ -81,7 +81,10 @@ async function* unpacked(response: IncomingMessage): AsyncGenerator<Buffer> {
   }
 }
 
-/** Undefined if the body is not packed. Some servers claim gzip for plain text, or send deflate without its zlib header. */
+/**
+ * Returns the decompressor, or undefined if the body is not compressed. Some servers claim gzip for plain text, or send
+ * deflate without its zlib header.
+ */
 function unpackerOf(encoding: string, firstByte: number): Transform | undefined {
   const isGzip = firstByte === 0x1f;
   const isZlib = (firstByte & 0x0f) === 8;

@@ -5,8 +5,8 @@ const dateForm = /^[a-z]+, \d\d?[ -][a-z]{3}[ -]\d{2,4} [\d:]{8} (?:GMT|UTC|[+-]
 const zonelessForm = /^[a-z]{3} [a-z]{3} +\d\d? [\d:]{8} \d{4}$/i;
 
 /**
- * The delay in milliseconds that a Retry-After header asks for, at most a day. Undefined, which leaves it to the retry
- * policy, for anything but seconds or a date in the future.
+ * Returns the delay of a Retry-After header in milliseconds, at most a day. Anything but seconds or a future date gives
+ * undefined, so that the retry policy applies.
  */
 export function retryDelayOf(header: string, now: number): number | undefined {
   if (/^\d+(?:\.\d+)?$/.test(header)) return Math.min(Math.ceil(Number(header) * 1_000), maxDelayMs);

@@ -7,7 +7,7 @@ import { openTunnel } from './proxy-tunnel.js';
 import { RunFailed } from './run-failed.js';
 import type { Destination, Targets } from './targets.js';
 
-/** The way of one call to a server that it may reach. */
+/** Route of one call to an allowed server. */
 export interface Route extends Destination {
   /** The checked addresses of the server. Empty if the proxy resolves its name. */
   addresses: readonly string[];
@@ -32,7 +32,10 @@ export class Routes {
     this.#connections = connections;
   }
 
-  /** Throws DoNotRetry if the server is not allowed, and RunFailed if a name or a file cannot be found. */
+  /**
+   * Finds the route to a server. Throws DoNotRetry if it is not allowed, and RunFailed if a name or a file cannot be
+   * found.
+   */
   async find(server: Destination): Promise<Route> {
     let resolved: Promise<string[]> | undefined;
     const resolve = (): Promise<string[]> => (resolved ??= addressesOf(server.host, this.#network));
@@ -73,7 +76,7 @@ export class Routes {
     throw new RunFailed(`${host}:${port} cannot be reached: ${failures.join('; ')}`);
   }
 
-  /** The first entry that has the server. The name is resolved only for an entry with addresses. */
+  /** Returns the first entry that matches the server. The name is resolved only for an entry with addresses. */
   async #connectionOf(server: Destination, resolve: () => Promise<string[]>): Promise<Connection | undefined> {
     for (const connection of this.#connections) {
       const { targets } = connection;

@@ -1,4 +1,4 @@
-/** Ends an attempt as EXCEPTION. The message says all, so no stack is shown. */
+/** Error that ends an attempt as EXCEPTION. Its message is sufficient, so no stack is shown. */
 export class RunFailed extends Error {
   constructor(message: string) {
     super(message);

@@ -6,17 +6,17 @@ import { DoNotRetry } from '../run/outcome.js';
 import type { Allowed } from './allowed.js';
 import { RunFailed } from './run-failed.js';
 
-/** What to start for a script. */
+/** The command that runs a script. */
 export interface ScriptCommand {
   /** Absolute path of the program. */
   file: string;
   /** Arguments before those of the job. */
   before: string[];
-  /** Ending of the file that holds the text of a script. */
+  /** Extension of the file that holds the text of a script. */
   ending: string;
   /** Variables that the `#!` line sets. */
   environment?: Record<string, string>;
-  /** For the log of the run. */
+  /** Warning for the log of the run. */
   warning?: string;
 }
 
@@ -41,10 +41,15 @@ const interpreters: Readonly<Record<string, Interpreter>> = {
 /** Folders in which systems install programs. Which one has bash or python3 differs from host to host. */
 const systemFolder = /^(?:\/usr|\/usr\/local|\/opt\/homebrew|\/opt\/local)?\/bin$/;
 
-/** The name of a program in a folder of the system. Any other path, as into a virtual environment, stays. */
+/**
+ * Returns the bare name of a program in a system folder. Any other path, such as into a virtual environment, is
+ * unchanged.
+ */
 const portableName = (program: string): string => (systemFolder.test(dirname(program)) ? basename(program) : program);
 
-/** PowerShell takes only files that end in .ps1, and Node.js decides by the ending what a file is. */
+/**
+ * Returns the file extension for a program. PowerShell accepts only .ps1, and Node.js derives the kind of file from it.
+ */
 function endingFor(program: string): string {
   if (isPowerShell(program)) return '.ps1';
   return program.startsWith('node') ? '.js' : '';
@@ -99,7 +104,10 @@ export function runsOneOf(
 const fileOf = (program: string, searchPath: string): string | undefined =>
   isAbsolute(program) ? program : findProgram(program, searchPath);
 
-/** The program of the job. If that is an unlisted path from the `#!` line, the listed program of its name stands in. */
+/**
+ * Returns the program of the job. An unlisted path from the `#!` line is replaced by the listed program of the same
+ * name.
+ */
 function programOf({ program, text }: Script__Output, allowed: Allowed, searchPath: string): string {
   if (readShebang(text)?.program !== program || isListed(program, program, allowed, searchPath)) return program;
   const name = portableName(program);
@@ -115,7 +123,10 @@ function isListed(program: string, file: string | undefined, { programs }: Allow
   return place !== undefined && programs.some((each) => placeOf(findProgram(each, searchPath) ?? each) === place);
 }
 
-/** The path without links to its folder. The last link stays: one file can be many programs, by the name of its link. */
+/**
+ * Resolves the links in a file's folder. The last link stays, because one file can be many programs, depending on the
+ * name of its link.
+ */
 function placeOf(file: string): string | undefined {
   const folder = isAbsolute(file) ? realPathOf(dirname(file)) : undefined;
   return folder && join(folder, basename(file));
@@ -135,7 +146,7 @@ function isAllowedFile(path: string, { folders, endings }: Allowed): boolean {
   return (endings.length === 0 || endings.includes(extname(real))) && isInside(real, folders);
 }
 
-/** Links are followed first, so that none leads out of the folder. */
+/** Whether a path is inside one of the folders. Links are resolved first, so that none leads out of it. */
 function isInside(path: string, folders: readonly string[]): boolean {
   const real = realPathOf(path);
   if (real === undefined) return false;
@@ -143,7 +154,10 @@ function isInside(path: string, folders: readonly string[]): boolean {
   return folders.some((folder) => `${real}${sep}`.startsWith(within(folder) ?? '\0'));
 }
 
-/** The job names the program, since that is what the lists check. A `#!` line for the same program adds its options. */
+/**
+ * Builds the command for a script text. The job names the program, since the allowlists check that. A `#!` line for the
+ * same program adds its options.
+ */
 function textCommand(file: string, text: string): ScriptCommand {
   const name = basename(file);
   const command = { file, before: isPowerShell(name) ? powerShell : [], ending: endingFor(name) };
@@ -178,7 +192,7 @@ function fileCommand(file: string, searchPath: string): ScriptCommand {
   return shebang === undefined ? command : withShebang(command, shebang);
 }
 
-/** Names the cause where the system would only say that an executable script does not exist. */
+/** Throws if the interpreter is missing. The system would only say that the script does not exist. */
 function requireInterpreter(file: string): void {
   const head = headOf(file);
   if (/^#![ \t]*(?:\S*\/env[ \t]+(?!-))?\S+\r\n/.test(head))

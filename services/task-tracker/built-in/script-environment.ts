@@ -3,7 +3,7 @@ import type { RunnerContext, RunnerLog } from '../run/runner.js';
 import type { ScriptFiles } from './script-files.js';
 import type { HostUser } from './script-user.js';
 
-/** Variables of the worker that scripts get, too. All others stay with the worker, since some are secrets. */
+/** Variables that scripts inherit from the worker. All others are withheld, since some are secrets. */
 export const inheritedNames = ['PATH', 'LANG', 'LC_ALL', 'TZ', 'TMPDIR'] as const;
 
 /** The variable by which all processes of a run are found. */
@@ -32,7 +32,7 @@ export function environmentOf(
     USER: user.name,
     LOGNAME: user.name,
     SHELL: user.shell,
-    // Python would keep lines back until it has many.
+    // Python would otherwise buffer its output.
     PYTHONUNBUFFERED: '1',
     ...own,
     ...variablesOf('PARAM', job.extParams, log),
@@ -52,7 +52,10 @@ export function environmentOf(
   };
 }
 
-/** Shells read only names of letters, digits and underscores, so several names can become one. The last one has it. */
+/**
+ * Converts values to variables. Shells read only names of letters, digits and underscores, so names can collide. The
+ * last one wins.
+ */
 function variablesOf(kind: 'PARAM' | 'INPUT', values: Values, log: RunnerLog): Values {
   const variables: Record<string, string> = {};
   const names = new Map<string, string[]>();
@@ -69,7 +72,10 @@ function variablesOf(kind: 'PARAM' | 'INPUT', values: Values, log: RunnerLog): V
   return variables;
 }
 
-/** Returns the path; empty if the file cannot be written. A full disk must not stop the program that empties it. */
+/**
+ * Writes the values file and returns its path, or '' if it cannot be written. A full disk must not stop the program
+ * that empties it.
+ */
 function saveValues({ job, inputs, log }: RunnerContext, files: ScriptFiles): string {
   try {
     return files.save('values.json', JSON.stringify({ params: job.extParams, inputs }));

@@ -12,14 +12,14 @@ export class ScriptFiles {
     this.#user = user;
   }
 
-  /** Returns the path. */
+  /** Writes a file and returns its path. */
   save(name: string, content: string): string {
     const folder = (this.#folder ??= mkdtempSync(join(tmpdir(), 'lts-script-')));
     const path = join(folder, name);
     writeFileSync(path, content, { mode: 0o600 });
     const { ids } = this.#user;
     if (ids !== undefined) {
-      // The folder stays root's: its owner could put links into it while root changes or deletes its files.
+      // The folder stays owned by root. Another owner could put links into it while root changes or deletes its files.
       chmodSync(folder, 0o755);
       chownSync(path, ids.uid, ids.gid);
     }

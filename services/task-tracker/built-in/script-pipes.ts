@@ -13,15 +13,17 @@ export interface ScriptPipes {
   stderr: Socket;
 }
 
-/** Holds three pipes as descriptors 4 to 6, prints its process id, and ends with its standard input. */
+/**
+ * Shell script that holds three pipes as descriptors 4 to 6, prints its process id, and ends with its standard input.
+ */
 const holdPipes = `{ : | { : | { : | { /bin/sh -c 'echo $$; read -r _' <&3; } 6<&0; } 5<&0; } 4<&0; } 3<&0`;
 
 /**
- * Makes real pipes on Linux; undefined elsewhere, where those of Node.js do.
+ * Creates real pipes on Linux. Returns undefined elsewhere, where those of Node.js are sufficient.
  *
- * The "pipes" of Node.js are sockets, which Linux does not open again as /dev/stdin, /dev/stdout or /dev/stderr. Node.js has
- * no pipe(2), and opening a named pipe hangs once its writer has finished. So a shell makes the pipes, and both ends of each
- * are opened through /proc.
+ * The "pipes" of Node.js are sockets, which Linux does not open again as /dev/stdin, /dev/stdout or /dev/stderr.
+ * Node.js has no pipe(2), and opening a named pipe hangs once its writer has finished. So a shell makes the pipes, and
+ * both ends of each are opened through /proc.
  */
 export async function openPipes({ ids }: HostUser): Promise<ScriptPipes | undefined> {
   if (process.platform !== 'linux') return undefined;

@@ -23,12 +23,14 @@ import { asUser, type Launch } from './script-launch.js';
 import { openPipes } from './script-pipes.js';
 import { type HostUser, userOf } from './script-user.js';
 
-/** Exit codes with a meaning of their own, from sysexits.h: bad data does not heal, a temporary failure does. */
+/** Special exit codes from sysexits.h: bad data is not retried, a temporary failure is. */
 const badData = 65;
 const temporaryFailure = 75;
 /** Time that processes have for the last output after the program has ended, in milliseconds. */
 const lastOutputMs = 1_000;
-/** Time to read that output when no process is left, in milliseconds. Only one that was not found can keep it open. */
+/**
+ * Time to read that output when no process is left, in milliseconds. Only an undetected process can keep the pipe open.
+ */
 const readMs = 10_000;
 /** Time that programs have to end after a request, in milliseconds: usually, and when the worker is shut down. */
 const politeMs = { usual: 5_000, atShutdown: 2_000 };
@@ -58,7 +60,7 @@ export function scriptRunner(allowed: Allowed, clock: Clock, known: Secrets = no
     if (!existsSync(folder)) throw new RunFailed(`the working folder ${folder} does not exist`);
     const files = new ScriptFiles(user);
     try {
-      // Shells take the line ends of Windows for a part of the last word.
+      // Shells treat a Windows line ending as part of the last word.
       const text =
         script.text === '' ? [] : [files.save(`script${command.ending}`, script.text.replaceAll('\r\n', '\n'))];
       const args = [...command.before, ...text, ...script.arguments];
@@ -149,7 +151,7 @@ async function atMost(done: Promise<unknown>, clock: Clock, limitMs: number): Pr
   isDone.abort();
 }
 
-/** Waits for the end of the program, then ends what it has left. An abort ends all of it at once. */
+/** Waits for the program to exit, then ends its remaining processes. An abort ends all of them at once. */
 async function ended(
   tree: ProcessTree,
   { exit, isRead }: { exit: Promise<Exit>; isRead: Promise<unknown> },
@@ -172,7 +174,9 @@ async function ended(
   return how;
 }
 
-/** Processes at the end of a pipe may still write the last lines: they get a moment. */
+/**
+ * Ends the remaining processes after a short delay, because those at the end of a pipe may still write the last lines.
+ */
 async function endLeft(
   isRead: Promise<unknown>,
   tree: ProcessTree,

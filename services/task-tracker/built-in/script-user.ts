@@ -9,11 +9,14 @@ export interface HostUser {
   name: string;
   home: string;
   shell: string;
-  /** Set if it is not the user of the worker. */
+  /** User and group id. Set only if this is not the worker's own user. */
   ids?: { uid: number; gid: number };
 }
 
-/** The user as whom a script runs. Empty: that of the worker. Throws DoNotRetry if the worker does not allow it. */
+/**
+ * Returns the user that runs a script; an empty name means the worker's own. Throws DoNotRetry if the worker does not
+ * allow it.
+ */
 export function userOf(name: string, { users }: Allowed): HostUser {
   const own = ownUser();
   const wanted = name === '' ? own.name : name;
@@ -37,7 +40,7 @@ function ownUser(): HostUser {
   }
 }
 
-/** Asks the system, which also knows users from a directory service. */
+/** Reads a user from the system, which also knows users from a directory service. */
 function readUser(name: string): HostUser {
   try {
     const entry = execFileSync('getent', ['passwd', name], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] });

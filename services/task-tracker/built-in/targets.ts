@@ -5,16 +5,16 @@ type Address = ipaddr.IPv4 | ipaddr.IPv6;
 
 /** One entry of the list, such as *.example.com, 10.1.0.0/16 or [::1]:8080. */
 interface Target {
-  /** Undefined: any. */
+  /** Allowed port. Undefined means any. */
   port: number | undefined;
-  /** The addresses that it names, or the host. */
+  /** Address range of the entry. Undefined if it names a host. */
   range: [Address, number] | undefined;
   host: string;
 }
 
 /** An address that calls may reach. */
 export interface Destination {
-  /** Without brackets around an IPv6 address. */
+  /** Host name or address, without brackets around IPv6. */
   host: string;
   port: number;
 }
@@ -25,9 +25,9 @@ export function destinationOf({ protocol, hostname, port }: URL): Destination {
 }
 
 /**
- * The servers that jobs may call. A host must be named by itself or by its address. Private addresses, those of this host
- * and others that are not for the internet count only if they are named as addresses, so a name server cannot lead a call
- * to them.
+ * The servers that jobs may call. A host must be listed by name or by address. Private addresses, those of this host
+ * and others that are not for the internet count only if they are named as addresses, so a name server cannot lead a
+ * call to them.
  */
 export class Targets {
   readonly #targets: readonly Target[];
@@ -50,7 +50,7 @@ export class Targets {
     return addresses.length > 0 && this.#unnamed(server, addresses).length === 0;
   }
 
-  /** Whether an entry is the very name of the server, and no pattern or address. */
+  /** Whether an entry is the exact name of the server, not a pattern or an address. */
   hasExactName(server: Destination): boolean {
     const name = server.host.toLowerCase();
     return !name.includes('*') && this.#onPort(server).some(({ range, host }) => range === undefined && host === name);

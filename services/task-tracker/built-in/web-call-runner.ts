@@ -22,7 +22,7 @@ import { destinationOf } from './targets.js';
 
 /** Characters of a response in the message of a failure. */
 const charactersOfFailure = 2_000;
-/** Status codes that say: not now. */
+/** Status codes that ask the caller to try again later. */
 const busy = new Set([408, 425, 429, 503]);
 const redirects = new Set([301, 302, 303, 307, 308]);
 
@@ -52,7 +52,7 @@ export function webCallRunner(routes: Routes, clock: Clock, known: Secrets = noS
       const { url, method, headers } = request;
       const check = (route: Route): void => {
         secrets.requireTarget(route, url.origin === first.url.origin ? undefined : url.href);
-        // A shared front server passes a request on to the site that this header names.
+        // A shared reverse proxy passes a request on to the site that this header names.
         if (headers['host'] !== undefined)
           secrets.requireTarget({ ...route, host: headers['host'].replace(/:\d+$/, '') });
       };
@@ -92,7 +92,10 @@ function requestOf(
   };
 }
 
-/** As browsers do it. Another server does not get the headers of the job, which may be secrets. */
+/**
+ * Builds the request for a redirect, as browsers do. Another server does not get the job's headers, which may be
+ * secrets.
+ */
 function redirected({ url, method, headers, body }: Request, { status, location }: Response): Request {
   const next = URL.canParse(location, url.href) ? new URL(location, url) : undefined;
   if (next?.protocol !== 'http:' && next?.protocol !== 'https:')

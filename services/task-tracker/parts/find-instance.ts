@@ -4,13 +4,16 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { maxRepeats } from '../../../shared/job/repeats.js';
 import type { OwnerCalls } from './owner-calls.js';
 
-/** A job in a group. */
+/** Id and group of a job. */
 export interface Place {
   instance_id: string;
   node_group: string;
 }
 
-/** Reads an instance without its payload. Undefined if its group has none: the tracker goes by the id alone. */
+/**
+ * Reads an instance without its payload. Returns undefined if it is in another group, since the tracker finds it by id
+ * alone.
+ */
 export async function findInstance(
   calls: OwnerCalls,
   signal: AbortSignal,
@@ -27,7 +30,7 @@ export function unlessNotFound(error: unknown): undefined {
   if (toLtsError(error).reason !== 'INSTANCE_NOT_FOUND') throw error;
 }
 
-/** The run that a job repeats, the one that this repeats, and so on, as far as they are kept. */
+/** Yields the chain of runs that a job repeats, newest first, as far as they are kept. */
 export async function* earlierRuns(
   { calls, signal }: { calls: OwnerCalls; signal: AbortSignal },
   { repeats, node_group }: Job__Output,

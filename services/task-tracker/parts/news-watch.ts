@@ -1,7 +1,7 @@
 import type { EndedStep__Output } from '../../../shared/grpc/generated/lts/v1/EndedStep.js';
 import type { OwnerCalls } from './owner-calls.js';
 
-/** Pauses between polls, in milliseconds. A poll only finds what no report has brought. */
+/** Pauses between polls, in milliseconds. Polling is only the fallback for missed reports. */
 const firstPauseMs = 1_000;
 const longestPauseMs = 60_000;
 
@@ -14,7 +14,7 @@ export class NewsWatch {
   #wake: () => void = () => undefined;
   #pauseMs = firstPauseMs;
 
-  /** @param onNews gets each report, before the run wakes */
+  /** @param onNews called with each report, before the run wakes */
   constructor(
     { news, clock }: Pick<OwnerCalls, 'news' | 'clock'>,
     { instanceId, signal }: { instanceId: string; signal: AbortSignal },

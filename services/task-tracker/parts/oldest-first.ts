@@ -1,6 +1,6 @@
 import type { PartResult } from '../run/runner.js';
 
-/** Results that stay in memory between the two passes, and the size of one beside its texts, in bytes. */
+/** Maximum size of the results cached between the two passes, and the overhead of one result, in bytes. */
 const maxKeptBytes = 32 * 1024 * 1024;
 const recordBytes = 200;
 
@@ -15,7 +15,7 @@ interface Segment {
 }
 
 /**
- * Turns a list of results round. Down to the newest cursor it is read to find its pages, and those that do not fit into
+ * Reverses a list of results. It is read down to the newest cursor to find its pages, and pages that do not fit into
  * memory are read twice.
  *
  * @param cursors ids of parts, oldest first, that are tokens of the list too. Each is about a page from the next
@@ -29,7 +29,7 @@ export async function* oldestFirst(
   let room = keptBytes;
   for await (const { token, results } of pagesOf({ token: '', lastId: cursors.at(-1) }, read)) {
     room -= results.reduce((sum, { name, result }) => sum + recordBytes + name.length + result.length, 0);
-    // The first page has no token that would hold its place against new parts.
+    // The first page is always kept, because it has no token that is stable against new parts.
     const kept = room >= 0 || token === '' ? results : undefined;
     if (results.length > 0) segments.push({ token, lastId: results.at(-1)?.instanceId, kept });
   }
@@ -40,7 +40,7 @@ export async function* oldestFirst(
   };
   for (let asked = nextSegment(); asked !== undefined;) {
     const results = await asked;
-    // The next segment comes while the caller works on this one.
+    // Prefetch the next segment while the caller works on this one.
     asked = nextSegment();
     asked?.catch(() => undefined);
     yield* results.toReversed();
@@ -54,7 +54,7 @@ async function resultsOf(segment: Segment, read: ReadPage): Promise<PartResult[]
   return all;
 }
 
-/** The pages of a segment. One that is read again may end earlier or later than the first time. */
+/** Yields the pages of a segment. A page that is read again may end earlier or later than the first time. */
 async function* pagesOf(segment: Segment, read: ReadPage): AsyncIterable<{ token: string; results: PartResult[] }> {
   for (let { token } = segment; ;) {
     const { results, next } = await read(token);

@@ -10,12 +10,12 @@ import { Turns } from './turns.js';
 
 const callMs = 30_000;
 /**
- * Reads of one worker that are under way at once. Thousands of runs can wait for parts. If all of them asked together, as they
- * do after a takeover, their reads would time out at the store and be repeated for ever.
+ * Maximum concurrent reads of one worker. Thousands of runs can wait for parts. If all of them asked together, as they
+ * do after a takeover, their reads would time out at the store and be repeated forever.
  */
 const maxReads = 4;
 
-/** Codes of failures that pass: UNAVAILABLE, RESOURCE_EXHAUSTED, ABORTED, DEADLINE_EXCEEDED. */
+/** Status codes of transient failures: UNAVAILABLE, RESOURCE_EXHAUSTED, ABORTED, DEADLINE_EXCEEDED. */
 const passingCodes: ReadonlySet<number> = new Set([
   reasons.NOT_OWNER.code,
   reasons.TOO_MANY_CALLS.code,
@@ -42,14 +42,14 @@ interface Connection {
 /** Short calls from runners to the owner of their group, repeated until it answers or the run is to stop. */
 export class OwnerCalls {
   readonly clock: Clock;
-  /** What the owner reports without being asked. */
+  /** Reports that the owner pushes. */
   readonly news = new StepNews();
   #address: string;
-  /** Where the work stream is: from there the owner is found again when the one in use is lost. */
+  /** Address of the work stream. The owner is found again from there when the one in use is lost. */
   readonly #home: { address: string };
   readonly #access: string | undefined;
   readonly #reads = new Turns(maxReads);
-  /** By address: a group has few owners in the life of a worker. */
+  /** Connections by address. A group has few owners in the life of a worker. */
   readonly #open = new Map<string, Promise<Connection>>();
 
   constructor(address: string, clock: Clock, access?: string, home = { address }) {
@@ -66,13 +66,13 @@ export class OwnerCalls {
     this.news.lookAgain();
   }
 
-  /** Calls to the owner of another group, which is found from here. */
+  /** Creates the calls to the owner of another group, which is found from this address. */
   elsewhere(): OwnerCalls {
     return new OwnerCalls(this.#home.address, this.clock, this.#access, this.#home);
   }
 
   /**
-   * Rejects with what cannot pass, and with the reason of the signal.
+   * Calls the owner. Rejects with a permanent error, or with the reason of the signal.
    *
    * @param check throws for an answer that counts as a failed call
    */
@@ -113,7 +113,7 @@ export class OwnerCalls {
   }
 }
 
-/** Loads gRPC on demand, because most workers add no parts. */
+/** Connects to an address. Loads gRPC on demand, because most workers add no parts. */
 async function connect(address: string, access: string | undefined): Promise<Connection> {
   const [{ rawContract }, { openClient }, { answerOf, startCall }] = await Promise.all([
     import('../../../shared/grpc/contract.js'),

@@ -19,13 +19,16 @@ import { type Part, sendParts } from './send-parts.js';
 /** Limits of one call. Other jobs of the group wait for its commit. */
 const mostInBatch = 125;
 const mostBytes = 2 * 1024 * 1024;
-/** Parts of a slow source do not wait for a full batch: the first one after this time is sent at once. */
+/**
+ * Batching window: the first part after this time is sent at once, so that a slow source does not wait for a full
+ * batch.
+ */
 const gatherMs = 200;
-/** The tracker checks one call while it stores the other. */
+/** Maximum concurrent calls. The tracker checks one while it stores the other. */
 const callsInFlight = 2;
 /** Results on one page. The tracker starts no job while it encodes a page. */
 const resultsPerPage = 100;
-/** Longest pause between two lists of the parts that have not ended, while there is a reason to list them. */
+/** Maximum pause between two listings of the unfinished parts, while they need polling. */
 const busyPauseMs = 1_000;
 
 const live: InstanceState[] = [
@@ -39,7 +42,7 @@ const failed: InstanceState[] = ['INSTANCE_STATE_FAILED', 'INSTANCE_STATE_LOST',
 /** A step of a workflow, as a job with its name as task_id. */
 export interface NewStep {
   job: Job;
-  /** An earlier run of the workflow in which the step has succeeded. Empty: it runs. */
+  /** Id of an earlier run of the workflow in which the step succeeded. Empty if the step must run. */
   repeats: string;
   /** An earlier run of the step whose succeeded parts do not run again. Empty if there is none. */
   repeatsParts: string;
@@ -51,20 +54,20 @@ export interface PartsOwner {
   fencingToken: number;
   nodeGroup: string;
   taskId: string;
-  /** It is a part itself: what it adds belongs to the run that it is a part of. */
+  /** Whether the run is itself a part. The parts that it adds then belong to its parent. */
   isPart: boolean;
   /** An earlier run whose succeeded parts do not run again. Empty if there is none. */
   repeats: string;
   /** The outermost run, which may be this one. */
   root: RootRun;
   signal: AbortSignal;
-  /** The run needs its slot no more. */
+  /** Called when the run no longer needs its slot. */
   onWaiting(): void;
   /** Writes a line to the log of the run. */
   warn(text: string): void;
 }
 
-/** Additions of the worker's own runners to a wait for parts. */
+/** Hooks that the worker's own runners add to a wait for parts. */
 export interface WaitHooks {
   /** Called while parts have not ended; it may cancel some. Resolves with whether it wants to be called again soon. */
   poll?: () => Promise<boolean>;
@@ -82,15 +85,15 @@ export class RunParts {
   #added = 0;
   /** Calls that are not answered yet. */
   readonly #adding = new Set<Promise<number>>();
-  /** Number of the calls that have added parts. */
+  /** Number of calls that have added parts. */
   #adds = 0;
   /** The calls that the last finished wait has covered, and the failures that it has reported. */
   #waited = { adds: 0, failures: 0 };
-  /** Whether a part has a name of the user, which says nothing about its order. */
+  /** Whether a part has a user-defined name, which says nothing about its order. */
   #hasNames = false;
   /** Ids of the parts 100, 200 and so on, from which results are listed. */
   readonly #cursors: string[] = [];
-  /** The bytes of the fields that make a job a part. Appended, they are the quickest way to set them. */
+  /** Encoded fields that make a job a part. Appending them is the fastest way to set them. */
   #parent: Buffer | undefined;
 
   constructor(owner: PartsOwner, calls: OwnerCalls) {
@@ -129,7 +132,7 @@ export class RunParts {
     return ids;
   }
 
-  /** The run needs its slot no more. */
+  /** Releases the slot of the run. */
   needsNoSlot(): void {
     this.#owner.onWaiting();
   }
@@ -152,7 +155,7 @@ export class RunParts {
       const call = sendParts(this.#calls, signal, sent).then((stored) =>
         stored.forEach((id, i) => onStored(sent[i]?.name ?? '', id)),
       );
-      // It may reject before it is awaited.
+      // The call may reject before it is awaited.
       call.catch(() => undefined);
       sending.push(call);
     };
@@ -185,7 +188,10 @@ export class RunParts {
     return { failed: failures, results: () => this.#results(counts) };
   }
 
-  /** The tracker reports when no part is on a worker any more, or one is cancelled. Only then the parts are listed. */
+  /**
+   * Waits for the tracker's report that no part is on a worker any more, or that one is cancelled. Only then does it
+   * list the parts.
+   */
   async #untilEnded(poll: WaitHooks['poll']): Promise<void> {
     const { clock } = this.#calls;
     const watch = new NewsWatch(this.#calls, this.#owner);
@@ -193,7 +199,7 @@ export class RunParts {
       for (const beganAt = clock.monotonic(); await this.#hasAny(live);) {
         const listedAt = clock.monotonic();
         await watch.next((await poll?.()) === true ? busyPauseMs : undefined);
-        // With one slot each end is reported. The last one is noticed after a twentieth of the time at most.
+        // With one slot each end is reported. The pause delays the last one by at most a twentieth of the elapsed time.
         const restMs = listedAt + Math.min(Math.max(20, (listedAt - beganAt) / 20), busyPauseMs) - clock.monotonic();
         if (restMs > 0) await clock.sleep(restMs, this.#owner.signal);
       }
@@ -203,8 +209,8 @@ export class RunParts {
   }
 
   /**
-   * Waits for the parts that a runner has added and not waited for when it returns this. Their failures fail the run.
-   * Undefined if there is nothing to wait for.
+   * Waits for the parts that a runner added but did not wait for before it returned. Their failures fail the run.
+   * Returns undefined if there are none.
    */
   finish(returned: unknown): Promise<unknown> | undefined {
     if (this.#adding.size > 0) return Promise.all(this.#adding).then(() => this.finish(returned) ?? returned);
@@ -275,7 +281,7 @@ export class RunParts {
     return nodes.map(({ node_id: nodeId, running }) => ({ nodeId, running }));
   }
 
-  /** By shard: which of these workers ran it in the previous run of the job. */
+  /** Returns which of these workers ran each shard in the previous run of the job. */
   async previousNodes(workers: readonly ShardWorker[]): Promise<Map<number, string>> {
     const { nodeGroup, taskId } = this.#owner;
     const request: ListInstancesRequest = {
@@ -320,7 +326,7 @@ export class RunParts {
     let asked: Promise<ListInstancesResponse__Output> | undefined = ask('');
     while (asked !== undefined) {
       const { instances, next_page_token: next }: ListInstancesResponse__Output = await asked;
-      // The next page comes while the caller works on this one.
+      // Prefetch the next page while the caller works on this one.
       asked = next === '' ? undefined : ask(next);
       asked?.catch(() => undefined);
       yield* instances;

@@ -11,8 +11,8 @@ export interface Part {
 }
 
 /**
- * Sends parts until all are stored. Returns their ids, in the order of the parts. Rejects with what cannot pass, and with
- * the reason of the signal.
+ * Sends parts until all are stored. Returns their ids, in the order of the parts. Rejects with a permanent error, or
+ * with the reason of the signal.
  */
 export async function sendParts(calls: OwnerCalls, signal: AbortSignal, parts: readonly Part[]): Promise<string[]> {
   const ids = new Map<string, string>();
@@ -31,7 +31,10 @@ export async function sendParts(calls: OwnerCalls, signal: AbortSignal, parts: r
   return parts.map(({ name }) => ids.get(name) ?? '');
 }
 
-/** As a failed call, a batch is repeated at the owner. Parts that are stored already stay as they are. */
+/**
+ * Throws if the group has moved, so that the batch is repeated at the owner. Parts that are already stored stay as they
+ * are.
+ */
 function requireOwner({ results }: SubmitJobsResponse__Output): void {
   const moved = results.find(({ outcome }) => outcome === 'SUBMIT_OUTCOME_NOT_OWNER');
   if (moved !== undefined) throw new LtsError('NOT_OWNER', moved.message, { owner: moved.owner });

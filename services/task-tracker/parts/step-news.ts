@@ -1,14 +1,17 @@
 import type { EndedStep__Output } from '../../../shared/grpc/generated/lts/v1/EndedStep.js';
 
-/** Takes the end of a step. Undefined: parts have ended or changed, or reports may have been missed, so list them. */
+/**
+ * Called with the end of a step. Undefined means that the parts must be listed, because they changed or reports may
+ * have been missed.
+ */
 type Listener = (step: EndedStep__Output | undefined) => void;
 
-/** Passes on to the runs of this worker that their steps or parts have ended. */
+/** Notifies the runs of this worker that their steps or parts have ended. */
 export class StepNews {
-  /** By the run that waits. */
+  /** Listeners by id of the waiting run. */
   readonly #listeners = new Map<string, Set<Listener>>();
 
-  /** Calls at each end until the returned function is called. */
+  /** Calls the listener at each end, until the returned function is called. */
   listen(runId: string, listener: Listener): () => void {
     const listeners = this.#listeners.get(runId) ?? new Set();
     this.#listeners.set(runId, listeners.add(listener));
@@ -23,7 +26,7 @@ export class StepNews {
         listener(step.instance_id === '' ? undefined : step);
   }
 
-  /** The stream was lost in between. */
+  /** Makes all listeners poll, because reports may have been lost with the stream. */
   lookAgain(): void {
     for (const listeners of this.#listeners.values()) for (const listener of listeners) listener(undefined);
   }

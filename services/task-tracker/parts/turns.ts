@@ -1,4 +1,4 @@
-/** Lets a bounded number of actions run at once. The others wait in their order. */
+/** A semaphore: limits the number of concurrent actions. The others wait in order. */
 export class Turns {
   #free: number;
   readonly #waiting = new Set<() => void>();
@@ -7,7 +7,7 @@ export class Turns {
     this.#free = max;
   }
 
-  /** Rejects with the reason of the signal if that comes before the turn. */
+  /** Runs the action when a slot is free. Rejects with the reason of the signal if it aborts before that. */
   async run<T>(signal: AbortSignal, action: () => Promise<T>): Promise<T> {
     if (this.#free > 0) this.#free--;
     else await this.#wait(signal);

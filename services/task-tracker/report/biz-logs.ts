@@ -17,19 +17,18 @@ const storeAfterMs = 1_000;
 
 interface Frame {
   lines: LogLine[];
-  /** The chunk of the LineStore that it came from. */
+  /** Id of the LineStore chunk that the frame came from. */
   storedId: string | undefined;
 }
 
-/** What the lines need of their surroundings. */
 export interface LinePorts {
   store: LineStore;
   clock: Clock;
 }
 
 /**
- * Lines of runners on their way to a tracker: waiting → in flight → acked. Bounded: what does not fit goes to the disk,
- * and when that takes no more, the oldest lines are dropped, each run's loss marked by one line.
+ * Log lines of runners on their way to a tracker: waiting → in flight → acked. The buffer is bounded and overflows to
+ * the disk. When that is full too, the oldest lines are dropped, and one line marks each run's loss.
  */
 export class BizLogs {
   readonly #ports: LinePorts;
@@ -46,7 +45,7 @@ export class BizLogs {
     this.#ports = ports;
   }
 
-  /** Lines that no tracker has acked and that are in memory. */
+  /** Number of unacknowledged lines in memory. */
   get unacked(): number {
     let count = this.#waiting.length;
     for (const { lines } of this.#inFlight.values()) count += lines.length;
@@ -90,12 +89,12 @@ export class BizLogs {
     if (frame?.storedId !== undefined) this.#ports.store.forget([frame.storedId]);
   }
 
-  /** Lines of other incarnations have come into the FailStore, behind this place: they are sent like own ones. */
+  /** Sends the lines of other incarnations that were added to the FailStore after `afterSeq`, like its own. */
   takeStored(afterSeq: number): void {
     this.#ports.store.takeStored(afterSeq);
   }
 
-  /** Puts all that is unacked on the disk. */
+  /** Writes all unacknowledged lines to the disk. */
   storeAll(): void {
     this.#takeBack();
     while (this.#waiting.length > 0 || this.#dropped.size > 0) {
@@ -121,7 +120,7 @@ export class BizLogs {
     return lines.length === 0 ? undefined : { lines, storedId: undefined };
   }
 
-  /** The oldest lines for one frame, marks of losses first. */
+  /** Takes the oldest lines for one frame, loss markers first. */
   #takeLines(): LogLine[] {
     const marks = [...this.#dropped.values()].slice(0, mostPerFrame).map(({ last, count }): LogLine => {
       this.#dropped.delete(keyOf(last.instance_id ?? '', last.attempt ?? 0));
@@ -149,7 +148,7 @@ export class BizLogs {
     this.#waiting = [...lines, ...this.#waiting];
   }
 
-  /** What was sent and not acked waits again, before the rest. */
+  /** Requeues the sent but unacknowledged lines, ahead of the rest. */
   #takeBack(): void {
     const back = [...this.#inFlight.values()].flatMap(({ lines, storedId }) => (storedId === undefined ? lines : []));
     this.#inFlight = new Map();

@@ -1,11 +1,11 @@
 import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
 
-/** What a run has to say that is not a SUCCESS without a message. */
+/** Outcome of a run, unless it is a SUCCESS without a message. */
 export interface EndDetails {
   outcome: AttemptOutcome__Output;
   message: string;
   truncated: boolean;
-  /** Milliseconds since 1970 UTC; 0: by the job's policy. */
+  /** Time of the retry in milliseconds since 1970 UTC. 0 means by the job's retry policy. */
   retryAt: number;
 }
 
@@ -27,7 +27,7 @@ export interface EndedBatch {
 const width = 3;
 const plain: EndDetails = { outcome: 'ATTEMPT_OUTCOME_SUCCESS', message: '', truncated: false, retryAt: 0 };
 
-/** Gathers runs that have ended. */
+/** Collects ended runs into a batch. */
 export class EndedBatchWriter {
   readonly #numbers: number[] = [];
   readonly #details = new Map<number, EndDetails>();
@@ -43,7 +43,7 @@ export class EndedBatchWriter {
   }
 }
 
-/** Calls with each run, in order. */
+/** Calls back with each run, in order. */
 export function readEnded(
   { numbers, details }: EndedBatch,
   take: (handle: number, startedAt: number, endedAt: number, details: EndDetails) => void,

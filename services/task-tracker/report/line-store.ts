@@ -3,7 +3,7 @@ import type { LogLine } from '../../../shared/grpc/generated/lts/v1/LogLine.js';
 import { newId } from '../../../shared/ids.js';
 import type { Logger } from '../../../shared/log/logger.js';
 
-/** Lines that are on this disk under one id. */
+/** A chunk of lines on this disk. */
 export interface StoredLines {
   id: string;
   lines: LogLine[];
@@ -11,14 +11,14 @@ export interface StoredLines {
 
 /** Keeps log lines on this disk, in chunks. */
 export interface LineStore {
-  /** False: there is no room for them. */
+  /** Stores lines. Returns false if there is no room for them. */
   keep(lines: readonly LogLine[]): boolean;
-  /** The oldest chunk that was not handed out since the last rewind. */
+  /** Returns the oldest chunk that was not handed out since the last rewind. */
   next(): StoredLines | undefined;
   /** Hands out all chunks again, from the oldest. */
   rewind(): void;
   forget(ids: readonly string[]): void;
-  /** Chunks of other incarnations have come, behind this place in the FailStore. */
+  /** Includes the chunks of other incarnations that were added to the FailStore after `afterSeq`. */
   takeStored(afterSeq: number): void;
 }
 
@@ -29,11 +29,11 @@ export class FailStoreLines implements LineStore {
   readonly #store: FailStore;
   readonly #log: Logger;
   readonly #maxBytes: number;
-  /** Size by id of what this store holds. */
+  /** Size of each stored chunk, by id. */
   readonly #sizes = new Map<string, number>();
   #bytes = 0;
   #after = 0;
-  /** No lines are stored after #after. */
+  /** Whether no lines are stored after #after. */
   #exhausted = false;
 
   constructor(store: FailStore, maxBytes: number, log: Logger) {

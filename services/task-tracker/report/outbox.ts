@@ -8,13 +8,13 @@ const longTickMs = 5;
 /** Number of lines that are sent at once, however short the tick. */
 const manyLines = 256;
 
-/** Gathers what the runs of one tick report and posts it as one message at the end of the tick, or earlier in a long one. */
+/** Collects the reports of all runs in one tick and posts them as one message at its end, or earlier in a long tick. */
 export class Outbox {
   readonly #post: (message: ToStream) => void;
   readonly #clock: Clock;
   #ended: EndedBatchWriter | undefined;
   #lines: RunLine[] | undefined;
-  /** The newest of each run. */
+  /** Latest progress of each run. */
   #progress: Map<number, RunProgress> | undefined;
   /** Wall time of the first entry; 0 while there is none. */
   #openedAt = 0;
@@ -24,12 +24,12 @@ export class Outbox {
     this.#clock = clock;
   }
 
-  /** Posted at once: the limit must run even when the run blocks this thread. */
+  /** Posts the start of a run at once, because its timeout must run even if it blocks this thread. */
   begun(run: BegunRun): void {
     this.#post({ kind: 'begun', run });
   }
 
-  /** The run only waits for its parts from now on. */
+  /** Reports that the run now only waits for its parts. */
   waits(handle: number): void {
     this.#post({ kind: 'waits', handle });
   }
@@ -79,7 +79,7 @@ export class Outbox {
   #added(now: number): void {
     if (this.#openedAt === 0) {
       this.#openedAt = now;
-      // Runs after the present code and the promises that it has settled.
+      // The flush runs after the current code and the promises that it has settled.
       process.nextTick(() => this.flush());
     } else if (now - this.#openedAt > longTickMs) this.flush();
   }

@@ -4,11 +4,11 @@ import type { Logger } from '../../../shared/log/logger.js';
 
 /** Keeps results on this disk. */
 export interface ResultStore {
-  /** Durable when it returns true; false: the disk does not take them now, they stay in memory. */
+  /** Stores results durably. Returns false if the disk does not accept them now; they then stay in memory. */
   keep(results: readonly TaskResult[]): boolean;
-  /** A tracker has settled them. */
+  /** Deletes results that a tracker has settled. */
   forget(results: readonly TaskResult[]): void;
-  /** What other incarnations have left, oldest first: what lies behind a place in the FailStore. */
+  /** Loads the results that other incarnations left in the FailStore after `afterSeq`, oldest first. */
   load(afterSeq: number): TaskResult[];
 }
 

@@ -8,7 +8,7 @@ import type { Clock, Timer } from '../../../shared/time/clock.js';
 import { type Attempt, type Attempts, keyOf } from '../session/attempts.js';
 import type { ResultStore } from './result-store.js';
 
-/** A result that is not acked within this time goes to the FailStore. Milliseconds. */
+/** Time after which an unacknowledged result goes to the FailStore, in milliseconds. */
 const storeAfterMs = 1_000;
 const sweepEveryMs = 250;
 const mostPerFrame = 1_000;
@@ -22,13 +22,12 @@ export interface ResultStream {
   readonly closed: boolean;
 }
 
-/** What the book needs of its surroundings. */
 export interface ResultPorts {
   attempts: Attempts;
   store: ResultStore;
   clock: Clock;
   log: Logger;
-  /** Called when something must be sent again. */
+  /** Called when results must be sent again. */
   onWaiting(): void;
 }
 
@@ -57,7 +56,7 @@ export class Results {
   #refusedInARow = 0;
   #retry: Timer | undefined;
   #sweep: Timer | undefined;
-  /** Settled ones that are in the FailStore; deleted together. */
+  /** Settled results that are still in the FailStore. They are deleted together. */
   #toForget: TaskResult[] = [];
 
   constructor(ports: ResultPorts) {
@@ -65,7 +64,7 @@ export class Results {
     this.takeStored(0);
   }
 
-  /** Results of other incarnations have come into the FailStore, behind this place: they are sent like own ones. */
+  /** Sends the results of other incarnations that were added to the FailStore after `afterSeq`, like its own. */
   takeStored(afterSeq: number): void {
     for (const result of this.#ports.store.load(afterSeq)) this.#restore(result);
   }
@@ -95,7 +94,7 @@ export class Results {
     this.#armSweep();
   }
 
-  /** Results go to this stream from now on, all of them again. */
+  /** Sends results to this stream from now on, and resends all unacknowledged ones. */
   setHome(stream: ResultStream): void {
     if (this.#home !== stream) this.#sequence = 0;
     this.#home = stream;
@@ -104,7 +103,7 @@ export class Results {
     this.#at = 0;
   }
 
-  /** A tracker has asked for it by sending its task again. */
+  /** Resends the result of an attempt whose task a tracker has sent again. */
   sendAgain(attempt: Attempt): void {
     if (this.#unacked.has(attempt)) this.#waiting.push(attempt);
   }
@@ -161,7 +160,7 @@ export class Results {
     else this.#refusedInARow = 0;
   }
 
-  /** Puts all that is unacked into the FailStore. */
+  /** Writes all unacknowledged results to the FailStore. */
   storeAll(): void {
     this.#store([...this.#unacked].filter((attempt) => !attempt.stored));
     this.#forgetSettled();

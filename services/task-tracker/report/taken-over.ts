@@ -16,7 +16,7 @@ export class TakenOver {
     this.#owes = owes;
   }
 
-  /** The incarnations that the Hello of a new stream names. */
+  /** Returns the incarnations for the Hello of a new stream. */
   named(): string[] {
     const all = [...this.#predecessors()];
     this.#named = new Set(all);
@@ -24,7 +24,7 @@ export class TakenOver {
     return all;
   }
 
-  /** Looks for new ones. */
+  /** Checks for newly taken-over incarnations. */
   look(): void {
     for (const each of this.#predecessors()) if (!this.#named.has(each)) this.#untold.add(each);
   }

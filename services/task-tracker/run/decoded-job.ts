@@ -4,14 +4,14 @@ import { isSchedule } from '../../../shared/job/check-schedule.js';
 import { readText } from '../../../shared/text/read-text.js';
 import type { RunnerJob, Shard } from './runner.js';
 
-/** A job without shards is its own only one. */
+/** The single shard of a job without sharding. */
 const whole: Shard = { index: 0, count: 1, parameter: '' };
 
-/** A job of the contract in the words of the library. */
+/** A protobuf Job, presented with the library's field names. */
 export class DecodedJob implements RunnerJob {
   readonly #job: Job__Output;
 
-  /** Throws on bytes that are no job. */
+  /** Decodes the job. Throws if the bytes are not a valid one. */
   constructor(bytes: Uint8Array) {
     this.#job = readGivenFields(bytes);
   }
@@ -77,7 +77,7 @@ export class DecodedJob implements RunnerJob {
   }
 
   get isPart(): boolean {
-    // Parts that a step adds are its own.
+    // A step owns the parts that it adds, so it does not count as a part.
     return this.#job.parent !== null && this.#job.parent !== undefined && !this.#job.parent.step;
   }
 
@@ -105,7 +105,7 @@ export class DecodedJob implements RunnerJob {
     return this.#job;
   }
 
-  /** The fields of a job that is to be cut into shards. */
+  /** The fields of the job, if it must be split into shards. */
   get toCut(): Job__Output | undefined {
     return this.#job.sharding ? this.#job : undefined;
   }

@@ -13,16 +13,15 @@ import type { RunnerContext, RunnerJob, RunnerLog, Shard } from './runner.js';
 
 const maxProgressBytes = 1_024;
 
-/** What contexts need of their surroundings. */
 export interface ContextPorts {
   outbox: Outbox;
   clock: Clock;
   mastership: () => Mastership;
-  /** Missing in threads of their own. */
+  /** Calls to the owner. Undefined in a runner's own thread. */
   calls?: OwnerCalls | undefined;
 }
 
-/** The context of one run. Everything costly is made when it is asked for. */
+/** The context of one run. Costly members are created lazily. */
 export class JobContext implements RunnerContext {
   readonly #run: Run;
   readonly #ports: ContextPorts;
@@ -68,7 +67,7 @@ export class JobContext implements RunnerContext {
     );
   }
 
-  /** For a workflow: the time at which this very run was first due. */
+  /** Time at which this run itself was first due. Workflows use it. */
   get dueAt(): number {
     return this.#run.facts.scheduledTime;
   }
@@ -97,7 +96,7 @@ export class JobContext implements RunnerContext {
     return () => this.parts.wait();
   }
 
-  /** Calls of the worker itself. */
+  /** Calls to the owner, for the worker's own runners. */
   get calls(): OwnerCalls {
     const { calls } = this.#ports;
     if (calls === undefined) throw new LtsError('UNSUPPORTED', 'a thread of its own has no connection to the owner');
@@ -112,7 +111,7 @@ export class JobContext implements RunnerContext {
     return Object.keys(this.inputs).filter((name) => isTruncated(this.inputs[name] ?? ''));
   }
 
-  /** The parts of the run, for the worker itself. */
+  /** The parts of the run, for the worker's own runners. */
   get parts(): RunParts {
     const { calls, outbox } = this.#ports;
     if (calls === undefined)

@@ -9,7 +9,7 @@ afterEach(cleanUp);
 
 const loader = join(packageRoot, 'dist/services/task-tracker/run/load-runners.js');
 
-/** The job types that Node.js itself finds; within vitest a module of CommonJS looks different. */
+/** Returns the job types that Node.js itself finds. Within vitest a CommonJS module has another shape. */
 function typesOf(name: string, text: string): unknown {
   const file = join(folder(), name);
   writeFileSync(file, text);

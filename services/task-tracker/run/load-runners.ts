@@ -16,8 +16,9 @@ interface Exported {
 }
 
 /**
- * Node.js exports a CommonJS module as its default, and only some of its names beside it: `module.exports = { runners:
- * { … } }` has none. A compiler that writes CommonJS puts the source's default export inside that default.
+ * Finds the runners among a module's exports. Node.js exports a CommonJS module as its default, and only some of its
+ * names beside it: `module.exports = { runners: { … } }` has none. A compiler that writes CommonJS puts the source's
+ * default export inside that default.
  */
 function findRunners({ runners, default: all }: Exported): unknown {
   if (runners !== undefined || typeof all !== 'object' || all === null) return runners ?? all;
@@ -28,7 +29,7 @@ function findRunners({ runners, default: all }: Exported): unknown {
   return isTable ? inner.runners : all;
 }
 
-/** The runners that a module exports, as `runners` or as its default. Errors: CONFIG_INVALID. */
+/** Loads the runners that a module exports as `runners` or as its default. Throws CONFIG_INVALID. */
 export async function loadRunners(url: string): Promise<Runners> {
   if (url.startsWith('file:') && !existsSync(fileURLToPath(url)))
     throw new LtsError('CONFIG_INVALID', `runners: there is no such file: ${fileURLToPath(url)}`);

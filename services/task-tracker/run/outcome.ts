@@ -62,7 +62,7 @@ shareClass(Outcome, 'Outcome', (value) => {
   return typeof retryAt === 'number' && typeof message === 'string' && String(outcome).startsWith('ATTEMPT_OUTCOME_');
 });
 
-/** A longer delay can only be a time. */
+/** Maximum delay. A larger number can only be a timestamp. */
 const longestDelayMs = 366 * 86_400_000;
 
 function timeOf(when: RetryWhen): number {

@@ -10,14 +10,13 @@ import type { Perform, RunnerTable } from './runner-table.js';
 import type { Run } from './run.js';
 import { settleReturned, settleThrown } from './settle.js';
 
-/** What runJob needs of its surroundings. */
 export interface RunPorts {
   runners: RunnerTable;
   outbox: Outbox;
   clock: Clock;
   mastership: () => Mastership;
   calls?: OwnerCalls | undefined;
-  /** The run needs its slot no more. */
+  /** Called when the run no longer needs its slot. */
   onEnd: (run: Run) => void;
 }
 
@@ -42,10 +41,11 @@ export function runJob(run: Run, ports: RunPorts): void {
     }
     startTimeout(run, ports);
     const context = new JobContext(run, ports);
-    // Runs of other threads have passed through here on the main thread.
+    // Runs in a runner's own thread have already passed this point on the main thread.
     if (ports.calls !== undefined) {
       warnOfTruncated(context);
-      // The runner may add nothing this time, as when it has marked its rows as taken. A workflow reads its steps itself.
+      // The runner may add no parts this time, for example if it has marked its rows as taken. A workflow reads its
+      // steps itself.
       if (run.facts.hasParts && !run.job.fields.workflow) context.parts.inherit();
     }
     returned = toCut === undefined ? perform(context, run) : runShards(context, toCut, ports.runners.steps(toCut.type));
@@ -80,10 +80,10 @@ function warnOfTruncated(context: JobContext): void {
     context.log.warn(`the result of step ${name} in the inputs ${truncationOf(context.inputs[name] ?? '')}`);
 }
 
-/** The stream thread keeps the limit, so that a run which blocks this thread is bounded too. */
+/** Starts the timeout in the stream thread, so that it also bounds a run that blocks this thread. */
 function startTimeout(run: Run, { outbox }: RunPorts): void {
   const limitMs = run.job.executionTimeoutMs;
-  // The limit is for each shard.
+  // The timeout applies to each shard, not to the whole job.
   if (limitMs > 0 && run.job.toCut === undefined)
     outbox.begun({ handle: run.facts.handle, startedAt: run.startedAt, limitMs });
 }

@@ -13,7 +13,7 @@ const firstCharacters = 1024 * 1024;
 const lastLines = 100;
 const lastCharacters = 128 * 1024;
 
-/** The log of one run. Of a long one it keeps the beginning and the end. */
+/** The log of one run. A long log keeps its beginning and its end. */
 export class RunLog implements RunnerLog {
   readonly debug = this.#writer('LOG_LEVEL_DEBUG');
   readonly info = this.#writer('LOG_LEVEL_INFO');
@@ -34,7 +34,7 @@ export class RunLog implements RunnerLog {
     this.#ports = ports;
   }
 
-  /** Sends the last lines. Code that the run leaves behind writes nothing in its name afterwards. */
+  /** Sends the last lines. Code that outlives the run cannot write to its log afterwards. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -74,7 +74,10 @@ export class RunLog implements RunnerLog {
   }
 }
 
-/** A text, a value, or a text with fields in either order. Other second arguments, as of `forEach`, are left out. */
+/**
+ * Formats a text, a value, or a text with fields in either order. Other second arguments, such as those of `forEach`,
+ * are ignored.
+ */
 function textOf(first: unknown, second: unknown): string {
   if (isObject(first)) return typeof second === 'string' ? `${second} ${objectText(first)}` : objectText(first);
   return isObject(second) ? `${String(first)} ${objectText(second)}` : String(first);
@@ -84,7 +87,7 @@ function isObject(value: unknown): value is object {
   return typeof value === 'object' && value !== null;
 }
 
-/** JSON, except for errors and for objects with a text of their own, such as a URL or a Buffer. */
+/** Formats an object as JSON, except errors and objects with their own text, such as a URL or a Buffer. */
 function objectText(value: object): string {
   if (value instanceof Error) return messageOfError(value);
   const { toString } = value as { toString?: unknown };

@@ -6,13 +6,13 @@ import { DecodedJob } from './decoded-job.js';
 import type { RunLog } from './run-log.js';
 import { RunAborted } from './runner.js';
 
-/** What is known of a task when it arrives. */
+/** Metadata that arrives with a task. */
 export interface TaskFacts {
   /** Number of the run within this process. */
   handle: number;
   instanceId: string;
   attempt: number;
-  /** Milliseconds since 1970 UTC. */
+  /** Scheduled time in milliseconds since 1970 UTC. */
   scheduledTime: number;
   fencingToken: number;
   retryTimes: number;
@@ -20,25 +20,25 @@ export interface TaskFacts {
   hasParts?: boolean;
 }
 
-/** The record that the steps of runJob fill in: one attempt on this worker, from its arrival to its report. */
+/** One attempt on this worker, from its arrival to its report. The steps of runJob fill it in. */
 export class Run {
   readonly facts: TaskFacts;
   readonly #jobBytes: Uint8Array;
   #job: DecodedJob | undefined;
   #controller: AbortController | undefined;
-  /** The first reason for which it was asked to stop. */
+  /** The first reason for which the run was asked to stop. */
   aborted: AbortReason | undefined;
-  /** Made when it is first asked for. */
+  /** Log of the run, created lazily. */
   log: RunLog | undefined;
-  /** Wall time in milliseconds since 1970 UTC; 0 before. */
+  /** Start as wall time in milliseconds since 1970 UTC. 0 before the start. */
   startedAt = 0;
   endedAt = 0;
   outcome: AttemptOutcome__Output = 'ATTEMPT_OUTCOME_UNSPECIFIED';
   message = '';
   truncated = false;
-  /** Milliseconds since 1970 UTC; 0: by the job's policy. */
+  /** Time of the retry in milliseconds since 1970 UTC. 0 means by the job's retry policy. */
   retryAt = 0;
-  /** The parts that it has added or waits for. */
+  /** The parts that the run has added or waits for. */
   parts: RunParts | undefined;
 
   constructor(facts: TaskFacts, jobBytes: Uint8Array) {
@@ -46,12 +46,12 @@ export class Run {
     this.#jobBytes = jobBytes;
   }
 
-  /** Decoded when it is first asked for. Throws on bytes that are no job. */
+  /** The job, decoded lazily. Throws if the bytes are not a valid job. */
   get job(): DecodedJob {
     return (this.#job ??= new DecodedJob(this.#jobBytes));
   }
 
-  /** For people. '' if the bytes are no job. */
+  /** Task id for messages. Empty if the bytes are not a valid job. */
   get taskId(): string {
     try {
       return this.job.taskId;
@@ -64,7 +64,7 @@ export class Run {
     return this.#jobBytes;
   }
 
-  /** Made when it is first asked for: most runners never do. */
+  /** Abort signal, created lazily because most runners never use it. */
   get signal(): AbortSignal {
     if (this.#controller === undefined) {
       this.#controller = new AbortController();

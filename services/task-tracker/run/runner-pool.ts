@@ -9,7 +9,6 @@ import { runJob, type RunPorts } from './run-job.js';
 import type { RunnerTable } from './runner-table.js';
 import { Run } from './run.js';
 
-/** What the pool needs of its surroundings. */
 export interface PoolPorts {
   runners: RunnerTable;
   outbox: Outbox;
@@ -17,7 +16,7 @@ export interface PoolPorts {
   mastership: () => Mastership;
   calls: OwnerCalls;
   log: Logger;
-  /** Takes in what the stream thread has said meanwhile, such as aborts of runs that have not begun yet. */
+  /** Processes pending messages of the stream thread, such as aborts of runs that have not begun yet. */
   catchUp(): void;
 }
 

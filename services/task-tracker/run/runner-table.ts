@@ -5,26 +5,26 @@ import type { JobContext } from './job-context.js';
 import type { Run } from './run.js';
 import type { Runner, RunnerContext, Runners, RunnerWithOptions, ShardSteps } from './runner.js';
 
-/** Runs a task: the user's code, or what hands it to a thread. */
+/** Function that runs a task: the user's code, or a wrapper that hands it to a thread. */
 export type Perform = (context: RunnerContext, run: Run) => unknown;
 
 /** The runners of this worker, checked, by job type. */
 export interface RunnerTable {
-  /** The types it has; empty: any. */
+  /** Supported job types. Empty means any. */
   readonly types: readonly string[];
-  /** Undefined: there is none for this type. The empty type is "default". */
+  /** Returns the runner of a type, or undefined if there is none. The empty type is "default". */
   find(type: string): Perform | undefined;
-  /** What its runner does before and after the shards of a job. */
+  /** Returns the hooks that a type's runner has before and after the shards of a job. */
   steps(type: string): ShardSteps;
 }
 
-/** Each worker can run workflows. */
+/** Runner of workflows, which every worker has. */
 const workflow: Perform = (context, { job }) => runWorkflow(context as JobContext, job.fields);
 
-/** The runners of an agent: it may have none. */
+/** Empty runners of an agent, the only worker that may have none. */
 export const onlyWorkflows: Runners = Object.freeze({});
 
-/** What the trackers take. */
+/** Maximum number of job types that trackers accept. */
 const maxTypes = 1_000;
 
 /** Makes the perform function of a runner with a thread of its own. */

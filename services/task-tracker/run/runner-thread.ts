@@ -8,7 +8,7 @@ import { makeRunnerTable, type RunnerTable } from './runner-table.js';
 import { Run } from './run.js';
 import type { RunnerThreadSettings, ToRunnerThread } from './thread-messages.js';
 
-/** The entry of a runner's own thread: runs one task at a time, as the main thread would. */
+/** Entry point of a runner's own thread. Runs one task at a time, as the main thread would. */
 function serve(port: NonNullable<typeof parentPort>, runners: RunnerTable): void {
   const outbox = new Outbox((message) => port.postMessage(message), systemClock);
   let current: Run | undefined;
@@ -22,7 +22,7 @@ function serve(port: NonNullable<typeof parentPort>, runners: RunnerTable): void
 
 if (parentPort === null) throw new LtsError('INTERNAL', 'the runner thread is started by the worker only');
 const { url } = workerData as RunnerThreadSettings;
-// The thread is the one that was asked for: here, such runners are plain functions.
+// This is already the runner's own thread, so `thread: true` is ignored here.
 const runners = makeRunnerTable(withoutThreads(await loadRunners(url)), undefined);
 serve(parentPort, runners);
 

@@ -165,7 +165,7 @@ export interface RunnerWithOptions {
   after?: (context: RunnerContext, shards: EndedParts) => unknown;
 }
 
-/** What a runner does beside the shards. */
+/** The hooks of a runner before and after its shards. */
 export type ShardSteps = Pick<RunnerWithOptions, 'before' | 'after'>;
 
 /** Runners by job type; `default` gets jobs without a type. A single function gets all jobs. */

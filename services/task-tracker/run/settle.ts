@@ -4,25 +4,25 @@ import { DoNotRetry, Outcome, RetryLater } from './outcome.js';
 import type { Run } from './run.js';
 import { RunAborted } from './runner.js';
 
-/** What the runner returned becomes the outcome. */
+/** Sets the outcome from the runner's return value. */
 export function settleReturned(run: Run, value: unknown): void {
-  // Settled by the thread that ran it.
+  // The runner's own thread has already set the outcome.
   if (run.outcome !== 'ATTEMPT_OUTCOME_UNSPECIFIED') return;
   // The end of the run confirms the cancel, whatever its result is.
   if (run.aborted === 'cancelled') return settle(run, 'ATTEMPT_OUTCOME_CANCELLED', messageOfValue(value));
-  // Nobody returns an error to say that all went well.
+  // A returned error counts as a thrown one.
   if (value instanceof Error) return settleThrown(run, value);
   if (value === undefined) run.outcome = 'ATTEMPT_OUTCOME_SUCCESS';
   else if (value instanceof Outcome) settle(run, value.outcome, value.message, value.retryAt);
   else settle(run, 'ATTEMPT_OUTCOME_SUCCESS', messageOfValue(value));
 }
 
-/** What the runner threw becomes the outcome. */
+/** Sets the outcome from the runner's error. */
 export function settleThrown(run: Run, error: unknown): void {
   if (run.aborted === 'cancelled') return settle(run, 'ATTEMPT_OUTCOME_CANCELLED', messageOfError(error));
   if (error instanceof DoNotRetry) return settle(run, 'ATTEMPT_OUTCOME_FAILED', messageOfError(error));
   if (error instanceof RetryLater) return settle(run, 'ATTEMPT_OUTCOME_LATER', error.message, error.at);
-  // The worker stopped it, not the job's fault: no retry is used.
+  // The worker stopped the run, which is not the job's fault, so no retry is used.
   if (run.aborted === 'shutdown' || run.aborted === 'lost')
     return settle(run, 'ATTEMPT_OUTCOME_INTERRUPTED', messageOfError(error));
   settle(run, 'ATTEMPT_OUTCOME_EXCEPTION', messageOfError(error));
@@ -33,7 +33,7 @@ function settle(run: Run, outcome: AttemptOutcome__Output, message: string, retr
   run.settle({ outcome, message: text, truncated, retryAt });
 }
 
-/** A text as it is, and any other value as JSON. */
+/** Returns a string unchanged, and any other value as JSON. */
 export function messageOfValue(value: unknown): string {
   if (value === undefined) return '';
   if (typeof value === 'string') return value;
@@ -41,12 +41,12 @@ export function messageOfValue(value: unknown): string {
   try {
     return JSON.stringify(value, toPlain) ?? '';
   } catch (error) {
-    // The work is done: a result that cannot be shown is no reason to do it again.
+    // The work is done, so a result that cannot be serialized must not cause a retry.
     return `(the result is not JSON: ${error instanceof Error ? error.message : 'unknown'})`;
   }
 }
 
-/** What JSON has no form for. */
+/** JSON replacer for values that JSON cannot represent. */
 function toPlain(_name: string, value: unknown): unknown {
   if (value instanceof Map) return Object.fromEntries(value);
   if (value instanceof Set) return [...value];
@@ -54,12 +54,12 @@ function toPlain(_name: string, value: unknown): unknown {
   return typeof value === 'bigint' ? String(value) : value;
 }
 
-/** Frames of this worker, which called the user's code: they and all below say nothing about the job. */
+/** Stack frames of this worker, which called the user's code. They and all below them say nothing about the job. */
 const ownFrame =
   /[/\\]services[/\\]task-tracker[/\\](?:run[/\\](?:run|run-job|runner-pool|runner-thread|thread-runners)|streams[/\\]stream-run)\.js:\d+/;
 const nodeFrame = /^\s+at .*\bnode:internal\//;
 
-/** The stack down to the runner itself; of what was thrown to say something and not by a fault, only its message. */
+/** Returns the stack down to the runner. An error that only signals an outcome gives just its message. */
 function textOfError(error: Error): string {
   if (error instanceof RunAborted || error instanceof DoNotRetry) return error.message;
   const lines = String(error.stack ?? error).split('\n');
@@ -69,7 +69,7 @@ function textOfError(error: Error): string {
   return kept.join('\n');
 }
 
-/** The error, with its causes. */
+/** Formats an error with its causes. */
 export function messageOfError(error: unknown): string {
   if (!(error instanceof Error)) return typeof error === 'string' ? error : `thrown: ${messageOfValue(error)}`;
   let text = textOfError(error);

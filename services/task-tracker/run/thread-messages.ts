@@ -7,8 +7,8 @@ export type ToRunnerThread =
   | { kind: 'run'; type: string; facts: TaskFacts; job: Uint8Array; mastership: Mastership }
   | { kind: 'abort'; why: AbortReason };
 
-/** What a runner's own thread is started with. */
+/** Startup data of a runner's own thread. */
 export interface RunnerThreadSettings {
-  /** The module that exports the runners. */
+  /** URL of the module that exports the runners. */
   url: string;
 }

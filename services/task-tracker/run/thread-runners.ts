@@ -9,12 +9,11 @@ import type { Perform } from './runner-table.js';
 import type { Run } from './run.js';
 import type { RunnerThreadSettings, ToRunnerThread } from './thread-messages.js';
 
-/** How long an aborted run may continue before its thread is terminated, in milliseconds. */
+/** Time for which an aborted run may continue before its thread is terminated, in milliseconds. */
 const stopWithinMs = 2_000;
 
-/** What the threads need of their surroundings. */
 export interface ThreadPorts {
-  /** The module that exports the runners. */
+  /** URL of the module that exports the runners. */
   url: string;
   outbox: Outbox;
   clock: Clock;
@@ -22,8 +21,8 @@ export interface ThreadPorts {
 }
 
 /**
- * Threads for runners that asked for one of their own. A thread runs one task at a time and is kept for the next one.
- * There are never more than slots; idle ones beyond the number of processors are ended.
+ * Thread pool for runners with `thread: true`. A thread runs one task at a time and is kept for the next one. There are
+ * never more than slots; idle ones beyond the number of processors are ended.
  */
 export class ThreadRunners {
   readonly #ports: ThreadPorts;

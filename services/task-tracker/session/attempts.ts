@@ -3,45 +3,45 @@ import type { BegunRun } from './messages.js';
 
 /** An attempt on this worker: it runs, or its result waits for an ack, or both if it exceeded its time limit. */
 export interface Attempt {
-  /** Number within this process; 0 for attempts that do not run here. */
+  /** Handle within this process. 0 for attempts that do not run here. */
   readonly handle: number;
-  /** See keyOf. */
+  /** Map key: see keyOf. */
   readonly key: string;
   readonly instanceId: string;
   readonly attempt: number;
-  /** Wall time at which it came; 0 when it did not come to run. */
+  /** Wall time of the task's arrival. 0 if the attempt does not run here. */
   readonly acceptedAt: number;
-  /** The runner has not ended, so the attempt occupies a slot. */
+  /** Whether the runner has not ended, so that the attempt occupies a slot. */
   running: boolean;
   /** The time limit, once the run has started. */
   limit: BegunRun | undefined;
-  /** What it ended with; kept until a tracker has settled it. */
+  /** Result of the attempt, kept until a tracker has settled it. */
   result: TaskResult | undefined;
-  /** Monotonic milliseconds at which the result came. */
+  /** Time of the result in monotonic milliseconds. */
   finishedAt: number;
-  /** The result is in the FailStore. */
+  /** Whether the result is in the FailStore. */
   stored: boolean;
-  /** The result was settled: nothing is owed. */
+  /** Whether a tracker has settled the result. */
   settled: boolean;
 }
 
-/** Names an attempt in maps. */
+/** Returns the map key of an attempt. */
 export function keyOf(instanceId: string, attempt: number): string {
   return `${instanceId}/${attempt}`;
 }
 
-/** The attempts whose runners have not ended, by handle, and all attempts by name. */
+/** Index of attempts: the running ones by handle, and all by key. */
 export class Attempts {
   readonly #byHandle = new Map<number, Attempt>();
   readonly #byKey = new Map<string, Attempt>();
   #lastHandle = 0;
 
-  /** How many slots are occupied. */
+  /** Number of occupied slots. */
   get running(): number {
     return this.#byHandle.size;
   }
 
-  /** A task is taken. The caller has seen that it is new. */
+  /** Registers an accepted task. The caller has checked that it is new. */
   accept(key: string, instanceId: string, attempt: number, now: number): Attempt {
     const accepted = newAttempt(++this.#lastHandle, key, instanceId, attempt, now);
     accepted.running = true;
@@ -50,7 +50,7 @@ export class Attempts {
     return accepted;
   }
 
-  /** An attempt that does not run here, for its result. */
+  /** Registers an attempt that does not run here, to hold its result. */
   note(instanceId: string, attempt: number): Attempt {
     const noted = newAttempt(0, keyOf(instanceId, attempt), instanceId, attempt, 0);
     this.#byKey.set(noted.key, noted);
@@ -65,13 +65,13 @@ export class Attempts {
     return this.#byKey.get(key);
   }
 
-  /** The runner has ended, and the slot is free. */
+  /** Frees the slot of an attempt whose runner has ended. */
   ended(attempt: Attempt): void {
     attempt.running = false;
     this.#byHandle.delete(attempt.handle);
   }
 
-  /** Nothing is owed for it any more. */
+  /** Removes an attempt that needs no further report. */
   forget(attempt: Attempt): void {
     attempt.settled = true;
     this.#byKey.delete(attempt.key);
@@ -82,7 +82,7 @@ export class Attempts {
     return this.#byHandle.values();
   }
 
-  /** All that a tracker must know of. */
+  /** All attempts that a tracker must know of. */
   get all(): IterableIterator<Attempt> {
     return this.#byKey.values();
   }

@@ -1,13 +1,13 @@
-/** The credits of one stream. They die with it. */
+/** Flow-control credits of one stream. They end with it. */
 export class StreamCredits {
-  /** Told to the tracker: how many tasks it may send in all on this stream. */
+  /** Total number of tasks that the tracker was allowed to send on this stream. */
   granted = 0;
-  /** How many have come. */
+  /** Number of tasks received. */
   received = 0;
 
   #closed = false;
 
-  /** Tasks that the tracker may still send. */
+  /** Number of tasks that the tracker may still send. */
   get unused(): number {
     return this.granted - this.received;
   }
@@ -25,7 +25,7 @@ export class StreamCredits {
     return this.granted;
   }
 
-  /** Nothing is taken any more, whatever was granted. False: that was said before. */
+  /** Stops accepting tasks, whatever was granted. Returns false if it was already closed. */
   close(): boolean {
     const wasOpen = !this.#closed;
     this.#closed = true;

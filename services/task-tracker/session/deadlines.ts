@@ -4,7 +4,7 @@ import type { Clock, Timer } from '../../../shared/time/clock.js';
 export class Deadlines<T> {
   readonly #clock: Clock;
   readonly #onPassed: (passed: T[]) => void;
-  /** Monotonic milliseconds. */
+  /** Deadline of each item, in monotonic milliseconds. */
   readonly #at = new Map<T, number>();
   #timer: Timer | undefined;
   #armedFor = Infinity;
@@ -20,7 +20,7 @@ export class Deadlines<T> {
     if (at < this.#armedFor) this.#arm(at);
   }
 
-  /** The timer stays: it will find nothing, and most limits are never reached. */
+  /** Removes a deadline. The timer stays armed: it will find nothing, and most deadlines are never reached. */
   remove(what: T): void {
     if (this.#at.size > 0) this.#at.delete(what);
   }
@@ -41,7 +41,7 @@ export class Deadlines<T> {
     const passed: T[] = [];
     let next = Infinity;
     for (const [what, at] of this.#at) {
-      // A timer may fire a little early: what is due within a millisecond is due.
+      // A timer may fire a little early, so a deadline within a millisecond counts as passed.
       if (at <= now + 1) passed.push(what);
       else next = Math.min(next, at);
     }

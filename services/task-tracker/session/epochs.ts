@@ -20,13 +20,13 @@ export class Epochs {
     return undefined;
   }
 
-  /** Whether this very epoch was seen before. */
+  /** Whether exactly this epoch was seen before. */
   knows(storeId: string, partition: number, epoch: number): boolean {
     return this.#byStore.get(storeId)?.get(partition) === epoch;
   }
 }
 
-/** The refusal of what comes from an owner that was displaced. */
+/** Creates the error for a message from a displaced owner. */
 export function staleEpoch(partition: number, epoch: number, remembered: number): LtsError {
   return new LtsError(
     'STALE_EPOCH',

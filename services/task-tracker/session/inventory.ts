@@ -3,7 +3,10 @@ import type { Attempts } from './attempts.js';
 
 const mostPerChunk = 1_000;
 
-/** All attempts that this worker has, as the frames that answer this question; the last one carries the end mark. */
+/**
+ * Builds the Inventory frames that answer this question with all attempts of the worker. The last one carries the end
+ * mark.
+ */
 export function inventoryFrames(attempts: Attempts, question: number, masterToken: number): WorkRequest[] {
   const held = Array.from(attempts.all, ({ instanceId, attempt, result }) => ({
     instance_id: instanceId,

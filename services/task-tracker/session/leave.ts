@@ -4,14 +4,14 @@ import type { WorkerNode } from './worker-node.js';
 /** Maximum time for aborted runs to stop, in milliseconds. Then they are reported as interrupted. */
 const stopWithinMs = 3_000;
 const goodbyeWithinMs = 1_000;
-/** Acks usually come within this time; then the disk is not needed. Milliseconds. */
+/** Wait for acks before results go to the disk, in milliseconds. Acks usually come within it. */
 const soonMs = 300;
 
-/** How patient a leave is, in milliseconds. */
+/** Timeouts of a shutdown, in milliseconds. */
 export interface LeaveLimits {
-  /** Runs may finish within this time before they are aborted. */
+  /** Grace period in which runs may finish before they are aborted. */
   graceMs: number;
-  /** Longest wait for acks. */
+  /** Maximum wait for acks. */
   deliverMs: number;
 }
 
@@ -25,7 +25,7 @@ export interface LeaveLimits {
  */
 export async function leave(node: WorkerNode, limits: LeaveLimits, clock: Clock): Promise<void> {
   node.stopTaking();
-  // They go on elsewhere, where they find their parts.
+  // Waiting runs continue on another worker, where they find their parts.
   const stopWaiting = (): void => node.abortAll('shutdown', node.waiting.takeUnstopped());
   stopWaiting();
   const unsubscribe = node.onChange(stopWaiting);
@@ -54,7 +54,7 @@ export async function leave(node: WorkerNode, limits: LeaveLimits, clock: Clock)
   node.close();
 }
 
-/** Whether the condition came true in time. */
+/** Waits for a condition. Resolves with whether it came true in time. */
 function until(node: WorkerNode, condition: () => boolean, limitMs: number, clock: Clock): Promise<boolean> {
   if (condition()) return Promise.resolve(true);
   return new Promise((resolve) => {

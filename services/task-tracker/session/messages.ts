@@ -14,7 +14,7 @@ import type { TaskBatch } from './task-batch.js';
 /** Reason why an attempt is asked to stop. */
 export type AbortReason = 'cancelled' | 'timeout' | 'lost' | 'shutdown';
 
-/** A run with a time limit has begun. */
+/** Start of a run with a time limit. */
 export interface BegunRun {
   handle: number;
   startedAt: number;
@@ -30,7 +30,7 @@ export interface RunLine {
   truncated: boolean;
 }
 
-/** How far a run is. */
+/** Progress of a run. */
 export interface RunProgress {
   handle: number;
   progress: number;
@@ -42,11 +42,11 @@ export type ToStream =
   | { kind: 'begun'; run: BegunRun }
   /** The run only waits for its parts, and needs no slot. */
   | { kind: 'waits'; handle: number }
-  /** All that one tick has brought; lines of a run come before its end. */
+  /** The reports of one tick. Lines of a run come before its end. */
   | { kind: 'report'; ended: EndedBatch | undefined; lines: RunLine[] | undefined; progress: RunProgress[] | undefined }
   /** Answer to a pulse. */
   | { kind: 'alive' }
-  /** Take no more tasks; abort what still runs after graceMs; deliver, say goodbye, end. */
+  /** Shutdown request: accept no more tasks, abort runs after graceMs, deliver results, and disconnect. */
   | { kind: 'leave'; graceMs: number };
 
 /** Messages to the thread that runs tasks. */
@@ -57,17 +57,17 @@ export type ToMain =
   | { kind: 'pulse' }
   /** Steps of workflows that run here have ended. */
   | { kind: 'steps'; steps: EndedStep__Output[] }
-  /** The first one after the start means that work can arrive. */
+  /** The stream has connected. After the first such message, work can arrive. */
   | { kind: 'connected'; tracker: string }
   | { kind: 'log'; level: 'debug' | 'info' | 'warn' | 'error'; event: LogEvent; fields: Record<string, unknown> }
   /** The group has another master. */
   | { kind: 'master'; mastership: Mastership }
   /** The worker must stop. */
   | { kind: 'fatal'; reason: Reason; message: string }
-  /** Everything is delivered or stored; it is the last message. */
+  /** Last message: all results are delivered or stored. */
   | { kind: 'left' };
 
-/** What a worker is in the stream thread. */
+/** Settings of a worker in the stream thread. */
 export interface ThreadSettings {
   /** host:port of JobTrackers. */
   trackers: readonly string[];
@@ -79,7 +79,7 @@ export interface ThreadSettings {
   access: string | undefined;
   cluster: string;
   nodeGroup: string;
-  /** Undefined: a free one of this host and data folder is taken. */
+  /** Node id. If undefined, a free one of this host and data folder is taken. */
   nodeId: string | undefined;
   incarnation: string;
   types: readonly string[];
@@ -91,6 +91,6 @@ export interface ThreadSettings {
   version: string;
   /** Maximum wait for the end of a run that was asked to stop. Undefined if it depends on the run. */
   stopWaitMs: number | undefined;
-  /** Longest wait for acks at the end, in milliseconds. */
+  /** Maximum wait for acks at shutdown, in milliseconds. */
   deliverMs: number;
 }

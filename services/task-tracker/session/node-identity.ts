@@ -17,9 +17,8 @@ export interface NodeIdentity {
 }
 
 /**
- * Takes the given node id, or the first one of this host and data folder that no living process holds. So several
- * workers in one folder are several nodes, and a restarted worker finds what it left. Throws the errors of
- * openFailStore.
+ * Takes the given node id, or the first one of this host and data folder that no live process holds. So several workers
+ * in one folder are several nodes, and a restarted worker finds what it left. Throws the errors of openFailStore.
  */
 export function takeIdentity(settings: ThreadSettings, log: Logger): NodeIdentity {
   const { nodeId, cluster, nodeGroup, dataDir, incarnation, failStoreBytes } = settings;
@@ -37,7 +36,7 @@ export function takeIdentity(settings: ThreadSettings, log: Logger): NodeIdentit
   for (let number = 1; ; number++) {
     const candidate = `${hostname().slice(0, 100)}-${place}-${number}`;
     const folder = join(dir, encodeURIComponent(candidate));
-    // Opening a FailStore is much more than a look, and all streams of this process wait meanwhile.
+    // Opening a FailStore costs much more than this check, and blocks all streams of this process.
     if (number < mostPerFolder && isHeld(folder)) continue;
     const store = openFailStore({ ...options, nodeId: candidate, log: number < mostPerFolder ? quiet(log) : log });
     if (store.folder === folder || number >= mostPerFolder) return { nodeId: candidate, store };

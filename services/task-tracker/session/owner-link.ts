@@ -12,7 +12,7 @@ const moving: ReadonlySet<Reason> = new Set(['NOT_OWNER', 'LOADING']);
 /** First pauses before another try. */
 const movingMs = 25;
 const brokenMs = 200;
-/** How long a retired session may stay open for acks, in milliseconds. */
+/** Time for which a retired session may stay open for acks, in milliseconds. */
 const retiredForMs = 10_000;
 /** Maximum tries of other owners in a row without a pause. */
 const quickTries = 3;
@@ -31,7 +31,6 @@ export interface OwnerMap {
   close(): void;
 }
 
-/** What the link needs of its surroundings. */
 export interface LinkPorts {
   nodeGroup: string;
   /** The configured addresses of trackers. */
@@ -57,9 +56,9 @@ export class OwnerLink {
   /** The pause before the next try. */
   #pause: { address: string; timer: Timer } | undefined;
   #tries = 0;
-  /** When the last lost session was logged, in monotonic milliseconds. */
+  /** Time at which a lost session was last logged, in monotonic milliseconds. */
   #loggedAt = -Infinity;
-  /** The present change of routes comes from this object. */
+  /** Whether this object caused the current change of routes. */
   #noting = false;
   #stopped = false;
 
@@ -85,8 +84,8 @@ export class OwnerLink {
     if (this.#stopped || address === undefined || this.#current?.address === address) return;
     // Trackers that name each other as the owner must not keep us spinning.
     if (this.#pause !== undefined && (this.#pause.address === address || this.#tries > quickTries)) return;
-    // When this session closes, the worker looks again. A tracker that leaves closes it itself. One that was left because
-    // of an outdated map does not, and its frames were dropped since, so it must ask again.
+    // When this session closes, the worker checks again. A tracker that shuts down closes it itself. One that was left
+    // because of an outdated map does not, and its frames were dropped since, so it must ask again.
     const former = [...this.#retired.keys()].find((session) => session.address === address);
     if (former !== undefined) return former.drained ? undefined : this.#endRetired(former);
     if (this.#current !== undefined) this.retire(this.#current);
@@ -100,7 +99,7 @@ export class OwnerLink {
     }
   }
 
-  /** The tracker is about to go and may know who is next. */
+  /** Handles the notice that a tracker is shutting down, which may name the next owner. */
   drained(session: WorkSession, owner: string): void {
     session.drained = true;
     this.retire(session);
@@ -119,13 +118,13 @@ export class OwnerLink {
     this.#retired.set(session, timer);
   }
 
-  /** The tracker knows what this worker has, so the predecessors are no longer needed. */
+  /** Closes the retired sessions, because the new tracker has this worker's inventory. */
   established(): void {
     this.#tries = 0;
     for (const session of this.#retired.keys()) this.#endRetired(session);
   }
 
-  /** Call this when a session has closed. */
+  /** Handles a session that has closed. */
   closed(session: WorkSession, error: LtsError): void {
     const { owners, log, clock } = this.#ports;
     const { address, owned, retired, drained } = session;
@@ -143,13 +142,15 @@ export class OwnerLink {
     if (this.#current === undefined && (!retired || drained))
       this.#pauseBefore(address, moving.has(error.reason) ? movingMs : brokenMs);
     if (error.reason === 'NOT_OWNER' && error.owner !== undefined) this.#noteOwner(error.owner);
-    // The tracker lives and nobody owns the group yet. After some tries its map may be outdated.
+    // The tracker is alive and the group has no owner yet. After some tries its map may be outdated.
     else if (error.reason === 'NOT_OWNER' && this.#tries % triesPerMap !== 0) owners.forgetOwner(address);
     else if (!retired && error.reason !== 'LOADING') owners.noteUnreachable(address);
     this.follow();
   }
 
-  /** Workers connect to the address that the owner advertises, not to the configured one. */
+  /**
+   * Returns the advice for an unreachable owner. Workers connect to its advertised address, not to the configured one.
+   */
   #adviceFor(address: string): { advice?: string } {
     const { trackers } = this.#ports;
     if (trackers.length === 0 || trackers.includes(address)) return {};
@@ -165,7 +166,7 @@ export class OwnerLink {
     this.#pause?.timer.cancel();
   }
 
-  /** News from a tracker that lives: no pause is needed. */
+  /** Handles new routes. They come from a live tracker, so no pause is needed. */
   #routesChanged(): void {
     if (!this.#noting) {
       this.#tries = 0;

@@ -2,7 +2,7 @@ import type { LogEvent } from '../../../shared/log/events.js';
 import type { LogFields, Logger } from '../../../shared/log/logger.js';
 import type { ToMain } from './messages.js';
 
-/** A log whose lines are written by the main thread, where the process has its log. */
+/** Creates a logger that forwards its lines to the main thread, which has the log of the process. */
 export function portLogger(post: (message: ToMain) => void, base: LogFields = {}): Logger {
   const line =
     (level: 'debug' | 'info' | 'warn' | 'error') =>
@@ -17,7 +17,7 @@ export function portLogger(post: (message: ToMain) => void, base: LogFields = {}
   };
 }
 
-/** Errors keep their stack; anything else that cannot cross threads becomes text. */
+/** Makes log fields cloneable. Errors keep their stack; anything else that cannot cross threads becomes text. */
 function cloneable(fields: LogFields): Record<string, unknown> {
   const { error, ...rest } = fields;
   const flat =

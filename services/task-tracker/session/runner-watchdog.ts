@@ -2,16 +2,16 @@ import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 
 const everyMs = 500;
-/** Silence that is still normal. */
+/** Time without an answer that is still normal. */
 const toleratedMs = 1_000;
 
-/** Asks the thread that runs tasks, again and again, whether it still answers. */
+/** Pings the thread that runs tasks periodically, to detect that it is blocked. */
 export class RunnerWatchdog {
   readonly #clock: Clock;
   readonly #ask: () => void;
   readonly #log: Logger;
   #timer: Timer | undefined;
-  /** Monotonic time of the question that waits for its answer. */
+  /** Monotonic time of the unanswered ping. */
   #askedAt: number | undefined;
   #logged = false;
 

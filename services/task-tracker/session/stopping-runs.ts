@@ -18,10 +18,10 @@ export interface StopOutcome {
 
 interface Stopping {
   end: StopOutcome;
-  /** Monotonic. */
+  /** Monotonic time of the stop request. */
   since: number;
   waitMs: number;
-  /** The tracker knows of it, as far as this worker has said it on its stream. */
+  /** Whether this worker has reported the stop on its stream. */
   reported: boolean;
 }
 
@@ -64,7 +64,7 @@ export class StoppingRuns {
     return this.#givenUp.size;
   }
 
-  /** The run was asked to stop. The first reason counts. */
+  /** Registers a run that was asked to stop. The first reason counts. */
   add(attempt: Attempt, end: StopOutcome): void {
     if (this.#runs.has(attempt) || !attempt.running) return;
     const waitMs = this.#waitMs ?? Math.max(attempt.limit?.limitMs ?? 0, leastWaitMs);
@@ -79,13 +79,13 @@ export class StoppingRuns {
     return end?.outcome === 'ATTEMPT_OUTCOME_EXCEPTION' ? end : undefined;
   }
 
-  /** The code of the run has ended. */
+  /** Removes a run whose code has ended. */
   ended(attempt: Attempt): void {
     if (this.#runs.delete(attempt)) this.#deadlines.remove(attempt);
     this.#givenUp.delete(attempt);
   }
 
-  /** Another tracker owns the group now. */
+  /** Reports all runs again, because another tracker owns the group now. */
   reportAgain(): void {
     for (const stopping of this.#runs.values()) stopping.reported = false;
   }

@@ -22,11 +22,11 @@ import { WorkerNode } from './worker-node.js';
  * thread: it begins with that and ends after 'leave', or when the main thread closes it.
  */
 
-/** What a worker is started with. */
+/** Startup data of a worker. */
 export interface WorkerStart {
   port: MessagePort;
   settings: ThreadSettings;
-  /** Raised before each abort, so that the main thread looks for it between two runs. */
+  /** Counter that is incremented before each abort, so that the main thread checks for it between two runs. */
   aborts: Int32Array;
 }
 
@@ -36,7 +36,7 @@ parentPort?.on('message', (start: WorkerStart) => {
   if (waiting.push(start) === 1) systemClock.soon(beginNext);
 });
 
-/** Each begins in a turn of its own: the others' heartbeats come in between. */
+/** Starts one worker per turn of the event loop, so that the others' heartbeats run in between. */
 function beginNext(): void {
   begin(waiting[0] as WorkerStart);
   waiting.shift();
@@ -97,14 +97,14 @@ function serve({ port, settings }: WorkerStart, post: Post): void {
   };
   port.on('message', (message: ToStream) => {
     take(message);
-    // What has gathered meanwhile goes into the same frames.
+    // Messages that have queued up meanwhile go into the same frames.
     for (let next = receiveMessageOnPort(port); next !== undefined; next = receiveMessageOnPort(port))
       take(next.message as ToStream);
     node.pump();
   });
   port.on('close', () => {
     if (ended !== undefined) return;
-    // Given up by the main thread: nobody runs its tasks any more.
+    // The main thread has abandoned this worker, so its tasks no longer run.
     node.close();
     end().catch(() => undefined);
   });
@@ -133,7 +133,7 @@ function open(settings: ThreadSettings, post: Post, log: Logger): OpenWorker {
     version,
     failStoreBytes,
   } = settings;
-  // First, for it refuses what is no connection string, and nothing is held yet.
+  // The registry is created first, because it throws for an invalid connection string and no resource is held yet.
   const registry =
     zookeeper === undefined
       ? undefined
@@ -176,7 +176,7 @@ function open(settings: ThreadSettings, post: Post, log: Logger): OpenWorker {
   return { nodeId, store, node, owners, stop };
 }
 
-/** Why it takes no tasks now; '' when it does. */
+/** Returns the reason why the worker accepts no tasks now, or '' if it does. */
 function whyUnready(nodeGroup: string, node: WorkerNode, owners: ClusterWatcher, leaving: boolean): string {
   const { blocked } = node.pong();
   if (leaving) return 'it is shutting down';

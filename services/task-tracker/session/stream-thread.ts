@@ -6,7 +6,7 @@ import type { WorkerStart } from './stream-thread-entry.js';
 /** Receives the messages of the stream thread. */
 export interface StreamListener {
   take(message: ToMain): void;
-  /** The thread ended though it was not asked to. */
+  /** Called when the thread ends unexpectedly. */
   died(error: LtsError): void;
 }
 
@@ -30,7 +30,7 @@ export class StreamThread {
     this.#port.postMessage(message);
   }
 
-  /** Takes waiting messages when an abort is among them. Cheap when there is none. */
+  /** Processes waiting messages if an abort is among them. Cheap when there is none. */
   catchUp(): void {
     const aborts = Atomics.load(this.#aborts, 0);
     if (aborts === this.#abortsSeen) return;
@@ -45,7 +45,7 @@ export class StreamThread {
   }
 }
 
-/** The thread itself: begins with the first worker of the process and ends with the last one. */
+/** The stream thread. It starts with the first worker of the process and ends with the last one. */
 class SharedThread {
   static #current: SharedThread | undefined;
   readonly #worker = new Worker(new URL('stream-thread-entry.js', import.meta.url), { execArgv: [] });
@@ -76,7 +76,7 @@ class SharedThread {
     for (const listener of listeners) listener.died(new LtsError('INTERNAL', `the stream thread died: ${why}`));
   }
 
-  /** Workers that come now get another one. */
+  /** Detaches this thread, so that later workers get a new one. */
   #forget(): void {
     if (SharedThread.#current === this) SharedThread.#current = undefined;
   }

@@ -1,7 +1,7 @@
 import type { RawTask } from './work-session.js';
 import type { TaskFacts } from '../run/run.js';
 
-/** Parts the ids of a batch; no id may hold it. */
+/** Separator between the ids of a batch. No id may contain it. */
 export const idSeparator = '\n';
 
 /*
@@ -14,15 +14,18 @@ export interface TaskBatch {
   count: number;
   /** Instance ids, separated by idSeparator. */
   ids: string;
-  /** For each task: handle, attempt, scheduled time, fencing token, retry times, whether it has parts, and the end of its job in `jobs`. */
+  /**
+   * Numbers of each task: handle, attempt, scheduled time, fencing token, retry times, whether it has parts, and the
+   * end of its job in `jobs`.
+   */
   numbers: Float64Array;
-  /** The bytes of the jobs one after the other. */
+  /** The concatenated bytes of the jobs. */
   jobs: Uint8Array;
 }
 
 const width = 7;
 
-/** Gathers the accepted tasks of one frame. */
+/** Collects the accepted tasks of one frame. */
 export class TaskBatchWriter {
   readonly #tasks: RawTask[] = [];
   readonly #handles: number[] = [];
@@ -61,7 +64,7 @@ export class TaskBatchWriter {
   }
 }
 
-/** Calls with each task and the bytes of its job, in order. */
+/** Calls back with each task and the bytes of its job, in order. */
 export function readTasks(batch: TaskBatch, take: (facts: TaskFacts, job: Buffer) => void): void {
   const ids = batch.ids.split(idSeparator);
   const { numbers } = batch;

@@ -7,12 +7,12 @@ import type { Attempt } from './attempts.js';
  */
 export class WaitingRuns {
   readonly #runs = new Set<Attempt>();
-  /** Those of which the tracker does not know yet. */
+  /** Runs that the tracker does not know of yet. */
   readonly #unreported = new Set<Attempt>();
-  /** Those that were not asked to stop. */
+  /** Runs that were not asked to stop. */
   readonly #unstopped = new Set<Attempt>();
 
-  /** Slots that these runs do not need. */
+  /** Number of slots that these runs do not need. */
   get size(): number {
     return this.#runs.size;
   }
@@ -37,7 +37,7 @@ export class WaitingRuns {
     this.#unreported.delete(attempt);
   }
 
-  /** Another tracker owns the group now. */
+  /** Reports all runs again, because another tracker owns the group now. */
   reportAgain(): void {
     for (const attempt of this.#runs) this.#unreported.add(attempt);
   }

@@ -18,13 +18,13 @@ import type { Clock, Timer } from '../../../shared/time/clock.js';
 import { StreamCredits } from './credits.js';
 import type { WorkCall } from './work-call.js';
 
-/** Longest wait for Welcome, in milliseconds. */
+/** Timeout for Welcome, in milliseconds. */
 const welcomeWithinMs = 10_000;
 
 /** A task whose job is bytes. */
 export type RawTask = Raw<Task__Output>;
 
-/** The user of a session. It gets all frames except Ping and decides what is sent. */
+/** Handler of a session. It gets all frames except Ping and decides which frames are sent. */
 export interface SessionHost {
   hello(): Hello;
   onWelcome(session: WorkSession, welcome: Welcome__Output): void;
@@ -36,10 +36,10 @@ export interface SessionHost {
   onDrain(session: WorkSession, owner: string): void;
   onMaster(master: GroupMaster__Output): void;
   onSteps(steps: EndedStep__Output[]): void;
-  /** Called once, whoever closed the session. */
+  /** Called once when the session closes, from either side. */
   onClosed(session: WorkSession, error: LtsError): void;
   pong(): Omit<Pong, 'nonce'>;
-  /** The most urgent frame that this session may send now. */
+  /** Returns the most urgent frame that this session may send now. */
   nextFrame(session: WorkSession): WorkRequest | undefined;
 }
 
@@ -54,17 +54,17 @@ export class WorkSession {
   readonly credits = new StreamCredits();
   /** Identity of the tracker's store; empty before Owns. */
   storeId = '';
-  /** The tracker knows what this worker has. */
+  /** Whether the tracker has this worker's inventory. */
   owned = false;
   retired = false;
-  /** The tracker will leave. */
+  /** Whether the tracker has announced its shutdown. */
   drained = false;
   closed = false;
   readonly #host: SessionHost;
   readonly #clock: Clock;
   readonly #call: WorkCall;
   readonly #writer: StreamWriter<WorkRequest>;
-  /** Hello, and the chunks of the newest Inventory. */
+  /** Frames to send first: Hello, and the chunks of the newest Inventory. */
   #first: WorkRequest[];
   #pongNonce: number | undefined;
   #heardAt: number;
@@ -94,7 +94,7 @@ export class WorkSession {
     this.owned = true;
   }
 
-  /** Writes what there is to say while the peer reads. */
+  /** Writes pending frames while the peer keeps reading. */
   pump(): void {
     while (this.#writer.ready) {
       const frame = this.#next();
@@ -157,13 +157,13 @@ export class WorkSession {
     }
   }
 
-  /** A tracker that brings times of this worker back gets a new one for the next lease. */
+  /** Handles a master frame. A tracker that echoes this worker's clock times gets a new one for the next lease. */
   #takeMaster(master: GroupMaster__Output): void {
     if (master.self && master.heard > 0) this.#pongNonce ??= 0;
     this.#host.onMaster(master);
   }
 
-  /** Gives up a peer that is silent for too long, whatever the state of its connection. */
+  /** Closes the session if the peer is silent for too long, whatever the state of its connection. */
   #watchSilence(): Timer {
     const waitMs = this.#silenceMs - (this.#clock.monotonic() - this.#heardAt);
     if (waitMs <= 0) {

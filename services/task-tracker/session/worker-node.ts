@@ -34,11 +34,10 @@ import { WaitingRuns } from './waiting-runs.js';
 import type { WorkCall } from './work-call.js';
 import type { RawTask, SessionHost, WorkSession } from './work-session.js';
 
-/** What a worker node needs of its surroundings. */
 export interface NodePorts {
   /** The identity that the Hello contains. */
   hello: Hello & { incarnation: string; node_group: string; work_threads: number };
-  /** Incarnations that have ended for certain, as far as is known now. */
+  /** Returns the incarnations that are known to have ended. */
   predecessors: () => readonly string[];
   owners: OwnerMap;
   /** The configured addresses of trackers. None if a registry names them. */
@@ -86,7 +85,7 @@ export class WorkerNode implements SessionHost {
   readonly #changeListeners = new Set<() => void>();
   #graceMs = 30_000;
   #lostTimer: Timer | undefined;
-  /** New tasks are sent back. */
+  /** Whether the worker is shutting down. New tasks are then sent back. */
   #leaving = false;
   readonly #takenOver: TakenOver;
 
@@ -121,7 +120,7 @@ export class WorkerNode implements SessionHost {
     this.link.follow();
   }
 
-  /** Called after anything that may have changed what is owed. */
+  /** Calls the listener after anything that may have changed the unacknowledged work. */
   onChange(listener: () => void): () => void {
     this.#changeListeners.add(listener);
     return () => this.#changeListeners.delete(listener);
@@ -143,7 +142,7 @@ export class WorkerNode implements SessionHost {
     for (const listener of this.#changeListeners) listener();
   }
 
-  /** What other incarnations left has come into the FailStore, behind this place. */
+  /** Sends the entries that other incarnations left, which were added to the FailStore after `afterSeq`. */
   takeStored(afterSeq: number): void {
     this.results.takeStored(afterSeq);
     this.lines.takeStored(afterSeq);
@@ -156,7 +155,7 @@ export class WorkerNode implements SessionHost {
     this.#leaving = true;
   }
 
-  /** The token under which it is the master of its group now; 0: it is not. */
+  /** The token with which this worker is the master of its group now, or 0 if it is not. */
   get masterToken(): number {
     return this.#master.token;
   }
@@ -234,7 +233,7 @@ export class WorkerNode implements SessionHost {
 
   onOwns(session: WorkSession, owns: Owns__Output): void {
     if (session.retired) return;
-    // Nothing has changed since the last question: what is on its way stays so.
+    // If nothing has changed since the last Owns, frames in flight need not be sent again.
     const again =
       session.owned &&
       session.storeId === owns.store_id &&
@@ -257,7 +256,7 @@ export class WorkerNode implements SessionHost {
   }
 
   onTasks(session: WorkSession, tasks: readonly RawTask[]): void {
-    // What a retired session sends is dropped: the next Inventory does not list it, so it comes again.
+    // Tasks from a retired session are dropped. The next Inventory does not list them, so they come again.
     if (session.retired) return;
     if (!session.owned) return session.close(new LtsError('BAD_FRAME', 'the tracker sent tasks before Owns'));
     const writer = new TaskBatchWriter();
@@ -337,7 +336,7 @@ export class WorkerNode implements SessionHost {
     return granted === undefined ? undefined : { slots: { granted } };
   }
 
-  /** Takes the tasks in order; an error ends the stream, what was taken before it stays. */
+  /** Accepts the tasks in order. An error ends the stream; tasks accepted before it stay. */
   #accept(session: WorkSession, tasks: readonly RawTask[], batch: TaskBatchWriter): LtsError | undefined {
     const { credits, storeId } = session;
     const now = this.#ports.clock.now();

@@ -1,14 +1,14 @@
 /** A worker that may run shards. */
 export interface ShardWorker {
   nodeId: string;
-  /** Number of tasks that it runs now. */
+  /** Number of tasks that the worker runs now. */
   running: number;
 }
 
 /**
  * Gives each shard a worker: the same number to each, and as many shards as possible to the worker that ran them last.
- * Saturn spreads the shards of a job in the same way: a new worker takes over what others have above the average, and the
- * least busy ones get what is left.
+ * Saturn spreads the shards of a job in the same way: a new worker takes over the shards that others have above the
+ * average, and the least busy ones get the remainder.
  *
  * @param shards indices of the shards
  * @param last by shard: node id of the worker that ran it last
@@ -26,7 +26,7 @@ export function balanceShards(
     room: Math.floor(shards.length / workers.length),
   }));
   const byLoad = shares.toSorted((a, b) => a.running - b.running || (a.nodeId < b.nodeId ? -1 : 1));
-  // The shards that are over when all have the same number go first to workers that had one more.
+  // The remainder of the even split goes first to workers that had one more shard.
   const hadMore = byLoad.filter(({ had, room }) => had.length > room);
   const others = byLoad.filter((share) => !hadMore.includes(share));
   for (const share of [...hadMore, ...others].slice(0, shards.length % workers.length)) share.room++;

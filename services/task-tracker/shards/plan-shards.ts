@@ -7,35 +7,37 @@ import { balanceShards, type ShardWorker } from './balance-shards.js';
 
 /** A shard to add. */
 export interface PlannedShard extends Shard {
-  /** Node that is to run it. */
+  /** Node that is to run the shard. */
   node?: string | undefined;
 }
 
-/** Whether the shards depend on the workers that there are when the run begins. */
+/** Whether the shards depend on the workers that exist when the run begins. */
 export function dependsOnNodes(sharding: Sharding__Output): boolean {
   return sharding.broadcast || sharding.allocation !== 'SHARD_ALLOCATION_UNSPECIFIED' || shardCount(sharding) === 0;
 }
 
-/** The only nodes that may run a job, whether or not they are there. Undefined if the job names no such list. */
+/**
+ * Returns the only nodes that may run a job, whether or not they are online. Undefined if the job names no such list.
+ */
 export function namedNodes(placement: Job__Output['placement']): string[] | undefined {
   return placement?.only_nodes
     ? [...new Set(placement.nodes)].filter((node) => !placement.not_nodes.includes(node))
     : undefined;
 }
 
-/** What shards depend on besides their job. */
+/** Inputs of the shard plan, besides the job. */
 export interface ShardSituation {
-  /** Workers that may run them. Empty if the shards do not depend on workers. */
+  /** Workers that may run the shards. Empty if the shards do not depend on workers. */
   workers: readonly ShardWorker[];
   /** Shards that an earlier attempt has added. */
   known: readonly Shard[];
   /** Shards of the run that this one repeats. */
   earlier: readonly Shard[];
-  /** By shard: node id of the worker that ran it last. */
+  /** Node id of the worker that last ran each shard, by index. */
   last: ReadonlyMap<number, string>;
 }
 
-/** The shards that are missing. */
+/** Returns the shards that are still to be added. */
 export function planShards(
   { sharding, task_id: taskId, placement }: Pick<Job__Output, 'sharding' | 'task_id' | 'placement'>,
   { workers, known, earlier, last }: ShardSituation,
@@ -49,7 +51,7 @@ export function planShards(
   if (broadcast && earlier.length > 0)
     return earlier.filter(({ index }) => missing.includes(index)).map((shard) => ({ ...shard, node: shard.parameter }));
   if (broadcast) {
-    // Workers that have come since get none.
+    // Workers that have joined since get no shard.
     const free = nodes.filter((node) => !known.some(({ parameter }) => parameter === node));
     return missing
       .slice(0, free.length)
@@ -64,7 +66,7 @@ export function planShards(
 }
 
 /**
- * The node of each shard; empty if any free one will do.
+ * Returns the node of each shard; empty if any free one will do.
  *
  * @param nodes sorted node ids
  */
@@ -93,7 +95,7 @@ function orderOf(allocation: ShardAllocation__Output, taskId: string, nodes: rea
   return [...nodes.slice(start), ...nodes.slice(0, start)];
 }
 
-/** `String.hashCode` of Java, by which ElasticJob chooses: jobs that move here keep their shards where they were. */
+/** Java's `String.hashCode`, which ElasticJob uses, so that migrated jobs keep their shards on the same nodes. */
 function javaHash(text: string): number {
   let hash = 0;
   for (let at = 0; at < text.length; at++) hash = (Math.imul(31, hash) + text.charCodeAt(at)) | 0;

@@ -19,7 +19,7 @@ export async function runShards(context: CutContext, job: Job__Output, steps: Sh
   const { parts, attempt } = context;
   const sharding = job.sharding as Sharding__Output;
   const needsWorkers = dependsOnNodes(sharding);
-  // Where the job alone decides about the shards, one of them says all.
+  // If the shards depend only on the job, reading one of them is enough.
   const limit = needsWorkers ? Number.POSITIVE_INFINITY : 1;
   const stored = attempt > 1 ? await addedShards(parts, limit) : [];
   const { runId, shards: earlier } = await earlierShards(context, job, limit);
@@ -52,7 +52,7 @@ interface ShardHooks extends WaitHooks {
   isPassedOver?: (part: Instance__Output) => boolean;
 }
 
-/** The newest of the runs that this one repeats that has shards, and the first of them. */
+/** Finds the newest repeated run that has shards, and returns its first shards. */
 async function earlierShards(
   context: CutContext,
   job: Job__Output,
@@ -65,7 +65,7 @@ async function earlierShards(
   return { shards: [] };
 }
 
-/** The first shards that a run has. Default: this one, after an earlier attempt has added them. */
+/** Returns the first shards of a run. Default: this run, to which an earlier attempt has added them. */
 async function addedShards(parts: RunParts, limit: number, instanceId?: string): Promise<Shard[]> {
   const shards: Shard[] = [];
   const options = { withJobs: true, pageSize: Math.min(limit, 1_000), ...(instanceId && { instanceId }) };
@@ -74,8 +74,8 @@ async function addedShards(parts: RunParts, limit: number, instanceId?: string):
 }
 
 /**
- * A broadcast cancels the shards that wait for a worker which is away. They do not count, unless a person has asked for
- * these very workers: by their names, or by repeating the run.
+ * Creates the hooks of a broadcast, which cancel shards that wait for an absent worker. These shards do not count,
+ * unless a user asked for exactly these workers, by name or by repeating the run.
  */
 async function broadcastHooks(
   { parts, attempt }: CutContext,
@@ -105,19 +105,19 @@ async function broadcastHooks(
     return true;
   };
   const needsAll = earlierRun !== undefined || namedNodes(job.placement) !== undefined;
-  // A later attempt cannot tell the cancels of an earlier one from those of a person.
+  // A later attempt cannot tell the cancels of an earlier one from those of a user.
   const isPassedOver = (part: Instance__Output): boolean =>
     part.state === 'INSTANCE_STATE_CANCELLED' && part.attempt === 0 && (attempt > 1 || cancelled.has(part.instance_id));
   return { poll, isPassedOver, counts: (part) => needsAll || !isPassedOver(part) };
 }
 
-/** Fields that a shard has of its job. The rest is for the run as a whole. */
+/** Fields that a shard inherits from its job. The rest applies to the run as a whole. */
 const inherited = fieldsWhere(({ inShards }) => inShards);
 
 function partOf(job: Job__Output, { node, ...shard }: PlannedShard): NewPart & { shard: Shard } {
   const { placement, sharding } = job;
   const isBound = sharding?.broadcast === true;
-  // The node is chosen already, so an order has no say any more.
+  // Returns the placement on one node. The node is already chosen, so an order no longer applies.
   const onNode = (nodeId: string): NewPlacement => ({
     ...placement,
     order: 'NODE_ORDER_UNSPECIFIED',

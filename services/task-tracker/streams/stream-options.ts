@@ -122,7 +122,7 @@ function checkWord(name: string, value: unknown, words: readonly string[], probl
   if (!words.includes(value as string)) problems.push(`${name}: ${String(value)} is not ${words.join(' or ')}`);
 }
 
-/** Returns the zone, or UTC if it is not known, so that the windows are checked all the same. */
+/** Returns the zone, or UTC if it is not known, so that the windows are checked anyway. */
 function checkZone(timeZone: string, windows: unknown, problems: string[]): string {
   if (timeZone !== '' && windows === undefined) problems.push('timeZone: goes with windows');
   try {

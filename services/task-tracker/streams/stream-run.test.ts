@@ -261,7 +261,7 @@ describe('an abort', () => {
     calls.end(0);
     await settle();
     expect([isEnded(), calls.begun, table.requests.length]).toEqual([false, [0, 1], 1]);
-    // What ends by the abort has not failed.
+    // Items that end by the abort have not failed.
     calls.end(1, new Error('stopped'));
     await expect(ended).rejects.toMatchObject({ why: 'shutdown', message: /; 1 processed, 0 failed$/ });
     expect(context.lines).toEqual([expect.stringMatching(/^warn 1: Error: stopped/)]);

@@ -14,31 +14,31 @@ interface Entry {
 
 interface Failure {
   text: string;
-  /** Monotonic time from which on the item is new again. */
+  /** Monotonic time after which the item may be retried. */
   until: number;
 }
 
 const repeatsText = 'fetch has returned only items that were just processed; process must record that an item is done';
-/** A rest looks at the clock again after this time, since the clock may be set meanwhile. */
+/** Maximum sleep before the clock is checked again, since it may be set meanwhile. */
 const longestRestMs = 60_000;
 
 /**
- * One run of a stream. Its threads take items from one pool. What none of them can do alone (rest outside of the
- * windows, wait for the last items, fetch) is a step that one thread begins and all others wait for. So there is never
- * more than one fetch, and its items are all that the run holds besides those in work.
+ * One run of a stream. Its threads take items from one pool. Sleeping outside the windows, waiting for the last items
+ * and fetching are shared steps: one thread begins them and all others wait. So there is never more than one fetch, and
+ * the run holds only its items and those in progress.
  */
 export class StreamRun {
   readonly #stream: CheckedStream;
   readonly #context: RunnerContext;
   readonly #clock: Clock;
   #pool: readonly Entry[] = [];
-  /** How many items of the pool were taken. */
+  /** Number of items taken from the pool. */
   #taken = 0;
   #step: Promise<void> | undefined;
   readonly #inWork = new Set<Entry['key']>();
-  /** Ends the present pause. */
+  /** Ends the current pause. */
   #wake: () => void = () => undefined;
-  /** Items that are left out because they have failed. */
+  /** Items that are skipped because they have failed. */
   readonly #failed = new Map<Entry['key'], Failure>();
   /** Keys of items that were processed, until a fetch comes without them. */
   #done = new Set<Entry['key']>();
@@ -47,7 +47,7 @@ export class StreamRun {
   /** Whether a retry of the run may help. */
   #isRetryable = false;
   #isOver = false;
-  /** What ended the run early. */
+  /** The error that ended the run early. */
   #broken: { error: unknown } | undefined;
 
   constructor(stream: CheckedStream, context: RunnerContext, clock: Clock) {
@@ -56,7 +56,10 @@ export class StreamRun {
     this.#clock = clock;
   }
 
-  /** Resolves with what was done. Rejects if items have failed, after a failed fetch, and when the run was aborted. */
+  /**
+   * Processes the stream and resolves with a summary. Rejects if items have failed, after a failed fetch, and on an
+   * abort.
+   */
   async run(): Promise<string> {
     const { signal } = this.#context;
     signal.addEventListener('abort', () => this.#wake(), { once: true });
@@ -74,7 +77,7 @@ export class StreamRun {
     return `${this.#processed} processed, ${this.#failed.size} failed`;
   }
 
-  /** Returns the reason with what was done until then. */
+  /** Returns the abort reason, with a summary of the work done until then. */
   #abortedBy(reason: unknown): unknown {
     if (!(reason instanceof RunAborted)) return reason;
     const error = new RunAborted(reason.why);
@@ -90,7 +93,7 @@ export class StreamRun {
     }
   }
 
-  /** Returns what a thread does next; nothing at the end of the run. */
+  /** Returns the next items for a thread. Empty at the end of the run. */
   async #next(): Promise<readonly Entry[]> {
     while (!this.#isOver && !this.#context.signal.aborted) {
       const restMs = this.#stream.opensIn(this.#clock.now());
@@ -126,7 +129,7 @@ export class StreamRun {
 
   #rest(ms: number): Promise<void> {
     if (ms === Number.POSITIVE_INFINITY) throw new DoNotRetry('no window of the stream opens any more');
-    // What was fetched may have changed when the next window opens.
+    // The fetched items may be outdated when the next window opens.
     this.#pool = [];
     this.#context.progress(0, `${this.#counts}; rests until ${formatInstant(this.#clock.now() + ms)}`);
     return this.#pause(Math.min(ms, longestRestMs));
@@ -135,7 +138,7 @@ export class StreamRun {
   async #fetch(): Promise<void> {
     const { fetch, fetchSize, key, idle, idleMs } = this.#stream;
     const wasIdle = this.#inWork.size === 0;
-    // Without keys, what has failed would come again unnoticed.
+    // Without keys, failed items would come again unnoticed.
     if (key === undefined && this.#failed.size > 0) {
       this.#isOver = true;
       return;
@@ -143,7 +146,7 @@ export class StreamRun {
     const now = this.#clock.monotonic();
     for (const [failed, { until }] of this.#failed) if (until <= now) this.#failed.delete(failed);
     this.#context.progress(0, this.#counts);
-    // Items that end during the fetch may still be among its results, so what counts is its beginning.
+    // Items that end during the fetch may still be among its results, so the state at its start counts.
     const leftOut = new Set([...this.#inWork, ...this.#failed.keys()]);
     const exclude = [...leftOut].filter((each) => typeof each !== 'symbol');
     this.#pool = [];
@@ -159,7 +162,7 @@ export class StreamRun {
     if (entries.length > 0) this.#warnOfRepeats(entries);
     // Further items may lie behind a full fetch, so the run must not end as if nothing were left.
     if (entries.length >= fetchSize && idle === 'end' && wasIdle) throw new Error(`${this.#counts}; ${repeatsText}`);
-    // After a rest with nothing in work they are new again: an item may come back with the same key.
+    // After an idle pause the items count as new again, because an item may come back with the same key.
     if (!wasIdle) for (const entry of entries) this.#done.add(entry.key);
     if (idle === 'end' && wasIdle) this.#isOver = true;
     else if (idle === 'wait' || this.#inWork.size > 0) await this.#pause(idleMs);
@@ -183,7 +186,7 @@ export class StreamRun {
     this.#context.progress(0, this.#counts);
     for (const { key } of entries) this.#inWork.delete(key);
     if (this.#inWork.size === 0 || this.#isOver) this.#wake();
-    // Code that never waits would let neither a cancel nor other runs get their turn.
+    // Yield to the event loop, because code that never waits would block a cancel and other runs.
     await new Promise<void>((resolve) => this.#clock.soon(resolve));
   }
 
@@ -191,7 +194,7 @@ export class StreamRun {
     const { retryFailedMs, maxFailed } = this.#stream;
     const { log, signal } = this.#context;
     const full = messageOfError(error);
-    // What was stopped has not failed.
+    // Aborted items have not failed.
     if (signal.aborted) return log.warn(`${namesOf(entries)}${full}`);
     log.error(`${namesOf(entries)}${full}`);
     const [line = ''] = full.split('\n');
@@ -202,7 +205,7 @@ export class StreamRun {
     if (this.#failed.size >= maxFailed) this.#isOver = true;
   }
 
-  /** Waits for so long, or until nothing is in work any more, the run is over or aborted. */
+  /** Waits for `ms`, or until no item is in progress any more, or the run is over or aborted. */
   #pause(ms: number): Promise<void> {
     if (this.#isOver || this.#context.signal.aborted) return Promise.resolve();
     return new Promise((resolve) => {
@@ -215,14 +218,14 @@ export class StreamRun {
   }
 }
 
-/** A failure that `process` returns counts like one that it throws. */
+/** Throws a failure that `process` has returned, so that it counts like a thrown one. */
 function throwIfFailure(returned: unknown): void {
   if (returned instanceof Error) throw returned;
   if (!(returned instanceof Outcome) || returned.outcome === 'ATTEMPT_OUTCOME_SUCCESS') return;
   throw returned.outcome === 'ATTEMPT_OUTCOME_FAILED' ? new DoNotRetry(returned.message) : new Error(returned.message);
 }
 
-/** Makes entries of what was fetched, each key once. Throws if it is no list, or a key cannot be compared. */
+/** Converts fetched items to entries, each key once. Throws if they are not a list, or a key cannot be compared. */
 function newEntries(fetched: unknown, key: CheckedStream['key'], leftOut: ReadonlySet<Entry['key']>): readonly Entry[] {
   if (fetched === undefined || fetched === null) return [];
   if (!Array.isArray(fetched))
@@ -248,7 +251,7 @@ function kindOf(value: unknown): string {
   return Symbol.iterator in value ? 'an iterable that is no array' : 'an object';
 }
 
-/** The keys of the items, to begin a line; empty without keys. */
+/** Returns the keys of the items as the prefix of a log line. Empty without keys. */
 function namesOf(entries: readonly Entry[]): string {
   const names = entries.flatMap(({ key }) => (typeof key === 'symbol' ? [] : [String(key)]));
   return names.length === 0 ? '' : `${firstOf(names).join(', ')}: `;

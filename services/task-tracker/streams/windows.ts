@@ -24,19 +24,19 @@ export interface CronStreamWindow {
 
 export type StreamWindow = DailyStreamWindow | CronStreamWindow;
 
-/** Says how many milliseconds after `now` a window is open: 0 while one is, Infinity when none will be any more. */
+/** Returns the milliseconds from `now` until a window is open: 0 while one is, Infinity if none will open again. */
 export type OpensIn = (now: number) => number;
 
-/** A window is open for `lastsMs` from each of its times on. */
+/** A parsed window, which is open for `lastsMs` from each of its times. */
 interface Opening {
   times: Timetable;
   lastsMs: number;
 }
 
-/** Local time runs in whole seconds against real time, so a daily window is a row of seconds that follow each other. */
+/** Step of a daily window. Zone offsets are whole seconds, so such a window is a series of consecutive seconds. */
 const secondMs = 1_000;
 
-/** Reads the windows. Without any, it is always open. */
+/** Parses the windows. Without any, the stream is always open. */
 export function readWindows(windows: unknown, zone: string, problems: string[]): OpensIn {
   if (windows === undefined) return () => 0;
   if (!Array.isArray(windows) || windows.length === 0) {
@@ -71,7 +71,7 @@ function readWindow(window: Partial<DailyStreamWindow & CronStreamWindow>, zone:
   const [start, end] = [parseTimeOfDay(String(from)), parseTimeOfDay(String(to))];
   if (start === undefined || end === undefined || start === end || !Array.isArray(weekdays))
     throw new Error("give a part of the day such as { from: '22:00', to: '06:00' }, or { cron, lasts }");
-  // The last second begins before the end. Midnight at the end is that of the day before.
+  // The last second begins before the end. An end at midnight belongs to the day before.
   const last = end === 0 ? 24 * 3_600 * secondMs - 1 : end - 1;
   return { times: dailyWindow({ from: start, to: last, every: secondMs, weekdays, zone }), lastsMs: secondMs };
 }

@@ -13,10 +13,10 @@ import type { WorkflowContext } from './run-workflow.js';
 import { withDataOf } from './step-job.js';
 
 const longestPauseMs = 1_000;
-/** Time for which a run that is to stop tries to reach the owner of the other group. */
+/** Time for which a stopping run tries to reach the owner of the other group. */
 const ownerTimeoutMs = 60_000;
 
-/** The step that this run submits to another group itself. Undefined if the run has its steps as parts. */
+/** Returns the step that this run itself submits to another group. Undefined if the run has its steps as parts. */
 export async function stepToPassOn(context: WorkflowContext, run: Job__Output): Promise<Step | undefined> {
   const proxied = proxiedStep(run);
   const only = onlyStepElsewhere(run);
@@ -56,7 +56,7 @@ export async function runElsewhere(context: WorkflowContext, run: Job__Output, s
     return ended.state === 'INSTANCE_STATE_SUCCEEDED' ? Outcome.success(ended.message) : Outcome.failed(ended.message);
   } catch (error) {
     const why = signal.aborted ? (signal.reason as { why?: string }).why : undefined;
-    // Another attempt goes on with the job if only this worker stops.
+    // If only this worker stops, another attempt continues with the job.
     if (why === 'cancelled' || why === 'timeout') await stop(calls, place);
     throw error;
   } finally {
@@ -94,7 +94,7 @@ async function endOf(
   for (let waitedMs = 0, pauseMs = 0; ; waitedMs += pauseMs) {
     const instance = await read();
     if (instance === undefined || instance.ended_at > 0) return instance;
-    // So the end is noticed after a twentieth of the time at most.
+    // The pause delays noticing the end by at most a twentieth of the elapsed time.
     pauseMs = Math.min(Math.max(20, waitedMs / 20), longestPauseMs);
     await clock.sleep(pauseMs, signal);
   }

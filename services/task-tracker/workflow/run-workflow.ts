@@ -19,31 +19,34 @@ import { runElsewhere, stepToPassOn } from './run-elsewhere.js';
 import { type EarlierSteps, takenOver, withSteps } from './steps-again.js';
 import { resultOf } from './workflow-result.js';
 
-/** What a workflow has beside the context of any runner. */
+/** The context of a runner, extended for workflows. */
 export interface WorkflowContext extends RunnerContext {
   readonly parts: RunParts;
   readonly calls: OwnerCalls;
   /** The outermost run, which may be this one. */
   readonly root: RootRun;
-  /** The time at which this very run was first due, in milliseconds since 1970 UTC. */
+  /** The time at which this run itself was first due, in milliseconds since 1970 UTC. */
   readonly dueAt: number;
 }
 
 /**
- * Runs the steps of a workflow. Each is a part of the run, and its rows in the store are all that there is to know: an
- * attempt that follows a lost worker reads them and goes on.
+ * Runs the steps of a workflow. Each is a part of the run, and its rows in the store are the whole state: an attempt
+ * that follows a lost worker reads them and continues.
  *
  *   decide which steps can begin (planSteps) → add them → wait for the end of one → decide again
  *
- * The tracker reports ends as they are committed. A report can be lost with its stream, so all steps are also looked at
- * after each connection, and from time to time.
+ * The tracker reports ends as they are committed. A report can be lost with its stream, so all steps are also polled
+ * after each connection, and periodically.
  */
 export async function runWorkflow(context: WorkflowContext, job: Job__Output): Promise<unknown> {
   context.parts.needsNoSlot();
   return runSteps(context, job).catch((error: unknown) => explainRefusal(job, error));
 }
 
-/** The usual token of a worker may not submit, so the result names the command for one that may. Rethrows other errors. */
+/**
+ * Explains a refused submit. A worker's usual token may not submit, so the result names the command for one that may.
+ * Rethrows other errors.
+ */
 function explainRefusal(job: Job__Output, error: unknown): Outcome {
   if (!(error instanceof LtsError) || error.reason !== 'NOT_PERMITTED') throw error;
   const roles = new Set([
@@ -56,7 +59,10 @@ function explainRefusal(job: Job__Output, error: unknown): Outcome {
   );
 }
 
-/** The groups to which the workers of a group submit steps. Below a step elsewhere, their own group is among them. */
+/**
+ * Returns the groups to which a group's workers submit steps. Below a step in another group, their own group is among
+ * them.
+ */
 function submittedTo({ workflow }: Job, own: string): string[] {
   return (workflow?.steps ?? []).flatMap(({ job }) =>
     (job?.node_group || own) === own ? submittedTo(job ?? {}, own) : namedBy(job ?? {}).groups.map(({ name }) => name),
@@ -78,12 +84,12 @@ class WorkflowSteps {
   readonly #begun = new Map<string, BegunStep>();
   readonly #context: WorkflowContext;
   readonly #job: Job__Output;
-  /** By the run of a step: its name. */
+  /** Step names by run id. */
   readonly #names = new Map<string, string>();
-  /** Ends that have been reported, by the run of the step. The report can be quicker than the answer that names the run. */
+  /** Reported ends, by run id of the step. A report can arrive before the answer that names the run. */
   readonly #ends = new Map<string, BegunStep>();
   readonly #watch: NewsWatch;
-  /** What people have decided about steps. */
+  /** Decisions of users about steps. */
   #decided: Rerun;
   #isHeld = false;
   #mustLook: boolean;
@@ -103,7 +109,10 @@ class WorkflowSteps {
     this.#watch.close();
   }
 
-  /** Resolves with the last plan. Rejects with the reason of the signal, and with what keeps a step from being added. */
+  /**
+   * Runs the steps and resolves with the last plan. Rejects with the reason of the signal, or an error from adding a
+   * step.
+   */
   async run(): Promise<StepPlan> {
     const workflow: Workflow = this.#job.workflow ?? {};
     const steps: readonly Step[] = workflow.steps ?? [];
@@ -145,7 +154,7 @@ class WorkflowSteps {
     this.#context.progress(done / all, `${done} of ${all} steps have ended${held}`);
   }
 
-  /** Reads all steps that have begun, and what people have decided. */
+  /** Reads all steps that have begun, and the decisions of users. */
   async #look(): Promise<void> {
     this.#mustLook = false;
     const { parts, begun, rerun, isHeld } = readSteps(await this.#partsOf(undefined), this.#job.rerun);
@@ -168,7 +177,7 @@ class WorkflowSteps {
     return earlier;
   }
 
-  /** All parts of a run. Undefined: of this one. */
+  /** Lists all parts of a run. Undefined means this run. */
   async #partsOf(instanceId: string | undefined): Promise<Instance__Output[]> {
     const parts: Instance__Output[] = [];
     for await (const part of this.#context.parts.list([], instanceId === undefined ? {} : { instanceId }))

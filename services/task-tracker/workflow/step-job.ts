@@ -19,7 +19,7 @@ export function jobOfStep(run: Job__Output, step: Step, begun: ReadonlyMap<strin
   return { ...(isElsewhere ? proxyOf(name, job) : job), task_id: name, node_group: run.node_group, inputs };
 }
 
-/** The job of a step with the parameters of its workflow, and with the payload that it is to get. */
+/** Returns the job of a step with its workflow's parameters and its payload. */
 export function withDataOf(run: Job__Output, step: Step, input: BegunStep | undefined): Job {
   const job = withoutDefaults(step.job ?? {});
   const needsRunner = !job.script && !job.web_call && !job.grpc_call;
@@ -33,7 +33,7 @@ export function withDataOf(run: Job__Output, step: Step, input: BegunStep | unde
   };
 }
 
-/** A decoded job without the fields that nobody has set. */
+/** Removes the unset fields from a decoded job. */
 function withoutDefaults(job: Job): Job {
   return Object.fromEntries(Object.entries(job).filter(([name, value]) => name === 'priority' || !isEmptyValue(value)));
 }

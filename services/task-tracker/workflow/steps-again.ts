@@ -4,22 +4,22 @@ import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import { readSteps } from '../../../shared/workflow/changed-steps.js';
 import { withFollowers } from '../../../shared/workflow/order-steps.js';
 
-/** By name: the parts of steps in earlier runs. */
+/** The parts of steps in earlier runs, by step name. */
 export type EarlierSteps = ReadonlyMap<string, Instance__Output>;
 
-/** The things that a step takes over from earlier runs. Both are empty if it takes nothing. */
+/** The earlier runs that a step reuses. Both ids are empty if it reuses nothing. */
 interface TakenOver {
-  /** The run of the workflow from which it takes its result. */
+  /** The run of the workflow whose result the step reuses. */
   repeats: string;
-  /** Its own earlier run, whose succeeded parts do not run again. */
+  /** The step's own earlier run, whose succeeded parts do not run again. */
   repeatsParts: string;
 }
 
 const nothing: TakenOver = { repeats: '', repeatsParts: '' };
 
 /**
- * The steps of an ended run. It may have ended before it took over all that it was to take over from the runs before it:
- * these steps count as its own.
+ * Adds the steps of an ended run. It may have ended before it took over all due steps from earlier runs; these count as
+ * its own.
  */
 export function withSteps(
   steps: readonly Step[],
@@ -44,8 +44,8 @@ function hasSucceeded({ state }: Instance__Output): boolean {
 }
 
 /**
- * Decides what each step takes over. A step runs again if it failed or a person has named it, and so do all that come after
- * a step that runs. Of a step that failed by itself, only what failed in it runs again.
+ * Decides which earlier results each step reuses. A step runs again if it failed or a user has named it, and so do all
+ * that come after a step that runs. Of a step that failed by itself, only the failed parts run again.
  *
  * @param begun the steps that have begun in this run
  */

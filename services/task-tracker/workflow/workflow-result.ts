@@ -12,7 +12,7 @@ export function resultOf({ states, ends, failures }: StepPlan, { workflow }: Pic
   if (failures.length > 0) {
     const named = failures.map((name) => {
       const [first = '', ...further] = (ends.get(name)?.result ?? '').split('\n');
-      // The first line of a workflow or of shards only counts.
+      // The first line of a failed workflow or sharded job has only counts, so add the second.
       const line = /^\d+ of \d+ (steps|shards) failed/.test(first) ? [first, further[0]].join('; ') : first;
       return `${name}: ${line.slice(0, maxErrorCharacters)}`;
     });
