@@ -2,7 +2,7 @@ import Table from 'cli-table3';
 
 /** Result of a scenario. */
 export interface Report {
-  /** For people. */
+  /** The report as text. */
   text: string;
   /** For programs: one line with --json. */
   json: Record<string, unknown>;
@@ -10,7 +10,7 @@ export interface Report {
   fault: string | undefined;
 }
 
-/** A table for people. */
+/** Formats a table as text. */
 export function table(headings: string[], rows: string[][]): string {
   const drawn = new Table({ head: headings, style: { head: [], border: [] }, wordWrap: true });
   drawn.push(...rows);

@@ -77,7 +77,7 @@ export interface Stored {
   kind: 'stored';
   id: string;
   state: string;
-  /** What the run has found to be missing of its parts. */
+  /** The parts that the run has found missing. */
   missing?: string;
   attempts: { attempt: number; fence: number; outcome: string }[];
 }

@@ -86,7 +86,7 @@ it.each(storesFor('postgres'))(
     expect(await lts(self)).toMatchObject({ code: 0 });
     const certificate = new X509Certificate(readFileSync(join(access, 'tracker/tls.crt')));
     expect(certificate.checkHost('scheduler.example.com')).toBeDefined();
-    // What the tracker has recorded and revoked outlives it.
+    // The audit records and revocations outlive the tracker.
     expect(await as('limited', 'queue', 'limit', 'g', '--max-running', '6')).toMatchObject({ code: 0 });
     const other = await as('limited', 'queue', 'limit', 'other', '--max-running', '6');
     expect(other.err).toContain('limited may not call /lts.v1.AdminService/SetGroupLimits for group other');

@@ -93,7 +93,7 @@ it.each(storesFor('postgres'))(
           else reject(error ?? new Error('no answer'));
         });
       });
-    // Two people retry at the same time, and each job runs again once.
+    // Two users retry at the same time, and each job runs again once.
     const [first, second] = await Promise.all([step({ page_size: 100 }), step({ page_size: 100 })]);
     const retried = [first, second].flatMap(({ jobs }) => jobs);
     expect(new Set(retried.map(({ outcome }) => outcome))).toEqual(new Set(['RETRY_OUTCOME_ACCEPTED']));

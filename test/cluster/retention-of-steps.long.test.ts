@@ -54,7 +54,7 @@ it.each(['sqlite', 'postgres'] as const)(
       );
     await eventually(isGone, { withinMs, everyMs: 1_000, what: 'a job that ended later is deleted' });
 
-    // What runs the workflow is lost. The next worker reads the steps.
+    // The worker of the workflow is lost. The next one reads the steps.
     const { task_tracker: runs } = await client.get({ instance_id });
     cluster.workers[runs === 'w1' ? 0 : 1]?.kill();
     writeFileSync(go, '');

@@ -26,7 +26,7 @@ export const runners = {
   },
 };`;
 
-/** What users of other systems have met: runs that wait for others, and never go on. */
+/** Cases that users of other systems have met: runs that wait for others, and never continue. */
 describe('a run that waits for others', () => {
   let cluster: Cluster;
   let client: JobClient;

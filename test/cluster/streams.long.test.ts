@@ -20,7 +20,10 @@ afterEach(async () => {
 const count = 400;
 const threads = 4;
 
-/** The notes are also the table: an order is open until it is done. The second half waits until `go` is there. */
+/**
+ * The witness's records are also the table: an order is open until it is done. The second half waits until `go` is
+ * there.
+ */
 const runners = `
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';

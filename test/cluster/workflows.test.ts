@@ -86,7 +86,7 @@ it.each(storesFor('sqlite'))(
       'json',
     ]);
     const { instance } = JSON.parse(listed.out) as { instance: { instance_id: string; task_tracker: string } };
-    // What runs the workflow is lost, and what stores it.
+    // The worker of the workflow is lost, and so is the tracker.
     const coordinator = cluster.workers[instance.task_tracker === 'w1' ? 0 : 1];
     coordinator?.kill();
     await owner.kill();

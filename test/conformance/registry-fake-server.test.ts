@@ -20,7 +20,7 @@ afterEach(async () => {
   for (const one of open.splice(0).toReversed()) await passing(one.close());
 });
 
-/** Lets time pass until `look` returns true, while connections are served. Returns how long that took. */
+/** Lets time pass until `check` returns true, while connections are served. Returns how long that took. */
 async function passes(look: () => boolean): Promise<number> {
   const began = clock.monotonic();
   await eventually(

@@ -13,7 +13,7 @@ export interface FaultyRegistry {
   expire(): Promise<void>;
 }
 
-/** What a test needs of a kind of registry. */
+/** The operations that a test needs on a kind of registry. */
 export interface RegistryFixture {
   /** Makes a registry like that of a further process in the named cluster. */
   make(cluster: string): Promise<FaultyRegistry>;

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { createReadStream, readFileSync } from 'node:fs';
 
-/** What a job finds out about its file. */
+/** The counts that a job finds in its file. */
 export interface FileCount {
   sha256: string;
   bytes: number;

@@ -53,7 +53,7 @@ export function readCompose(variables: Record<string, string>): ComposeFile {
   return parse(filled, { merge: true }) as ComposeFile;
 }
 
-/** What compose.yaml becomes with compose.access.yaml: variables by their names, more volumes. */
+/** Merges compose.access.yaml into compose.yaml: variables by their names, and more volumes. */
 export function withAccess(file: ComposeFile): ComposeFile {
   const more = parse(deployText('compose.access.yaml'), { merge: true }) as ComposeFile;
   const merged = Object.entries(file.services).map(([name, service]): [string, ComposeService] => {

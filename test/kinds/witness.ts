@@ -30,7 +30,10 @@ export interface Visit extends Report {
 /** The method under which the witness takes gRPC calls: any with a text in its request and its response. */
 export const witnessMethod = 'lts.v1.JobService/CancelJob';
 
-/** The outside world of jobs of all kinds: a web and a gRPC server that note each unit of work, and answer as a test says. */
+/**
+ * The outside world of jobs of all kinds: a web and a gRPC server that record each unit of work, and answer as a test
+ * says.
+ */
 export class Witness {
   readonly #visits: Visit[] = [];
   readonly #handlers = new Map<string, (visit: Visit) => void>();

@@ -11,7 +11,7 @@ export interface EventuallyOptions {
 }
 
 /**
- * Waits until `look` returns something truthy, and returns that. An exception counts as "not yet". After the deadline,
+ * Waits until `check` returns something truthy, and returns that. An exception counts as "not yet". After the deadline,
  * this fails with the last value or error.
  */
 export async function eventually<T>(

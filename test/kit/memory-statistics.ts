@@ -7,7 +7,7 @@ import type {
   Bucket,
 } from '../../services/job-tracker/store/statistics-store.js';
 
-/** Numbers for people, in memory. */
+/** The statistics, in memory. */
 export class MemoryStatistics implements StatisticsStore {
   readonly #counts = new Map<string, CountedRuns>();
   readonly #releases = new Map<string, SeenRelease>();

@@ -20,7 +20,7 @@ type PlainWall = PlainDay & { wall: number };
 const minuteMs = 60_000;
 const dayMs = 86_400_000;
 
-/** The minutes of a zone in a stretch of time. */
+/** The minutes of a zone in a period. */
 export class SlowZone {
   readonly from: number;
   readonly to: number;

@@ -182,7 +182,7 @@ export const partNames = Object.keys(systemParts) as PartName[];
 
 type Environment = Record<string, string | undefined>;
 
-/** Name of the variable with the only folder in which a part is looked for. */
+/** Name of the variable with the only folder in which a part is searched. */
 export const variableOf = (name: PartName): string => `TEST_${name.toUpperCase()}_DIR`;
 
 /** Returns the folders that fit a pattern with one `*` segment, the highest version first. */

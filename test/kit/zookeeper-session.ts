@@ -1,6 +1,6 @@
 import { connect } from 'node:net';
 
-/** What a client needs to continue a session. */
+/** The credentials with which a client continues a session. */
 export interface StolenSession {
   id: bigint;
   password: Buffer;

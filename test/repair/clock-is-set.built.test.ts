@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { newId } from '../../shared/ids.js';
 import { eventually } from '../kit/eventually.js';
-import { RepairBench } from './repair-bench.js';
+import { RepairBench } from './repair-fixture.js';
 
 const hour = 3_600_000;
 const month = 30 * 24 * hour;

@@ -1,7 +1,7 @@
 import { clusterStatus } from '../../services/job-tracker/status/cluster-status.js';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { CommitFailed } from '../../services/job-tracker/store/commit-failed.js';
-import { RepairBench } from './repair-bench.js';
+import { RepairBench } from './repair-fixture.js';
 
 let bench: RepairBench;
 

@@ -3,7 +3,7 @@ import type { ResultsAck } from '../../shared/grpc/generated/lts/v1/ResultsAck.j
 import type { TaskResult__Output } from '../../shared/grpc/generated/lts/v1/TaskResult.js';
 import { explainInstance } from '../../services/job-tracker/status/explain/explain-instance.js';
 import { eventually } from '../kit/eventually.js';
-import { type FakeWorker, RepairBench } from './repair-bench.js';
+import { type FakeWorker, RepairBench } from './repair-fixture.js';
 
 /** Mistakes that first versions of workers in other languages make. */
 describe('a worker that reports its results with odd values', () => {

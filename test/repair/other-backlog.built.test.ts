@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { checkJob } from '../../shared/job/check-job.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
-import { type FakeWorker, RepairBench } from './repair-bench.js';
+import { type FakeWorker, RepairBench } from './repair-fixture.js';
 
 /** Many more jobs than a group has in memory. */
 const backlog = 12_000;

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { RepairBench } from './repair-bench.js';
+import { RepairBench } from './repair-fixture.js';
 
 describe('the owner mends', () => {
   let bench: RepairBench;

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageRoot } from '../../shared/package-root.js';
 
-/** Every page of the documentation, by its path from the root of the repository, in the order in which people read. */
+/** Every page of the documentation, by its path from the root of the repository, in reading order. */
 export const pageNames: readonly string[] = [
   'README.md',
   ...readdirSync(join(packageRoot, 'docs'), { recursive: true, encoding: 'utf8' })

@@ -3,7 +3,7 @@ import { backfill } from '../../services/job-tracker/manage/backfill.js';
 import { forecastSchedules } from '../../services/job-tracker/status/forecast-schedules.js';
 import type { BackfillScheduleRequest__Output } from '../../shared/grpc/generated/lts/v1/BackfillScheduleRequest.js';
 import type { BackfillScheduleResponse } from '../../shared/grpc/generated/lts/v1/BackfillScheduleResponse.js';
-import { minuteMs, ScheduleBench } from './schedule-bench.js';
+import { minuteMs, ScheduleBench } from './schedule-fixture.js';
 
 const hourMs = 60 * minuteMs;
 let bench: ScheduleBench;

@@ -3,7 +3,7 @@ import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { checkJob } from '../../shared/job/check-job.js';
 import { CommitPipeline } from '../../services/job-tracker/queue/commit-pipeline.js';
 import type { LoadedPartition } from '../../services/job-tracker/store/queue-store.js';
-import { ScheduleBench } from './schedule-bench.js';
+import { ScheduleBench } from './schedule-fixture.js';
 
 const slots = 8;
 const waiting = 2_500;

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { ScheduleBench } from './schedule-bench.js';
+import { ScheduleBench } from './schedule-fixture.js';
 
 describe('the owner of schedules mends', () => {
   let bench: ScheduleBench;

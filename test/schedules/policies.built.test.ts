@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { toInstance } from '../../services/job-tracker/status/instance-views.js';
-import { minuteMs, ScheduleBench } from './schedule-bench.js';
+import { minuteMs, ScheduleBench } from './schedule-fixture.js';
 
 describe('a schedule on a whole tracker', () => {
   let bench: ScheduleBench;

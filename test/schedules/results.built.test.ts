@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { sized } from '../kit/sized.js';
-import { minuteMs, ScheduleBench } from './schedule-bench.js';
+import { minuteMs, ScheduleBench } from './schedule-fixture.js';
 
 // Tests the effects of each result for {cron, repeat} × {one run after the other, overlapping runs}.
 

@@ -7,7 +7,7 @@ import type {
   RetryJobsRequest__Output,
 } from '../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
 import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import { ScheduleBench } from './schedule-bench.js';
+import { ScheduleBench } from './schedule-fixture.js';
 
 let bench: ScheduleBench;
 

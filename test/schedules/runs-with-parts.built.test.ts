@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import { ScheduleBench } from './schedule-bench.js';
+import { ScheduleBench } from './schedule-fixture.js';
 
 let open: ScheduleBench;
 beforeEach(async () => {

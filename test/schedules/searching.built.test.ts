@@ -4,7 +4,7 @@ import { loadSettings } from '../../shared/config/load-settings.js';
 import { contract } from '../../shared/grpc/contract.js';
 import { createServer, listen, shutDown } from '../../shared/grpc/listen.js';
 import { silentLogger } from '../../shared/log/logger.js';
-import { RepairBench } from '../repair/repair-bench.js';
+import { RepairBench } from '../repair/repair-fixture.js';
 import { jobTrackerSettings } from '../../services/job-tracker/config.js';
 import type { InstanceRow } from '../../services/job-tracker/store/status-store.js';
 import { serve } from '../../services/job-tracker/rpc/serve.js';

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { checkJob } from '../../shared/job/check-job.js';
-import { minuteMs, ScheduleBench } from './schedule-bench.js';
+import { minuteMs, ScheduleBench } from './schedule-fixture.js';
 
 describe('a new owner', () => {
   let bench: ScheduleBench;

@@ -5,7 +5,7 @@ import { toSchedule } from '../../services/job-tracker/status/schedule-views.js'
 import type { Schedule } from '../../shared/grpc/generated/lts/v1/Schedule.js';
 import { decodeJob, encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { checkJobFields } from '../../shared/job/check-job.js';
-import { minuteMs, ScheduleBench } from './schedule-bench.js';
+import { minuteMs, ScheduleBench } from './schedule-fixture.js';
 
 let bench: ScheduleBench;
 

@@ -228,7 +228,7 @@ export class ScheduleHistory {
       if (run.start !== undefined) this.#started(row, run.start.fence);
     }
     if (t.from === undefined) return;
-    // This fire answers nothing and keeps the next time. It only notes what has run.
+    // This fire answers nothing and keeps the next time. It only records which times have run.
     if (t.runs.length + t.passed.length === 0 && t.nextAt === t.from) return;
     // The time ran before the schedule was replaced or the clock was set back, so the next one that has not run is due.
     const answered = answeredBefore(track, t.at);

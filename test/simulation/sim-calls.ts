@@ -12,12 +12,12 @@ import type { World } from './world.js';
 const callMs = 2_000;
 const pauseMs = 300;
 
-/** What the worker library needs of its surroundings to run shards and workflows. */
+/** The calls that the worker library needs to run shards and workflows. */
 export interface Surroundings {
   world: World;
   process: Process;
   clock: NodeClock;
-  /** What trackers report to the workflows of the worker. */
+  /** The reports of trackers to the worker's workflows. */
   news: StepNews;
   ownerOf: () => string | undefined;
 }

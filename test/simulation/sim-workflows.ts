@@ -40,7 +40,9 @@ function jobOfStep(random: Random, id: string, nodeGroup: string, deep: boolean)
   return { type: random.pick(['', 'mail']), ...(isElsewhere ? { node_group: 'group-1' } : {}) };
 }
 
-/** What the job of a step does. Follows from its id, so that an attempt after a loss ends in the same way. */
+/**
+ * Returns the plan of a step's job. It is derived from the id, so that an attempt after a loss ends in the same way.
+ */
 export function planOfStep(id: string): RunPlan {
   const random = new Random(Number.parseInt(id.slice(-8), 16) + 4);
   const durationMs = random.between(0, 800);

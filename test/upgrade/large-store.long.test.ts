@@ -12,10 +12,10 @@ import { unpack } from './fixtures.js';
 import { Release } from './release.js';
 import type { ListedJob } from './services.js';
 
-// The notes for searches are made after the upgrade, beside the work. Answers must be right before they are complete.
+// The search index is built after the upgrade, beside the work. Answers must be right before it is complete.
 
 const runs = 1_000_000;
-/** Arrivals in a block of the notes. */
+/** Arrivals in a block of the search index. */
 const blockRuns = 4_096;
 /** One of this many runs has failed. */
 const failedOneOf = 250_000;

@@ -37,7 +37,7 @@ beforeEach(() => {
   trail = new AuditTrail(deps as unknown as ConstructorParameters<typeof AuditTrail>[0]);
 });
 
-/** Makes a call with these roles, as a person or through a gateway that names one. */
+/** Makes a call with these roles, as a user or through a gateway that names one. */
 async function call(
   method: string,
   request: object,

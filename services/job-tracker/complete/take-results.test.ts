@@ -17,7 +17,9 @@ import type { LostAttempts } from './lost-attempts.js';
 import type { AttemptSettlement } from './settle-attempt.js';
 import { ResultIntake } from './take-results.js';
 
-/** What a result of an attempt that is not in memory is answered: the reason, once the store has answered so. */
+/**
+ * Returns the reason with which a result of an attempt that is not in memory is answered, after the store has replied.
+ */
 async function answer({
   loaded,
   commit,

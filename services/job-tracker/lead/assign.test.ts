@@ -161,7 +161,9 @@ function moved(before: Assignment, after: Assignment): number {
     .length;
 }
 
-/** What has lost its owner has to move, and what an owner has above the highest share that it can get. */
+/**
+ * Counts the partitions that must move: those without an owner, and those above their owner's highest possible share.
+ */
 function minMoves(before: Assignment, world: World, lived: ReadonlyMap<string, Member>): number {
   const { candidates } = world;
   const keepers = candidates.filter((node) => world.members.get(node)?.incarnation === lived.get(node)?.incarnation);

@@ -31,7 +31,7 @@ class Fixture {
   stored: ReadyRow[] = [];
   set: ReadySet;
   reads = 0;
-  /** Number of rows that reads have looked at. */
+  /** Number of rows that reads have scanned. */
   looked = 0;
   /** Last arrival whose type a seek does not know. */
   untyped = 0;
@@ -258,7 +258,7 @@ describe('FurtherRows', () => {
     fixture.takeOver();
     expect(fixture.take(['mail'])?.seq).toBe(20_001);
     const { reads } = fixture;
-    // A seek and a read of demands for each stretch, then the rows.
+    // A seek and a read of demands for each segment, then the rows.
     expect(reads).toBe(2 * 5 + 1);
     fixture.arrive('scan');
     expect(fixture.take(['scan'])?.type).toBe('scan');

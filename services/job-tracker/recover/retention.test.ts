@@ -5,7 +5,7 @@ import { Retention } from './retention.js';
 const hourMs = 3_600_000;
 
 describe('the retention', () => {
-  /** What one round asks of the store, which has so many runs to remove each time. */
+  /** Returns the calls that one round makes on a store with this many runs to remove each time. */
   async function round(
     maxBytes: number | undefined,
     { steadyMs = hourMs, isMine = true, expires = false, jumps = false, retentionMs = 2 * hourMs } = {},

@@ -19,7 +19,7 @@ const linesPerSecond = 1_000;
 /** Time in which a page gets its first data and compiles its code. */
 const settleMs = 5_000;
 
-/** What it costs a browser to keep a page open. */
+/** The browser's cost of keeping a page open. */
 export interface LiveCost {
   kbPerS: number;
   elements: number;

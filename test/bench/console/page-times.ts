@@ -98,7 +98,7 @@ export async function textStepMs(url: string, inPayloads: boolean): Promise<numb
 
 /**
  * A script that logs the time from the start of the navigation until the first frame with the element is drawn. Waiting
- * from outside would add the pauses between the looks of Playwright, and the time to load its script into the page.
+ * from outside would add the pauses between the polls of Playwright, and the time to load its script into the page.
  */
 const stopwatch = (selector: string): string => `new MutationObserver((_, observer) => {
   if (document.querySelector(${JSON.stringify(selector)}) === null) return;

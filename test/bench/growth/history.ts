@@ -106,7 +106,7 @@ export async function grownPostgres(
   return connect;
 }
 
-/** Notes all arrivals for searches, as a tracker does every second. */
+/** Indexes all arrivals for searches, as a tracker does every second. */
 export async function noteAll(store: QueueStore, runs: number): Promise<void> {
   for (let calls = 0; calls < runs / 40_000 + 10; calls++) await store.indexArrivals();
 }

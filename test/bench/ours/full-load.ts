@@ -15,7 +15,7 @@ const longestBacklog = 20_000;
 /** One of this many jobs waits for an hour. */
 export const waitsOneOf = 200;
 
-/** What a tracker did in a stretch of time. */
+/** The work of a tracker in a period. */
 export interface LoadCost {
   jobsPerSecond: number;
   /** Processor time of the tracker and its database server, in microseconds. */

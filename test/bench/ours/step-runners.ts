@@ -1,7 +1,7 @@
 import type { RunnerContext } from '../../../services/task-tracker/index.js';
 import { machineNow } from '../frame/machine-clock.js';
 
-/** What a step passes on: when it ended, and how long each step so far has waited for the end of the one before. */
+/** The result of a step: its end time, and how long each step so far has waited for the end of the one before. */
 export interface StepTimes {
   ended: number;
   waits: number[];

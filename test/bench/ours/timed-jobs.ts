@@ -7,10 +7,11 @@ const dayMs = 86_400_000;
 /** Jobs of one kind. */
 export interface TimedJobs {
   /**
-   * minutely: fires once a minute; half of them by cron, half by repeat, half of each may overlap
-   * far: fires first in some days, by cron
-   * burst: fires at `at`, and not again while anybody looks
-   * waiting: no schedule; runs once in some days
+   * The kind of job:
+   * - minutely: fires once a minute; half of them by cron, half by repeat, half of each may overlap
+   * - far: fires first in some days, by cron
+   * - burst: fires at `at`, and not again during the benchmark
+   * - waiting: no schedule; runs once in some days
    */
   kind: 'minutely' | 'far' | 'burst' | 'waiting';
   /** Number of the first job, which is also its task_id. */

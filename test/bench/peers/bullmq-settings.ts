@@ -8,7 +8,7 @@ export interface BullmqSettings {
 
 export const queueName = 'bench';
 
-/** What a job carries. */
+/** The payload of a job. */
 export interface BullmqPayload {
   number: number;
   data: string;

@@ -21,7 +21,7 @@ export const documentedSettings: Omit<GraphileSettings, 'url'> = {
 /** The name of the only task. */
 export const taskName = 'bench';
 
-/** What a job carries. */
+/** The payload of a job. */
 export interface GraphilePayload {
   number: number;
   data: string;

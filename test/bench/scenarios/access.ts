@@ -16,7 +16,7 @@ const callers = 20;
 /** Longer than all nodes need to read changed files, and to hear of revoked tokens. */
 const phaseMs = 35_000;
 
-/** What happens to access during a phase. */
+/** A change of access during a phase. */
 interface Change {
   name: string;
   make: () => Promise<unknown>;
@@ -28,7 +28,7 @@ interface Phase {
   endedAt: number[];
 }
 
-/** Runs jobs without a pause while certificates and tokens change, and looks for the longest time in which none ended. */
+/** Runs jobs without a pause while certificates and tokens change, and finds the longest time in which none ended. */
 export async function access(options: Options): Promise<Report> {
   const folder = mkdtempSync(join(storeParent(), 'access-'));
   const backing = await startBacking({ ...options, parent: storeParent() });

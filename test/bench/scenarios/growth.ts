@@ -8,9 +8,9 @@ import { startPostgres } from '../../kit/postgres.js';
 import { storeParent } from '../frame/disk.js';
 import { median } from '../frame/statistics.js';
 import { backlogCosts, type BacklogCosts } from '../growth/backlog.js';
-import { combinedLooks } from '../growth/combined-looks.js';
+import { combinedLooks } from '../growth/combined-queries.js';
 import { grownPostgres, grownSqlite, noteAll } from '../growth/history.js';
-import { looks } from '../growth/looks.js';
+import { looks } from '../growth/queries.js';
 import type { Options } from '../options.js';
 import { type Report, table } from '../report.js';
 import { decimals, ratio, whole } from './numbers.js';
@@ -19,7 +19,7 @@ import { decimals, ratio, whole } from './numbers.js';
 const times = 15;
 /** Number of jobs that one operation runs from submit to end. */
 const jobsAtOnce = 500;
-/** Time after which all blocks are noted, even if few of their runs have ended. */
+/** Time after which all blocks are indexed, even if few of their runs have ended. */
 const settledAfterMs = 11_000;
 /** Smallest cost that can be distinguished from noise. */
 const leastMs = 1;
@@ -50,7 +50,7 @@ export async function growth(options: Options): Promise<Report> {
         : grownPostgres(url, runs));
       const open = await OpenStore.of(connect());
       await addLiving(open, runs);
-      // Before that time, a store does not note live runs.
+      // Before that time, a store does not index live runs.
       await systemClock.sleep(settledAfterMs);
       await noteAll(open.store, runs);
       stores.push({ runs, connect, open });

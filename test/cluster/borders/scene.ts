@@ -204,7 +204,7 @@ export class Scene {
     return { [foreign]: await stateOf(foreign), [linked]: await stateOf(linked) };
   }
 
-  /** A workflow that waits for a person, because its first step has failed. */
+  /** A workflow that waits for a user, because its first step has failed. */
   async #held(group: string, task: string, next: typeof failing): Promise<string> {
     const steps = [failing, { ...next, after: [{ step: 'first' }] }];
     const id = await this.submit(group, task, { workflow: { steps, on_failure: 'FAILURE_ACTION_HOLD' } });

@@ -43,7 +43,7 @@ const copy = (dataDir: string, bench: PostgresBench): Promise<Ended> =>
 const copied = (ended: Ended): Record<string, number> =>
   (JSON.parse(ended.out) as { copied: Record<string, number> }).copied;
 
-/** Reads everything that people and trackers can read from a store. */
+/** Reads everything that users and trackers can read from a store. */
 async function contentOf(store: QueueStore): Promise<unknown> {
   const { rows } = await store.status.listInstances({
     nodeGroup: '',

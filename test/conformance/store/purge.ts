@@ -5,7 +5,7 @@ import { partKey } from '../../../services/job-tracker/store/task-key.js';
 import { idMaker } from '../../../shared/ids.js';
 import { admit, allPartitions, cancel, finish, OpenStore, t0, worker, type StoreBench } from './fixture.js';
 
-/** What retention deletes, and what it keeps. */
+/** Tests which rows retention deletes and keeps. */
 export function purging(bench: () => StoreBench): void {
   const opened = () => OpenStore.of(bench().connect());
   const owing = (taskId: string, values = {}) =>

@@ -5,7 +5,7 @@ import type { InstanceFilter } from '../../../services/job-tracker/store/status-
 import { partKey } from '../../../services/job-tracker/store/task-key.js';
 import { admit, cancel, finish, OpenStore, retry, t0, type StoreBench, worker } from './fixture.js';
 
-/** Reads for people. */
+/** Tests the status reads. */
 export function queries(bench: () => StoreBench): void {
   const opened = () => OpenStore.of(bench().connect());
   const all: InstanceFilter = { nodeGroup: '', taskId: '', states: [], before: undefined, limit: 100 };

@@ -16,7 +16,7 @@ import { prepareWriterSql } from '../../../services/job-tracker/store/sqlite/com
 import type { WriterState } from '../../../services/job-tracker/store/sqlite/commit/writer-state.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { grownPostgres, grownSqlite, history, noteAll } from '../../bench/growth/history.js';
-import { type Asked, combinedFilters, looks } from '../../bench/growth/looks.js';
+import { type Asked, combinedFilters, looks } from '../../bench/growth/queries.js';
 import { startPostgres } from '../../kit/postgres.js';
 import { systemPart } from '../../kit/system-parts.js';
 
@@ -25,7 +25,7 @@ import { systemPart } from '../../kit/system-parts.js';
  * number does not depend on the load of the machine.
  */
 const sizes = [10_000, 100_000] as const;
-/** Gap between the numbers of runs, which is so large that there are notes of chapters, too: see blocks.ts. */
+/** Gap between the numbers of runs, which is so large that chapters are indexed, too: see blocks.ts. */
 const apart = 10;
 /** Allowed difference in pages, since each of the found runs may be on pages of its own. */
 const spread = 1_000;
@@ -183,7 +183,7 @@ it('a PostgreSQL store with ten times the history reads as many pages for the sa
       seen.push(await pagesOfLooks(runs, { status: reads }, pages));
       const lastBlock = "SELECT lts.last_block_on('{7}', NULL, 'type-4', 10) AS block";
       expect((await connection.query(lastBlock, undefined)).rows).toEqual([{ block: null }]);
-      // As an earlier release wrote the notes.
+      // The index entries as an earlier release wrote them.
       await connection.query('UPDATE lts.block_worker SET group_ids = NULL, types = NULL', undefined);
       expect((await connection.query(lastBlock, undefined)).rows).toEqual([{ block: 10 }]);
     });

@@ -184,8 +184,8 @@ async function found(store: QueueStore, filter: Wanted): Promise<number[]> {
 }
 
 /**
- * Notes all arrivals. A note may wait for open transactions, so this needs several calls; changed blocks are noted
- * again every 30 calls.
+ * Indexes all arrivals. Indexing may wait for open transactions, so this needs several calls; changed blocks are
+ * indexed again every 30 calls.
  */
 async function noteAll(store: QueueStore, calls = 3): Promise<void> {
   for (let i = 0; i < calls; i++) await store.indexArrivals();

@@ -22,7 +22,7 @@ const minutes = 20;
 const perMinute = 50;
 const until = t0 + 1_000 * minuteMs;
 
-/** What a limit by size deletes, and what it keeps. */
+/** Tests which rows a limit by size deletes and keeps. */
 export function shrinking(bench: () => StoreBench): void {
   const idAt = idMaker(randomFillSync);
   let open: OpenStore;

@@ -14,7 +14,7 @@ const session = (change: Partial<SessionRow>): SessionRow => ({
 
 const limits = { idleMs: 200, maxLifetimeMs: 1_000 };
 
-/** People, their sessions, and the key that signs these. */
+/** Tests users, their sessions, and the key that signs these. */
 export function users(bench: () => StoreBench): void {
   const open = async (): Promise<UserStore> => (await OpenStore.of(bench().connect())).store.users;
   const live = async (store: UserStore): Promise<string[]> =>

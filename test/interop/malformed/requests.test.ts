@@ -89,7 +89,7 @@ const isPassedOn = (kind: keyof typeof served, rpc: string): boolean =>
   kind === 'tracker' && served.gateway.includes(rpc.split('/')[0] as string);
 
 it('there is a case for every RPC of the contract', () => {
-  // UserService needs tokens: test/simulation/people.test.ts has its cases.
+  // UserService needs tokens: test/simulation/users.test.ts has its cases.
   const withOneRequest = [...rpcs]
     .filter(([name, method]) => !method.requestStream && !name.startsWith('UserService/'))
     .map(([name]) => name);

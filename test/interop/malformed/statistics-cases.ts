@@ -1,6 +1,6 @@
 import { refused, type RequestCase, type RequestRpc, taken } from './request-case.js';
 
-/** What every request about numbers refuses. */
+/** Ranges that every request of StatisticsService refuses. */
 const badRanges: RequestCase[] = [
   taken('nothing', {}),
   refused('a time in seconds', { time_from: 1_800_000_000 }, /time_from is 1800000000/),

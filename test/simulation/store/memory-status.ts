@@ -24,7 +24,7 @@ import { namesOf } from '../../../services/job-tracker/store/task-key.js';
 import type { MemoryDatabase } from './memory-database.js';
 import { attemptOf, isBefore, type Row, taskKey } from './rows.js';
 
-/** Number of instances that one page of a list looks at. */
+/** Number of instances that one page of a list scans. */
 const scanRows = 5_000;
 
 type Run = <T>(name: string, statement: (db: MemoryDatabase) => T) => Promise<T>;

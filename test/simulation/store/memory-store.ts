@@ -33,7 +33,7 @@ import type { StatusStore } from '../../../services/job-tracker/store/status-sto
 import type { MemoryDatabase } from './memory-database.js';
 import { MemoryStatus } from './memory-status.js';
 
-/** Number of lines in one step of the lower lane. */
+/** Number of lines in one step of the background queue. */
 const stepLines = 200;
 
 /** The connection over which statements reach the database. */

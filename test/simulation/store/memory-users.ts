@@ -9,7 +9,7 @@ import type {
 
 type Sync<T> = { [K in keyof T]: T[K] extends (...args: infer A) => Promise<infer R> ? (...args: A) => R : never };
 
-/** People and their sessions, in memory. */
+/** Users and their sessions, in memory. */
 export class MemoryUsers implements Sync<UserStore> {
   readonly #users = new Map<string, UserRow>();
   readonly #sessions = new Map<string, SessionRow>();

@@ -67,7 +67,7 @@ export class SharedPostgres {
   #server: Promise<Postgres> | undefined;
   #template: Promise<string> | undefined;
 
-  /** Returns a bench whose database already has the schema, but no identity. */
+  /** Returns a fixture whose database already has the schema, but no identity. */
   async prepared(): Promise<PostgresBench> {
     this.#server ??= startPostgres();
     const server = await this.#server;

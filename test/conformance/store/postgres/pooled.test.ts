@@ -33,7 +33,7 @@ it('leaves nothing in the sessions that others use next', async () => {
   await store.purge(Date.now() + 86_400_000, 1_000);
   const other = new pg.Client({ connectionString: url });
   await other.connect();
-  // What PgBouncer itself sets for each client.
+  // Settings that PgBouncer itself sets for each client.
   const tracked = ['application_name', 'client_encoding', 'DateStyle', 'TimeZone', 'standard_conforming_strings'];
   const { rows } = await other.query(
     `SELECT name FROM pg_settings WHERE source = 'session' AND name <> ALL ($1)

@@ -15,7 +15,7 @@ export interface Look {
 /** Size of a page, as `lts job list` reads it. */
 const page = 50;
 
-/** The queries for ended runs that people make, each for the newest `page` matches. */
+/** The queries for ended runs that users make, each for the newest `page` matches. */
 export function looks(runs: number): Look[] {
   const list = (name: string, filter: Partial<InstanceFilter>, finds = page): Look => ({
     name,

@@ -105,7 +105,7 @@ describe('the days of the histories', () => {
 
   it('are as long as the retention wants, without gap or overlap, also after it was changed', async () => {
     const fresh = await server.bench();
-    /** Returns the lengths of the stretches in minutes after the start of a tracker with this retention. */
+    /** Returns the lengths of the time partitions in minutes after the start of a tracker with this retention. */
     const lengths = async (retentionMs: number): Promise<number[]> => {
       await fresh.connect({ keeps: { retentionMs } }).open();
       const rows = await fresh.sql<{ from: string; to: string }>(
@@ -118,7 +118,7 @@ describe('the days of the histories', () => {
     expect(minutes).toEqual(minutes.map(() => 1));
     expect(minutes.length).toBeGreaterThanOrEqual(7);
     expect((await lengths(7 * dayMs)).slice(-2)).toEqual([24 * 60, 24 * 60]);
-    // The stretches of yesterday, and of today up to the first of those minutes, are kept.
+    // The time partitions of yesterday, and of today up to the first of those minutes, are kept.
     const again = await lengths(60_000);
     expect(again.slice(2)).toEqual(again.slice(2).map(() => 1));
     await fresh.destroy();
@@ -209,7 +209,7 @@ describe('the days of the histories', () => {
     expect(deleted).toBe(0);
     expect(await tables()).toHaveLength(4);
     await reader.end();
-    // Another tracker, or this one at its next check, drops the stretch.
+    // Another tracker, or this one at its next check, drops the time partition.
     const other = bench.connect();
     await other.open();
     expect(await other.purge(noon + dayMs, 10)).toBe(298);

@@ -10,7 +10,7 @@ import { runKey } from '../../services/job-tracker/store/task-key.js';
 import { toPastSchedule, toSchedule } from '../../services/job-tracker/status/schedule-views.js';
 import type { ShownSchedule } from '../../services/job-tracker/manage/schedule-control.js';
 import { eventually } from '../kit/eventually.js';
-import { type FakeWorker, RepairBench } from '../repair/repair-bench.js';
+import { type FakeWorker, RepairBench } from '../repair/repair-fixture.js';
 
 export const minuteMs = 60_000;
 
@@ -186,7 +186,7 @@ export class ScheduleBench {
     await this.until(() => ownership.serving, 'it is taken');
   }
 
-  /** Makes an id with the time of this bench's clock. */
+  /** Makes an id with the time of this fixture's clock. */
   newId(): string {
     return idMaker(randomFillSync)(this.now);
   }
