@@ -2,12 +2,12 @@ import { expect, it, onTestFinished } from 'vitest';
 import { parseAddress } from '../../shared/config/kinds.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { rejectedResult } from '../../shared/grpc/submit-refusal.js';
-import { FakeTracker } from '../../test/kit/fake-tracker-for-clients.js';
+import { FakeTrackerForClients } from '../../test/kit/fake-tracker-for-clients.js';
 import { createSchedules } from './commands/crontab/store-entries.js';
 import { Target } from './target.js';
 
-async function start(): Promise<[FakeTracker, Target]> {
-  const tracker = await new FakeTracker().start();
+async function start(): Promise<[FakeTrackerForClients, Target]> {
+  const tracker = await new FakeTrackerForClients().start();
   const target = new Target(parseAddress(tracker.address) ?? { host: '', port: 0 }, 120_000);
   onTestFinished(() => {
     target.close();

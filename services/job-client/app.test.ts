@@ -22,9 +22,9 @@ import { systemClock } from '../../shared/time/clock.js';
 import { eventually } from '../../test/kit/eventually.js';
 import { lastingPort } from '../../test/kit/ports.js';
 import { type RunningJobClient, startJobClient } from './app.js';
-import { FakeTracker } from '../../test/kit/fake-tracker-for-clients.js';
+import { FakeTrackerForClients } from '../../test/kit/fake-tracker-for-clients.js';
 
-const trackers: FakeTracker[] = [];
+const trackers: FakeTrackerForClients[] = [];
 const gateways: RunningJobClient[] = [];
 const closing: { close(): void }[] = [];
 let dataDir: string;
@@ -40,8 +40,8 @@ afterEach(async () => {
   rmSync(dataDir, { recursive: true, force: true });
 });
 
-async function startTracker(port = 0): Promise<FakeTracker> {
-  const tracker = await new FakeTracker().start(port);
+async function startTracker(port = 0): Promise<FakeTrackerForClients> {
+  const tracker = await new FakeTrackerForClients().start(port);
   tracker.showOwner(1, tracker.address);
   trackers.push(tracker);
   return tracker;
@@ -118,22 +118,22 @@ async function refusal(work: Promise<unknown>): Promise<{ code: status; reason: 
   throw new Error('not refused', { cause: error });
 }
 
-const least = { task_id: 't', node_group: 'g' };
+const minimalJob = { task_id: 't', node_group: 'g' };
 
 describe('the gateway', () => {
   it('submits for applications that send no id, and gives each job its outcome', async () => {
     const tracker = await startTracker();
     const { job } = clientsOf((await startGateway(portOf(tracker.address))).address);
     const one = await call<SubmitJobResponse__Output>((options, answer) =>
-      job.submitJob({ job: least }, options, answer),
+      job.submitJob({ job: minimalJob }, options, answer),
     );
     expect(one.result?.outcome).toBe('SUBMIT_OUTCOME_ACCEPTED');
     expect(isId(one.result?.instance_id ?? '')).toBe(true);
     expect(tracker.jobs[0]?.instance_id).toBe(one.result?.instance_id);
     const id = newId();
     const jobs = [
-      { ...least, instance_id: id },
-      { ...least, task_id: '' },
+      { ...minimalJob, instance_id: id },
+      { ...minimalJob, task_id: '' },
     ];
     const many = await call<SubmitJobsResponse__Output>((options, answer) => job.submitJobs({ jobs }, options, answer));
     expect(many.results).toMatchObject([
@@ -147,7 +147,7 @@ describe('the gateway', () => {
     const { job } = clientsOf((await startGateway(portOf(tracker.address))).address);
     const submit = (value: Job): Promise<object> =>
       refusal(call((options, answer) => job.submitJob({ job: value }, options, answer)));
-    expect(await submit({ ...least, max_retry_times: 5_000 })).toEqual({
+    expect(await submit({ ...minimalJob, max_retry_times: 5_000 })).toEqual({
       code: status.INVALID_ARGUMENT,
       reason: 'INVALID_ARGUMENT',
       details: expect.stringContaining('5000') as string,
@@ -160,7 +160,7 @@ describe('the gateway', () => {
       code: status.INVALID_ARGUMENT,
       reason: 'INVALID_ARGUMENT',
     });
-    const tooMany = Array.from({ length: 1_001 }, () => least);
+    const tooMany = Array.from({ length: 1_001 }, () => minimalJob);
     expect(await refusal(call((options, answer) => job.submitJobs({ jobs: tooMany }, options, answer)))).toMatchObject({
       code: status.INVALID_ARGUMENT,
       reason: 'INVALID_ARGUMENT',
@@ -172,7 +172,11 @@ describe('the gateway', () => {
       message: 'full',
       code: 8,
     });
-    expect(await submit(least)).toEqual({ code: status.RESOURCE_EXHAUSTED, reason: 'BACKLOG_FULL', details: 'full' });
+    expect(await submit(minimalJob)).toEqual({
+      code: status.RESOURCE_EXHAUSTED,
+      reason: 'BACKLOG_FULL',
+      details: 'full',
+    });
     expect(await refusal(call((options, answer) => job.cancelJob({ task_id: 't' }, options, answer)))).toMatchObject({
       code: status.INVALID_ARGUMENT,
       reason: 'INVALID_ARGUMENT',
@@ -180,7 +184,7 @@ describe('the gateway', () => {
     tracker.onCancel = () => {
       throw new LtsError('INSTANCE_NOT_FOUND', 'none');
     };
-    expect(await refusal(call((options, answer) => job.cancelJob(least, options, answer)))).toMatchObject({
+    expect(await refusal(call((options, answer) => job.cancelJob(minimalJob, options, answer)))).toMatchObject({
       code: status.NOT_FOUND,
       reason: 'INSTANCE_NOT_FOUND',
     });
@@ -192,7 +196,7 @@ describe('the gateway', () => {
     const list = (): Promise<ListEntriesResponse__Output> =>
       call((options, answer) => failStore.listEntries({}, options, answer));
     const submit = (task: string): Promise<SubmitJobResponse__Output> =>
-      call((options, answer) => job.submitJob({ job: { ...least, task_id: task } }, options, answer));
+      call((options, answer) => job.submitJob({ job: { ...minimalJob, task_id: task } }, options, answer));
     const first = await submit('a');
     expect(first.result?.outcome).toBe('SUBMIT_OUTCOME_STORED_LOCALLY');
     const second = await submit('b');
@@ -206,7 +210,7 @@ describe('the gateway', () => {
       { kind: 'SUBMIT', task_id: 'b', instance_id: second.result?.instance_id },
       { kind: 'CANCEL', task_id: 'a', instance_id: first.result?.instance_id },
     ]);
-    const tracker = new FakeTracker();
+    const tracker = new FakeTrackerForClients();
     trackers.push(tracker);
     tracker.onJob = ({ instance_id, task_id }) =>
       task_id === 'b'
@@ -240,9 +244,9 @@ describe('the gateway', () => {
     const tracker = await startTracker();
     const gateway = await startGateway(portOf(tracker.address));
     const { admin } = clientsOf(gateway.address);
-    tracker.instances = [{ instance_id: 'x', job: least, state: 'INSTANCE_STATE_READY', progress: 0.5 }];
+    tracker.instances = [{ instance_id: 'x', job: minimalJob, state: 'INSTANCE_STATE_READY', progress: 0.5 }];
     const response = await call<ListInstancesResponse__Output>((options, answer) =>
-      admin.listInstances(least, options, answer),
+      admin.listInstances(minimalJob, options, answer),
     );
     expect(response.instances).toMatchObject([{ instance_id: 'x', state: 'INSTANCE_STATE_READY', progress: 0.5 }]);
     expect(await refusal(call((options, answer) => admin.getCluster({}, options, answer)))).toMatchObject({
@@ -252,7 +256,7 @@ describe('the gateway', () => {
     tracker.stop();
     const patient = (options: CallOptions): CallOptions => ({ ...options, deadline: systemClock.now() + 10_000 });
     expect(
-      await refusal(call((options, answer) => admin.listInstances(least, patient(options), answer))),
+      await refusal(call((options, answer) => admin.listInstances(minimalJob, patient(options), answer))),
     ).toMatchObject({ code: status.UNAVAILABLE, reason: 'NO_TRACKER' });
   });
 
@@ -264,22 +268,24 @@ describe('the gateway', () => {
       return { instance_id: 'run', schedule: { schedule_id: 's' } };
     };
     expect(
-      await call<GetScheduleResponse__Output>((options, answer) => schedule.getSchedule(least, options, answer)),
+      await call<GetScheduleResponse__Output>((options, answer) => schedule.getSchedule(minimalJob, options, answer)),
     ).toMatchObject({ schedule: { schedule_id: 's' } });
-    expect(await refusal(call((options, answer) => schedule.suspendSchedule(least, options, answer)))).toEqual({
+    expect(await refusal(call((options, answer) => schedule.suspendSchedule(minimalJob, options, answer)))).toEqual({
       code: status.NOT_FOUND,
       reason: 'NOT_FOUND',
       details: 'there is no schedule t',
     });
     const id = newId();
-    await call((options, answer) => schedule.triggerSchedule({ ...least, ext_params: { k: 'v' } }, options, answer));
-    await call((options, answer) => schedule.triggerSchedule({ ...least, instance_id: id }, options, answer));
+    await call((options, answer) =>
+      schedule.triggerSchedule({ ...minimalJob, ext_params: { k: 'v' } }, options, answer),
+    );
+    await call((options, answer) => schedule.triggerSchedule({ ...minimalJob, instance_id: id }, options, answer));
     const triggers = tracker.scheduleCalls
       .filter(({ method }) => method === 'TriggerSchedule')
       .map(({ request }) => request);
     expect(triggers).toMatchObject([
-      { ...least, ext_params: { k: 'v' }, instance_id: expect.stringMatching(/^[0-9a-f-]{36}$/) },
-      { ...least, instance_id: id },
+      { ...minimalJob, ext_params: { k: 'v' }, instance_id: expect.stringMatching(/^[0-9a-f-]{36}$/) },
+      { ...minimalJob, instance_id: id },
     ]);
   });
 
@@ -292,13 +298,13 @@ describe('the gateway', () => {
     metadata.add('tracestate', 'a=1');
     metadata.add('tracestate', 'b=2');
     metadata.set('trace-bin', Buffer.from([0, 255]));
-    await call((options, answer) => schedule.getSchedule(least, metadata, options, answer));
+    await call((options, answer) => schedule.getSchedule(minimalJob, metadata, options, answer));
     const arrived = tracker.scheduleCalls[0]?.metadata;
     expect(arrived?.get('authorization')).toEqual(['Bearer abc']);
     expect(arrived?.get('tracestate').join(', ')).toBe('a=1, b=2');
     expect(arrived?.get('trace-bin')).toEqual([Buffer.from([0, 255])]);
     expect(arrived?.get('user-agent')).toHaveLength(1);
-    await call((options, answer) => job.cancelJob(least, metadata, options, answer));
+    await call((options, answer) => job.cancelJob(minimalJob, metadata, options, answer));
     expect(tracker.cancelMetadata[0]?.get('trace-bin')).toEqual([Buffer.from([0, 255])]);
   });
 
@@ -306,7 +312,9 @@ describe('the gateway', () => {
     const tracker = await startTracker();
     const { job } = clientsOf((await startGateway(portOf(tracker.address))).address);
     tracker.onJob = ({ instance_id: id }) => rejectedResult(id, { reason: 'DISK_LOW', message: 'full' }, true);
-    const error = await call((options, answer) => job.submitJob({ job: least }, options, answer)).catch(fromGrpcError);
+    const error = await call((options, answer) => job.submitJob({ job: minimalJob }, options, answer)).catch(
+      fromGrpcError,
+    );
     expect(error).toMatchObject({ reason: 'DISK_LOW', mayBeStored: true, instanceId: tracker.jobs[0]?.instance_id });
   });
 
@@ -342,7 +350,7 @@ describe('the gateway', () => {
     const steps: string[] = [];
     tracker.onLeave = async () => {
       // An end that the gateway had written by now would come before this answer.
-      await call<SubmitJobResponse__Output>((options, answer) => job.submitJob({ job: least }, options, answer));
+      await call<SubmitJobResponse__Output>((options, answer) => job.submitJob({ job: minimalJob }, options, answer));
       steps.push('stored');
     };
     const { feedback, job } = clientsOf((await startGateway(portOf(tracker.address))).address);
@@ -504,13 +512,17 @@ describe('the gateway', () => {
       new Promise((resolve) => {
         release = resolve;
       });
-    const first = call<SubmitJobResponse__Output>((options, answer) => job.submitJob({ job: least }, options, answer));
+    const first = call<SubmitJobResponse__Output>((options, answer) =>
+      job.submitJob({ job: minimalJob }, options, answer),
+    );
     await eventually(() => tracker.calls.length === 1);
     const drained = gateway.drain();
-    expect(await refusal(call((options, answer) => job.submitJob({ job: least }, options, answer)))).toMatchObject({
-      code: status.UNAVAILABLE,
-      reason: 'DRAINING',
-    });
+    expect(await refusal(call((options, answer) => job.submitJob({ job: minimalJob }, options, answer)))).toMatchObject(
+      {
+        code: status.UNAVAILABLE,
+        reason: 'DRAINING',
+      },
+    );
     release();
     expect((await first).result?.outcome).toBe('SUBMIT_OUTCOME_ACCEPTED');
     await drained;

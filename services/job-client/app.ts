@@ -17,11 +17,11 @@ import { openHealthSocket, type ProcessState } from '../../shared/health-socket/
 import { type Clock, systemClock } from '../../shared/time/clock.js';
 import { withDeadline } from '../../shared/time/deadline.js';
 import type { JobClientConfig } from './config.js';
-import { type ClientParts, wireClient } from './wire-client.js';
+import { type ClientDeps, wireClient } from './wire-client.js';
 import { watchReadiness } from './readiness.js';
 import { serve } from './rpc/serve.js';
 
-export interface JobClientSurroundings {
+export interface JobClientDeps {
   log: Logger;
   /**
    * Registry of the cluster. Default: ZooKeeper if it is configured, otherwise none. One that is passed in is not
@@ -39,7 +39,7 @@ export interface RunningJobClient {
   drain(): Promise<void>;
 }
 
-const callsWithinMs = 1_000;
+const callsTimeoutMs = 1_000;
 
 /**
  * Starts the gateway, even if no tracker is reachable. Rejects with CONFIG_INVALID, or an error from opening the
@@ -47,18 +47,18 @@ const callsWithinMs = 1_000;
  */
 export async function startJobClient(
   config: JobClientConfig,
-  { log, registry: given, clock = systemClock }: JobClientSurroundings,
+  { log, registry: given, clock = systemClock }: JobClientDeps,
 ): Promise<RunningJobClient> {
   const { zookeeper: connect, zookeeperTls: tls, cluster } = config;
   const isOwn = given === undefined && connect !== undefined;
   const own = isOwn ? new ZooKeeperRegistry({ connect, tls, cluster, keepTrying: true, log, clock }) : undefined;
   const registry = given ?? own;
   const access = openAccess(config);
-  const parts = openParts(config, registry, log, clock);
+  const deps = openDeps(config, registry, log, clock);
   const server = createServer();
-  const serving = serve(server, parts, config, log, access?.tokens);
+  const serving = serve(server, deps, config, log, access?.tokens);
   const port = await serveAt(config, server, access?.credentials, log).catch(async (error: unknown) => {
-    await parts.close();
+    await deps.close();
     await own?.close();
     throw error;
   });
@@ -84,7 +84,7 @@ export async function startJobClient(
     access: config.access && resolve(config.access),
   });
   const self = openHealthSocket({ dataDir: config.dataDir, service: 'job-client', state, log });
-  const watch = watchReadiness(parts, config.failStoreSize, (isReady) => serving.health.setServing(isReady));
+  const watch = watchReadiness(deps, config.failStoreSize, (isReady) => serving.health.setServing(isReady));
   const warnings = access && logWarnings(access.warnings, log, clock);
   return {
     address,
@@ -95,10 +95,10 @@ export async function startJobClient(
       serving.health.setServing(false);
       const receiversLeft = serving.stopTaking();
       await registration?.close();
-      await answered(parts, config, log, clock);
+      await waitForAnswers(deps, config, log, clock);
       await receiversLeft;
-      await shutDown(server, callsWithinMs, clock);
-      await parts.close();
+      await shutDown(server, callsTimeoutMs, clock);
+      await deps.close();
       await own?.close();
       self.close();
     },
@@ -112,7 +112,7 @@ function openAccess({ access: folder, requireCertificate }: JobClientConfig): Se
   return access;
 }
 
-function openParts(config: JobClientConfig, registry: Registry | undefined, log: Logger, clock: Clock): ClientParts {
+function openDeps(config: JobClientConfig, registry: Registry | undefined, log: Logger, clock: Clock): ClientDeps {
   const { access } = config;
   const trackers = config.trackers.map(formatAddress);
   return wireClient({
@@ -130,9 +130,14 @@ function openParts(config: JobClientConfig, registry: Registry | undefined, log:
 }
 
 /** Resolves when every submitted job has its answer, or after a timeout. */
-async function answered({ submitter }: ClientParts, config: JobClientConfig, log: Logger, clock: Clock): Promise<void> {
-  const withinMs = config.submitTimeout + callsWithinMs;
-  await withDeadline(submitter.whenIdle(), withinMs, 'answering what was submitted', clock).catch((error: unknown) =>
+async function waitForAnswers(
+  { submitter }: ClientDeps,
+  config: JobClientConfig,
+  log: Logger,
+  clock: Clock,
+): Promise<void> {
+  const timeoutMs = config.submitTimeout + callsTimeoutMs;
+  await withDeadline(submitter.whenIdle(), timeoutMs, 'answering what was submitted', clock).catch((error: unknown) =>
     log.warn('failstore.failed', { operation: 'drain', error }),
   );
 }

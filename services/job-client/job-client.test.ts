@@ -8,11 +8,11 @@ import { idMaker, newId, timeOfId } from '../../shared/ids.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { eventually } from '../../test/kit/eventually.js';
 import { lastingPort } from '../../test/kit/ports.js';
-import { FakeTracker } from '../../test/kit/fake-tracker-for-clients.js';
+import { FakeTrackerForClients } from '../../test/kit/fake-tracker-for-clients.js';
 import { JobClient, type JobClientOptions } from './job-client.js';
 import type { NewJob } from './submit/new-job.js';
 
-const trackers: FakeTracker[] = [];
+const trackers: FakeTrackerForClients[] = [];
 const clients: JobClient[] = [];
 let dataDir: string;
 
@@ -26,8 +26,8 @@ afterEach(async () => {
   rmSync(dataDir, { recursive: true, force: true });
 });
 
-async function startTracker(port = 0): Promise<FakeTracker> {
-  const tracker = await new FakeTracker().start(port);
+async function startTracker(port = 0): Promise<FakeTrackerForClients> {
+  const tracker = await new FakeTrackerForClients().start(port);
   tracker.showOwner(1, tracker.address);
   trackers.push(tracker);
   return tracker;
@@ -258,7 +258,7 @@ describe('finding the owner', () => {
       await client.submitMany(Array.from({ length: 20 }, (_, i) => job('t', { node_group: `g${i}` })));
       return two.jobs.length > 0;
     });
-    const groups = (tracker: FakeTracker): Set<string> =>
+    const groups = (tracker: FakeTrackerForClients): Set<string> =>
       new Set(
         tracker.calls
           .slice(-1)
@@ -363,7 +363,7 @@ describe('the FailStore', () => {
     expect((await client.cancel({ instance_id: first.instance_id ?? '', node_group: 'g' })).outcome).toBe(
       'CANCEL_OUTCOME_STORED_LOCALLY',
     );
-    const tracker = new FakeTracker();
+    const tracker = new FakeTrackerForClients();
     trackers.push(tracker);
     const gate = new Gate();
     tracker.onCall = () => gate.opened;
@@ -376,10 +376,10 @@ describe('the FailStore', () => {
     expect((await client.cancel({ task_id: 'a', node_group: 'g' })).outcome).toBe('CANCEL_OUTCOME_STORED_LOCALLY');
     expect(new Set(tracker.jobs.map((sent) => sent.instance_id))).toEqual(new Set([first.instance_id]));
     const order: string[] = [];
-    const note = (what: string): undefined => void (order.includes(what) || order.push(what));
-    tracker.onJob = ({ instance_id }) => note(instance_id);
+    const record = (what: string): undefined => void (order.includes(what) || order.push(what));
+    tracker.onJob = ({ instance_id }) => record(instance_id);
     tracker.onCancel = ({ instance_id }) => {
-      note(`cancel ${instance_id}`);
+      record(`cancel ${instance_id}`);
       return { outcome: 'CANCEL_OUTCOME_CANCELLED', instance_ids: [instance_id] };
     };
     tracker.instances = [{ instance_id: second.instance_id ?? '', job: { task_id: 'a', node_group: 'g' } }];
@@ -411,7 +411,7 @@ describe('the FailStore', () => {
     await client.cancel({ task_id: 'a', node_group: 'g' });
     // By a maker of its own: ids of one maker only grow.
     const younger = idMaker(randomFillSync)(systemClock.now() + 5_000);
-    const tracker = new FakeTracker();
+    const tracker = new FakeTrackerForClients();
     tracker.onSchedule = (_method, request) => {
       if (schedule === undefined || request.live_only === true)
         throw new LtsError('NOT_FOUND', 'there is no schedule a');
@@ -437,7 +437,7 @@ describe('the FailStore', () => {
       job('2', { node_group: group }),
     ]);
     await client.submitMany(jobs);
-    const tracker = new FakeTracker();
+    const tracker = new FakeTrackerForClients();
     trackers.push(tracker);
     const taken: string[] = [];
     let full = true;

@@ -31,7 +31,7 @@ import {
 } from './jobs/check-requests.js';
 import { runJob, type RunOptions } from './jobs/run-job.js';
 import { EndWaiter, readInstance } from './jobs/wait-for-end.js';
-import { type ClientParts, wireClient } from './wire-client.js';
+import { type ClientDeps, wireClient } from './wire-client.js';
 import { gatewayRouter, type Router } from './discover/router.js';
 import { type ResultHandler, ResultReceiver, type ResultSubscription } from './results/result-receiver.js';
 import { groupForm } from '../../shared/job/job-names.js';
@@ -93,7 +93,7 @@ export type SubmittedJob = SubmitResult__Output;
 export type CancelledJobs = CancelJobResponse__Output;
 
 /** Timeout of a search, which may scan many rows. */
-const searchWithinMs = 10_000;
+const searchTimeoutMs = 10_000;
 
 /** Options of `onResult`. */
 export interface ResultOptions {
@@ -113,7 +113,7 @@ export interface ResultOptions {
 export class JobClient {
   /** Manages existing schedules. To create one, submit it like any job. */
   readonly schedules: Schedules;
-  readonly #parts: ClientParts;
+  readonly #deps: ClientDeps;
   readonly #nodeGroup: string;
   readonly #nodeId: string;
   readonly #log: Logger;
@@ -145,7 +145,7 @@ export class JobClient {
     if (options.access !== undefined) checkCallerFolder(options.access, systemClock.now());
     const timeoutMs = options.submitTimeout ?? (options.gateway === undefined ? 3_000 : 10_000);
     try {
-      this.#parts = wireClient({
+      this.#deps = wireClient({
         router,
         log,
         clock: systemClock,
@@ -165,8 +165,8 @@ export class JobClient {
       throw error;
     }
     this.#accessWatch = watchFolder(options.access, log, systemClock);
-    this.#waiter = new EndWaiter(this.#parts);
-    this.schedules = new Schedules(this.#parts, timeoutMs, () => this.#requireOpen());
+    this.#waiter = new EndWaiter(this.#deps);
+    this.schedules = new Schedules(this.#deps, timeoutMs, () => this.#requireOpen());
   }
 
   /**
@@ -178,8 +178,8 @@ export class JobClient {
     this.#requireOpen();
     const list = new ResultList(1);
     const pending = fromValues(job, this.#nodeGroup, list, 0);
-    if (!this.#parts.submitter.hasRoom) await this.#parts.submitter.whenRoom();
-    this.#parts.submitter.submit(pending);
+    if (!this.#deps.submitter.hasRoom) await this.#deps.submitter.whenRoom();
+    this.#deps.submitter.submit(pending);
     const [result] = (await list.all()) as [SubmittedJob];
     return requireAccepted(result, ` (instance_id ${pending.instanceId})`);
   }
@@ -193,7 +193,7 @@ export class JobClient {
     this.#requireOpen();
     if (!Array.isArray(jobs)) throw new LtsError('INVALID_ARGUMENT', 'jobs is no array; give one, such as [...jobs]');
     const list = new ResultList(jobs.length);
-    const { submitter } = this.#parts;
+    const { submitter } = this.#deps;
     for (let index = 0; index < jobs.length; index++) {
       if (!submitter.hasRoom) await submitter.whenRoom();
       try {
@@ -214,7 +214,7 @@ export class JobClient {
     this.#requireOpen();
     const { instance_id, task_id, node_group } = request;
     const group = node_group || (instance_id ? (await this.get({ instance_id })).job?.node_group : undefined);
-    return this.#parts.canceller.cancel({
+    return this.#deps.canceller.cancel({
       instance_id: instance_id ?? '',
       task_id: task_id ?? '',
       node_group: group ?? '',
@@ -228,20 +228,20 @@ export class JobClient {
    */
   async run(job: NewJob, options: RunOptions = {}): Promise<Instance> {
     this.#requireOpen();
-    const { clock } = this.#parts;
-    const parts = {
+    const { clock } = this.#deps;
+    const deps = {
       submit: (it: NewJob) => this.submit(it),
       waiter: this.#waiter,
       clock,
       closed: this.#closing.signal,
     };
-    return runJob(parts, job, options);
+    return runJob(deps, job, options);
   }
 
   /** Returns a run with its job, by `instance_id` or as the newest run of a task. Throws INSTANCE_NOT_FOUND. */
   async get(name: JobName): Promise<Instance> {
     this.#requireOpen();
-    return readInstance(this.#parts, checkJobName(name));
+    return readInstance(this.#deps, checkJobName(name));
   }
 
   /**
@@ -251,7 +251,7 @@ export class JobClient {
   async list(filter: JobFilter = {}): Promise<ListInstancesResponse__Output> {
     this.#requireOpen();
     const request = checkJobFilter(filter);
-    const page = await callOwner(this.#parts, 'AdminService/ListInstances', request, searchWithinMs);
+    const page = await callOwner(this.#deps, 'AdminService/ListInstances', request, searchTimeoutMs);
     return requireFiltered(request, page);
   }
 
@@ -261,7 +261,7 @@ export class JobClient {
    */
   async retry(request: JobRetry): Promise<RetryJobsResponse__Output> {
     this.#requireOpen();
-    return callOwner(this.#parts, 'JobService/RetryJobs', checkJobRetry(request), stepTimeoutMs);
+    return callOwner(this.#deps, 'JobService/RetryJobs', checkJobRetry(request), stepTimeoutMs);
   }
 
   /**
@@ -276,7 +276,7 @@ export class JobClient {
     const { maxInFlight = 100 } = options;
     if (!Number.isInteger(maxInFlight) || maxInFlight < 1 || maxInFlight > 10_000)
       throw new LtsError('INVALID_ARGUMENT', `maxInFlight is ${String(maxInFlight)}; give 1 to 10,000`);
-    const { router, clients, clock } = this.#parts;
+    const { router, clients, clock } = this.#deps;
     const hello = { submit_node_group: this.#nodeGroup, client_id: this.#nodeId, max_in_flight: maxInFlight };
     const master = {
       onMaster: (said: GroupMaster__Output) => this.#lease.heard(said),
@@ -328,7 +328,7 @@ export class JobClient {
     this.#lease.close();
     this.#accessWatch?.cancel();
     await Promise.all([...this.#receivers].map((receiver) => receiver.close()));
-    await this.#parts.close();
+    await this.#deps.close();
   }
 
   #mastershipChanged(mastership: Mastership): void {

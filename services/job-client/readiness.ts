@@ -1,21 +1,17 @@
 import type { GetClusterResponse__Output } from '../../shared/grpc/generated/lts/v1/GetClusterResponse.js';
 import type { Timer } from '../../shared/time/clock.js';
 import { callAt } from './discover/call-owner.js';
-import type { ClientParts } from './wire-client.js';
+import type { ClientDeps } from './wire-client.js';
 
-const checkEveryMs = 500;
-const askEveryMs = 5_000;
+const checkIntervalMs = 500;
+const pollIntervalMs = 5_000;
 
 /**
  * Reports whether the gateway accepts jobs: while a tracker answers whose disk has room, or else while the FailStore has
  * room. Jobs that a tracker refuses for a full disk do not go to the FailStore.
  */
-export function watchReadiness(
-  parts: ClientParts,
-  failStoreBytes: number,
-  onChange: (isReady: boolean) => void,
-): Timer {
-  const { router, clock, outbox } = parts;
+export function watchReadiness(deps: ClientDeps, failStoreBytes: number, onChange: (isReady: boolean) => void): Timer {
+  const { router, clock, outbox } = deps;
   let last: boolean | undefined;
   let isDiskLow = false;
   let askedAt = -Infinity;
@@ -24,16 +20,16 @@ export function watchReadiness(
     const owner = router.ownerOf('');
     if (owner === undefined) return;
     askedAt = clock.monotonic();
-    const asked = callAt(parts, owner, { name: 'AdminService/GetCluster', request: {} }, askEveryMs);
+    const asked = callAt(deps, owner, { name: 'AdminService/GetCluster', request: {} }, pollIntervalMs);
     const cluster = await (asked as Promise<GetClusterResponse__Output>).catch(() => undefined);
     isDiskLow = cluster?.store_warnings.some(({ reason }) => reason === 'DISK_LOW') ?? false;
   };
   const check = (): void => {
-    if (router.connected && clock.monotonic() - askedAt >= askEveryMs) void ask();
+    if (router.connected && clock.monotonic() - askedAt >= pollIntervalMs) void ask();
     const isReady = router.connected ? !isDiskLow : (outbox?.store.counts.bytes ?? Infinity) < failStoreBytes * 0.98;
     if (isReady !== last) onChange(isReady);
     last = isReady;
-    timer = clock.after(checkEveryMs, check, { unref: true });
+    timer = clock.after(checkIntervalMs, check, { unref: true });
   };
   check();
   return { cancel: () => timer.cancel() };

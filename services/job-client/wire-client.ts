@@ -6,7 +6,7 @@ import { keepTakingOver } from '../../shared/failstore/keep-taking-over.js';
 import { newId } from '../../shared/ids.js';
 import type { Logger } from '../../shared/log/logger.js';
 import type { Clock } from '../../shared/time/clock.js';
-import type { CallParts } from './discover/call-owner.js';
+import type { CallDeps } from './discover/call-owner.js';
 import type { Router } from './discover/router.js';
 import { TrackerClients } from './discover/tracker-clients.js';
 import { Drain } from './outbox/drain.js';
@@ -15,7 +15,7 @@ import { Canceller } from './submit/canceller.js';
 import { Submitter } from './submit/submitter.js';
 
 /** Options that the library and the gateway share. */
-export interface ClientPartsOptions {
+export interface WireClientOptions {
   router: Router;
   log: Logger;
   clock: Clock;
@@ -35,7 +35,7 @@ export interface ClientPartsOptions {
 }
 
 /** The wired components of a JobClient. */
-export interface ClientParts extends CallParts {
+export interface ClientDeps extends CallDeps {
   submitter: Submitter;
   canceller: Canceller;
   outbox: Outbox | undefined;
@@ -51,21 +51,21 @@ const maxJobs = 20_000;
 const maxBytes = 64 * 1024 * 1024;
 
 /** Wires the components. Throws the errors of openFailStore. */
-export function wireClient(options: ClientPartsOptions): ClientParts {
+export function wireClient(options: WireClientOptions): ClientDeps {
   const { router, log, clock, submitTimeoutMs: timeoutMs } = options;
   const clients = new TrackerClients(clock, options.access, options.agent);
-  const parts: CallParts = { router, clients, clock };
+  const deps: CallDeps = { router, clients, clock };
   const store = openStore(options);
   const wakeDrain = (): void => drain?.wake();
   const outbox = store === undefined ? undefined : new Outbox(store, log, clock, () => drain?.stored());
-  const drain = outbox === undefined ? undefined : new Drain(parts, outbox, log, Math.max(timeoutMs, 1_000));
+  const drain = outbox === undefined ? undefined : new Drain(deps, outbox, log, Math.max(timeoutMs, 1_000));
   const takingOver = store === undefined ? undefined : keepTakingOver(store, clock, wakeDrain);
-  const submitter = new Submitter(parts, { timeoutMs, maxJobs, maxBytes, outbox });
+  const submitter = new Submitter(deps, { timeoutMs, maxJobs, maxBytes, outbox });
   const subscription = router.onChange(wakeDrain);
   return {
-    ...parts,
+    ...deps,
     submitter,
-    canceller: new Canceller(parts, outbox, timeoutMs),
+    canceller: new Canceller(deps, outbox, timeoutMs),
     outbox,
     wakeDrain,
     close: async () => {
@@ -80,7 +80,7 @@ export function wireClient(options: ClientPartsOptions): ClientParts {
   };
 }
 
-function openStore({ dataDir, nodeId, scope, failStoreBytes, log, clock }: ClientPartsOptions): FailStore | undefined {
+function openStore({ dataDir, nodeId, scope, failStoreBytes, log, clock }: WireClientOptions): FailStore | undefined {
   if (dataDir === undefined) return undefined;
   makeDataFolder(dataDir);
   const store = openFailStore({

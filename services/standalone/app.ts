@@ -51,8 +51,8 @@ function settingsFor<F extends SettingFields>(
 }
 
 /** Returns the access folder of a service. Each has its own, as in a cluster. */
-function accessOf({ access }: StandaloneConfig, part: string): { access?: string } {
-  return access === undefined ? {} : { access: join(access, part) };
+function accessOf({ access }: StandaloneConfig, service: string): { access?: string } {
+  return access === undefined ? {} : { access: join(access, service) };
 }
 
 /**
@@ -62,12 +62,12 @@ function accessOf({ access }: StandaloneConfig, part: string): { access?: string
 async function startTracker(config: StandaloneConfig, log: Logger): Promise<RunningJobTracker> {
   const own = { listen: config.trackerListen, advertise: config.trackerAdvertise, ...accessOf(config, 'tracker') };
   const settings = settingsFor(jobTrackerSettings, config, own);
-  const parts = { log: log.child({ part: 'job-tracker' }) };
+  const deps = { log: log.child({ part: 'job-tracker' }) };
   try {
-    return await startJobTracker(settings, parts);
+    return await startJobTracker(settings, deps);
   } catch (error) {
     if (settings.partitions === undefined || toLtsError(error).reason !== 'CONFIG_INVALID') throw error;
-    const tracker = await startJobTracker({ ...settings, partitions: undefined }, parts).catch(() => {
+    const tracker = await startJobTracker({ ...settings, partitions: undefined }, deps).catch(() => {
       throw error;
     });
     log.warn('settings.ignored', { variables: ['LTS_PARTITIONS'], why: messageOf(error) });
@@ -76,14 +76,14 @@ async function startTracker(config: StandaloneConfig, log: Logger): Promise<Runn
 }
 
 /** Reason why the console does not run. Undefined if it was not requested. */
-type NoConsole = string | undefined;
+type NoConsoleReason = string | undefined;
 
 /** Starts the console. A failure, such as a port in use, does not affect the other services. */
 async function openConsole(
   config: StandaloneConfig,
   gateway: string,
   log: Logger,
-): Promise<RunningConsole | NoConsole> {
+): Promise<RunningConsole | NoConsoleReason> {
   if (config.consoleListen === 'none') return undefined;
   const own = { listen: config.consoleListen, target: parseAddress(gateway) ?? config.listen };
   const settings = settingsFor(consoleSettings, config, { ...own, ...accessOf(config, 'gateway') });
@@ -102,7 +102,7 @@ async function openConsole(
 export async function startStandalone(config: StandaloneConfig, { log }: { log: Logger }): Promise<RunningStandalone> {
   const started: { drain(): Promise<void> }[] = [];
   const drain = async (): Promise<void> => {
-    for (const part of started.splice(0).toReversed()) await part.drain();
+    for (const service of started.splice(0).toReversed()) await service.drain();
   };
   try {
     const tracker = await startTracker(config, log);
@@ -144,7 +144,7 @@ function describe(
   { dataDir, group, runners, workThreads, access, requireCertificate }: StandaloneConfig,
   tracker: string,
   gateway: string,
-  pages: RunningConsole | NoConsole,
+  pages: RunningConsole | NoConsoleReason,
 ): string[] {
   const types = runners === undefined ? Object.keys(sampleRunners).join(', ') : `those of ${runners}`;
   const admin = access === undefined ? undefined : join(access, 'admin');

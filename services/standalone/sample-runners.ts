@@ -5,7 +5,7 @@ import { parseDuration } from '../../shared/time/duration.js';
 
 // Sample runners for trying the suite: lts job submit --group demo --type <one of these>.
 
-const longestSleepMs = 3_600_000;
+const maxSleepMs = 3_600_000;
 
 /** Returns the payload. */
 function echo({ job, log }: RunnerContext): string {
@@ -17,7 +17,7 @@ function echo({ job, log }: RunnerContext): string {
 async function sleep(context: RunnerContext): Promise<string> {
   const text = context.job.text();
   const ms = text === '' ? 1_000 : parseDuration(text);
-  if (ms === undefined || ms > longestSleepMs)
+  if (ms === undefined || ms > maxSleepMs)
     throw new DoNotRetry(`the payload ${text.slice(0, 40)} is not a duration of at most 1h, such as 2s`);
   const steps = 10;
   for (let step = 1; step <= steps; step++) {

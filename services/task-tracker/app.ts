@@ -68,6 +68,6 @@ export async function startTaskTracker(config: WorkerConfig, { log }: { log: Log
 }
 
 /** Starts a worker that runs only workflows, and scripts and calls as far as its lists allow them. Throws like startTaskTracker. */
-export function startAgent(config: AgentConfig, parts: { log: Logger }): Promise<RunningTaskTracker> {
-  return startTaskTracker({ ...config, runners: onlyWorkflows }, parts);
+export function startAgent(config: AgentConfig, deps: { log: Logger }): Promise<RunningTaskTracker> {
+  return startTaskTracker({ ...config, runners: onlyWorkflows }, deps);
 }

@@ -89,7 +89,7 @@ function isTags(tags: unknown): boolean {
 }
 
 /** Adds a problem if the number is out of bounds. */
-export function checkNumber(name: string, value: number, least: number, most: number, problems: string[]): void {
-  if (!Number.isInteger(value) || value < least || value > most)
-    problems.push(`${name}: ${String(value)} is not a whole number from ${least} to ${most}`);
+export function checkNumber(name: string, value: number, min: number, max: number, problems: string[]): void {
+  if (!Number.isInteger(value) || value < min || value > max)
+    problems.push(`${name}: ${String(value)} is not a whole number from ${min} to ${max}`);
 }

@@ -5,13 +5,13 @@ import { openFailStore } from '../../shared/failstore/fail-store.js';
 import { newId } from '../../shared/ids.js';
 import { silentLogger } from '../../shared/log/logger.js';
 import { eventually } from '../../test/kit/eventually.js';
-import { type FakeJobTracker, taskOf } from '../../test/kit/fake-tracker-for-workers.js';
+import { type FakeTrackerForWorkers, taskOf } from '../../test/kit/fake-tracker-for-workers.js';
 import { cleanUp, fakeTracker, folder, gate, startWorker } from '../../test/kit/worker.js';
 
 afterEach(cleanUp);
 
 /** Restarts the tracker on its port, as a new process would be. */
-async function restart(tracker: FakeJobTracker): Promise<void> {
+async function restart(tracker: FakeTrackerForWorkers): Promise<void> {
   const port = Number(tracker.address.split(':')[1]);
   const before = tracker.sessions.length;
   tracker.stop();

@@ -4,7 +4,7 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { eventually } from '../../test/kit/eventually.js';
-import { type FakeJobTracker, taskOf } from '../../test/kit/fake-tracker-for-workers.js';
+import { type FakeTrackerForWorkers, taskOf } from '../../test/kit/fake-tracker-for-workers.js';
 import { cleanUp, fakeTracker, folder, startWorker } from '../../test/kit/worker.js';
 import { TaskTracker } from './index.js';
 
@@ -14,7 +14,7 @@ afterEach(cleanUp);
 const threads = (): number => readdirSync('/proc/self/task').length;
 
 /** How a task ends that is sent now. */
-async function outcomeOn(tracker: FakeJobTracker): Promise<string | undefined> {
+async function outcomeOn(tracker: FakeTrackerForWorkers): Promise<string | undefined> {
   const before = tracker.results.length;
   tracker.session.tasks([taskOf({})]);
   await eventually(() => tracker.results.length > before);

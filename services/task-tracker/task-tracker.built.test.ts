@@ -223,9 +223,9 @@ describe('a worker', () => {
   it('never runs more tasks than it has slots, and grants slots again when they are free', async () => {
     const tracker = await fakeTracker();
     let running = 0;
-    let most = 0;
+    let maxRunning = 0;
     await startWorker(tracker, async () => {
-      most = Math.max(most, ++running);
+      maxRunning = Math.max(maxRunning, ++running);
       await Promise.resolve();
       running--;
     });
@@ -240,7 +240,7 @@ describe('a worker', () => {
       expect(session.granted - session.results.length).toBeLessThanOrEqual(4 + 4);
     }
     await eventually(() => session.results.length === 200);
-    expect(most).toBeLessThanOrEqual(4);
+    expect(maxRunning).toBeLessThanOrEqual(4);
     expect(new Set(session.results.map((result) => result.instance_id)).size).toBe(200);
   });
 

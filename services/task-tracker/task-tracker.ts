@@ -38,10 +38,10 @@ export class TaskTracker {
   readonly incarnation: string = newId();
   readonly #options: CheckedOptions;
   readonly #log: Logger;
-  readonly #started = signal();
-  readonly #connected = signal();
-  readonly #left = signal();
-  readonly #closed = signal();
+  readonly #started = deferred();
+  readonly #connected = deferred();
+  readonly #left = deferred();
+  readonly #closed = deferred();
   #accessWatch: Timer | undefined;
   #begun = false;
   #thread: StreamThread | undefined;
@@ -154,8 +154,8 @@ export class TaskTracker {
 
   /** Starts the worker, runs until SIGTERM or SIGINT, drains, and resolves. Rejects like start() and `closed`. */
   async run(): Promise<void> {
-    if (untilSignal.size === 0) process.on('SIGTERM', leaveAll).on('SIGINT', leaveAll);
-    untilSignal.add(this);
+    if (workersAwaitingSignal.size === 0) process.on('SIGTERM', leaveAll).on('SIGINT', leaveAll);
+    workersAwaitingSignal.add(this);
     try {
       await this.start().catch((error: unknown) => {
         // A signal before the start is no failure. `closed` reports all others.
@@ -163,8 +163,8 @@ export class TaskTracker {
       });
       await this.closed;
     } finally {
-      untilSignal.delete(this);
-      if (untilSignal.size === 0) removeSignalHandlers();
+      workersAwaitingSignal.delete(this);
+      if (workersAwaitingSignal.size === 0) removeSignalHandlers();
     }
   }
 
@@ -259,12 +259,12 @@ export class TaskTracker {
 }
 
 /** Workers that drain on a signal. They share one listener, because Node.js warns of a leak when there are many. */
-const untilSignal = new Set<TaskTracker>();
+const workersAwaitingSignal = new Set<TaskTracker>();
 
 /** Drains all these workers. A second signal ends the process. */
 function leaveAll(): void {
   removeSignalHandlers();
-  for (const worker of untilSignal) void worker.drain();
+  for (const worker of workersAwaitingSignal) void worker.drain();
 }
 
 function removeSignalHandlers(): void {
@@ -272,13 +272,13 @@ function removeSignalHandlers(): void {
 }
 
 /** A promise with its resolve and reject functions. Its rejection needs no handler. */
-interface Signal {
+interface Deferred {
   promise: Promise<void>;
   resolve(): void;
   reject(error: Error): void;
 }
 
-function signal(): Signal {
+function deferred(): Deferred {
   let resolve: () => void = () => undefined;
   let reject: (error: Error) => void = () => undefined;
   const promise = new Promise<void>((onResolve, onReject) => {

@@ -25,11 +25,11 @@ import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { createServer, listen } from '../../shared/grpc/listen.js';
 import { silentLogger } from '../../shared/log/logger.js';
 
-/** A receiver of results that is connected to a FakeTracker. */
+/** A receiver of results that is connected to a FakeTrackerForClients. */
 export type FakeReceiver = ServerDuplexStream<WatchFeedbackRequest__Output, WatchFeedbackResponse>;
 
 /** A tracker in this process that accepts all jobs and records all calls. Its answers can be changed at any time. */
-export class FakeTracker {
+export class FakeTrackerForClients {
   address = '';
   /** Jobs of each SubmitJobs call. */
   readonly calls: Job__Output[][] = [];

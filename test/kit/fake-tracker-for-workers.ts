@@ -24,7 +24,7 @@ type WorkStream = ServerDuplexStream<WorkRequest__Output, WorkResponse>;
 type MapStream = ServerWritableStream<unknown, WatchClusterResponse>;
 
 /** How the fake tracker answers. Changes apply from the next frame on. */
-export interface FakeJobTrackerOptions {
+export interface FakeTrackerForWorkersOptions {
   storeId: string;
   epoch: number;
   graceMs: number;
@@ -40,7 +40,7 @@ export interface FakeJobTrackerOptions {
 /** One Work stream, with all frames of the worker. */
 export class FakeSession {
   readonly stream: WorkStream;
-  readonly #options: FakeJobTrackerOptions;
+  readonly #options: FakeTrackerForWorkersOptions;
   hello: Hello__Output | undefined;
   /** Kinds of the received frames, in order. */
   readonly order: string[] = [];
@@ -61,7 +61,7 @@ export class FakeSession {
   goodbye = false;
   closed = false;
 
-  constructor(stream: WorkStream, options: FakeJobTrackerOptions) {
+  constructor(stream: WorkStream, options: FakeTrackerForWorkersOptions) {
     this.stream = stream;
     this.#options = options;
     stream.on('data', (frame: WorkRequest__Output) => this.#take(frame));
@@ -146,8 +146,8 @@ export class FakeSession {
 }
 
 /** A tracker without a store for tests of workers. It owns every group and sends what the test asks for. */
-export class FakeJobTracker {
-  readonly options: FakeJobTrackerOptions;
+export class FakeTrackerForWorkers {
+  readonly options: FakeTrackerForWorkersOptions;
   readonly sessions: FakeSession[] = [];
   readonly #maps = new Set<MapStream>();
   #server: Server = createServer();
@@ -155,7 +155,7 @@ export class FakeJobTracker {
   #owner: string | undefined;
   address = '';
 
-  constructor(options: Partial<FakeJobTrackerOptions> = {}) {
+  constructor(options: Partial<FakeTrackerForWorkersOptions> = {}) {
     this.options = {
       storeId: newId(),
       epoch: 1,

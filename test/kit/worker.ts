@@ -8,9 +8,9 @@ import {
   type TaskTrackerOptions,
 } from '../../services/task-tracker/index.js';
 import { eventually } from './eventually.js';
-import { FakeJobTracker, type FakeJobTrackerOptions } from './fake-tracker-for-workers.js';
+import { FakeTrackerForWorkers, type FakeTrackerForWorkersOptions } from './fake-tracker-for-workers.js';
 
-const trackers: FakeJobTracker[] = [];
+const trackers: FakeTrackerForWorkers[] = [];
 const workers: TaskTracker[] = [];
 const folders: string[] = [];
 
@@ -22,8 +22,8 @@ export async function cleanUp(): Promise<void> {
 }
 
 /** Starts a fake tracker. */
-export async function fakeTracker(options: Partial<FakeJobTrackerOptions> = {}): Promise<FakeJobTracker> {
-  const tracker = await new FakeJobTracker(options).start();
+export async function fakeTracker(options: Partial<FakeTrackerForWorkersOptions> = {}): Promise<FakeTrackerForWorkers> {
+  const tracker = await new FakeTrackerForWorkers(options).start();
   trackers.push(tracker);
   return tracker;
 }
@@ -37,7 +37,7 @@ export function folder(): string {
 
 /** Starts a worker of group g, and waits until it has granted its slots. */
 export async function startWorker(
-  tracker: FakeJobTracker,
+  tracker: FakeTrackerForWorkers,
   runners: Runners | string | URL,
   options: Partial<TaskTrackerOptions> = {},
 ): Promise<TaskTracker> {

@@ -1,5 +1,5 @@
 import type { Schedule__Output } from '../../shared/grpc/generated/lts/v1/Schedule.js';
-import { callOwner, type CallParts } from '../../services/job-client/discover/call-owner.js';
+import { callOwner, type CallDeps } from '../../services/job-client/discover/call-owner.js';
 import { Schedules } from '../../services/job-client/schedules/schedules.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import type { Random } from './random.js';
@@ -41,7 +41,7 @@ interface Named {
 export class ClientSchedules {
   readonly #world: World;
   readonly #random: Random;
-  readonly #parts: CallParts;
+  readonly #parts: CallDeps;
   readonly #group: string;
   readonly #newId: () => string;
   readonly #submit: (schedule: SimSchedule) => void;
@@ -52,7 +52,7 @@ export class ClientSchedules {
   constructor(
     world: World,
     random: Random,
-    parts: CallParts,
+    parts: CallDeps,
     group: string,
     newId: () => string,
     submit: (schedule: SimSchedule) => void,

@@ -1,4 +1,4 @@
-import { isPassing, type OwnerCalls } from '../../services/task-tracker/parts/owner-calls.js';
+import { isTransient, type OwnerCalls } from '../../services/task-tracker/parts/owner-calls.js';
 import type { StepNews } from '../../services/task-tracker/parts/step-news.js';
 import { fromGrpcError } from '../../shared/errors/grpc-status.js';
 import type { LtsError } from '../../shared/errors/lts-error.js';
@@ -51,7 +51,7 @@ export function ownerCalls(around: Surroundings): OwnerCalls {
           );
       } catch (error) {
         const failure = error as LtsError;
-        if (!isPassing(failure.reason)) throw error;
+        if (!isTransient(failure.reason)) throw error;
         owner = failure.owner || undefined;
       }
       await clock.sleep(pauseMs, signal);

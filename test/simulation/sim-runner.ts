@@ -69,7 +69,7 @@ export class SimRunner {
     if (message.kind === 'tasks') readTasks(message.tasks, (facts, job) => this.#begin(facts, job));
     else if (message.kind === 'abort') this.#abort(message.handles, message.why);
     else if (message.kind === 'steps') this.#news.take(message.steps);
-    else if (message.kind === 'connected') this.#news.lookAgain();
+    else if (message.kind === 'connected') this.#news.requestPoll();
     else if (message.kind === 'pulse') this.#send({ kind: 'alive' });
     else if (message.kind === 'fatal')
       this.#world.history.violate(0, `${this.#process.name} was asked to end: ${message.message}`);

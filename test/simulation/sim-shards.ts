@@ -1,5 +1,5 @@
 import { RunParts } from '../../services/task-tracker/parts/run-parts.js';
-import { type CutContext, runShards } from '../../services/task-tracker/shards/run-shards.js';
+import { type ShardedContext, runShards } from '../../services/task-tracker/shards/run-shards.js';
 import type { TaskFacts } from '../../services/task-tracker/run/run.js';
 import type { Job__Output } from '../../shared/grpc/generated/lts/v1/Job.js';
 import type { Sharding } from '../../shared/grpc/generated/lts/v1/Sharding.js';
@@ -43,6 +43,6 @@ export async function runSharded(
     },
     calls,
   );
-  const outcome = await runShards({ parts, calls, signal, attempt } as unknown as CutContext, job, {});
+  const outcome = await runShards({ parts, calls, signal, attempt } as unknown as ShardedContext, job, {});
   return (outcome as { outcome: string }).outcome === 'ATTEMPT_OUTCOME_SUCCESS';
 }

@@ -5,11 +5,11 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.js';
 import type { UnaryCall } from '../../../shared/grpc/unary-call.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import { isPassing, OwnerSearch, toCallError } from './owner-search.js';
+import { isTransient, OwnerSearch, toCallError } from './owner-search.js';
 import type { Router } from './router.js';
 import type { TrackerClients } from './tracker-clients.js';
 
-export interface CallParts {
+export interface CallDeps {
   router: Router;
   clients: TrackerClients;
   clock: Clock;
@@ -20,14 +20,14 @@ export interface CallParts {
  * the call must be idempotent. Throws LtsError.
  */
 export function callOwner<Name extends UnaryName>(
-  parts: CallParts,
+  deps: CallDeps,
   name: Name,
   request: RequestOf<Name>,
   timeoutMs: number,
   metadata?: Metadata,
 ): Promise<ResponseOf<Name>> {
   const group = groupIn(rpcNamed(name), request as Message);
-  return sendToOwner(parts, group, { name, request, metadata }, timeoutMs) as Promise<ResponseOf<Name>>;
+  return sendToOwner(deps, group, { name, request, metadata }, timeoutMs) as Promise<ResponseOf<Name>>;
 }
 
 /**
@@ -36,7 +36,7 @@ export function callOwner<Name extends UnaryName>(
  * @param heldMs time for which the tracker may delay its answer (long poll), in addition to `timeoutMs`
  */
 export async function sendToOwner(
-  { router, clients, clock }: CallParts,
+  { router, clients, clock }: CallDeps,
   nodeGroup: string,
   call: UnaryCall,
   timeoutMs: number,
@@ -49,11 +49,11 @@ export async function sendToOwner(
     let progress = false;
     if (address !== undefined) {
       try {
-        const tryMs = heldMs === 0 ? search.tryMs : Math.max(search.tryMs, heldMs + timeoutMs / 2);
-        return await clients.at(address).send(call, clock.now() + tryMs, heldMs > 0);
+        const tryTimeoutMs = heldMs === 0 ? search.tryTimeoutMs : Math.max(search.tryTimeoutMs, heldMs + timeoutMs / 2);
+        return await clients.at(address).send(call, clock.now() + tryTimeoutMs, heldMs > 0);
       } catch (error) {
         last = toCallError(error, address, router.advice);
-        if (!isPassing(last.reason)) throw last;
+        if (!isTransient(last.reason)) throw last;
         if (last.reason === 'NOT_OWNER') progress = search.follow(nodeGroup, address, last.owner ?? '');
         else search.failed(address, last.reason);
       }
@@ -64,7 +64,7 @@ export async function sendToOwner(
 
 /** Calls exactly this tracker, once. Throws LtsError. */
 export async function callAt(
-  { router, clients, clock }: CallParts,
+  { router, clients, clock }: CallDeps,
   address: string,
   call: UnaryCall,
   timeoutMs: number,

@@ -40,9 +40,9 @@ describe('the search for the owner of a group', () => {
   });
 
   it('follows the owner that a tracker names, which later calls remember only if the call has a group', () => {
-    const noted: string[] = [];
+    const recorded: string[] = [];
     const search = new OwnerSearch(
-      { ...router, noteOwner: (group, address) => noted.push(`${group} ${address}`) },
+      { ...router, noteOwner: (group, address) => recorded.push(`${group} ${address}`) },
       systemClock,
       1_000,
     );
@@ -50,7 +50,7 @@ describe('the search for the owner of a group', () => {
     expect(search.pick('')).toBe('127.0.0.1:2');
     expect(search.follow('mail', '127.0.0.1:3', '127.0.0.1:1')).toBe(true);
     expect(search.pick('mail')).toBe('127.0.0.1:1');
-    expect(noted).toEqual(['mail 127.0.0.1:1']);
+    expect(recorded).toEqual(['mail 127.0.0.1:1']);
   });
 
   it('returns to a tracker that has refused whenever another one names it as the owner', () => {

@@ -9,7 +9,7 @@ import { proxyAnswer } from '../../../shared/errors/proxy-answer.js';
 import type { Router } from './router.js';
 
 /** Reasons for which a retry, perhaps at another tracker, can help. The same ids make it safe. */
-const passing = new Set<Reason>([
+const transientReasons = new Set<Reason>([
   'NOT_OWNER',
   'LOADING',
   'DRAINING',
@@ -24,14 +24,14 @@ const passing = new Set<Reason>([
 ]);
 
 /** Reasons that mean the address is right and only needs time. */
-const staying = new Set<Reason>(['LOADING', 'OLDER_TRACKER', 'STORE_LOCKED', 'STORE_FAILED']);
+const sameAddressReasons = new Set<Reason>(['LOADING', 'OLDER_TRACKER', 'STORE_LOCKED', 'STORE_FAILED']);
 
 /** Whether a retry with the same ids can help. */
-export function isPassing(reason: string): boolean {
-  return passing.has(reason as Reason);
+export function isTransient(reason: string): boolean {
+  return transientReasons.has(reason as Reason);
 }
 
-const brokenCodes = new Set([status.UNAVAILABLE, status.CANCELLED, status.INTERNAL, status.UNKNOWN]);
+const connectionErrorCodes = new Set([status.UNAVAILABLE, status.CANCELLED, status.INTERNAL, status.UNKNOWN]);
 
 const adviceForTrackers = 'start a JobTracker, or check the setting trackers';
 
@@ -41,7 +41,7 @@ export function toCallError(error: unknown, address: string, advice = adviceForT
   const hasReason = (metadata?.get(reasonKey).length ?? 0) > 0;
   const answer = hasReason ? undefined : proxyAnswer(error as Partial<ServiceError>, address, advice);
   if (answer !== undefined) return answer;
-  if (!hasReason && code !== undefined && brokenCodes.has(code)) {
+  if (!hasReason && code !== undefined && connectionErrorCodes.has(code)) {
     return new LtsError(
       'NO_TRACKER',
       `${address} does not answer: ${connectionText(details ?? String(error))}; ${advice}`,
@@ -64,30 +64,30 @@ export function toCallError(error: unknown, address: string, advice = adviceForT
 export class OwnerSearch {
   readonly #router: Router;
   readonly #clock: Clock;
-  readonly #until: number;
+  readonly #deadline: number;
   readonly #failed = new Set<string>();
   /** Trackers that refused a group and were not named as its owner since, by group. */
   readonly #refused = new Map<string, Set<string>>();
   /** Owner that a tracker named, by group. */
-  readonly #named = new Map<string, string>();
-  #pauses = 0;
-  #hops = 0;
+  readonly #namedOwners = new Map<string, string>();
+  #pauseCount = 0;
+  #redirects = 0;
 
   constructor(router: Router, clock: Clock, timeoutMs: number) {
     this.#router = router;
     this.#clock = clock;
-    this.#until = clock.monotonic() + timeoutMs;
+    this.#deadline = clock.monotonic() + timeoutMs;
   }
 
   /** Timeout of one try. While other trackers can be tried, a silent one must not use up all the time. */
-  get tryMs(): number {
-    const left = Math.max(this.#until - this.#clock.monotonic(), 1);
+  get tryTimeoutMs(): number {
+    const left = Math.max(this.#deadline - this.#clock.monotonic(), 1);
     return this.#router.trackers.length > 1 ? Math.max(left * 0.5, Math.min(left, 250)) : left;
   }
 
   /** Whether the deadline has passed. */
   get isOver(): boolean {
-    return this.#clock.monotonic() >= this.#until;
+    return this.#clock.monotonic() >= this.#deadline;
   }
 
   /**
@@ -97,7 +97,7 @@ export class OwnerSearch {
   pick(nodeGroup: string): string | undefined {
     const refused = this.#refused.get(nodeGroup);
     const mayTry = (address: string): boolean => !this.#failed.has(address) && refused?.has(address) !== true;
-    const owner = this.#named.get(nodeGroup) ?? this.#router.ownerOf(nodeGroup);
+    const owner = this.#namedOwners.get(nodeGroup) ?? this.#router.ownerOf(nodeGroup);
     if (owner !== undefined && mayTry(owner)) return owner;
     const { trackers } = this.#router;
     const other = trackers.find(mayTry);
@@ -107,10 +107,10 @@ export class OwnerSearch {
 
   /** Records that the address failed for this reason. Other addresses are then tried first, if that can help. */
   failed(address: string, reason: Reason): void {
-    if (staying.has(reason)) return;
+    if (sameAddressReasons.has(reason)) return;
     this.#failed.add(address);
     // The tracker that named it may not know yet that it is gone.
-    for (const [nodeGroup, owner] of this.#named) if (owner === address) this.#named.delete(nodeGroup);
+    for (const [nodeGroup, owner] of this.#namedOwners) if (owner === address) this.#namedOwners.delete(nodeGroup);
     this.#router.noteUnreachable(address);
   }
 
@@ -118,16 +118,16 @@ export class OwnerSearch {
    * Records that the address does not own the group. Returns whether it named an owner that is worth trying at once.
    */
   follow(nodeGroup: string, address: string, owner: string): boolean {
-    this.#named.delete(nodeGroup);
+    this.#namedOwners.delete(nodeGroup);
     const refused = this.#refused.get(nodeGroup) ?? new Set();
     this.#refused.set(nodeGroup, refused.add(address));
     if (owner === '' || owner === address) return false;
-    this.#named.set(nodeGroup, owner);
+    this.#namedOwners.set(nodeGroup, owner);
     // The owner may have refused during its takeover, so the newer answer counts.
     refused.delete(owner);
     // The owner for a call without a group is valid only for that call.
     if (nodeGroup !== '') this.#router.noteOwner(nodeGroup, owner);
-    return !this.#failed.has(owner) && this.#hops < 4;
+    return !this.#failed.has(owner) && this.#redirects < 4;
   }
 
   /**
@@ -135,17 +135,17 @@ export class OwnerSearch {
    * time is up.
    */
   async next(progress: boolean): Promise<boolean> {
-    const left = this.#until - this.#clock.monotonic();
+    const left = this.#deadline - this.#clock.monotonic();
     if (left <= 0) return false;
-    if (progress && this.#hops < 4) {
-      this.#hops++;
+    if (progress && this.#redirects < 4) {
+      this.#redirects++;
       return true;
     }
     const untried = this.#router.trackers.some((address) => !this.#failed.has(address));
     if (!untried) this.#failed.clear();
     // A tracker names this address as the owner now, so its earlier failure no longer counts.
-    for (const owner of this.#named.values()) this.#failed.delete(owner);
-    const pause = backoffMs(this.#pauses++, untried ? 10 : 50, 500);
+    for (const owner of this.#namedOwners.values()) this.#failed.delete(owner);
+    const pause = backoffMs(this.#pauseCount++, untried ? 10 : 50, 500);
     await this.#clock.sleep(Math.min(pause, left));
     return pause < left;
   }

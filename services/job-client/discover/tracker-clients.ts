@@ -21,7 +21,7 @@ export interface ClientsOfTracker {
 }
 
 /** Maximum addresses with open clients, more than a cluster has. The least recently used ones are closed. */
-const maxOpen = 64;
+const maxOpenAddresses = 64;
 
 /** Clients by address, opened at first use. */
 export class TrackerClients {
@@ -48,7 +48,7 @@ export class TrackerClients {
   at(address: string): ClientsOfTracker {
     const known = this.#open.get(address);
     if (known !== undefined) return known;
-    for (const oldest of this.#open.keys()) if (this.#open.size >= maxOpen) this.#close(oldest);
+    for (const oldest of this.#open.keys()) if (this.#open.size >= maxOpenAddresses) this.#close(oldest);
     const job = openClient(rawContract.JobService, address, this.#access, this.#agent);
     const submits = new SubmitStream(job, this.#clock);
     const feedback = new ConnectionPool(() => openStreamClient(contract.FeedbackService, address, this.#access));

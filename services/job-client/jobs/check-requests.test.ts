@@ -27,11 +27,11 @@ describe('a request for retries', () => {
 });
 
 it('a request for a list takes all that the contract has', () => {
-  const parts = {
+  const partsFilter = {
     parent: '01a29676-c2e9-7000-8d9f-4190f77fbe4c',
     node_groups: ['etl-*'],
     cause: 'c',
     with_parts: true,
   };
-  expect(checkJobFilter(parts)).toEqual(parts);
+  expect(checkJobFilter(partsFilter)).toEqual(partsFilter);
 });

@@ -127,7 +127,7 @@ export function checkJobFilter(filter: JobFilter): ListInstancesRequest {
 }
 
 /** Fields that select the jobs to run again. */
-const choosing = [
+const selectorFields = [
   'instance_id',
   'task_id',
   'type',
@@ -140,7 +140,7 @@ const choosing = [
 
 export function checkJobRetry(retry: JobRetry): RetryJobsRequest {
   // An empty value must not select all jobs of the group.
-  for (const field of choosing) {
+  for (const field of selectorFields) {
     const value: unknown = retry?.[field];
     const isEmpty =
       value === undefined || value === null || value === '' || (Array.isArray(value) && value.length === 0);

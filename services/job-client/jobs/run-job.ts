@@ -31,7 +31,7 @@ export class JobFailed extends Error {
   }
 }
 
-export interface RunParts {
+export interface RunJobDeps {
   submit(job: NewJob): Promise<SubmitResult__Output>;
   waiter: EndWaiter;
   clock: Clock;
@@ -40,7 +40,7 @@ export interface RunParts {
 }
 
 /** Submits the job and waits for its end. */
-export async function runJob(parts: RunParts, job: NewJob, options: RunOptions): Promise<Instance__Output> {
+export async function runJob(deps: RunJobDeps, job: NewJob, options: RunOptions): Promise<Instance__Output> {
   const { timeout, signal } = options;
   if (timeout !== undefined && !(timeout > 0))
     throw new LtsError('INVALID_ARGUMENT', `timeout is ${String(timeout)}; give milliseconds, or leave it out`);
@@ -53,11 +53,11 @@ export async function runJob(parts: RunParts, job: NewJob, options: RunOptions):
     source.addEventListener('abort', abort, { once: true });
     return () => source.removeEventListener('abort', abort);
   };
-  const follows = [parts.closed, ...(signal === undefined ? [] : [signal])].map(follow);
+  const follows = [deps.closed, ...(signal === undefined ? [] : [signal])].map(follow);
   const timer =
     timeout === undefined
       ? undefined
-      : parts.clock.after(timeout, () =>
+      : deps.clock.after(timeout, () =>
           ended.abort(
             new LtsError(
               'DEADLINE_PASSED',
@@ -66,22 +66,22 @@ export async function runJob(parts: RunParts, job: NewJob, options: RunOptions):
           ),
         );
   try {
-    return await submitAndWait(parts, job, ended.signal);
+    return await submitAndWait(deps, job, ended.signal);
   } finally {
     timer?.cancel();
     for (const unfollow of follows) unfollow();
   }
 }
 
-async function submitAndWait(parts: RunParts, job: NewJob, signal: AbortSignal): Promise<Instance__Output> {
-  const { instance_id: id, outcome, existing_instance_id: existing } = await unlessAborted(parts.submit(job), signal);
+async function submitAndWait(deps: RunJobDeps, job: NewJob, signal: AbortSignal): Promise<Instance__Output> {
+  const { instance_id: id, outcome, existing_instance_id: existing } = await unlessAborted(deps.submit(job), signal);
   if (outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED')
     throw new LtsError(
       'DUPLICATE_IGNORED',
       `job ${job.task_id} was ignored: ${existing} has this task_id already, and waits or is a schedule`,
     );
   const isStored = outcome === 'SUBMIT_OUTCOME_STORED_LOCALLY';
-  const instance = await parts.waiter.end({ id, nodeGroup: job.node_group, isStored }, signal);
+  const instance = await deps.waiter.end({ id, nodeGroup: job.node_group, isStored }, signal);
   if (instance.state === 'INSTANCE_STATE_SUCCEEDED') return instance;
   throw new JobFailed(instance);
 }

@@ -1,22 +1,22 @@
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { GetInstanceRequest } from '../../../shared/grpc/generated/lts/v1/GetInstanceRequest.js';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import { callOwner, type CallParts } from '../discover/call-owner.js';
-import { isPassing } from '../discover/owner-search.js';
+import { callOwner, type CallDeps } from '../discover/call-owner.js';
+import { isTransient } from '../discover/owner-search.js';
 
 /** Timeout of one call, including the search for a tracker. */
-const callWithinMs = 10_000;
+const callTimeoutMs = 10_000;
 /** Duration of a long poll at the tracker. It is shorter than a gateway's deadline. */
-const answerWithinMs = 1_500;
+const longPollTimeoutMs = 1_500;
 /**
  * Maximum concurrent long polls, because a connection has room for about a hundred calls. Further waits use short
  * polls.
  */
-const mostHeld = 50;
+const maxLongPolls = 50;
 const firstPauseMs = 20;
-const longestPauseMs = 1_000;
+const maxPauseMs = 1_000;
 /** Number of consecutive misses after which an accepted job counts as gone. */
-const mostMisses = 5;
+const maxMisses = 5;
 
 /** The run to wait for. */
 export interface AwaitedRun {
@@ -27,8 +27,8 @@ export interface AwaitedRun {
 }
 
 /** Reads one instance from the owner of its group. Throws INSTANCE_NOT_FOUND. */
-export async function readInstance(parts: CallParts, request: GetInstanceRequest): Promise<Instance__Output> {
-  const { instance } = await callOwner(parts, 'AdminService/GetInstance', request, callWithinMs);
+export async function readInstance(deps: CallDeps, request: GetInstanceRequest): Promise<Instance__Output> {
+  const { instance } = await callOwner(deps, 'AdminService/GetInstance', request, callTimeoutMs);
   if (instance !== null) return instance;
   throw new LtsError('INTERNAL', `the answer for ${request.instance_id || request.task_id} holds no instance`);
 }
@@ -38,17 +38,17 @@ export async function readInstance(parts: CallParts, request: GetInstanceRequest
  * answer too.
  */
 export class EndWaiter {
-  readonly #parts: CallParts;
-  #held = 0;
+  readonly #deps: CallDeps;
+  #longPolls = 0;
 
-  constructor(parts: CallParts) {
-    this.#parts = parts;
+  constructor(deps: CallDeps) {
+    this.#deps = deps;
   }
 
   /** Resolves with the ended run, whatever its state. Rejects with the reason of the signal, or the error of a poll. */
   async end({ id, nodeGroup, isStored }: AwaitedRun, signal: AbortSignal): Promise<Instance__Output> {
-    const { clock } = this.#parts;
-    for (let pauseMs = firstPauseMs, misses = 0; ; pauseMs = Math.min(pauseMs * 2, longestPauseMs)) {
+    const { clock } = this.#deps;
+    for (let pauseMs = firstPauseMs, misses = 0; ; pauseMs = Math.min(pauseMs * 2, maxPauseMs)) {
       signal.throwIfAborted();
       const askedAt = clock.monotonic();
       try {
@@ -58,7 +58,7 @@ export class EndWaiter {
       } catch (error) {
         signal.throwIfAborted();
         const { reason } = toLtsError(error);
-        if (reason === 'INSTANCE_NOT_FOUND' ? !isStored && ++misses >= mostMisses : !mayPass(reason)) throw error;
+        if (reason === 'INSTANCE_NOT_FOUND' ? !isStored && ++misses >= maxMisses : !isRetryable(reason)) throw error;
       }
       // Older trackers do not support long polls and answer at once.
       const leftMs = pauseMs - (clock.monotonic() - askedAt);
@@ -67,19 +67,19 @@ export class EndWaiter {
   }
 
   async #ask(id: string, nodeGroup: string): Promise<Instance__Output> {
-    const isHeld = this.#held < mostHeld;
-    if (isHeld) this.#held++;
+    const isHeld = this.#longPolls < maxLongPolls;
+    if (isHeld) this.#longPolls++;
     try {
       const request = { instance_id: id, node_group: nodeGroup, without_payload: true };
-      return await readInstance(this.#parts, { ...request, wait: isHeld ? answerWithinMs : 0 });
+      return await readInstance(this.#deps, { ...request, wait: isHeld ? longPollTimeoutMs : 0 });
     } finally {
-      if (isHeld) this.#held--;
+      if (isHeld) this.#longPolls--;
     }
   }
 }
 
-function mayPass(reason: string): boolean {
-  return isPassing(reason) || reason === 'TOO_MANY_CALLS';
+function isRetryable(reason: string): boolean {
+  return isTransient(reason) || reason === 'TOO_MANY_CALLS';
 }
 
 /** Rejects when the signal aborts. The work itself continues unobserved. */

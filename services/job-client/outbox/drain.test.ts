@@ -13,7 +13,7 @@ import { eventually } from '../../../test/kit/eventually.js';
 import { lastingPort } from '../../../test/kit/ports.js';
 import { gatewayRouter } from '../discover/router.js';
 import { TrackerClients } from '../discover/tracker-clients.js';
-import { FakeTracker } from '../../../test/kit/fake-tracker-for-clients.js';
+import { FakeTrackerForClients } from '../../../test/kit/fake-tracker-for-clients.js';
 import { Drain } from './drain.js';
 import { submitEntry } from './entries.js';
 import { Outbox } from './outbox.js';
@@ -59,7 +59,7 @@ it('sends all other entries when one entry makes each call fail that contains it
   const { store, dir } = openStore();
   const ids = Array.from({ length: 40 }, (_, i) => put(store, `t${i}`));
   const [breaking = ''] = ids.splice(17, 1);
-  const tracker = new FakeTracker();
+  const tracker = new FakeTrackerForClients();
   tracker.onCall = (jobs) => {
     if (jobs.some(({ instance_id: id }) => id === breaking)) throw new LtsError('DRAINING', 'the connection is gone');
   };
@@ -104,7 +104,7 @@ it('sends all waiting entries once a tracker is back, although new ones keep arr
   });
   const port = await lastingPort();
   const { drain, close } = drainTo(growing, port);
-  const tracker = new FakeTracker();
+  const tracker = new FakeTrackerForClients();
   onTestFinished(async () => {
     await close();
     tracker.stop();
@@ -122,7 +122,7 @@ it('sends all waiting entries once a tracker is back, although new ones keep arr
 it('keeps a job that needs a newer tracker without holding up its group, and sends it after the update', async () => {
   const { store, dir } = openStore();
   const [newer = '', ...others] = ['newer', 'a', 'b'].map((taskId) => put(store, taskId));
-  const tracker = new FakeTracker();
+  const tracker = new FakeTrackerForClients();
   tracker.onJob = ({ task_id: taskId }) =>
     taskId === 'newer' ? rejectedResult(newer, { reason: 'OLDER_TRACKER', message: 'field 99' }) : undefined;
   await tracker.start();

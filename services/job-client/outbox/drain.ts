@@ -6,8 +6,8 @@ import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1
 import type { Logger } from '../../../shared/log/logger.js';
 import { backoffMs } from '../../../shared/time/backoff.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
-import type { CallParts } from '../discover/call-owner.js';
-import { isPassing } from '../discover/owner-search.js';
+import type { CallDeps } from '../discover/call-owner.js';
+import { isTransient } from '../discover/owner-search.js';
 import type { PendingJob } from '../submit/pending-job.js';
 import { sendBatch } from '../submit/send-batch.js';
 import { splitKey } from './entries.js';
@@ -15,14 +15,14 @@ import type { Outbox } from './outbox.js';
 import { sendCancel } from './send-cancel.js';
 import { PoisonSearch } from './poison-search.js';
 
-const batchEntries = 500;
-const batchBytes = 3 * 1024 * 1024;
-const cancelsAtOnce = 16;
+const maxBatchEntries = 500;
+const maxBatchBytes = 3 * 1024 * 1024;
+const maxConcurrentCancels = 16;
 const firstPauseMs = 50;
 /** Number of tries after which an entry that makes the scheduler fail is marked dead. */
 const maxFaults = 10;
 /** Interval between checks while there is nothing to send. New entries wake it earlier. */
-const restMs = 30_000;
+const idlePollMs = 30_000;
 
 /** State of one pass over the entries. Held groups and keys, with all their later entries, wait for the next pass. */
 interface Pass {
@@ -32,10 +32,10 @@ interface Pass {
 }
 
 /** Outcome of one try to send an entry. */
-interface Fate {
+interface SendOutcome {
   entry: StoredEntry;
   /** Kind of outcome. `unanswered` and `full` hold the group, `later` only the key. */
-  was: 'taken' | 'unanswered' | 'full' | 'later' | 'refused';
+  kind: 'taken' | 'unanswered' | 'full' | 'later' | 'refused';
   error: string;
 }
 
@@ -46,7 +46,7 @@ interface Fate {
  * its group waits for the next pass. Passes without progress back off.
  */
 export class Drain {
-  readonly #parts: CallParts;
+  readonly #deps: CallDeps;
   readonly #outbox: Outbox;
   readonly #log: Logger;
   readonly #clock: Clock;
@@ -59,11 +59,11 @@ export class Drain {
   #woken = false;
   #closed = false;
 
-  constructor(parts: CallParts, outbox: Outbox, log: Logger, timeoutMs: number) {
-    this.#parts = parts;
+  constructor(deps: CallDeps, outbox: Outbox, log: Logger, timeoutMs: number) {
+    this.#deps = deps;
     this.#outbox = outbox;
     this.#log = log;
-    this.#clock = parts.clock;
+    this.#clock = deps.clock;
     this.#timeoutMs = timeoutMs;
     this.#arm(0);
   }
@@ -110,7 +110,7 @@ export class Drain {
       const sent = await this.#pass();
       const { entries, dead } = this.#outbox.store.counts;
       this.#idlePasses = sent > 0 || entries === dead ? 0 : this.#idlePasses + 1;
-      delayMs = entries === dead ? restMs : sent > 0 ? 0 : backoffMs(this.#idlePasses, firstPauseMs, 10_000);
+      delayMs = entries === dead ? idlePollMs : sent > 0 ? 0 : backoffMs(this.#idlePasses, firstPauseMs, 10_000);
       if (entries === dead) {
         this.#outbox.releaseAll();
         this.#poison.clear();
@@ -128,44 +128,46 @@ export class Drain {
     let after = 0;
     const { entries: all, dead } = this.#outbox.store.counts;
     for (let left = all - dead; left > 0 && !this.#closed;) {
-      const entries = this.#outbox.store.pending(after, batchEntries, batchBytes);
+      const entries = this.#outbox.store.pending(after, maxBatchEntries, maxBatchBytes);
       const last = entries.at(-1);
       if (last === undefined) break;
       after = last.seq;
       left -= entries.length;
-      const batch = choose(entries, pass, this.#poison, this.#clock.monotonic());
+      const batch = selectEntries(entries, pass, this.#poison, this.#clock.monotonic());
       if (batch.length === 0) await this.#clock.sleep(0);
       else this.#settle(await this.#send(batch), pass);
     }
     return pass.sent;
   }
 
-  #share(fates: readonly Fate[]): void {
-    const groups = new Map<string, Fate[]>();
-    for (const fate of fates) {
-      const { nodeGroup } = splitKey(fate.entry.key);
+  #updateQuotas(outcomes: readonly SendOutcome[]): void {
+    const groups = new Map<string, SendOutcome[]>();
+    for (const outcome of outcomes) {
+      const { nodeGroup } = splitKey(outcome.entry.key);
       const of = groups.get(nodeGroup);
-      if (of === undefined) groups.set(nodeGroup, [fate]);
-      else of.push(fate);
+      if (of === undefined) groups.set(nodeGroup, [outcome]);
+      else of.push(outcome);
     }
     for (const [group, of] of groups) {
       const ids = of.map(({ entry }) => entry.id);
-      if (of.some(({ was }) => was !== 'unanswered')) this.#poison.answered(group, ids);
+      if (of.some(({ kind }) => kind !== 'unanswered')) this.#poison.answered(group, ids);
       else this.#poison.failed(group, ids, this.#clock.monotonic());
     }
   }
 
-  async #send(batch: readonly StoredEntry[]): Promise<Fate[]> {
+  async #send(batch: readonly StoredEntry[]): Promise<SendOutcome[]> {
     const submits = batch.filter((entry) => entry.kind === 'SUBMIT');
     const cancels = batch.filter((entry) => entry.kind !== 'SUBMIT');
-    const fates = submits.length === 0 ? [] : await this.#sendSubmits(submits);
-    for (let at = 0; at < cancels.length; at += cancelsAtOnce) {
-      fates.push(...(await Promise.all(cancels.slice(at, at + cancelsAtOnce).map((entry) => this.#sendCancel(entry)))));
+    const outcomes = submits.length === 0 ? [] : await this.#sendSubmits(submits);
+    for (let at = 0; at < cancels.length; at += maxConcurrentCancels) {
+      outcomes.push(
+        ...(await Promise.all(cancels.slice(at, at + maxConcurrentCancels).map((entry) => this.#sendCancel(entry)))),
+      );
     }
-    return fates;
+    return outcomes;
   }
 
-  async #sendSubmits(entries: readonly StoredEntry[]): Promise<Fate[]> {
+  async #sendSubmits(entries: readonly StoredEntry[]): Promise<SendOutcome[]> {
     const results: (SubmitResult__Output | undefined)[] = [];
     const sink = { settle: (index: number, result: SubmitResult__Output): void => void (results[index] = result) };
     const jobs = entries.map((entry, index): PendingJob => ({
@@ -176,31 +178,31 @@ export class Drain {
       index,
       late: true,
     }));
-    const { why } = await sendBatch(this.#parts, jobs, this.#timeoutMs);
+    const { why } = await sendBatch(this.#deps, jobs, this.#timeoutMs);
     return entries.map((entry, index) => {
       const result = results[index];
-      if (result === undefined) return { entry, was: 'unanswered', error: why.message };
+      if (result === undefined) return { entry, kind: 'unanswered', error: why.message };
       if (result.outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED')
         this.#log.info('failstore.duplicate', {
           instanceId: entry.id,
           key: entry.key.replace('\n', '/'),
           waiting: result.existing_instance_id,
         });
-      if (result.outcome !== 'SUBMIT_OUTCOME_REJECTED') return { entry, was: 'taken', error: '' };
+      if (result.outcome !== 'SUBMIT_OUTCOME_REJECTED') return { entry, kind: 'taken', error: '' };
       const error = `${result.reason}: ${result.message}`;
-      if (result.reason === 'OLDER_TRACKER') return { entry, was: 'later', error };
-      return refusal(entry, result.code ?? status.INTERNAL, error);
+      if (result.reason === 'OLDER_TRACKER') return { entry, kind: 'later', error };
+      return outcomeOfRefusal(entry, result.code ?? status.INTERNAL, error);
     });
   }
 
-  async #sendCancel(entry: StoredEntry): Promise<Fate> {
+  async #sendCancel(entry: StoredEntry): Promise<SendOutcome> {
     try {
-      await sendCancel(this.#parts, entry, this.#timeoutMs);
-      return { entry, was: 'taken', error: '' };
+      await sendCancel(this.#deps, entry, this.#timeoutMs);
+      return { entry, kind: 'taken', error: '' };
     } catch (error) {
       const known = toLtsError(error);
-      if (isPassing(known.reason)) return { entry, was: 'unanswered', error: known.message };
-      return refusal(
+      if (isTransient(known.reason)) return { entry, kind: 'unanswered', error: known.message };
+      return outcomeOfRefusal(
         entry,
         reasons[known.reason].code,
         `${known.reason}: ${known.reason === 'INTERNAL' ? messageOf(known.cause) : known.message}`,
@@ -208,20 +210,21 @@ export class Drain {
     }
   }
 
-  #settle(fates: readonly Fate[], pass: Pass): void {
-    this.#share(fates);
+  #settle(outcomes: readonly SendOutcome[], pass: Pass): void {
+    this.#updateQuotas(outcomes);
     const taken: string[] = [];
     const tries: EntryTry[] = [];
     let unanswered = 0;
-    for (const { entry, was, error } of fates) {
+    for (const { entry, kind, error } of outcomes) {
       const { nodeGroup } = splitKey(entry.key);
-      if (was === 'unanswered' || was === 'full') pass.heldGroups.add(nodeGroup);
-      if (was === 'later') pass.heldKeys.add(entry.key);
-      if (was !== 'unanswered') this.#outbox.release(nodeGroup);
-      if (was === 'taken') taken.push(entry.id);
+      if (kind === 'unanswered' || kind === 'full') pass.heldGroups.add(nodeGroup);
+      if (kind === 'later') pass.heldKeys.add(entry.key);
+      if (kind !== 'unanswered') this.#outbox.release(nodeGroup);
+      if (kind === 'taken') taken.push(entry.id);
       // While no tracker answers, it is enough to record that error on one entry.
-      else if (was !== 'unanswered' || unanswered++ === 0) tries.push({ id: entry.id, error, dead: was === 'refused' });
-      if (was === 'refused')
+      else if (kind !== 'unanswered' || unanswered++ === 0)
+        tries.push({ id: entry.id, error, dead: kind === 'refused' });
+      if (kind === 'refused')
         this.#log.warn('failstore.dead', {
           entryId: entry.id,
           kind: entry.kind,
@@ -239,7 +242,7 @@ export class Drain {
  * Selects the entries that may be sent now: those without an earlier entry of the same key, of groups that are not
  * held, up to each group's share.
  */
-function choose(entries: readonly StoredEntry[], pass: Pass, poison: PoisonSearch, now: number): StoredEntry[] {
+function selectEntries(entries: readonly StoredEntry[], pass: Pass, poison: PoisonSearch, now: number): StoredEntry[] {
   const keys = new Set<string>();
   /** Number of selected entries and their limit, by group. */
   const taken = new Map<string, { count: number; room: number }>();
@@ -262,8 +265,8 @@ function choose(entries: readonly StoredEntry[], pass: Pass, poison: PoisonSearc
   return chosen;
 }
 
-function refusal(entry: StoredEntry, code: number, error: string): Fate {
+function outcomeOfRefusal(entry: StoredEntry, code: number, error: string): SendOutcome {
   const full = code === status.RESOURCE_EXHAUSTED;
   const fault = code === status.INTERNAL || code === status.UNKNOWN || code === status.DATA_LOSS;
-  return { entry, was: full ? 'full' : fault && entry.tries + 1 < maxFaults ? 'later' : 'refused', error };
+  return { entry, kind: full ? 'full' : fault && entry.tries + 1 < maxFaults ? 'later' : 'refused', error };
 }

@@ -12,13 +12,13 @@ import { silentLogger } from '../../../shared/log/logger.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { eventually } from '../../../test/kit/eventually.js';
 import { lastingPort } from '../../../test/kit/ports.js';
-import { FakeTracker } from '../../../test/kit/fake-tracker-for-clients.js';
+import { FakeTrackerForClients } from '../../../test/kit/fake-tracker-for-clients.js';
 import type { PendingJob } from '../submit/pending-job.js';
 import { Outbox } from './outbox.js';
 
 let dir: string;
 const children: ChildProcess[] = [];
-const trackers: FakeTracker[] = [];
+const trackers: FakeTrackerForClients[] = [];
 const stores: FailStore[] = [];
 
 beforeEach(() => {
@@ -84,7 +84,7 @@ describe('what was answered STORED_LOCALLY', () => {
     await kill(first.child);
     const stored = first.acked.filter((line) => line.startsWith('STORED_LOCALLY ')).map((line) => line.split(' ')[1]);
     expect(stored.length).toBe(first.acked.length);
-    const tracker = new FakeTracker();
+    const tracker = new FakeTrackerForClients();
     trackers.push(tracker);
     // Each batch is answered, but some of the senders die before they can record it.
     const delivered: string[] = [];

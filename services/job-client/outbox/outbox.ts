@@ -29,12 +29,12 @@ import { cancelEntry, submitEntry } from './entries.js';
  */
 
 /** Time for which entries are collected for one transaction, in milliseconds. */
-const gatherMs = 1;
+const batchWindowMs = 1;
 /** Maximum entries in one transaction. */
-const gatherEntries = 1_000;
-const gatherBytes = 4 * 1024 * 1024;
+const maxBatchEntries = 1_000;
+const maxBatchBytes = 4 * 1024 * 1024;
 
-interface Waiting {
+interface BufferedEntry {
   entry: NewEntry;
   done: (error: LtsError | undefined) => void;
 }
@@ -47,7 +47,7 @@ export class Outbox {
   readonly #onStored: () => void;
   /** Groups whose last job was not accepted in time. */
   readonly #heldGroups = new Set<string>();
-  #waiting: Waiting[] = [];
+  #waiting: BufferedEntry[] = [];
   #waitingBytes = 0;
   /** Keys of the entries in `#waiting`. */
   readonly #waitingKeys = new Set<string>();
@@ -129,18 +129,18 @@ export class Outbox {
     return this.#waiting.find(({ entry }) => entry.id === id)?.entry.key ?? this.store.get(id)?.key;
   }
 
-  #enqueue(entry: NewEntry, done: Waiting['done']): void {
+  #enqueue(entry: NewEntry, done: BufferedEntry['done']): void {
     this.#waiting.push({ entry, done });
     this.#waitingKeys.add(entry.key);
     this.#waitingBytes += entry.body.length;
-    if (this.#waiting.length >= gatherEntries || this.#waitingBytes >= gatherBytes) this.flush();
-    else this.#timer ??= this.#clock.after(gatherMs, () => this.flush());
+    if (this.#waiting.length >= maxBatchEntries || this.#waitingBytes >= maxBatchBytes) this.flush();
+    else this.#timer ??= this.#clock.after(batchWindowMs, () => this.flush());
   }
 
   /**
    * Stores a batch in one transaction. Returns false if it did not fit and can be split. A single entry gets the error.
    */
-  #put(batch: readonly Waiting[], last = batch.length === 1): boolean {
+  #put(batch: readonly BufferedEntry[], last = batch.length === 1): boolean {
     try {
       this.store.put(batch.map(({ entry }) => entry));
     } catch (error) {

@@ -1,26 +1,26 @@
 import { toLtsError } from '../../../shared/errors/lts-error.js';
 import type { StoredEntry } from '../../../shared/failstore/entry.js';
 import { isId, timeOfId } from '../../../shared/ids.js';
-import { type CallParts, callOwner } from '../discover/call-owner.js';
+import { type CallDeps, callOwner } from '../discover/call-owner.js';
 import { storedCancel } from './entries.js';
 
-const alive = ['INSTANCE_STATE_WAITING', 'INSTANCE_STATE_READY', 'INSTANCE_STATE_EXECUTING'] as const;
+const liveStates = ['INSTANCE_STATE_WAITING', 'INSTANCE_STATE_READY', 'INSTANCE_STATE_EXECUTING'] as const;
 
 /**
  * Sends a stored cancel. A cancel by task applies only to jobs that existed at its time: the task's schedule if that is
  * old enough, otherwise its live instances that are. Jobs that are gone are ignored. Throws LtsError.
  */
-export async function sendCancel(parts: CallParts, entry: StoredEntry, timeoutMs: number): Promise<void> {
+export async function sendCancel(deps: CallDeps, entry: StoredEntry, timeoutMs: number): Promise<void> {
   const { instanceId, taskId, nodeGroup, at } = storedCancel(entry);
-  const scheduleIsMeant = instanceId === '' && (await isScheduleBefore(parts, nodeGroup, taskId, at, timeoutMs));
+  const targetsSchedule = instanceId === '' && (await isScheduleBefore(deps, nodeGroup, taskId, at, timeoutMs));
   const ids =
-    instanceId === '' && !scheduleIsMeant
-      ? await instancesBefore(parts, nodeGroup, taskId, at, timeoutMs)
+    instanceId === '' && !targetsSchedule
+      ? await instancesBefore(deps, nodeGroup, taskId, at, timeoutMs)
       : [instanceId];
   for (const id of ids) {
     await unlessGone(
       callOwner(
-        parts,
+        deps,
         'JobService/CancelJob',
         id === '' ? { task_id: taskId, node_group: nodeGroup } : { instance_id: id, node_group: nodeGroup },
         timeoutMs,
@@ -41,26 +41,26 @@ async function unlessGone<T>(call: Promise<T>): Promise<T | undefined> {
 }
 
 async function isScheduleBefore(
-  parts: CallParts,
+  deps: CallDeps,
   nodeGroup: string,
   taskId: string,
   at: number,
   timeoutMs: number,
 ): Promise<boolean> {
   const request = { node_group: nodeGroup, task_id: taskId, live_only: true };
-  const found = await unlessGone(callOwner(parts, 'ScheduleService/GetSchedule', request, timeoutMs));
+  const found = await unlessGone(callOwner(deps, 'ScheduleService/GetSchedule', request, timeoutMs));
   const id = found?.schedule?.schedule_id ?? '';
   return isId(id) && timeOfId(id) <= at;
 }
 
 async function instancesBefore(
-  parts: CallParts,
+  deps: CallDeps,
   nodeGroup: string,
   taskId: string,
   at: number,
   timeoutMs: number,
 ): Promise<string[]> {
-  const request = { node_group: nodeGroup, task_id: taskId, states: [...alive], page_size: 100 };
-  const response = await callOwner(parts, 'AdminService/ListInstances', request, timeoutMs);
+  const request = { node_group: nodeGroup, task_id: taskId, states: [...liveStates], page_size: 100 };
+  const response = await callOwner(deps, 'AdminService/ListInstances', request, timeoutMs);
   return response.instances.map((instance) => instance.instance_id).filter((id) => isId(id) && timeOfId(id) <= at);
 }

@@ -14,18 +14,18 @@ import { toCallError } from '../discover/owner-search.js';
 import type { TrackerClients } from '../discover/tracker-clients.js';
 
 /** Delay and number of acks after which a frame is sent. */
-const gatherMs = 1;
-const ackIds = 500;
+const batchWindowMs = 1;
+const maxAcksPerFrame = 500;
 /** Timeout for the first frame of a tracker. */
 const helloTimeoutMs = 3_000;
 /** Maximum time for a tracker to store the last acks when the receiver leaves. */
 const leaveTimeoutMs = 3_000;
 /** Minimum duration of a stream that resets the back-off. */
-const steadyMs = 5_000;
+const minStableMs = 5_000;
 /** Maximum characters of a handler's error. */
-const messageChars = 1_024;
+const maxMessageChars = 1_024;
 
-export interface FeedbackStreamParts {
+export interface FeedbackStreamDeps {
   clients: TrackerClients;
   clock: Clock;
   log: Logger;
@@ -43,7 +43,7 @@ export interface FeedbackStreamParts {
   onOpen?: () => void;
 }
 
-interface Open {
+interface OpenStream {
   call: ClientDuplexStream<WatchFeedbackRequest, WatchFeedbackResponse__Output>;
   writer: StreamWriter<WatchFeedbackRequest>;
   timer: Timer;
@@ -54,10 +54,10 @@ interface Open {
  */
 export class FeedbackStream {
   readonly address: string;
-  readonly #parts: FeedbackStreamParts;
+  readonly #deps: FeedbackStreamDeps;
   readonly #clock: Clock;
-  #open: Open | undefined;
-  #known = false;
+  #open: OpenStream | undefined;
+  #isRegistered = false;
   #retry: Timer | undefined;
   #tries = 0;
   #openedAt = 0;
@@ -68,10 +68,10 @@ export class FeedbackStream {
   /** Called when the tracker has ended the stream that is being left. */
   #onLeft: () => void = () => undefined;
 
-  constructor(address: string, parts: FeedbackStreamParts) {
+  constructor(address: string, deps: FeedbackStreamDeps) {
     this.address = address;
-    this.#parts = parts;
-    this.#clock = parts.clock;
+    this.#deps = deps;
+    this.#clock = deps.clock;
     this.#connect();
   }
 
@@ -85,12 +85,12 @@ export class FeedbackStream {
   /** Reports that the handler of a result failed. */
   fail(feedbackId: string, message: string): void {
     if (this.#closed) return;
-    this.#failures.push({ feedback_id: feedbackId, message: message.slice(0, messageChars) });
+    this.#failures.push({ feedback_id: feedbackId, message: message.slice(0, maxMessageChars) });
     this.#flushSoon();
   }
 
   /** Reconnects at once instead of waiting for the back-off. */
-  hurry(): void {
+  reconnectNow(): void {
     this.#tries = 0;
     if (this.#retry !== undefined) this.#connect();
   }
@@ -106,7 +106,7 @@ export class FeedbackStream {
     const open = this.#open;
     if (open === undefined) return;
     // A tracker that has not said hello has sent nothing to ack.
-    if (!this.#known) return this.#lost(open, new Error('closed'));
+    if (!this.#isRegistered) return this.#lost(open, new Error('closed'));
     const left = new Promise<void>((resolve) => {
       this.#onLeft = resolve;
     });
@@ -121,7 +121,7 @@ export class FeedbackStream {
     this.#retry?.cancel();
     this.#retry = undefined;
     if (this.#closed || this.#open !== undefined) return;
-    const { clients, hello, onResults, masterToken, clientTime } = this.#parts;
+    const { clients, hello, onResults, masterToken, clientTime } = this.#deps;
     const call = clients.at(this.address).feedback.call((client) => client.watchFeedback());
     const writer = new StreamWriter<WatchFeedbackRequest>(call, {
       clock: this.#clock,
@@ -130,12 +130,12 @@ export class FeedbackStream {
     const timer = this.#clock.after(helloTimeoutMs, () =>
       this.#lost(open, new Error(`no answer within ${helloTimeoutMs} ms`)),
     );
-    const open: Open = { call, writer, timer };
+    const open: OpenStream = { call, writer, timer };
     this.#open = open;
     writer.onDrain(() => this.#write());
     call.on('data', ({ results, master }: WatchFeedbackResponse__Output) => {
       if (this.#open !== open || this.#closed) return;
-      if (!this.#known) this.#established(open);
+      if (!this.#isRegistered) this.#established(open);
       if (master) this.#takeMaster(open, master);
       if (results.length > 0) onResults(this, results);
     });
@@ -146,22 +146,22 @@ export class FeedbackStream {
     });
   }
 
-  #takeMaster({ writer }: Open, master: GroupMaster__Output): void {
-    const { onMaster, masterToken, clientTime } = this.#parts;
+  #takeMaster({ writer }: OpenStream, master: GroupMaster__Output): void {
+    const { onMaster, masterToken, clientTime } = this.#deps;
     if (master.heard > 0 && writer.ready)
       writer.write({ alive: { monotonic: clientTime(), master_token: masterToken() } });
     onMaster(master);
   }
 
-  #established(open: Open): void {
+  #established(open: OpenStream): void {
     open.timer.cancel();
-    this.#known = true;
+    this.#isRegistered = true;
     this.#openedAt = this.#clock.monotonic();
-    this.#parts.log.info('stream.connected', { stream: 'WatchFeedback', address: this.address });
-    this.#parts.onOpen?.();
+    this.#deps.log.info('stream.connected', { stream: 'WatchFeedback', address: this.address });
+    this.#deps.onOpen?.();
   }
 
-  #lost(open: Open, error: unknown): void {
+  #lost(open: OpenStream, error: unknown): void {
     if (this.#open !== open) return;
     this.#open = undefined;
     open.timer.cancel();
@@ -171,11 +171,11 @@ export class FeedbackStream {
     this.#failures = [];
     if (this.#closed) return this.#onLeft();
     // A stream that breaks right after it opened does not reset the back-off.
-    if (this.#known && this.#clock.monotonic() - this.#openedAt > steadyMs) this.#tries = 0;
+    if (this.#isRegistered && this.#clock.monotonic() - this.#openedAt > minStableMs) this.#tries = 0;
     const notOwner = toCallError(error, this.address).reason === 'NOT_OWNER';
-    if (this.#known)
-      this.#parts.log.warn('stream.lost', { stream: 'WatchFeedback', address: this.address, why: messageOf(error) });
-    this.#known = false;
+    if (this.#isRegistered)
+      this.#deps.log.warn('stream.lost', { stream: 'WatchFeedback', address: this.address, why: messageOf(error) });
+    this.#isRegistered = false;
     this.#retry = this.#clock.after(
       notOwner ? backoffMs(this.#tries++, 1_000, 5_000) : backoffMs(this.#tries++, 100, 2_000),
       () => this.#connect(),
@@ -183,8 +183,8 @@ export class FeedbackStream {
   }
 
   #flushSoon(): void {
-    if (this.#acked.length + this.#failures.length >= ackIds) this.#write();
-    else this.#flush ??= this.#clock.after(gatherMs, () => this.#write());
+    if (this.#acked.length + this.#failures.length >= maxAcksPerFrame) this.#write();
+    else this.#flush ??= this.#clock.after(batchWindowMs, () => this.#write());
   }
 
   #write(): void {
@@ -192,7 +192,10 @@ export class FeedbackStream {
     this.#flush = undefined;
     while (this.#open?.writer.ready === true && this.#acked.length + this.#failures.length > 0) {
       this.#open.writer.write({
-        ack: { feedback_ids: this.#acked.splice(0, ackIds), failures: this.#failures.splice(0, ackIds) },
+        ack: {
+          feedback_ids: this.#acked.splice(0, maxAcksPerFrame),
+          failures: this.#failures.splice(0, maxAcksPerFrame),
+        },
       });
     }
     if (this.#closed && this.#acked.length + this.#failures.length === 0) this.#open?.call.end();

@@ -8,7 +8,7 @@ import { FeedbackStreams } from './feedback-streams.js';
 type Call = EventEmitter & { end: () => void; cancel: () => void };
 
 /** A tracker that refuses every stream unless told otherwise, and a map that can change. */
-function bench(answer: (call: Call) => void = (call) => call.emit('error', new Error('refused'))) {
+function createFixture(answer: (call: Call) => void = (call) => call.emit('error', new Error('refused'))) {
   let opened = 0;
   const clock = new VirtualClock();
   const watchFeedback = (): unknown => {
@@ -56,7 +56,7 @@ function bench(answer: (call: Call) => void = (call) => call.emit('error', new E
 
 describe('FeedbackStreams', () => {
   it('reconnects at once after a new map or when a tracker answers again, but not after a hint from a single call', async () => {
-    const { router, streams, changed, opened } = bench();
+    const { router, streams, changed, opened } = createFixture();
     await settle();
     expect(opened()).toBe(1);
     expect([await changed(), await changed()]).toEqual([1, 1]);
@@ -69,7 +69,7 @@ describe('FeedbackStreams', () => {
 
   it('waits 3 s for a tracker to end a stream that is closed, and not at all for one that never answered', async () => {
     const left: string[] = [];
-    const silent = bench((call) => {
+    const silent = createFixture((call) => {
       call.end = () => void left.push('half-closed');
       call.cancel = () => void left.push('cancelled');
       call.emit('data', { results: [] });
@@ -80,7 +80,7 @@ describe('FeedbackStreams', () => {
     expect(left).toEqual(['half-closed']);
     await silent.clock.advance(1);
     expect(left).toEqual(['half-closed', 'cancelled', 'closed']);
-    const unknown = bench(() => undefined);
+    const unknown = createFixture(() => undefined);
     await settle();
     await unknown.streams.close();
   });

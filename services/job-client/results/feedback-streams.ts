@@ -1,8 +1,8 @@
 import type { Subscription } from '../../../shared/registry/registry.js';
 import type { Router } from '../discover/router.js';
-import { FeedbackStream, type FeedbackStreamParts } from './feedback-stream.js';
+import { FeedbackStream, type FeedbackStreamDeps } from './feedback-stream.js';
 
-export interface FeedbackParts extends FeedbackStreamParts {
+export interface ReceiverDeps extends FeedbackStreamDeps {
   router: Router;
 }
 
@@ -11,14 +11,14 @@ export interface FeedbackParts extends FeedbackStreamParts {
  * partitions.
  */
 export class FeedbackStreams {
-  readonly #parts: FeedbackParts;
+  readonly #deps: ReceiverDeps;
   readonly #streams = new Map<string, FeedbackStream>();
   readonly #subscription: Subscription;
   #known = '';
 
-  constructor(parts: FeedbackParts) {
-    this.#parts = parts;
-    this.#subscription = parts.router.onChange(() => this.#follow());
+  constructor(deps: ReceiverDeps) {
+    this.#deps = deps;
+    this.#subscription = deps.router.onChange(() => this.#follow());
     this.#follow();
   }
 
@@ -32,20 +32,20 @@ export class FeedbackStreams {
 
   /** Keeps one stream per live tracker. Reconnects at once only if the cluster map or the connection changed. */
   #follow(): void {
-    const { router } = this.#parts;
+    const { router } = this.#deps;
     const live = new Set(router.live);
     const known = `${router.mapVersion} ${router.connected}`;
     const hasChanged = known !== this.#known;
     this.#known = known;
     for (const [address, stream] of this.#streams) {
       if (live.has(address)) {
-        if (hasChanged) stream.hurry();
+        if (hasChanged) stream.reconnectNow();
       } else {
         void stream.close();
         this.#streams.delete(address);
       }
     }
     for (const address of live)
-      if (!this.#streams.has(address)) this.#streams.set(address, new FeedbackStream(address, this.#parts));
+      if (!this.#streams.has(address)) this.#streams.set(address, new FeedbackStream(address, this.#deps));
   }
 }

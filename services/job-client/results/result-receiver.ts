@@ -2,7 +2,7 @@ import { messageOf } from '../../../shared/errors/lts-error.js';
 import type { JobResult__Output } from '../../../shared/grpc/generated/lts/v1/JobResult.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { FeedbackStream } from './feedback-stream.js';
-import { type FeedbackParts, FeedbackStreams } from './feedback-streams.js';
+import { type ReceiverDeps, FeedbackStreams } from './feedback-streams.js';
 
 /** The final result of one job. Delivered at least once: `feedback_id` is the same at every delivery. */
 export type JobResult = JobResult__Output;
@@ -34,11 +34,11 @@ export class ResultReceiver {
   #closed = false;
   readonly #idle: (() => void)[] = [];
 
-  constructor(parts: Omit<FeedbackParts, 'onResults'>, handler: ResultHandler, maxRunning: number) {
+  constructor(deps: Omit<ReceiverDeps, 'onResults'>, handler: ResultHandler, maxRunning: number) {
     this.#handler = handler;
     this.#maxRunning = maxRunning;
-    this.#clock = parts.clock;
-    this.#streams = new FeedbackStreams({ ...parts, onResults: (from, results) => this.#take(from, results) });
+    this.#clock = deps.clock;
+    this.#streams = new FeedbackStreams({ ...deps, onResults: (from, results) => this.#take(from, results) });
   }
 
   /**

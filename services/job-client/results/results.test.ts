@@ -3,10 +3,10 @@ import type { JobResult } from '../../../shared/grpc/generated/lts/v1/JobResult.
 import { newId } from '../../../shared/ids.js';
 import { eventually } from '../../../test/kit/eventually.js';
 import { lastingPort } from '../../../test/kit/ports.js';
-import { FakeTracker } from '../../../test/kit/fake-tracker-for-clients.js';
+import { FakeTrackerForClients } from '../../../test/kit/fake-tracker-for-clients.js';
 import { JobClient, type JobClientOptions } from '../job-client.js';
 
-const trackers: FakeTracker[] = [];
+const trackers: FakeTrackerForClients[] = [];
 const clients: JobClient[] = [];
 
 afterEach(async () => {
@@ -14,8 +14,8 @@ afterEach(async () => {
   for (const tracker of trackers.splice(0)) tracker.stop();
 });
 
-async function startTracker(port = 0): Promise<FakeTracker> {
-  const tracker = await new FakeTracker().start(port);
+async function startTracker(port = 0): Promise<FakeTrackerForClients> {
+  const tracker = await new FakeTrackerForClients().start(port);
   trackers.push(tracker);
   return tracker;
 }
@@ -38,15 +38,15 @@ function result(id: string = newId()): JobResult {
   };
 }
 
-function send(tracker: FakeTracker, ...results: JobResult[]): void {
+function send(tracker: FakeTrackerForClients, ...results: JobResult[]): void {
   for (const receiver of tracker.receivers) receiver.write({ results });
 }
 
-function acked(tracker: FakeTracker): string[] {
+function acked(tracker: FakeTrackerForClients): string[] {
   return tracker.frames.flatMap(({ ack }) => ack?.feedback_ids ?? []);
 }
 
-function failures(tracker: FakeTracker): { feedback_id: string; message: string }[] {
+function failures(tracker: FakeTrackerForClients): { feedback_id: string; message: string }[] {
   return tracker.frames.flatMap(({ ack }) => ack?.failures ?? []);
 }
 
@@ -120,11 +120,11 @@ describe('onResult', () => {
     const tracker = await startTracker();
     const client = connect({ trackers: [tracker.address] });
     let running = 0;
-    let most = 0;
+    let maxRunning = 0;
     const waiting: (() => void)[] = [];
     client.onResult(
       async () => {
-        most = Math.max(most, ++running);
+        maxRunning = Math.max(maxRunning, ++running);
         await new Promise<void>((resolve) => waiting.push(resolve));
         running--;
       },
@@ -136,7 +136,7 @@ describe('onResult', () => {
       for (const finish of waiting.splice(0)) finish();
       return acked(tracker).length === 10;
     });
-    expect(most).toBe(3);
+    expect(maxRunning).toBe(3);
   });
 
   it('connects to every tracker of the map, and again to one that was away', async () => {
@@ -215,7 +215,7 @@ describe('onResult', () => {
 });
 
 describe('onMaster', () => {
-  const tell = (tracker: FakeTracker, self: boolean, nodeId: string, token: number, lease = 60_000): void => {
+  const tell = (tracker: FakeTrackerForClients, self: boolean, nodeId: string, token: number, lease = 60_000): void => {
     for (const receiver of tracker.receivers)
       receiver.write({ results: [], master: { self, node_id: nodeId, token, lease } });
   };

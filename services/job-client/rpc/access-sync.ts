@@ -11,46 +11,46 @@ import type { Logger } from '../../../shared/log/logger.js';
 import type { Timer } from '../../../shared/time/clock.js';
 import { withDeadline } from '../../../shared/time/deadline.js';
 import { every } from '../../../shared/time/every.js';
-import { type CallParts, callOwner } from '../discover/call-owner.js';
+import { type CallDeps, callOwner } from '../discover/call-owner.js';
 
-const roundMs = 15_000;
-const callWithinMs = 5_000;
+const syncIntervalMs = 15_000;
+const callTimeoutMs = 5_000;
 /** Timeout of a call during shutdown. */
-const lastCallWithinMs = 500;
+const lastCallTimeoutMs = 500;
 /** Timeout of the last round, including one that may still be running. */
-const leaveWithinMs = 1_000;
+const leaveTimeoutMs = 1_000;
 /** Maximum entries that wait for a tracker. Later ones are dropped. */
-const mostWaiting = 10_000;
-const mostAtOnce = 1_000;
+const maxWaitingEntries = 10_000;
+const maxEntriesPerCall = 1_000;
 
 /**
  * Syncs a gateway's access data with the trackers. It fetches the revoked tokens and the keys that sign login tokens,
  * and sends audit records of the calls that no tracker has seen.
  */
 export class AccessSync {
-  readonly #parts: CallParts;
+  readonly #deps: CallDeps;
   readonly #log: Logger;
   readonly #tokens: TokenChecks | undefined;
   readonly #counts = new CallCounts();
   readonly #throttle: LogThrottle;
   readonly #timer: Timer;
-  #callWithinMs = callWithinMs;
+  #callTimeoutMs = callTimeoutMs;
   #waiting: AuditEntry[] = [];
   #last: Promise<void> = Promise.resolve();
 
   /** @param tokens undefined if the gateway asks for no tokens */
-  constructor(parts: CallParts, tokens: TokenChecks | undefined, log: Logger) {
-    this.#parts = parts;
+  constructor(deps: CallDeps, tokens: TokenChecks | undefined, log: Logger) {
+    this.#deps = deps;
     this.#tokens = tokens;
     this.#log = log;
-    this.#throttle = new LogThrottle(parts.clock);
-    this.#timer = every(parts.clock, roundMs, () => void this.#round(parts.clock.now()));
+    this.#throttle = new LogThrottle(deps.clock);
+    this.#timer = every(deps.clock, syncIntervalMs, () => void this.#round(deps.clock.now()));
     void this.#round(0);
   }
 
   /** Observes each call before it is handled. Trackers record the calls that reach them. */
   readonly observe = (call: IncomingCall): Promise<CallEnd> | undefined => {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     const { effect, route } = rpcAt(call.getPath()) ?? {};
     if (effect === 'access' || effect === 'login')
       return Promise.resolve((error) => (error === undefined ? this.#round(clock.now()) : Promise.resolve()));
@@ -60,17 +60,17 @@ export class AccessSync {
 
   /** Counts the jobs of a call. */
   readonly count = (call: IncomingCall, request: unknown): void =>
-    this.#counts.noteHandled(call, request, this.#parts.clock.now());
+    this.#counts.noteHandled(call, request, this.#deps.clock.now());
 
   /** Records or counts a call that was denied. */
   readonly refused = (call: IncomingCall, error: LtsError, jobs?: number): void => {
-    const record = this.#counts.noteRefused(call, error, this.#parts.clock.now(), jobs);
+    const record = this.#counts.noteRefused(call, error, this.#deps.clock.now(), jobs);
     if (record !== undefined) this.#send(record);
   };
 
   /** Records the creation of schedules, with their callers. */
-  readonly noteSchedules = (made: readonly SubmittedSchedule[]): void => {
-    const at = this.#parts.clock.now();
+  readonly recordSchedules = (made: readonly SubmittedSchedule[]): void => {
+    const at = this.#deps.clock.now();
     for (const { taskId: target, value: newValue, ...origin } of made)
       this.#send({ ...blankRecord, ...origin, target, newValue, at, method: 'SubmitJob' });
   };
@@ -78,22 +78,22 @@ export class AccessSync {
   /** Sends the remaining records, if a tracker answers soon. */
   async close(): Promise<void> {
     this.#timer.cancel();
-    this.#callWithinMs = lastCallWithinMs;
+    this.#callTimeoutMs = lastCallTimeoutMs;
     const last = this.#round(Number.POSITIVE_INFINITY);
-    await withDeadline(last, leaveWithinMs, 'telling the trackers', this.#parts.clock).catch(() => undefined);
+    await withDeadline(last, leaveTimeoutMs, 'telling the trackers', this.#deps.clock).catch(() => undefined);
   }
 
   /** Sends a record soon, together with earlier ones that still wait for a tracker. */
   #send(record: CallRecord): void {
-    if (this.#waiting.length >= mostWaiting) return;
-    if (this.#waiting.push(toEntry(record)) === 1) void this.#round(this.#parts.clock.now());
+    if (this.#waiting.length >= maxWaitingEntries) return;
+    if (this.#waiting.push(toEntry(record)) === 1) void this.#round(this.#deps.clock.now());
   }
 
   /** Queues a sync round, with the counts of the minutes that have ended by `until`. Rounds do not overlap. */
   #round(until: number): Promise<void> {
     this.#last = this.#last.then(async () => {
       const counts = this.#counts.take(until).map(toEntry);
-      this.#waiting = [...this.#waiting, ...counts].slice(0, mostWaiting);
+      this.#waiting = [...this.#waiting, ...counts].slice(0, maxWaitingEntries);
       try {
         await this.#record();
         await this.#readTokens();
@@ -107,8 +107,8 @@ export class AccessSync {
 
   async #record(): Promise<void> {
     while (this.#waiting.length > 0) {
-      const entries = this.#waiting.slice(0, mostAtOnce);
-      await callOwner(this.#parts, 'AdminService/RecordAudit', { entries }, this.#callWithinMs);
+      const entries = this.#waiting.slice(0, maxEntriesPerCall);
+      await callOwner(this.#deps, 'AdminService/RecordAudit', { entries }, this.#callTimeoutMs);
       this.#waiting = this.#waiting.slice(entries.length);
     }
   }
@@ -116,10 +116,10 @@ export class AccessSync {
   async #readTokens(): Promise<void> {
     if (this.#tokens === undefined) return;
     const { revoked, login_keys: keys } = await callOwner(
-      this.#parts,
+      this.#deps,
       'AdminService/ListRevokedTokens',
       {},
-      this.#callWithinMs,
+      this.#callTimeoutMs,
     );
     this.#tokens.revocations.set(
       revoked.map(({ name, token_id: tokenId, revoked_at: revokedAt }) => ({ name, tokenId, revokedAt })),

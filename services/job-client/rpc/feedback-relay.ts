@@ -10,31 +10,31 @@ import { failStream, type Handlers } from '../../../shared/grpc/handlers.js';
 import { StreamWriter } from '../../../shared/grpc/stream-writer.js';
 import { MasterLease } from '../../../shared/master/master-lease.js';
 import type { Logger } from '../../../shared/log/logger.js';
-import type { CallParts } from '../discover/call-owner.js';
+import type { CallDeps } from '../discover/call-owner.js';
 import type { FeedbackStream } from '../results/feedback-stream.js';
 import { FeedbackStreams } from '../results/feedback-streams.js';
 import { groupForm } from '../../../shared/job/job-names.js';
 
 type Call = ServerDuplexStream<WatchFeedbackRequest__Output, WatchFeedbackResponse>;
 
-const frameResults = 200;
-const frameBytes = 512 * 1024;
+const maxFrameResults = 200;
+const maxFrameBytes = 512 * 1024;
 /**
  * Maximum wait for the receivers' acks when the gateway leaves. Unacknowledged results are delivered again elsewhere.
  */
-const ackWithinMs = 1_000;
+const ackTimeoutMs = 1_000;
 /** Number of remembered clock times of an application, which sends several within a lease. */
-const mostTimes = 20;
+const maxClockTimes = 20;
 
 /** The open receivers, so that a leaving gateway can end them. */
 export class FeedbackRelays {
-  readonly #parts: CallParts;
+  readonly #deps: CallDeps;
   readonly #log: Logger;
   readonly #open = new Set<FeedbackRelay>();
   #closed = false;
 
-  constructor(parts: CallParts, log: Logger) {
-    this.#parts = parts;
+  constructor(deps: CallDeps, log: Logger) {
+    this.#deps = deps;
     this.#log = log;
   }
 
@@ -43,7 +43,7 @@ export class FeedbackRelays {
     return {
       WatchFeedback: handlers.duplex<WatchFeedbackRequest__Output, WatchFeedbackResponse>((call) => {
         if (this.#closed) throw new LtsError('DRAINING', 'this gateway is leaving; connect to another one');
-        const relay = new FeedbackRelay(call, this.#parts, this.#log, () => this.#open.delete(relay));
+        const relay = new FeedbackRelay(call, this.#deps, this.#log, () => this.#open.delete(relay));
         this.#open.add(relay);
       }) as UntypedHandleCall,
     };
@@ -64,7 +64,7 @@ export class FeedbackRelays {
  */
 class FeedbackRelay {
   readonly #call: Call;
-  readonly #parts: CallParts;
+  readonly #deps: CallDeps;
   readonly #log: Logger;
   readonly #onClose: () => void;
   readonly #writer: StreamWriter<WatchFeedbackResponse>;
@@ -74,8 +74,8 @@ class FeedbackRelay {
    */
   readonly #held = new Map<string, FeedbackStream>();
   readonly #queue: JobResult__Output[] = [];
-  #out = new Set<string>();
-  #max = 100;
+  #inFlight = new Set<string>();
+  #maxInFlight = 100;
   #streams: FeedbackStreams | undefined;
   readonly #master: MasterLease;
   /** Clock times that the application sent, newest last, with their arrival here. */
@@ -85,14 +85,14 @@ class FeedbackRelay {
   #onSettled: (() => void) | undefined;
   #closed: Promise<void> | undefined;
 
-  constructor(call: Call, parts: CallParts, log: Logger, onClose: () => void) {
+  constructor(call: Call, deps: CallDeps, log: Logger, onClose: () => void) {
     this.#call = call;
-    this.#parts = parts;
+    this.#deps = deps;
     this.#log = log;
     this.#onClose = onClose;
-    this.#master = new MasterLease(parts.clock, () => undefined);
+    this.#master = new MasterLease(deps.clock, () => undefined);
     this.#writer = new StreamWriter<WatchFeedbackResponse>(call, {
-      clock: parts.clock,
+      clock: deps.clock,
       onStall: (error) => this.fail(error),
     });
     this.#writer.onDrain(() => this.#send());
@@ -109,9 +109,9 @@ class FeedbackRelay {
    * trackers have stored the acks.
    */
   async leave(): Promise<void> {
-    if (this.#closed === undefined && this.#out.size > 0) {
+    if (this.#closed === undefined && this.#inFlight.size > 0) {
       await new Promise<void>((resolve) => {
-        const timer = this.#parts.clock.after(ackWithinMs, resolve);
+        const timer = this.#deps.clock.after(ackTimeoutMs, resolve);
         this.#onSettled = () => {
           timer.cancel();
           resolve();
@@ -134,7 +134,7 @@ class FeedbackRelay {
     try {
       if (frame === 'hello' && hello && this.#streams === undefined) return this.#start(hello);
       if (frame === 'ack' && ack && this.#streams !== undefined) return this.#settle(ack.feedback_ids, ack.failures);
-      if (frame === 'alive' && alive && this.#streams !== undefined) return this.#noteTime(alive.monotonic);
+      if (frame === 'alive' && alive && this.#streams !== undefined) return this.#recordTime(alive.monotonic);
       throw new LtsError(
         'BAD_FRAME',
         this.#streams === undefined
@@ -158,15 +158,15 @@ class FeedbackRelay {
     if (max < 0 || max > 10_000)
       throw new LtsError('INVALID_ARGUMENT', `max_in_flight is ${max}; give 1 to 10,000, or 0 for 100`);
     requireGroup(this.#call, group);
-    this.#max = max === 0 ? 100 : max;
-    this.#noteTime(monotonic);
+    this.#maxInFlight = max === 0 ? 100 : max;
+    this.#recordTime(monotonic);
     this.#log.info('client.online', { group, clientId });
     this.#streams = new FeedbackStreams({
-      ...this.#parts,
+      ...this.#deps,
       log: this.#log,
-      hello: { submit_node_group: group, client_id: clientId, max_in_flight: this.#max, master_token: claim },
+      hello: { submit_node_group: group, client_id: clientId, max_in_flight: this.#maxInFlight, master_token: claim },
       onResults: (from, results) => this.#take(from, results),
-      onMaster: (master) => this.#passOn(master),
+      onMaster: (master) => this.#forwardMaster(master),
       masterToken: () => this.#master.token,
       clientTime: () => this.#times.at(-1)?.sentAt ?? 0,
       onOpen: () => this.#confirmHello(),
@@ -177,22 +177,22 @@ class FeedbackRelay {
    * Forwards the master to the application, which is the member of the group. Its token is remembered for other
    * trackers.
    */
-  #passOn(master: GroupMaster__Output): void {
+  #forwardMaster(master: GroupMaster__Output): void {
     if (this.#closed !== undefined || !this.#writer.ready) return;
-    const heard = this.#timeHere(master.heard);
+    const heard = this.#localTimeOf(master.heard);
     if (heard !== undefined) this.#master.heard({ ...master, heard });
     this.#writer.write({ results: [], master });
   }
 
-  #noteTime(sentAt: number): void {
-    if (sentAt > 0) this.#times = [...this.#times.slice(1 - mostTimes), { sentAt, at: this.#master.time }];
+  #recordTime(sentAt: number): void {
+    if (sentAt > 0) this.#times = [...this.#times.slice(1 - maxClockTimes), { sentAt, at: this.#master.time }];
   }
 
   /**
    * Returns the local arrival time of this application time: 0 if the application sends none, undefined if it is too
    * old.
    */
-  #timeHere(heard: number): number | undefined {
+  #localTimeOf(heard: number): number | undefined {
     return heard === 0 ? 0 : this.#times.find(({ sentAt }) => sentAt === heard)?.at;
   }
 
@@ -217,15 +217,15 @@ class FeedbackRelay {
       this.#onSettled === undefined &&
       this.#writer.ready &&
       this.#queue.length > 0 &&
-      this.#out.size < this.#max
+      this.#inFlight.size < this.#maxInFlight
     ) {
       const results: JobResult__Output[] = [];
       let bytes = 0;
-      while (results.length < frameResults && bytes < frameBytes && this.#out.size < this.#max) {
+      while (results.length < maxFrameResults && bytes < maxFrameBytes && this.#inFlight.size < this.#maxInFlight) {
         const result = this.#queue.shift();
         if (result === undefined) break;
         bytes += result.message.length + 300;
-        this.#out.add(result.feedback_id);
+        this.#inFlight.add(result.feedback_id);
         results.push(result);
       }
       this.#known = true;
@@ -236,12 +236,12 @@ class FeedbackRelay {
   #settle(acked: readonly string[], failures: readonly { feedback_id: string; message: string }[]): void {
     for (const id of acked) this.#release(id)?.ack(id);
     for (const { feedback_id: id, message } of failures) this.#release(id)?.fail(id, message);
-    if (this.#out.size === 0) this.#onSettled?.();
+    if (this.#inFlight.size === 0) this.#onSettled?.();
     this.#send();
   }
 
   #release(id: string): FeedbackStream | undefined {
-    if (!this.#out.delete(id)) return undefined;
+    if (!this.#inFlight.delete(id)) return undefined;
     const from = this.#held.get(id);
     this.#held.delete(id);
     return from;

@@ -8,7 +8,7 @@ import type { Handlers } from '../../../shared/grpc/handlers.js';
 import type { MethodName, ResponseOf, UnaryName } from '../../../shared/grpc/methods.js';
 import type { UnaryCall } from '../../../shared/grpc/unary-call.js';
 import { newId } from '../../../shared/ids.js';
-import { callAt, type CallParts, sendToOwner } from '../discover/call-owner.js';
+import { callAt, type CallDeps, sendToOwner } from '../discover/call-owner.js';
 import { mergeNodes, mergeQueues } from './merge-status.js';
 import { passedMetadata } from './passed-metadata.js';
 
@@ -17,9 +17,9 @@ import { passedMetadata } from './passed-metadata.js';
  * go, and answers only if they are merged.
  */
 
-const usualTimeoutMs = 5_000;
+const defaultTimeoutMs = 5_000;
 /** Maximum time per tracker when several are asked. */
-const eachTimeoutMs = 2_000;
+const perTrackerTimeoutMs = 2_000;
 /** Maximum duration of a long poll that a request can ask for. */
 const maxWaitMs = 10_000;
 
@@ -40,14 +40,14 @@ export const merges: { [Name in MethodName]?: Merge<ResponseOf<Name>> } = {
 const same = (bytes: Buffer): Buffer => bytes;
 
 /** Serves all methods that JobTrackers answer for the gateway. */
-export function addForwarded(server: Server, handlers: Handlers, parts: CallParts): void {
+export function addForwarded(server: Server, handlers: Handlers, deps: CallDeps): void {
   for (const rpc of rpcs) {
     if (rpc.route === 'tracker' || rpc.route === 'gateway' || rpc.route === 'both') continue;
     const forward = handlers.unary<Buffer, Buffer>((bytes, call) => {
       const request = methodNamed(rpc.name).requestDeserialize(bytes) as Message;
       requireReadable(request);
-      const metadata = passedMetadata(call, parts.clients.hasToken);
-      return pass(parts, rpc, request, { name: rpc.name as UnaryName, request: withId(rpc, request, bytes), metadata });
+      const metadata = passedMetadata(call, deps.clients.hasToken);
+      return pass(deps, rpc, request, { name: rpc.name as UnaryName, request: withId(rpc, request, bytes), metadata });
     });
     const bytesOnly = { ...methodNamed(rpc.name), requestDeserialize: same, responseSerialize: same };
     server.addService({ [rpc.method]: bytesOnly }, { [rpc.method]: forward as UntypedHandleCall });
@@ -63,22 +63,22 @@ function withId({ name, idField }: Rpc, request: Message, bytes: Buffer): Buffer
   return Buffer.concat([bytes, methodNamed(name).requestSerialize({ [idField]: newId() })]);
 }
 
-function pass(parts: CallParts, rpc: Rpc, request: Message, call: UnaryCall): Promise<Buffer> {
-  const { route, timeoutMs = usualTimeoutMs, waitField } = rpc;
+function pass(deps: CallDeps, rpc: Rpc, request: Message, call: UnaryCall): Promise<Buffer> {
+  const { route, timeoutMs = defaultTimeoutMs, waitField } = rpc;
   const toOwner = (): Promise<Buffer> => {
     const key = typeof route === 'object' ? textIn(request, route.by) : groupIn(rpc, request);
     // The tracker refuses a wait outside these bounds.
     const heldMs = waitField === undefined ? 0 : Math.min(Math.max(Number(request[waitField]), 0), maxWaitMs);
-    return sendToOwner(parts, key, call, timeoutMs, heldMs) as Promise<Buffer>;
+    return sendToOwner(deps, key, call, timeoutMs, heldMs) as Promise<Buffer>;
   };
-  if (route === 'node') return toKnowing(parts, call, textIn(request, rpc.target?.[0]));
-  return route === 'all' ? merged(parts, call, toOwner) : toOwner();
+  if (route === 'node') return askTrackerOfNode(deps, call, textIn(request, rpc.target?.[0]));
+  return route === 'all' ? askAllAndMerge(deps, call, toOwner) : toOwner();
 }
 
 /** Asks all live trackers and names those that fail. Trackers without partitions know nothing. */
-async function merged(parts: CallParts, call: UnaryCall, toOwner: () => Promise<Buffer>): Promise<Buffer> {
+async function askAllAndMerge(deps: CallDeps, call: UnaryCall, toOwner: () => Promise<Buffer>): Promise<Buffer> {
   const method = methodNamed(call.name);
-  const asked = await askAll(parts, call);
+  const asked = await askAll(deps, call);
   const answers = asked.flatMap(({ answer }) => (answer ? [method.responseDeserialize(answer as Buffer)] : []));
   // No owner was reached. That may be transient, so retry at an owner.
   if (answers.length === 0) return toOwner();
@@ -89,11 +89,11 @@ async function merged(parts: CallParts, call: UnaryCall, toOwner: () => Promise<
 }
 
 /** Returns the first answer of a tracker that knows the node. */
-async function toKnowing(parts: CallParts, call: UnaryCall, nodeId: string): Promise<Buffer> {
+async function askTrackerOfNode(deps: CallDeps, call: UnaryCall, nodeId: string): Promise<Buffer> {
   let failed: LtsError | undefined;
-  for (const address of parts.router.live) {
+  for (const address of deps.router.live) {
     try {
-      return (await callAt(parts, address, call, eachTimeoutMs)) as Buffer;
+      return (await callAt(deps, address, call, perTrackerTimeoutMs)) as Buffer;
     } catch (error) {
       const known = toLtsError(error);
       if (known.reason !== 'NOT_FOUND' && known.reason !== 'NO_TRACKER' && known.reason !== 'DEADLINE_PASSED')
@@ -105,12 +105,12 @@ async function toKnowing(parts: CallParts, call: UnaryCall, nodeId: string): Pro
     throw failed ?? new LtsError('NO_TRACKER', 'no JobTracker is known; start one, or check the addresses');
   throw new LtsError(
     'NOT_FOUND',
-    `there is no tracker or worker ${quoted(nodeId)}; known are ${await knownNodes(parts, call)}`,
+    `there is no tracker or worker ${quoted(nodeId)}; known are ${await knownNodes(deps, call)}`,
   );
 }
 
-async function knownNodes(parts: CallParts, { metadata }: UnaryCall): Promise<string> {
-  const asked = await askAll(parts, { name: 'AdminService/ListNodes', request: {}, metadata });
+async function knownNodes(deps: CallDeps, { metadata }: UnaryCall): Promise<string> {
+  const asked = await askAll(deps, { name: 'AdminService/ListNodes', request: {}, metadata });
   const nodes = asked.flatMap(
     ({ answer }) => (answer as ResponseOf<'AdminService/ListNodes'> | undefined)?.nodes ?? [],
   );
@@ -118,19 +118,19 @@ async function knownNodes(parts: CallParts, { metadata }: UnaryCall): Promise<st
   return [...ids].toSorted().slice(0, 50).join(', ') || 'none';
 }
 
-interface Asked {
+interface TrackerReply {
   address: string;
   answer?: unknown;
   error?: LtsError;
 }
 
-function askAll(parts: CallParts, call: UnaryCall): Promise<Asked[]> {
-  const ask = async (address: string): Promise<Asked> => {
+function askAll(deps: CallDeps, call: UnaryCall): Promise<TrackerReply[]> {
+  const ask = async (address: string): Promise<TrackerReply> => {
     try {
-      return { address, answer: await callAt(parts, address, call, eachTimeoutMs) };
+      return { address, answer: await callAt(deps, address, call, perTrackerTimeoutMs) };
     } catch (error) {
       return { address, error: toLtsError(error) };
     }
   };
-  return Promise.all(parts.router.live.map(ask));
+  return Promise.all(deps.router.live.map(ask));
 }

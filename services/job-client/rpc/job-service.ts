@@ -5,7 +5,7 @@ import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitR
 import type { ReceivedOf } from '../../../shared/grpc/methods.js';
 import type { SubmitStreams } from '../../../shared/grpc/submit-streams.js';
 import type { Handlers, IncomingCall } from '../../../shared/grpc/handlers.js';
-import type { ClientParts } from '../wire-client.js';
+import type { ClientDeps } from '../wire-client.js';
 import { fromBytes } from '../submit/pending-job.js';
 import { refusedValue, ResultList } from '../submit/submitter.js';
 import { passedMetadata } from './passed-metadata.js';
@@ -18,33 +18,33 @@ const maxJobs = 1_000;
  */
 export function jobService(
   handlers: Handlers,
-  parts: ClientParts,
+  deps: ClientDeps,
   accepting: () => void,
   streams: SubmitStreams,
-  noteSchedules: (made: readonly SubmittedSchedule[]) => void,
+  recordSchedules: (made: readonly SubmittedSchedule[]) => void,
 ): Record<string, UntypedHandleCall> {
   const submit = async (jobs: readonly Buffer[], late: boolean, call: IncomingCall): Promise<SubmitResult[]> => {
     if (jobs.length === 0 || jobs.length > maxJobs)
       throw new LtsError('INVALID_ARGUMENT', `jobs has ${jobs.length} entries; send 1 to ${maxJobs}`);
     accepting();
-    parts.submitter.requireRoom();
+    deps.submitter.requireRoom();
     const list = new ResultList(jobs.length);
     jobs.forEach((bytes, index) => {
       try {
-        parts.submitter.submit(fromBytes(bytes, list, index, late));
+        deps.submitter.submit(fromBytes(bytes, list, index, late));
       } catch (error) {
         list.settle(index, refusedValue(error));
       }
     });
     const results = await list.all();
-    noteSchedules(submittedSchedules(call, jobs, results));
+    recordSchedules(submittedSchedules(call, jobs, results));
     return results;
   };
   return {
     ...streams.handlers(handlers, submit),
     CancelJob: handlers.unary((request: ReceivedOf<'JobService/CancelJob'>, call) => {
       accepting();
-      return parts.canceller.cancel(request, passedMetadata(call, parts.clients.hasToken));
+      return deps.canceller.cancel(request, passedMetadata(call, deps.clients.hasToken));
     }) as UntypedHandleCall,
   };
 }

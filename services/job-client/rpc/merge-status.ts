@@ -1,7 +1,7 @@
 import type { Node__Output } from '../../../shared/grpc/generated/lts/v1/Node.js';
 import type { Queue__Output } from '../../../shared/grpc/generated/lts/v1/Queue.js';
 
-const kinds = ['NODE_KIND_JOB_TRACKER', 'NODE_KIND_TASK_TRACKER', 'NODE_KIND_JOB_CLIENT'];
+const nodeKindOrder = ['NODE_KIND_JOB_TRACKER', 'NODE_KIND_TASK_TRACKER', 'NODE_KIND_JOB_CLIENT'];
 
 /**
  * Merges the nodes that several trackers report. Each tracker knows most about itself. A moving worker may be reported
@@ -22,7 +22,7 @@ export function mergeNodes(lists: readonly (readonly Node__Output[])[], missing:
   );
   return shown.toSorted(
     (a, b) =>
-      kinds.indexOf(a.kind) - kinds.indexOf(b.kind) ||
+      nodeKindOrder.indexOf(a.kind) - nodeKindOrder.indexOf(b.kind) ||
       compare(a.node_group, b.node_group) ||
       compare(a.node_id, b.node_id),
   );

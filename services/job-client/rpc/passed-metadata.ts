@@ -3,7 +3,7 @@ import { passCaller } from '../../../shared/access/passed-caller.js';
 import type { IncomingCall } from '../../../shared/grpc/handlers.js';
 
 /** Headers that describe the caller's connection, not its call. */
-const ofConnection = /^(:|grpc-|(host|te|content-type|content-length|connection|user-agent)$)/;
+const connectionHeader = /^(:|grpc-|(host|te|content-type|content-length|connection|user-agent)$)/;
 
 /**
  * Returns the metadata with which a call is passed on, such as the id of a trace, with the caller's name.
@@ -12,7 +12,7 @@ const ofConnection = /^(:|grpc-|(host|te|content-type|content-length|connection|
  */
 export function passedMetadata(call: IncomingCall, hasToken: boolean): Metadata {
   const metadata = call.metadata.clone();
-  for (const name of Object.keys(metadata.getMap())) if (ofConnection.test(name)) metadata.remove(name);
+  for (const name of Object.keys(metadata.getMap())) if (connectionHeader.test(name)) metadata.remove(name);
   if (hasToken) metadata.remove('authorization');
   passCaller(metadata, call);
   return metadata;

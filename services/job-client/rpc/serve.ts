@@ -15,7 +15,7 @@ import { refuseService } from '../../../shared/grpc/refuse-services.js';
 import { SubmitStreams } from '../../../shared/grpc/submit-streams.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { JobClientConfig } from '../config.js';
-import type { ClientParts } from '../wire-client.js';
+import type { ClientDeps } from '../wire-client.js';
 import { callOwner } from '../discover/call-owner.js';
 import { AccessSync } from './access-sync.js';
 import { failStoreService } from './fail-store-service.js';
@@ -26,7 +26,7 @@ import { jobService } from './job-service.js';
 const services = servedBy('gateway');
 
 /** Handle of the gateway's running services. */
-export interface Serving {
+export interface RunningServices {
   health: Health;
   /**
    * Refuses new work with DRAINING and ends the receivers. Resolves when their acks are stored, or after a few seconds.
@@ -37,39 +37,39 @@ export interface Serving {
 /** Adds all services of the gateway to the server. */
 export function serve(
   server: Server,
-  parts: ClientParts,
+  deps: ClientDeps,
   config: JobClientConfig,
   log: Logger,
   tokens?: TokenChecks,
-): Serving {
+): RunningServices {
   let leaving = false;
   const accepting = (): void => {
     if (leaving) throw new LtsError('DRAINING', 'this gateway is leaving; call another one with the same ids');
   };
-  const sync = new AccessSync(parts, tokens, log);
+  const sync = new AccessSync(deps, tokens, log);
   const handlers = createHandlers(log, {
     authorize: tokens && exceptPlainText(tokens.authorize),
-    guard: new GroupGuard(groupAt(parts)),
+    guard: new GroupGuard(groupAt(deps)),
     observe: sync.observe,
     handling: sync.count,
     refused: sync.refused,
-    limits: new CallerLimits(config, parts.clock),
+    limits: new CallerLimits(config, deps.clock),
   });
-  const relays = new FeedbackRelays(parts, log);
+  const relays = new FeedbackRelays(deps, log);
   const streams = new SubmitStreams();
-  const own = jobService(handlers, parts, accepting, streams, sync.noteSchedules);
+  const own = jobService(handlers, deps, accepting, streams, sync.recordSchedules);
   const ownMethods = Object.entries(rawContract.JobService.service).filter(([method]) => method in own);
   server.addService(Object.fromEntries(ownMethods), own);
   server.addService(contract.FeedbackService.service, relays.service(handlers));
-  addForwarded(server, handlers, parts);
-  if (parts.outbox !== undefined)
+  addForwarded(server, handlers, deps);
+  if (deps.outbox !== undefined)
     server.addService(
       contract.FailStoreService.service,
-      failStoreService(handlers, parts.outbox.store, () => parts.wakeDrain()),
+      failStoreService(handlers, deps.outbox.store, () => deps.wakeDrain()),
     );
-  refuseService(server, handlers, 'WorkerService', () => notHere(parts, 'workers connect to a JobTracker'));
+  refuseService(server, handlers, 'WorkerService', () => wrongPortMessage(deps, 'workers connect to a JobTracker'));
   refuseService(server, handlers, 'ClusterService', () =>
-    notHere(parts, 'it has no map of the cluster; name a JobTracker'),
+    wrongPortMessage(deps, 'it has no map of the cluster; name a JobTracker'),
   );
   const health = new Health(services);
   health.addTo(server);
@@ -85,14 +85,14 @@ export function serve(
 }
 
 /** Maximum time to ask for the group of an instance. */
-const groupWithinMs = 5_000;
+const groupTimeoutMs = 5_000;
 
 /** Asks any owner for the group of an instance. */
-function groupAt(parts: ClientParts): GroupOf {
+function groupAt(deps: ClientDeps): GroupOf {
   return async (instanceId) => {
     try {
       const request = { instance_id: instanceId, without_payload: true };
-      const { instance } = await callOwner(parts, 'AdminService/GetInstance', request, groupWithinMs);
+      const { instance } = await callOwner(deps, 'AdminService/GetInstance', request, groupTimeoutMs);
       return instance?.job?.node_group;
     } catch (error) {
       const { reason } = toLtsError(error);
@@ -103,9 +103,9 @@ function groupAt(parts: ClientParts): GroupOf {
 }
 
 /** Maximum tracker addresses in the error. */
-const mostNamed = 5;
+const maxListedTrackers = 5;
 
-function notHere({ router }: ClientParts, what: string): string {
-  const known = router.live.slice(0, mostNamed).join(', ');
+function wrongPortMessage({ router }: ClientDeps, what: string): string {
+  const known = router.live.slice(0, maxListedTrackers).join(', ');
   return `this is a gateway (JobClient); ${what}${known === '' ? '' : `: ${known}`}`;
 }

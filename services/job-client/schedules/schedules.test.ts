@@ -7,17 +7,17 @@ import { newId } from '../../../shared/ids.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { eventually } from '../../../test/kit/eventually.js';
 import { lastingPort } from '../../../test/kit/ports.js';
-import { FakeTracker } from '../../../test/kit/fake-tracker-for-clients.js';
+import { FakeTrackerForClients } from '../../../test/kit/fake-tracker-for-clients.js';
 import { JobClient, type NewJob } from '../index.js';
 
 const name = { task_id: 't', node_group: 'g' };
-let tracker: FakeTracker;
+let tracker: FakeTrackerForClients;
 let client: JobClient;
 let dataDir: string;
 
 beforeEach(() => {
   dataDir = mkdtempSync(join(tmpdir(), 'schedules-'));
-  tracker = new FakeTracker();
+  tracker = new FakeTrackerForClients();
 });
 
 afterEach(async () => {

@@ -18,7 +18,7 @@ import {
   checkTrigger,
   type ScheduleName,
 } from '../../../shared/job/check-schedule-request.js';
-import { type CallParts, callOwner } from '../discover/call-owner.js';
+import { type CallDeps, callOwner } from '../discover/call-owner.js';
 import type { CronReading, EnumName, NewJob } from '../submit/new-job.js';
 
 /** Filter and page of `schedules.list`. */
@@ -66,12 +66,12 @@ export interface NewPreview extends CronReading {
  * NO_TRACKER, DEADLINE_PASSED.
  */
 export class Schedules {
-  readonly #parts: CallParts;
+  readonly #deps: CallDeps;
   readonly #timeoutMs: number;
   readonly #requireOpen: () => void;
 
-  constructor(parts: CallParts, timeoutMs: number, requireOpen: () => void) {
-    this.#parts = parts;
+  constructor(deps: CallDeps, timeoutMs: number, requireOpen: () => void) {
+    this.#deps = deps;
     this.#timeoutMs = timeoutMs;
     this.#requireOpen = requireOpen;
   }
@@ -158,6 +158,6 @@ export class Schedules {
 
   #call<Name extends UnaryName>(name: Name, request: RequestOf<Name>): Promise<ResponseOf<Name>> {
     this.#requireOpen();
-    return callOwner(this.#parts, name, request, this.#timeoutMs);
+    return callOwner(this.#deps, name, request, this.#timeoutMs);
   }
 }

@@ -3,18 +3,18 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { CancelJobRequest } from '../../../shared/grpc/generated/lts/v1/CancelJobRequest.js';
 import type { CancelJobResponse__Output } from '../../../shared/grpc/generated/lts/v1/CancelJobResponse.js';
 import { isId } from '../../../shared/ids.js';
-import { callOwner, type CallParts } from '../discover/call-owner.js';
+import { callOwner, type CallDeps } from '../discover/call-owner.js';
 import type { Outbox } from '../outbox/outbox.js';
 import { groupForm, taskIdForm } from '../../../shared/job/job-names.js';
 
 /** Cancels jobs at the owner, or queues the cancel behind the job's entries in the outbox. */
 export class Canceller {
-  readonly #parts: CallParts;
+  readonly #deps: CallDeps;
   readonly #outbox: Outbox | undefined;
   readonly #timeoutMs: number;
 
-  constructor(parts: CallParts, outbox: Outbox | undefined, timeoutMs: number) {
-    this.#parts = parts;
+  constructor(deps: CallDeps, outbox: Outbox | undefined, timeoutMs: number) {
+    this.#deps = deps;
     this.#outbox = outbox;
     this.#timeoutMs = timeoutMs;
   }
@@ -26,7 +26,7 @@ export class Canceller {
   async cancel(request: CancelJobRequest, metadata?: Metadata): Promise<CancelJobResponse__Output> {
     check(request);
     const stored = this.#outbox?.addCancel(request);
-    if (stored === undefined) return callOwner(this.#parts, 'JobService/CancelJob', request, this.#timeoutMs, metadata);
+    if (stored === undefined) return callOwner(this.#deps, 'JobService/CancelJob', request, this.#timeoutMs, metadata);
     await stored;
     const ids = request.instance_id ? [request.instance_id] : [];
     return {

@@ -48,7 +48,7 @@ export interface CronReading {
   dst_overlap?: EnumName<'DST_OVERLAP_POLICY', 'FIRST' | 'SECOND' | 'BOTH'>;
 }
 
-type Convenient =
+type ConvenienceField =
   | 'payload'
   | 'trigger_time'
   | 'execution_timeout'
@@ -56,7 +56,7 @@ type Convenient =
   | 'on_worker_loss'
   | 'task_id'
   | 'node_group';
-type ConvenientTimes =
+type ConvenienceTimeField =
   | keyof CronReading
   | 'repeat_interval'
   | 'repeat_mode'
@@ -69,7 +69,7 @@ type ConvenientTimes =
   | 'end_time';
 
 /** The members of a job. */
-interface JobMembers extends Omit<Job, Convenient | ConvenientTimes>, CronReading {
+interface JobMembers extends Omit<Job, ConvenienceField | ConvenienceTimeField>, CronReading {
   /** Your name for the job, unique in its group while the job is live. */
   task_id: string;
   /** TaskTracker group that runs the job. */

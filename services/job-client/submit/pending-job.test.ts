@@ -3,14 +3,14 @@ import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import { fromBytes } from './pending-job.js';
 
-const least = { task_id: 't', node_group: 'g' };
+const minimalJob = { task_id: 't', node_group: 'g' };
 const sink = { settle: (): void => undefined };
 
 describe('fromBytes', () => {
   it('passes the bytes of a job on as they are, and reads its id, task and group', () => {
     const id = newId();
     const bytes = encodeJob({
-      ...least,
+      ...minimalJob,
       instance_id: id,
       priority: 0,
       max_lost: 2,
@@ -30,8 +30,8 @@ describe('fromBytes', () => {
 
   it('adds an id to a job without one, and keeps unknown fields', () => {
     const unknown = Buffer.from([0xfa, 0x3e, 2, 0x68, 0x69]);
-    const pending = fromBytes(Buffer.concat([encodeJob(least), unknown]), sink, 0);
-    expect(decodeJob(pending.bytes)).toMatchObject({ ...least, instance_id: pending.instanceId });
+    const pending = fromBytes(Buffer.concat([encodeJob(minimalJob), unknown]), sink, 0);
+    expect(decodeJob(pending.bytes)).toMatchObject({ ...minimalJob, instance_id: pending.instanceId });
     expect(pending.instanceId).toMatch(/^[0-9a-f-]{36}$/);
     expect(pending.bytes.includes(unknown)).toBe(true);
   });
@@ -39,9 +39,9 @@ describe('fromBytes', () => {
   it.each([
     ['no message', Buffer.from([0xff, 0xff, 0xff])],
     ['nothing', Buffer.alloc(0)],
-    ['a bad value', encodeJob({ ...least, max_retry_times: 5_000 })],
-    ['an unknown enum value', encodeJob({ ...least, on_worker_loss: 77 as 2 })],
-    ['a number that is too large', encodeJob({ ...least, trigger_time: '9223372036854775807' })],
+    ['a bad value', encodeJob({ ...minimalJob, max_retry_times: 5_000 })],
+    ['an unknown enum value', encodeJob({ ...minimalJob, on_worker_loss: 77 as 2 })],
+    ['a number that is too large', encodeJob({ ...minimalJob, trigger_time: '9223372036854775807' })],
   ])('refuses %s', (_name, bytes) => {
     expect(() => fromBytes(bytes, sink, 0)).toThrow(expect.objectContaining({ reason: 'INVALID_ARGUMENT' }));
   });

@@ -4,8 +4,8 @@ import { mayRepeat, type Reason, reasons } from '../../../shared/errors/reasons.
 import type { SubmitJobsResponse__Output } from '../../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';
 import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { rejectedResult } from '../../../shared/grpc/submit-refusal.js';
-import type { CallParts } from '../discover/call-owner.js';
-import { isPassing, OwnerSearch, toCallError } from '../discover/owner-search.js';
+import type { CallDeps } from '../discover/call-owner.js';
+import { isTransient, OwnerSearch, toCallError } from '../discover/owner-search.js';
 import type { PendingJob } from './pending-job.js';
 import { mayCallHaveStored, mayResultBeStored } from './unknown-outcome.js';
 
@@ -20,13 +20,13 @@ export interface Unsent {
 const noTracker = new LtsError('NO_TRACKER', 'no JobTracker is known; start one, or check the addresses');
 
 /** Status codes that a single job of the call may have caused. */
-const mayBeOneJob = new Set([status.INVALID_ARGUMENT, status.INTERNAL]);
+const singleJobCodes = new Set([status.INVALID_ARGUMENT, status.INTERNAL]);
 
 /** Reasons caused by the token of this process. The job is not lost: it can be stored, and sent with a new token. */
-const ofToken = new Set<Reason>(['TOKEN_INVALID', 'NOT_PERMITTED']);
+const tokenReasons = new Set<Reason>(['TOKEN_INVALID', 'NOT_PERMITTED']);
 
 /** Remainder of one call: the jobs to send again, and whether their next address is known. */
-interface Left {
+interface Remainder {
   jobs: PendingJob[];
   progress: boolean;
   /** Whether a retry would fail as well. */
@@ -44,18 +44,21 @@ export function rejected(job: PendingJob, error: LtsError): SubmitResult__Output
  * trackers, always with the same ids. Either all or none of the jobs are `late`. A refusal is an answer; only transient
  * errors are retried.
  */
-export async function sendBatch(parts: CallParts, jobs: PendingJob[], timeoutMs: number): Promise<Unsent> {
-  const search = new OwnerSearch(parts.router, parts.clock, timeoutMs);
+export async function sendBatch(deps: CallDeps, jobs: PendingJob[], timeoutMs: number): Promise<Unsent> {
+  const search = new OwnerSearch(deps.router, deps.clock, timeoutMs);
   let open = jobs;
   let why = noTracker;
   for (;;) {
-    const rounds = [...byAddress(open, search)].map(([address, group]) => sendTo(parts, search, address, group));
-    const lefts = rounds.length === 1 && rounds[0] !== undefined ? [await rounds[0]] : await Promise.all(rounds);
-    open = lefts.length === 1 && lefts[0] !== undefined ? lefts[0].jobs : lefts.flatMap((left) => left.jobs);
+    const rounds = [...byAddress(open, search)].map(([address, group]) => sendTo(deps, search, address, group));
+    const remainders = rounds.length === 1 && rounds[0] !== undefined ? [await rounds[0]] : await Promise.all(rounds);
+    open =
+      remainders.length === 1 && remainders[0] !== undefined
+        ? remainders[0].jobs
+        : remainders.flatMap((left) => left.jobs);
     if (open.length === 0) return { jobs: open, why };
-    why = lefts.findLast((left) => left.why !== undefined)?.why ?? why;
-    if (lefts.some((left) => left.isFinal === true)) return { jobs: open, why };
-    const progress = lefts.every((left) => left.progress || left.jobs.length === 0);
+    why = remainders.findLast((left) => left.why !== undefined)?.why ?? why;
+    if (remainders.some((left) => left.isFinal === true)) return { jobs: open, why };
+    const progress = remainders.every((left) => left.progress || left.jobs.length === 0);
     if (!(await search.next(progress))) return { jobs: open, why };
   }
 }
@@ -76,51 +79,51 @@ function byAddress(jobs: PendingJob[], search: OwnerSearch): Map<string, Pending
   return groups;
 }
 
-async function sendTo(parts: CallParts, search: OwnerSearch, address: string, jobs: PendingJob[]): Promise<Left> {
+async function sendTo(deps: CallDeps, search: OwnerSearch, address: string, jobs: PendingJob[]): Promise<Remainder> {
   if (address === '') return { jobs, progress: false };
   let response: SubmitJobsResponse__Output;
   try {
-    response = await submitJobs(parts, address, jobs, search.tryMs);
+    response = await submitJobs(deps, address, jobs, search.tryTimeoutMs);
     if (response.results.length !== jobs.length)
       throw new LtsError('INTERNAL', `${address} returned ${response.results.length} results for ${jobs.length} jobs`);
   } catch (error) {
     if (mayCallHaveStored(error)) for (const job of jobs) job.mayBeStored = true;
-    return onCallError(parts, search, address, jobs, toCallError(error, address, parts.router.advice));
+    return onCallError(deps, search, address, jobs, toCallError(error, address, deps.router.advice));
   }
   return onAnswer(search, address, jobs, response);
 }
 
 function submitJobs(
-  parts: CallParts,
+  deps: CallDeps,
   address: string,
   jobs: PendingJob[],
   limitMs: number,
 ): Promise<SubmitJobsResponse__Output> {
-  return parts.clients
+  return deps.clients
     .at(address)
     .submits.send({ jobs: jobs.map((job) => job.bytes), from_fail_store: jobs[0]?.late ?? false }, limitMs);
 }
 
 async function onCallError(
-  parts: CallParts,
+  deps: CallDeps,
   search: OwnerSearch,
   address: string,
   jobs: PendingJob[],
   error: LtsError,
-): Promise<Left> {
-  if (isPassing(error.reason)) {
+): Promise<Remainder> {
+  if (isTransient(error.reason)) {
     if (error.reason !== 'NOT_OWNER') search.failed(address, error.reason);
     const groups = error.reason === 'NOT_OWNER' ? new Set(jobs.map((job) => job.nodeGroup)) : new Set<string>();
     const followed = [...groups].map((nodeGroup) => search.follow(nodeGroup, address, error.owner ?? ''));
     return { jobs, progress: followed.length > 0 && followed.every(Boolean), why: error };
   }
-  if (ofToken.has(error.reason)) return { jobs, progress: false, isFinal: true, why: error };
+  if (tokenReasons.has(error.reason)) return { jobs, progress: false, isFinal: true, why: error };
   // The call is refused because of one of its jobs: only that one gets the error.
-  if (jobs.length > 1 && mayBeOneJob.has(reasons[error.reason].code)) {
+  if (jobs.length > 1 && singleJobCodes.has(reasons[error.reason].code)) {
     if (search.isOver) return { jobs, progress: false, why: error };
     const half = jobs.length >> 1;
-    const first = await sendTo(parts, search, address, jobs.slice(0, half));
-    const second = await sendTo(parts, search, address, jobs.slice(half));
+    const first = await sendTo(deps, search, address, jobs.slice(0, half));
+    const second = await sendTo(deps, search, address, jobs.slice(half));
     const why = second.why ?? first.why;
     return {
       jobs: [...first.jobs, ...second.jobs],
@@ -137,8 +140,8 @@ function onAnswer(
   address: string,
   jobs: PendingJob[],
   response: SubmitJobsResponse__Output,
-): Left {
-  const left: Left = { jobs: [], progress: true };
+): Remainder {
+  const left: Remainder = { jobs: [], progress: true };
   const followed = new Map<string, boolean>();
   let failed: Reason | undefined;
   response.results.forEach((result, at) => {
@@ -148,7 +151,7 @@ function onAnswer(
     job.needsUpdate = result.reason === 'OLDER_TRACKER';
     const again =
       result.outcome === 'SUBMIT_OUTCOME_NOT_OWNER' ||
-      (result.outcome === 'SUBMIT_OUTCOME_REJECTED' && isPassing(result.reason) && !isUpdateFar(job));
+      (result.outcome === 'SUBMIT_OUTCOME_REJECTED' && isTransient(result.reason) && !stopsWaitingForUpdate(job));
     if (!again) {
       if (result.instance_id === '') result.instance_id = job.instanceId;
       if (result.outcome === 'SUBMIT_OUTCOME_REJECTED') {
@@ -177,6 +180,6 @@ function onAnswer(
  * Whether the job stops waiting for the update of its tracker. A stored job waits for it in its FailStore. A field that
  * this process does not know either may never come, so its job is not stored, which would suggest success.
  */
-function isUpdateFar({ needsUpdate, late, isNewer }: PendingJob): boolean {
+function stopsWaitingForUpdate({ needsUpdate, late, isNewer }: PendingJob): boolean {
   return needsUpdate === true && (late || isNewer === true);
 }

@@ -12,21 +12,21 @@ import type { Clock, Timer } from '../../../shared/time/clock.js';
 /** Time without batches after which a call is ended. An open one keeps the process alive. */
 const idleMs = 2_000;
 /** Age at which a call gets no more batches, so that a load balancer can choose again. */
-const longestMs = 60_000;
+const maxCallAgeMs = 60_000;
 
 type Answer = SubmitJobsResponse__Output;
 
 /** A batch without a reply. */
-interface Waiting {
+interface PendingBatch {
   resolve: (answer: Answer) => void;
   reject: (error: StatusObject) => void;
   timer: Timer;
 }
 
 /** One call with its batches. */
-interface Open {
+interface OpenCall {
   call: ClientDuplexStream<SubmitStreamRequest, SubmitStreamResponse__Output>;
-  waiting: Map<number, Waiting>;
+  waiting: Map<number, PendingBatch>;
   openedAt: number;
   usedAt: number;
 }
@@ -40,7 +40,7 @@ interface Open {
 export class SubmitStream {
   readonly #client: Pick<JobServiceClient, 'submitStream' | 'submitJobs'>;
   readonly #clock: Clock;
-  #open: Open | undefined;
+  #open: OpenCall | undefined;
   #isSupported = true;
   #number = 0;
 
@@ -51,13 +51,13 @@ export class SubmitStream {
 
   /** Sends a batch. Rejects with the status of the call, or of the batch. */
   async send(request: Raw<SubmitJobsRequest>, limitMs: number): Promise<Answer> {
-    if (!this.#isSupported) return this.#sendAlone(request, limitMs);
+    if (!this.#isSupported) return this.#sendUnary(request, limitMs);
     try {
       return await this.#sendOn(this.#current(), request, limitMs);
     } catch (error) {
       if ((error as StatusObject).code !== status.UNIMPLEMENTED) throw error;
       this.#isSupported = false;
-      return this.#sendAlone(request, limitMs);
+      return this.#sendUnary(request, limitMs);
     }
   }
 
@@ -67,7 +67,7 @@ export class SubmitStream {
   }
 
   #sendOn(
-    { call, waiting }: Open,
+    { call, waiting }: OpenCall,
     { jobs, from_fail_store }: Raw<SubmitJobsRequest>,
     limitMs: number,
   ): Promise<Answer> {
@@ -82,9 +82,9 @@ export class SubmitStream {
     });
   }
 
-  #current(): Open {
+  #current(): OpenCall {
     const now = this.#clock.monotonic();
-    if (this.#open !== undefined && now - this.#open.openedAt > longestMs) this.#end();
+    if (this.#open !== undefined && now - this.#open.openedAt > maxCallAgeMs) this.#end();
     const open = (this.#open ??= this.#start(now));
     open.usedAt = now;
     return open;
@@ -96,9 +96,9 @@ export class SubmitStream {
     this.#open = undefined;
   }
 
-  #start(now: number): Open {
+  #start(now: number): OpenCall {
     const call = this.#client.submitStream();
-    const open: Open = { call, waiting: new Map(), openedAt: now, usedAt: now };
+    const open: OpenCall = { call, waiting: new Map(), openedAt: now, usedAt: now };
     let isServed = false;
     call.on('metadata', () => (isServed = true));
     call.on('data', (reply: SubmitStreamResponse__Output) => settle(open, reply));
@@ -121,17 +121,17 @@ export class SubmitStream {
     return open;
   }
 
-  #endWhenIdle(open: Open): void {
-    const look = (): void => {
+  #endWhenIdle(open: OpenCall): void {
+    const checkIdle = (): void => {
       if (this.#open !== open) return;
       const idle = open.waiting.size > 0 ? 0 : this.#clock.monotonic() - open.usedAt;
       if (idle >= idleMs) this.#end();
-      else this.#clock.after(idleMs - idle, look, { unref: true });
+      else this.#clock.after(idleMs - idle, checkIdle, { unref: true });
     };
-    this.#clock.after(idleMs, look, { unref: true });
+    this.#clock.after(idleMs, checkIdle, { unref: true });
   }
 
-  #sendAlone(request: Raw<SubmitJobsRequest>, limitMs: number): Promise<Answer> {
+  #sendUnary(request: Raw<SubmitJobsRequest>, limitMs: number): Promise<Answer> {
     return new Promise((resolve, reject) => {
       this.#client.submitJobs(
         request as unknown as SubmitJobsRequest,
@@ -145,7 +145,7 @@ export class SubmitStream {
   }
 }
 
-function settle({ waiting }: Open, { number, results, error }: SubmitStreamResponse__Output): void {
+function settle({ waiting }: OpenCall, { number, results, error }: SubmitStreamResponse__Output): void {
   const batch = waiting.get(number);
   if (batch === undefined) return;
   waiting.delete(number);

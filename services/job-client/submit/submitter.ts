@@ -1,7 +1,7 @@
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { rejectedResult } from '../../../shared/grpc/submit-refusal.js';
-import type { CallParts } from '../discover/call-owner.js';
+import type { CallDeps } from '../discover/call-owner.js';
 import type { Outbox } from '../outbox/outbox.js';
 import { Batcher } from './batcher.js';
 import type { PendingJob, ResultSink } from './pending-job.js';
@@ -19,9 +19,9 @@ export interface SubmitterSettings {
 }
 
 /** Limits of one call; a call may hold 1,000 jobs or 4 MiB. */
-const callJobs = 500;
-const callBytes = 3 * 1024 * 1024;
-const callsInFlight = 8;
+const maxJobsPerCall = 500;
+const maxBytesPerCall = 3 * 1024 * 1024;
+const maxCallsInFlight = 8;
 const windowMs = 2;
 
 /**
@@ -29,7 +29,7 @@ const windowMs = 2;
  * tracker accepts in time also go to the outbox.
  */
 export class Submitter {
-  readonly #parts: CallParts;
+  readonly #deps: CallDeps;
   readonly #settings: SubmitterSettings;
   /** Batchers by owner, or '' while it is unknown. Late jobs have separate ones. */
   readonly #batchers = new Map<string, Batcher>();
@@ -37,8 +37,8 @@ export class Submitter {
   #jobs = 0;
   #bytes = 0;
 
-  constructor(parts: CallParts, settings: SubmitterSettings) {
-    this.#parts = parts;
+  constructor(deps: CallDeps, settings: SubmitterSettings) {
+    this.#deps = deps;
     this.#settings = settings;
   }
 
@@ -72,7 +72,7 @@ export class Submitter {
     }
     this.#jobs++;
     this.#bytes += job.bytes.length;
-    this.#batcherTo(`${job.late ? 'late ' : ''}${this.#parts.router.ownerOf(job.nodeGroup) ?? ''}`).add(job);
+    this.#batcherTo(`${job.late ? 'late ' : ''}${this.#deps.router.ownerOf(job.nodeGroup) ?? ''}`).add(job);
   }
 
   /** Resolves when all submitted jobs have their answers. */
@@ -87,10 +87,10 @@ export class Submitter {
     for (const [other, idle] of this.#batchers) if (idle.isIdle) this.#batchers.delete(other);
     const batcher = new Batcher({
       send: (jobs) => this.#send(jobs),
-      clock: this.#parts.clock,
-      maxInFlight: callsInFlight,
-      maxJobs: callJobs,
-      maxBytes: callBytes,
+      clock: this.#deps.clock,
+      maxInFlight: maxCallsInFlight,
+      maxJobs: maxJobsPerCall,
+      maxBytes: maxBytesPerCall,
       windowMs,
     });
     this.#batchers.set(name, batcher);
@@ -100,7 +100,7 @@ export class Submitter {
   async #send(jobs: PendingJob[]): Promise<void> {
     const { outbox, timeoutMs } = this.#settings;
     try {
-      const unsent = await sendBatch(this.#parts, jobs, timeoutMs);
+      const unsent = await sendBatch(this.#deps, jobs, timeoutMs);
       if (unsent.jobs.length > 0 && outbox !== undefined) outbox.addUnsent(unsent.jobs);
       else for (const job of unsent.jobs) job.sink.settle(job.index, rejected(job, unsent.why));
     } catch (error) {

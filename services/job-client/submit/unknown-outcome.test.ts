@@ -2,7 +2,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Reason } from '../../../shared/errors/reasons.js';
 import { rejectedResult } from '../../../shared/grpc/submit-refusal.js';
-import { FakeTracker } from '../../../test/kit/fake-tracker-for-clients.js';
+import { FakeTrackerForClients } from '../../../test/kit/fake-tracker-for-clients.js';
 import { lastingPort } from '../../../test/kit/ports.js';
 import { JobClient } from '../job-client.js';
 
@@ -14,8 +14,8 @@ function connect(address: string, submitTimeout: number): JobClient {
   return client;
 }
 
-async function start(submitTimeout = 60_000): Promise<{ tracker: FakeTracker; client: JobClient }> {
-  const tracker = await new FakeTracker().start();
+async function start(submitTimeout = 60_000): Promise<{ tracker: FakeTrackerForClients; client: JobClient }> {
+  const tracker = await new FakeTrackerForClients().start();
   onTestFinished(() => tracker.stop());
   return { tracker, client: connect(tracker.address, submitTimeout) };
 }

@@ -1,20 +1,27 @@
 import type { ServiceError } from '@grpc/grpc-js';
 import { mayBeStoredKey, reasonKey } from '../../../shared/errors/grpc-status.js';
 import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { isPassing } from '../discover/owner-search.js';
+import { isTransient } from '../discover/owner-search.js';
 
 /** Reasons with which a server may end a call after it has begun to store the jobs. */
-const afterStoring = new Set(['INTERNAL', 'DEADLINE_PASSED', 'CANCELLED', 'NO_TRACKER', 'STORE_FAILED', 'STALE_EPOCH']);
+const unknownOutcomeReasons = new Set([
+  'INTERNAL',
+  'DEADLINE_PASSED',
+  'CANCELLED',
+  'NO_TRACKER',
+  'STORE_FAILED',
+  'STALE_EPOCH',
+]);
 
 /** Texts of the gRPC library for a call that never left this process. */
-const neverSent = /^(No connection established|Name resolution failed)/;
+const neverSentMessage = /^(No connection established|Name resolution failed)/;
 
 /** Whether the jobs of a failed call may be stored. False only if it was never sent, or a server has refused it. */
 export function mayCallHaveStored(error: unknown): boolean {
   const { metadata, details = '' } = error as Partial<ServiceError>;
   if (metadata?.get(mayBeStoredKey).length) return true;
   const reason = metadata?.get(reasonKey)[0]?.toString();
-  return reason === undefined ? !neverSent.test(details) : afterStoring.has(reason);
+  return reason === undefined ? !neverSentMessage.test(details) : unknownOutcomeReasons.has(reason);
 }
 
 /** Whether a job with this answer may be stored although it is REJECTED. */
@@ -22,5 +29,5 @@ export function mayResultBeStored({ outcome, reason, may_be_stored, may_repeat }
   if (outcome !== 'SUBMIT_OUTCOME_REJECTED') return false;
   if (may_be_stored || reason === 'INTERNAL') return true;
   // Servers before 0.15 do not set may_be_stored. For these reasons, a missing may_repeat means the same.
-  return !may_repeat && (isPassing(reason) || reason === 'DISK_LOW' || reason === 'FAIL_STORE_FULL');
+  return !may_repeat && (isTransient(reason) || reason === 'DISK_LOW' || reason === 'FAIL_STORE_FULL');
 }

@@ -14,7 +14,7 @@ import { type Destination, Targets } from './targets.js';
 const maxInsertedCharacters = 128 * 1024;
 
 /** Places where a secret can be referenced, with the values that each allows. */
-const places = {
+const referencePlaces = {
   environment: { form: /^[^\0]*$/, rule: 'NUL' },
   headers: { form: headerForm, rule: 'a line break or a character outside Latin-1' },
   metadata: { form: metadataForm, rule: 'a line break or a character outside ASCII' },
@@ -45,8 +45,8 @@ export class AttemptSecrets {
   }
 
   /** Replaces the references in variables, headers or metadata with their values. Throws DoNotRetry. */
-  fill(place: keyof typeof places, texts: Readonly<Record<string, string>>): Record<string, string> {
-    const { form, rule } = places[place];
+  fill(place: keyof typeof referencePlaces, texts: Readonly<Record<string, string>>): Record<string, string> {
+    const { form, rule } = referencePlaces[place];
     const filled = Object.entries(texts).map(([key, text]): [string, string] => [
       key,
       this.#replace(text, `${place}.${key}`, ({ name, value }) => {

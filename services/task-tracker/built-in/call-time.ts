@@ -8,7 +8,7 @@ export interface CallLimits {
   response_timeout: number;
 }
 
-export const limitOf = {
+export const timeoutOf = {
   connect: ({ connect_timeout: limit }: CallLimits): number => limit || 10_000,
   response: ({ response_timeout: limit }: CallLimits): number => limit || 60_000,
 };

@@ -8,7 +8,7 @@ import { noSecrets, type Secrets } from '../../../shared/secrets/secrets-file.js
 import type { Clock } from '../../../shared/time/clock.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
 import type { Runner, RunnerContext } from '../run/runner.js';
-import { limitOf, withTimeLimit } from './call-time.js';
+import { timeoutOf, withTimeLimit } from './call-time.js';
 import { asCutResult, maxKeptCharacters } from './cut-result.js';
 import { cancelOn } from './grpc-reflection.js';
 import { readSchema } from './grpc-schema.js';
@@ -19,7 +19,7 @@ import { requireSendable } from './sendable-headers.js';
 import type { Destination } from './targets.js';
 
 /** Status codes for which a retry does not help. */
-const lasting = new Set<status>([
+const permanentCodes = new Set<status>([
   status.INVALID_ARGUMENT,
   status.NOT_FOUND,
   status.ALREADY_EXISTS,
@@ -30,10 +30,10 @@ const lasting = new Set<status>([
   status.UNAUTHENTICATED,
 ]);
 /** Prefix of the error with which grpc-js drops a response that is too large. */
-const tooLarge = /^Received message (?:that decompresses to a size )?larger than/;
+const tooLargeMessage = /^Received message (?:that decompresses to a size )?larger than/;
 const probeTimeoutMs = 1_000;
 /** Content types of payloads that are sent without conversion. */
-const encoded = /^application\/(x-|vnd\.google\.)?protobuf\b/;
+const protobufContentType = /^application\/(x-|vnd\.google\.)?protobuf\b/;
 
 /** Makes the runner of jobs with a gRPC call. */
 export function grpcCallRunner(routes: Routes, clock: Clock, known: Secrets = noSecrets): Runner {
@@ -45,7 +45,7 @@ export function grpcCallRunner(routes: Routes, clock: Clock, known: Secrets = no
     const call = { ...given, metadata: secrets.fill('metadata', given.metadata) };
     const target = targetOf(call.address);
     const route = await withTimeLimit(
-      { clock, signal, limitMs: limitOf.connect(call), what: `finding the address of ${target.host}` },
+      { clock, signal, limitMs: timeoutOf.connect(call), what: `finding the address of ${target.host}` },
       () => routes.find(target),
     );
     secrets.requireTarget(route);
@@ -53,7 +53,7 @@ export function grpcCallRunner(routes: Routes, clock: Clock, known: Secrets = no
     const client = clientOf(route, call, routes, tunnels);
     const began = clock.monotonic();
     try {
-      await connected(client, call, route, [signal, tunnels.signal], clock);
+      await waitForConnection(client, call, route, [signal, tunnels.signal], clock);
       const answer = await answerOf(client, call, context, clock);
       return answer.length > maxKeptCharacters
         ? asCutResult(answer.slice(0, maxKeptCharacters), secrets.mask, Buffer.byteLength(answer))
@@ -94,7 +94,7 @@ function clientOf(route: Route, call: GrpcCall__Output, routes: Routes, tunnels:
 }
 
 /** Waits for a connection, through failed tries, until the connect timeout or a signal. Throws RunFailed with the cause. */
-async function connected(
+async function waitForConnection(
   client: Client,
   call: GrpcCall__Output,
   { proxy }: Route,
@@ -102,7 +102,7 @@ async function connected(
   clock: Clock,
 ): Promise<void> {
   const [signal] = signals;
-  const limitMs = limitOf.connect(call);
+  const limitMs = timeoutOf.connect(call);
   const failure = await new Promise<Error | undefined>((resolve) => {
     client.waitForReady(clock.now() + limitMs, resolve);
     for (const each of signals) cancelOn(each, { cancel: () => resolve(undefined) });
@@ -120,8 +120,8 @@ async function connected(
   // With TLS 1.3, a server refuses the client only after the handshake, and grpc-js then knows no cause.
   const isClosed = !call.plain_text && cause.startsWith('Failed to connect');
   const hint = isClosed ? '; the server may want a client certificate, see --connections' : '';
-  const way = `${call.plain_text ? '' : ' with TLS'}${proxy ? ` through the proxy ${formatAddress(proxy)}` : ''}`;
-  throw new RunFailed(`${call.address} cannot be reached${way}: ${cause}${hint}`);
+  const routeText = `${call.plain_text ? '' : ' with TLS'}${proxy ? ` through the proxy ${formatAddress(proxy)}` : ''}`;
+  throw new RunFailed(`${call.address} cannot be reached${routeText}: ${cause}${hint}`);
 }
 
 async function answerOf(
@@ -130,11 +130,11 @@ async function answerOf(
   { job, instanceId, scheduledTime, signal, log }: RunnerContext,
   clock: Clock,
 ): Promise<string> {
-  const deadline = clock.now() + limitOf.response(call);
+  const deadline = clock.now() + timeoutOf.response(call);
   const ofJob = new Metadata();
   for (const [name, value] of Object.entries(call.metadata))
     ofJob.set(name, name.endsWith('-bin') ? Buffer.from(value, 'base64') : value);
-  const schema = encoded.test(job.contentType)
+  const schema = protobufContentType.test(job.contentType)
     ? undefined
     : await readSchema(call.method, { client, metadata: ofJob, deadline, signal });
   const request = (await schema?.toRequest(job.text())) ?? job.payload;
@@ -168,7 +168,7 @@ function outcomeOf(error: unknown): Outcome {
   const { code, details } = error as Partial<ServiceError>;
   if (code === undefined) throw error;
   const message = `${status[code]}: ${details ?? ''}`;
-  if (code === status.RESOURCE_EXHAUSTED && tooLarge.test(details ?? '')) return Outcome.failed(message);
-  if (lasting.has(code)) return Outcome.failed(message);
+  if (code === status.RESOURCE_EXHAUSTED && tooLargeMessage.test(details ?? '')) return Outcome.failed(message);
+  if (permanentCodes.has(code)) return Outcome.failed(message);
   throw new RunFailed(message);
 }

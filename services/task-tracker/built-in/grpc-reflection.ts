@@ -56,7 +56,7 @@ export class ServerTypes {
     this.#add(await ask(this.#deps, { file_containing_symbol: symbol }));
     for (const { dependency } of files.values())
       for (const name of dependency) if (!files.has(name)) this.#add(await ask(this.#deps, { file_by_filename: name }));
-    return createFileRegistry(create(FileDescriptorSetSchema, { file: inOrder(files) }));
+    return createFileRegistry(create(FileDescriptorSetSchema, { file: sortByImports(files) }));
   }
 
   #add(descriptors: readonly Uint8Array[]): void {
@@ -76,7 +76,7 @@ function addJsonNames({ field: fields, nestedType }: DescriptorProto): void {
 }
 
 /** Sorts files after their imports, as a registry requires. */
-function inOrder(files: ReadonlyMap<string, FileDescriptorProto>): FileDescriptorProto[] {
+function sortByImports(files: ReadonlyMap<string, FileDescriptorProto>): FileDescriptorProto[] {
   const ordered = new Set<FileDescriptorProto>();
   const begun = new Set<string>();
   const add = (name: string): void => {
@@ -92,7 +92,7 @@ function inOrder(files: ReadonlyMap<string, FileDescriptorProto>): FileDescripto
 
 async function ask(deps: ReflectionDeps, asked: object): Promise<Uint8Array[]> {
   const bytes = Buffer.from(question.encode(question.fromObject(asked)).finish());
-  const received = (await stream(deps, 'v1', bytes)) ?? (await stream(deps, 'v1alpha', bytes));
+  const received = (await askReflection(deps, 'v1', bytes)) ?? (await askReflection(deps, 'v1alpha', bytes));
   if (received === undefined)
     throw new DoNotRetry(
       'the server has no reflection, so JSON cannot be converted; send the encoded request as payload, with the content type application/protobuf',
@@ -104,7 +104,7 @@ async function ask(deps: ReflectionDeps, asked: object): Promise<Uint8Array[]> {
 }
 
 /** Sends one request to one version of the service. Returns undefined if the server lacks that version. */
-function stream(
+function askReflection(
   { client, metadata, deadline, signal }: ReflectionDeps,
   version: string,
   bytes: Buffer,

@@ -40,7 +40,7 @@ export class OutputLog {
   /** The newest lines, which end the log. */
   #last: Line[] = [];
   #lastCharacters = 0;
-  #leftOut = 0;
+  #omitted = 0;
   /** The last line with content on standard output. */
   result = '';
 
@@ -59,7 +59,7 @@ export class OutputLog {
       open = withoutOverwritten(lines.pop() ?? '').slice(0, maxKeptCharacters);
       // After the first lines, only the last ones can be kept.
       const skipped = this.#isFull ? Math.max(lines.length - lastLines, 0) : 0;
-      this.#leftOut += skipped;
+      this.#omitted += skipped;
       const lastSkipped = lines.slice(0, skipped).findLast((line) => line.trim() !== '');
       if (lastSkipped !== undefined) this.#read(level, lastSkipped);
       for (const line of lines.slice(skipped)) this.#take(level, line);
@@ -81,7 +81,7 @@ export class OutputLog {
 
   /** Logs the buffered last lines. */
   end(): void {
-    if (this.#leftOut > 0) this.#log.warn(`${this.#leftOut} lines were left out here; the last ones follow`);
+    if (this.#omitted > 0) this.#log.warn(`${this.#omitted} lines were left out here; the last ones follow`);
     for (const { level, text, isLogged } of this.#last) if (!isLogged) this.#log[level](text);
   }
 
@@ -113,7 +113,7 @@ export class OutputLog {
     while (this.#last.length > lastLines || this.#lastCharacters > lastCharacters) {
       const dropped = this.#last.shift();
       this.#lastCharacters -= dropped?.text.length ?? 0;
-      if (dropped?.isLogged === false) this.#leftOut++;
+      if (dropped?.isLogged === false) this.#omitted++;
     }
   }
 }

@@ -12,7 +12,7 @@ export interface ProcessTree {
 const live = new Set<ProcessTree>();
 
 /** Kills the run's processes when this process exits. Call the returned function when the run is over. */
-export function endWithUs(tree: ProcessTree): () => void {
+export function killOnExit(tree: ProcessTree): () => void {
   if (live.size === 0) process.on('exit', killAll);
   live.add(tree);
   return () => {
@@ -28,17 +28,17 @@ function killAll(): void {
 /**
  * Ends all processes of a run: first by SIGTERM, then by SIGKILL. Resolves when none is left.
  *
- * @param politeMs time between the two in milliseconds
+ * @param killGraceMs time between the two in milliseconds
  * @returns the number of processes
  */
-export async function endProcesses(tree: ProcessTree, clock: Clock, politeMs: number): Promise<number> {
+export async function endProcesses(tree: ProcessTree, clock: Clock, killGraceMs: number): Promise<number> {
   const began = clock.monotonic();
   const asked = new Set<number>();
   for (let pauseMs = 5; ; pauseMs = Math.min(pauseMs * 2, 100)) {
     const left = processesOf(tree);
     if (left.length === 0) return asked.size;
-    const isPolite = clock.monotonic() - began < politeMs;
-    for (const pid of left) if (!isPolite || !asked.has(pid)) signal(pid, isPolite ? 'SIGTERM' : 'SIGKILL');
+    const isInGrace = clock.monotonic() - began < killGraceMs;
+    for (const pid of left) if (!isInGrace || !asked.has(pid)) signal(pid, isInGrace ? 'SIGTERM' : 'SIGKILL');
     for (const pid of left) asked.add(pid);
     await clock.sleep(pauseMs);
   }

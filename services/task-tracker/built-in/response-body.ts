@@ -8,7 +8,7 @@ import { maxKeptCharacters } from './cut-result.js';
 /** Maximum decompressed size. A few kilobytes can unpack to gigabytes, which would keep the worker busy. */
 const maxUnpackedBytes = 256 * 1024 * 1024;
 /** Error codes of zlib and Brotli for corrupt data, as opposed to truncated data. */
-const wrongData = /^(?:Z_DATA_ERROR|Z_NEED_DICT|ERR__ERROR_FORMAT_)/;
+const corruptDataCode = /^(?:Z_DATA_ERROR|Z_NEED_DICT|ERR__ERROR_FORMAT_)/;
 
 /** The body of a response as text. */
 export interface ResponseBody {
@@ -75,7 +75,7 @@ async function* unpacked(response: IncomingMessage): AsyncGenerator<Buffer> {
     }
   } catch (error) {
     // The server has done its work, which a retry would repeat.
-    if (status < 300 && wrongData.test((error as NodeJS.ErrnoException).code ?? ''))
+    if (status < 300 && corruptDataCode.test((error as NodeJS.ErrnoException).code ?? ''))
       throw new DoNotRetry(`the response (status ${status}) cannot be unpacked: ${messageOf(error)}`);
     throw error;
   }

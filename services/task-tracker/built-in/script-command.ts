@@ -82,10 +82,10 @@ export function commandOf(script: Script__Output, allowed: Allowed, searchPath: 
     throw new DoNotRetry(
       `script.folder is ${folder}; for a file of --allow-folders, it must be one of these folders or lie in one`,
     );
-  const strange = Object.keys(environment).find((name) => !/^JOB_\w+$/.test(name));
-  if (strange !== undefined)
+  const forbiddenName = Object.keys(environment).find((name) => !/^JOB_\w+$/.test(name));
+  if (forbiddenName !== undefined)
     throw new DoNotRetry(
-      `script.environment has ${strange}; for a file of --allow-folders, names must begin with JOB_, because others can change what a program does`,
+      `script.environment has ${forbiddenName}; for a file of --allow-folders, names must begin with JOB_, because others can change what a program does`,
     );
   return fileCommand(realpathSync(program), searchPath);
 }
@@ -119,15 +119,17 @@ const shown = (list: readonly string[]): string => (list.length === 0 ? '(none)'
 /** Whether the list has the program, by its name or its path. /bin/sh and /usr/bin/sh can be the same. */
 function isListed(program: string, file: string | undefined, { programs }: Allowed, searchPath: string): boolean {
   if (programs.includes(program)) return true;
-  const place = file && placeOf(file);
-  return place !== undefined && programs.some((each) => placeOf(findProgram(each, searchPath) ?? each) === place);
+  const place = file && withRealFolder(file);
+  return (
+    place !== undefined && programs.some((each) => withRealFolder(findProgram(each, searchPath) ?? each) === place)
+  );
 }
 
 /**
  * Resolves the links in a file's folder. The last link stays, because one file can be many programs, depending on the
  * name of its link.
  */
-function placeOf(file: string): string | undefined {
+function withRealFolder(file: string): string | undefined {
   const folder = isAbsolute(file) ? realPathOf(dirname(file)) : undefined;
   return folder && join(folder, basename(file));
 }
@@ -165,7 +167,7 @@ function textCommand(file: string, text: string): ScriptCommand {
   if (shebang === undefined) return command;
   const warning = `the #! line names ${shebang.program}, but the program of the job is ${file}`;
   if (basename(shebang.program) !== name) return { ...command, warning: `${warning}; the line has no effect` };
-  const isElsewhere = isAbsolute(shebang.program) && placeOf(shebang.program) !== placeOf(file);
+  const isElsewhere = isAbsolute(shebang.program) && withRealFolder(shebang.program) !== withRealFolder(file);
   return { ...withShebang(command, shebang), ...(isElsewhere && { warning }) };
 }
 

@@ -16,7 +16,7 @@ export interface ScriptPipes {
 /**
  * Shell script that holds three pipes as descriptors 4 to 6, prints its process id, and ends with its standard input.
  */
-const holdPipes = `{ : | { : | { : | { /bin/sh -c 'echo $$; read -r _' <&3; } 6<&0; } 5<&0; } 4<&0; } 3<&0`;
+const pipeHolderScript = `{ : | { : | { : | { /bin/sh -c 'echo $$; read -r _' <&3; } 6<&0; } 5<&0; } 4<&0; } 3<&0`;
 
 /**
  * Creates real pipes on Linux. Returns undefined elsewhere, where those of Node.js are sufficient.
@@ -27,7 +27,7 @@ const holdPipes = `{ : | { : | { : | { /bin/sh -c 'echo $$; read -r _' <&3; } 6<
  */
 export async function openPipes({ ids }: HostUser): Promise<ScriptPipes | undefined> {
   if (process.platform !== 'linux') return undefined;
-  const holder = spawn('/bin/sh', ['-c', holdPipes], { env: {}, cwd: '/', stdio: ['pipe', 'pipe', 'ignore'] });
+  const holder = spawn('/bin/sh', ['-c', pipeHolderScript], { env: {}, cwd: '/', stdio: ['pipe', 'pipe', 'ignore'] });
   const opened: number[] = [];
   try {
     await once(holder, 'spawn');

@@ -14,7 +14,7 @@ import { RunAborted, type Runner, type RunnerContext } from '../run/runner.js';
 import type { Allowed } from './allowed.js';
 import { maskedRunner } from './masked-runner.js';
 import { OutputLog, type OutputStream } from './output-log.js';
-import { endProcesses, endWithUs, type ProcessTree } from './process-tree.js';
+import { endProcesses, killOnExit, type ProcessTree } from './process-tree.js';
 import { RunFailed } from './run-failed.js';
 import { commandOf, runsOneOf } from './script-command.js';
 import { environmentOf, inheritedNames, runVariable } from './script-environment.js';
@@ -24,18 +24,18 @@ import { openPipes } from './script-pipes.js';
 import { type HostUser, userOf } from './script-user.js';
 
 /** Special exit codes from sysexits.h: bad data is not retried, a temporary failure is. */
-const badData = 65;
-const temporaryFailure = 75;
+const badDataExitCode = 65;
+const temporaryFailureExitCode = 75;
 /** Time that processes have for the last output after the program has ended, in milliseconds. */
 const lastOutputMs = 1_000;
 /**
  * Time to read that output when no process is left, in milliseconds. Only an undetected process can keep the pipe open.
  */
-const readMs = 10_000;
+const readTimeoutMs = 10_000;
 /** Time that programs have to end after a request, in milliseconds: usually, and when the worker is shut down. */
-const politeMs = { usual: 5_000, atShutdown: 2_000 };
+const killGraceMs = { usual: 5_000, atShutdown: 2_000 };
 /** Lines of output in the message of a failure. */
-const linesOfFailure = 10;
+const maxFailureLines = 10;
 
 /*
  * The way of one script:
@@ -79,7 +79,7 @@ export function scriptRunner(allowed: Allowed, clock: Clock, known: Secrets = no
 }
 
 /** A program that has been started. */
-interface Started {
+interface StartedProgram {
   pid: number;
   exit: Promise<Exit>;
   stdin: Writable;
@@ -93,7 +93,7 @@ async function start(
   { file, args, environment, folder }: Launch,
   user: HostUser,
   context: RunnerContext,
-): Promise<Started> {
+): Promise<StartedProgram> {
   const pipes = await openPipes(user).catch((error: unknown) => {
     context.log.warn(`the program cannot open /dev/stdin, /dev/stdout and /dev/stderr: ${messageOf(error)}`);
     return undefined;
@@ -117,7 +117,7 @@ async function start(
 async function run(
   context: RunnerContext,
   script: Script__Output,
-  { pid, exit, stdin, stdout, stderr }: Started,
+  { pid, exit, stdin, stdout, stderr }: StartedProgram,
   { mark, mask, clock }: { mark: string; mask: Mask; clock: Clock },
 ): Promise<string | Outcome | undefined> {
   const { job, log, signal } = context;
@@ -129,8 +129,8 @@ async function run(
   // A program need not read its input.
   stdin.on('error', () => undefined);
   stdin.end(job.payload, () => stdin.destroy());
-  const [code, killedBy] = await ended({ root: pid, mark }, { exit, isRead }, context, clock);
-  await atMost(isRead, clock, readMs);
+  const [code, killedBy] = await waitForExit({ root: pid, mark }, { exit, isRead }, context, clock);
+  await waitWithTimeout(isRead, clock, readTimeoutMs);
   for (const stream of [stdin, stdout, stderr]) stream.destroy();
   output.end();
   if (signal.aborted) throw signal.reason;
@@ -144,7 +144,7 @@ async function read(stream: Readable, lines: OutputStream): Promise<void> {
 }
 
 /** Waits for the last output, but not for a process that keeps the pipe open. */
-async function atMost(done: Promise<unknown>, clock: Clock, limitMs: number): Promise<void> {
+async function waitWithTimeout(done: Promise<unknown>, clock: Clock, limitMs: number): Promise<void> {
   const isDone = new AbortController();
   const time = clock.sleep(limitMs, isDone.signal).catch(() => undefined);
   await Promise.race([done, time]);
@@ -152,24 +152,24 @@ async function atMost(done: Promise<unknown>, clock: Clock, limitMs: number): Pr
 }
 
 /** Waits for the program to exit, then ends its remaining processes. An abort ends all of them at once. */
-async function ended(
+async function waitForExit(
   tree: ProcessTree,
   { exit, isRead }: { exit: Promise<Exit>; isRead: Promise<unknown> },
   { signal, log }: RunnerContext,
   clock: Clock,
 ): Promise<Exit> {
-  const isOver = endWithUs(tree);
+  const isOver = killOnExit(tree);
   let stopping: Promise<number> | undefined;
   const stop = (): void => {
     const isShutdown = signal.reason instanceof RunAborted && signal.reason.why === 'shutdown';
-    stopping ??= endProcesses(tree, clock, isShutdown ? politeMs.atShutdown : politeMs.usual);
+    stopping ??= endProcesses(tree, clock, isShutdown ? killGraceMs.atShutdown : killGraceMs.usual);
   };
   signal.addEventListener('abort', stop, { once: true });
   if (signal.aborted) stop();
   const how = await exit;
   signal.removeEventListener('abort', stop);
   if (stopping !== undefined) await stopping;
-  else await endLeft(isRead, tree, clock, log);
+  else await endRemainingProcesses(isRead, tree, clock, log);
   isOver();
   return how;
 }
@@ -177,14 +177,14 @@ async function ended(
 /**
  * Ends the remaining processes after a short delay, because those at the end of a pipe may still write the last lines.
  */
-async function endLeft(
+async function endRemainingProcesses(
   isRead: Promise<unknown>,
   tree: ProcessTree,
   clock: Clock,
   log: RunnerContext['log'],
 ): Promise<void> {
-  await atMost(isRead, clock, lastOutputMs);
-  const count = await endProcesses(tree, clock, politeMs.usual);
+  await waitWithTimeout(isRead, clock, lastOutputMs);
+  const count = await endProcesses(tree, clock, killGraceMs.usual);
   if (count > 0)
     log.warn(`the program left ${count} ${count === 1 ? 'process' : 'processes'} running, which were ended`);
 }
@@ -196,8 +196,8 @@ function outcomeOf(
 ): string | Outcome | undefined {
   if (code === 0) return output.result === '' ? undefined : output.result;
   const how = code === null ? `the program was ended by ${killedBy}` : `exit code ${code}`;
-  const message = [how, ...output.newest(linesOfFailure)].join('\n');
-  if (code === temporaryFailure) return Outcome.later(undefined, message);
-  if (code === badData) return Outcome.failed(message);
+  const message = [how, ...output.newest(maxFailureLines)].join('\n');
+  if (code === temporaryFailureExitCode) return Outcome.later(undefined, message);
+  if (code === badDataExitCode) return Outcome.failed(message);
   throw new RunFailed(message);
 }

@@ -9,7 +9,7 @@ import type { Clock } from '../../../shared/time/clock.js';
 import { DoNotRetry, Outcome, RetryLater } from '../run/outcome.js';
 import type { Runner, RunnerContext } from '../run/runner.js';
 import type { AttemptSecrets } from './attempt-secrets.js';
-import { limitOf, withTimeLimit } from './call-time.js';
+import { timeoutOf, withTimeLimit } from './call-time.js';
 import { asCutResult } from './cut-result.js';
 import { maskedRunner } from './masked-runner.js';
 import { startTls } from './network.js';
@@ -21,10 +21,10 @@ import { requireSendable } from './sendable-headers.js';
 import { destinationOf } from './targets.js';
 
 /** Characters of a response in the message of a failure. */
-const charactersOfFailure = 2_000;
+const maxFailureCharacters = 2_000;
 /** Status codes that ask the caller to try again later. */
-const busy = new Set([408, 425, 429, 503]);
-const redirects = new Set([301, 302, 303, 307, 308]);
+const tryLaterStatuses = new Set([408, 425, 429, 503]);
+const redirectStatuses = new Set([301, 302, 303, 307, 308]);
 
 interface Request {
   url: URL;
@@ -61,7 +61,7 @@ export function webCallRunner(routes: Routes, clock: Clock, known: Secrets = noS
       context.log.info(
         `${method} ${url.origin}${url.pathname}: ${status} in ${Math.round(clock.monotonic() - began)} ms`,
       );
-      if (!redirects.has(status) || location === '' || isExpected(status, call))
+      if (!redirectStatuses.has(status) || location === '' || isExpected(status, call))
         return outcomeOf(response, call, secrets.mask, clock);
       if (followed >= call.max_redirects)
         throw new DoNotRetry(
@@ -108,7 +108,7 @@ function redirected({ url, method, headers, body }: Request, { status, location 
   return { url: next, method, headers: { ...kept, ...ofBody, 'idempotency-key': key }, body };
 }
 
-interface Sending {
+interface ExchangeDeps {
   routes: Routes;
   /** Throws if the request must not take this route. */
   check: (route: Route) => void;
@@ -117,10 +117,10 @@ interface Sending {
   signal: AbortSignal;
 }
 
-async function send(request: Request, { routes, check, clock, call, signal }: Sending): Promise<Response> {
+async function send(request: Request, { routes, check, clock, call, signal }: ExchangeDeps): Promise<Response> {
   const { url } = request;
   const socket = await withTimeLimit(
-    { clock, signal, limitMs: limitOf.connect(call), what: `connecting to ${url.host}` },
+    { clock, signal, limitMs: timeoutOf.connect(call), what: `connecting to ${url.host}` },
     async (limited) => {
       const route = await routes.find(destinationOf(url));
       check(route);
@@ -130,7 +130,7 @@ async function send(request: Request, { routes, check, clock, call, signal }: Se
   );
   try {
     return await withTimeLimit(
-      { clock, signal, limitMs: limitOf.response(call), what: `the response of ${url.host}` },
+      { clock, signal, limitMs: timeoutOf.response(call), what: `the response of ${url.host}` },
       async (limited) => exchange(request, call.expected_text, { createConnection: () => socket, signal: limited }),
     );
   } finally {
@@ -181,13 +181,13 @@ function outcomeOf(
   mask: Mask,
   clock: Clock,
 ): string | Outcome {
-  const excerpt = (): string => (isCut ? mask.hideBeginning(text) : mask.hide(text)).slice(0, charactersOfFailure);
+  const excerpt = (): string => (isCut ? mask.hideBeginning(text) : mask.hide(text)).slice(0, maxFailureCharacters);
   if (isExpected(status, call)) {
     if (hasExpected) return isCut ? asCutResult(text, mask, bytes) : text || `status ${status}`;
     throw new RunFailed(`the response lacks the expected text\n${excerpt()}`);
   }
   const message = `status ${status}\n${excerpt()}`.trim();
-  if (busy.has(status)) throw new RetryLater(retryDelayOf(retryAfter, clock.now()), message);
+  if (tryLaterStatuses.has(status)) throw new RetryLater(retryDelayOf(retryAfter, clock.now()), message);
   if (status >= 400 && status < 500) return Outcome.failed(message);
   throw new RunFailed(message);
 }

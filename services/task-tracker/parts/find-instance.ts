@@ -5,7 +5,7 @@ import { maxRepeats } from '../../../shared/job/repeats.js';
 import type { OwnerCalls } from './owner-calls.js';
 
 /** Id and group of a job. */
-export interface Place {
+export interface JobRef {
   instance_id: string;
   node_group: string;
 }
@@ -17,7 +17,7 @@ export interface Place {
 export async function findInstance(
   calls: OwnerCalls,
   signal: AbortSignal,
-  place: Place,
+  place: JobRef,
 ): Promise<Instance__Output | undefined> {
   const found = await calls
     .call(signal, 'AdminService/GetInstance', { ...place, without_payload: true })

@@ -3,7 +3,7 @@ import type { OwnerCalls } from './owner-calls.js';
 
 /** Pauses between polls, in milliseconds. Polling is only the fallback for missed reports. */
 const firstPauseMs = 1_000;
-const longestPauseMs = 60_000;
+const maxPollPauseMs = 60_000;
 
 /** Lets one run sleep until the tracker reports on its steps or parts. */
 export class NewsWatch {
@@ -33,7 +33,7 @@ export class NewsWatch {
    * Waits for a report that has come since the last call. Resolves with false when it is time to poll instead; these pauses
    * grow. Rejects with the reason of the signal.
    */
-  async next(maxPauseMs: number = longestPauseMs): Promise<boolean> {
+  async next(maxPauseMs: number = maxPollPauseMs): Promise<boolean> {
     const signal = this.#signal;
     if (!this.#hasNews && !signal.aborted)
       await new Promise<void>((resolve) => {
@@ -49,7 +49,7 @@ export class NewsWatch {
     signal.throwIfAborted();
     const hasNews = this.#hasNews;
     this.#hasNews = false;
-    this.#pauseMs = hasNews ? firstPauseMs : Math.min(this.#pauseMs * 2, longestPauseMs);
+    this.#pauseMs = hasNews ? firstPauseMs : Math.min(this.#pauseMs * 2, maxPollPauseMs);
     return hasNews;
   }
 }

@@ -6,9 +6,9 @@ import type { UnaryCall } from '../../../shared/grpc/unary-call.js';
 import { backoffMs } from '../../../shared/time/backoff.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { StepNews } from './step-news.js';
-import { Turns } from './turns.js';
+import { Semaphore } from './semaphore.js';
 
-const callMs = 30_000;
+const callTimeoutMs = 30_000;
 /**
  * Maximum concurrent reads of one worker. Thousands of runs can wait for parts. If all of them asked together, as they
  * do after a takeover, their reads would time out at the store and be repeated forever.
@@ -16,7 +16,7 @@ const callMs = 30_000;
 const maxReads = 4;
 
 /** Status codes of transient failures: UNAVAILABLE, RESOURCE_EXHAUSTED, ABORTED, DEADLINE_EXCEEDED. */
-const passingCodes: ReadonlySet<number> = new Set([
+const transientCodes: ReadonlySet<number> = new Set([
   reasons.NOT_OWNER.code,
   reasons.TOO_MANY_CALLS.code,
   reasons.STALE_EPOCH.code,
@@ -24,8 +24,8 @@ const passingCodes: ReadonlySet<number> = new Set([
 ]);
 
 /** Whether the same call may succeed in a moment. */
-export function isPassing(reason: string): boolean {
-  return reason in reasons && passingCodes.has(reasons[reason as Reason].code);
+export function isTransient(reason: string): boolean {
+  return reason in reasons && transientCodes.has(reasons[reason as Reason].code);
 }
 
 /** A request in which submitted jobs are their bytes. */
@@ -48,7 +48,7 @@ export class OwnerCalls {
   /** Address of the work stream. The owner is found again from there when the one in use is lost. */
   readonly #home: { address: string };
   readonly #access: string | undefined;
-  readonly #reads = new Turns(maxReads);
+  readonly #reads = new Semaphore(maxReads);
   /** Connections by address. A group has few owners in the life of a worker. */
   readonly #open = new Map<string, Promise<Connection>>();
 
@@ -63,7 +63,7 @@ export class OwnerCalls {
   set address(address: string) {
     this.#address = address;
     this.#home.address = address;
-    this.news.lookAgain();
+    this.news.requestPoll();
   }
 
   /** Creates the calls to the owner of another group, which is found from this address. */
@@ -86,7 +86,7 @@ export class OwnerCalls {
       signal.throwIfAborted();
       try {
         const send = async (): Promise<unknown> =>
-          (await this.#connection()).send({ name, request }, this.clock.now() + callMs);
+          (await this.#connection()).send({ name, request }, this.clock.now() + callTimeoutMs);
         const isRead = name.startsWith('AdminService/');
         const response = (await (isRead ? this.#reads.run(signal, send) : send())) as ResponseOf<Name>;
         check?.(response);
@@ -94,7 +94,7 @@ export class OwnerCalls {
       } catch (error) {
         if (signal.aborted && error === signal.reason) throw error;
         const failure = fromGrpcError(error);
-        if (!isPassing(failure.reason)) throw failure;
+        if (!isTransient(failure.reason)) throw failure;
         this.#address = failure.owner || this.#home.address;
         await this.clock.sleep(backoffMs(tries, 50, 2_000), signal);
       }

@@ -17,15 +17,15 @@ import type { OwnerCalls } from './owner-calls.js';
 import { type Part, sendParts } from './send-parts.js';
 
 /** Limits of one call. Other jobs of the group wait for its commit. */
-const mostInBatch = 125;
-const mostBytes = 2 * 1024 * 1024;
+const maxBatchParts = 125;
+const maxBatchBytes = 2 * 1024 * 1024;
 /**
  * Batching window: the first part after this time is sent at once, so that a slow source does not wait for a full
  * batch.
  */
-const gatherMs = 200;
+const batchWindowMs = 200;
 /** Maximum concurrent calls. The tracker checks one while it stores the other. */
-const callsInFlight = 2;
+const maxCallsInFlight = 2;
 /** Results on one page. The tracker starts no job while it encodes a page. */
 const resultsPerPage = 100;
 /** Maximum pause between two listings of the unfinished parts, while they need polling. */
@@ -149,7 +149,7 @@ export class RunParts {
     let bytes = 0;
     let sentAt = clock.monotonic();
     const send = async (): Promise<void> => {
-      if (sending.length === callsInFlight) await sending.shift();
+      if (sending.length === maxCallsInFlight) await sending.shift();
       const sent = batch;
       [batch, bytes, sentAt] = [[], 0, clock.monotonic()];
       const call = sendParts(this.#calls, signal, sent).then((stored) =>
@@ -163,11 +163,11 @@ export class RunParts {
     for await (const part of parts) {
       signal.throwIfAborted();
       const added = partOf(part);
-      if (batch.length > 0 && bytes + added.bytes.length > mostBytes) await send();
+      if (batch.length > 0 && bytes + added.bytes.length > maxBatchBytes) await send();
       batch.push(added);
       bytes += added.bytes.length;
       count++;
-      if (batch.length === mostInBatch || clock.monotonic() - sentAt >= gatherMs) await send();
+      if (batch.length === maxBatchParts || clock.monotonic() - sentAt >= batchWindowMs) await send();
     }
     if (batch.length > 0) await send();
     await Promise.all(sending);

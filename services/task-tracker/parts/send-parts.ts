@@ -2,7 +2,7 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Reason } from '../../../shared/errors/reasons.js';
 import type { SubmitJobsResponse__Output } from '../../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';
 import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { isPassing, type OwnerCalls } from './owner-calls.js';
+import { isTransient, type OwnerCalls } from './owner-calls.js';
 
 /** A part to send. */
 export interface Part {
@@ -44,7 +44,7 @@ function requireOwner({ results }: SubmitJobsResponse__Output): void {
 function isTaken(name: string, result: SubmitResult__Output | undefined): boolean {
   const { outcome, reason = '', message } = result ?? {};
   if (outcome === 'SUBMIT_OUTCOME_ACCEPTED' || outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED') return true;
-  if (outcome !== 'SUBMIT_OUTCOME_REJECTED' || isPassing(reason)) return false;
+  if (outcome !== 'SUBMIT_OUTCOME_REJECTED' || isTransient(reason)) return false;
   if (reason === 'INSTANCE_ID_CONFLICT')
     throw new LtsError(reason, `part ${name} was added before with other content; give each part a name of its own`);
   throw new LtsError(reason as Reason, `part ${name} was refused: ${message}`);

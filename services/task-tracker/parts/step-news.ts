@@ -27,7 +27,7 @@ export class StepNews {
   }
 
   /** Makes all listeners poll, because reports may have been lost with the stream. */
-  lookAgain(): void {
+  requestPoll(): void {
     for (const listeners of this.#listeners.values()) for (const listener of listeners) listener(undefined);
   }
 }

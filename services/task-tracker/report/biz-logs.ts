@@ -6,12 +6,12 @@ import { keyOf } from '../session/attempts.js';
 import type { LineStore } from './line-store.js';
 import type { ResultStream } from './results.js';
 
-const mostLines = 10_000;
-const mostChars = 4 * 1024 * 1024;
-const mostPerFrame = 500;
-const mostCharsPerFrame = 256 * 1024;
+const maxWaitingLines = 10_000;
+const maxWaitingChars = 4 * 1024 * 1024;
+const maxLinesPerFrame = 500;
+const maxCharsPerFrame = 256 * 1024;
 /** Maximum unacknowledged frames, and waiting lines. */
-const mostInFlight = 4;
+const maxFramesInFlight = 4;
 /** Time without a stream after which lines go to the disk, in milliseconds. */
 const storeAfterMs = 1_000;
 
@@ -21,7 +21,7 @@ interface Frame {
   storedId: string | undefined;
 }
 
-export interface LinePorts {
+export interface BizLogsDeps {
   store: LineStore;
   clock: Clock;
 }
@@ -31,7 +31,7 @@ export interface LinePorts {
  * the disk. When that is full too, the oldest lines are dropped, and one line marks each run's loss.
  */
 export class BizLogs {
-  readonly #ports: LinePorts;
+  readonly #deps: BizLogsDeps;
   #waiting: LogLine[] = [];
   #chars = 0;
   #home: ResultStream | undefined;
@@ -41,8 +41,8 @@ export class BizLogs {
   readonly #dropped = new Map<string, { last: LogLine; count: number }>();
   #timer: Timer | undefined;
 
-  constructor(ports: LinePorts) {
-    this.#ports = ports;
+  constructor(deps: BizLogsDeps) {
+    this.#deps = deps;
   }
 
   /** Number of unacknowledged lines in memory. */
@@ -55,26 +55,26 @@ export class BizLogs {
   add(line: LogLine): void {
     this.#waiting.push(line);
     this.#chars += charsOf(line);
-    if (this.#waiting.length > mostLines || this.#chars > mostChars) this.#makeRoom();
+    if (this.#waiting.length > maxWaitingLines || this.#chars > maxWaitingChars) this.#makeRoom();
     if (this.#home === undefined) this.#storeSoon();
   }
 
   setHome(stream: ResultStream): void {
-    this.#takeBack();
+    this.#requeueInFlight();
     if (this.#home !== stream) this.#sequence = 0;
     this.#home = stream;
-    this.#ports.store.rewind();
+    this.#deps.store.rewind();
   }
 
   closed(stream: ResultStream): void {
     if (this.#home !== stream) return;
     this.#home = undefined;
-    this.#takeBack();
+    this.#requeueInFlight();
     if (this.#waiting.length > 0) this.#storeSoon();
   }
 
   nextFrame(stream: ResultStream): WorkRequest | undefined {
-    if (stream !== this.#home || this.#inFlight.size >= mostInFlight) return undefined;
+    if (stream !== this.#home || this.#inFlight.size >= maxFramesInFlight) return undefined;
     const frame = this.#nextStored() ?? this.#nextWaiting();
     if (frame === undefined) return undefined;
     const sequence = ++this.#sequence;
@@ -86,20 +86,20 @@ export class BizLogs {
     if (stream !== this.#home) return;
     const frame = this.#inFlight.get(ack.sequence);
     this.#inFlight.delete(ack.sequence);
-    if (frame?.storedId !== undefined) this.#ports.store.forget([frame.storedId]);
+    if (frame?.storedId !== undefined) this.#deps.store.forget([frame.storedId]);
   }
 
   /** Sends the lines of other incarnations that were added to the FailStore after `afterSeq`, like its own. */
   takeStored(afterSeq: number): void {
-    this.#ports.store.takeStored(afterSeq);
+    this.#deps.store.takeStored(afterSeq);
   }
 
   /** Writes all unacknowledged lines to the disk. */
   storeAll(): void {
-    this.#takeBack();
+    this.#requeueInFlight();
     while (this.#waiting.length > 0 || this.#dropped.size > 0) {
       const lines = this.#takeLines();
-      if (this.#ports.store.keep(lines)) continue;
+      if (this.#deps.store.keep(lines)) continue;
       this.#putBack(lines);
       return;
     }
@@ -111,7 +111,7 @@ export class BizLogs {
   }
 
   #nextStored(): Frame | undefined {
-    const stored = this.#ports.store.next();
+    const stored = this.#deps.store.next();
     return stored === undefined ? undefined : { lines: stored.lines, storedId: stored.id };
   }
 
@@ -122,7 +122,7 @@ export class BizLogs {
 
   /** Takes the oldest lines for one frame, loss markers first. */
   #takeLines(): LogLine[] {
-    const marks = [...this.#dropped.values()].slice(0, mostPerFrame).map(({ last, count }): LogLine => {
+    const marks = [...this.#dropped.values()].slice(0, maxLinesPerFrame).map(({ last, count }): LogLine => {
       this.#dropped.delete(keyOf(last.instance_id ?? '', last.attempt ?? 0));
       return {
         ...last,
@@ -131,13 +131,13 @@ export class BizLogs {
         truncated: true,
       };
     });
-    return [...marks, ...this.#takeWaiting(mostPerFrame - marks.length)];
+    return [...marks, ...this.#takeWaiting(maxLinesPerFrame - marks.length)];
   }
 
-  #takeWaiting(most: number): LogLine[] {
+  #takeWaiting(maxLines: number): LogLine[] {
     let count = 0;
     let chars = 0;
-    while (count < this.#waiting.length && count < most && chars < mostCharsPerFrame)
+    while (count < this.#waiting.length && count < maxLines && chars < maxCharsPerFrame)
       chars += charsOf(this.#waiting[count++]);
     this.#chars -= chars;
     return this.#waiting.splice(0, count);
@@ -149,7 +149,7 @@ export class BizLogs {
   }
 
   /** Requeues the sent but unacknowledged lines, ahead of the rest. */
-  #takeBack(): void {
+  #requeueInFlight(): void {
     const back = [...this.#inFlight.values()].flatMap(({ lines, storedId }) => (storedId === undefined ? lines : []));
     this.#inFlight = new Map();
     this.#putBack(back);
@@ -159,8 +159,8 @@ export class BizLogs {
   #makeRoom(): void {
     const goal = this.#waiting.length * 0.75;
     while (this.#waiting.length > goal) {
-      const lines = this.#takeWaiting(mostPerFrame);
-      if (!this.#ports.store.keep(lines)) for (const line of lines) this.#drop(line);
+      const lines = this.#takeWaiting(maxLinesPerFrame);
+      if (!this.#deps.store.keep(lines)) for (const line of lines) this.#drop(line);
     }
   }
 
@@ -170,11 +170,11 @@ export class BizLogs {
     if (dropped !== undefined) {
       dropped.last = line;
       dropped.count++;
-    } else if (this.#dropped.size < mostLines) this.#dropped.set(key, { last: line, count: 1 });
+    } else if (this.#dropped.size < maxWaitingLines) this.#dropped.set(key, { last: line, count: 1 });
   }
 
   #storeSoon(): void {
-    this.#timer ??= this.#ports.clock.after(
+    this.#timer ??= this.#deps.clock.after(
       storeAfterMs,
       () => {
         this.#timer = undefined;

@@ -24,7 +24,7 @@ export interface EndedBatch {
   details: Map<number, EndDetails>;
 }
 
-const width = 3;
+const numbersPerRow = 3;
 const plain: EndDetails = { outcome: 'ATTEMPT_OUTCOME_SUCCESS', message: '', truncated: false, retryAt: 0 };
 
 /** Collects ended runs into a batch. */
@@ -34,7 +34,7 @@ export class EndedBatchWriter {
 
   add({ handle, startedAt, endedAt, outcome, message, truncated, retryAt }: EndedRun): void {
     const isPlain = outcome === plain.outcome && message === '' && !truncated && retryAt === 0;
-    if (!isPlain) this.#details.set(this.#numbers.length / width, { outcome, message, truncated, retryAt });
+    if (!isPlain) this.#details.set(this.#numbers.length / numbersPerRow, { outcome, message, truncated, retryAt });
     this.#numbers.push(handle, startedAt, endedAt);
   }
 
@@ -48,7 +48,12 @@ export function readEnded(
   { numbers, details }: EndedBatch,
   take: (handle: number, startedAt: number, endedAt: number, details: EndDetails) => void,
 ): void {
-  for (let at = 0; at < numbers.length; at += width) {
-    take(numbers[at] as number, numbers[at + 1] as number, numbers[at + 2] as number, details.get(at / width) ?? plain);
+  for (let at = 0; at < numbers.length; at += numbersPerRow) {
+    take(
+      numbers[at] as number,
+      numbers[at + 1] as number,
+      numbers[at + 2] as number,
+      details.get(at / numbersPerRow) ?? plain,
+    );
   }
 }

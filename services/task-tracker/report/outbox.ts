@@ -6,7 +6,7 @@ import { EndedBatchWriter } from './ended-batch.js';
 /** Duration of a tick in milliseconds after which its results are sent before it ends. */
 const longTickMs = 5;
 /** Number of lines that are sent at once, however short the tick. */
-const manyLines = 256;
+const maxBufferedLines = 256;
 
 /** Collects the reports of all runs in one tick and posts them as one message at its end, or earlier in a long tick. */
 export class Outbox {
@@ -51,7 +51,7 @@ export class Outbox {
   line(line: RunLine): void {
     const lines = (this.#lines ??= []);
     lines.push(line);
-    if (lines.length >= manyLines) this.flush();
+    if (lines.length >= maxBufferedLines) this.flush();
     else this.#added(line.at);
   }
 

@@ -2,8 +2,8 @@ import type { AttemptProgress } from '../../../shared/grpc/generated/lts/v1/Atte
 import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 
-const betweenFramesMs = 100;
-const mostPerFrame = 1_000;
+const frameIntervalMs = 100;
+const maxLinesPerFrame = 1_000;
 
 /** The newest progress of each run, sent at most ten times a second. Never acked, never kept beyond the run. */
 export class ProgressBoard {
@@ -28,7 +28,7 @@ export class ProgressBoard {
 
   nextFrame(): WorkRequest | undefined {
     if (this.#entries.size === 0) return undefined;
-    const waitMs = this.#sentAt + betweenFramesMs - this.#clock.monotonic();
+    const waitMs = this.#sentAt + frameIntervalMs - this.#clock.monotonic();
     if (waitMs > 0) {
       this.#timer ??= this.#clock.after(
         waitMs,
@@ -43,7 +43,7 @@ export class ProgressBoard {
     this.#sentAt = this.#clock.monotonic();
     const entries: AttemptProgress[] = [];
     for (const [handle, entry] of this.#entries) {
-      if (entries.length === mostPerFrame) break;
+      if (entries.length === maxLinesPerFrame) break;
       entries.push(entry);
       this.#entries.delete(handle);
     }

@@ -10,19 +10,19 @@ import type { ResultStore } from './result-store.js';
 
 /** Time after which an unacknowledged result goes to the FailStore, in milliseconds. */
 const storeAfterMs = 1_000;
-const sweepEveryMs = 250;
-const mostPerFrame = 1_000;
-const mostCharsPerFrame = 256 * 1024;
+const sweepIntervalMs = 250;
+const maxLinesPerFrame = 1_000;
+const maxCharsPerFrame = 256 * 1024;
 /** Maximum unacknowledged results; beyond it the worker takes no more work. */
-const mostUnacked = 10_000;
-const mostUnackedChars = 32 * 1024 * 1024;
+const maxUnackedResults = 10_000;
+const maxUnackedChars = 32 * 1024 * 1024;
 
 /** The stream that results go to. */
 export interface ResultStream {
   readonly closed: boolean;
 }
 
-export interface ResultPorts {
+export interface ResultsDeps {
   attempts: Attempts;
   store: ResultStore;
   clock: Clock;
@@ -43,7 +43,7 @@ export interface ResultPorts {
  * streams still count, because they settle attempts and not places in a queue.
  */
 export class Results {
-  readonly #ports: ResultPorts;
+  readonly #deps: ResultsDeps;
   /** Unacknowledged attempts, oldest first. */
   readonly #unacked = new Set<Attempt>();
   #unackedChars = 0;
@@ -59,14 +59,14 @@ export class Results {
   /** Settled results that are still in the FailStore. They are deleted together. */
   #toForget: TaskResult[] = [];
 
-  constructor(ports: ResultPorts) {
-    this.#ports = ports;
+  constructor(deps: ResultsDeps) {
+    this.#deps = deps;
     this.takeStored(0);
   }
 
   /** Sends the results of other incarnations that were added to the FailStore after `afterSeq`, like its own. */
   takeStored(afterSeq: number): void {
-    for (const result of this.#ports.store.load(afterSeq)) this.#restore(result);
+    for (const result of this.#deps.store.load(afterSeq)) this.#restore(result);
   }
 
   /** Whether results of another incarnation are not settled yet. */
@@ -82,12 +82,12 @@ export class Results {
 
   /** Whether too many results are unacknowledged to take more work. */
   get overloaded(): boolean {
-    return this.#unacked.size >= mostUnacked || this.#unackedChars >= mostUnackedChars;
+    return this.#unacked.size >= maxUnackedResults || this.#unackedChars >= maxUnackedChars;
   }
 
   add(attempt: Attempt, result: TaskResult): void {
     attempt.result = result;
-    attempt.finishedAt = this.#ports.clock.monotonic();
+    attempt.finishedAt = this.#deps.clock.monotonic();
     this.#unacked.add(attempt);
     this.#unackedChars += sizeOf(result);
     this.#waiting.push(attempt);
@@ -119,7 +119,7 @@ export class Results {
     const results: TaskResult[] = [];
     const predecessors = new Set<string>();
     let chars = 0;
-    while (this.#at < this.#waiting.length && results.length < mostPerFrame && chars < mostCharsPerFrame) {
+    while (this.#at < this.#waiting.length && results.length < maxLinesPerFrame && chars < maxCharsPerFrame) {
       const attempt = this.#waiting[this.#at++] as Attempt;
       if (attempt.settled || attempt.result === undefined) continue;
       taken.push(attempt);
@@ -175,8 +175,8 @@ export class Results {
   #restore(result: TaskResult): void {
     const { instance_id: id = '', attempt: number = 0 } = result;
     // The run in this process reports the attempt itself; the stored copy stays in the FailStore.
-    if (this.#ports.attempts.byKey(keyOf(id, number)) !== undefined) return;
-    const attempt = this.#ports.attempts.note(id, number);
+    if (this.#deps.attempts.byKey(keyOf(id, number)) !== undefined) return;
+    const attempt = this.#deps.attempts.addWithoutRun(id, number);
     attempt.result = result;
     attempt.stored = true;
     this.#unacked.add(attempt);
@@ -187,14 +187,14 @@ export class Results {
   #settle(attempt: Attempt, refusal: ResultRefusal__Output | undefined): void {
     if (attempt.settled || attempt.result === undefined) return;
     if (refusal !== undefined)
-      this.#ports.log.debug('run.late', {
+      this.#deps.log.debug('run.late', {
         instanceId: attempt.instanceId,
         attempt: attempt.attempt,
         reason: refusal.reason,
       });
     this.#unacked.delete(attempt);
     this.#unackedChars -= sizeOf(attempt.result);
-    this.#ports.attempts.forget(attempt);
+    this.#deps.attempts.forget(attempt);
     if (!attempt.stored) return;
     this.#toForget.push(attempt.result);
     this.#armSweep();
@@ -202,13 +202,13 @@ export class Results {
 
   #retryLater(): void {
     if (this.#retry !== undefined) return;
-    this.#retry = this.#ports.clock.after(
+    this.#retry = this.#deps.clock.after(
       backoffMs(this.#refusedInARow++, 200, 2_000),
       () => {
         this.#retry = undefined;
         this.#waiting.push(...this.#deferred);
         this.#deferred = [];
-        this.#ports.onWaiting();
+        this.#deps.onWaiting();
       },
       { unref: true },
     );
@@ -216,11 +216,11 @@ export class Results {
 
   #armSweep(): void {
     if (this.#sweep !== undefined) return;
-    this.#sweep = this.#ports.clock.after(
-      sweepEveryMs,
+    this.#sweep = this.#deps.clock.after(
+      sweepIntervalMs,
       () => {
         this.#sweep = undefined;
-        const before = this.#ports.clock.monotonic() - storeAfterMs;
+        const before = this.#deps.clock.monotonic() - storeAfterMs;
         const old: Attempt[] = [];
         let young = false;
         for (const attempt of this.#unacked) {
@@ -239,14 +239,14 @@ export class Results {
 
   #store(attempts: readonly Attempt[]): boolean {
     if (attempts.length === 0) return true;
-    if (!this.#ports.store.keep(attempts.flatMap(({ result }) => result ?? []))) return false;
+    if (!this.#deps.store.keep(attempts.flatMap(({ result }) => result ?? []))) return false;
     for (const attempt of attempts) attempt.stored = true;
     return true;
   }
 
   #forgetSettled(): void {
     if (this.#toForget.length === 0) return;
-    this.#ports.store.forget(this.#toForget);
+    this.#deps.store.forget(this.#toForget);
     this.#toForget = [];
   }
 }

@@ -12,7 +12,7 @@ it('reports dead incarnations that Hello did not name, each once, when their res
   expect(takenOver.named()).toEqual(['a']);
   predecessors.push('b', 'c');
   expect(ended()).toEqual([]);
-  takenOver.look();
+  takenOver.checkPredecessors();
   expect([ended(), ended()]).toEqual([['c'], []]);
   owed.clear();
   expect([ended(), ended()]).toEqual([['b'], []]);
@@ -26,8 +26,8 @@ it('leaves those that were not reported by then to the next Hello', () => {
   );
   takenOver.named();
   predecessors.push('a');
-  takenOver.look();
+  takenOver.checkPredecessors();
   expect(takenOver.named()).toEqual(['a']);
-  takenOver.look();
+  takenOver.checkPredecessors();
   expect(takenOver.nextFrame()).toBeUndefined();
 });

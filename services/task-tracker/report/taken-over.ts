@@ -8,7 +8,7 @@ export class TakenOver {
   readonly #predecessors: () => readonly string[];
   readonly #owes: (incarnation: string) => boolean;
   #named: ReadonlySet<string> = new Set();
-  readonly #untold = new Set<string>();
+  readonly #unreported = new Set<string>();
 
   /** @param owes whether results of the incarnation are not settled yet */
   constructor(predecessors: () => readonly string[], owes: (incarnation: string) => boolean) {
@@ -20,18 +20,18 @@ export class TakenOver {
   named(): string[] {
     const all = [...this.#predecessors()];
     this.#named = new Set(all);
-    this.#untold.clear();
+    this.#unreported.clear();
     return all;
   }
 
   /** Checks for newly taken-over incarnations. */
-  look(): void {
-    for (const each of this.#predecessors()) if (!this.#named.has(each)) this.#untold.add(each);
+  checkPredecessors(): void {
+    for (const each of this.#predecessors()) if (!this.#named.has(each)) this.#unreported.add(each);
   }
 
   nextFrame(): WorkRequest | undefined {
-    const ended = [...this.#untold].filter((each) => !this.#owes(each));
-    for (const each of ended) this.#untold.delete(each);
+    const ended = [...this.#unreported].filter((each) => !this.#owes(each));
+    for (const each of ended) this.#unreported.delete(each);
     // The frame has no results, so its ack settles nothing, whatever its number.
     return ended.length === 0 ? undefined : { results: { sequence: 0, results: [], ended } };
   }

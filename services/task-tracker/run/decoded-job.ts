@@ -5,7 +5,7 @@ import { readText } from '../../../shared/text/read-text.js';
 import type { RunnerJob, Shard } from './runner.js';
 
 /** The single shard of a job without sharding. */
-const whole: Shard = { index: 0, count: 1, parameter: '' };
+const singleShard: Shard = { index: 0, count: 1, parameter: '' };
 
 /** A protobuf Job, presented with the library's field names. */
 export class DecodedJob implements RunnerJob {
@@ -82,7 +82,7 @@ export class DecodedJob implements RunnerJob {
   }
 
   get shard(): Shard {
-    const { index, count, parameter } = this.#job.shard ?? whole;
+    const { index, count, parameter } = this.#job.shard ?? singleShard;
     return { index, count, parameter };
   }
 
@@ -106,7 +106,7 @@ export class DecodedJob implements RunnerJob {
   }
 
   /** The fields of the job, if it must be split into shards. */
-  get toCut(): Job__Output | undefined {
+  get toShard(): Job__Output | undefined {
     return this.#job.sharding ? this.#job : undefined;
   }
 

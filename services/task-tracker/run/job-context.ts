@@ -13,7 +13,7 @@ import type { RunnerContext, RunnerJob, RunnerLog, Shard } from './runner.js';
 
 const maxProgressBytes = 1_024;
 
-export interface ContextPorts {
+export interface JobContextDeps {
   outbox: Outbox;
   clock: Clock;
   mastership: () => Mastership;
@@ -24,11 +24,11 @@ export interface ContextPorts {
 /** The context of one run. Costly members are created lazily. */
 export class JobContext implements RunnerContext {
   readonly #run: Run;
-  readonly #ports: ContextPorts;
+  readonly #deps: JobContextDeps;
 
-  constructor(run: Run, ports: ContextPorts) {
+  constructor(run: Run, deps: JobContextDeps) {
     this.#run = run;
-    this.#ports = ports;
+    this.#deps = deps;
   }
 
   get job(): RunnerJob {
@@ -85,7 +85,7 @@ export class JobContext implements RunnerContext {
   }
 
   get mastership(): Mastership {
-    return this.#ports.mastership();
+    return this.#deps.mastership();
   }
 
   get addParts(): RunnerContext['addParts'] {
@@ -98,7 +98,7 @@ export class JobContext implements RunnerContext {
 
   /** Calls to the owner, for the worker's own runners. */
   get calls(): OwnerCalls {
-    const { calls } = this.#ports;
+    const { calls } = this.#deps;
     if (calls === undefined) throw new LtsError('UNSUPPORTED', 'a thread of its own has no connection to the owner');
     return calls;
   }
@@ -113,7 +113,7 @@ export class JobContext implements RunnerContext {
 
   /** The parts of the run, for the worker's own runners. */
   get parts(): RunParts {
-    const { calls, outbox } = this.#ports;
+    const { calls, outbox } = this.#deps;
     if (calls === undefined)
       throw new LtsError('UNSUPPORTED', 'a runner with thread: true cannot add parts; leave thread out');
     const run = this.#run;
@@ -140,7 +140,7 @@ export class JobContext implements RunnerContext {
 
   get log(): RunnerLog {
     const run = this.#run;
-    run.log ??= new RunLog(run.facts.handle, this.#ports);
+    run.log ??= new RunLog(run.facts.handle, this.#deps);
     if (run.endedAt !== 0) run.log.close();
     return run.log;
   }
@@ -149,7 +149,7 @@ export class JobContext implements RunnerContext {
     return (fraction, text = '') => {
       if (this.#run.endedAt !== 0) return;
       const progress = Number.isFinite(fraction) ? Math.min(Math.max(fraction, 0), 1) : 0;
-      this.#ports.outbox.progress({
+      this.#deps.outbox.progress({
         handle: this.#run.facts.handle,
         progress,
         text: capText(String(text), maxProgressBytes).text,

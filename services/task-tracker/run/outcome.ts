@@ -63,10 +63,10 @@ shareClass(Outcome, 'Outcome', (value) => {
 });
 
 /** Maximum delay. A larger number can only be a timestamp. */
-const longestDelayMs = 366 * 86_400_000;
+const maxDelayMs = 366 * 86_400_000;
 
 function timeOf(when: RetryWhen): number {
-  if (typeof when === 'number' && when > longestDelayMs)
+  if (typeof when === 'number' && when > maxDelayMs)
     throw new RangeError(`${when} is more than 366 days from now; give a time as a Date, new Date(${when})`);
   const at =
     when instanceof Date

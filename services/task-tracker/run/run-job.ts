@@ -10,7 +10,7 @@ import type { Perform, RunnerTable } from './runner-table.js';
 import type { Run } from './run.js';
 import { settleReturned, settleThrown } from './settle.js';
 
-export interface RunPorts {
+export interface RunJobDeps {
   runners: RunnerTable;
   outbox: Outbox;
   clock: Clock;
@@ -28,39 +28,40 @@ export interface RunPorts {
  * All of it happens in one go when the runner returns at once; when it returns a promise, the last two steps follow when
  * that settles. Nothing here can throw: whatever the user's code does becomes the outcome.
  */
-export function runJob(run: Run, ports: RunPorts): void {
-  run.startedAt = ports.clock.now();
+export function runJob(run: Run, deps: RunJobDeps): void {
+  run.startedAt = deps.clock.now();
   let returned: unknown;
   try {
-    const perform = resolve(run, ports);
-    if (perform === undefined) return report(run, ports);
-    const { toCut, knownResult } = run.job;
+    const perform = findRunner(run, deps);
+    if (perform === undefined) return report(run, deps);
+    const { toShard, knownResult } = run.job;
     if (knownResult !== undefined) {
       settleReturned(run, knownResult);
-      return report(run, ports);
+      return report(run, deps);
     }
-    startTimeout(run, ports);
-    const context = new JobContext(run, ports);
+    startTimeout(run, deps);
+    const context = new JobContext(run, deps);
     // Runs in a runner's own thread have already passed this point on the main thread.
-    if (ports.calls !== undefined) {
+    if (deps.calls !== undefined) {
       warnOfTruncated(context);
       // The runner may add no parts this time, for example if it has marked its rows as taken. A workflow reads its
       // steps itself.
       if (run.facts.hasParts && !run.job.fields.workflow) context.parts.inherit();
     }
-    returned = toCut === undefined ? perform(context, run) : runShards(context, toCut, ports.runners.steps(toCut.type));
+    returned =
+      toShard === undefined ? perform(context, run) : runShards(context, toShard, deps.runners.steps(toShard.type));
   } catch (error) {
     settleThrown(run, error);
-    return report(run, ports);
+    return report(run, deps);
   }
   const later = isPromiseLike(returned) ? returned : run.parts?.finish(returned);
-  if (later !== undefined) return performLater(run, later, ports);
+  if (later !== undefined) return performLater(run, later, deps);
   settleReturned(run, returned);
-  report(run, ports);
+  report(run, deps);
 }
 
 /** Finds the runner for the job's type. Without one, the outcome lists the existing types. */
-function resolve(run: Run, { runners }: RunPorts): Perform | undefined {
+function findRunner(run: Run, { runners }: RunJobDeps): Perform | undefined {
   if (run.aborted !== undefined) {
     settleThrown(run, 'stopped before it began');
     run.startedAt = 0;
@@ -81,29 +82,29 @@ function warnOfTruncated(context: JobContext): void {
 }
 
 /** Starts the timeout in the stream thread, so that it also bounds a run that blocks this thread. */
-function startTimeout(run: Run, { outbox }: RunPorts): void {
+function startTimeout(run: Run, { outbox }: RunJobDeps): void {
   const limitMs = run.job.executionTimeoutMs;
   // The timeout applies to each shard, not to the whole job.
-  if (limitMs > 0 && run.job.toCut === undefined)
+  if (limitMs > 0 && run.job.toShard === undefined)
     outbox.begun({ handle: run.facts.handle, startedAt: run.startedAt, limitMs });
 }
 
-function performLater(run: Run, returned: PromiseLike<unknown>, ports: RunPorts): void {
+function performLater(run: Run, returned: PromiseLike<unknown>, deps: RunJobDeps): void {
   returned.then(
     (value) => {
       const rest = run.parts?.finish(value);
-      if (rest !== undefined) return performLater(run, rest, ports);
+      if (rest !== undefined) return performLater(run, rest, deps);
       settleReturned(run, value);
-      report(run, ports);
+      report(run, deps);
     },
     (error: unknown) => {
       settleThrown(run, error);
-      report(run, ports);
+      report(run, deps);
     },
   );
 }
 
-function report(run: Run, { clock, outbox, onEnd }: RunPorts): void {
+function report(run: Run, { clock, outbox, onEnd }: RunJobDeps): void {
   run.endedAt = clock.now();
   run.log?.close();
   outbox.ended(run);

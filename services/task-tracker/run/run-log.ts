@@ -20,7 +20,7 @@ export class RunLog implements RunnerLog {
   readonly warn = this.#writer('LOG_LEVEL_WARN');
   readonly error = this.#writer('LOG_LEVEL_ERROR');
   readonly #handle: number;
-  readonly #ports: { outbox: Outbox; clock: Clock };
+  readonly #deps: { outbox: Outbox; clock: Clock };
   #lines = 0;
   #characters = 0;
   /** The newest lines. Undefined until the first ones are used up. */
@@ -29,9 +29,9 @@ export class RunLog implements RunnerLog {
   #leftOut = 0;
   #isClosed = false;
 
-  constructor(handle: number, ports: { outbox: Outbox; clock: Clock }) {
+  constructor(handle: number, deps: { outbox: Outbox; clock: Clock }) {
     this.#handle = handle;
-    this.#ports = ports;
+    this.#deps = deps;
   }
 
   /** Sends the last lines. Code that outlives the run cannot write to its log afterwards. */
@@ -41,21 +41,21 @@ export class RunLog implements RunnerLog {
     const last = this.#last ?? [];
     if (this.#leftOut > 0)
       this.#mark(`${this.#leftOut} ${this.#leftOut === 1 ? 'line was' : 'lines were'} dropped here`, last[0]?.at);
-    for (const line of last) this.#ports.outbox.line(line);
+    for (const line of last) this.#deps.outbox.line(line);
   }
 
   #writer(level: LogLevel__Output): (first: unknown, second?: unknown) => void {
     return (first, second) => {
       if (this.#isClosed) return;
       const { text, truncated } = capText(textOf(first, second));
-      this.#write({ handle: this.#handle, at: this.#ports.clock.now(), level, text, truncated });
+      this.#write({ handle: this.#handle, at: this.#deps.clock.now(), level, text, truncated });
     };
   }
 
   #write(line: RunLine): void {
     if (this.#last === undefined) {
       this.#characters += line.text.length;
-      if (++this.#lines <= firstLines && this.#characters <= firstCharacters) return this.#ports.outbox.line(line);
+      if (++this.#lines <= firstLines && this.#characters <= firstCharacters) return this.#deps.outbox.line(line);
       this.#last = [];
       this.#mark(
         `a run may write ${firstLines} lines and ${firstCharacters / 1024} KiB; the last ${lastLines} follow when it has ended`,
@@ -69,8 +69,8 @@ export class RunLog implements RunnerLog {
     }
   }
 
-  #mark(text: string, at: number = this.#ports.clock.now()): void {
-    this.#ports.outbox.line({ handle: this.#handle, at, level: 'LOG_LEVEL_WARN', text, truncated: true });
+  #mark(text: string, at: number = this.#deps.clock.now()): void {
+    this.#deps.outbox.line({ handle: this.#handle, at, level: 'LOG_LEVEL_WARN', text, truncated: true });
   }
 }
 

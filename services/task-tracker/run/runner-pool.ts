@@ -5,11 +5,11 @@ import type { OwnerCalls } from '../parts/owner-calls.js';
 import type { Outbox } from '../report/outbox.js';
 import type { AbortReason } from '../session/messages.js';
 import { readTasks, type TaskBatch } from '../session/task-batch.js';
-import { runJob, type RunPorts } from './run-job.js';
+import { runJob, type RunJobDeps } from './run-job.js';
 import type { RunnerTable } from './runner-table.js';
 import { Run } from './run.js';
 
-export interface PoolPorts {
+export interface RunnerPoolDeps {
   runners: RunnerTable;
   outbox: Outbox;
   clock: Clock;
@@ -26,13 +26,13 @@ export interface PoolPorts {
  */
 export class RunnerPool {
   readonly #active = new Map<number, Run>();
-  readonly #ports: PoolPorts;
-  readonly #runPorts: RunPorts;
+  readonly #deps: RunnerPoolDeps;
+  readonly #runDeps: RunJobDeps;
 
-  constructor(ports: PoolPorts) {
-    this.#ports = ports;
-    const { runners, outbox, clock, mastership, calls } = ports;
-    this.#runPorts = { runners, outbox, clock, mastership, calls, onEnd: (run) => this.#end(run) };
+  constructor(deps: RunnerPoolDeps) {
+    this.#deps = deps;
+    const { runners, outbox, clock, mastership, calls } = deps;
+    this.#runDeps = { runners, outbox, clock, mastership, calls, onEnd: (run) => this.#end(run) };
   }
 
   #end(run: Run): void {
@@ -40,7 +40,7 @@ export class RunnerPool {
     this.#active.delete(handle);
     if (run.outcome !== 'ATTEMPT_OUTCOME_EXCEPTION' && run.outcome !== 'ATTEMPT_OUTCOME_FAILED') return;
     const outcome = run.outcome.slice('ATTEMPT_OUTCOME_'.length);
-    this.#ports.log.warn('run.failed', { instanceId, attempt, task: run.taskId, outcome, message: run.message });
+    this.#deps.log.warn('run.failed', { instanceId, attempt, task: run.taskId, outcome, message: run.message });
   }
 
   get running(): number {
@@ -56,8 +56,8 @@ export class RunnerPool {
     });
     const last = runs.at(-1);
     for (const run of runs) {
-      runJob(run, this.#runPorts);
-      if (run !== last) this.#ports.catchUp();
+      runJob(run, this.#runDeps);
+      if (run !== last) this.#deps.catchUp();
     }
   }
 

@@ -30,7 +30,7 @@ const maxTypes = 1_000;
 /** Makes the perform function of a runner with a thread of its own. */
 export type ThreadPerform = (type: string) => Perform;
 
-const reserved: ReadonlySet<string> = new Set(Object.values(builtInTypes));
+const reservedTypes: ReadonlySet<string> = new Set(Object.values(builtInTypes));
 
 /**
  * Checks the runners. Errors: CONFIG_INVALID, with every problem at once.
@@ -45,7 +45,7 @@ export function makeRunnerTable(
   if (typeof runners === 'function')
     return {
       types: [],
-      find: (type) => (type === builtInTypes.workflow ? workflow : reserved.has(type) ? builtIn[type] : runners),
+      find: (type) => (type === builtInTypes.workflow ? workflow : reservedTypes.has(type) ? builtIn[type] : runners),
       steps: () => ({}),
     };
   const problems: string[] = [];

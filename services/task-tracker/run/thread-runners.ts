@@ -10,9 +10,9 @@ import type { Run } from './run.js';
 import type { RunnerThreadSettings, ToRunnerThread } from './thread-messages.js';
 
 /** Time for which an aborted run may continue before its thread is terminated, in milliseconds. */
-const stopWithinMs = 2_000;
+const stopTimeoutMs = 2_000;
 
-export interface ThreadPorts {
+export interface ThreadRunnersDeps {
   /** URL of the module that exports the runners. */
   url: string;
   outbox: Outbox;
@@ -25,12 +25,12 @@ export interface ThreadPorts {
  * never more than slots; idle ones beyond the number of processors are ended.
  */
 export class ThreadRunners {
-  readonly #ports: ThreadPorts;
+  readonly #deps: ThreadRunnersDeps;
   readonly #all = new Set<RunnerThread>();
   readonly #idle: RunnerThread[] = [];
 
-  constructor(ports: ThreadPorts) {
-    this.#ports = ports;
+  constructor(deps: ThreadRunnersDeps) {
+    this.#deps = deps;
   }
 
   /** The perform function of a type. */
@@ -51,7 +51,7 @@ export class ThreadRunners {
   }
 
   #spawn(): RunnerThread {
-    const thread = new RunnerThread(this.#ports, () => this.#forget(thread));
+    const thread = new RunnerThread(this.#deps, () => this.#forget(thread));
     this.#all.add(thread);
     return thread;
   }
@@ -77,21 +77,21 @@ function loaderArguments(): string[] {
 }
 
 /** A run in a thread, awaited by the main thread. */
-interface Waiting {
+interface AwaitedRun {
   run: Run;
   resolve(): void;
   reject(error: Error): void;
 }
 
 class RunnerThread {
-  readonly #ports: ThreadPorts;
+  readonly #deps: ThreadRunnersDeps;
   readonly #worker: Worker;
-  #waiting: Waiting | undefined;
+  #waiting: AwaitedRun | undefined;
   alive = true;
 
-  constructor(ports: ThreadPorts, onGone: () => void) {
-    this.#ports = ports;
-    const workerData: RunnerThreadSettings = { url: ports.url };
+  constructor(deps: ThreadRunnersDeps, onGone: () => void) {
+    this.#deps = deps;
+    const workerData: RunnerThreadSettings = { url: deps.url };
     this.#worker = new Worker(new URL('runner-thread.js', import.meta.url), {
       workerData,
       execArgv: loaderArguments(),
@@ -109,11 +109,11 @@ class RunnerThread {
   }
 
   async run(type: string, run: Run): Promise<void> {
-    const { clock } = this.#ports;
+    const { clock } = this.#deps;
     let timer: Timer | undefined;
     const onAbort = (): void => {
       this.#post({ kind: 'abort', why: run.aborted ?? 'cancelled' });
-      timer = clock.after(stopWithinMs, () => void this.end(), { unref: true });
+      timer = clock.after(stopTimeoutMs, () => void this.end(), { unref: true });
     };
     try {
       await new Promise<void>((resolve, reject) => {
@@ -123,7 +123,7 @@ class RunnerThread {
           type,
           facts: run.facts,
           job: run.jobBytes.slice(),
-          mastership: this.#ports.mastership(),
+          mastership: this.#deps.mastership(),
         });
         run.signal.addEventListener('abort', onAbort, { once: true });
       });
@@ -146,7 +146,7 @@ class RunnerThread {
   #take(message: ToStream): void {
     const waiting = this.#waiting;
     if (message.kind !== 'report' || waiting === undefined) return;
-    const { outbox } = this.#ports;
+    const { outbox } = this.#deps;
     for (const line of message.lines ?? []) outbox.line(line);
     for (const progress of message.progress ?? []) outbox.progress(progress);
     if (message.ended === undefined) return;

@@ -51,10 +51,10 @@ export class Attempts {
   }
 
   /** Registers an attempt that does not run here, to hold its result. */
-  note(instanceId: string, attempt: number): Attempt {
-    const noted = newAttempt(0, keyOf(instanceId, attempt), instanceId, attempt, 0);
-    this.#byKey.set(noted.key, noted);
-    return noted;
+  addWithoutRun(instanceId: string, attempt: number): Attempt {
+    const added = newAttempt(0, keyOf(instanceId, attempt), instanceId, attempt, 0);
+    this.#byKey.set(added.key, added);
+    return added;
   }
 
   byHandle(handle: number): Attempt | undefined {
@@ -78,7 +78,7 @@ export class Attempts {
   }
 
   /** Attempts whose runners have not ended. */
-  get runningOnes(): IterableIterator<Attempt> {
+  get runningAttempts(): IterableIterator<Attempt> {
     return this.#byHandle.values();
   }
 

@@ -1,7 +1,7 @@
 import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.js';
 import type { Attempts } from './attempts.js';
 
-const mostPerChunk = 1_000;
+const maxAttemptsPerChunk = 1_000;
 
 /**
  * Builds the Inventory frames that answer this question with all attempts of the worker. The last one carries the end
@@ -14,10 +14,15 @@ export function inventoryFrames(attempts: Attempts, question: number, masterToke
     finished: result !== undefined,
   }));
   const frames: WorkRequest[] = [];
-  for (let from = 0; from === 0 || from < held.length; from += mostPerChunk) {
-    const end = from + mostPerChunk >= held.length;
+  for (let from = 0; from === 0 || from < held.length; from += maxAttemptsPerChunk) {
+    const end = from + maxAttemptsPerChunk >= held.length;
     frames.push({
-      inventory: { held: held.slice(from, from + mostPerChunk), end, question, master_token: end ? masterToken : 0 },
+      inventory: {
+        held: held.slice(from, from + maxAttemptsPerChunk),
+        end,
+        question,
+        master_token: end ? masterToken : 0,
+      },
     });
   }
   return frames;

@@ -2,10 +2,10 @@ import type { Clock } from '../../../shared/time/clock.js';
 import type { WorkerNode } from './worker-node.js';
 
 /** Maximum time for aborted runs to stop, in milliseconds. Then they are reported as interrupted. */
-const stopWithinMs = 3_000;
-const goodbyeWithinMs = 1_000;
+const stopTimeoutMs = 3_000;
+const goodbyeTimeoutMs = 1_000;
 /** Wait for acks before results go to the disk, in milliseconds. Acks usually come within it. */
-const soonMs = 300;
+const ackWaitMs = 300;
 
 /** Timeouts of a shutdown, in milliseconds. */
 export interface LeaveLimits {
@@ -30,32 +30,32 @@ export async function leave(node: WorkerNode, limits: LeaveLimits, clock: Clock)
   stopWaiting();
   const unsubscribe = node.onChange(stopWaiting);
   const idle = (): boolean => node.attempts.running === 0;
-  const isIdle = await until(node, idle, limits.graceMs, clock);
+  const isIdle = await waitUntil(node, idle, limits.graceMs, clock);
   unsubscribe();
   if (!isIdle) {
     node.abortAll('shutdown');
-    if (!(await until(node, idle, stopWithinMs, clock)))
+    if (!(await waitUntil(node, idle, stopTimeoutMs, clock)))
       node.giveUpRunning('the worker was shut down and the run did not stop');
   }
   const delivered = (): boolean => node.results.unacked === 0 && node.lines.unacked === 0;
-  const hopeless = (): boolean => node.link.owned === undefined;
+  const hasNoOwner = (): boolean => node.link.owned === undefined;
   node.pump();
-  await until(node, () => delivered() || hopeless(), Math.min(soonMs, limits.deliverMs), clock);
+  await waitUntil(node, () => delivered() || hasNoOwner(), Math.min(ackWaitMs, limits.deliverMs), clock);
   // After this a kill loses nothing.
   node.results.storeAll();
-  await until(node, () => delivered() || hopeless(), limits.deliverMs, clock);
+  await waitUntil(node, () => delivered() || hasNoOwner(), limits.deliverMs, clock);
   const session = node.link.owned;
   node.link.stop();
   if (session !== undefined && node.results.unacked === 0) {
     node.resign();
     session.leave();
-    await until(node, () => session.closed, goodbyeWithinMs, clock);
+    await waitUntil(node, () => session.closed, goodbyeTimeoutMs, clock);
   }
   node.close();
 }
 
 /** Waits for a condition. Resolves with whether it came true in time. */
-function until(node: WorkerNode, condition: () => boolean, limitMs: number, clock: Clock): Promise<boolean> {
+function waitUntil(node: WorkerNode, condition: () => boolean, limitMs: number, clock: Clock): Promise<boolean> {
   if (condition()) return Promise.resolve(true);
   return new Promise((resolve) => {
     const end = (met: boolean): void => {

@@ -8,7 +8,7 @@ import { isHeld } from '../../../shared/failstore/owner-lock.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { ThreadSettings } from './messages.js';
 
-const mostPerFolder = 1_000;
+const maxWorkersPerFolder = 1_000;
 
 /** Identity of this process: its node id and the FailStore of that node. */
 export interface NodeIdentity {
@@ -37,14 +37,18 @@ export function takeIdentity(settings: ThreadSettings, log: Logger): NodeIdentit
     const candidate = `${hostname().slice(0, 100)}-${place}-${number}`;
     const folder = join(dir, encodeURIComponent(candidate));
     // Opening a FailStore costs much more than this check, and blocks all streams of this process.
-    if (number < mostPerFolder && isHeld(folder)) continue;
-    const store = openFailStore({ ...options, nodeId: candidate, log: number < mostPerFolder ? quiet(log) : log });
-    if (store.folder === folder || number >= mostPerFolder) return { nodeId: candidate, store };
+    if (number < maxWorkersPerFolder && isHeld(folder)) continue;
+    const store = openFailStore({
+      ...options,
+      nodeId: candidate,
+      log: number < maxWorkersPerFolder ? quietLogger(log) : log,
+    });
+    if (store.folder === folder || number >= maxWorkersPerFolder) return { nodeId: candidate, store };
     store.close();
   }
 }
 
 /** Hides messages about folders of other workers, because they are no errors here. */
-function quiet(log: Logger): Logger {
+function quietLogger(log: Logger): Logger {
   return { ...log, warn: () => undefined };
 }

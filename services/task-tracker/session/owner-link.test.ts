@@ -11,7 +11,7 @@ import type { SessionHost, WorkSession } from './work-session.js';
 function setUp(): {
   link: OwnerLink;
   calls: string[];
-  noted: string[];
+  recorded: string[];
   clock: VirtualClock;
   own: (address: string) => void;
   fail: (error: LtsError) => void;
@@ -19,11 +19,11 @@ function setUp(): {
 } {
   const clock = new VirtualClock();
   const calls: string[] = [];
-  const noted: string[] = [];
+  const recorded: string[] = [];
   const lines: { event: string }[] = [];
   let owner: string | undefined;
   let listener = (): void => undefined;
-  const note = (address: string): void => {
+  const record = (address: string): void => {
     owner = address;
     listener();
   };
@@ -42,9 +42,9 @@ function setUp(): {
     trackers: ['proxy:1'],
     owners: {
       ownerOf: () => owner,
-      noteOwner: (_group, address) => note(address),
-      forgetOwner: () => void noted.push('forget'),
-      noteUnreachable: () => void noted.push('unreachable'),
+      noteOwner: (_group, address) => record(address),
+      forgetOwner: () => void recorded.push('forget'),
+      noteUnreachable: () => void recorded.push('unreachable'),
       onChange: (given) => {
         listener = given;
         return { close: () => undefined };
@@ -56,7 +56,7 @@ function setUp(): {
     log: { ...silentLogger, warn: (event: string, fields?: object) => void lines.push({ event, ...fields }) },
   });
   const fail = (error: LtsError): void => link.sessions[0]?.close(error);
-  return { link, calls, noted, clock, own: note, fail, lines };
+  return { link, calls, recorded, clock, own: record, fail, lines };
 }
 
 const unreachable = new LtsError('NO_TRACKER', 'connection refused');
@@ -142,15 +142,15 @@ describe('OwnerLink', () => {
   });
 
   it('trusts the map of a tracker that answers, until that has denied the group several times', async () => {
-    const { calls, noted, clock, own, fail } = setUp();
+    const { calls, recorded, clock, own, fail } = setUp();
     own('a:1');
     for (let tries = 1; tries <= 8; tries++) {
       fail(new LtsError('NOT_OWNER', 'there is no owner yet'));
       while (calls.length === tries) await clock.advance(10);
     }
-    expect(noted).toEqual([...Array.from({ length: 7 }, () => 'forget'), 'unreachable']);
+    expect(recorded).toEqual([...Array.from({ length: 7 }, () => 'forget'), 'unreachable']);
     fail(unreachable);
-    expect(noted.slice(8)).toEqual(['unreachable']);
+    expect(recorded.slice(8)).toEqual(['unreachable']);
   });
 
   it('tries again at once when a tracker sends a new map', () => {

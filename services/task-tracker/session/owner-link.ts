@@ -8,18 +8,18 @@ import type { WorkCall } from './work-call.js';
 import { type SessionHost, WorkSession } from './work-session.js';
 
 /** Refusals of a tracker while the group moves. */
-const moving: ReadonlySet<Reason> = new Set(['NOT_OWNER', 'LOADING']);
+const groupMovingReasons: ReadonlySet<Reason> = new Set(['NOT_OWNER', 'LOADING']);
 /** First pauses before another try. */
-const movingMs = 25;
-const brokenMs = 200;
+const movingPauseMs = 25;
+const brokenPauseMs = 200;
 /** Time for which a retired session may stay open for acks, in milliseconds. */
-const retiredForMs = 10_000;
+const retiredTimeoutMs = 10_000;
 /** Maximum tries of other owners in a row without a pause. */
-const quickTries = 3;
+const maxQuickTries = 3;
 /** Number of refusals in a row that name no other owner, after which the worker asks another tracker for the map. */
 const triesPerMap = 8;
 /** Interval between log messages about an owner that stays unreachable. */
-const logAgainMs = 30_000;
+const logIntervalMs = 30_000;
 
 /** The owners of groups. ClusterWatcher implements it. */
 export interface OwnerMap {
@@ -31,7 +31,7 @@ export interface OwnerMap {
   close(): void;
 }
 
-export interface LinkPorts {
+export interface OwnerLinkDeps {
   nodeGroup: string;
   /** The configured addresses of trackers. */
   trackers: readonly string[];
@@ -48,7 +48,7 @@ export interface LinkPorts {
  * its next owner is about to have it.
  */
 export class OwnerLink {
-  readonly #ports: LinkPorts;
+  readonly #deps: OwnerLinkDeps;
   readonly #host: SessionHost;
   readonly #subscription: Subscription;
   #current: WorkSession | undefined;
@@ -59,13 +59,13 @@ export class OwnerLink {
   /** Time at which a lost session was last logged, in monotonic milliseconds. */
   #loggedAt = -Infinity;
   /** Whether this object caused the current change of routes. */
-  #noting = false;
+  #isRecordingOwner = false;
   #stopped = false;
 
-  constructor(host: SessionHost, ports: LinkPorts) {
+  constructor(host: SessionHost, deps: OwnerLinkDeps) {
     this.#host = host;
-    this.#ports = ports;
-    this.#subscription = ports.owners.onChange(() => this.#routesChanged());
+    this.#deps = deps;
+    this.#subscription = deps.owners.onChange(() => this.#routesChanged());
   }
 
   get sessions(): WorkSession[] {
@@ -79,11 +79,11 @@ export class OwnerLink {
 
   /** Opens a session to the owner when there is none, or when it has moved. */
   follow(): void {
-    const { owners, nodeGroup, clock, log } = this.#ports;
+    const { owners, nodeGroup, clock, log } = this.#deps;
     const address = owners.ownerOf(nodeGroup);
     if (this.#stopped || address === undefined || this.#current?.address === address) return;
     // Trackers that name each other as the owner must not keep us spinning.
-    if (this.#pause !== undefined && (this.#pause.address === address || this.#tries > quickTries)) return;
+    if (this.#pause !== undefined && (this.#pause.address === address || this.#tries > maxQuickTries)) return;
     // When this session closes, the worker checks again. A tracker that shuts down closes it itself. One that was left
     // because of an outdated map does not, and its frames were dropped since, so it must ask again.
     const former = [...this.#retired.keys()].find((session) => session.address === address);
@@ -92,10 +92,10 @@ export class OwnerLink {
     this.#pause?.timer.cancel();
     this.#pause = undefined;
     try {
-      this.#current = new WorkSession(address, this.#ports.open, this.#host, clock);
+      this.#current = new WorkSession(address, this.#deps.open, this.#host, clock);
     } catch (error) {
       log.error('stream.lost', { stream: 'Work', address, error });
-      this.#pauseBefore(address, brokenMs);
+      this.#pauseBefore(address, brokenPauseMs);
     }
   }
 
@@ -103,7 +103,7 @@ export class OwnerLink {
   drained(session: WorkSession, owner: string): void {
     session.drained = true;
     this.retire(session);
-    if (owner !== '') this.#noteOwner(owner);
+    if (owner !== '') this.#recordOwner(owner);
     this.follow();
   }
 
@@ -114,7 +114,7 @@ export class OwnerLink {
     if (session.retired || session.closed) return;
     session.retired = true;
     if (this.#current === session) this.#current = undefined;
-    const timer = this.#ports.clock.after(retiredForMs, () => this.#endRetired(session), { unref: true });
+    const timer = this.#deps.clock.after(retiredTimeoutMs, () => this.#endRetired(session), { unref: true });
     this.#retired.set(session, timer);
   }
 
@@ -126,22 +126,22 @@ export class OwnerLink {
 
   /** Handles a session that has closed. */
   closed(session: WorkSession, error: LtsError): void {
-    const { owners, log, clock } = this.#ports;
+    const { owners, log, clock } = this.#deps;
     const { address, owned, retired, drained } = session;
     this.#retired.get(session)?.cancel();
     this.#retired.delete(session);
     if (this.#current === session) this.#current = undefined;
     if (this.#stopped) return;
-    const advice = owned || moving.has(error.reason) ? {} : this.#adviceFor(address);
+    const advice = owned || groupMovingReasons.has(error.reason) ? {} : this.#adviceFor(address);
     const fields = { stream: 'Work', address, retired, reason: error.reason, why: error.message, ...advice };
     const now = clock.monotonic();
-    if (!retired && (owned || this.#tries === 0 || now - this.#loggedAt >= logAgainMs)) {
+    if (!retired && (owned || this.#tries === 0 || now - this.#loggedAt >= logIntervalMs)) {
       this.#loggedAt = now;
       log.warn('stream.lost', fields);
     } else log.debug('stream.lost', fields);
     if (this.#current === undefined && (!retired || drained))
-      this.#pauseBefore(address, moving.has(error.reason) ? movingMs : brokenMs);
-    if (error.reason === 'NOT_OWNER' && error.owner !== undefined) this.#noteOwner(error.owner);
+      this.#pauseBefore(address, groupMovingReasons.has(error.reason) ? movingPauseMs : brokenPauseMs);
+    if (error.reason === 'NOT_OWNER' && error.owner !== undefined) this.#recordOwner(error.owner);
     // The tracker is alive and the group has no owner yet. After some tries its map may be outdated.
     else if (error.reason === 'NOT_OWNER' && this.#tries % triesPerMap !== 0) owners.forgetOwner(address);
     else if (!retired && error.reason !== 'LOADING') owners.noteUnreachable(address);
@@ -152,7 +152,7 @@ export class OwnerLink {
    * Returns the advice for an unreachable owner. Workers connect to its advertised address, not to the configured one.
    */
   #adviceFor(address: string): { advice?: string } {
-    const { trackers } = this.#ports;
+    const { trackers } = this.#deps;
     if (trackers.length === 0 || trackers.includes(address)) return {};
     return {
       advice: `the tracker at ${trackers.join(', ')} advertises the address ${address}; if this worker cannot reach that, start the tracker with another --advertise`,
@@ -168,7 +168,7 @@ export class OwnerLink {
 
   /** Handles new routes. They come from a live tracker, so no pause is needed. */
   #routesChanged(): void {
-    if (!this.#noting) {
+    if (!this.#isRecordingOwner) {
       this.#tries = 0;
       this.#pause?.timer.cancel();
       this.#pause = undefined;
@@ -176,10 +176,10 @@ export class OwnerLink {
     this.follow();
   }
 
-  #noteOwner(address: string): void {
-    this.#noting = true;
-    this.#ports.owners.noteOwner(this.#ports.nodeGroup, address);
-    this.#noting = false;
+  #recordOwner(address: string): void {
+    this.#isRecordingOwner = true;
+    this.#deps.owners.noteOwner(this.#deps.nodeGroup, address);
+    this.#isRecordingOwner = false;
   }
 
   #endRetired(session: WorkSession): void {
@@ -188,7 +188,7 @@ export class OwnerLink {
 
   #pauseBefore(address: string, firstMs: number): void {
     this.#pause?.timer.cancel();
-    const timer = this.#ports.clock.after(backoffMs(this.#tries++, firstMs, 2_000), () => {
+    const timer = this.#deps.clock.after(backoffMs(this.#tries++, firstMs, 2_000), () => {
       this.#pause = undefined;
       this.follow();
     });

@@ -1,9 +1,9 @@
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 
-const everyMs = 500;
+const pulseIntervalMs = 500;
 /** Time without an answer that is still normal. */
-const toleratedMs = 1_000;
+const maxSilenceMs = 1_000;
 
 /** Pings the thread that runs tasks periodically, to detect that it is blocked. */
 export class RunnerWatchdog {
@@ -26,7 +26,7 @@ export class RunnerWatchdog {
   get blockedMs(): number {
     if (this.#askedAt === undefined) return 0;
     const silentMs = this.#clock.monotonic() - this.#askedAt;
-    return silentMs > toleratedMs ? Math.round(silentMs) : 0;
+    return silentMs > maxSilenceMs ? Math.round(silentMs) : 0;
   }
 
   answered(): void {
@@ -43,16 +43,16 @@ export class RunnerWatchdog {
 
   #next(): void {
     this.#timer = this.#clock.after(
-      everyMs,
+      pulseIntervalMs,
       () => {
-        this.#look();
+        this.#check();
         this.#next();
       },
       { unref: true },
     );
   }
 
-  #look(): void {
+  #check(): void {
     if (this.#askedAt === undefined) {
       this.#askedAt = this.#clock.monotonic();
       this.#ask();

@@ -8,7 +8,7 @@ import { Deadlines } from './deadlines.js';
  * Minimum wait for the end of a stopped run in milliseconds. By default it is the run's own time limit, if that is
  * longer.
  */
-const leastWaitMs = 60_000;
+const minStopWaitMs = 60_000;
 
 /** The end of an attempt whose run was asked to stop. */
 export interface StopOutcome {
@@ -16,7 +16,7 @@ export interface StopOutcome {
   message: string;
 }
 
-interface Stopping {
+interface StopState {
   end: StopOutcome;
   /** Monotonic time of the stop request. */
   since: number;
@@ -33,7 +33,7 @@ interface Stopping {
 export class StoppingRuns {
   readonly #clock: Clock;
   readonly #waitMs: number | undefined;
-  readonly #runs = new Map<Attempt, Stopping>();
+  readonly #runs = new Map<Attempt, StopState>();
   /** Runs whose attempts were reported although their code continues. */
   readonly #givenUp = new Set<Attempt>();
   readonly #deadlines: Deadlines<Attempt>;
@@ -67,7 +67,7 @@ export class StoppingRuns {
   /** Registers a run that was asked to stop. The first reason counts. */
   add(attempt: Attempt, end: StopOutcome): void {
     if (this.#runs.has(attempt) || !attempt.running) return;
-    const waitMs = this.#waitMs ?? Math.max(attempt.limit?.limitMs ?? 0, leastWaitMs);
+    const waitMs = this.#waitMs ?? Math.max(attempt.limit?.limitMs ?? 0, minStopWaitMs);
     this.#runs.set(attempt, { end, since: this.#clock.monotonic(), waitMs, reported: false });
     this.#deadlines.add(attempt, waitMs);
   }

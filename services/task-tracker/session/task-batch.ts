@@ -23,7 +23,7 @@ export interface TaskBatch {
   jobs: Uint8Array;
 }
 
-const width = 7;
+const numbersPerRow = 7;
 
 /** Collects the accepted tasks of one frame. */
 export class TaskBatchWriter {
@@ -44,7 +44,7 @@ export class TaskBatchWriter {
   /** Finishes the batch. Its two buffers belong to it alone and can be transferred. */
   finish(): TaskBatch {
     const tasks = this.#tasks;
-    const numbers = new Float64Array(tasks.length * width);
+    const numbers = new Float64Array(tasks.length * numbersPerRow);
     const jobs = new Uint8Array(this.#jobBytes);
     let at = 0;
     let end = 0;

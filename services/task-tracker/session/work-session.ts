@@ -19,7 +19,7 @@ import { StreamCredits } from './credits.js';
 import type { WorkCall } from './work-call.js';
 
 /** Timeout for Welcome, in milliseconds. */
-const welcomeWithinMs = 10_000;
+const welcomeTimeoutMs = 10_000;
 
 /** A task whose job is bytes. */
 export type RawTask = Raw<Task__Output>;
@@ -68,7 +68,7 @@ export class WorkSession {
   #first: WorkRequest[];
   #pongNonce: number | undefined;
   #heardAt: number;
-  #silenceMs = welcomeWithinMs;
+  #silenceMs = welcomeTimeoutMs;
   #watch: Timer;
 
   constructor(address: string, open: (address: string) => WorkCall, host: SessionHost, clock: Clock) {

@@ -34,7 +34,7 @@ import { WaitingRuns } from './waiting-runs.js';
 import type { WorkCall } from './work-call.js';
 import type { RawTask, SessionHost, WorkSession } from './work-session.js';
 
-export interface NodePorts {
+export interface WorkerNodeDeps {
   /** The identity that the Hello contains. */
   hello: Hello & { incarnation: string; node_group: string; work_threads: number };
   /** Returns the incarnations that are known to have ended. */
@@ -70,7 +70,7 @@ export interface NodePorts {
  * remembered one was displaced: its tasks are refused and its stream is closed.
  */
 export class WorkerNode implements SessionHost {
-  readonly #ports: NodePorts;
+  readonly #deps: WorkerNodeDeps;
   readonly #epochs = new Epochs();
   readonly attempts = new Attempts();
   readonly results: Results;
@@ -89,31 +89,31 @@ export class WorkerNode implements SessionHost {
   #leaving = false;
   readonly #takenOver: TakenOver;
 
-  constructor(ports: NodePorts) {
-    this.#ports = ports;
-    const { clock, log, hello } = ports;
+  constructor(deps: WorkerNodeDeps) {
+    this.#deps = deps;
+    const { clock, log, hello } = deps;
     this.results = new Results({
       attempts: this.attempts,
-      store: ports.results,
+      store: deps.results,
       clock,
       log,
       onWaiting: () => this.pump(),
     });
-    this.#takenOver = new TakenOver(ports.predecessors, (incarnation) => this.results.owes(incarnation));
-    this.lines = new BizLogs({ store: ports.lines, clock });
+    this.#takenOver = new TakenOver(deps.predecessors, (incarnation) => this.results.owes(incarnation));
+    this.lines = new BizLogs({ store: deps.lines, clock });
     this.#progress = new ProgressBoard(clock, () => this.pump());
     this.#deadlines = new Deadlines(clock, (passed) => this.#outOfTime(passed));
-    this.#stopping = new StoppingRuns(clock, ports.stopWaitMs, (attempt, { outcome, message }) => {
+    this.#stopping = new StoppingRuns(clock, deps.stopWaitMs, (attempt, { outcome, message }) => {
       if (attempt.result === undefined) this.#finish(attempt, outcome, message);
       this.pump();
     });
-    this.#watchdog = new RunnerWatchdog(clock, log, () => ports.post({ kind: 'pulse' }));
-    this.#master = new MasterLease(clock, (mastership) => ports.post({ kind: 'master', mastership }));
+    this.#watchdog = new RunnerWatchdog(clock, log, () => deps.post({ kind: 'pulse' }));
+    this.#master = new MasterLease(clock, (mastership) => deps.post({ kind: 'master', mastership }));
     this.link = new OwnerLink(this, {
       nodeGroup: hello.node_group,
-      trackers: ports.trackers ?? [],
-      owners: ports.owners,
-      open: ports.open,
+      trackers: deps.trackers ?? [],
+      owners: deps.owners,
+      open: deps.open,
       clock,
       log,
     });
@@ -146,7 +146,7 @@ export class WorkerNode implements SessionHost {
   takeStored(afterSeq: number): void {
     this.results.takeStored(afterSeq);
     this.lines.takeStored(afterSeq);
-    this.#takenOver.look();
+    this.#takenOver.checkPredecessors();
     this.pump();
   }
 
@@ -166,14 +166,14 @@ export class WorkerNode implements SessionHost {
   }
 
   /** Asks these runs to stop, by default all. */
-  abortAll(why: AbortReason, runs: Iterable<Attempt> = this.attempts.runningOnes): void {
+  abortAll(why: AbortReason, runs: Iterable<Attempt> = this.attempts.runningAttempts): void {
     const handles = Array.from(runs, ({ handle }) => handle);
-    if (handles.length > 0) this.#ports.post({ kind: 'abort', handles, why });
+    if (handles.length > 0) this.#deps.post({ kind: 'abort', handles, why });
   }
 
   /** Reports runs that did not stop; they still occupy their slots. */
   giveUpRunning(message: string): void {
-    for (const attempt of this.attempts.runningOnes)
+    for (const attempt of this.attempts.runningAttempts)
       if (attempt.result === undefined) {
         const end = this.#stopping.endOf(attempt);
         this.#finish(attempt, end?.outcome ?? 'ATTEMPT_OUTCOME_INTERRUPTED', end?.message ?? message);
@@ -196,7 +196,7 @@ export class WorkerNode implements SessionHost {
 
   hello(): Hello {
     return {
-      ...this.#ports.hello,
+      ...this.#deps.hello,
       predecessors: this.#takenOver.named(),
       master_token: this.masterToken,
       monotonic: this.#master.time,
@@ -207,10 +207,10 @@ export class WorkerNode implements SessionHost {
     return {
       running: this.attempts.running,
       blocked: this.#watchdog.blockedMs,
-      clock: this.#ports.clock.now(),
+      clock: this.#deps.clock.now(),
       monotonic: this.#master.time,
       given_up: this.#stopping.givenUp,
-      load: this.#ports.hostLoad?.() ?? 0,
+      load: this.#deps.hostLoad?.() ?? 0,
     };
   }
 
@@ -228,7 +228,7 @@ export class WorkerNode implements SessionHost {
 
   onWelcome(session: WorkSession, welcome: Welcome__Output): void {
     this.#graceMs = welcome.grace;
-    this.#ports.log.info('stream.connected', { stream: 'Work', address: session.address, tracker: welcome.tracker_id });
+    this.#deps.log.info('stream.connected', { stream: 'Work', address: session.address, tracker: welcome.tracker_id });
   }
 
   onOwns(session: WorkSession, owns: Owns__Output): void {
@@ -252,7 +252,7 @@ export class WorkerNode implements SessionHost {
     this.results.setHome(session);
     this.lines.setHome(session);
     this.link.established();
-    this.#ports.post({ kind: 'connected', tracker: session.address });
+    this.#deps.post({ kind: 'connected', tracker: session.address });
   }
 
   onTasks(session: WorkSession, tasks: readonly RawTask[]): void {
@@ -263,7 +263,7 @@ export class WorkerNode implements SessionHost {
     const error = this.#accept(session, tasks, writer);
     if (writer.count > 0) {
       const batch = writer.finish();
-      this.#ports.post({ kind: 'tasks', tasks: batch }, transferList(batch.numbers, batch.jobs));
+      this.#deps.post({ kind: 'tasks', tasks: batch }, transferList(batch.numbers, batch.jobs));
     }
     if (error !== undefined) session.close(error);
   }
@@ -283,17 +283,21 @@ export class WorkerNode implements SessionHost {
     for (const { instance_id, attempt } of cancels.attempts) {
       const known = this.attempts.byKey(keyOf(instance_id, attempt));
       if (known === undefined)
-        this.#finish(this.attempts.note(instance_id, attempt), 'ATTEMPT_OUTCOME_CANCELLED', 'not on this worker');
+        this.#finish(
+          this.attempts.addWithoutRun(instance_id, attempt),
+          'ATTEMPT_OUTCOME_CANCELLED',
+          'not on this worker',
+        );
       else if (known.result === undefined) {
         handles.push(known.handle);
         this.#stopping.add(known, { outcome: 'ATTEMPT_OUTCOME_CANCELLED', message: 'cancelled' });
       } else this.results.sendAgain(known);
     }
-    if (handles.length > 0) this.#ports.post({ kind: 'abort', handles, why: 'cancelled' });
+    if (handles.length > 0) this.#deps.post({ kind: 'abort', handles, why: 'cancelled' });
   }
 
   onDrain(session: WorkSession, owner: string): void {
-    this.#ports.log.info('stream.lost', {
+    this.#deps.log.info('stream.lost', {
       stream: 'Work',
       address: session.address,
       why: 'the tracker is draining',
@@ -307,7 +311,7 @@ export class WorkerNode implements SessionHost {
   }
 
   onSteps(steps: EndedStep__Output[]): void {
-    this.#ports.post({ kind: 'steps', steps });
+    this.#deps.post({ kind: 'steps', steps });
   }
 
   onClosed(session: WorkSession, error: LtsError): void {
@@ -315,11 +319,11 @@ export class WorkerNode implements SessionHost {
     this.lines.closed(session);
     if (error.reason === 'INCARNATION_SUPERSEDED') {
       this.link.stop();
-      this.#ports.post({ kind: 'fatal', reason: error.reason, message: error.message });
+      this.#deps.post({ kind: 'fatal', reason: error.reason, message: error.message });
     }
     this.link.closed(session, error);
     if (this.link.owned === undefined)
-      this.#lostTimer ??= this.#ports.clock.after(this.#graceMs, () => this.abortAll('lost'), { unref: true });
+      this.#lostTimer ??= this.#deps.clock.after(this.#graceMs, () => this.abortAll('lost'), { unref: true });
     this.#changed();
   }
 
@@ -332,14 +336,14 @@ export class WorkerNode implements SessionHost {
     const { credits } = session;
     if (this.#leaving) return credits.close() ? { slots: { granted: credits.granted, leaving: true } } : undefined;
     if (this.results.overloaded) return undefined;
-    const granted = credits.grant(this.#ports.hello.work_threads, this.attempts.running - this.waiting.size);
+    const granted = credits.grant(this.#deps.hello.work_threads, this.attempts.running - this.waiting.size);
     return granted === undefined ? undefined : { slots: { granted } };
   }
 
   /** Accepts the tasks in order. An error ends the stream; tasks accepted before it stay. */
   #accept(session: WorkSession, tasks: readonly RawTask[], batch: TaskBatchWriter): LtsError | undefined {
     const { credits, storeId } = session;
-    const now = this.#ports.clock.now();
+    const now = this.#deps.clock.now();
     for (const task of tasks) {
       const { instance_id, attempt, partition, epoch } = task;
       const remembered = this.#epochs.raise(storeId, partition, epoch);
@@ -353,7 +357,7 @@ export class WorkerNode implements SessionHost {
       if (known !== undefined) this.results.sendAgain(known);
       else if (this.#leaving)
         this.#finish(
-          this.attempts.note(instance_id, attempt),
+          this.attempts.addWithoutRun(instance_id, attempt),
           'ATTEMPT_OUTCOME_INTERRUPTED',
           'the worker is shut down; the run had not begun',
         );
@@ -363,7 +367,7 @@ export class WorkerNode implements SessionHost {
   }
 
   #refusal({ address, storeId }: WorkSession, partition: number, epoch: number, remembered: number): LtsError {
-    const { log } = this.#ports;
+    const { log } = this.#deps;
     log.error('task.refused', { address, storeId, partition, epoch, remembered });
     return staleEpoch(partition, epoch, remembered);
   }
@@ -381,7 +385,7 @@ export class WorkerNode implements SessionHost {
         outcome: 'ATTEMPT_OUTCOME_EXCEPTION',
         message: `timed out after ${attempt.limit?.limitMs} ms`,
       });
-    this.#ports.post({ kind: 'abort', handles: passed.map(({ handle }) => handle), why: 'timeout' });
+    this.#deps.post({ kind: 'abort', handles: passed.map(({ handle }) => handle), why: 'timeout' });
     this.pump();
   }
 
@@ -389,17 +393,17 @@ export class WorkerNode implements SessionHost {
     this.results.add(attempt, {
       instance_id: attempt.instanceId,
       attempt: attempt.attempt,
-      incarnation: this.#ports.hello.incarnation,
+      incarnation: this.#deps.hello.incarnation,
       outcome,
       message,
       // 0 means that the run has certainly not started.
       started_at: attempt.limit?.startedAt ?? attempt.acceptedAt,
-      ended_at: this.#ports.clock.now(),
+      ended_at: this.#deps.clock.now(),
     });
   }
 
   #takeEnded(ended: EndedBatch): void {
-    const { incarnation } = this.#ports.hello;
+    const { incarnation } = this.#deps.hello;
     readEnded(ended, (handle, startedAt, endedAt, { outcome, message, truncated, retryAt }) => {
       const attempt = this.attempts.byHandle(handle);
       if (attempt === undefined) return;

@@ -43,7 +43,7 @@ describe('balanceShards', () => {
         const sizes = shares.map(({ length }) => length);
         expect(Math.max(...sizes) - Math.min(...sizes)).toBeLessThanOrEqual(1);
         const moved = shares.flatMap((share, at) => share.filter((index) => last.get(index) !== ids[at])).length;
-        expect(moved).toBe(fewestMoves(ran.length, ids, last));
+        expect(moved).toBe(minMoves(ran.length, ids, last));
       }),
       { seed: 1, numRuns: 300 },
     );
@@ -51,12 +51,12 @@ describe('balanceShards', () => {
 });
 
 /** Tries every equal spread. */
-function fewestMoves(count: number, nodes: readonly string[], last: ReadonlyMap<number, string>): number {
-  let fewest = Number.POSITIVE_INFINITY;
+function minMoves(count: number, nodes: readonly string[], last: ReadonlyMap<number, string>): number {
+  let min = Number.POSITIVE_INFINITY;
   const sizes = nodes.map(() => 0);
   const place = (index: number, moves: number): void => {
     if (index === count) {
-      if (Math.max(...sizes) - Math.min(...sizes) <= 1) fewest = Math.min(fewest, moves);
+      if (Math.max(...sizes) - Math.min(...sizes) <= 1) min = Math.min(min, moves);
       return;
     }
     for (const [at, node] of nodes.entries()) {
@@ -66,5 +66,5 @@ function fewestMoves(count: number, nodes: readonly string[], last: ReadonlyMap<
     }
   };
   place(0, 0);
-  return fewest;
+  return min;
 }

@@ -27,9 +27,9 @@ export function balanceShards(
   }));
   const byLoad = shares.toSorted((a, b) => a.running - b.running || (a.nodeId < b.nodeId ? -1 : 1));
   // The remainder of the even split goes first to workers that had one more shard.
-  const hadMore = byLoad.filter(({ had, room }) => had.length > room);
-  const others = byLoad.filter((share) => !hadMore.includes(share));
-  for (const share of [...hadMore, ...others].slice(0, shards.length % workers.length)) share.room++;
+  const hadExtraShard = byLoad.filter(({ had, room }) => had.length > room);
+  const others = byLoad.filter((share) => !hadExtraShard.includes(share));
+  for (const share of [...hadExtraShard, ...others].slice(0, shards.length % workers.length)) share.room++;
   for (const share of shares) {
     for (const index of share.had.slice(0, share.room)) {
       allocated.set(index, share.nodeId);

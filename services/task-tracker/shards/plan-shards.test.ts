@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { ShardAllocation__Output } from '../../../shared/grpc/generated/lts/v1/ShardAllocation.js';
 import type { Sharding__Output } from '../../../shared/grpc/generated/lts/v1/Sharding.js';
 import type { Shard } from '../run/runner.js';
-import { allocate, planShards, type ShardSituation } from './plan-shards.js';
+import { allocate, planShards, type ShardPlanInputs } from './plan-shards.js';
 
 const sharding: Sharding__Output = {
   count: 0,
@@ -17,7 +17,7 @@ const job = (more: Partial<Sharding__Output>): Parameters<typeof planShards>[0] 
   task_id: 't',
   placement: null,
 });
-const among = (nodes: string[], known: Shard[] = [], earlier: Shard[] = []): ShardSituation => ({
+const among = (nodes: string[], known: Shard[] = [], earlier: Shard[] = []): ShardPlanInputs => ({
   workers: nodes.map((nodeId) => ({ nodeId, running: 0 })),
   known,
   earlier,

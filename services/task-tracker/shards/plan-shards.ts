@@ -26,7 +26,7 @@ export function namedNodes(placement: Job__Output['placement']): string[] | unde
 }
 
 /** Inputs of the shard plan, besides the job. */
-export interface ShardSituation {
+export interface ShardPlanInputs {
   /** Workers that may run the shards. Empty if the shards do not depend on workers. */
   workers: readonly ShardWorker[];
   /** Shards that an earlier attempt has added. */
@@ -40,7 +40,7 @@ export interface ShardSituation {
 /** Returns the shards that are still to be added. */
 export function planShards(
   { sharding, task_id: taskId, placement }: Pick<Job__Output, 'sharding' | 'task_id' | 'placement'>,
-  { workers, known, earlier, last }: ShardSituation,
+  { workers, known, earlier, last }: ShardPlanInputs,
 ): PlannedShard[] {
   const { broadcast, parameters, disabled, allocation } = sharding as Sharding__Output;
   const nodes = ((broadcast && namedNodes(placement)) || workers.map(({ nodeId }) => nodeId)).toSorted();
@@ -77,13 +77,15 @@ export function allocate(
   nodes: readonly string[],
 ): (string | undefined)[] {
   if (allocation === 'SHARD_ALLOCATION_UNSPECIFIED' || nodes.length === 0) return [];
-  const least = Math.floor(count / nodes.length);
+  const minPerNode = Math.floor(count / nodes.length);
   const rest = count % nodes.length;
   if (allocation === 'SHARD_ALLOCATION_CONTIGUOUS')
-    return nodes.flatMap((node, at) => Array.from({ length: at < rest ? least + 1 : least }, () => node));
+    return nodes.flatMap((node, at) => Array.from({ length: at < rest ? minPerNode + 1 : minPerNode }, () => node));
   const order = orderOf(allocation, taskId, nodes);
   return Array.from({ length: count }, (_, index) =>
-    index < least * nodes.length ? order[Math.floor(index / least)] : order[index - least * nodes.length],
+    index < minPerNode * nodes.length
+      ? order[Math.floor(index / minPerNode)]
+      : order[index - minPerNode * nodes.length],
   );
 }
 

@@ -15,7 +15,7 @@ import type { RunParts, WaitHooks } from '../parts/run-parts.js';
 const awayText = 'not run, because the worker is away or may not run the job';
 
 /** Runs a job with shards: adds them as parts, and ends with one result for all of them. */
-export async function runShards(context: CutContext, job: Job__Output, steps: ShardSteps): Promise<unknown> {
+export async function runShards(context: ShardedContext, job: Job__Output, steps: ShardSteps): Promise<unknown> {
   const { parts, attempt } = context;
   const sharding = job.sharding as Sharding__Output;
   const needsWorkers = dependsOnNodes(sharding);
@@ -45,16 +45,16 @@ export async function runShards(context: CutContext, job: Job__Output, steps: Sh
 }
 
 /** The context of a run with shards. */
-export type CutContext = RunnerContext & { readonly parts: RunParts; readonly calls: OwnerCalls };
+export type ShardedContext = RunnerContext & { readonly parts: RunParts; readonly calls: OwnerCalls };
 
 interface ShardHooks extends WaitHooks {
   /** Whether a shard of a broadcast was cancelled because its worker is away. */
-  isPassedOver?: (part: Instance__Output) => boolean;
+  isSkipped?: (part: Instance__Output) => boolean;
 }
 
 /** Finds the newest repeated run that has shards, and returns its first shards. */
 async function earlierShards(
-  context: CutContext,
+  context: ShardedContext,
   job: Job__Output,
   limit: number,
 ): Promise<{ runId?: string; shards: Shard[] }> {
@@ -78,7 +78,7 @@ async function addedShards(parts: RunParts, limit: number, instanceId?: string):
  * unless a user asked for exactly these workers, by name or by repeating the run.
  */
 async function broadcastHooks(
-  { parts, attempt }: CutContext,
+  { parts, attempt }: ShardedContext,
   job: Job__Output,
   shards: readonly Shard[],
   earlierRun: string | undefined,
@@ -97,8 +97,8 @@ async function broadcastHooks(
       if (node !== undefined && !takenOver.has(part?.task_id)) waiting.push({ id, node });
     }
     if (waiting.length === 0) return false;
-    const there = new Set((await parts.fittingWorkers()).map(({ nodeId }) => nodeId));
-    for (const { id } of waiting.filter(({ node }) => !there.has(node))) {
+    const presentNodes = new Set((await parts.fittingWorkers()).map(({ nodeId }) => nodeId));
+    for (const { id } of waiting.filter(({ node }) => !presentNodes.has(node))) {
       cancelled.add(id);
       await parts.cancel(id);
     }
@@ -106,13 +106,13 @@ async function broadcastHooks(
   };
   const needsAll = earlierRun !== undefined || namedNodes(job.placement) !== undefined;
   // A later attempt cannot tell the cancels of an earlier one from those of a user.
-  const isPassedOver = (part: Instance__Output): boolean =>
+  const isSkipped = (part: Instance__Output): boolean =>
     part.state === 'INSTANCE_STATE_CANCELLED' && part.attempt === 0 && (attempt > 1 || cancelled.has(part.instance_id));
-  return { poll, isPassedOver, counts: (part) => needsAll || !isPassedOver(part) };
+  return { poll, isSkipped, counts: (part) => needsAll || !isSkipped(part) };
 }
 
 /** Fields that a shard inherits from its job. The rest applies to the run as a whole. */
-const inherited = fieldsWhere(({ inShards }) => inShards);
+const inheritedFields = fieldsWhere(({ inShards }) => inShards);
 
 function partOf(job: Job__Output, { node, ...shard }: PlannedShard): NewPart & { shard: Shard } {
   const { placement, sharding } = job;
@@ -126,7 +126,7 @@ function partOf(job: Job__Output, { node, ...shard }: PlannedShard): NewPart & {
     wait: !isBound,
   });
   return {
-    ...Object.fromEntries(inherited.map((name) => [name, job[name]])),
+    ...Object.fromEntries(inheritedFields.map((name) => [name, job[name]])),
     placement: node === undefined ? placement : onNode(node),
     name: String(shard.index),
     shard,
@@ -136,7 +136,7 @@ function partOf(job: Job__Output, { node, ...shard }: PlannedShard): NewPart & {
 async function resultOf(
   parts: RunParts,
   shards: readonly Shard[],
-  { counts = () => true, isPassedOver }: ShardHooks,
+  { counts = () => true, isSkipped }: ShardHooks,
 ): Promise<Outcome> {
   const failed: string[] = [];
   const absent: string[] = [];
@@ -147,7 +147,7 @@ async function resultOf(
       0,
       maxErrorCharacters,
     );
-    const [line = ''] = isPassedOver?.(part) ? [awayText] : part.message.split('\n');
+    const [line = ''] = isSkipped?.(part) ? [awayText] : part.message.split('\n');
     if (!counts(part)) absent.unshift(parameter);
     else failed.unshift(`${name}${parameter === '' ? '' : ` (${parameter})`}: ${line.slice(0, maxErrorCharacters)}`);
   }

@@ -416,9 +416,9 @@ it('loses nothing and does nothing twice at the same time, whatever the order of
   });
   const property = fc.asyncProperty(plan, async ({ count, fails, times, ...options }) => {
     const table = new Table(count);
-    const inWork = new Set<number>();
+    const inProgress = new Set<number>();
     const tried = new Set<number>();
-    let [calls, fetches, most, turn] = [0, 0, 0, 0];
+    let [calls, fetches, maxCalls, turn] = [0, 0, 0, 0];
     const pause = (): Promise<void> => run.clock.sleep(times[turn++ % times.length] ?? 0);
     const run: ReturnType<typeof begin> = begin<Item>({
       ...options,
@@ -433,15 +433,15 @@ it('loses nothing and does nothing twice at the same time, whatever the order of
         return items;
       },
       process: async (items: Item[]) => {
-        most = Math.max(most, ++calls);
+        maxCalls = Math.max(maxCalls, ++calls);
         for (const { id } of items) {
-          expect([id, inWork.has(id), tried.has(id)]).toEqual([id, false, false]);
-          inWork.add(id);
+          expect([id, inProgress.has(id), tried.has(id)]).toEqual([id, false, false]);
+          inProgress.add(id);
           tried.add(id);
         }
         await pause();
         calls--;
-        for (const { id } of items) inWork.delete(id);
+        for (const { id } of items) inProgress.delete(id);
         if (items.some(({ id }) => id % fails === 0)) throw new Error('no');
         items.forEach(table.process);
       },
@@ -450,7 +450,7 @@ it('loses nothing and does nothing twice at the same time, whatever the order of
     const text = await run.ended.catch((error: Error) => error.message);
     expect(text.split('\n')[0]).toBe(`${table.processed.length} processed, ${table.open.size} failed`);
     expect(tried.size).toBe(count);
-    expect(most).toBeLessThanOrEqual(options.threads);
+    expect(maxCalls).toBeLessThanOrEqual(options.threads);
   });
   await fc.assert(property, { numRuns: 60, seed: 7 });
 });

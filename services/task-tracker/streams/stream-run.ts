@@ -18,9 +18,10 @@ interface Failure {
   until: number;
 }
 
-const repeatsText = 'fetch has returned only items that were just processed; process must record that an item is done';
+const repeatWarning =
+  'fetch has returned only items that were just processed; process must record that an item is done';
 /** Maximum sleep before the clock is checked again, since it may be set meanwhile. */
-const longestRestMs = 60_000;
+const maxSleepMs = 60_000;
 
 /**
  * One run of a stream. Its threads take items from one pool. Sleeping outside the windows, waiting for the last items
@@ -35,7 +36,7 @@ export class StreamRun {
   /** Number of items taken from the pool. */
   #taken = 0;
   #step: Promise<void> | undefined;
-  readonly #inWork = new Set<Entry['key']>();
+  readonly #inProgress = new Set<Entry['key']>();
   /** Ends the current pause. */
   #wake: () => void = () => undefined;
   /** Items that are skipped because they have failed. */
@@ -48,7 +49,7 @@ export class StreamRun {
   #isRetryable = false;
   #isOver = false;
   /** The error that ended the run early. */
-  #broken: { error: unknown } | undefined;
+  #fatal: { error: unknown } | undefined;
 
   constructor(stream: CheckedStream, context: RunnerContext, clock: Clock) {
     this.#stream = stream;
@@ -66,7 +67,7 @@ export class StreamRun {
     await Promise.all(Array.from({ length: this.#stream.threads }, () => this.#work()));
     await this.#step;
     if (signal.aborted) throw this.#abortedBy(signal.reason);
-    if (this.#broken !== undefined) throw this.#broken.error;
+    if (this.#fatal !== undefined) throw this.#fatal.error;
     if (this.#failed.size === 0) return this.#counts;
     const errors = [...this.#failed.values()].map((failure) => failure.text);
     const text = [this.#counts, ...firstOf(errors)].join('\n');
@@ -96,48 +97,48 @@ export class StreamRun {
   /** Returns the next items for a thread. Empty at the end of the run. */
   async #next(): Promise<readonly Entry[]> {
     while (!this.#isOver && !this.#context.signal.aborted) {
-      const restMs = this.#stream.opensIn(this.#clock.now());
-      if (restMs === 0 && this.#taken < this.#pool.length) return this.#take();
-      await this.#begin(restMs);
+      const sleepMs = this.#stream.opensIn(this.#clock.now());
+      if (sleepMs === 0 && this.#taken < this.#pool.length) return this.#take();
+      await this.#begin(sleepMs);
     }
     return [];
   }
 
   /** Begins the next step, unless one is under way. */
-  #begin(restMs: number): Promise<void> {
-    return (this.#step ??= this.#advance(restMs).finally(() => (this.#step = undefined)));
+  #begin(sleepMs: number): Promise<void> {
+    return (this.#step ??= this.#advance(sleepMs).finally(() => (this.#step = undefined)));
   }
 
   #take(): readonly Entry[] {
     const entries = this.#pool.slice(this.#taken, this.#taken + (this.#stream.batch ?? 1));
     this.#taken += entries.length;
-    for (const { key } of entries) this.#inWork.add(key);
+    for (const { key } of entries) this.#inProgress.add(key);
     if (this.#stream.refill === 'low' && this.#taken === this.#pool.length) void this.#begin(0);
     return entries;
   }
 
-  async #advance(restMs: number): Promise<void> {
+  async #advance(sleepMs: number): Promise<void> {
     try {
-      if (restMs > 0) await this.#rest(restMs);
-      else if (this.#stream.refill === 'empty' && this.#inWork.size > 0) await this.#pause(longestRestMs);
+      if (sleepMs > 0) await this.#sleep(sleepMs);
+      else if (this.#stream.refill === 'empty' && this.#inProgress.size > 0) await this.#pause(maxSleepMs);
       else await this.#fetch();
     } catch (error) {
-      this.#broken = { error };
+      this.#fatal = { error };
       this.#isOver = true;
     }
   }
 
-  #rest(ms: number): Promise<void> {
+  #sleep(ms: number): Promise<void> {
     if (ms === Number.POSITIVE_INFINITY) throw new DoNotRetry('no window of the stream opens any more');
     // The fetched items may be outdated when the next window opens.
     this.#pool = [];
     this.#context.progress(0, `${this.#counts}; rests until ${formatInstant(this.#clock.now() + ms)}`);
-    return this.#pause(Math.min(ms, longestRestMs));
+    return this.#pause(Math.min(ms, maxSleepMs));
   }
 
   async #fetch(): Promise<void> {
     const { fetch, fetchSize, key, idle, idleMs } = this.#stream;
-    const wasIdle = this.#inWork.size === 0;
+    const wasIdle = this.#inProgress.size === 0;
     // Without keys, failed items would come again unnoticed.
     if (key === undefined && this.#failed.size > 0) {
       this.#isOver = true;
@@ -147,7 +148,7 @@ export class StreamRun {
     for (const [failed, { until }] of this.#failed) if (until <= now) this.#failed.delete(failed);
     this.#context.progress(0, this.#counts);
     // Items that end during the fetch may still be among its results, so the state at its start counts.
-    const leftOut = new Set([...this.#inWork, ...this.#failed.keys()]);
+    const leftOut = new Set([...this.#inProgress, ...this.#failed.keys()]);
     const exclude = [...leftOut].filter((each) => typeof each !== 'symbol');
     this.#pool = [];
     this.#taken = 0;
@@ -161,15 +162,15 @@ export class StreamRun {
     }
     if (entries.length > 0) this.#warnOfRepeats(entries);
     // Further items may lie behind a full fetch, so the run must not end as if nothing were left.
-    if (entries.length >= fetchSize && idle === 'end' && wasIdle) throw new Error(`${this.#counts}; ${repeatsText}`);
+    if (entries.length >= fetchSize && idle === 'end' && wasIdle) throw new Error(`${this.#counts}; ${repeatWarning}`);
     // After an idle pause the items count as new again, because an item may come back with the same key.
     if (!wasIdle) for (const entry of entries) this.#done.add(entry.key);
     if (idle === 'end' && wasIdle) this.#isOver = true;
-    else if (idle === 'wait' || this.#inWork.size > 0) await this.#pause(idleMs);
+    else if (idle === 'wait' || this.#inProgress.size > 0) await this.#pause(idleMs);
   }
 
   #warnOfRepeats(entries: readonly Entry[]): void {
-    if (!this.#hasWarned) this.#context.log.warn(namesOf(entries) + repeatsText);
+    if (!this.#hasWarned) this.#context.log.warn(namesOf(entries) + repeatWarning);
     this.#hasWarned = true;
   }
 
@@ -184,8 +185,8 @@ export class StreamRun {
       this.#fail(entries, error);
     }
     this.#context.progress(0, this.#counts);
-    for (const { key } of entries) this.#inWork.delete(key);
-    if (this.#inWork.size === 0 || this.#isOver) this.#wake();
+    for (const { key } of entries) this.#inProgress.delete(key);
+    if (this.#inProgress.size === 0 || this.#isOver) this.#wake();
     // Yield to the event loop, because code that never waits would block a cancel and other runs.
     await new Promise<void>((resolve) => this.#clock.soon(resolve));
   }

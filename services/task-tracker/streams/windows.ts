@@ -28,7 +28,7 @@ export type StreamWindow = DailyStreamWindow | CronStreamWindow;
 export type OpensIn = (now: number) => number;
 
 /** A parsed window, which is open for `lastsMs` from each of its times. */
-interface Opening {
+interface ParsedWindow {
   times: Timetable;
   lastsMs: number;
 }
@@ -43,7 +43,7 @@ export function readWindows(windows: unknown, zone: string, problems: string[]):
     problems.push("windows: is not a list such as [{ from: '22:00', to: '06:00' }]");
     return () => 0;
   }
-  const openings: Opening[] = [];
+  const openings: ParsedWindow[] = [];
   for (const [index, window] of windows.entries()) {
     try {
       openings.push(readWindow((window ?? {}) as Partial<DailyStreamWindow & CronStreamWindow>, zone));
@@ -59,7 +59,7 @@ export function readWindows(windows: unknown, zone: string, problems: string[]):
     );
 }
 
-function readWindow(window: Partial<DailyStreamWindow & CronStreamWindow>, zone: string): Opening {
+function readWindow(window: Partial<DailyStreamWindow & CronStreamWindow>, zone: string): ParsedWindow {
   const { from, to, weekdays = [], cron: expression, lasts } = window;
   if (typeof expression === 'string') {
     const lastsMs = parseDuration(String(lasts)) ?? 0;

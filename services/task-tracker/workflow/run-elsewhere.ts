@@ -5,14 +5,14 @@ import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { checkJob } from '../../../shared/job/check-job.js';
 import { elsewhereId } from '../../../shared/workflow/elsewhere-id.js';
 import { onlyStepElsewhere, proxiedStep } from '../../../shared/workflow/step-elsewhere.js';
-import { earlierRuns, findInstance, type Place, unlessNotFound } from '../parts/find-instance.js';
+import { earlierRuns, findInstance, type JobRef, unlessNotFound } from '../parts/find-instance.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import { sendParts } from '../parts/send-parts.js';
 import { Outcome } from '../run/outcome.js';
 import type { WorkflowContext } from './run-workflow.js';
 import { withDataOf } from './step-job.js';
 
-const longestPauseMs = 1_000;
+const maxPollPauseMs = 1_000;
 /** Time for which a stopping run tries to reach the owner of the other group. */
 const ownerTimeoutMs = 60_000;
 
@@ -24,7 +24,7 @@ export async function stepToPassOn(context: WorkflowContext, run: Job__Output): 
   // Workers before 0.15.0 take every workflow of one such step for a proxy, and one of them may have begun this run.
   const calls = context.calls.elsewhere();
   try {
-    return (await findInstance(calls, context.signal, placeOf(context, only))) && only;
+    return (await findInstance(calls, context.signal, jobRefOf(context, only))) && only;
   } finally {
     await calls.close();
   }
@@ -36,13 +36,13 @@ export async function stepToPassOn(context: WorkflowContext, run: Job__Output): 
  */
 export async function runElsewhere(context: WorkflowContext, run: Job__Output, step: Step): Promise<Outcome> {
   const { instanceId, attempt, root, signal, log } = context;
-  const place = placeOf(context, step);
+  const jobRef = jobRefOf(context, step);
   const calls = context.calls.elsewhere();
   try {
-    if (attempt === 1 || (await findInstance(calls, signal, place)) === undefined) {
+    if (attempt === 1 || (await findInstance(calls, signal, jobRef)) === undefined) {
       const job = checkJob({
         ...withDataOf(run, step, undefined),
-        ...place,
+        ...jobRef,
         task_id: `${run.parent?.instance_id || instanceId}/${step.name}`,
         inputs: run.inputs,
         repeats: await earlierJobOf(context, calls, run, step),
@@ -50,24 +50,24 @@ export async function runElsewhere(context: WorkflowContext, run: Job__Output, s
       });
       await sendParts(calls, signal, [{ name: step.name ?? '', bytes: encodeJob(job) }]);
     }
-    log.info(`the step runs in group ${place.node_group} as ${place.instance_id}`);
-    const ended = await endOf(calls, signal, () => findInstance(calls, signal, place));
-    if (ended === undefined) return Outcome.failed(`its job ${place.instance_id} is not kept any more`);
+    log.info(`the step runs in group ${jobRef.node_group} as ${jobRef.instance_id}`);
+    const ended = await endOf(calls, signal, () => findInstance(calls, signal, jobRef));
+    if (ended === undefined) return Outcome.failed(`its job ${jobRef.instance_id} is not kept any more`);
     return ended.state === 'INSTANCE_STATE_SUCCEEDED' ? Outcome.success(ended.message) : Outcome.failed(ended.message);
   } catch (error) {
     const why = signal.aborted ? (signal.reason as { why?: string }).why : undefined;
     // If only this worker stops, another attempt continues with the job.
-    if (why === 'cancelled' || why === 'timeout') await stop(calls, place);
+    if (why === 'cancelled' || why === 'timeout') await cancelAndWait(calls, jobRef);
     throw error;
   } finally {
     await calls.close();
   }
 }
 
-function placeOf(
+function jobRefOf(
   { instanceId, dueAt }: Pick<WorkflowContext, 'instanceId' | 'dueAt'>,
   { name = '', job }: Step,
-): Place {
+): JobRef {
   return { instance_id: elsewhereId(name, instanceId, dueAt), node_group: job?.node_group ?? '' };
 }
 
@@ -79,7 +79,7 @@ async function earlierJobOf(
   step: Step,
 ): Promise<string> {
   for await (const { instance_id: instanceId, due_at: dueAt } of earlierRuns(context, run)) {
-    const earlier = await findInstance(calls, context.signal, placeOf({ instanceId, dueAt }, step));
+    const earlier = await findInstance(calls, context.signal, jobRefOf({ instanceId, dueAt }, step));
     if (earlier !== undefined) return earlier.instance_id;
   }
   return '';
@@ -95,18 +95,18 @@ async function endOf(
     const instance = await read();
     if (instance === undefined || instance.ended_at > 0) return instance;
     // The pause delays noticing the end by at most a twentieth of the elapsed time.
-    pauseMs = Math.min(Math.max(20, waitedMs / 20), longestPauseMs);
+    pauseMs = Math.min(Math.max(20, waitedMs / 20), maxPollPauseMs);
     await clock.sleep(pauseMs, signal);
   }
 }
 
 /** Cancels the job and waits until it has stopped, so that the next run of the workflow does not overlap with it. */
-async function stop(calls: OwnerCalls, place: Place): Promise<void> {
+async function cancelAndWait(calls: OwnerCalls, jobRef: JobRef): Promise<void> {
   const inTime = <T>(call: (signal: AbortSignal) => Promise<T>): Promise<T> => {
     const tooLong = new AbortController();
     const timer = calls.clock.after(ownerTimeoutMs, () => tooLong.abort(new Error('the owner of the group is away')));
     return call(tooLong.signal).finally(() => timer.cancel());
   };
-  await inTime((signal) => calls.call(signal, 'JobService/CancelJob', place)).catch(unlessNotFound);
-  await endOf(calls, undefined, () => inTime((signal) => findInstance(calls, signal, place)));
+  await inTime((signal) => calls.call(signal, 'JobService/CancelJob', jobRef)).catch(unlessNotFound);
+  await endOf(calls, undefined, () => inTime((signal) => findInstance(calls, signal, jobRef)));
 }

@@ -92,15 +92,15 @@ class WorkflowSteps {
   /** Decisions of users about steps. */
   #decided: Rerun;
   #isHeld = false;
-  #mustLook: boolean;
+  #mustPoll: boolean;
 
   constructor(context: WorkflowContext, job: Job__Output) {
     this.#context = context;
     this.#job = job;
     this.#decided = job.rerun ?? {};
-    this.#mustLook = context.attempt > 1;
+    this.#mustPoll = context.attempt > 1;
     this.#watch = new NewsWatch(context.calls, context, (step) => {
-      if (step === undefined) this.#mustLook = true;
+      if (step === undefined) this.#mustPoll = true;
       else this.#ends.set(step.instance_id, begunStep({ ...step, ended_at: 1 }));
     });
   }
@@ -118,14 +118,14 @@ class WorkflowSteps {
     const steps: readonly Step[] = workflow.steps ?? [];
     const earlier = await this.#earlierSteps();
     for (;;) {
-      if (this.#mustLook) await this.#look();
+      if (this.#mustPoll) await this.#poll();
       this.#takeEnds();
       const plan = planSteps(workflow, this.#begun, this.#decided);
       const next = steps.filter(({ name = '' }) => plan.states.get(name) === 'READY' && !this.#begun.has(name));
-      const waitsForPerson = workflow.on_failure === 'FAILURE_ACTION_HOLD' && plan.failures.length > 0;
+      const waitsForUser = workflow.on_failure === 'FAILURE_ACTION_HOLD' && plan.failures.length > 0;
       if (next.length > 0 && !this.#isHeld) await this.#begin(next, plan, earlier);
-      else if (plan.over && !waitsForPerson) return plan;
-      else if (!(await this.#watch.next())) this.#mustLook = true;
+      else if (plan.over && !waitsForUser) return plan;
+      else if (!(await this.#watch.next())) this.#mustPoll = true;
     }
   }
 
@@ -155,8 +155,8 @@ class WorkflowSteps {
   }
 
   /** Reads all steps that have begun, and the decisions of users. */
-  async #look(): Promise<void> {
-    this.#mustLook = false;
+  async #poll(): Promise<void> {
+    this.#mustPoll = false;
     const { parts, begun, rerun, isHeld } = readSteps(await this.#partsOf(undefined), this.#job.rerun);
     this.#decided = rerun;
     this.#isHeld = isHeld;

@@ -7,7 +7,7 @@ import { proxyOf } from '../../../shared/workflow/step-elsewhere.js';
 import { inputsOf } from '../../../shared/workflow/step-inputs.js';
 
 /** Maps whose entries a step inherits from its workflow. */
-const merged = fieldsWhere(({ inSteps }) => inSteps === 'merged');
+const mergedFields = fieldsWhere(({ inSteps }) => inSteps === 'merged');
 
 /** The job that a step adds to the run of its workflow. */
 export function jobOfStep(run: Job__Output, step: Step, begun: ReadonlyMap<string, BegunStep>): Job {
@@ -27,7 +27,7 @@ export function withDataOf(run: Job__Output, step: Step, input: BegunStep | unde
   const payload = input === undefined ? (own ?? (needsRunner ? run.payload : undefined)) : Buffer.from(input.result);
   return {
     ...job,
-    ...Object.fromEntries(merged.map((name) => [name, { ...(run[name] as object), ...(job[name] as object) }])),
+    ...Object.fromEntries(mergedFields.map((name) => [name, { ...(run[name] as object), ...(job[name] as object) }])),
     ...(payload === undefined ? {} : { payload }),
     ...(payload === run.payload && !job.content_type ? { content_type: run.content_type } : {}),
   };

@@ -15,7 +15,7 @@ interface TakenOver {
   repeatsParts: string;
 }
 
-const nothing: TakenOver = { repeats: '', repeatsParts: '' };
+const nothingTakenOver: TakenOver = { repeats: '', repeatsParts: '' };
 
 /**
  * Adds the steps of an ended run. It may have ended before it took over all due steps from earlier runs; these count as
@@ -55,14 +55,14 @@ export function takenOver(
   fromSteps: readonly string[],
   begun: Iterable<string>,
 ): (name: string) => TakenOver {
-  if (earlier.size === 0) return () => nothing;
+  if (earlier.size === 0) return () => nothingTakenOver;
   const failed = [...earlier].filter(([, part]) => !hasSucceeded(part)).map(([name]) => name);
   const again = withFollowers(steps, [...fromSteps, ...failed, ...[...begun].filter((name) => !earlier.has(name))]);
   const followers = steps.filter(({ after = [] }) => after.some(({ step = '' }) => again.has(step)));
   const whole = new Set([...fromSteps, ...followers.map(({ name }) => name)]);
   return (name) => {
     const before = earlier.get(name);
-    if (before === undefined || whole.has(name)) return nothing;
+    if (before === undefined || whole.has(name)) return nothingTakenOver;
     return { repeats: hasSucceeded(before) ? before.parent : '', repeatsParts: before.instance_id };
   };
 }

@@ -1,5 +1,5 @@
 /** A semaphore: limits the number of concurrent actions. The others wait in order. */
-export class Turns {
+export class Semaphore {
   #free: number;
   readonly #waiting = new Set<() => void>();
 

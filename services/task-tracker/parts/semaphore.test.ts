@@ -1,13 +1,15 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { Turns } from './turns.js';
+import { Semaphore } from './semaphore.js';
 
 it('runs two at once and the others in their order, passes over one that stops, and goes on after a failure', async () => {
-  const turns = new Turns(2);
+  const semaphore = new Semaphore(2);
   const begun = new Map<string, (error: Error) => void>();
   const stop = new AbortController();
   const run = (name: string, { signal } = new AbortController()): Promise<unknown> =>
-    turns.run(signal, () => new Promise((_, reject) => void begun.set(name, reject))).catch((error: unknown) => error);
+    semaphore
+      .run(signal, () => new Promise((_, reject) => void begun.set(name, reject)))
+      .catch((error: unknown) => error);
   const stopped = [run('a'), run('b'), run('c', stop), run('d'), run('e')][2];
   stop.abort('cancelled');
   expect([await stopped, ...begun.keys()]).toEqual(['cancelled', 'a', 'b']);
