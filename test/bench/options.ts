@@ -213,10 +213,10 @@ function number<Usual extends number | undefined>(
   value: string | undefined,
   usual: Usual,
   least: number,
-  most: number,
+  max: number,
 ): number | Usual {
   if (value === undefined) return usual;
   const given = /^\d+$/.test(value) ? Number(value) : Number.NaN;
-  if (given >= least && given <= most) return given;
-  throw new BadArguments(`--${name} cannot be "${value}"; give a whole number from ${least} to ${most}`);
+  if (given >= least && given <= max) return given;
+  throw new BadArguments(`--${name} cannot be "${value}"; give a whole number from ${least} to ${max}`);
 }

@@ -28,7 +28,7 @@ const { name, history } = given;
 const groups = given.groups.split(',');
 const tickMs = 50;
 /** Maximum delay after a pause that further submits make up for. */
-const mostBehindMs = 1_000;
+const maxBehindMs = 1_000;
 
 const client = new JobClient({
   ...(given.gateway === ''
@@ -88,7 +88,7 @@ async function load(): Promise<void> {
   const gapMs = 1_000 / Number(given.rate);
   let due = hostMs();
   for (; !stopped; await systemClock.sleep(tickMs)) {
-    due = Math.max(due, hostMs() - mostBehindMs);
+    due = Math.max(due, hostMs() - maxBehindMs);
     for (; due < hostMs(); due += gapMs) void submit(nextJob(random, groups, hostMs() + Number(given.wall)));
   }
 }

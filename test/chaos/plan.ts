@@ -76,7 +76,7 @@ const apartMs = [1_500, 5_000] as const;
 /** Time in which a part can recover before its next fault. */
 const respiteMs = 3_000;
 /** Maximum number of simultaneous faults. */
-const mostAtOnce = 3;
+const maxConcurrent = 3;
 const hourMs = 3_600_000;
 
 interface Choice {
@@ -106,7 +106,7 @@ export function planFaults({ seed, durationMs, sessionMs, targets }: PlanOptions
     };
     const touched = touches(fault, targets);
     const busy =
-      faults.filter((other) => other.atMs + other.forMs > atMs).length >= mostAtOnce ||
+      faults.filter((other) => other.atMs + other.forMs > atMs).length >= maxConcurrent ||
       touched.some((name) => (freeAt.get(name) ?? 0) > atMs);
     if (busy || atMs + fault.forMs > durationMs) continue;
     for (const name of touched) freeAt.set(name, atMs + fault.forMs + respiteMs);

@@ -16,8 +16,8 @@ export class Random {
   }
 
   /** Returns a whole number between two bounds, both included. */
-  whole(least: number, most: number): number {
-    return least + Math.floor(this.next() * (most - least + 1));
+  whole(least: number, max: number): number {
+    return least + Math.floor(this.next() * (max - least + 1));
   }
 
   pick<T>(choices: readonly T[]): T {

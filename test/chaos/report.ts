@@ -19,7 +19,7 @@ export interface ReportInput {
   history: string;
 }
 
-const mostShown = 30;
+const maxShown = 30;
 
 /** The tables that are printed, and the violations. */
 export function makeReport(input: ReportInput): Report {
@@ -37,8 +37,8 @@ export function makeReport(input: ReportInput): Report {
         ? []
         : [`fault ${n} (${kind} ${target}) could not be made or healed: ${failed.split('\n')[0]}`],
     ),
-    ...violations.slice(0, mostShown),
-    ...(violations.length > mostShown ? [`and ${violations.length - mostShown} more`] : []),
+    ...violations.slice(0, maxShown),
+    ...(violations.length > maxShown ? [`and ${violations.length - maxShown} more`] : []),
     violations.length === 0
       ? 'no promise was broken'
       : `${violations.length} VIOLATIONS; --seed ${options.seed}; faults, logs and history: ${options.folder}`,

@@ -31,16 +31,16 @@ export interface RunOptions {
  * Maximum time to recover after the last fault, which detects parts that hang. The report and the benchmark show how
  * fast work resumes.
  */
-const recoverWithinMs = 60_000;
+const recoverTimeoutMs = 60_000;
 const pollMs = 100;
-const lookMs = 5_000;
+const checkMs = 5_000;
 const restartAfterMs = 500;
-const startWithinMs = 90_000;
+const startTimeoutMs = 90_000;
 /**
  * Maximum time from the end of the load until all jobs have ended and all results are delivered. Retries and delayed
  * jobs take far less.
  */
-const emptyWithinMs = 180_000;
+const emptyTimeoutMs = 180_000;
 
 /** One run: load, faults, quiet time, check of the guarantees. */
 export class ChaosRun {
@@ -91,7 +91,7 @@ export class ChaosRun {
     await this.#commits?.start();
     void this.#watch();
     void this.#readCommits();
-    await this.#allWork(startWithinMs);
+    await this.#allWork(startTimeoutMs);
     say('all groups work; the faults begin');
     const plan = planFaults({ seed, durationMs: minutes * 60_000, sessionMs, targets: this.#topology.targets });
     await this.#faults.run(plan);
@@ -117,18 +117,18 @@ export class ChaosRun {
 
   /** Follows the witness and the processes until the run is over. */
   async #watch(): Promise<void> {
-    let lookedAt = 0;
+    let checkedAt = 0;
     for (; !this.#over; await systemClock.sleep(pollMs)) {
       this.#tail.poll();
-      if (hostMs() - lookedAt < lookMs) continue;
-      lookedAt = hostMs();
-      this.#usage.look();
+      if (hostMs() - checkedAt < checkMs) continue;
+      checkedAt = hostMs();
+      this.#usage.check();
     }
   }
 
   /** Reads the log of commits, so that PostgreSQL can delete it. */
   async #readCommits(): Promise<void> {
-    for (; !this.#over && this.#commits !== undefined; await systemClock.sleep(lookMs))
+    for (; !this.#over && this.#commits !== undefined; await systemClock.sleep(checkMs))
       await this.#commits.read().catch(() => undefined);
   }
 
@@ -146,8 +146,8 @@ export class ChaosRun {
   async #recover(): Promise<void> {
     const working = (): boolean => [...this.#topology.programs.values()].every((program) => program.atWork);
     await eventually(working, { everyMs: pollMs, what: 'all processes work' });
-    const afterMs = Math.round(await this.#allWork(2 * recoverWithinMs));
-    record(this.#topology.history, 'recovered', { kind: 'recovered', afterMs, limitMs: recoverWithinMs });
+    const afterMs = Math.round(await this.#allWork(2 * recoverTimeoutMs));
+    record(this.#topology.history, 'recovered', { kind: 'recovered', afterMs, limitMs: recoverTimeoutMs });
   }
 
   /** Waits until all jobs have ended, then records the state of the store and the registry. */
@@ -168,7 +168,7 @@ export class ChaosRun {
         .join(', ');
       return busy.length === 0 && (await this.#unknown()) === 0;
     };
-    await eventually(empty, { withinMs: emptyWithinMs, everyMs: 1_000, what: 'the queues are empty' }).catch(
+    await eventually(empty, { withinMs: emptyTimeoutMs, everyMs: 1_000, what: 'the queues are empty' }).catch(
       (error: unknown) =>
         say(`the queues do not get empty (waiting + ready + executing + owed): ${left}; ${String(error)}`),
     );

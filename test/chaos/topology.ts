@@ -23,7 +23,7 @@ const slotsPerGroup = 4;
 /** A worker has a FailStore for each of its groups on it. */
 const diskMib = 128;
 /** Maximum time to read a page of the whole store on a busy machine. */
-const statusWithinMs = 30_000;
+const statusTimeoutMs = 30_000;
 
 export type StoreKind = 'sqlite' | 'postgres';
 
@@ -164,7 +164,7 @@ export class Topology {
       ],
       / serves on /,
     );
-    this.admins.set(name, new Admin(`127.0.0.1:${listen}`, statusWithinMs));
+    this.admins.set(name, new Admin(`127.0.0.1:${listen}`, statusTimeoutMs));
     return front.connect;
   }
 

@@ -28,7 +28,7 @@ export class Usage {
   }
 
   /** Measures all processes. Called every few seconds. */
-  look(): void {
+  check(): void {
     for (const program of this.#programs) {
       const now = program.usage();
       if (now === undefined) continue;

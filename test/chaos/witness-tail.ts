@@ -7,7 +7,7 @@ interface Waiting {
   done: (at: number) => void;
 }
 
-const mostAtOnce = 4 * 1024 * 1024;
+const maxConcurrent = 4 * 1024 * 1024;
 const linePattern = /"kind":"start".*"group":"([^"]+)","at":(\d+)/;
 
 /** Follows the witness file, and finds out when each group has started a run again. */
@@ -15,7 +15,7 @@ export class WitnessTail {
   readonly #file: string;
   readonly #groups: readonly string[];
   readonly #waiting = new Set<Waiting>();
-  readonly #buffer = Buffer.alloc(mostAtOnce);
+  readonly #buffer = Buffer.alloc(maxConcurrent);
   #at = 0;
   #rest = '';
   /** Runs that have begun. */
@@ -42,7 +42,7 @@ export class WitnessTail {
     const file = openSync(this.#file, 'r');
     try {
       for (let bytes = 1; bytes > 0; this.#at += bytes) {
-        bytes = readSync(file, this.#buffer, 0, mostAtOnce, this.#at);
+        bytes = readSync(file, this.#buffer, 0, maxConcurrent, this.#at);
         const lines = (this.#rest + this.#buffer.toString('latin1', 0, bytes)).split('\n');
         this.#rest = lines.pop() ?? '';
         for (const line of lines) this.#take(line);

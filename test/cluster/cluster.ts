@@ -223,7 +223,7 @@ export class Cluster {
   /** Waits until all partitions are owned and loaded by these trackers alone, in equal numbers. */
   async evenly(names = this.liveTrackers.map(({ name }) => name), withinMs = 180_000): Promise<void> {
     let seen = '';
-    const look = async (): Promise<boolean> => {
+    const check = async (): Promise<boolean> => {
       const all = await Promise.all(
         this.liveTrackers.map(async ({ name, admin }) => ({ name, ...(await admin.cluster()) })),
       );
@@ -236,7 +236,7 @@ export class Cluster {
         all.every(({ name, owned }) => names.includes(name) || owned.length === 0)
       );
     };
-    await eventually(look, { withinMs, everyMs: 50 }).catch((error: unknown) => {
+    await eventually(check, { withinMs, everyMs: 50 }).catch((error: unknown) => {
       throw new Error(`the partitions are not with ${names.join(', ')}: ${seen}`, { cause: error });
     });
   }

@@ -26,12 +26,12 @@ describe('a job kills every worker it meets', () => {
     load.start(40, () => ({ max_lost: 10 }));
     /** Restarts each worker that has died, like a service manager. */
     const ended = async (id: string): Promise<string> => {
-      const look = async (): Promise<boolean> => {
+      const check = async (): Promise<boolean> => {
         for (const [name, worker] of workers)
           if (worker.ended !== undefined) workers.set(name, await cluster.startWorker(name));
         return load.results.has(id);
       };
-      await eventually(look, { everyMs: 50, what: 'the deadly job has ended' });
+      await eventually(check, { everyMs: 50, what: 'the deadly job has ended' });
       return id;
     };
     // One after the other, or one could kill the worker of the other before that has started.

@@ -6,7 +6,7 @@ import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
 import type { SubmitResult__Output } from '../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { clientOptions } from '../../shared/grpc/options.js';
 
-const connectWithinMs = 10_000;
+const connectTimeoutMs = 10_000;
 
 /** Calls one tracker on one connection, and never follows NOT_OWNER. */
 export class DirectClient {
@@ -25,7 +25,7 @@ export class DirectClient {
   static async connect(address: string): Promise<DirectClient> {
     const direct = new DirectClient(address);
     await new Promise<void>((resolve, reject) => {
-      direct.#client.waitForReady(Date.now() + connectWithinMs, (error) =>
+      direct.#client.waitForReady(Date.now() + connectTimeoutMs, (error) =>
         error === undefined ? resolve() : reject(error),
       );
     });

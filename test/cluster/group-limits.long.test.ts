@@ -31,10 +31,10 @@ describe('limits of a group', () => {
   });
 
   /** Maximum number of simultaneous runs. */
-  function mostAtOnce(): number {
-    let [running, most] = [0, 0];
-    for (const { kind } of cluster.witness.lines()) most = Math.max(most, (running += kind === 'start' ? 1 : -1));
-    return most;
+  function maxConcurrent(): number {
+    let [running, max] = [0, 0];
+    for (const { kind } of cluster.witness.lines()) max = Math.max(max, (running += kind === 'start' ? 1 : -1));
+    return max;
   }
 
   it('apply over all workers, are reported, and are kept by the next owner', async () => {
@@ -81,7 +81,7 @@ describe('limits of a group', () => {
 
     gate.open();
     expect(await conclude(cluster, load)).toEqual([]);
-    expect(mostAtOnce()).toBe(3);
+    expect(maxConcurrent()).toBe(3);
     expect(await lts(b, 'queue', 'limit', group, '--max-running', 'none', '--starts-per-second', '10')).toEqual({
       backlog: 20,
       starts_per_second: 10,

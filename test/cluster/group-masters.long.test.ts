@@ -21,13 +21,13 @@ describe('the master of a group', () => {
 
   /** Waits until all live workers agree on the master, with a token greater than `after`, and returns it. */
   function master(workers: readonly ServiceProcess[], after: number): Promise<ServiceProcess> {
-    const look = (): ServiceProcess | undefined => {
+    const check = (): ServiceProcess | undefined => {
       const seen = workers.map(lastView);
       const tokens = new Set(seen.map((view) => view?.token));
       const masters = workers.filter((_, index) => seen[index]?.master);
       return tokens.size === 1 && masters.length === 1 && (seen[0]?.token ?? 0) > after ? masters[0] : undefined;
     };
-    return eventually(look, { everyMs: 50, what: `one master with a token above ${after}` });
+    return eventually(check, { everyMs: 50, what: `one master with a token above ${after}` });
   }
 
   const marked = async (): Promise<{ id: string; token: number }[]> => {

@@ -7,7 +7,7 @@ const jobs = 100_000;
 const batch = 500;
 const inFlight = 4;
 /** Maximum number of writes, for sessions and members that register again. Jobs must not cause any. */
-const mostWrites = 20;
+const maxWrites = 20;
 
 let cluster: Cluster;
 let client: JobClient;
@@ -48,5 +48,5 @@ it(`the registry is written only for members and owners, not for jobs, as its ow
 
   const writes = (await zookeeper.writes()) - before;
   process.stdout.write(`writes of the registry over ${jobs} jobs: ${writes}\n`);
-  expect(writes).toBeLessThanOrEqual(mostWrites);
+  expect(writes).toBeLessThanOrEqual(maxWrites);
 });

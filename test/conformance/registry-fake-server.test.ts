@@ -21,15 +21,15 @@ afterEach(async () => {
 });
 
 /** Lets time pass until `check` returns true, while connections are served. Returns how long that took. */
-async function passes(look: () => boolean): Promise<number> {
+async function passes(check: () => boolean): Promise<number> {
   const began = clock.monotonic();
   await eventually(
     async () => {
-      if (look()) return true;
+      if (check()) return true;
       await clock.advance(10);
-      return look();
+      return check();
     },
-    { everyMs: 1, what: look.toString() },
+    { everyMs: 1, what: check.toString() },
   );
   return clock.monotonic() - began;
 }

@@ -53,11 +53,11 @@ function put(path: string, mode: number): Promise<void> {
  */
 async function foundAndGone(one: ProxiedRegistry, path: string, found: readonly string[]): Promise<void> {
   const folder = path.slice(0, path.lastIndexOf('/'));
-  const look = async (): Promise<boolean> => {
+  const check = async (): Promise<boolean> => {
     if (!found.includes(path)) await one.createOrphan(path);
     return found.includes(path) && !(await children(folder)).includes(path.slice(folder.length + 1));
   };
-  await eventually(look, { everyMs: 500, what: `${path} is found` });
+  await eventually(check, { everyMs: 500, what: `${path} is found` });
 }
 
 it('the registry deletes unused nodes of its own session, and logs each', async () => {

@@ -1,19 +1,19 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { eventually } from '../kit/eventually.js';
 import { alter, cancel, enroll, fire, fireRun, OpenStore, t0 } from './store/fixture.js';
-import { type PostgresBench, SharedPostgres } from './store/postgres/fixture.js';
+import { type PostgresFixture, SharedPostgres } from './store/postgres/fixture.js';
 
 /** Number of schedules in the group. The tests count rows, whose number does not depend on the load of the machine. */
 const schedules = 3_000;
 const taskOf = (number: number): string => `task-${String(number).padStart(4, '0')}`;
 
 const server = new SharedPostgres();
-let bench: PostgresBench;
+let fixture: PostgresFixture;
 afterAll(() => server.stop());
 
 beforeAll(async () => {
-  bench = await server.prepared();
-  const open = await OpenStore.of(bench.connect());
+  fixture = await server.prepared();
+  const open = await OpenStore.of(fixture.connect());
   for (const definition of ['first', 'second'])
     await open.commit(
       Array.from({ length: schedules }, (_, number) =>
@@ -21,14 +21,14 @@ beforeAll(async () => {
       ),
     );
   await open.store.close();
-  await bench.sql('VACUUM ANALYZE');
+  await fixture.sql('VACUUM ANALYZE');
 });
 
 /** Rows and index entries that were read from the tables of schedules. A session reports its numbers when it ends. */
 async function rowsRead(): Promise<number> {
   const sessions = "SELECT 1 FROM pg_stat_activity WHERE application_name LIKE 'lts/%'";
-  await eventually(async () => (await bench.sql(sessions)).length === 0);
-  const [row] = await bench.sql<{ rows: number }>(
+  await eventually(async () => (await fixture.sql(sessions)).length === 0);
+  const [row] = await fixture.sql<{ rows: number }>(
     `SELECT (SELECT sum(seq_tup_read) FROM pg_stat_user_tables WHERE relname LIKE 'schedule%')::int
        + (SELECT sum(idx_tup_read) FROM pg_stat_user_indexes WHERE relname LIKE 'schedule%')::int AS rows`,
   );
@@ -69,7 +69,7 @@ it.each(Object.entries(works).map(([name, work], i) => [name, work, taskOf(sched
   'PostgreSQL %s a schedule without reading the others of its group',
   async (_name, work, taskId) => {
     const before = await rowsRead();
-    const open = await OpenStore.of(bench.connect());
+    const open = await OpenStore.of(fixture.connect());
     await work(open, taskId);
     await open.store.close();
     const read = (await rowsRead()) - before;

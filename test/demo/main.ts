@@ -21,7 +21,7 @@ import { slotsPerWorker, startSuite, type Suite, workerGroup } from './suite.js'
 // is poison, one asks to run later, one is timed, and one of the two workers is killed half way.
 
 const withinMs = 300_000;
-const lookEveryMs = 300;
+const pollIntervalMs = 300;
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
 /** Runs all jobs, kills a worker half way, and returns the results by task_id. */
@@ -40,7 +40,7 @@ async function work(suite: Suite, paths: readonly string[]): Promise<Map<string,
     const finish = async (): Promise<void> => {
       let victim = suite.workers[1];
       while (results.size < jobs.length) {
-        await systemClock.sleep(lookEveryMs);
+        await systemClock.sleep(pollIntervalMs);
         const ended = [...(await readInstances(suite)).values()].filter(({ ended_at: at }) => at > 0).length;
         board.done(ended);
         if (victim === undefined || ended < total / 2) continue;

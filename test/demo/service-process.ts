@@ -4,8 +4,8 @@ import { createInterface } from 'node:readline';
 import { packageRoot } from '../../shared/package-root.js';
 import { withDeadline } from '../../shared/time/deadline.js';
 
-const startWithinMs = 20_000;
-const leaveWithinMs = 8_000;
+const startTimeoutMs = 20_000;
+const leaveTimeoutMs = 8_000;
 
 /** A service in its own process, started as users start it. It ends with this process at the latest. */
 export class ServiceProcess {
@@ -44,7 +44,7 @@ export class ServiceProcess {
         reject(new Error(`${name} ended with code ${code}; its log ends with:\n${service.#log}`)),
       );
     });
-    const line = await withDeadline(firstLine, startWithinMs, `the start of ${name}`);
+    const line = await withDeadline(firstLine, startTimeoutMs, `the start of ${name}`);
     return { service, address: line.split(' ').at(-1) ?? '' };
   }
 
@@ -68,7 +68,7 @@ export class ServiceProcess {
     if (!this.#running) return true;
     this.#child.kill('SIGTERM');
     try {
-      await withDeadline(this.#exited, leaveWithinMs, `the end of ${this.name}`);
+      await withDeadline(this.#exited, leaveTimeoutMs, `the end of ${this.name}`);
       return true;
     } catch {
       await this.kill();

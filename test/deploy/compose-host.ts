@@ -119,9 +119,9 @@ export class ComposeHost {
   /** Waits until the service is healthy. Fails at once when it has ended. */
   async becomesHealthy(name: string): Promise<void> {
     const process = this.#process(name);
-    const look = async (): Promise<'healthy' | 'ended' | false> =>
+    const check = async (): Promise<'healthy' | 'ended' | false> =>
       process.ended !== undefined ? 'ended' : (await this.healthy(name)) && 'healthy';
-    const state = await eventually(look, { everyMs: 200, what: `${name} is healthy` }).catch(() => 'not healthy');
+    const state = await eventually(check, { everyMs: 200, what: `${name} is healthy` }).catch(() => 'not healthy');
     if (state !== 'healthy') throw new Error(`${name} is ${state}: ${process.output.slice(-2_000)}`);
   }
 

@@ -106,11 +106,11 @@ describe.each(storesFor('sqlite'))('secrets on %s', (store) => {
   }
 
   function ended(id: string): Promise<Instance> {
-    const look = async (): Promise<Instance | false> => {
+    const check = async (): Promise<Instance | false> => {
       const run = await client.get({ instance_id: id });
       return run.ended_at > 0 && run;
     };
-    return eventually(look, { what: `run ${id} has ended`, everyMs: 50 });
+    return eventually(check, { what: `run ${id} has ended`, everyMs: 50 });
   }
 
   async function run(job: Partial<NewJob>): Promise<string> {

@@ -87,11 +87,11 @@ export class Suite {
   }
 
   ended(id: string): Promise<Instance> {
-    const look = async (): Promise<Instance | undefined> => {
+    const check = async (): Promise<Instance | undefined> => {
       const run = await this.client.get({ instance_id: id });
       return run.ended_at > 0 ? run : undefined;
     };
-    return eventually(look, { what: `run ${id} has ended`, everyMs: 50 });
+    return eventually(check, { what: `run ${id} has ended`, everyMs: 50 });
   }
 
   async run(task: string, work: Work): Promise<Instance> {

@@ -15,15 +15,15 @@ export interface EventuallyOptions {
  * this fails with the last value or error.
  */
 export async function eventually<T>(
-  look: () => T | Promise<T>,
+  check: () => T | Promise<T>,
   options: EventuallyOptions = {},
 ): Promise<Exclude<T, undefined | null | false>> {
-  const { withinMs = 180_000, everyMs = 20, what = look.toString() } = options;
+  const { withinMs = 180_000, everyMs = 20, what = check.toString() } = options;
   const until = systemClock.monotonic() + withinMs;
   let last: unknown;
   for (;;) {
     try {
-      const value = await look();
+      const value = await check();
       if (value) return value as Exclude<T, undefined | null | false>;
       last = value;
     } catch (error) {

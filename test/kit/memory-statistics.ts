@@ -28,8 +28,8 @@ export class MemoryStatistics implements StatisticsStore {
       .toSorted((a, b) => a.at - b.at);
   }
 
-  async forgetCounts(stretch: Bucket, before: number): Promise<number> {
-    const old = [...this.#counts].filter(([, row]) => row.bucket === stretch && row.at < before);
+  async forgetCounts(period: Bucket, before: number): Promise<number> {
+    const old = [...this.#counts].filter(([, row]) => row.bucket === period && row.at < before);
     for (const [key] of old) this.#counts.delete(key);
     return old.length;
   }

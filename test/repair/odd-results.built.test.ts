@@ -3,25 +3,25 @@ import type { ResultsAck } from '../../shared/grpc/generated/lts/v1/ResultsAck.j
 import type { TaskResult__Output } from '../../shared/grpc/generated/lts/v1/TaskResult.js';
 import { explainInstance } from '../../services/job-tracker/status/explain/explain-instance.js';
 import { eventually } from '../kit/eventually.js';
-import { type FakeWorker, RepairBench } from './repair-fixture.js';
+import { type FakeWorker, RepairFixture } from './repair-fixture.js';
 
 /** Mistakes that first versions of workers in other languages make. */
 describe('a worker that reports its results with odd values', () => {
-  let bench: RepairBench;
+  let fixture: RepairFixture;
   let worker: FakeWorker;
   let id: string;
   const acks: ResultsAck[] = [];
 
   beforeEach(async () => {
-    bench = await RepairBench.start();
-    worker = bench.worker(1);
-    id = await bench.submit();
-    await bench.until(() => worker.has.has(id), 'it runs');
+    fixture = await RepairFixture.start();
+    worker = fixture.worker(1);
+    id = await fixture.submit();
+    await fixture.until(() => worker.has.has(id), 'it runs');
     acks.length = 0;
     worker.session.ack = (ack) => void acks.push(ack);
   });
 
-  afterEach(() => bench.stop());
+  afterEach(() => fixture.stop());
 
   const report = async (values: Partial<TaskResult__Output>): Promise<void> => {
     const result: TaskResult__Output = {
@@ -36,7 +36,7 @@ describe('a worker that reports its results with odd values', () => {
       ended_at: 2,
       ...values,
     };
-    bench.parts.results.take(worker.worker, worker.session, {
+    fixture.parts.results.take(worker.worker, worker.session, {
       sequence: 1,
       results: [result],
       predecessors: [],
@@ -48,28 +48,28 @@ describe('a worker that reports its results with odd values', () => {
   it('may leave out its incarnation', async () => {
     await report({ incarnation: '' });
     expect(acks[0]?.refusals).toEqual([]);
-    expect((await bench.store.status.findInstance({ id }))?.state).toBe('SUCCEEDED');
+    expect((await fixture.store.status.findInstance({ id }))?.state).toBe('SUCCEEDED');
   });
 
   it('learns that it has named a wrong incarnation, which is also logged', async () => {
     await report({ incarnation: 'worker-7' });
     const message = expect.stringMatching(/^worker .* reports attempt 1 under incarnation "worker-7", but runs as /);
     expect(acks[0]?.refusals).toMatchObject([{ instance_id: id, message }]);
-    expect(bench.lines).toContainEqual(['result.odd', expect.objectContaining({ instanceId: id, message })]);
-    const row = await bench.store.status.findInstance({ id });
+    expect(fixture.lines).toContainEqual(['result.odd', expect.objectContaining({ instanceId: id, message })]);
+    const row = await fixture.store.status.findInstance({ id });
     if (row === undefined) throw new Error('it is gone');
-    const { parts, store, clock } = bench;
+    const { parts, store, clock } = fixture;
     const explained = await explainInstance(store, row, parts.groups, parts.directory.ofGroup('g'), [], clock);
     expect(explained.causes).toEqual([{ reason: 'WAIT_REASON_RESULT_REFUSED', message }]);
     // The tracker still accepts the right incarnation.
     acks.length = 0;
     await report({});
-    expect((await bench.store.status.findInstance({ id }))?.state).toBe('SUCCEEDED');
+    expect((await fixture.store.status.findInstance({ id }))?.state).toBe('SUCCEEDED');
   });
 
   it('ends a run as an exception that says so when it gives no outcome', async () => {
     await report({ outcome: 'ATTEMPT_OUTCOME_UNSPECIFIED', message: 'done' });
-    expect(await bench.store.status.findInstance({ id })).toMatchObject({
+    expect(await fixture.store.status.findInstance({ id })).toMatchObject({
       state: 'FAILED',
       message: 'the worker reported no outcome: set the field outcome of TaskResult; done',
     });

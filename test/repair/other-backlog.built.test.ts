@@ -2,24 +2,24 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { checkJob } from '../../shared/job/check-job.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
-import { type FakeWorker, RepairBench } from './repair-fixture.js';
+import { type FakeWorker, RepairFixture } from './repair-fixture.js';
 
 /** Many more jobs than a group has in memory. */
 const backlog = 12_000;
 /** Number of rows that one read covers, and of reads that cover all. */
-const stretch = 4_096;
-const looks = Math.ceil(backlog / stretch);
+const period = 4_096;
+const checks = Math.ceil(backlog / period);
 
 describe('a worker of one type behind a backlog of another type', () => {
-  let bench: RepairBench;
+  let fixture: RepairFixture;
   let worker: FakeWorker;
   /** Number of reads of ready rows, and of rows that they returned. */
   let reads: { rows: number; demands: number; brought: number };
 
   beforeEach(async () => {
-    bench = await RepairBench.start();
-    bench.worker(1, 'g', ['slow']);
-    const { store } = bench;
+    fixture = await RepairFixture.start();
+    fixture.worker(1, 'g', ['slow']);
+    const { store } = fixture;
     const [readReady, readDemands] = [store.readReady.bind(store), store.readDemands.bind(store)];
     store.readReady = async (...given) => {
       const rows = await readReady(...given);
@@ -32,26 +32,26 @@ describe('a worker of one type behind a backlog of another type', () => {
     await submitSlow(backlog);
   });
 
-  afterEach(() => bench.stop());
+  afterEach(() => fixture.stop());
 
   const submitSlow = async (count: number): Promise<void> => {
     for (let from = 0; from < count; from += 1_000) {
       const jobs = Array.from({ length: 1_000 }, (_, i) =>
         encodeJob(checkJob({ task_id: `slow ${from + i}`, node_group: 'g', type: 'slow' })),
       );
-      await bench.parts.admission.submit(jobs, false);
+      await fixture.parts.admission.submit(jobs, false);
     }
   };
-  const mail = (priority = 100): Promise<string> => bench.submit({ type: 'mail', priority });
-  const runs = (id: string): Promise<unknown> => bench.until(() => worker.has.has(id), 'it runs');
+  const mail = (priority = 100): Promise<string> => fixture.submit({ type: 'mail', priority });
+  const runs = (id: string): Promise<unknown> => fixture.until(() => worker.has.has(id), 'it runs');
 
   const takeOver = (): Promise<unknown> => {
-    const { ownership } = bench.parts;
+    const { ownership } = fixture.parts;
     ownership.reload([0], new LtsError('STORE_FAILED', 'as if the outcome of a commit were unknown'));
-    return bench.until(() => ownership.serving, 'the partition is taken');
+    return fixture.until(() => ownership.serving, 'the partition is taken');
   };
   const joins = (): void => {
-    worker = bench.worker(1, 'g', ['mail']);
+    worker = fixture.worker(1, 'g', ['mail']);
   };
 
   it('gets its first job with one read, and later ones without a read', async () => {
@@ -81,8 +81,8 @@ describe('a worker of one type behind a backlog of another type', () => {
 
   it('gets its jobs after a take-over without a search through the backlog', async () => {
     const first = await mail();
-    const readDemands = bench.store.readDemands.bind(bench.store);
-    bench.store.readDemands = async (...given) => {
+    const readDemands = fixture.store.readDemands.bind(fixture.store);
+    fixture.store.readDemands = async (...given) => {
       const found = await readDemands(...given);
       // A search through the backlog never gets an answer.
       return found.demands.includes('slow') ? new Promise(() => undefined) : found;
@@ -91,7 +91,7 @@ describe('a worker of one type behind a backlog of another type', () => {
     joins();
     await runs(first);
     const { demands } = reads;
-    expect(demands).toBeLessThanOrEqual(looks);
+    expect(demands).toBeLessThanOrEqual(checks);
     worker.finish([first]);
     await runs(await mail());
     expect(reads.demands).toBe(demands);
@@ -103,14 +103,14 @@ describe('a worker of one type behind a backlog of another type', () => {
     const busy = await mail();
     await runs(busy);
     let isKnown = false;
-    const readDemands = bench.store.readDemands.bind(bench.store);
-    bench.store.readDemands = async (...given) => {
+    const readDemands = fixture.store.readDemands.bind(fixture.store);
+    fixture.store.readDemands = async (...given) => {
       const found = await readDemands(...given);
       isKnown ||= !found.more;
       return found;
     };
     await takeOver();
-    await bench.until(() => isKnown, 'the search has reached the end of the order');
+    await fixture.until(() => isKnown, 'the search has reached the end of the order');
     const next = await mail();
     const { demands } = reads;
     worker.finish([busy]);

@@ -113,7 +113,7 @@ export class FakeWorker {
 }
 
 /** A whole tracker on a real SQLite store with a virtual clock, and a second connection that causes damage. */
-export class RepairBench {
+export class RepairFixture {
   readonly folder = mkdtempSync(join(tmpdir(), 'lts-repair-'));
   readonly clock = new VirtualClock(systemClock.now());
   readonly store: QueueStore;
@@ -161,10 +161,10 @@ export class RepairBench {
     return this.tracker.deps;
   }
 
-  static async start(): Promise<RepairBench> {
-    const bench = new RepairBench();
-    await bench.parts.ownership.open();
-    bench.tracker.start({
+  static async start(): Promise<RepairFixture> {
+    const fixture = new RepairFixture();
+    await fixture.parts.ownership.open();
+    fixture.tracker.start({
       kind: 'job-tracker',
       nodeId: 't',
       incarnation: newId(),
@@ -173,8 +173,8 @@ export class RepairBench {
       version,
       startedAt: 0,
     });
-    await bench.until(() => bench.parts.ownership.serving, 'it owns the partition');
-    return bench;
+    await fixture.until(() => fixture.parts.ownership.serving, 'it owns the partition');
+    return fixture;
   }
 
   /** @param types job types that it runs; default: all */
@@ -194,12 +194,12 @@ export class RepairBench {
   }
 
   /** Lets time pass tick by tick until the condition is true. The store answers in real time. */
-  until(condition: () => boolean, what: string, mostTicks = 120): Promise<unknown> {
+  until(condition: () => boolean, what: string, maxTicks = 120): Promise<unknown> {
     let ticks = 0;
     return eventually(
       async () => {
         if (condition()) return true;
-        if (ticks++ > mostTicks) return false;
+        if (ticks++ > maxTicks) return false;
         await this.clock.advance(1_000);
         return condition();
       },

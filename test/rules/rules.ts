@@ -112,7 +112,7 @@ function linesMatching(module: Module, pattern: RegExp, what: string): string[] 
     .flatMap((line, index) => (pattern.test(line) ? [`${module.path}:${index + 1} has ${what}`] : []));
 }
 
-const mostFunctionLines = 60;
+const maxFunctionLines = 60;
 /** Longer functions that are easier to read in one piece, with the reason. */
 const longFunctions: Record<string, string> = {
   prepareWriterSql: 'a list of statements',
@@ -222,7 +222,7 @@ export const rules: Rule[] = [
       module.path.startsWith('test/') || isTest(module.path)
         ? []
         : functionsOf(module.source)
-            .filter(({ name, lines }) => lines > mostFunctionLines && !(name in longFunctions))
+            .filter(({ name, lines }) => lines > maxFunctionLines && !(name in longFunctions))
             .map(({ name, lines }) => `${module.path}: ${name} has ${lines} lines`),
   },
   {

@@ -3,23 +3,23 @@ import { backfill } from '../../services/job-tracker/manage/backfill.js';
 import { forecastSchedules } from '../../services/job-tracker/status/forecast-schedules.js';
 import type { BackfillScheduleRequest__Output } from '../../shared/grpc/generated/lts/v1/BackfillScheduleRequest.js';
 import type { BackfillScheduleResponse } from '../../shared/grpc/generated/lts/v1/BackfillScheduleResponse.js';
-import { minuteMs, ScheduleBench } from './schedule-fixture.js';
+import { minuteMs, ScheduleFixture } from './schedule-fixture.js';
 
 const hourMs = 60 * minuteMs;
-let bench: ScheduleBench;
+let fixture: ScheduleFixture;
 
 beforeEach(async () => {
-  bench = await ScheduleBench.start();
+  fixture = await ScheduleFixture.start();
 });
 afterEach(async () => {
-  await bench.stop();
+  await fixture.stop();
 });
 
 /** Runs the times of the last hours of a schedule that did not exist then. */
 function fill(hours: number, change: Partial<BackfillScheduleRequest__Output> = {}): Promise<BackfillScheduleResponse> {
   const name = { node_group: 'g', task_id: 'task', instance_id: '' };
-  const period = { time_from: bench.now - hours * hourMs, time_before: 0 };
-  return backfill(bench.bench.parts, {
+  const period = { time_from: fixture.now - hours * hourMs, time_before: 0 };
+  return backfill(fixture.fixture.parts, {
     ...{ ...name, ...period, at_once: 0, again: false, dry_run: false },
     ...change,
   });
@@ -27,49 +27,49 @@ function fill(hours: number, change: Partial<BackfillScheduleRequest__Output> = 
 
 /** Ends what runs until nothing is left, and returns the most runs that the worker had at once. */
 async function work(): Promise<number> {
-  let most = 0;
-  await bench.until(async () => {
-    most = Math.max(most, bench.worker.has.size);
-    for (const id of [...bench.worker.has.keys()]) bench.worker.finish([id]);
-    return (await bench.states()).every((state) => state === 'SUCCEEDED');
+  let max = 0;
+  await fixture.until(async () => {
+    max = Math.max(max, fixture.worker.has.size);
+    for (const id of [...fixture.worker.has.keys()]) fixture.worker.finish([id]);
+    return (await fixture.states()).every((state) => state === 'SUCCEEDED');
   }, 'all runs have ended');
-  return most;
+  return max;
 }
 
 describe('a backfill', () => {
   it('runs each time of a past period once, one after the other, also when the owner changes', async () => {
-    await bench.cron({ cron_expression: '0 * * * *' });
+    await fixture.cron({ cron_expression: '0 * * * *' });
     const dry = await fill(5, { dry_run: true });
     expect([dry.scheduled_times?.length, dry.instance_ids]).toEqual([5, []]);
-    expect(await bench.runs()).toEqual([]);
-    const call = { instance_id: bench.newId(), time_from: bench.now - 5 * hourMs, time_before: bench.now };
+    expect(await fixture.runs()).toEqual([]);
+    const call = { instance_id: fixture.newId(), time_from: fixture.now - 5 * hourMs, time_before: fixture.now };
     const made = await fill(5, call);
     expect(await fill(5, call)).toMatchObject({ scheduled_times: [], skipped: 5 });
-    await bench.got(1);
-    await bench.takeOver();
+    await fixture.got(1);
+    await fixture.takeOver();
     expect(await work()).toBe(1);
-    expect((await bench.runs()).map(({ scheduledAt }) => scheduledAt)).toEqual(made.scheduled_times);
-    expect(new Set(bench.worker.got).size).toBe(5);
+    expect((await fixture.runs()).map(({ scheduledAt }) => scheduledAt)).toEqual(made.scheduled_times);
+    expect(new Set(fixture.worker.got).size).toBe(5);
     expect(await fill(5, { ...call, instance_id: '' })).toMatchObject({ scheduled_times: [], skipped: 5 });
     expect((await fill(5, { ...call, instance_id: '', again: true })).instance_ids).toHaveLength(5);
   });
 
   it('runs as many at once as it is told, if the schedule lets its runs overlap', async () => {
-    await bench.cron({ cron_expression: '0 * * * *', rely_on_prev_cycle: false });
+    await fixture.cron({ cron_expression: '0 * * * *', rely_on_prev_cycle: false });
     await fill(9, { at_once: 3 });
     expect(await work()).toBe(3);
-    expect(await bench.runs()).toHaveLength(9);
+    expect(await fixture.runs()).toHaveLength(9);
   });
 
   it('runs what failed, and says what it cannot do', async () => {
-    await bench.cron({ cron_expression: '0 * * * *' });
+    await fixture.cron({ cron_expression: '0 * * * *' });
     await fill(2);
-    await bench.finish(await bench.got(1), 'FAILED');
-    await bench.finish(await bench.got(2));
+    await fixture.finish(await fixture.got(1), 'FAILED');
+    await fixture.finish(await fixture.got(2));
     expect(await fill(2)).toMatchObject({ skipped: 1, scheduled_times: [expect.any(Number)] });
     await expect(fill(0)).rejects.toMatchObject({ reason: 'INVALID_ARGUMENT' });
     await expect(fill(2_000)).rejects.toMatchObject({ message: expect.stringContaining('more than 1000 times') });
-    await expect(fill(1, { time_before: bench.now + hourMs })).rejects.toMatchObject({
+    await expect(fill(1, { time_before: fixture.now + hourMs })).rejects.toMatchObject({
       message: expect.stringContaining('in the future'),
     });
     await expect(fill(1, { task_id: 'other' })).rejects.toMatchObject({ reason: 'NOT_FOUND' });
@@ -77,11 +77,11 @@ describe('a backfill', () => {
 });
 
 it('a forecast counts the fires of all schedules in each step', async () => {
-  await bench.bench.clock.advance(hourMs - (bench.now % hourMs) + 1);
-  await bench.cron({ cron_expression: '*/20 * * * *' });
-  await bench.bench.submit({ task_id: 'daily', cron_expression: '30 5 * * *' });
-  await bench.bench.submit({ task_id: 'thrice', repeat_interval: hourMs, repeat_count: 3 });
-  const { store, parts } = bench.bench;
+  await fixture.fixture.clock.advance(hourMs - (fixture.now % hourMs) + 1);
+  await fixture.cron({ cron_expression: '*/20 * * * *' });
+  await fixture.fixture.submit({ task_id: 'daily', cron_expression: '30 5 * * *' });
+  await fixture.fixture.submit({ task_id: 'thrice', repeat_interval: hourMs, repeat_count: 3 });
+  const { store, parts } = fixture.fixture;
   const ask = { node_group: '', node_groups: [], time_from: 0, time_before: 0, step: 0, page_size: 0 };
   const sources = { store, plans: parts.scheduler.plans, clock: parts.clock };
   const day = await forecastSchedules(sources, ask);

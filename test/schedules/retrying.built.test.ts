@@ -7,63 +7,66 @@ import type {
   RetryJobsRequest__Output,
 } from '../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
 import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import { ScheduleBench } from './schedule-fixture.js';
+import { ScheduleFixture } from './schedule-fixture.js';
 
-let bench: ScheduleBench;
+let fixture: ScheduleFixture;
 
 beforeEach(async () => {
-  bench = await ScheduleBench.start();
+  fixture = await ScheduleFixture.start();
 });
 
 afterEach(async () => {
-  await bench.stop();
+  await fixture.stop();
 });
 
 const { requestSerialize, requestDeserialize } = contract.JobService.service.RetryJobs;
 const retry = (request: RetryJobsRequest): Promise<RetriedPage> =>
   retryMany(
-    bench.bench.parts,
+    fixture.fixture.parts,
     requestDeserialize(requestSerialize({ node_group: 'g', ...request })) as RetryJobsRequest__Output,
   );
 const payloadOf = ({ job }: InstanceRow): string => decodeJob(job ?? Buffer.alloc(0)).payload.toString();
 
 it('a retry repeats a scheduled time with its parameters, unless that has run by hand since', async () => {
-  await bench.cron({ payload: 'old' });
-  const first = await bench.finish(await bench.got(1), 'FAILED');
-  const second = await bench.finish(await bench.got(2), 'FAILED');
-  await bench.control.suspend(bench.name);
-  const byHand = await bench.trigger({ scheduledTime: first.scheduledAt });
-  expect(await bench.got(3)).toBe(byHand.instanceId);
-  await bench.finish(byHand.instanceId);
-  await bench.control.update({
-    ...{ ...bench.name, instanceId: '', fields: [], version: 0 },
+  await fixture.cron({ payload: 'old' });
+  const first = await fixture.finish(await fixture.got(1), 'FAILED');
+  const second = await fixture.finish(await fixture.got(2), 'FAILED');
+  await fixture.control.suspend(fixture.name);
+  const byHand = await fixture.trigger({ scheduledTime: first.scheduledAt });
+  expect(await fixture.got(3)).toBe(byHand.instanceId);
+  await fixture.finish(byHand.instanceId);
+  await fixture.control.update({
+    ...{ ...fixture.name, instanceId: '', fields: [], version: 0 },
     change: { ...decodeJob(Buffer.alloc(0)), payload: Buffer.from('new') },
   });
 
   const { retried, skipped } = await retry({ states: ['INSTANCE_STATE_FAILED'] });
   expect([retried.map(({ row }) => row.id), skipped]).toEqual([[second.id], 1]);
-  const again = await bench.instance(await bench.got(4));
+  const again = await fixture.instance(await fixture.got(4));
   expect([again.id, again.scheduledAt, payloadOf(again)]).toEqual([
     retried[0]?.new_instance_id,
     second.scheduledAt,
     'old',
   ]);
-  await bench.finish(again.id);
+  await fixture.finish(again.id);
   expect(await retry({ states: ['INSTANCE_STATE_FAILED'] })).toMatchObject({ retried: [], skipped: 2 });
 });
 
 it('a retry runs a discarded time with the job of its schedule, and is refused when that is gone', async () => {
-  await bench.cron({ payload: 'old' });
-  const first = await bench.got(1);
-  await bench.until(async () => (await bench.states()).filter((state) => state === 'DISCARDED').length === 2, 'two go');
-  const [, discarded, other] = await bench.runs();
-  await bench.control.suspend(bench.name);
-  await bench.finish(first);
+  await fixture.cron({ payload: 'old' });
+  const first = await fixture.got(1);
+  await fixture.until(
+    async () => (await fixture.states()).filter((state) => state === 'DISCARDED').length === 2,
+    'two go',
+  );
+  const [, discarded, other] = await fixture.runs();
+  await fixture.control.suspend(fixture.name);
+  await fixture.finish(first);
   const { retried } = await retry({ instance_id: discarded?.id ?? '' });
   expect(retried).toMatchObject([{ outcome: 'RETRY_OUTCOME_ACCEPTED' }]);
-  const run = await bench.instance(await bench.got(2));
+  const run = await fixture.instance(await fixture.got(2));
   expect([run.scheduledAt, payloadOf(run)]).toEqual([discarded?.scheduledAt, 'old']);
-  await bench.finish(run.id);
-  await bench.control.remove(bench.name);
+  await fixture.finish(run.id);
+  await fixture.control.remove(fixture.name);
   await expect(retry({ instance_id: other?.id ?? '' })).rejects.toMatchObject({ reason: 'NOT_FOUND' });
 });

@@ -1,16 +1,16 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import { ScheduleBench } from './schedule-fixture.js';
+import { ScheduleFixture } from './schedule-fixture.js';
 
-let open: ScheduleBench;
+let open: ScheduleFixture;
 beforeEach(async () => {
-  open = await ScheduleBench.start();
+  open = await ScheduleFixture.start();
 });
 afterEach(() => open.stop());
 
 /** Adds a part to a run on the worker, as a worker in any language does, and returns its id. */
 async function addPart(runId: string, name: string, fields: object = {}, step = false): Promise<string> {
-  const { admission, groups } = open.bench.parts;
+  const { admission, groups } = open.fixture.parts;
   const parent = { instance_id: runId, fencing_token: groups.executions.get(runId)?.fence ?? 0, step };
   const [result] = await admission.submit([encodeJob({ task_id: name, node_group: 'g', parent, ...fields })], false);
   return result?.instance_id ?? '';
@@ -35,7 +35,7 @@ it('ends a run after its time limit only when its parts have stopped, also under
   await open.takeOver();
   await open.until(async () => (await open.runs()).length === 2, 'the next run waits');
   report();
-  await open.bench.ticks(3);
+  await open.fixture.ticks(3);
   expect(await open.states()).toEqual(['EXECUTING', 'WAITING']);
   await open.finish(part, 'CANCELLED');
   await open.got(3);
@@ -53,24 +53,24 @@ it('holds the next run while the parts of a run stop that gave way between two a
   await open.got(3);
   await isCancelling(step);
   await open.finish(part, 'CANCELLED');
-  await open.bench.ticks(15);
+  await open.fixture.ticks(15);
   expect(await open.states()).toEqual(['FAILED', 'WAITING']);
   await open.finish(step, 'CANCELLED');
   await open.got(4);
 });
 
 it('wakes a run when none of its parts is on a worker any more, and when one is cancelled in the queue', async () => {
-  const run = await open.bench.submit();
+  const run = await open.fixture.submit();
   await open.got(1);
   const [first, second] = [await addPart(run, '1'), await addPart(run, '2')];
   const queued = await addPart(run, '3', { trigger_time: open.now + 3_600_000 });
   await open.got(3);
   await open.finish(first);
-  await open.bench.ticks(1);
+  await open.fixture.ticks(1);
   expect(open.worker.woken).toEqual([]);
   await open.finish(second);
   await open.until(() => open.worker.woken.length === 1, 'the last end is reported');
-  await open.bench.parts.cancellation.cancel({ instance_id: queued, node_group: 'g', task_id: '' });
+  await open.fixture.parts.cancellation.cancel({ instance_id: queued, node_group: 'g', task_id: '' });
   await open.until(() => open.worker.woken.length === 2, 'the cancel is reported');
   expect(open.worker.woken).toEqual([run, run]);
 });

@@ -10,47 +10,47 @@ import { runKey } from '../../services/job-tracker/store/task-key.js';
 import { toPastSchedule, toSchedule } from '../../services/job-tracker/status/schedule-views.js';
 import type { ShownSchedule } from '../../services/job-tracker/manage/schedule-control.js';
 import { eventually } from '../kit/eventually.js';
-import { type FakeWorker, RepairBench } from '../repair/repair-fixture.js';
+import { type FakeWorker, RepairFixture } from '../repair/repair-fixture.js';
 
 export const minuteMs = 60_000;
 
 /** A whole tracker with one schedule "task" of group g and one worker. */
-export class ScheduleBench {
-  readonly bench: RepairBench;
+export class ScheduleFixture {
+  readonly fixture: RepairFixture;
   worker: FakeWorker;
   readonly name = { nodeGroup: 'g', taskId: 'task' };
 
-  private constructor(bench: RepairBench) {
-    this.bench = bench;
-    this.worker = bench.worker(8);
+  private constructor(fixture: RepairFixture) {
+    this.fixture = fixture;
+    this.worker = fixture.worker(8);
   }
 
-  static async start(): Promise<ScheduleBench> {
-    return new ScheduleBench(await RepairBench.start());
+  static async start(): Promise<ScheduleFixture> {
+    return new ScheduleFixture(await RepairFixture.start());
   }
 
-  get control(): RepairBench['parts']['schedules'] {
-    return this.bench.parts.schedules;
+  get control(): RepairFixture['parts']['schedules'] {
+    return this.fixture.parts.schedules;
   }
 
   /** Submits a cron schedule for every minute. */
   cron(fields: object = {}): Promise<string> {
-    return this.bench.submit({ task_id: 'task', cron_expression: '* * * * *', ...fields });
+    return this.fixture.submit({ task_id: 'task', cron_expression: '* * * * *', ...fields });
   }
 
   /** Submits a repeat for every minute, which fires at once. */
   repeat(fields: object = {}): Promise<string> {
-    return this.bench.submit({ task_id: 'task', repeat_interval: minuteMs, repeat_count: -1, ...fields });
+    return this.fixture.submit({ task_id: 'task', repeat_interval: minuteMs, repeat_count: -1, ...fields });
   }
 
   /** Returns the live schedule. */
   row(): Promise<ScheduleRow | undefined> {
-    return this.bench.store.status.findSchedule('g', 'task');
+    return this.fixture.store.status.findSchedule('g', 'task');
   }
 
   /** Returns its runs and passed times, oldest scheduled time first. */
   async runs(): Promise<InstanceRow[]> {
-    const { rows } = await this.bench.store.status.listInstances({
+    const { rows } = await this.fixture.store.status.listInstances({
       nodeGroup: 'g',
       taskId: 'task',
       states: [],
@@ -65,17 +65,17 @@ export class ScheduleBench {
   }
 
   get now(): number {
-    return this.bench.clock.now();
+    return this.fixture.clock.now();
   }
 
   /** Lets time pass in steps of a second until the condition is true. */
-  async until(condition: () => boolean | Promise<boolean>, what: string, mostTicks = 400): Promise<void> {
+  async until(condition: () => boolean | Promise<boolean>, what: string, maxTicks = 400): Promise<void> {
     let ticks = 0;
     await eventually(
       async () => {
         if (await condition()) return true;
-        if (ticks++ > mostTicks) return false;
-        await this.bench.ticks(1);
+        if (ticks++ > maxTicks) return false;
+        await this.fixture.ticks(1);
         return false;
       },
       { what, everyMs: 1 },
@@ -91,7 +91,7 @@ export class ScheduleBench {
   /** Ends an attempt of the worker, and waits until that is stored. */
   async finish(id: string, outcome?: Parameters<FakeWorker['finish']>[1]): Promise<InstanceRow> {
     this.worker.finish([id], outcome);
-    await eventually(() => !this.bench.parts.groups.executions.has(id), {
+    await eventually(() => !this.fixture.parts.groups.executions.has(id), {
       what: `${id} has ended`,
       everyMs: 1,
     });
@@ -99,14 +99,14 @@ export class ScheduleBench {
   }
 
   async instance(id: string): Promise<InstanceRow> {
-    const row = await this.bench.store.status.findInstance({ id });
+    const row = await this.fixture.store.status.findInstance({ id });
     if (row === undefined) throw new Error(`there is no instance ${id}`);
     return row;
   }
 
   /** Lets this many minutes pass, with everything that is due in them. */
   minutes(count: number): Promise<void> {
-    return this.bench.ticks(count * 60);
+    return this.fixture.ticks(count * 60);
   }
 
   trigger(fields: object = {}): Promise<{ instanceId: string; waits: boolean }> {
@@ -135,7 +135,7 @@ export class ScheduleBench {
 
   /** Returns why a run does not start. */
   readonly explain = async (id: string): Promise<WaitCause[]> => {
-    const { parts, store, clock } = this.bench;
+    const { parts, store, clock } = this.fixture;
     const instance = await this.instance(id);
     return (
       (await explainInstance(store, instance, parts.groups, parts.directory.ofGroup(instance.nodeGroup), [], clock))
@@ -148,7 +148,7 @@ export class ScheduleBench {
    * partition again. The first run that is due has the last key.
    */
   async crowd(count: number): Promise<void> {
-    const { parts, store } = this.bench;
+    const { parts, store } = this.fixture;
     const { sched = 0, version = 0 } = (await this.row()) ?? {};
     const at = this.now;
     const runs = Array.from({ length: count }, (_, i): FireRun => ({
@@ -180,7 +180,7 @@ export class ScheduleBench {
 
   /** Takes and loads the partition again, which is the same as a take-over by another tracker. */
   async takeOver(): Promise<void> {
-    const { ownership } = this.bench.parts;
+    const { ownership } = this.fixture.parts;
     ownership.reload([0], new LtsError('STORE_FAILED', 'as if the outcome of a commit were unknown'));
     if (ownership.serving) throw new Error('it serves on');
     await this.until(() => ownership.serving, 'it is taken');
@@ -193,8 +193,8 @@ export class ScheduleBench {
 
   /** Stops the tracker. Throws if it has repaired something, since nothing was damaged. */
   async stop(): Promise<void> {
-    const repairs = await this.bench.repairs();
-    await this.bench.stop();
+    const repairs = await this.fixture.repairs();
+    await this.fixture.stop();
     if (Object.keys(repairs).length > 0) throw new Error(`repaired: ${JSON.stringify(repairs)}`);
   }
 }

@@ -11,7 +11,7 @@ const callMs = 5_000;
 /** Maximum number of tasks with a schedule, over all clients and groups. */
 const tasks = 4;
 /** Maximum number of live schedules, so that their runs have enough workers. */
-const mostLive = 6;
+const maxLive = 6;
 /** Refusals that are allowed at any time. Others are violations. */
 const expected = new Set([
   'NOT_FOUND',
@@ -87,10 +87,10 @@ export class ClientSchedules {
       this.#random.chance(0.5) ? 'delete' : 'cancel',
     ] as const);
     if (does === 'make')
-      return live.length < mostLive || this.#random.chance(0.3)
+      return live.length < maxLive || this.#random.chance(0.3)
         ? this.#make(
-            live.length < mostLive ? nodeGroup : target.nodeGroup,
-            live.length < mostLive ? this.#task() : target.taskId,
+            live.length < maxLive ? nodeGroup : target.nodeGroup,
+            live.length < maxLive ? this.#task() : target.taskId,
           )
         : undefined;
     if (does === 'again') return this.#again();

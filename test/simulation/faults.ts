@@ -62,9 +62,9 @@ export class Faults {
   }
 
   /** Ends a fault after a while, at the latest when all faults end. */
-  #undo(mostMs: number, what: string, undo: () => void): void {
+  #undo(maxMs: number, what: string, undo: () => void): void {
     const { scheduler } = this.#world;
-    const forMs = this.#random.chance(0.3) ? this.#random.between(0, mostMs) : this.#random.between(0, mostMs / 5);
+    const forMs = this.#random.chance(0.3) ? this.#random.between(0, maxMs) : this.#random.between(0, maxMs / 5);
     scheduler.at(Math.min(scheduler.now + forMs, this.#endsAt), `HEAL ${what}`, undo);
   }
 

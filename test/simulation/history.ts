@@ -10,7 +10,7 @@ import { wrongWorkflows } from './sim-workflows.js';
 import type { Tables } from './store/rows.js';
 
 /** Maximum number of recorded violations in one run. */
-const most = 20;
+const max = 20;
 
 /** Records the events of a run and finds broken promises. These have the numbers of docs/reference/guarantees.md. */
 export class History {
@@ -54,7 +54,7 @@ export class History {
   }
 
   violate(promise: number, message: string): void {
-    if (this.violations.length >= most) return;
+    if (this.violations.length >= max) return;
     this.violations.push({ promise, message });
     this.onViolation({ promise, message });
   }

@@ -86,8 +86,8 @@ export class LimitChecks {
     if (maxRunning !== undefined && running > maxRunning)
       this.#violate(`${running} attempts of ${nodeGroup} run, its limit is ${maxRunning}`);
     given.starts += count;
-    const most = 1 + (((startsPerSecond ?? Number.POSITIVE_INFINITY) * (now - given.rateAt)) / 1_000) * rateSlack;
-    if (given.starts > most)
+    const max = 1 + (((startsPerSecond ?? Number.POSITIVE_INFINITY) * (now - given.rateAt)) / 1_000) * rateSlack;
+    if (given.starts > max)
       this.#violate(
         `${given.starts} runs of ${nodeGroup} were started in ${Math.round(now - given.rateAt)} ms, its limit is ${startsPerSecond} per second`,
       );

@@ -22,13 +22,13 @@ export class Random {
     return (t >>> 0) / 2 ** 32;
   };
 
-  between(least: number, most: number): number {
-    return least + this.next() * (most - least);
+  between(least: number, max: number): number {
+    return least + this.next() * (max - least);
   }
 
   /** Returns a whole number. Both ends are included. */
-  int(least: number, most: number): number {
-    return least + Math.floor(this.next() * (most - least + 1));
+  int(least: number, max: number): number {
+    return least + Math.floor(this.next() * (max - least + 1));
   }
 
   chance(probability: number): boolean {
@@ -40,8 +40,8 @@ export class Random {
   }
 
   /** Returns mostly small numbers, and rarely larger ones up to `most`. */
-  tail(usual: number, most: number): number {
-    return this.chance(0.05) ? this.between(usual, most) : this.next() * usual;
+  tail(usual: number, max: number): number {
+    return this.chance(0.05) ? this.between(usual, max) : this.next() * usual;
   }
 
   /** Returns an independent generator. */

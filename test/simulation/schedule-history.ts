@@ -407,14 +407,14 @@ export class ScheduleHistory {
         isGuarded(each.key) &&
         each.dueAt !== heldUntil,
     );
-    const most = Math.max(...this.#task(row).limits);
-    if (going.length > most)
+    const max = Math.max(...this.#task(row).limits);
+    if (going.length > max)
       this.#violate(
         11,
         `${row.id} is active beside ${going
           .filter((each) => each !== row)
           .map(({ id, state }) => `${id} ${state}`)
-          .join()}, the limit is ${most}`,
+          .join()}, the limit is ${max}`,
       );
   }
 

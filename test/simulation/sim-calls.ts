@@ -40,7 +40,7 @@ export function ownerCalls(around: Surroundings): OwnerCalls {
           return await new Promise((resolve, reject) =>
             world.network.unary(process, address, unaryMethod(name), request, callMs, (error, response) => {
               if (response === undefined) return reject(fromGrpcError(error));
-              if (name === 'JobService/SubmitJobs') noteParts(world, response as SubmitJobsResponse__Output);
+              if (name === 'JobService/SubmitJobs') recordParts(world, response as SubmitJobsResponse__Output);
               try {
                 check?.(response);
                 resolve(response);
@@ -62,7 +62,7 @@ export function ownerCalls(around: Surroundings): OwnerCalls {
 }
 
 /** An accepted part is a promise like any accepted job. */
-function noteParts({ history }: World, { results }: SubmitJobsResponse__Output): void {
+function recordParts({ history }: World, { results }: SubmitJobsResponse__Output): void {
   for (const { instance_id: id, outcome } of results)
     if (outcome === 'SUBMIT_OUTCOME_ACCEPTED')
       history.answered(id, outcome, { atMostOnce: false, needFeedback: false });

@@ -132,11 +132,11 @@ export class SimRunner {
   }
 
   #waitForParts(handle: number, run: Run, parts: number): void {
-    const look = (): void => {
+    const check = (): void => {
       if (!haveEnded(this.#world, run.facts.instanceId, parts)) return this.#waitForParts(handle, run, parts);
       this.#end(handle, run.plan.outcome);
     };
-    run.end = this.#world.scheduler.after(100, `looks at the parts of ${run.facts.instanceId}`, look, this.#process);
+    run.end = this.#world.scheduler.after(100, `looks at the parts of ${run.facts.instanceId}`, check, this.#process);
   }
 
   #abort(handles: readonly number[], why: AbortReason): void {

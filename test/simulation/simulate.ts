@@ -26,13 +26,13 @@ const compareEveryMs = 2_000;
 const longestRetryMs = 10_000;
 /** Time within which promise 18 must hold. */
 const slackMs = 2_000;
-const resumeWithinMs = sessionMs + slackMs;
+const resumeTimeoutMs = sessionMs + slackMs;
 /** Added to the grace times, because members reconnect after a back-off of some seconds. */
-const masterWithinMs = 15_000;
+const masterTimeoutMs = 15_000;
 /** Time within which a drain, which is repeated, must have an effect. */
-const drainWithinMs = 15_000;
+const drainTimeoutMs = 15_000;
 /** Time after the last fault within which everything must have ended. */
-const endWithinMs = 1_800_000;
+const endTimeoutMs = 1_800_000;
 
 /** Plays one seed from the beginning to the end. `write` gets every step. */
 export async function simulate(seed: number, write?: (line: string) => void): Promise<Run> {
@@ -84,20 +84,20 @@ async function recover(world: World, faults: Faults, operators: Operators): Prom
   faults.setClocks();
   history.startedAt.clear();
   for (const client of world.clients) client.probe();
-  await scheduler.runUntil(healedAt + resumeWithinMs);
+  await scheduler.runUntil(healedAt + resumeTimeoutMs);
   for (const group of world.groups) {
     if (history.startedAt.has(group) || !canStart(world, group)) continue;
-    history.violate(18, `nothing of ${group} was started within ${resumeWithinMs} ms after the last fault`);
+    history.violate(18, `nothing of ${group} was started within ${resumeTimeoutMs} ms after the last fault`);
   }
   for (const late of world.scheduleHistory.overdue(world.db.tables, world.storeWall.now() - slackMs, slackMs))
-    history.violate(8, `${resumeWithinMs} ms after the last fault ${late}`);
+    history.violate(8, `${resumeTimeoutMs} ms after the last fault ${late}`);
   for (const { id, attempts, dueAt } of world.db.tables.in('WAITING'))
     if (attempts > 0 && dueAt < heldUntil && dueAt > world.storeWall.now() + longestRetryMs)
-      history.violate(8, `${resumeWithinMs} ms after the last fault ${id} waits for its retry until ${dueAt}`);
+      history.violate(8, `${resumeTimeoutMs} ms after the last fault ${id} waits for its retry until ${dueAt}`);
   // With few slots the backlog may take long, but something has to end all the time.
   let endedAt = scheduler.now;
   let fewest = Number.POSITIVE_INFINITY;
-  while (history.violations.length === 0 && scheduler.now < endedAt + endWithinMs) {
+  while (history.violations.length === 0 && scheduler.now < endedAt + endTimeoutMs) {
     const left = leftovers(world).length;
     if (scheduler.now <= world.settings.loadUntilMs || left < fewest) endedAt = scheduler.now;
     fewest = Math.min(fewest, left);
@@ -108,9 +108,9 @@ async function recover(world: World, faults: Faults, operators: Operators): Prom
   // A violation ends the simulation early, with everything left that was under way.
   if (history.violations.length > 0) return;
   for (const left of leftovers(world))
-    history.violate(1, `nothing has ended for ${endWithinMs} ms without faults, and ${left}`);
+    history.violate(1, `nothing has ended for ${endTimeoutMs} ms without faults, and ${left}`);
   // One grace time passes until the master is chosen, and another one if its worker has left meanwhile.
-  await scheduler.runUntil(Math.max(scheduler.now, healedAt + masterWithinMs + 2 * world.settings.graceMs));
+  await scheduler.runUntil(Math.max(scheduler.now, healedAt + masterTimeoutMs + 2 * world.settings.graceMs));
   for (const group of world.masterless)
     history.violate(18, `${Math.round(scheduler.now - healedAt)} ms after the last fault ${group} has no master`);
   if (history.violations.length === 0) await drainOne(world, operators);
@@ -123,20 +123,20 @@ async function drainOne(world: World, operators: Operators): Promise<void> {
   if (site === undefined) return;
   const owned = (): number[] => trackers.map(({ running }) => running?.parts.groups.partitions.size ?? 0);
   operators.drain(site.nodeId, true);
-  await scheduler.runUntil(scheduler.now + drainWithinMs);
+  await scheduler.runUntil(scheduler.now + drainTimeoutMs);
   if (owned()[0] !== 0)
     history.violate(
       0,
-      `${drainWithinMs} ms after ${site.nodeId} was drained the trackers own ${owned().join()} partitions`,
+      `${drainTimeoutMs} ms after ${site.nodeId} was drained the trackers own ${owned().join()} partitions`,
     );
   operators.drain(site.nodeId, false);
-  await scheduler.runUntil(scheduler.now + drainWithinMs);
+  await scheduler.runUntil(scheduler.now + drainTimeoutMs);
   const counts = owned();
   const even = world.db.partitions === 1 || Math.max(...counts) - Math.min(...counts) <= 1;
   if (!even || counts.reduce((sum, count) => sum + count, 0) !== world.db.partitions)
     history.violate(
       0,
-      `${drainWithinMs} ms after ${site.nodeId} was undrained the trackers own ${counts.join()} partitions`,
+      `${drainTimeoutMs} ms after ${site.nodeId} was undrained the trackers own ${counts.join()} partitions`,
     );
 }
 

@@ -19,7 +19,7 @@ const from = (host: number): string => `10.0.0.${host}:${port++}`;
 const admin: Asker = { name: 'admin', tokenId: '', administers: true, address: from(1) };
 
 let clock: VirtualClock;
-let people: UserAccounts;
+let accounts: UserAccounts;
 let sessions: Sessions;
 beforeEach(async () => {
   clock = new VirtualClock();
@@ -30,9 +30,9 @@ beforeEach(async () => {
   await loginKeys.follow({ learnKeys: () => undefined });
   // Hashes at the usual cost would take minutes here.
   const all = { ...parts, loginKeys, passwordCheck: new PasswordCheck(parts, new Passwords(2)) };
-  people = new UserAccounts(all);
+  accounts = new UserAccounts(all);
   sessions = new Sessions(all);
-  await people.set({ name: 'anna', password, roles: ['read', 'operate:shop'], mustBeNew: true });
+  await accounts.set({ name: 'anna', password, roles: ['read', 'operate:shop'], mustBeNew: true });
 });
 
 const logIn = (given: { name?: string; password?: string } = {}, host = 1): ReturnType<Sessions['logIn']> =>
@@ -74,23 +74,23 @@ it('a session ends after 12 hours without use, and after 7 days in any case', as
 
 it('a change of a person ends the sessions, but not the one in which people change their own password', async () => {
   const [desk, phone] = [await asAnna(1), await asAnna(2)];
-  await people.changePassword(desk, password, 'another horse');
+  await accounts.changePassword(desk, password, 'another horse');
   expect((await sessions.list(admin, true)).map(({ id }) => id)).toEqual([desk.tokenId]);
   expect(await endOf(sessions.renew(phone))).toContain('NOT_FOUND');
   expect(await endOf(logIn())).toContain('LOGIN_FAILED');
-  await people.set({ name: 'anna', password: '', roles: ['operate:shop', 'read'], mustBeNew: false });
+  await accounts.set({ name: 'anna', password: '', roles: ['operate:shop', 'read'], mustBeNew: false });
   expect(await endOf(sessions.renew(desk))).toBe('ok');
-  await people.set({ name: 'anna', password: '', roles: ['read'], mustBeNew: false });
+  await accounts.set({ name: 'anna', password: '', roles: ['read'], mustBeNew: false });
   expect(await endOf(sessions.renew(desk))).toContain('NOT_FOUND');
   const { token } = await logIn({ password: 'another horse' });
   expect(decodeJwt(token)).toMatchObject({ roles: ['read'] });
-  await people.delete('anna');
+  await accounts.delete('anna');
   expect(await sessions.list(admin, true)).toEqual([]);
   expect(await endOf(logIn({ password: 'another horse' }, 3))).toContain('LOGIN_FAILED');
 });
 
 it('people see and end their own sessions only, and administrators all', async () => {
-  await people.set({ name: 'ben', password, roles: ['read'], mustBeNew: true });
+  await accounts.set({ name: 'ben', password, roles: ['read'], mustBeNew: true });
   const anna = await asAnna();
   const ben = (await logIn({ name: 'ben' })).session;
   expect((await sessions.list(anna, false)).map(({ name }) => name)).toEqual(['anna']);
@@ -113,7 +113,7 @@ it('nobody can guess faster than 5 times a minute, and the answer does not say w
 
 it('many people can log in from one address', async () => {
   for (let i = 0; i < 8; i++) {
-    await people.set({ name: `p${i}`, password, roles: ['read'], mustBeNew: true });
+    await accounts.set({ name: `p${i}`, password, roles: ['read'], mustBeNew: true });
     expect(await endOf(logIn({ name: `p${i}` }))).toBe('ok');
   }
 });
@@ -135,10 +135,10 @@ it.each([
   [{ roles: Array.from({ length: 200 }, (_, i) => `read:g${i}`) }, 'more than 1800 characters'],
 ])('a person %j is refused with a reason', async (change, why) => {
   const given = { name: 'new', password, roles: ['read'], mustBeNew: true, ...change };
-  const end = await endOf(people.set(given));
+  const end = await endOf(accounts.set(given));
   expect(end).toContain('INVALID_ARGUMENT');
   expect(end).toContain(why);
-  expect((await people.list()).map(({ name }) => name)).toEqual(['anna']);
+  expect((await accounts.list()).map(({ name }) => name)).toEqual(['anna']);
 });
 
 it('a login with texts past the limits is refused before any work', async () => {

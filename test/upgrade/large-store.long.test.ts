@@ -34,7 +34,7 @@ const endedColumns = 'seq, state, ended_at, attempts, retry_times, lost_times, m
 interface OldStore {
   /** Options with which a tracker opens it. */
   options: string[];
-  notedBlocks: () => Promise<number>;
+  indexedBlocks: () => Promise<number>;
 }
 
 async function oldSqlite(folder: string): Promise<OldStore> {
@@ -48,7 +48,7 @@ async function oldSqlite(folder: string): Promise<OldStore> {
     PRAGMA wal_checkpoint(TRUNCATE)`);
   return {
     options: [],
-    notedBlocks: async () => db.prepare<[], number>('SELECT next_block FROM counter').pluck().get() ?? 0,
+    indexedBlocks: async () => db.prepare<[], number>('SELECT next_block FROM counter').pluck().get() ?? 0,
   };
 }
 
@@ -68,7 +68,7 @@ async function oldPostgres(folder: string): Promise<OldStore> {
     ANALYZE`);
   return {
     options: ['--store', 'postgres', '--postgres-url', server.url],
-    notedBlocks: async () =>
+    indexedBlocks: async () =>
       Number((await db.query<{ next_block: string }>('SELECT next_block FROM lts.arrivals')).rows[0]?.next_block),
   };
 }
@@ -79,7 +79,7 @@ it.each([
 ] as const)('a store of 6971c1c with a million runs works while it is upgraded, and killed: %s', async (name, grow) => {
   const { folder } = unpack('6971c1c', name);
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const { options, notedBlocks } = await grow(folder);
+  const { options, indexedBlocks } = await grow(folder);
   const lts = new Release();
   const start = (listen: string): ServiceProcess => {
     const tracker = lts.start(
@@ -127,7 +127,7 @@ it.each([
   await first.exited();
   start(address);
   await expectWorking('after-the-kill');
-  await eventually(async () => (await notedBlocks()) >= Math.floor(runs / blockRuns), { what: 'all is noted' });
+  await eventually(async () => (await indexedBlocks()) >= Math.floor(runs / blockRuns), { what: 'all is noted' });
   await expectWorking('when-all-is-noted');
   expect(await lts.lts('store', 'check', '--data-dir', folder, ...options)).toMatchObject({ code: 0 });
 });

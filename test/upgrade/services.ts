@@ -84,7 +84,7 @@ export class Services {
   }
 
   /** Waits until the numbers of jobs by task and state are right. */
-  async until(what: string, look: (count: (task: string, state: string) => number) => boolean): Promise<void> {
+  async until(what: string, check: (count: (task: string, state: string) => number) => boolean): Promise<void> {
     await eventually(
       async () => {
         const all = await this.run<ListedJob[]>('job list --limit 1000');
@@ -93,7 +93,7 @@ export class Services {
           const name = `${job.task_id} ${state.replace('INSTANCE_STATE_', '')}`;
           counts[name] = (counts[name] ?? 0) + 1;
         }
-        if (look((task, state) => counts[`${task} ${state}`] ?? 0)) return true;
+        if (check((task, state) => counts[`${task} ${state}`] ?? 0)) return true;
         throw new Error(`there are ${JSON.stringify(counts)}`);
       },
       { withinMs: 180_000, everyMs: 200, what },

@@ -96,7 +96,7 @@ function lastStateOf({ state, due_at: due }: Job): string {
 /** Waits until all jobs have reached their last states, and each of the tasks has a new run. */
 async function untilDone(print: Print, before: readonly Job[], tasks: readonly string[]): Promise<void> {
   const known = new Set(before.map((job) => job.instance_id));
-  const look = async (): Promise<boolean> => {
+  const check = async (): Promise<boolean> => {
     const jobs = await print<Job[]>(allJobs);
     const states = new Map(jobs.map((job) => [job.instance_id, job.state]));
     const open = before.filter((job) => states.get(job.instance_id) !== lastStateOf(job));
@@ -107,7 +107,7 @@ async function untilDone(print: Print, before: readonly Job[], tasks: readonly s
     const waiting = open.map((job) => `${job.job.task_id} is ${states.get(job.instance_id)}`);
     throw new Error([...idle.map((task) => `${task} did not run`), ...waiting].join(', '));
   };
-  await eventually(look, { withinMs: 180_000, everyMs: 2_000, what: 'all that waited has run' });
+  await eventually(check, { withinMs: 180_000, everyMs: 2_000, what: 'all that waited has run' });
 }
 
 /**

@@ -256,9 +256,9 @@ describe('Dispatcher of workers that run some types only', () => {
       seekReady: (_: string, after: { seq: number }, types: string[]) =>
         Promise.resolve(stored.find(({ seq, type }) => seq > after.seq && types.includes(type))),
       readDemands: (_: string, after: { seq: number }, rows: number) => {
-        const looked = stored.filter(({ seq }) => seq > after.seq).slice(0, rows);
-        const demands = [...new Set(looked.map(({ type }) => type))];
-        return Promise.resolve({ demands, last: looked.at(-1), more: looked.length === rows });
+        const scanned = stored.filter(({ seq }) => seq > after.seq).slice(0, rows);
+        const demands = [...new Set(scanned.map(({ type }) => type))];
+        return Promise.resolve({ demands, last: scanned.at(-1), more: scanned.length === rows });
       },
     } as unknown as QueueStore;
     const nothing = (): void => undefined;

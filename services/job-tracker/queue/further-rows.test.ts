@@ -32,7 +32,7 @@ class Fixture {
   set: ReadySet;
   reads = 0;
   /** Number of rows that reads have scanned. */
-  looked = 0;
+  scanned = 0;
   /** Last arrival whose type a seek does not know. */
   untyped = 0;
   readonly #capacity: number;
@@ -156,7 +156,7 @@ class Fixture {
     const rows = this.stored
       .filter((each) => (after === undefined || compareReady(each, after) > 0) && compareReady(each, upTo) <= 0)
       .sort(compareReady);
-    this.looked += only === undefined ? Math.min(rows.length, limit) : rows.length;
+    this.scanned += only === undefined ? Math.min(rows.length, limit) : rows.length;
     return rows.filter(({ type }) => only?.demands.includes(type) ?? true).slice(0, limit);
   }
 
@@ -207,7 +207,7 @@ describe('FurtherRows', () => {
     fixture.arrive('mail');
     expect(fixture.take(['mail'])?.seq).toBe(20_103);
     expect(fixture.reads).toBe(1);
-    expect(fixture.looked).toBeLessThanOrEqual(4_096);
+    expect(fixture.scanned).toBeLessThanOrEqual(4_096);
   });
 
   it('skips floods of several priorities, whichever came first', () => {
@@ -238,7 +238,7 @@ describe('FurtherRows', () => {
     expect(fixture.take(['mail', 'scan'])?.seq).toBe(20_001);
     fixture.arrive('print');
     expect(fixture.take(['print'])?.seq).toBe(20_003);
-    expect(fixture.looked).toBeLessThan(100);
+    expect(fixture.scanned).toBeLessThan(100);
   });
 
   it('needs few reads for the rows from before the takeover', () => {

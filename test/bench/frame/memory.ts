@@ -11,14 +11,14 @@ export function rssMb(pid: number): number {
 
 /** Watches the memory of a process. The returned function stops that and returns the maximum. */
 export function watchRss(pid: number): () => number {
-  let most = rssMb(pid);
-  let timer = systemClock.after(everyMs, look);
-  function look(): void {
-    most = Math.max(most, rssMb(pid));
-    timer = systemClock.after(everyMs, look);
+  let max = rssMb(pid);
+  let timer = systemClock.after(everyMs, query);
+  function query(): void {
+    max = Math.max(max, rssMb(pid));
+    timer = systemClock.after(everyMs, query);
   }
   return () => {
     timer.cancel();
-    return Math.max(most, rssMb(pid));
+    return Math.max(max, rssMb(pid));
   };
 }

@@ -10,7 +10,7 @@ export interface Servers<ProducerSettings, WorkerSettings> {
 }
 
 /** The parts in which job systems differ. */
-export interface ContenderParts<ProducerSettings, WorkerSettings> {
+export interface ContenderDeps<ProducerSettings, WorkerSettings> {
   name: string;
   fastestInFlight: number;
   startServers(): Promise<Servers<ProducerSettings, WorkerSettings>>;
@@ -25,12 +25,12 @@ export interface ContenderParts<ProducerSettings, WorkerSettings> {
 export class ProcessContender<ProducerSettings, WorkerSettings> implements Contender {
   readonly name: string;
   readonly fastestInFlight: number;
-  readonly #parts: ContenderParts<ProducerSettings, WorkerSettings>;
+  readonly #parts: ContenderDeps<ProducerSettings, WorkerSettings>;
   /** Functions that stop the running parts. stop() calls them in reverse order. */
   readonly #undo: (() => Promise<void>)[] = [];
   #run: ((work: Work) => Promise<Measurement>) | undefined;
 
-  constructor(parts: ContenderParts<ProducerSettings, WorkerSettings>) {
+  constructor(parts: ContenderDeps<ProducerSettings, WorkerSettings>) {
     this.name = parts.name;
     this.fastestInFlight = parts.fastestInFlight;
     this.#parts = parts;

@@ -7,7 +7,7 @@ const budgetMs = 50;
 const times = 3;
 
 /** Measures the first page of every combination of filters. Returns lines that name those over the budget. */
-export async function combinedLooks(store: Asked): Promise<string[]> {
+export async function combinedQueries(store: Asked): Promise<string[]> {
   const all: number[] = [];
   const slow: string[] = [];
   for (const filter of combinedFilters()) {

@@ -107,7 +107,7 @@ export async function grownPostgres(
 }
 
 /** Indexes all arrivals for searches, as a tracker does every second. */
-export async function noteAll(store: QueueStore, runs: number): Promise<void> {
+export async function indexAll(store: QueueStore, runs: number): Promise<void> {
   for (let calls = 0; calls < runs / 40_000 + 10; calls++) await store.indexArrivals();
 }
 

@@ -6,7 +6,7 @@ import { history } from './history.js';
 export type Asked = WithStatus<'listInstances'>;
 
 /** A query, and the number of runs it finds. */
-export interface Look {
+export interface Query {
   name: string;
   finds: number;
   ask: (store: Asked) => Promise<number>;
@@ -16,8 +16,8 @@ export interface Look {
 const page = 50;
 
 /** The queries for ended runs that users make, each for the newest `page` matches. */
-export function looks(runs: number): Look[] {
-  const list = (name: string, filter: Partial<InstanceFilter>, finds = page): Look => ({
+export function queries(runs: number): Query[] {
+  const list = (name: string, filter: Partial<InstanceFilter>, finds = page): Query => ({
     name,
     finds,
     ask: (store) => firstPage(store, filter),

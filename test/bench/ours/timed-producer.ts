@@ -9,7 +9,7 @@ const perCall = 1_000;
 const callsInFlight = 4;
 const tickMs = 20;
 /** Maximum number of edits in flight, which protects a slow tracker. */
-const mostEdits = 2_000;
+const maxEdits = 2_000;
 
 /** Number of additions, changes and deletions a second, and the number of the first schedule. */
 export interface EditOrder {
@@ -77,7 +77,7 @@ async function edit({ perSecond, first }: EditOrder, order: { stopped: boolean }
     else last.set(number, call);
   };
   for (let step = 0; !order.stopped && failed === undefined; await systemClock.sleep(tickMs)) {
-    for (const due = ((machineNow() - begun) * perSecond) / 1_000; step < due && onTheWay.size < mostEdits; step++)
+    for (const due = ((machineNow() - begun) * perSecond) / 1_000; step < due && onTheWay.size < maxEdits; step++)
       send(step);
   }
   await Promise.all(onTheWay);

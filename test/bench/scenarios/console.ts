@@ -7,7 +7,7 @@ import { startConsole } from '../console/start-console.js';
 import { costOfCounting, costOfPages, meanRatio, openPagesCount } from '../console/tracker-cost.js';
 import { storeParent } from '../frame/disk.js';
 import { median } from '../frame/statistics.js';
-import { grownPostgres, grownSqlite, noteAll } from '../growth/history.js';
+import { grownPostgres, grownSqlite, indexAll } from '../growth/history.js';
 import type { Options } from '../options.js';
 import { startTrackers, type StorePlace } from '../ours/servers.js';
 import { type Report, table } from '../report.js';
@@ -112,7 +112,7 @@ async function fill(place: StorePlace, runs: number): Promise<void> {
   const connect = await ('url' in place ? grownPostgres(place.url, runs, shape) : grownSqlite(place.file, runs, shape));
   const store = connect();
   await store.open();
-  await noteAll(store, runs);
+  await indexAll(store, runs);
   const numbers = await writeNumbers(store);
   await store.close();
   process.stderr.write(`${whole(runs)} runs and ${whole(numbers)} rows of numbers are there\n`);

@@ -8,9 +8,9 @@ import { startPostgres } from '../../kit/postgres.js';
 import { storeParent } from '../frame/disk.js';
 import { median } from '../frame/statistics.js';
 import { backlogCosts, type BacklogCosts } from '../growth/backlog.js';
-import { combinedLooks } from '../growth/combined-queries.js';
-import { grownPostgres, grownSqlite, noteAll } from '../growth/history.js';
-import { looks } from '../growth/queries.js';
+import { combinedQueries } from '../growth/combined-queries.js';
+import { grownPostgres, grownSqlite, indexAll } from '../growth/history.js';
+import { queries } from '../growth/queries.js';
 import type { Options } from '../options.js';
 import { type Report, table } from '../report.js';
 import { decimals, ratio, whole } from './numbers.js';
@@ -52,12 +52,12 @@ export async function growth(options: Options): Promise<Report> {
       await addLiving(open, runs);
       // Before that time, a store does not index live runs.
       await systemClock.sleep(settledAfterMs);
-      await noteAll(open.store, runs);
+      await indexAll(open.store, runs);
       stores.push({ runs, connect, open });
       const seconds = (systemClock.monotonic() - from) / 1_000;
       process.stderr.write(`${whole(runs)} runs are there after ${whole(seconds)} s\n`);
     }
-    const combined = await Promise.all(stores.slice(-1).map(({ open }) => combinedLooks(open.store)));
+    const combined = await Promise.all(stores.slice(-1).map(({ open }) => combinedQueries(open.store)));
     const rows: { name: string; ms: number[] }[] = [];
     for (const { name, run } of operations()) {
       const took = stores.map((): number[] => []);
@@ -103,12 +103,13 @@ async function addLiving(open: OpenStore, runs: number): Promise<void> {
 }
 
 function operations(): Operation[] {
-  const asked = looks(1).map(({ name }, i): Operation => ({
+  const asked = queries(1).map(({ name }, i): Operation => ({
     name: `look: ${name}`,
     run: async ({ open, runs }) => {
-      const look = looks(runs)[i];
-      const found = await look?.ask(open.store);
-      if (found !== look?.finds) throw new Error(`"${name}" found ${found} of ${whole(runs)} runs, not ${look?.finds}`);
+      const query = queries(runs)[i];
+      const found = await query?.ask(open.store);
+      if (found !== query?.finds)
+        throw new Error(`"${name}" found ${found} of ${whole(runs)} runs, not ${query?.finds}`);
     },
   }));
   return [

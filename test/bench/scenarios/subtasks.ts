@@ -18,7 +18,7 @@ const workers = 2;
 const threads = 500;
 const shards = 8;
 /** Jobs that measure how soon a job begins: at most, and between them. */
-const mostStarts = 1_000;
+const maxStarts = 1_000;
 const betweenMs = 5;
 const perCall = 1_000;
 const callsInFlight = 4;
@@ -75,7 +75,7 @@ async function compare(options: Options, stage: Stage, quiet: Stage): Promise<Re
   const of = (name: 'plainPerS' | 'partsPerS' | 'readPerS'): number => median(rounds.map((each) => each[name]));
   const beside = rounds.flatMap(({ starts }) => starts);
   const besidePlain = rounds.flatMap((each) => each.besidePlain);
-  const memory = { tracker: watched.tracker(), worker: Math.max(...watched.workers.map((most) => most())) };
+  const memory = { tracker: watched.tracker(), worker: Math.max(...watched.workers.map((max) => max())) };
   const percentilesOf = (starts: number[]): number[] =>
     [0.5, 0.99].map((share) =>
       percentile(
@@ -156,7 +156,7 @@ class Stage {
   /** Submits jobs one after the other, and returns after how many milliseconds each began. */
   async startsOf(type: 'start' | 'shards'): Promise<number[]> {
     const starts: number[] = [];
-    const count = Math.min(mostStarts, Math.ceil(this.#options.jobs / 1_000));
+    const count = Math.min(maxStarts, Math.ceil(this.#options.jobs / 1_000));
     while (starts.length < count) {
       starts.push(await this.#start(type));
       await systemClock.sleep(betweenMs);

@@ -10,15 +10,15 @@ import { type Lateness, latenessOf } from './lateness.js';
 import { decimals, whole } from './numbers.js';
 import { timersOfPeers } from './timers-peers.js';
 
-const mostFiresPerSecond = 1_000;
-const mostBurst = 20_000;
-const mostEdits = 1_000;
+const maxFiresPerSecond = 1_000;
+const maxBurst = 20_000;
+const maxEdits = 1_000;
 const firstEdited = 100_000_000;
 /** Time after a start in which overdue jobs run. */
 const settleMs = 3_000;
 /** Time without a start after which missing runs count as lost. */
 const stallMs = 10_000;
-const lookMs = 1_000;
+const pollMs = 1_000;
 
 /** Results. */
 interface Found {
@@ -114,11 +114,11 @@ export async function timers(options: Options): Promise<Report> {
 }
 
 function amountsOf(schedules: number): Amounts {
-  const firesPerSecond = Math.min(mostFiresPerSecond, Math.ceil(schedules / 300));
+  const firesPerSecond = Math.min(maxFiresPerSecond, Math.ceil(schedules / 300));
   return {
     minutely: firesPerSecond * 60,
-    burst: Math.min(mostBurst, Math.ceil(schedules / 10)),
-    editsPerSecond: Math.min(mostEdits, schedules),
+    burst: Math.min(maxBurst, Math.ceil(schedules / 10)),
+    editsPerSecond: Math.min(maxEdits, schedules),
   };
 }
 
@@ -193,7 +193,7 @@ async function allStarted(stage: TimedStage, burst: TimedJobs): Promise<Starts> 
     if (started > seen) [seen, seenAt] = [started, systemClock.monotonic()];
     if (started >= burst.count || systemClock.monotonic() - seenAt > stallMs)
       return stage.worker.call<Starts>('starts');
-    await systemClock.sleep(lookMs);
+    await systemClock.sleep(pollMs);
   }
 }
 

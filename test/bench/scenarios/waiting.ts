@@ -8,7 +8,7 @@ import { decimals, ratio, whole } from './numbers.js';
 
 /** Part of the jobs that measure the rate, on the empty store and on the full one. */
 const probeShare = 0.1;
-const mostProbes = 50_000;
+const maxProbes = 50_000;
 /** Time after a start until the tracker is idle. */
 const settleMs = 2_000;
 
@@ -16,7 +16,7 @@ const settleMs = 2_000;
 export async function waiting(options: Options): Promise<Report> {
   const stage = await TimedStage.start(options);
   try {
-    const probes = Math.min(mostProbes, Math.ceil(options.jobs * probeShare));
+    const probes = Math.min(maxProbes, Math.ceil(options.jobs * probeShare));
     let sent = 0;
     const submit = (count: number): Promise<number> => {
       const jobs: TimedJobs = { kind: 'waiting', first: sent, count, at: systemClock.now() };

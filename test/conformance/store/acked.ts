@@ -3,7 +3,7 @@ import type { QueueStore } from '../../../services/job-tracker/store/queue-store
 import type { InstanceRow } from '../../../services/job-tracker/store/status-store.js';
 import { allPartitions, OpenStore } from './fixture.js';
 import type { StoreProcess } from './process.js';
-import type { SqliteBench } from './sqlite/fixture.js';
+import type { SqliteFixture } from './sqlite/fixture.js';
 
 async function allInstances(store: QueueStore): Promise<InstanceRow[]> {
   const all: InstanceRow[] = [];
@@ -23,10 +23,10 @@ async function allInstances(store: QueueStore): Promise<InstanceRow[]> {
 
 /** Checks that the file is sound, and returns acked data that are missing. */
 export async function missing(
-  bench: SqliteBench,
+  fixture: SqliteFixture,
   acked: StoreProcess['acked'],
 ): Promise<{ lost: string[]; unfinished: string[]; unowed: string[] }> {
-  const open = await OpenStore.of(bench.connect());
+  const open = await OpenStore.of(fixture.connect());
   const rows = await allInstances(open.store);
   const states = new Map(rows.map((row) => [row.id, row.state]));
   const lost = acked.flatMap(({ admitted }) => admitted).filter((id) => !states.has(id));
@@ -38,7 +38,7 @@ export async function missing(
   );
   const unowed = rows.filter(({ id, state }) => (state === 'SUCCEEDED') !== owed.has(id)).map(({ id }) => id);
   await open.store.close();
-  const raw = new Database(bench.file);
+  const raw = new Database(fixture.file);
   const sound = raw.pragma('integrity_check', { simple: true });
   raw.close();
   if (sound !== 'ok') throw new Error(`integrity_check: ${String(sound)}`);

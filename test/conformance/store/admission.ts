@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
-import { admit, finish, OpenStore, promote, retry, start, t0, worker, type StoreBench } from './fixture.js';
+import { admit, finish, OpenStore, promote, retry, start, t0, worker, type StoreFixture } from './fixture.js';
 
 /** Step 1: the admission of jobs. */
-export function admission(bench: () => StoreBench): void {
-  const opened = () => OpenStore.of(bench().connect());
+export function admission(fixture: () => StoreFixture): void {
+  const opened = () => OpenStore.of(fixture().connect());
 
   it('orders jobs by their times, then by arrival', async () => {
     const open = await opened();

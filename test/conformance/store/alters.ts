@@ -19,12 +19,12 @@ import {
   start,
   t0,
   worker,
-  type StoreBench,
+  type StoreFixture,
 } from './fixture.js';
 
 /** Schedules that are suspended, resumed, deleted and cancelled, and the effects on their runs. */
-export function alters(bench: () => StoreBench): void {
-  const opened = () => OpenStore.of(bench().connect());
+export function alters(fixture: () => StoreFixture): void {
+  const opened = () => OpenStore.of(fixture().connect());
   const slot = { start: { worker, fence: 1 } };
   const byHand = (scheduledAt: number, values: Partial<FireRun> = {}) =>
     fireRun(scheduledAt, { taskKey: runKey('task', true, newId()), counts: false, ...values });

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { AuditFilter, AuditRow } from '../../../services/job-tracker/store/audit-store.js';
-import { OpenStore, type StoreBench, t0 } from './fixture.js';
+import { OpenStore, type StoreFixture, t0 } from './fixture.js';
 
 const filter = (change: Partial<AuditFilter> = {}): AuditFilter => ({
   ...{ caller: '', method: '', nodeGroup: '', target: '', from: 0, until: 0, before: undefined, limit: 100 },
@@ -14,9 +14,9 @@ const record = (change: Partial<AuditRow>): Omit<AuditRow, 'seq'> => ({
 });
 
 /** Records of changes, and revoked tokens. */
-export function audit(bench: () => StoreBench): void {
+export function audit(fixture: () => StoreFixture): void {
   it('keeps records as they are, and lists them by their fields, newest first', async () => {
-    const { store } = await OpenStore.of(bench().connect());
+    const { store } = await OpenStore.of(fixture().connect());
     const rows = [
       record({ target: 'first' }),
       record({ caller: 'ben', at: t0 + 1 }),
@@ -40,7 +40,7 @@ export function audit(bench: () => StoreBench): void {
   });
 
   it('forgets records by their age and by their number', async () => {
-    const { store } = await OpenStore.of(bench().connect());
+    const { store } = await OpenStore.of(fixture().connect());
     await store.audit.appendAudit(Array.from({ length: 10 }, (_, i) => record({ at: t0 + i })));
     expect(await store.audit.forgetAudit(t0 + 2, 100)).toBe(2);
     expect(await store.audit.forgetAudit(t0 + 2, 5)).toBe(3);
@@ -48,11 +48,11 @@ export function audit(bench: () => StoreBench): void {
   });
 
   it('keeps revocations, the latest one of a name', async () => {
-    const { store } = await OpenStore.of(bench().connect());
+    const { store } = await OpenStore.of(fixture().connect());
     await store.audit.revoke({ name: 'anna', tokenId: '', revokedAt: t0 });
     await store.audit.revoke({ name: '', tokenId: 'x', revokedAt: t0 + 1 });
     await store.audit.revoke({ name: 'anna', tokenId: '', revokedAt: t0 + 2 });
-    const again = (await OpenStore.of(bench().connect())).store;
+    const again = (await OpenStore.of(fixture().connect())).store;
     expect(await again.audit.listRevocations()).toEqual([
       { name: 'anna', tokenId: '', revokedAt: t0 + 2 },
       { name: '', tokenId: 'x', revokedAt: t0 + 1 },

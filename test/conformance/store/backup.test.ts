@@ -8,11 +8,11 @@ import { type Ended, lts } from '../../kit/lts.js';
 import { pathWithPostgres } from '../../kit/postgres.js';
 import { schemaOf } from './postgres/schema.js';
 import { OpenStore } from './fixture.js';
-import { type PostgresBench, SharedPostgres } from './postgres/fixture.js';
+import { type PostgresFixture, SharedPostgres } from './postgres/fixture.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-backup-test-'));
 const shared = new SharedPostgres();
-let source: PostgresBench;
+let source: PostgresFixture;
 
 const settingsOf = (url: string): Record<string, string> => ({
   PATH: pathWithPostgres(),
@@ -23,7 +23,7 @@ const settingsOf = (url: string): Record<string, string> => ({
 const store = (url: string, ...words: string[]): Promise<Ended> => lts(['store', ...words], { env: settingsOf(url) });
 
 beforeAll(async () => {
-  source = await shared.bench();
+  source = await shared.fixture();
   const open = await OpenStore.of(source.connect());
   await open.admitted({ taskId: 'kept' });
   await open.store.close();
@@ -56,7 +56,7 @@ it('a backup from standard output is restored by a role that only owns the schem
   expect([backup.status, backup.stderr.toString()]).toEqual([0, '']);
   writeFileSync(join(folder, 'queue-backup.dump'), backup.stdout);
 
-  const target = await shared.bench();
+  const target = await shared.fixture();
   await target.sql('CREATE ROLE lts LOGIN');
   const page = readFileSync(join(packageRoot, 'docs/operations/store.md'), 'utf8');
   const lines = /^```sh\n(psql [^`]+)/m.exec(page)?.[1] ?? 'false';

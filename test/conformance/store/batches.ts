@@ -9,7 +9,7 @@ import {
   otherWorker,
   retry,
   start,
-  type StoreBench,
+  type StoreFixture,
   t0,
   worker,
 } from './fixture.js';
@@ -88,9 +88,9 @@ const plays: Record<string, (scene: Scene) => Promise<unknown>> = {
 };
 
 /** Long batches, which stores apply with few statements. */
-export function batches(bench: () => StoreBench): void {
+export function batches(fixture: () => StoreFixture): void {
   it('stores the same in one commit as in a commit for each transition', async () => {
-    const open = await OpenStore.of(bench().connect());
+    const open = await OpenStore.of(fixture().connect());
     for (const [i, [name, play]] of Object.entries(plays).entries()) {
       const together = await played(open, `together-${i}`, play, (all) => [all]);
       const alone = await played(open, `alone-${i}`, play, (all) => all.map((each) => [each]));

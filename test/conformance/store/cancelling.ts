@@ -10,12 +10,12 @@ import {
   retry,
   start,
   t0,
-  type StoreBench,
+  type StoreFixture,
 } from './fixture.js';
 
 /** Cancel by instance and by task. */
-export function cancelling(bench: () => StoreBench): void {
-  const opened = () => OpenStore.of(bench().connect());
+export function cancelling(fixture: () => StoreFixture): void {
+  const opened = () => OpenStore.of(fixture().connect());
   const nothing = { kind: 'cancel', cancelled: [], cancelling: [], ended: [] };
 
   it.each([

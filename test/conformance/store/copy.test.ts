@@ -12,7 +12,7 @@ import { type Ended, lts as runLts } from '../../kit/lts.js';
 import { ServiceProcess } from '../../kit/service-process.js';
 import { unpack } from '../../upgrade/fixtures.js';
 import { admit, alter, enroll, finish, fireRun, limit, OpenStore, owner, retry, start, t0 } from './fixture.js';
-import { type PostgresBench, SharedPostgres } from './postgres/fixture.js';
+import { type PostgresFixture, SharedPostgres } from './postgres/fixture.js';
 
 const root = mkdtempSync(join(tmpdir(), 'lts-copy-'));
 const postgres = new SharedPostgres();
@@ -34,12 +34,12 @@ function source(): { dataDir: string; connect: () => QueueStore } {
   };
 }
 
-const copyOf = (dataDir: string, bench: PostgresBench): string[] => [
+const copyOf = (dataDir: string, fixture: PostgresFixture): string[] => [
   ...['store', 'copy', '--cluster', 'test', '--data-dir', dataDir],
-  ...['--store', 'postgres', '--postgres-url', bench.url],
+  ...['--store', 'postgres', '--postgres-url', fixture.url],
 ];
-const copy = (dataDir: string, bench: PostgresBench): Promise<Ended> =>
-  runLts([...copyOf(dataDir, bench), '-o', 'json']);
+const copy = (dataDir: string, fixture: PostgresFixture): Promise<Ended> =>
+  runLts([...copyOf(dataDir, fixture), '-o', 'json']);
 const copied = (ended: Ended): Record<string, number> =>
   (JSON.parse(ended.out) as { copied: Record<string, number> }).copied;
 
@@ -101,12 +101,12 @@ it('the copy has schedules, waiting jobs, owed results, limits and ended jobs', 
   const held = open.held[0]?.epoch ?? 0;
   await open.store.close();
 
-  const bench = await postgres.bench();
-  const ended = await copy(dataDir, bench);
+  const fixture = await postgres.fixture();
+  const ended = await copy(dataDir, fixture);
   expect(ended).toMatchObject({ code: 0, err: '' });
   expect(copied(ended)).toMatchObject({ schedule: 2, live: 5, feedback: 2, node_group: 2 });
 
-  const target = await OpenStore.of(bench.connect({ partitions }));
+  const target = await OpenStore.of(fixture.connect({ partitions }));
   expect(await contentOf(target.store)).toEqual(before);
   // The cluster and its workers continue with the copy.
   expect((await target.store.open()).storeId).toBe(storeId);
@@ -117,13 +117,13 @@ it('the copy has schedules, waiting jobs, owed results, limits and ended jobs', 
     expect(await target.one({ ...known, ...at } as typeof done)).toMatchObject({ result: 'again' });
   expect(await target.admitted({ taskId: 'new', ...at })).toBeGreaterThan(again);
   // A second copy has nothing to do. Trackers refuse the old store until it is adopted again.
-  expect(await copy(dataDir, bench)).toMatchObject({ code: 0 });
+  expect(await copy(dataDir, fixture)).toMatchObject({ code: 0 });
   await expect(connect().open()).rejects.toThrow(/was copied to .*; use that one with --store postgres/);
   expect(await runLts(['store', 'adopt', '--cluster', 'test', '--data-dir', dataDir])).toMatchObject({ code: 0 });
   const back = connect();
   expect((await back.open()).storeId).toBe(storeId);
   await back.close();
-  await bench.destroy();
+  await fixture.destroy();
 });
 
 it('each table and column of both schemas is copied or named as left out', async () => {
@@ -151,9 +151,9 @@ it('each table and column of both schemas is copied or named as left out', async
   });
   expect(unread.toSorted()).toEqual(Object.values(notRead).flat().toSorted());
 
-  const bench = await postgres.prepared();
-  onTestFinished(() => bench.destroy());
-  const columns = await bench.sql<{ table: string; column: string }>(
+  const fixture = await postgres.prepared();
+  onTestFinished(() => fixture.destroy());
+  const columns = await fixture.sql<{ table: string; column: string }>(
     `SELECT relname AS table, attname AS column FROM pg_class c JOIN pg_attribute ON attrelid = c.oid
      WHERE relnamespace = 'lts'::regnamespace AND relkind IN ('r', 'p') AND NOT relispartition AND attnum > 0 AND NOT attisdropped`,
   );
@@ -174,9 +174,9 @@ it('the copy has every row of versions, statistics, releases, users and the audi
   db.exec(
     'DELETE FROM task WHERE seq IN (SELECT seq FROM executing); DELETE FROM instance WHERE seq IN (SELECT seq FROM executing); DELETE FROM executing',
   );
-  const bench = await postgres.bench();
-  onTestFinished(() => bench.destroy());
-  const words = copyOf(folder, bench).map((word) => (word === 'test' ? 'default' : word));
+  const fixture = await postgres.fixture();
+  onTestFinished(() => fixture.destroy());
+  const words = copyOf(folder, fixture).map((word) => (word === 'test' ? 'default' : word));
   expect(await runLts(words)).toMatchObject({ code: 0, err: '' });
   const plain = (rows: unknown[]): string[] =>
     (rows as Record<string, Buffer | string | number>[])
@@ -190,13 +190,15 @@ it('the copy has every row of versions, statistics, releases, users and the audi
       .toSorted();
   for (const table of ['schedule_version', 'counted', 'run_count', 'release', 'login_user', 'revoked', 'audit']) {
     const rows = plain(db.prepare(`SELECT * FROM ${table}`).all());
-    expect({ table, isEmpty: rows.length === 0, rows: plain(await bench.sql(`SELECT * FROM lts.${table}`)) }).toEqual({
-      table,
-      isEmpty: false,
-      rows,
-    });
+    expect({ table, isEmpty: rows.length === 0, rows: plain(await fixture.sql(`SELECT * FROM lts.${table}`)) }).toEqual(
+      {
+        table,
+        isEmpty: false,
+        rows,
+      },
+    );
   }
-  await bench.sql(`INSERT INTO lts.counted (node_group, type, used_at) VALUES ('new', '', 0)`);
+  await fixture.sql(`INSERT INTO lts.counted (node_group, type, used_at) VALUES ('new', '', 0)`);
 });
 
 it('the copy is complete when it is repeated after a kill, and until then no tracker opens either store', async () => {
@@ -208,8 +210,8 @@ it('the copy is complete when it is repeated after a kill, and until then no tra
       Array.from({ length: 1_000 }, (_, i) => admit({ taskId: `t${first + i}`, job: Buffer.alloc(500) })),
     );
   await open.store.close();
-  const bench = await postgres.bench();
-  const killed = new ServiceProcess(copyOf(dataDir, bench));
+  const fixture = await postgres.fixture();
+  const killed = new ServiceProcess(copyOf(dataDir, fixture));
   const mark = (): unknown => {
     const db = new Database(join(dataDir, 'queue.db'), { readonly: true });
     const to =
@@ -222,10 +224,10 @@ it('the copy is complete when it is repeated after a kill, and until then no tra
   killed.kill();
   await killed.exited();
   await expect(connect().open()).rejects.toThrow('was copied to');
-  const ended = await copy(dataDir, bench);
+  const ended = await copy(dataDir, fixture);
   expect(ended).toMatchObject({ code: 0, err: '' });
   expect(copied(ended)).toMatchObject({ live: jobs, instance: jobs });
-  await bench.destroy();
+  await fixture.destroy();
 });
 
 it('the copy is refused while a job runs, a tracker is running, or the target has jobs', async () => {
@@ -233,15 +235,15 @@ it('the copy is refused while a job runs, a tracker is running, or the target ha
   const open = await OpenStore.of(connect(), { ...owner, nodeId: 'tracker' });
   const seq = await open.admitted({ taskId: 'runs' });
   await open.one(start(seq));
-  const bench = await postgres.bench();
+  const fixture = await postgres.fixture();
   const refused = async (): Promise<string> => {
-    const { code, err } = await copy(dataDir, bench);
+    const { code, err } = await copy(dataDir, fixture);
     expect(code).not.toBe(0);
     return err;
   };
   expect(await refused()).toContain('1 job of');
   await open.one(finish(seq));
-  const target = await OpenStore.of(bench.connect({ partitions }));
+  const target = await OpenStore.of(fixture.connect({ partitions }));
   expect(await refused()).toContain('stop it before the copy begins');
   await target.admitted();
   await target.store.release(target.held);
@@ -250,5 +252,5 @@ it('the copy is refused while a job runs, a tracker is running, or the target ha
   const back = connect();
   await back.open();
   await back.close();
-  await bench.destroy();
+  await fixture.destroy();
 });

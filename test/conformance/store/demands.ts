@@ -13,12 +13,12 @@ import {
   retry,
   start,
   t0,
-  type StoreBench,
+  type StoreFixture,
 } from './fixture.js';
 
 /** Searches for ready rows that some workers can run behind many rows that only others run. */
-export function demands(bench: () => StoreBench): void {
-  const opened = () => OpenStore.of(bench().connect());
+export function demands(fixture: () => StoreFixture): void {
+  const opened = () => OpenStore.of(fixture().connect());
   const ofType = (type: string, priority = 100) => admit({ taskId: `${type} ${priority}`, type, priority });
 
   it('reports which types the next ready rows need, stretch by stretch', async () => {

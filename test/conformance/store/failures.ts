@@ -7,7 +7,7 @@ import { listFailures } from '../../../services/job-tracker/statistics/list-fail
 import { RunCounts } from '../../../services/job-tracker/statistics/run-counts.js';
 import { Searches } from '../../../services/job-tracker/status/searches.js';
 import { VirtualClock } from '../../kit/virtual-clock.js';
-import { finish, OpenStore, type StoreBench, t0 } from './fixture.js';
+import { finish, OpenStore, type StoreFixture, t0 } from './fixture.js';
 
 /** A full hour, at which a release came. */
 const released = t0 - (t0 % hourMs) + hourMs;
@@ -33,7 +33,7 @@ const retriesRequest = {
 };
 
 /** Lists of causes, and of the new runs in place of failed ones. */
-export function failures(bench: () => StoreBench): void {
+export function failures(fixture: () => StoreFixture): void {
   const searches = new Searches(new VirtualClock());
 
   /** A run that fails at this time. */
@@ -60,7 +60,7 @@ export function failures(bench: () => StoreBench): void {
   }
 
   it('names the release with which failures began, if runs succeeded before it and none since', async () => {
-    const open = await OpenStore.of(bench().connect());
+    const open = await OpenStore.of(fixture().connect());
     const minutesOfSuccess: Record<string, readonly number[]> = {
       broken: [-10],
       'works with it': [-10, 2],
@@ -87,7 +87,7 @@ export function failures(bench: () => StoreBench): void {
     ['in the night before', released - 13 * hourMs, released + 11 * hourMs],
     ['in the minute of the release', released + 1_000, released + 9_000],
   ])('names the release if the last run before it succeeded %s', async (_, succeededAt, failedAt) => {
-    const open = await OpenStore.of(bench().connect());
+    const open = await OpenStore.of(fixture().connect());
     const seq = await open.running({ type: 'invoice', createdAt: succeededAt, dueAt: succeededAt });
     await open.one(finish(seq, { at: succeededAt }));
     await open.store.statistics.saveRelease({ nodeGroup: 'group', name: '2.0', firstAt: released + 5_000 });
@@ -97,7 +97,7 @@ export function failures(bench: () => StoreBench): void {
   });
 
   it('does not take the shards of failed runs for runs that have succeeded', async () => {
-    const open = await OpenStore.of(bench().connect());
+    const open = await OpenStore.of(fixture().connect());
     await open.store.statistics.saveRelease({ nodeGroup: 'group', name: '2.0', firstAt: released });
     await ended(open, released - 10 * minuteMs, 40);
     await failed(open, 'a', firstFailure, '1 of 5 shards failed');
@@ -111,7 +111,7 @@ export function failures(bench: () => StoreBench): void {
   });
 
   it('names no release when the cause is older, or may be', async () => {
-    const open = await OpenStore.of(bench().connect());
+    const open = await OpenStore.of(fixture().connect());
     await open.store.statistics.saveRelease({ nodeGroup: 'group', name: '2.0', firstAt: released });
     await ended(open, released - 10 * minuteMs, 40, 1);
     await failed(open, 'a', released - 9 * minuteMs, 'disk full');
@@ -130,7 +130,7 @@ export function failures(bench: () => StoreBench): void {
   });
 
   it('counts the new runs in place of failed ones, and lists those that are asked for', async () => {
-    const open = await OpenStore.of(bench().connect());
+    const open = await OpenStore.of(fixture().connect());
     for (const task of ['a', 'b', 'c', 'd']) await failed(open, task, t0 + 10);
     await failed(open, 'e', t0 + 10, 'no such table');
     const { rows } = await open.store.status.listInstances({

@@ -19,12 +19,12 @@ import {
   start,
   t0,
   worker,
-  type StoreBench,
+  type StoreFixture,
 } from './fixture.js';
 
 /** Fires of schedules, and the runs that are held. */
-export function fires(bench: () => StoreBench): void {
-  const opened = () => OpenStore.of(bench().connect());
+export function fires(fixture: () => StoreFixture): void {
+  const opened = () => OpenStore.of(fixture().connect());
   const notApplied = { kind: 'fire', applied: false, again: false, runs: [] };
   const byHand = (values = {}) =>
     fireRun(t0 + 77, { taskKey: runKey('task', true, newId()), counts: false, ...values });
@@ -194,10 +194,10 @@ export function fires(bench: () => StoreBench): void {
     ).toMatchObject([{ id: missed.id }]);
   });
 
-  it.each(['runs', 'times that do not run'])('accepts 1,001 rows in one fire, 1,000 of them %s', async (most) => {
+  it.each(['runs', 'times that do not run'])('accepts 1,001 rows in one fire, 1,000 of them %s', async (max) => {
     const open = await opened();
     const schedule = await open.enrolled();
-    const runs = most === 'runs' ? 1_000 : 1;
+    const runs = max === 'runs' ? 1_000 : 1;
     const made = Array.from({ length: runs }, (_, index) => fireRun(t0 + 1_001 + index, { held: index > 0 }));
     const rows = Array.from({ length: 1_001 - runs }, (_, index) => passed(t0 + 1 + index));
     const outcome = await open.one(fire(schedule, { runs: made, passed: rows, nextAt: t0 + 9_000 }));

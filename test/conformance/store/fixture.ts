@@ -39,7 +39,7 @@ import { runKey } from '../../../services/job-tracker/store/task-key.js';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 
 /** A database of its own, on which any number of stores can be connected. */
-export interface StoreBench {
+export interface StoreFixture {
   /** A store that is not open yet. Default: cluster "test", 4 partitions. */
   connect(options?: { cluster?: string; partitions?: number }): QueueStore;
   /** Prepares the store for jobs with ids from this time, as trackers do for the present. */
@@ -49,7 +49,7 @@ export interface StoreBench {
 }
 
 /** Makes an empty database. */
-export type MakeBench = () => Promise<StoreBench>;
+export type MakeFixture = () => Promise<StoreFixture>;
 
 /** The beginning of time in these tests. */
 export const t0 = 1_700_000_000_000;

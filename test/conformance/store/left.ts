@@ -15,12 +15,12 @@ import {
   retry,
   t0,
   worker,
-  type StoreBench,
+  type StoreFixture,
 } from './fixture.js';
 
 /** Runs of a task that are too many to end in one transition. */
-export function leftRuns(bench: () => StoreBench): void {
-  const opened = () => OpenStore.of(bench().connect());
+export function leftRuns(fixture: () => StoreFixture): void {
+  const opened = () => OpenStore.of(fixture().connect());
   const tried = { bound: { max: 2, halted: false } };
   const halted = { bound: { max: 2, halted: true } };
   const free = (scheduledAt: number, values: Partial<FireRun> = {}) =>

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { admit, limit, OpenStore, owner, type StoreBench, t0 } from './fixture.js';
+import { admit, limit, OpenStore, owner, type StoreFixture, t0 } from './fixture.js';
 
 /** The limits of a group. */
-export function limits(bench: () => StoreBench): void {
-  const opened = () => OpenStore.of(bench().connect());
+export function limits(fixture: () => StoreFixture): void {
+  const opened = () => OpenStore.of(fixture().connect());
   const all = { backlog: 2_147_483_648, maxRunning: 0, startsPerSecond: 0.1 };
 
   it('gives the next owner the newest limits', async () => {

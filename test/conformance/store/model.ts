@@ -20,7 +20,7 @@ import {
   start,
   t0,
   worker,
-  type StoreBench,
+  type StoreFixture,
 } from './fixture.js';
 import { bound, type ScheduleStep, scheduleStep, scheduleTransition } from './model-schedules.js';
 import { MemoryDatabase } from '../../simulation/store/memory-database.js';
@@ -128,11 +128,11 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 const run = fc.array(fc.array(step, { minLength: 1, maxLength: 6 }), { minLength: 8, maxLength: 25 });
 
 /** Applies random transitions to two stores: the tested one, and the one in memory that the simulation uses. */
-export function model(bench: () => StoreBench): void {
+export function model(fixture: () => StoreFixture): void {
   it('behaves like the store in memory for random transitions in random batches', async () => {
     const db = new MemoryDatabase('test', allPartitions.length, '00000000-0000-4000-8000-000000000000');
     const [tested, reference] = await Promise.all([
-      OpenStore.of(bench().connect()),
+      OpenStore.of(fixture().connect()),
       OpenStore.of(new MemoryStore(db, { cluster: 'test', partitions: allPartitions.length })),
     ]);
     let runs = 0;

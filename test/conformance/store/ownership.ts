@@ -1,35 +1,35 @@
 import { expect, it } from 'vitest';
 import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.js';
-import { admit, OpenStore, owner, start, t0, type StoreBench, worker } from './fixture.js';
+import { admit, OpenStore, owner, start, t0, type StoreFixture, worker } from './fixture.js';
 
 /** Identity, epochs, and the data for a new owner. */
-export function ownership(bench: () => StoreBench): void {
+export function ownership(fixture: () => StoreFixture): void {
   it('keeps its identity', async () => {
-    const first = bench().connect();
+    const first = fixture().connect();
     const identity = await first.open();
     expect(identity).toEqual({ storeId: expect.stringMatching(/^[0-9a-f-]{36}$/), cluster: 'test', partitions: 4 });
     await first.close();
-    expect(await bench().connect().open()).toEqual(identity);
+    expect(await fixture().connect().open()).toEqual(identity);
   });
 
   it('refuses another cluster, naming both', async () => {
-    await bench().connect().open();
-    await expect(bench().connect({ cluster: 'other' }).open()).rejects.toMatchObject({
+    await fixture().connect().open();
+    await expect(fixture().connect({ cluster: 'other' }).open()).rejects.toMatchObject({
       reason: 'STORE_FOREIGN',
       message: expect.stringMatching(/"test".*"other"/),
     });
   });
 
   it('refuses another number of partitions, naming both', async () => {
-    await bench().connect().open();
-    await expect(bench().connect({ partitions: 5 }).open()).rejects.toMatchObject({
+    await fixture().connect().open();
+    await expect(fixture().connect({ partitions: 5 }).open()).rejects.toMatchObject({
       reason: 'CONFIG_INVALID',
       message: expect.stringMatching(/4.*5/),
     });
   });
 
   it('raises the epoch with every take, for each partition on its own', async () => {
-    const store = bench().connect();
+    const store = fixture().connect();
     await store.open();
     expect(await store.take([0, 1], owner, t0)).toEqual([
       { partition: 0, epoch: 1 },
@@ -42,7 +42,7 @@ export function ownership(bench: () => StoreBench): void {
   });
 
   it('says who owns each partition: nobody before the first take and after a release', async () => {
-    const open = await OpenStore.of(bench().connect());
+    const open = await OpenStore.of(fixture().connect());
     await open.store.release(open.held.filter(({ partition }) => partition === 1));
     const owners = await open.store.owners();
     expect(owners.map(({ partition, nodeId, incarnation }) => [partition, nodeId, incarnation])).toEqual([
@@ -55,15 +55,15 @@ export function ownership(bench: () => StoreBench): void {
   });
 
   it('refuses to take a partition that does not exist', async () => {
-    const store = bench().connect();
+    const store = fixture().connect();
     await store.open();
     await expect(store.take([0, 4], owner, t0)).rejects.toMatchObject({ reason: 'CONFIG_INVALID' });
     expect(await store.take([0], owner, t0)).toEqual([{ partition: 0, epoch: 1 }]);
   });
 
   it('fences a whole commit whose epoch is not current', async () => {
-    const old = await OpenStore.of(bench().connect());
-    const young = bench().connect();
+    const old = await OpenStore.of(fixture().connect());
+    const young = fixture().connect();
     await young.open();
     await young.take([1], owner, t0);
     const [first, second] = [admit(), admit({ partition: 1, nodeGroup: 'group-1' })];
@@ -75,7 +75,7 @@ export function ownership(bench: () => StoreBench): void {
   });
 
   it('refuses a transition when the commit has no epoch for its partition', async () => {
-    const { store, held } = await OpenStore.of(bench().connect());
+    const { store, held } = await OpenStore.of(fixture().connect());
     const epochs = held.filter(({ partition }) => partition === 0);
     const job = admit({ partition: 1, nodeGroup: 'group-1' });
     await expect(store.commit({ epochs, transitions: [admit(), job] })).rejects.toMatchObject({ rolledBack: true });
@@ -83,21 +83,21 @@ export function ownership(bench: () => StoreBench): void {
   });
 
   it('changes no instance of another partition than the named one', async () => {
-    const open = await OpenStore.of(bench().connect());
+    const open = await OpenStore.of(fixture().connect());
     const seq = await open.admitted({ partition: 1, nodeGroup: 'group-1' });
     expect(await open.one(start(seq, { partition: 0 }))).toEqual({ kind: 'start', started: false });
     expect(await open.one(start(seq, { partition: 1 }))).toMatchObject({ started: true });
   });
 
   it('says which epochs of an owner are fenced', async () => {
-    const { store, held } = await OpenStore.of(bench().connect());
+    const { store, held } = await OpenStore.of(fixture().connect());
     expect(await store.fenced(held)).toEqual([]);
     await store.take([2], owner, t0);
     expect(await store.fenced(held)).toEqual([2]);
   });
 
   it('accepts no commit of an epoch after its release, and does not release a higher epoch', async () => {
-    const open = await OpenStore.of(bench().connect());
+    const open = await OpenStore.of(fixture().connect());
     const [taken] = await open.store.take([3], owner, t0);
     await open.store.release(open.held);
     await expect(open.one(admit())).rejects.toMatchObject({ reason: 'STALE_EPOCH', rolledBack: true });
@@ -107,7 +107,7 @@ export function ownership(bench: () => StoreBench): void {
   });
 
   it('gives a new owner the live instances of its partitions only', async () => {
-    const open = await OpenStore.of(bench().connect());
+    const open = await OpenStore.of(fixture().connect());
     const policy = {
       maxRetryTimes: 2,
       timeoutMs: 5_000,
@@ -159,18 +159,18 @@ export function ownership(bench: () => StoreBench): void {
   });
 
   it('keeps all data when it is closed and opened again', async () => {
-    const first = await OpenStore.of(bench().connect());
+    const first = await OpenStore.of(fixture().connect());
     await first.running({ taskId: 'running' });
     await first.admitted({ taskId: 'ready' });
     const before = await first.load(0);
     await first.store.close();
-    const second = await OpenStore.of(bench().connect());
+    const second = await OpenStore.of(fixture().connect());
     expect(await second.load(0)).toEqual(before);
     expect(second.held[0]?.epoch).toBe(2);
   });
 
   it('is CLOSED after close, and refuses calls', async () => {
-    const open = await OpenStore.of(bench().connect());
+    const open = await OpenStore.of(fixture().connect());
     expect(await open.store.health()).toMatchObject({ state: 'OK', message: '' });
     await open.store.close();
     await open.store.close();
@@ -180,7 +180,7 @@ export function ownership(bench: () => StoreBench): void {
   });
 
   it('settles calls in their order', async () => {
-    const open = await OpenStore.of(bench().connect());
+    const open = await OpenStore.of(fixture().connect());
     const order: string[] = [];
     const note = (what: string) => () => order.push(what);
     const read: number[] = [];
@@ -198,7 +198,7 @@ export function ownership(bench: () => StoreBench): void {
   });
 
   it('applies commits that do not wait for each other in order, and later calls see all of them', async () => {
-    const open = await OpenStore.of(bench().connect());
+    const open = await OpenStore.of(fixture().connect());
     const [first, second] = [admit({ taskId: 'a' }), admit({ taskId: 'a', replaceOnExist: true })];
     const [accepted, replaced, other, rows] = await Promise.all([
       open.one(first),
@@ -213,8 +213,8 @@ export function ownership(bench: () => StoreBench): void {
   });
 
   it('applies a commit behind a fenced one on its own', async () => {
-    const old = await OpenStore.of(bench().connect());
-    const young = bench().connect();
+    const old = await OpenStore.of(fixture().connect());
+    const young = fixture().connect();
     await young.open();
     await young.take([1], owner, t0);
     const [lost, kept] = [admit({ partition: 1, nodeGroup: 'group-1' }), admit()];
@@ -225,7 +225,7 @@ export function ownership(bench: () => StoreBench): void {
   });
 
   it('orders the reads of an owner after its commits', async () => {
-    const open = await OpenStore.of(bench().connect());
+    const open = await OpenStore.of(fixture().connect());
     const order: string[] = [];
     const note = (what: string) => (): number => order.push(what);
     const [, executing, counts, due] = await Promise.all([
@@ -249,7 +249,7 @@ export function ownership(bench: () => StoreBench): void {
   });
 
   it('reads executing rows page by page, of one partition', async () => {
-    const open = await OpenStore.of(bench().connect());
+    const open = await OpenStore.of(fixture().connect());
     const mine = [
       await open.running({ taskId: 'a' }),
       await open.running({ taskId: 'b' }),
@@ -263,7 +263,7 @@ export function ownership(bench: () => StoreBench): void {
   });
 
   it('counts at most the given number of rows', async () => {
-    const open = await OpenStore.of(bench().connect());
+    const open = await OpenStore.of(fixture().connect());
     await open.commit([1, 2, 3].map((i) => admit({ taskId: `ready-${i}` })));
     await open.commit([1, 2].map((i) => admit({ taskId: `waiting-${i}`, dueAt: t0 + i })));
     await open.commit([1, 2].map((i) => admit({ taskId: `other-${i}`, nodeGroup: 'other', dueAt: t0 + i })));

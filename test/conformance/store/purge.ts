@@ -3,11 +3,11 @@ import { expect, it } from 'vitest';
 import { partIdOf } from '../../../services/job-tracker/store/part-id.js';
 import { partKey } from '../../../services/job-tracker/store/task-key.js';
 import { idMaker } from '../../../shared/ids.js';
-import { admit, allPartitions, cancel, finish, OpenStore, t0, worker, type StoreBench } from './fixture.js';
+import { admit, allPartitions, cancel, finish, OpenStore, t0, worker, type StoreFixture } from './fixture.js';
 
 /** Tests which rows retention deletes and keeps. */
-export function purging(bench: () => StoreBench): void {
-  const opened = () => OpenStore.of(bench().connect());
+export function purging(fixture: () => StoreFixture): void {
+  const opened = () => OpenStore.of(fixture().connect());
   const owing = (taskId: string, values = {}) =>
     admit({ taskId, needFeedback: true, submitNodeGroup: 'clients', ...values });
   /** Ids contain the time at which purged jobs were made. */

@@ -3,11 +3,11 @@ import { newId } from '../../../shared/ids.js';
 import { partIdOf, partIds } from '../../../services/job-tracker/store/part-id.js';
 import type { InstanceFilter } from '../../../services/job-tracker/store/status-store.js';
 import { partKey } from '../../../services/job-tracker/store/task-key.js';
-import { admit, cancel, finish, OpenStore, retry, t0, type StoreBench, worker } from './fixture.js';
+import { admit, cancel, finish, OpenStore, retry, t0, type StoreFixture, worker } from './fixture.js';
 
 /** Tests the status reads. */
-export function queries(bench: () => StoreBench): void {
-  const opened = () => OpenStore.of(bench().connect());
+export function queries(fixture: () => StoreFixture): void {
+  const opened = () => OpenStore.of(fixture().connect());
   const all: InstanceFilter = { nodeGroup: '', taskId: '', states: [], before: undefined, limit: 100 };
 
   it('finds an instance by its id with all its fields', async () => {
@@ -222,8 +222,8 @@ export function queries(bench: () => StoreBench): void {
     const open = await opened();
     await open.commit([1, 2, 2, 3].map((priority, i) => admit({ taskId: `t${i}`, priority })));
     const rows = await open.store.readReady('group', undefined, 10);
-    const before = (i: number, most = 10) =>
-      open.store.status.countBefore('group', rows[i] ?? { priority: 0, dueAt: 0, seq: 0 }, most);
+    const before = (i: number, max = 10) =>
+      open.store.status.countBefore('group', rows[i] ?? { priority: 0, dueAt: 0, seq: 0 }, max);
     expect(await Promise.all([before(0), before(1), before(2), before(3), before(3, 2)])).toEqual([0, 1, 2, 3, 2]);
     expect(await open.store.status.countBefore('nobody', { priority: 1_000, dueAt: t0, seq: 1 }, 10)).toBe(0);
   });

@@ -7,7 +7,7 @@ import { seekReady } from '../../../services/job-tracker/store/postgres/reads/ow
 import { createPostgresStore } from '../../../services/job-tracker/store/postgres/postgres-store.js';
 import { startPostgres } from '../../kit/postgres.js';
 import { admit, OpenStore } from './fixture.js';
-import { SqliteBench } from './sqlite/fixture.js';
+import { SqliteFixture } from './sqlite/fixture.js';
 
 /** Stores a backlog and one job of another type behind it. Returns the arrival of that job. */
 async function mailBehind(store: QueueStore, thousands: number): Promise<number> {
@@ -18,11 +18,11 @@ async function mailBehind(store: QueueStore, thousands: number): Promise<number>
 }
 
 it('SQLite does not skip a ready job of a former release, whose type it has not noted', async () => {
-  const bench = new SqliteBench();
-  onTestFinished(() => bench.destroy());
-  const store = bench.connect();
+  const fixture = new SqliteFixture();
+  onTestFinished(() => fixture.destroy());
+  const store = fixture.connect();
   const seq = await mailBehind(store, 1);
-  new Database(bench.file).exec(`UPDATE ready SET job_type = '' WHERE seq = ${seq}`).close();
+  new Database(fixture.file).exec(`UPDATE ready SET job_type = '' WHERE seq = ${seq}`).close();
   expect(await store.seekReady('group', startOfOrder, ['mail'])).toMatchObject({ seq });
 });
 

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { newId } from '../../../shared/ids.js';
 import type { LogRow } from '../../../services/job-tracker/store/log-and-feedback-rows.js';
-import { admit, allPartitions, finish, OpenStore, retry, t0, type StoreBench } from './fixture.js';
+import { admit, allPartitions, finish, OpenStore, retry, t0, type StoreFixture } from './fixture.js';
 
 /** The feedback queue, log lines and the purge. */
-export function results(bench: () => StoreBench): void {
-  const opened = () => OpenStore.of(bench().connect());
+export function results(fixture: () => StoreFixture): void {
+  const opened = () => OpenStore.of(fixture().connect());
   const owing = (taskId: string, values = {}) =>
     admit({ taskId, needFeedback: true, submitNodeGroup: 'clients', ...values });
 

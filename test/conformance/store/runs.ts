@@ -10,12 +10,12 @@ import {
   start,
   t0,
   worker,
-  type StoreBench,
+  type StoreFixture,
 } from './fixture.js';
 
 /** Steps 2 to 5: ready, executing, the end of an attempt. */
-export function runs(bench: () => StoreBench): void {
-  const opened = () => OpenStore.of(bench().connect());
+export function runs(fixture: () => StoreFixture): void {
+  const opened = () => OpenStore.of(fixture().connect());
 
   it('reads ready rows by priority, due time and arrival, page by page', async () => {
     const open = await opened();

@@ -17,12 +17,12 @@ import {
   passed,
   start,
   t0,
-  type StoreBench,
+  type StoreFixture,
 } from './fixture.js';
 
 /** Schedules: how they are enrolled, read and kept. */
-export function schedules(bench: () => StoreBench): void {
-  const opened = () => OpenStore.of(bench().connect());
+export function schedules(fixture: () => StoreFixture): void {
+  const opened = () => OpenStore.of(fixture().connect());
   const policy = {
     maxRetryTimes: 2,
     timeoutMs: 5_000,

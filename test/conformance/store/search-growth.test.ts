@@ -15,8 +15,8 @@ import { RunSearch } from '../../../services/job-tracker/store/sqlite/search/run
 import { prepareWriterSql } from '../../../services/job-tracker/store/sqlite/commit/writer-sql.js';
 import type { WriterState } from '../../../services/job-tracker/store/sqlite/commit/writer-state.js';
 import { systemClock } from '../../../shared/time/clock.js';
-import { grownPostgres, grownSqlite, history, noteAll } from '../../bench/growth/history.js';
-import { type Asked, combinedFilters, looks } from '../../bench/growth/queries.js';
+import { grownPostgres, grownSqlite, history, indexAll } from '../../bench/growth/history.js';
+import { type Asked, combinedFilters, queries } from '../../bench/growth/queries.js';
 import { startPostgres } from '../../kit/postgres.js';
 import { systemPart } from '../../kit/system-parts.js';
 
@@ -35,7 +35,7 @@ type Seen = [name: string, pages: number][];
 async function noted(runs: number, connect: () => QueueStore): Promise<void> {
   const store = connect();
   await store.open();
-  await noteAll(store, runs);
+  await indexAll(store, runs);
   if (runs === sizes[0]) await expectAllFound(store, runs);
   await store.close();
 }
@@ -80,9 +80,9 @@ function filePages(): number {
   );
 }
 
-async function pagesOfLooks(runs: number, asked: Asked, pages: () => Promise<number>): Promise<Seen> {
+async function pagesOfQueries(runs: number, asked: Asked, pages: () => Promise<number>): Promise<Seen> {
   const seen: Seen = [];
-  for (const { name, ask, finds } of looks(runs)) {
+  for (const { name, ask, finds } of queries(runs)) {
     const before = await pages();
     expect([name, await ask(asked)]).toEqual([name, finds]);
     seen.push([name, (await pages()) - before]);
@@ -107,7 +107,7 @@ it('an SQLite store with ten times the history reads as many pages for the same 
     const reads = new SqliteReads(db);
     const pages = async (): Promise<number> => filePages();
     seen.push(
-      await pagesOfLooks(runs, { status: { listInstances: async (filter) => reads.listInstances(filter) } }, pages),
+      await pagesOfQueries(runs, { status: { listInstances: async (filter) => reads.listInstances(filter) } }, pages),
     );
     db.close();
   }
@@ -180,7 +180,7 @@ it('a PostgreSQL store with ten times the history reads as many pages for the sa
         );
         return rows[0]?.pages ?? 0;
       };
-      seen.push(await pagesOfLooks(runs, { status: reads }, pages));
+      seen.push(await pagesOfQueries(runs, { status: reads }, pages));
       const lastBlock = "SELECT lts.last_block_on('{7}', NULL, 'type-4', 10) AS block";
       expect((await connection.query(lastBlock, undefined)).rows).toEqual([{ block: null }]);
       // The index entries as an earlier release wrote them.

@@ -6,7 +6,7 @@ import type { Admit } from '../../../services/job-tracker/store/transitions.js';
 import type { InstanceFilter } from '../../../services/job-tracker/store/status-store.js';
 import { idMaker } from '../../../shared/ids.js';
 import { Random } from '../../simulation/random.js';
-import { admit, cancel, finish, OpenStore, otherWorker, t0, type StoreBench, worker } from './fixture.js';
+import { admit, cancel, finish, OpenStore, otherWorker, t0, type StoreFixture, worker } from './fixture.js';
 
 /** More than two blocks of arrivals: see blocks.ts. */
 const arrivals = 8_300;
@@ -29,12 +29,12 @@ interface Known {
 type Wanted = Partial<Omit<InstanceFilter, 'before' | 'limit'>>;
 
 /** Compares searches among very many runs with a check of each run. */
-export function searches(bench: () => StoreBench): void {
+export function searches(fixture: () => StoreFixture): void {
   const oldId = idMaker(randomFillSync);
 
   it('finds runs by every field of the filter, whenever they ended', async () => {
     const random = new Random(12);
-    const open = await OpenStore.of(bench().connect());
+    const open = await OpenStore.of(fixture().connect());
     const known = new Map<number, Known>();
     const commitAll = async (transitions: Parameters<OpenStore['commit']>[0]): Promise<unknown[]> => {
       const outcomes: unknown[] = [];
@@ -84,7 +84,7 @@ export function searches(bench: () => StoreBench): void {
       t0 + 20_000,
     );
     await check();
-    await noteAll(open.store);
+    await indexAll(open.store);
     await check();
     await endAll(those(({ state }) => state === 'EXECUTING').slice(0, 700), t0 + 30_000);
     await cancelAll(
@@ -92,7 +92,7 @@ export function searches(bench: () => StoreBench): void {
       t0 + 40_000,
     );
     await check();
-    await noteAll(open.store, 30);
+    await indexAll(open.store, 30);
     await endAll(those(({ state }) => state === 'EXECUTING').slice(0, 5), t0 + 50_000);
     await check();
     for (let gone = 1; gone > 0;) gone = await open.store.purge(t0 + 25_000, 10_000);
@@ -187,6 +187,6 @@ async function found(store: QueueStore, filter: Wanted): Promise<number[]> {
  * Indexes all arrivals. Indexing may wait for open transactions, so this needs several calls; changed blocks are
  * indexed again every 30 calls.
  */
-async function noteAll(store: QueueStore, calls = 3): Promise<void> {
+async function indexAll(store: QueueStore, calls = 3): Promise<void> {
   for (let i = 0; i < calls; i++) await store.indexArrivals();
 }

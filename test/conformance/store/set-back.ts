@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import { admit, alter, enroll, finish, fire, fireRun, OpenStore, owner, retry, start, t0 } from './fixture.js';
-import type { StoreBench } from './fixture.js';
+import type { StoreFixture } from './fixture.js';
 
 const hour = 3_600_000;
 
 /** A clock that was an hour ahead and is set back before the partitions are taken again. */
-export function setBack(bench: () => StoreBench): void {
+export function setBack(fixture: () => StoreFixture): void {
   const ahead = async (): Promise<OpenStore> => {
-    const open = await OpenStore.of(bench().connect());
+    const open = await OpenStore.of(fixture().connect());
     open.held = await open.store.take([0, 1, 2, 3], owner, t0 + hour);
     return open;
   };
@@ -125,7 +125,7 @@ export function setBack(bench: () => StoreBench): void {
   });
 
   it('changes nothing when the clock was not set back', async () => {
-    const open = await OpenStore.of(bench().connect());
+    const open = await OpenStore.of(fixture().connect());
     const seq = await open.running();
     await open.one(retry(seq, t0 + hour));
     await open.enrolled({ taskId: 'other' });

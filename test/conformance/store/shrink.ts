@@ -14,7 +14,7 @@ import {
   owner,
   t0,
   worker,
-  type StoreBench,
+  type StoreFixture,
 } from './fixture.js';
 
 const minuteMs = 60_000;
@@ -23,13 +23,13 @@ const perMinute = 50;
 const until = t0 + 1_000 * minuteMs;
 
 /** Tests which rows a limit by size deletes and keeps. */
-export function shrinking(bench: () => StoreBench): void {
+export function shrinking(fixture: () => StoreFixture): void {
   const idAt = idMaker(randomFillSync);
   let open: OpenStore;
 
   beforeEach(async () => {
-    open = await OpenStore.of(bench().connect());
-    await bench().expect?.(t0, t0 + minutes * minuteMs);
+    open = await OpenStore.of(fixture().connect());
+    await fixture().expect?.(t0, t0 + minutes * minuteMs);
   });
 
   /** Makes a running job whose id and arrival are from the given time. */
@@ -169,7 +169,7 @@ export function shrinking(bench: () => StoreBench): void {
     const jobs = await fill(undefined, (n) => n === 1);
     const [gone, live] = jobs as [ReturnType<typeof job>, ReturnType<typeof job>];
     const schedule = await open.enrolled({ taskId: 'schedule', id: idAt(t0 + minuteMs) });
-    const other = bench().connect();
+    const other = fixture().connect();
     await other.open();
     await shrinkTo(0, t0 + (minutes - 2) * minuteMs);
     expect(await open.stateOf(gone.id)).toBeUndefined();
@@ -198,7 +198,7 @@ export function shrinking(bench: () => StoreBench): void {
     open = await takenBy(other);
     expect(await open.commit(batch)).toMatchObject([...outcomes, { result: 'again' }]);
     await open.store.close();
-    open = await takenBy(bench().connect());
+    open = await takenBy(fixture().connect());
     expect(await open.commit(batch)).toMatchObject([...outcomes, { result: 'again' }]);
   });
 

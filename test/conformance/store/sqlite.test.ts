@@ -1,4 +1,4 @@
 import { queueStoreConformance } from './suite.js';
-import { SqliteBench } from './sqlite/fixture.js';
+import { SqliteFixture } from './sqlite/fixture.js';
 
-queueStoreConformance('SQLite', async () => new SqliteBench());
+queueStoreConformance('SQLite', async () => new SqliteFixture());

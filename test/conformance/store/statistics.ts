@@ -5,7 +5,7 @@ import {
   hourMs,
   minuteMs,
 } from '../../../services/job-tracker/store/statistics-store.js';
-import { OpenStore, type StoreBench } from './fixture.js';
+import { OpenStore, type StoreFixture } from './fixture.js';
 
 const at = 1_700_000_000_000 - (1_700_000_000_000 % hourMs);
 
@@ -15,9 +15,9 @@ const row = (change: Partial<CountedRuns>): CountedRuns => ({
 });
 
 /** Numbers of runs, and releases of workers. */
-export function statistics(bench: () => StoreBench): void {
+export function statistics(fixture: () => StoreFixture): void {
   it('keeps the latest numbers of each process, and finds them by group, type and time', async () => {
-    const store = (await OpenStore.of(bench().connect())).store.statistics;
+    const store = (await OpenStore.of(fixture().connect())).store.statistics;
     await store.writeCounts(1, [row({}), row({ type: undefined }), row({ nodeGroup: '', type: undefined })]);
     await store.writeCounts(1, [row({ counts: '[[2],[],[]]' }), row({ bucket: hourMs })]);
     await store.writeCounts(2, [row({}), row({ type: '' }), row({ nodeGroup: 'etl-1', at: at + minuteMs })]);
@@ -44,7 +44,7 @@ export function statistics(bench: () => StoreBench): void {
   });
 
   it('keeps when a release was first seen in a group', async () => {
-    const store = (await OpenStore.of(bench().connect())).store.statistics;
+    const store = (await OpenStore.of(fixture().connect())).store.statistics;
     const release = (nodeGroup: string, name: string, firstAt: number) => ({ nodeGroup, name, firstAt });
     const [first, second, other] = [release('g', '1.0', at), release('g', '1.1', at + 5), release('h', '1.0', at + 3)];
     for (const each of [first, second, other, release('g', '1.0', at + 9)]) await store.saveRelease(each);

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe } from 'vitest';
-import type { MakeBench, StoreBench } from './fixture.js';
+import type { MakeFixture, StoreFixture } from './fixture.js';
 import { admission } from './admission.js';
 import { alters } from './alters.js';
 import { audit } from './audit.js';
@@ -25,19 +25,19 @@ import { statistics } from './statistics.js';
 import { setBack } from './set-back.js';
 
 /** Tests for every implementation of QueueStore. */
-export function queueStoreConformance(name: string, make: MakeBench): void {
+export function queueStoreConformance(name: string, make: MakeFixture): void {
   describe(`QueueStore on ${name}`, () => {
-    let bench: StoreBench | undefined;
+    let fixture: StoreFixture | undefined;
     beforeEach(async () => {
-      bench = await make();
+      fixture = await make();
     });
     afterEach(async () => {
-      await bench?.destroy();
-      bench = undefined;
+      await fixture?.destroy();
+      fixture = undefined;
     });
-    const current = (): StoreBench => {
-      if (bench === undefined) throw new Error('no bench');
-      return bench;
+    const current = (): StoreFixture => {
+      if (fixture === undefined) throw new Error('no bench');
+      return fixture;
     };
     describe('ownership', () => {
       ownership(current);

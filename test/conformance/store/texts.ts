@@ -10,7 +10,7 @@ import type { ListSchedulesRequest } from '../../../shared/grpc/generated/lts/v1
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import { planOf, planToText, type SchedulePlan } from '../../../shared/schedule/schedule-plan.js';
-import { admit, alter, enroll, OpenStore, type StoreBench, t0 } from './fixture.js';
+import { admit, alter, enroll, OpenStore, type StoreFixture, t0 } from './fixture.js';
 
 /** A request as a server gets it, with all defaults. */
 function received(method: string, request: object): never {
@@ -49,9 +49,9 @@ async function schedulesOf(store: QueueStore, request: ListSchedulesRequest): Pr
 }
 
 /** Searches that no index answers, and the order of schedules by time. */
-export function textSearches(bench: () => StoreBench): void {
+export function textSearches(fixture: () => StoreFixture): void {
   it('returns jobs in the order of their ids, with a place for those that are gone', async () => {
-    const open = await OpenStore.of(bench().connect());
+    const open = await OpenStore.of(fixture().connect());
     const [a, b] = [admit({ taskId: 'a' }), admit({ taskId: 'b' })];
     await open.commit([a, b]);
     expect(await open.store.status.findJobs([b.id, newId(), a.id])).toEqual([b.job, Buffer.alloc(0), a.job]);
@@ -59,7 +59,7 @@ export function textSearches(bench: () => StoreBench): void {
   });
 
   it('searches large payloads in steps that say how far they got, and skips none', async () => {
-    const open = await OpenStore.of(bench().connect());
+    const open = await OpenStore.of(fixture().connect());
     for (let i = 0; i < 44; i++) {
       const payload = Buffer.alloc(2 ** 20, '.');
       if (i % 3 === 0) payload.write('Needle', 2 ** 20 - 6);
@@ -74,7 +74,7 @@ export function textSearches(bench: () => StoreBench): void {
   });
 
   it.each([1, 2, 100])('finds schedules by text and by their next time, in pages of %i', async (size) => {
-    const open = await OpenStore.of(bench().connect());
+    const open = await OpenStore.of(fixture().connect());
     const plan = planToText(planOf({ cron_expression: '0 3 * * *' }, t0) as SchedulePlan);
     await open.commit([
       enroll({ plan, taskId: 'acme/a', nextAt: t0 + 90_000 }),

@@ -27,7 +27,7 @@ import { ServiceProcess } from '../../kit/service-process.js';
 import { ZooKeeperServer } from '../../kit/zookeeper.js';
 import { systemPart } from '../../kit/system-parts.js';
 import { admit, OpenStore, owner, t0 } from './fixture.js';
-import { type PostgresBench, SharedPostgres } from './postgres/fixture.js';
+import { type PostgresFixture, SharedPostgres } from './postgres/fixture.js';
 
 // Uses a real tracker, ZooKeeper and PostgreSQL.
 
@@ -164,8 +164,8 @@ describe('lts store on PostgreSQL', () => {
   const server = new SharedPostgres();
   afterAll(() => server.stop());
 
-  async function bench(): Promise<PostgresBench> {
-    const made = await server.bench();
+  async function fixture(): Promise<PostgresFixture> {
+    const made = await server.fixture();
     onTestFinished(() => made.destroy());
     return made;
   }
@@ -173,7 +173,7 @@ describe('lts store on PostgreSQL', () => {
   const on = (url: string): string[] => ['--store', 'postgres', '--postgres-url', url, '--cluster', 'test'];
 
   it('check reports a missing store, and a schema of another program', async () => {
-    const current = await bench();
+    const current = await fixture();
     expect(await lts('check', ...on(current.url))).toMatchObject({
       code: 3,
       err: expect.stringContaining('has no store'),
@@ -186,7 +186,7 @@ describe('lts store on PostgreSQL', () => {
   });
 
   it('check finds each violated invariant, and exits with 1', async () => {
-    const current = await bench();
+    const current = await fixture();
     const open = await OpenStore.of(current.connect());
     const lone = await open.admitted({ taskId: 'lone' });
     const seq = await open.running({ taskId: 'runs' });
@@ -211,7 +211,7 @@ describe('lts store on PostgreSQL', () => {
   });
 
   it('backup makes a file that can be restored, without showing the password', async () => {
-    const current = await bench();
+    const current = await fixture();
     const open = await OpenStore.of(current.connect());
     await open.admitted();
     const file = `${folder()}.dump`;
@@ -226,7 +226,7 @@ describe('lts store on PostgreSQL', () => {
   });
 
   it('backup refuses the address of a pooler, and does not change its shared sessions', async () => {
-    const current = await bench();
+    const current = await fixture();
     await current.connect().open();
     await current.sql('CREATE TABLE of_others (a int)');
     const pooler = await startPgBouncer(await server.server);
@@ -247,7 +247,7 @@ describe('lts store on PostgreSQL', () => {
   });
 
   it('adopt raises the epochs of all partitions, which fences an owner that still runs', async () => {
-    const current = await bench();
+    const current = await fixture();
     const store = current.connect();
     const open = await OpenStore.of(store);
     const before = await store.owners();
@@ -257,7 +257,7 @@ describe('lts store on PostgreSQL', () => {
   });
 
   it('a tracker that cannot listen on its port does not change the database', async () => {
-    const current = await bench();
+    const current = await fixture();
     const taken = createServer();
     await new Promise<void>((resolve) => taken.listen(0, '127.0.0.1', resolve));
     onTestFinished(() => void taken.close());

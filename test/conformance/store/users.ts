@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { SessionRow, UserRow, UserStore } from '../../../services/job-tracker/store/user-store.js';
-import { OpenStore, type StoreBench, t0 } from './fixture.js';
+import { OpenStore, type StoreFixture, t0 } from './fixture.js';
 
 const anna: UserRow = {
   ...{ name: 'anna', password: 'hash-1', roles: 'read operate:shop', stamp: 's1', createdAt: t0, changedAt: t0 },
@@ -15,8 +15,8 @@ const session = (change: Partial<SessionRow>): SessionRow => ({
 const limits = { idleMs: 200, maxLifetimeMs: 1_000 };
 
 /** Tests users, their sessions, and the key that signs these. */
-export function users(bench: () => StoreBench): void {
-  const open = async (): Promise<UserStore> => (await OpenStore.of(bench().connect())).store.users;
+export function users(fixture: () => StoreFixture): void {
+  const open = async (): Promise<UserStore> => (await OpenStore.of(fixture().connect())).store.users;
   const live = async (store: UserStore): Promise<string[]> =>
     (await store.listSessions()).filter(({ isOver }) => !isOver).map(({ id }) => id);
 

@@ -158,12 +158,12 @@ export class Network {
         if (pipe.pending < fullAt) return true;
         if (!full) {
           full = true;
-          const look = (): void => {
-            if (pipe.pending > drainedAt) return void this.#scheduler.after(20, 'look for room', look, owner);
+          const check = (): void => {
+            if (pipe.pending > drainedAt) return void this.#scheduler.after(20, 'look for room', check, owner);
             full = false;
             end().emit('drain');
           };
-          this.#scheduler.after(5, 'look for room', look, owner);
+          this.#scheduler.after(5, 'look for room', check, owner);
         }
         return false;
       },

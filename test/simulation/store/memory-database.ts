@@ -66,7 +66,7 @@ export class MemoryDatabase {
   readonly users = new MemoryUsers();
   readonly tables: Tables;
   /** Maximum number of runs that one transition handles, whatever its bound allows. */
-  mostRuns = Number.POSITIVE_INFINITY;
+  maxRuns = Number.POSITIVE_INFINITY;
   readonly cluster: string;
   readonly storeId: string;
   /** Called directly after each change. */
@@ -116,9 +116,9 @@ export class MemoryDatabase {
   }
 
   #bounded(t: Transition): Transition {
-    if (t.kind === 'endRuns') return { ...t, max: Math.min(t.max, this.mostRuns) };
+    if (t.kind === 'endRuns') return { ...t, max: Math.min(t.max, this.maxRuns) };
     if ((t.kind !== 'alter' && t.kind !== 'cancel') || t.bound === undefined) return t;
-    return { ...t, bound: { ...t.bound, max: Math.min(t.bound.max, this.mostRuns) } };
+    return { ...t, bound: { ...t.bound, max: Math.min(t.bound.max, this.maxRuns) } };
   }
 
   take(partitions: readonly number[], { nodeId, incarnation }: OwnerIdentity, now: number): HeldEpoch[] {
@@ -219,15 +219,15 @@ export class MemoryDatabase {
       );
   }
 
-  recount(nodeGroup: string, most: number): GroupCounts {
+  recount(nodeGroup: string, max: number): GroupCounts {
     const { tables } = this;
     const count = (...states: RowState[]): number =>
       tables.in(...states).filter((row) => row.nodeGroup === nodeGroup).length;
-    const looked = tables.waiting(tables.groups.get(nodeGroup)?.partition ?? -1).length;
+    const scanned = tables.waiting(tables.groups.get(nodeGroup)?.partition ?? -1).length;
     const [ready, blocked] = [count('READY'), count('BLOCKED')];
     return {
-      waiting: looked > most || blocked > most ? undefined : count('WAITING') + blocked,
-      ready: ready > most ? undefined : ready,
+      waiting: scanned > max || blocked > max ? undefined : count('WAITING') + blocked,
+      ready: ready > max ? undefined : ready,
     };
   }
 
@@ -321,12 +321,12 @@ export class MemoryDatabase {
   }
 
   readDemands(nodeGroup: string, after: ReadyKey | undefined, rows: number): ReadyDemands {
-    const looked = this.#readyBehind(nodeGroup, after).slice(0, rows);
-    const last = looked.at(-1);
+    const scanned = this.#readyBehind(nodeGroup, after).slice(0, rows);
+    const last = scanned.at(-1);
     return {
-      demands: [...new Set(looked.map(demandOf))],
+      demands: [...new Set(scanned.map(demandOf))],
       last: last === undefined ? undefined : { priority: last.priority, dueAt: last.dueAt, seq: last.seq },
-      more: looked.length === rows,
+      more: scanned.length === rows,
     };
   }
 
@@ -414,7 +414,7 @@ export class MemoryDatabase {
 
   shrink(maxBytes: number, until: number, limit: number): number {
     const { tables } = this;
-    const most = Math.min(limit, Math.ceil((this.bytes - maxBytes) / rowBytes));
+    const max = Math.min(limit, Math.ceil((this.bytes - maxBytes) / rowBytes));
     const old = [...tables.rows.values()]
       .filter(
         (row) =>
@@ -423,7 +423,7 @@ export class MemoryDatabase {
           timeOfId(row.id) < until &&
           row.endedAt <= until,
       )
-      .slice(0, Math.max(0, most));
+      .slice(0, Math.max(0, max));
     tables.knownSince = Math.max(tables.knownSince, ...old.map(({ id }) => timeOfId(id) + 1));
     for (const row of old) this.#remove(row);
     return old.length;

@@ -176,9 +176,9 @@ export class MemoryStatus implements StatusStore {
     });
   }
 
-  countBefore(nodeGroup: string, key: ReadyKey, most: number): Promise<number> {
+  countBefore(nodeGroup: string, key: ReadyKey, max: number): Promise<number> {
     return this.#run('countBefore', ({ tables }) =>
-      Math.min(most, tables.in('READY').filter((row) => row.nodeGroup === nodeGroup && isBefore(row, key)).length),
+      Math.min(max, tables.in('READY').filter((row) => row.nodeGroup === nodeGroup && isBefore(row, key)).length),
     );
   }
 

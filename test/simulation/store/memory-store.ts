@@ -132,8 +132,8 @@ export class MemoryStore implements QueueStore {
     return this.#run('readExecuting', (db) => db.readExecuting(partition, afterSeq, limit));
   }
 
-  recount(nodeGroup: string, most: number): Promise<GroupCounts> {
-    return this.#run('recount', (db) => db.recount(nodeGroup, most));
+  recount(nodeGroup: string, max: number): Promise<GroupCounts> {
+    return this.#run('recount', (db) => db.recount(nodeGroup, max));
   }
 
   nextDue(partition: number): Promise<number | undefined> {

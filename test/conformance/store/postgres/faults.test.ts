@@ -2,24 +2,24 @@ import pg from 'pg';
 import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { eventually } from '../../../kit/eventually.js';
 import { admit, finish, OpenStore, owner, t0 } from '../fixture.js';
-import { type PostgresBench, SharedPostgres } from './fixture.js';
+import { type PostgresFixture, SharedPostgres } from './fixture.js';
 import { StoreProcess } from '../process.js';
 
 const server = new SharedPostgres();
 afterAll(() => server.stop());
 
 describe('faults of PostgreSQL and its clients', () => {
-  let bench: PostgresBench;
+  let fixture: PostgresFixture;
   beforeEach(async () => {
-    bench = await server.bench();
+    fixture = await server.fixture();
   });
-  afterEach(() => bench.destroy());
+  afterEach(() => fixture.destroy());
 
   const other = { ...owner, nodeId: 'tracker-2', incarnation: 'incarnation-2' };
 
   /** A session beside the store's. */
   async function session(name: string): Promise<pg.Client> {
-    const client = new pg.Client({ connectionString: bench.url, application_name: name });
+    const client = new pg.Client({ connectionString: fixture.url, application_name: name });
     client.on('error', () => undefined);
     await client.connect();
     onTestFinished(() => client.end().catch(() => undefined));
@@ -27,20 +27,20 @@ describe('faults of PostgreSQL and its clients', () => {
   }
 
   async function opened(who: string) {
-    const store = bench.connect({ who });
+    const store = fixture.connect({ who });
     await store.open();
     return store;
   }
 
   const commitSessions = (who: string) =>
-    bench.sql<{ pid: number; waits: boolean }>(
+    fixture.sql<{ pid: number; waits: boolean }>(
       "SELECT pid, coalesce(wait_event_type = 'Lock', false) AS waits FROM pg_stat_activity WHERE application_name = $1",
       [`lts/commit/${who}`],
     );
 
   it('a client that is paused between its commits, or inside one, holds no lock: it is fenced, not waited for', async () => {
     for (const batches of [1, 12, 31]) {
-      const child = new StoreProcess('loop', bench.url);
+      const child = new StoreProcess('loop', fixture.url);
       onTestFinished(() => child.kill());
       await child.said(batches);
       child.signal('SIGSTOP');
@@ -55,11 +55,11 @@ describe('faults of PostgreSQL and its clients', () => {
   });
 
   it('a change that damage prevents is refused, and the others of its commit are stored', async () => {
-    const open = await OpenStore.of(bench.connect());
+    const open = await OpenStore.of(fixture.connect());
     const seqs: number[] = [];
     for (const taskId of ['a', 'b', 'damaged', 'c', 'd']) seqs.push(await open.running({ taskId }));
     const [, , damaged = 0] = seqs;
-    await bench.sql(
+    await fixture.sql(
       "INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, message) SELECT seq, 0, id, 4, 1, 0, 0, '' FROM lts.live WHERE seq = $1",
       [damaged],
     );
@@ -70,9 +70,9 @@ describe('faults of PostgreSQL and its clients', () => {
   });
 
   it('a commit behind one that damage has split is stored as well, and a later read sees all of them', async () => {
-    const open = await OpenStore.of(bench.connect());
+    const open = await OpenStore.of(fixture.connect());
     const [damaged, sound] = [await open.running({ taskId: 'damaged' }), await open.running({ taskId: 'sound' })];
-    await bench.sql(
+    await fixture.sql(
       "INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, message) SELECT seq, 0, id, 4, 1, 0, 0, '' FROM lts.live WHERE seq = $1",
       [damaged],
     );
@@ -87,7 +87,7 @@ describe('faults of PostgreSQL and its clients', () => {
   });
 
   it('a commit that hangs in the server is ended by the take-over, and nothing of it is stored', async () => {
-    const old = await OpenStore.of(bench.connect({ who: 'old' }));
+    const old = await OpenStore.of(fixture.connect({ who: 'old' }));
     const young = await opened('young');
     const blocker = await session('blocker');
     await blocker.query('BEGIN; LOCK TABLE lts.live IN ACCESS EXCLUSIVE MODE');
@@ -102,22 +102,22 @@ describe('faults of PostgreSQL and its clients', () => {
     await blocker.query('COMMIT');
     expect((await commitSessions('old')).map(({ pid }) => pid)).not.toContain(before[0]?.pid);
     await expect(old.one(job)).rejects.toMatchObject({ reason: 'STALE_EPOCH', rolledBack: true });
-    expect(await bench.sql('SELECT id FROM lts.instance')).toEqual([]);
+    expect(await fixture.sql('SELECT id FROM lts.instance')).toEqual([]);
     expect(await young.commit({ epochs: [{ partition: 0, epoch: 2 }], transitions: [job] })).toMatchObject([
       { result: 'accepted' },
     ]);
   });
 
   it('a commit notes the session it runs on, so that a take-over ends the right one after a reconnect', async () => {
-    const old = await OpenStore.of(bench.connect({ who: 'old' }));
+    const old = await OpenStore.of(fixture.connect({ who: 'old' }));
     const [first] = await commitSessions('old');
-    await bench.sql('SELECT pg_terminate_backend($1)', [first?.pid]);
+    await fixture.sql('SELECT pg_terminate_backend($1)', [first?.pid]);
     await eventually(async () => (await old.one(admit()).catch(() => ({ result: 'failed' }))).result !== 'failed', {
       what: 'the lost connection is replaced',
     });
     const [second] = await commitSessions('old');
     expect(second?.pid).not.toBe(first?.pid);
-    expect(await bench.sql('SELECT backend_pid FROM lts.ownership WHERE part = 0')).toEqual([
+    expect(await fixture.sql('SELECT backend_pid FROM lts.ownership WHERE part = 0')).toEqual([
       { backend_pid: second?.pid },
     ]);
   });
@@ -128,7 +128,7 @@ describe('faults of PostgreSQL and its clients', () => {
   ])('does not end a session that %s: it is named', async (_what, name, start) => {
     const stranger = await session(name);
     const store = await opened('young');
-    await bench.sql(
+    await fixture.sql(
       `UPDATE lts.ownership SET backend_pid = a.pid, backend_name = a.application_name, backend_start = ${start} FROM pg_stat_activity a
        WHERE a.application_name = $1`,
       [name],

@@ -9,10 +9,10 @@ import {
 } from '../../../../services/job-tracker/store/postgres/postgres-store.js';
 import { systemClock } from '../../../../shared/time/clock.js';
 import { type Postgres, startPostgres } from '../../../kit/postgres.js';
-import type { StoreBench } from '../fixture.js';
+import type { StoreFixture } from '../fixture.js';
 
 /** A separate database on a shared server. */
-export class PostgresBench implements StoreBench {
+export class PostgresFixture implements StoreFixture {
   readonly url: string;
   readonly #server: Postgres;
   readonly #name: string;
@@ -25,10 +25,10 @@ export class PostgresBench implements StoreBench {
   }
 
   /** @param template the database that it is a copy of; default: an empty one */
-  static async make(server: Postgres, template = 'template1'): Promise<PostgresBench> {
-    const bench = new PostgresBench(server, `bench_${randomBytes(6).toString('hex')}`);
-    await sql(server.url, `CREATE DATABASE ${bench.#name} TEMPLATE ${template}`);
-    return bench;
+  static async make(server: Postgres, template = 'template1'): Promise<PostgresFixture> {
+    const fixture = new PostgresFixture(server, `bench_${randomBytes(6).toString('hex')}`);
+    await sql(server.url, `CREATE DATABASE ${fixture.#name} TEMPLATE ${template}`);
+    return fixture;
   }
 
   connect(options: Partial<PostgresStoreOptions> = {}): QueueStore {
@@ -68,19 +68,19 @@ export class SharedPostgres {
   #template: Promise<string> | undefined;
 
   /** Returns a fixture whose database already has the schema, but no identity. */
-  async prepared(): Promise<PostgresBench> {
+  async prepared(): Promise<PostgresFixture> {
     this.#server ??= startPostgres();
     const server = await this.#server;
     this.#template ??= makeTemplate(server);
-    return PostgresBench.make(server, await this.#template);
+    return PostgresFixture.make(server, await this.#template);
   }
 
   get server(): Promise<Postgres> {
     return (this.#server ??= startPostgres());
   }
 
-  async bench(): Promise<PostgresBench> {
-    return PostgresBench.make(await this.server);
+  async fixture(): Promise<PostgresFixture> {
+    return PostgresFixture.make(await this.server);
   }
 
   async stop(): Promise<void> {

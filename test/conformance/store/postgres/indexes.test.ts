@@ -2,12 +2,12 @@ import pg from 'pg';
 import { afterAll, afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { startPgBouncer } from '../../../kit/pgbouncer.js';
 import { admit, finish, OpenStore, worker } from '../fixture.js';
-import { type PostgresBench, SharedPostgres } from './fixture.js';
+import { type PostgresFixture, SharedPostgres } from './fixture.js';
 
 const server = new SharedPostgres();
 const spareIndexBytes = 100_000;
 const patiently = { timeout: 120_000 };
-let bench: PostgresBench;
+let fixture: PostgresFixture;
 let open: OpenStore;
 let batches: number;
 
@@ -20,29 +20,29 @@ async function runBatch(): Promise<void> {
 }
 
 async function indexes(): Promise<{ bytes: number; invalid: number; ids: string } | undefined> {
-  const [row] = await bench.sql<{ bytes: number; invalid: number; ids: string }>(
+  const [row] = await fixture.sql<{ bytes: number; invalid: number; ids: string }>(
     `SELECT sum(pg_relation_size(indexrelid))::int AS bytes, count(*) FILTER (WHERE NOT indisvalid)::int AS invalid,
        array_agg(indexrelid ORDER BY indexrelid)::text AS ids FROM pg_index WHERE indrelid = 'lts.live'::regclass`,
   );
   return row;
 }
 
-const phases = (): Promise<object[]> => bench.sql('SELECT phase FROM pg_stat_progress_create_index');
+const phases = (): Promise<object[]> => fixture.sql('SELECT phase FROM pg_stat_progress_create_index');
 
 async function expectEachTaskOnce(): Promise<void> {
   expect((await open.load(0)).executing).toHaveLength(batches);
-  await bench.sql(`CREATE EXTENSION amcheck;
+  await fixture.sql(`CREATE EXTENSION amcheck;
     SELECT bt_index_check(indexrelid, true) FROM pg_index WHERE indrelid = 'lts.live'::regclass`);
 }
 
 beforeEach(async () => {
-  bench = await server.prepared();
-  open = await OpenStore.of(bench.connect({ spareIndexBytes }));
+  fixture = await server.prepared();
+  open = await OpenStore.of(fixture.connect({ spareIndexBytes }));
   batches = 0;
   while (batches < 60) await runBatch();
-  await bench.sql('VACUUM lts.live');
+  await fixture.sql('VACUUM lts.live');
 });
-afterEach(() => bench.destroy());
+afterEach(() => fixture.destroy());
 afterAll(() => server.stop());
 
 it('frees the index pages that long jobs keep among quick ones, and leaves compact indexes alone', async () => {
@@ -57,7 +57,7 @@ it('frees the index pages that long jobs keep among quick ones, and leaves compa
 it('frees them behind a pooler', async () => {
   const pooler = await startPgBouncer(await server.server);
   onTestFinished(() => pooler.stop());
-  open = await OpenStore.of(bench.connect({ url: pooler.urlOf(bench.url), pooled: true, spareIndexBytes }));
+  open = await OpenStore.of(fixture.connect({ url: pooler.urlOf(fixture.url), pooled: true, spareIndexBytes }));
   await open.store.compact?.();
   expect((await indexes())?.bytes).toBeLessThan(100_000);
   await expectEachTaskOnce();
@@ -75,7 +75,7 @@ it('stores jobs and recognises running tasks during a rebuild', async () => {
 });
 
 it('commits and closes while a rebuild waits for a backup, and the next owner cleans up', async () => {
-  const backup = new pg.Client({ connectionString: bench.url });
+  const backup = new pg.Client({ connectionString: fixture.url });
   await backup.connect();
   await backup.query('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM lts.live');
   const rebuilding = open.store.compact?.();
@@ -87,7 +87,7 @@ it('commits and closes while a rebuild waits for a backup, and the next owner cl
   await backup.end();
   expect((await indexes())?.invalid).toBe(1);
 
-  open = await OpenStore.of(bench.connect({ spareIndexBytes }));
+  open = await OpenStore.of(fixture.connect({ spareIndexBytes }));
   await open.store.compact?.();
   expect((await indexes())?.invalid).toBe(0);
   expect((await indexes())?.bytes).toBeLessThan(100_000);

@@ -2,7 +2,7 @@ import { afterAll } from 'vitest';
 import { type PgBouncer, startPgBouncer } from '../../../kit/pgbouncer.js';
 import { startPostgres } from '../../../kit/postgres.js';
 import { queueStoreConformance } from '../suite.js';
-import { makeTemplate, PostgresBench } from './fixture.js';
+import { makeTemplate, PostgresFixture } from './fixture.js';
 
 const server = startPostgres();
 let started: Promise<PgBouncer> | undefined;
@@ -14,11 +14,11 @@ afterAll(async () => {
 });
 
 queueStoreConformance('PostgreSQL behind a pooler in transaction mode', async () => {
-  const bench = await PostgresBench.make(await server, await (template ??= makeTemplate(await server)));
+  const fixture = await PostgresFixture.make(await server, await (template ??= makeTemplate(await server)));
   const { urlOf } = await pooler();
   return {
-    connect: (options) => bench.connect({ url: urlOf(bench.url), pooled: true, ...options }),
-    expect: (from, until) => bench.expect(from, until),
-    destroy: () => bench.destroy(),
+    connect: (options) => fixture.connect({ url: urlOf(fixture.url), pooled: true, ...options }),
+    expect: (from, until) => fixture.expect(from, until),
+    destroy: () => fixture.destroy(),
   };
 });

@@ -3,7 +3,7 @@ import { afterAll, expect, it } from 'vitest';
 import { type PgBouncer, startPgBouncer } from '../../../kit/pgbouncer.js';
 import { startPostgres } from '../../../kit/postgres.js';
 import { finish, OpenStore } from '../fixture.js';
-import { PostgresBench } from './fixture.js';
+import { PostgresFixture } from './fixture.js';
 
 const server = startPostgres();
 let started: Promise<PgBouncer> | undefined;
@@ -14,18 +14,18 @@ afterAll(async () => {
 });
 
 it('a pooler needs its setting: without it, the pooler refuses the options of the session', async () => {
-  const bench = await PostgresBench.make(await server);
+  const fixture = await PostgresFixture.make(await server);
   const { urlOf } = await pooler();
-  await expect(bench.connect({ url: urlOf(bench.url) }).open()).rejects.toMatchObject({
+  await expect(fixture.connect({ url: urlOf(fixture.url) }).open()).rejects.toMatchObject({
     message: expect.stringContaining('options'),
   });
-  await bench.destroy();
+  await fixture.destroy();
 });
 
 it('leaves nothing in the sessions that others use next', async () => {
-  const bench = await PostgresBench.make(await server);
-  const url = (await pooler()).urlOf(bench.url);
-  const store = bench.connect({ url, pooled: true });
+  const fixture = await PostgresFixture.make(await server);
+  const url = (await pooler()).urlOf(fixture.url);
+  const store = fixture.connect({ url, pooled: true });
   const open = await OpenStore.of(store);
   const seq = await open.running();
   await open.one(finish(seq));
@@ -45,5 +45,5 @@ it('leaves nothing in the sessions that others use next', async () => {
   );
   await other.end();
   expect(rows).toEqual([]);
-  await bench.destroy();
+  await fixture.destroy();
 });

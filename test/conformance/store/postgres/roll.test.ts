@@ -45,19 +45,19 @@ const nextFunctions: FunctionTexts = {
 };
 
 it('changes to the next schema while a tracker of this release works: nothing fails, nothing is lost', async () => {
-  const bench = await server.bench();
-  onTestFinished(() => bench.destroy());
+  const fixture = await server.fixture();
+  onTestFinished(() => fixture.destroy());
   const list = nextRelease();
   const columns = (table: string): Promise<{ name: string }[]> =>
-    bench.sql(
+    fixture.sql(
       'SELECT column_name AS name FROM information_schema.columns WHERE table_schema = $1 AND table_name = $2',
       ['lts', table],
     );
 
-  const old = new StoreProcess('loop', bench.url);
+  const old = new StoreProcess('loop', fixture.url);
   onTestFinished(() => old.kill());
   await old.said(20);
-  const next = bench.connect({ migrations: list, functions: nextFunctions });
+  const next = fixture.connect({ migrations: list, functions: nextFunctions });
   await next.open();
   expect((await columns('live')).map(({ name }) => name)).toContain('extra');
   const atRoll = old.acked.length;
@@ -68,7 +68,7 @@ it('changes to the next schema while a tracker of this release works: nothing fa
 
   // The old tracker shuts down, and the new one has all its data.
   await old.kill();
-  const stored = new Set((await bench.sql<{ id: string }>('SELECT id FROM lts.instance')).map(({ id }) => id));
+  const stored = new Set((await fixture.sql<{ id: string }>('SELECT id FROM lts.instance')).map(({ id }) => id));
   const acked = old.acked.flatMap(({ admitted }) => admitted);
   expect(acked.length).toBeGreaterThan(0);
   expect(acked.filter((id) => !stored.has(id))).toEqual([]);
@@ -76,23 +76,23 @@ it('changes to the next schema while a tracker of this release works: nothing fa
   expect(await open.one(admit({ taskId: 'after the roll' }))).toMatchObject({ result: 'accepted' });
 
   // An older release refuses to start on the unknown schema.
-  await expect(bench.connect().open()).rejects.toMatchObject({ reason: 'STORE_NEWER' });
+  await expect(fixture.connect().open()).rejects.toMatchObject({ reason: 'STORE_NEWER' });
 
   const wanted = { cluster: 'test', partitions: 4, requireSyncReplica: false, migrations: list };
-  expect(await new PostgresTools(bench.url, false, wanted, systemClock).migrate()).toEqual([list.at(-1)?.name]);
+  expect(await new PostgresTools(fixture.url, false, wanted, systemClock).migrate()).toEqual([list.at(-1)?.name]);
   expect((await columns('worker')).map(({ name }) => name)).not.toContain('used_at');
 });
 
 it('repeats a change of the schema after a deadlock with a commit', async () => {
-  const bench = await server.bench();
-  onTestFinished(() => bench.destroy());
-  await bench.connect().open();
-  const commit = new pg.Client({ connectionString: bench.url });
+  const fixture = await server.fixture();
+  onTestFinished(() => fixture.destroy());
+  await fixture.connect().open();
+  const commit = new pg.Client({ connectionString: fixture.url });
   await commit.connect();
   await commit.query('BEGIN; LOCK TABLE lts.instance IN ROW EXCLUSIVE MODE');
-  const opened = bench.connect({ migrations: nextRelease() }).open();
+  const opened = fixture.connect({ migrations: nextRelease() }).open();
   const waits = async (): Promise<boolean> =>
-    (await bench.sql("SELECT 1 FROM pg_locks WHERE relation = 'lts.instance'::regclass AND NOT granted")).length > 0;
+    (await fixture.sql("SELECT 1 FROM pg_locks WHERE relation = 'lts.instance'::regclass AND NOT granted")).length > 0;
   await eventually(waits, { what: 'the new release waits for a table' });
   // The migration has waited longer, so the server ends it in the deadlock.
   await commit.query('LOCK TABLE lts.live IN ROW EXCLUSIVE MODE');
@@ -102,13 +102,15 @@ it('repeats a change of the schema after a deadlock with a commit', async () => 
 });
 
 it('can delete from every table under a publication of all tables', async () => {
-  const bench = await server.prepared();
-  onTestFinished(() => bench.destroy());
-  await bench.expect(Date.now(), Date.now() + 60_000);
-  await bench.sql('CREATE PUBLICATION capture FOR ALL TABLES');
-  const tables = await bench.sql<{ name: string }>(`SELECT tablename AS name FROM pg_tables WHERE schemaname = 'lts'`);
+  const fixture = await server.prepared();
+  onTestFinished(() => fixture.destroy());
+  await fixture.expect(Date.now(), Date.now() + 60_000);
+  await fixture.sql('CREATE PUBLICATION capture FOR ALL TABLES');
+  const tables = await fixture.sql<{ name: string }>(
+    `SELECT tablename AS name FROM pg_tables WHERE schemaname = 'lts'`,
+  );
   expect(tables.length).toBeGreaterThan(30);
-  await bench.sql(tables.map(({ name }) => `DELETE FROM lts.${name} WHERE ctid = '(0,0)';`).join('\n'));
+  await fixture.sql(tables.map(({ name }) => `DELETE FROM lts.${name} WHERE ctid = '(0,0)';`).join('\n'));
 });
 
 it('has the schema of schema.txt in a new store and in those of former releases', async () => {
@@ -117,7 +119,7 @@ it('has the schema of schema.txt in a new store and in those of former releases'
   const schema = await schemaOf(fresh);
   await expect(schema).toMatchFileSnapshot(join(packageRoot, 'services/job-tracker/store/postgres/schema.txt'));
   for (const release of releases) {
-    const upgraded = await server.bench();
+    const upgraded = await server.fixture();
     onTestFinished(() => upgraded.destroy());
     await upgraded.sql(storeOf(release));
     // Runs the contracting migrations, too.
@@ -130,11 +132,11 @@ it('has the schema of schema.txt in a new store and in those of former releases'
 });
 
 it('keeps the functions of the newest release when an older tracker restarts', async () => {
-  const bench = await server.bench();
-  onTestFinished(() => bench.destroy());
+  const fixture = await server.fixture();
+  onTestFinished(() => fixture.destroy());
   const open = async (functions = functionTexts): Promise<unknown> => {
-    await bench.connect({ functions }).open();
-    const [stored] = await bench.sql<{ of: string }>(
+    await fixture.connect({ functions }).open();
+    const [stored] = await fixture.sql<{ of: string }>(
       "SELECT release AS of, prosrc LIKE '%before it began%' AS changed, t.xmin::text FROM lts.function_texts t, pg_proc WHERE proname = 'cancel_waiting'",
     );
     return stored;
@@ -143,7 +145,7 @@ it('keeps the functions of the newest release when an older tracker restarts', a
   expect(first).toMatchObject({ of: version, changed: false });
   expect(await open()).toEqual(first);
   // Two trackers start at the same time.
-  await Promise.all([bench.connect({ functions: nextFunctions }).open(), open(nextFunctions)]);
+  await Promise.all([fixture.connect({ functions: nextFunctions }).open(), open(nextFunctions)]);
   const changed = await open();
   expect(changed).toMatchObject({ of: nextFunctions.release, changed: true });
   // A release replaces the functions of its preview.
@@ -153,14 +155,14 @@ it('keeps the functions of the newest release when an older tracker restarts', a
 });
 
 it('upgrades the schema of version 0.1: its data stays, and its trackers can still admit jobs', async () => {
-  const bench = await server.bench();
-  onTestFinished(() => bench.destroy());
-  await bench.sql(storeOf('6971c1c'));
+  const fixture = await server.fixture();
+  onTestFinished(() => fixture.destroy());
+  await fixture.sql(storeOf('6971c1c'));
   // Takes a partition like that release.
-  const [held] = await bench.sql<{ epoch: string }>("SELECT epoch FROM lts.take('{0}', 'former', 'former', 1, 1)");
+  const [held] = await fixture.sql<{ epoch: string }>("SELECT epoch FROM lts.take('{0}', 'former', 'former', 1, 1)");
   /** Sends an admit like that release. */
   const formerAdmit = (id: string): Promise<{ what: number }[]> =>
-    bench.sql(
+    fixture.sql(
       `SELECT what FROM lts.commit('{0}', ARRAY[$2::bigint], '{g}', '{0}', '{}', '{}', 0, '{default}', '{1,0,0}', '{1,1,0,1,0,100,1,1,1,1,1,-1,0}', ARRAY[$1::text::uuid],
          ARRAY[$1::text], 'x', '{}', '{}', '{}', '{}', '{}', false)`,
       [id, held?.epoch],
@@ -168,10 +170,10 @@ it('upgrades the schema of version 0.1: its data stays, and its trackers can sti
   const [old, during] = [newId(), newId()];
   expect(await formerAdmit(old)).toMatchObject([{ what: 1 }]);
 
-  const next = bench.connect(ofRelease);
+  const next = fixture.connect(ofRelease);
   await next.open();
   expect(await formerAdmit(during)).toMatchObject([{ what: 1 }]);
-  expect(await bench.sql('SELECT lts.make_partitions(0, 0) AS made')).toEqual([{ made: 4 }]);
+  expect(await fixture.sql('SELECT lts.make_partitions(0, 0) AS made')).toEqual([{ made: 4 }]);
   const open = await OpenStore.of(next, { ...owner, nodeId: 'next' });
   for (const id of [old, during])
     expect(await next.status.findInstance({ id })).toMatchObject({ state: 'READY', nodeGroup: 'g' });
@@ -180,10 +182,10 @@ it('upgrades the schema of version 0.1: its data stays, and its trackers can sti
 });
 
 it('changes the schema once when several trackers start together, and not at all when a file fails', async () => {
-  const bench = await server.bench();
-  onTestFinished(() => bench.destroy());
+  const fixture = await server.fixture();
+  onTestFinished(() => fixture.destroy());
   const list = nextRelease().slice(0, -1);
-  const ids = await Promise.all([1, 2, 3].map(() => bench.connect({ migrations: list }).open()));
+  const ids = await Promise.all([1, 2, 3].map(() => fixture.connect({ migrations: list }).open()));
   expect(new Set(ids.map(({ storeId }) => storeId)).size).toBe(1);
   const broken: Migration[] = [
     ...list,
@@ -194,9 +196,9 @@ it('changes the schema once when several trackers start together, and not at all
       contracting: false,
     },
   ];
-  await expect(bench.connect({ migrations: broken }).open()).rejects.toMatchObject({
+  await expect(fixture.connect({ migrations: broken }).open()).rejects.toMatchObject({
     message: expect.stringContaining('division by zero'),
   });
-  expect(await bench.sql("SELECT to_regclass('lts.half') AS half")).toEqual([{ half: null }]);
-  expect(await bench.connect({ migrations: list }).open()).toEqual(ids[0]);
+  expect(await fixture.sql("SELECT to_regclass('lts.half') AS half")).toEqual([{ half: null }]);
+  expect(await fixture.connect({ migrations: list }).open()).toEqual(ids[0]);
 });

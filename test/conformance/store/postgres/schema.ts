@@ -1,4 +1,4 @@
-import type { PostgresBench } from './fixture.js';
+import type { PostgresFixture } from './fixture.js';
 
 /** Tables and types, without the partitions for a time, which are created continuously. */
 const relations = `
@@ -51,14 +51,14 @@ const linesSql = `
  * Describes the schema of a store in lines: tables with their parts, types, sequences, and functions without their
  * texts.
  */
-export async function schemaOf(bench: PostgresBench): Promise<string> {
-  const lines = await bench.sql<{ text: string }>(linesSql);
+export async function schemaOf(fixture: PostgresFixture): Promise<string> {
+  const lines = await fixture.sql<{ text: string }>(linesSql);
   return `${lines.map(({ text }) => text.replaceAll('lts.', '')).join('\n')}\n`;
 }
 
 /** Reads the texts of the functions from the server. */
-export function functionsOf(bench: PostgresBench): Promise<{ name: string; text: string }[]> {
-  return bench.sql(
+export function functionsOf(fixture: PostgresFixture): Promise<{ name: string; text: string }[]> {
+  return fixture.sql(
     "SELECT proname AS name, prosrc AS text FROM pg_proc WHERE pronamespace = 'lts'::regnamespace ORDER BY 1, 2",
   );
 }

@@ -220,14 +220,14 @@ describe('a PostgreSQL that fails', () => {
     await expect(open.one(lost)).rejects.toMatchObject({ rolledBack: false });
     await eventually(() => open.stateOf(lost.id), { what: 'the commit whose answer was lost is stored' });
     // The server stalls right after the log-in, while the store checks the new connection, which it then gives up, too.
-    let looks = 0;
+    let checks = 0;
     proxy.tap = (direction, bytes) => {
-      if (direction === 'up' && bytes.includes('pg_is_in_recovery') && ++looks === 1) proxy.blackhole();
+      if (direction === 'up' && bytes.includes('pg_is_in_recovery') && ++checks === 1) proxy.blackhole();
     };
     proxy.cut();
     const tries = proxy.accepted;
     await expect(open.one(admit({ taskId: 'early' }))).rejects.toBeInstanceOf(CommitFailed);
-    await eventually(() => looks > 0 && proxy.accepted > tries + 1, {
+    await eventually(() => checks > 0 && proxy.accepted > tries + 1, {
       what: 'another try to connect',
     });
     proxy.heal();

@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { idMaker } from '../../../../shared/ids.js';
 import { eventually } from '../../../kit/eventually.js';
 import { admit, cancel, finish, OpenStore } from '../fixture.js';
-import { type PostgresBench, SharedPostgres } from './fixture.js';
+import { type PostgresFixture, SharedPostgres } from './fixture.js';
 
 const server = new SharedPostgres();
 afterAll(() => server.stop());
@@ -14,21 +14,21 @@ const then = Date.UTC(2023, 10, 14, 12);
 const minuteMs = 60_000;
 
 describe('a limit by size, while trackers commit', () => {
-  let bench: PostgresBench;
+  let fixture: PostgresFixture;
   let open: OpenStore;
   let session: pg.Client;
   const idAt = idMaker(randomFillSync);
 
   beforeEach(async () => {
-    bench = await server.prepared();
-    open = await OpenStore.of(bench.connect());
-    await bench.expect(then, then + minuteMs);
-    session = new pg.Client({ connectionString: bench.url });
+    fixture = await server.prepared();
+    open = await OpenStore.of(fixture.connect());
+    await fixture.expect(then, then + minuteMs);
+    session = new pg.Client({ connectionString: fixture.url });
     await session.connect();
   });
   afterEach(async () => {
     await session.end();
-    await bench.destroy();
+    await fixture.destroy();
   });
 
   async function ended(): Promise<ReturnType<typeof admit>> {
@@ -84,7 +84,7 @@ describe('a limit by size, while trackers commit', () => {
     expect(await open.stateOf(waiting[0]?.id ?? '')).toBe('CANCELLED');
     expect(await open.one(waiting[1] ?? owed)).toMatchObject({ result: 'again' });
     expect(await open.store.shrink(0, then + 10 * minuteMs, 100)).toBe(0);
-    expect((await bench.sql("SELECT 1 FROM pg_class WHERE relname LIKE '%\\_new' AND relkind = 'r'")).length).toBe(0);
+    expect((await fixture.sql("SELECT 1 FROM pg_class WHERE relname LIKE '%\\_new' AND relkind = 'r'")).length).toBe(0);
   });
 
   it('applies to a commit that began before the bound was moved', async () => {
@@ -92,15 +92,16 @@ describe('a limit by size, while trackers commit', () => {
     await session.query('SELECT lts.forget_before($1)', [then + minuteMs]);
     const answer = open.one(admit({ id: idAt(then) }));
     const waits = async (): Promise<boolean> =>
-      (await bench.sql("SELECT 1 FROM pg_locks WHERE NOT granted AND relation = 'lts.ownership'::regclass")).length > 0;
+      (await fixture.sql("SELECT 1 FROM pg_locks WHERE NOT granted AND relation = 'lts.ownership'::regclass")).length >
+      0;
     await eventually(waits, { what: 'the commit waits' });
     await session.query('COMMIT');
     expect(await answer).toEqual({ kind: 'admit', result: 'forgotten' });
   });
 
   it('makes trackers of the former release refuse only the job with an old id', async () => {
-    await bench.sql('SELECT lts.forget_before($1)', [then + minuteMs]);
-    const check = bench.sql("SELECT lts.check_known($1, '{}', '{}')", [[idAt(then), idAt(then + 2 * minuteMs)]]);
+    await fixture.sql('SELECT lts.forget_before($1)', [then + minuteMs]);
+    const check = fixture.sql("SELECT lts.check_known($1, '{}', '{}')", [[idAt(then), idAt(then + 2 * minuteMs)]]);
     await expect(check).rejects.toMatchObject({
       code: expect.stringMatching(/^22/),
       message: expect.stringMatching(/make a new one$/),
@@ -108,7 +109,7 @@ describe('a limit by size, while trackers commit', () => {
   });
 
   it('never refuses new ids, even after a clock that was ahead has moved the bound', async () => {
-    await bench.sql('SELECT lts.forget_before($1)', [Date.now() + 24 * 60 * minuteMs]);
+    await fixture.sql('SELECT lts.forget_before($1)', [Date.now() + 24 * 60 * minuteMs]);
     expect(await open.one(admit())).toMatchObject({ result: 'accepted' });
   });
 });

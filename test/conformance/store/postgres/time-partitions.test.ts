@@ -8,7 +8,7 @@ import { systemClock } from '../../../../shared/time/clock.js';
 import { Connection } from '../../../../services/job-tracker/store/postgres/connections/connection.js';
 import { dropTimePartition } from '../../../../services/job-tracker/store/postgres/retention/time-partitions.js';
 import { admit, finish, OpenStore } from '../fixture.js';
-import { type PostgresBench, SharedPostgres } from './fixture.js';
+import { type PostgresFixture, SharedPostgres } from './fixture.js';
 
 const server = new SharedPostgres();
 afterAll(() => server.stop());
@@ -19,14 +19,14 @@ const noon = Date.UTC(2023, 10, 14, 12);
 const date = '20231114';
 
 describe('the days of the histories', () => {
-  let bench: PostgresBench;
+  let fixture: PostgresFixture;
   let open: OpenStore;
   beforeEach(async () => {
-    bench = await server.bench();
-    open = await OpenStore.of(bench.connect());
-    await bench.sql('SELECT lts.make_partitions($1, $1)', [noon]);
+    fixture = await server.fixture();
+    open = await OpenStore.of(fixture.connect());
+    await fixture.sql('SELECT lts.make_partitions($1, $1)', [noon]);
   });
-  afterEach(() => bench.destroy());
+  afterEach(() => fixture.destroy());
 
   const idAt = idMaker(randomFillSync);
   const worker = { nodeId: 'w', incarnation: 'w' };
@@ -43,12 +43,12 @@ describe('the days of the histories', () => {
     });
   const tables = async (): Promise<string[]> =>
     (
-      await bench.sql<{ name: string }>(
+      await fixture.sql<{ name: string }>(
         `SELECT relname AS name FROM pg_class WHERE relname ~ '_${date}$' AND relkind = 'r' ORDER BY 1`,
       )
     ).map(({ name }) => name);
   const rows = async (table: string): Promise<number> =>
-    (await bench.sql<{ rows: string }>(`SELECT count(*) AS rows FROM lts.${table}`)).map((row) =>
+    (await fixture.sql<{ rows: string }>(`SELECT count(*) AS rows FROM lts.${table}`)).map((row) =>
       Number(row.rows),
     )[0] ?? -1;
 
@@ -83,10 +83,10 @@ describe('the days of the histories', () => {
   }
 
   it('are created in advance when the store is opened', async () => {
-    const [now] = await bench.sql<{ days: string[] }>(
+    const [now] = await fixture.sql<{ days: string[] }>(
       "SELECT array_agg(to_char(clock_timestamp() AT TIME ZONE 'UTC' + d * interval '1 day', 'YYYYMMDD') ORDER BY d) AS days FROM generate_series(-1, 2) d",
     );
-    const made = await bench.sql<{ name: string }>(
+    const made = await fixture.sql<{ name: string }>(
       "SELECT relname AS name FROM pg_class WHERE relname ~ '^instance_2[0-9]{7}$' ORDER BY 1",
     );
     expect(made.map(({ name }) => name)).toEqual(
@@ -95,7 +95,7 @@ describe('the days of the histories', () => {
   });
 
   it('prevent no tracker from starting while others create or drop them', async () => {
-    const fresh = await server.bench();
+    const fresh = await server.fixture();
     for (const retentionMs of [7 * dayMs, 60_000]) {
       const opened = await Promise.all([1, 2, 3, 4].map(() => fresh.connect({ keeps: { retentionMs } }).open()));
       expect(new Set(opened.map(({ storeId }) => storeId)).size).toBe(1);
@@ -104,7 +104,7 @@ describe('the days of the histories', () => {
   });
 
   it('are as long as the retention wants, without gap or overlap, also after it was changed', async () => {
-    const fresh = await server.bench();
+    const fresh = await server.fixture();
     /** Returns the lengths of the time partitions in minutes after the start of a tracker with this retention. */
     const lengths = async (retentionMs: number): Promise<number[]> => {
       await fresh.connect({ keeps: { retentionMs } }).open();
@@ -169,12 +169,12 @@ describe('the days of the histories', () => {
 
     // Copies an ended instance until most have ended.
     for (const table of ['instance', 'ended'])
-      await bench.sql(
+      await fixture.sql(
         `INSERT INTO lts.${table} SELECT (jsonb_populate_record(r, jsonb_build_object('id', lts.least_id($1::bigint + n), 'seq', 1e9 + n, 'ended_at', $1::bigint))).*
          FROM lts.${table} r, generate_series(1, 5200) n WHERE r.id = (SELECT id FROM lts.ended ORDER BY id LIMIT 1)`,
         [noon],
       );
-    const other = bench.connect();
+    const other = fixture.connect();
     await other.open();
     expect(await other.purge(noon + dayMs, 10)).toBe(5_200);
     expect([await tables(), await rows(`instance_${date}`)]).toEqual([expect.objectContaining({ length: 4 }), 5_006]);
@@ -193,7 +193,7 @@ describe('the days of the histories', () => {
     expect(await open.stateOf(parts.at(-1) ?? '')).toBe('SUCCEEDED');
     const running = (await open.load(0)).executing[0]?.seq ?? 0;
     await open.one(finish(running, { at: noon + 3 * dayMs }));
-    const other = bench.connect();
+    const other = fixture.connect();
     await other.open();
     expect(await other.purge(noon + 4 * dayMs, 10)).toBe(5_102);
     expect(await tables()).toEqual([]);
@@ -201,7 +201,7 @@ describe('the days of the histories', () => {
 
   it('are not dropped while somebody reads them, and commits do not wait for that', async () => {
     await aDay();
-    const reader = new pg.Client({ connectionString: bench.url });
+    const reader = new pg.Client({ connectionString: fixture.url });
     await reader.connect();
     reader.on('error', () => undefined);
     await reader.query(`BEGIN; SELECT * FROM lts.instance_${date} LIMIT 1`);
@@ -210,7 +210,7 @@ describe('the days of the histories', () => {
     expect(await tables()).toHaveLength(4);
     await reader.end();
     // Another tracker, or this one at its next check, drops the time partition.
-    const other = bench.connect();
+    const other = fixture.connect();
     await other.open();
     expect(await other.purge(noon + dayMs, 10)).toBe(298);
     expect(await tables()).toEqual([]);
@@ -219,7 +219,7 @@ describe('the days of the histories', () => {
   it('stay when one of their jobs arrives between the check and the lock', async () => {
     await aDay();
     const connection = await Connection.make(
-      { url: bench.url, what: 'test', who: 'days', pooled: false, statementTimeoutMs: 0 },
+      { url: fixture.url, what: 'test', who: 'days', pooled: false, statementTimeoutMs: 0 },
       systemClock,
     );
     const late = job('late arrival');
@@ -239,7 +239,7 @@ describe('the days of the histories', () => {
 
   it('are dropped once when two trackers drop them at the same time', async () => {
     await aDay();
-    const other = bench.connect();
+    const other = fixture.connect();
     await other.open();
     const gone = await Promise.all([open.store.purge(noon + dayMs, 1), other.purge(noon + dayMs, 1)]);
     expect(gone.toSorted((a, b) => b - a)[0]).toBeGreaterThanOrEqual(297);

@@ -6,12 +6,12 @@ import { systemPart } from '../../../kit/system-parts.js';
 import { missing } from '../acked.js';
 import { admit, OpenStore } from '../fixture.js';
 import { StoreProcess } from '../process.js';
-import { SqliteBench } from './fixture.js';
+import { SqliteFixture } from './fixture.js';
 
 it('a process whose disk fails to sync acks nothing that is lost', async () => {
-  const bench = new SqliteBench();
-  onTestFinished(() => bench.destroy());
-  const child = new StoreProcess('loop', bench.file, [
+  const fixture = new SqliteFixture();
+  onTestFinished(() => fixture.destroy());
+  const child = new StoreProcess('loop', fixture.file, [
     systemPart('strace'),
     '-f',
     '-qq',
@@ -25,7 +25,7 @@ it('a process whose disk fails to sync acks nothing that is lost', async () => {
   onTestFinished(() => child.kill());
   await eventually(() => child.ended, { what: 'the child met the failing sync' });
   expect(child.acked.length).toBeGreaterThan(2);
-  expect(await missing(bench, child.acked)).toEqual({ lost: [], unfinished: [], unowed: [] });
+  expect(await missing(fixture, child.acked)).toEqual({ lost: [], unfinished: [], unowed: [] });
 });
 
 it('a full disk refuses a whole commit, keeps acked data, and accepts commits when it has room again', async () => {
@@ -34,7 +34,7 @@ it('a full disk refuses a whole commit, keeps acked data, and accepts commits wh
     await small.close();
     disk.close();
   });
-  const small = new SqliteBench(disk.folder);
+  const small = new SqliteFixture(disk.folder);
   const open = await OpenStore.of(small.connect());
   const jobs = Array.from({ length: 1_000 }, (_, i) => admit({ taskId: `t${i}`, job: Buffer.alloc(4_096, i) }));
   const acked: string[] = [];

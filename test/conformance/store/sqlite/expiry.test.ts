@@ -4,18 +4,18 @@ import { partKey } from '../../../../services/job-tracker/store/task-key.js';
 import { newId } from '../../../../shared/ids.js';
 import { systemClock } from '../../../../shared/time/clock.js';
 import { admit, allPartitions, finish, OpenStore, t0, worker } from '../fixture.js';
-import { SqliteBench } from './fixture.js';
+import { SqliteFixture } from './fixture.js';
 
 const hourMs = 3_600_000;
 const later = { createdAt: t0 + hourMs };
 
-let bench: SqliteBench;
+let fixture: SqliteFixture;
 let open: OpenStore;
 beforeEach(async () => {
-  bench = new SqliteBench();
-  open = await OpenStore.of(bench.connect());
+  fixture = new SqliteFixture();
+  open = await OpenStore.of(fixture.connect());
 });
-afterEach(() => bench.destroy());
+afterEach(() => fixture.destroy());
 
 const admits = (length: number, values: Partial<Admit> = {}): Admit[] =>
   Array.from({ length }, () => admit({ taskId: newId(), start: { worker, fence: 1 }, ...values }));

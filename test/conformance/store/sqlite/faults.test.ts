@@ -3,7 +3,7 @@ import type { QueueStore } from '../../../../services/job-tracker/store/queue-st
 import type { StoreFault } from '../../../../services/job-tracker/store/sqlite/faults.js';
 import { eventually } from '../../../kit/eventually.js';
 import { admit, OpenStore, owner, t0 } from '../fixture.js';
-import { SqliteBench } from './fixture.js';
+import { SqliteFixture } from './fixture.js';
 
 /** The first transaction is that of take. */
 const fault = (transaction: number, at: StoreFault['at'], does: StoreFault['does']): StoreFault => ({
@@ -13,13 +13,13 @@ const fault = (transaction: number, at: StoreFault['at'], does: StoreFault['does
 });
 
 describe('faults of SQLite', () => {
-  let bench: SqliteBench;
+  let fixture: SqliteFixture;
   beforeEach(() => {
-    bench = new SqliteBench();
+    fixture = new SqliteFixture();
   });
-  afterEach(() => bench.destroy());
+  afterEach(() => fixture.destroy());
 
-  const withFaults = (...faults: StoreFault[]) => OpenStore.of(bench.connect({ faults }));
+  const withFaults = (...faults: StoreFault[]) => OpenStore.of(fixture.connect({ faults }));
   const state = async (store: QueueStore) => (await store.health()).state;
 
   it('a full disk rolls the commit back, and the next one is stored', async () => {
@@ -69,7 +69,7 @@ describe('faults of SQLite', () => {
     await expect(open.store.take([0], owner, t0)).rejects.toMatchObject({ reason: 'STORE_FAILED' });
     expect(await state(open.store)).toBe('FAILED');
     await open.store.close();
-    const again = await OpenStore.of(bench.connect());
+    const again = await OpenStore.of(fixture.connect());
     expect(await again.one(admit())).toMatchObject({ result: 'accepted' });
   });
 
@@ -103,7 +103,7 @@ describe('faults of SQLite', () => {
     await expect(open.one(admit())).rejects.toMatchObject({ reason: 'STORE_FAILED' });
     expect(await state(open.store)).toBe('FAILED');
     await open.store.close();
-    const again = await OpenStore.of(bench.connect());
+    const again = await OpenStore.of(fixture.connect());
     expect(await again.stateOf(job.id)).toBe('READY');
     expect((await again.load(0)).groups).toMatchObject([{ ready: 1 }]);
   });
@@ -111,7 +111,7 @@ describe('faults of SQLite', () => {
   it('the outcome of a commit without an answer in time is unknown, and the next take waits for it', async () => {
     const faults = [fault(2, 'work', { stallMs: 5_000 })];
     const open = await eventually(() =>
-      OpenStore.of(bench.connect({ lockWaitMs: 500, answerTimeoutMs: 1_500, faults })),
+      OpenStore.of(fixture.connect({ lockWaitMs: 500, answerTimeoutMs: 1_500, faults })),
     );
     const job = admit();
     await expect(open.one(job)).rejects.toMatchObject({
@@ -126,7 +126,7 @@ describe('faults of SQLite', () => {
 
   it('close ends a blocked thread', async () => {
     const open = await OpenStore.of(
-      bench.connect({ closeTimeoutMs: 200, faults: [fault(2, 'work', { stallMs: 600_000 })] }),
+      fixture.connect({ closeTimeoutMs: 200, faults: [fault(2, 'work', { stallMs: 600_000 })] }),
     );
     const hanging = open.one(admit()).catch((error: unknown) => error);
     // The thread would hang for ten minutes.
@@ -135,7 +135,7 @@ describe('faults of SQLite', () => {
   });
 
   it('close waits for earlier calls, also in the lower lane', async () => {
-    const open = await OpenStore.of(bench.connect());
+    const open = await OpenStore.of(fixture.connect());
     const job = admit({ taskId: 'logged' });
     await open.one(job);
     const lines = Array.from({ length: 1_000 }, (_, i) => ({
@@ -151,7 +151,7 @@ describe('faults of SQLite', () => {
     await open.store.close();
     await expect(commit).resolves.toMatchObject({ result: 'accepted' });
     await expect(logs).resolves.toBeUndefined();
-    const again = bench.connect();
+    const again = fixture.connect();
     await again.open();
     expect((await again.status.listLogs(job.id, 1, 999, 10)).rows).toHaveLength(1);
   });

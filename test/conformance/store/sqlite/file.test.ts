@@ -19,17 +19,17 @@ import { newId } from '../../../../shared/ids.js';
 import { packageRoot } from '../../../../shared/package-root.js';
 import { eventually } from '../../../kit/eventually.js';
 import { admit, enroll, finish, limit, OpenStore, owner, t0, worker } from '../fixture.js';
-import { SqliteBench } from './fixture.js';
+import { SqliteFixture } from './fixture.js';
 
 describe('the SQLite file', () => {
-  let bench: SqliteBench;
+  let fixture: SqliteFixture;
   beforeEach(() => {
-    bench = new SqliteBench();
+    fixture = new SqliteFixture();
   });
-  afterEach(() => bench.destroy());
+  afterEach(() => fixture.destroy());
 
   it('is purged while commits follow each other without a pause', async () => {
-    const open = await OpenStore.of(bench.connect());
+    const open = await OpenStore.of(fixture.connect());
     const start = { worker, fence: 1 };
     const admits = (name: string, length: number): ReturnType<typeof admit>[] =>
       Array.from({ length }, (_, i) => admit({ taskId: `${name}-${i}`, start }));
@@ -37,7 +37,7 @@ describe('the SQLite file', () => {
     await open.commit(old.map((outcome) => finish((outcome as { seq: number }).seq)));
     const batches = Array.from({ length: 100 }, (_, i) => admits(`new-${i}`, 20));
     // The lock holds the writer in the first commit until all calls wait for it.
-    const other = new Database(bench.file).exec('BEGIN IMMEDIATE');
+    const other = new Database(fixture.file).exec('BEGIN IMMEDIATE');
     const first = open.commit(admits('first', 1));
     const purged = open.store.purge(t0 + 60_000, 2_000);
     const committed = Promise.all([first, ...batches.map((batch) => open.commit(batch))]);
@@ -48,15 +48,15 @@ describe('the SQLite file', () => {
 
   /** Makes a store with some rows, closed. */
   async function filled(rows = 100): Promise<void> {
-    const open = await OpenStore.of(bench.connect());
+    const open = await OpenStore.of(fixture.connect());
     await open.commit(Array.from({ length: rows }, (_, i) => admit({ taskId: `task-${i}` })));
     await open.store.close();
   }
 
   it('is synced with every commit, also when it is opened again', async () => {
-    const wanted = { file: bench.file, cluster: 'test', partitions: 4 };
+    const wanted = { file: fixture.file, cluster: 'test', partitions: 4 };
     for (let round = 0; round < 2; round++) {
-      const { db } = openForWriting(wanted, new LockWait(bench.file, 1_000, () => undefined));
+      const { db } = openForWriting(wanted, new LockWait(fixture.file, 1_000, () => undefined));
       expect(db.pragma('synchronous', { simple: true })).toBe(2);
       expect(db.pragma('journal_mode', { simple: true })).toBe('wal');
       expect(db.pragma('locking_mode', { simple: true })).toBe('normal');
@@ -66,21 +66,21 @@ describe('the SQLite file', () => {
   });
 
   it('is created in a missing folder, or from an empty file', async () => {
-    const nested = `${bench.folder}/a/b/queue.db`;
-    await bench.connect({ file: nested }).open();
+    const nested = `${fixture.folder}/a/b/queue.db`;
+    await fixture.connect({ file: nested }).open();
     expect(statSync(nested).size).toBeGreaterThan(0);
-    writeFileSync(bench.file, '');
-    await bench.connect().open();
-    expect(statSync(bench.file).size).toBeGreaterThan(0);
+    writeFileSync(fixture.file, '');
+    await fixture.connect().open();
+    expect(statSync(fixture.file).size).toBeGreaterThan(0);
   });
 
   it('of the first schema is upgraded with its data when it is opened', async () => {
-    const file = new Database(bench.file);
+    const file = new Database(fixture.file);
     file.exec(readFileSync(join(packageRoot, 'services/job-tracker/store/sqlite/migrations/0001_initial.sql'), 'utf8'));
     file.exec(`PRAGMA user_version = 1; PRAGMA application_id = ${0x4c545351};
       INSERT INTO meta VALUES (1, 'old', 'test', 1); INSERT INTO ownership (part, epoch) VALUES (0, 7); INSERT INTO node_group VALUES (1, 'group', 0)`);
     file.close();
-    const open = await OpenStore.of(bench.connect({ partitions: 1 }));
+    const open = await OpenStore.of(fixture.connect({ partitions: 1 }));
     expect(open.held).toEqual([{ partition: 0, epoch: 8 }]);
     expect((await open.load(0)).groups).toEqual([{ nodeGroup: 'group', waiting: 0, ready: 0 }]);
     await open.one(limit({ maxRunning: 3 }));
@@ -89,7 +89,7 @@ describe('the SQLite file', () => {
 
   it('of the second schema is upgraded with its jobs, and accepts schedules', async () => {
     const [running, waiting] = [newId(), newId()];
-    const file = new Database(bench.file);
+    const file = new Database(fixture.file);
     for (const name of ['0001_initial', '0002_group_limits']) {
       file.exec(readFileSync(join(packageRoot, `services/job-tracker/store/sqlite/migrations/${name}.sql`), 'utf8'));
     }
@@ -104,7 +104,7 @@ describe('the SQLite file', () => {
     add.run(1, running, 'running', 10);
     add.run(2, waiting, 'waiting', 20);
     file.close();
-    const open = await OpenStore.of(bench.connect({ partitions: 1 }));
+    const open = await OpenStore.of(fixture.connect({ partitions: 1 }));
     expect(await open.load(0)).toMatchObject({
       groups: [{ waiting: 1, ready: 0, limits: { backlog: 5 } }],
       executing: [{ id: running, cancelling: true, scheduledAt: 10 }],
@@ -121,9 +121,9 @@ describe('the SQLite file', () => {
   });
 
   it('refuses a change that damage prevents, and stores the others of its commit', async () => {
-    const open = await OpenStore.of(bench.connect());
+    const open = await OpenStore.of(fixture.connect());
     const [damaged, sound] = [await open.running({ taskId: 'damaged' }), await open.running({ taskId: 'sound' })];
-    const behind = new Database(bench.file);
+    const behind = new Database(fixture.file);
     behind
       .prepare(
         "INSERT INTO ended (seq, state, ended_at, attempts, retry_times, lost_times, message) VALUES (?, 4, 0, 1, 0, 0, '')",
@@ -138,43 +138,43 @@ describe('the SQLite file', () => {
   });
 
   it('reports how much room its disk has', async () => {
-    const store = bench.connect();
+    const store = fixture.connect();
     await store.open();
     expect((await store.health()).freeBytes).toBeGreaterThan(0);
   });
 
   it('is refused, and not touched, when another program wrote it', async () => {
-    const other = new Database(bench.file);
+    const other = new Database(fixture.file);
     other.exec('CREATE TABLE mine (a)');
     other.close();
-    const before = readFileSync(bench.file);
-    await expect(bench.connect().open()).rejects.toMatchObject({
+    const before = readFileSync(fixture.file);
+    await expect(fixture.connect().open()).rejects.toMatchObject({
       reason: 'STORE_FOREIGN',
-      message: expect.stringContaining(bench.file),
+      message: expect.stringContaining(fixture.file),
     });
-    expect(readFileSync(bench.file).equals(before)).toBe(true);
+    expect(readFileSync(fixture.file).equals(before)).toBe(true);
   });
 
   it('is refused, and not touched, when it is not a database', async () => {
-    writeFileSync(bench.file, 'my precious notes\n'.repeat(100));
-    await expect(bench.connect().open()).rejects.toMatchObject({ reason: 'STORE_FOREIGN' });
-    expect(readFileSync(bench.file, 'utf8')).toBe('my precious notes\n'.repeat(100));
+    writeFileSync(fixture.file, 'my precious notes\n'.repeat(100));
+    await expect(fixture.connect().open()).rejects.toMatchObject({ reason: 'STORE_FOREIGN' });
+    expect(readFileSync(fixture.file, 'utf8')).toBe('my precious notes\n'.repeat(100));
   });
 
   it('is refused when it cannot be opened', async () => {
-    mkdirSync(bench.file);
-    await expect(bench.connect().open()).rejects.toMatchObject({
+    mkdirSync(fixture.file);
+    await expect(fixture.connect().open()).rejects.toMatchObject({
       reason: 'STORE_FAILED',
-      message: expect.stringContaining(bench.file),
+      message: expect.stringContaining(fixture.file),
     });
   });
 
   it('is refused when a newer version wrote it', async () => {
     await filled();
-    const raw = new Database(bench.file);
+    const raw = new Database(fixture.file);
     raw.pragma('user_version = 99');
     raw.close();
-    await expect(bench.connect().open()).rejects.toMatchObject({
+    await expect(fixture.connect().open()).rejects.toMatchObject({
       reason: 'STORE_NEWER',
       message: expect.stringContaining('99'),
     });
@@ -185,8 +185,8 @@ describe('the SQLite file', () => {
     ['cut', (file: string, size: number) => truncateSync(file, Math.floor(size / 2 / 4_096) * 4_096)],
   ])('is refused when it was %s', async (_how, damage) => {
     await filled(1_000);
-    damage(bench.file, statSync(bench.file).size);
-    await expect(bench.connect().open()).rejects.toMatchObject({
+    damage(fixture.file, statSync(fixture.file).size);
+    await expect(fixture.connect().open()).rejects.toMatchObject({
       reason: 'STORE_DAMAGED',
       message: expect.stringContaining('backup'),
     });
@@ -198,31 +198,31 @@ describe('the SQLite file', () => {
   ])('is refused when it was %s but its log exists, which is kept', async (_how, damage) => {
     await filled();
     const log = Buffer.alloc(5_000, 1);
-    writeFileSync(`${bench.file}-wal`, log);
-    damage(bench.file);
-    await expect(bench.connect().open()).rejects.toMatchObject({
+    writeFileSync(`${fixture.file}-wal`, log);
+    damage(fixture.file);
+    await expect(fixture.connect().open()).rejects.toMatchObject({
       reason: 'STORE_DAMAGED',
       message: expect.stringContaining('backup'),
     });
-    expect(readFileSync(`${bench.file}-wal`).equals(log)).toBe(true);
+    expect(readFileSync(`${fixture.file}-wal`).equals(log)).toBe(true);
   });
 
   it('accepts no calls after a refusal, and opens once the cause is gone', async () => {
-    mkdirSync(bench.file);
-    const store = bench.connect();
+    mkdirSync(fixture.file);
+    const store = fixture.connect();
     await expect(store.open()).rejects.toMatchObject({ reason: 'STORE_FAILED' });
     await expect(store.take([0], owner, t0)).rejects.toMatchObject({
       reason: 'STORE_FAILED',
       message: expect.stringContaining('not open'),
     });
-    rmdirSync(bench.file);
+    rmdirSync(fixture.file);
     expect((await OpenStore.of(store)).held).toHaveLength(4);
   });
 
   it('limits the size of its log, which starts again after a long read has ended', async () => {
-    const open = await OpenStore.of(bench.connect());
-    const reader = new Database(bench.file, { readonly: true });
-    const observer = new Database(bench.file);
+    const open = await OpenStore.of(fixture.connect());
+    const reader = new Database(fixture.file, { readonly: true });
+    const observer = new Database(fixture.file);
     const pages = () => (observer.pragma('wal_checkpoint(NOOP)') as { log: number }[])[0]?.log ?? 0;
     const fill = (batch: number) =>
       open.commit(
@@ -245,17 +245,17 @@ describe('the SQLite file', () => {
 
   it('is one file with an empty log after close', async () => {
     await filled();
-    expect(() => statSync(`${bench.file}-wal`)).toThrow('ENOENT');
-    const raw = new Database(bench.file);
+    expect(() => statSync(`${fixture.file}-wal`)).toThrow('ENOENT');
+    const raw = new Database(fixture.file);
     expect(raw.pragma('integrity_check', { simple: true })).toBe('ok');
     raw.close();
   });
 
   it('stops growing while jobs are added and deleted', async () => {
-    const open = await OpenStore.of(bench.connect());
+    const open = await OpenStore.of(fixture.connect());
     const sizes: number[] = [];
     // The content of the log counts, whenever it is moved into the file.
-    const observer = new Database(bench.file);
+    const observer = new Database(fixture.file);
     for (let round = 0; round < 12; round++) {
       const jobs = Array.from({ length: 400 }, (_, i) =>
         admit({

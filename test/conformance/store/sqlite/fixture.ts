@@ -6,10 +6,10 @@ import {
   createSqliteStore,
   type SqliteStoreOptions,
 } from '../../../../services/job-tracker/store/sqlite/sqlite-store.js';
-import type { StoreBench } from '../fixture.js';
+import type { StoreFixture } from '../fixture.js';
 
 /** A folder of its own with one database file. */
-export class SqliteBench implements StoreBench {
+export class SqliteFixture implements StoreFixture {
   readonly folder: string;
   readonly file: string;
   readonly #stores: QueueStore[] = [];

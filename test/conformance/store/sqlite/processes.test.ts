@@ -2,18 +2,18 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vit
 import { eventually } from '../../../kit/eventually.js';
 import { missing } from '../acked.js';
 import { admit, OpenStore, owner, t0 } from '../fixture.js';
-import { SqliteBench } from './fixture.js';
+import { SqliteFixture } from './fixture.js';
 import { StoreProcess } from '../process.js';
 
 describe('processes on one SQLite file', () => {
-  let bench: SqliteBench;
+  let fixture: SqliteFixture;
   beforeEach(() => {
-    bench = new SqliteBench();
+    fixture = new SqliteFixture();
   });
-  afterEach(() => bench.destroy());
+  afterEach(() => fixture.destroy());
 
   function spawned(mode: 'loop' | 'hold'): StoreProcess {
-    const child = new StoreProcess(mode, bench.file, []);
+    const child = new StoreProcess(mode, fixture.file, []);
     onTestFinished(() => child.kill());
     return child;
   }
@@ -26,11 +26,11 @@ describe('processes on one SQLite file', () => {
       await child.kill();
       acked.push(...child.acked);
     }
-    expect(await missing(bench, acked)).toEqual({ lost: [], unfinished: [], unowed: [] });
+    expect(await missing(fixture, acked)).toEqual({ lost: [], unfinished: [], unowed: [] });
   });
 
   it('a paused process keeps the lock and is named, and the next one continues after it was killed', async () => {
-    const open = await OpenStore.of(bench.connect({ lockWaitMs: 400 }));
+    const open = await OpenStore.of(fixture.connect({ lockWaitMs: 400 }));
     const holder = spawned('hold');
     await holder.said(1);
     await eventually(
@@ -51,17 +51,17 @@ describe('processes on one SQLite file', () => {
     await eventually(async () => (await open.store.health()).state === 'LOCKED', { everyMs: 5 });
     expect((await open.store.health()).message).toContain(`process ${holder.pid} `);
     expect(await waiting).toMatchObject(locked);
-    await expect(bench.connect({ lockWaitMs: 200 }).open()).rejects.toMatchObject(locked);
+    await expect(fixture.connect({ lockWaitMs: 200 }).open()).rejects.toMatchObject(locked);
     await holder.kill();
     expect(await open.store.take([0], owner, t0)).toMatchObject([{ partition: 0 }]);
     expect(await open.store.health()).toMatchObject({ state: 'OK', message: '' });
   });
 
   it('a take waits for a lock that is released in time', async () => {
-    const open = await OpenStore.of(bench.connect({ lockWaitMs: 20_000 }));
+    const open = await OpenStore.of(fixture.connect({ lockWaitMs: 20_000 }));
     const holder = spawned('hold');
     await holder.said(1);
-    const probe = bench.connect({ lockWaitMs: 100 });
+    const probe = fixture.connect({ lockWaitMs: 100 });
     await eventually(
       () =>
         probe.open().then(
