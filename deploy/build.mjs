@@ -61,8 +61,8 @@ function simplifyDeclarations() {
   for (const path of ['services', 'shared'].flatMap((name) => filesIn(join(root, 'dist', name)))) {
     if (!path.endsWith('.d.ts')) continue;
     const text = readFileSync(path, 'utf8');
-    const simple = text.replace(/^( +)#private;$/gm, '$1private readonly _private;');
-    if (simple !== text) writeFileSync(path, simple);
+    const simplified = text.replace(/^( +)#private;$/gm, '$1private readonly _private;');
+    if (simplified !== text) writeFileSync(path, simplified);
   }
 }
 

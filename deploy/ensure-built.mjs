@@ -9,12 +9,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { build, isBuilt, root } from './build.mjs';
 
-const oldestNode = 20;
+const minNodeVersion = 20;
 
-const say = (text) => process.stderr.write(`${text}\n`);
+const log = (text) => process.stderr.write(`${text}\n`);
 
-function give(text) {
-  say(text);
+function fail(text) {
+  log(text);
   process.exit(1);
 }
 
@@ -33,14 +33,14 @@ function npm(args) {
     ? [process.execPath, [process.env.npm_execpath]]
     : ['npm', []];
   const { status, error } = spawnSync(command, [...first, ...args], { cwd: root, stdio: ['ignore', 2, 2] });
-  if (error) say(`npm cannot be started: ${error.message}`);
+  if (error) log(`npm cannot be started: ${error.message}`);
   return error === undefined && status === 0;
 }
 
 function install() {
-  say('Installing packages (npm ci; the first time takes one to two minutes, better-sqlite3 may be compiled) …');
+  log('Installing packages (npm ci; the first time takes one to two minutes, better-sqlite3 may be compiled) …');
   if (npm(['ci', '--no-audit', '--no-fund'])) return;
-  give(
+  fail(
     [
       'npm ci failed; the reason is above. Often it is one of these:',
       '  no way to the package registry: check the network and `npm config get registry`;',
@@ -52,7 +52,7 @@ function install() {
 
 function generate() {
   const { status } = spawnSync(process.execPath, [join(root, 'deploy/generate.mjs')], { stdio: ['ignore', 2, 2] });
-  if (status !== 0) give('deploy/generate.mjs failed; the reason is above.');
+  if (status !== 0) fail('deploy/generate.mjs failed; the reason is above.');
 }
 
 function isAlive(pid) {
@@ -81,13 +81,13 @@ function lock() {
     }
     const holder = existsSync(file) ? Number(readFileSync(file, 'utf8')) : 0;
     if (holder > 0 && !isAlive(holder)) rmSync(file, { force: true });
-    else if (Date.now() > until) give(`Another build has been running for ten minutes (process ${holder}, ${file}).`);
+    else if (Date.now() > until) fail(`Another build has been running for ten minutes (process ${holder}, ${file}).`);
     else Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
   }
 }
 
-if (Number(process.versions.node.split('.')[0]) < oldestNode) {
-  give(`Node.js ${oldestNode} or newer is needed, this is ${process.version}. See https://nodejs.org/en/download`);
+if (Number(process.versions.node.split('.')[0]) < minNodeVersion) {
+  fail(`Node.js ${minNodeVersion} or newer is needed, this is ${process.version}. See https://nodejs.org/en/download`);
 }
 const typesOnly = process.argv[2] === 'types';
 if (typesOnly || !isInstalled() || !isBuilt()) {
@@ -95,7 +95,7 @@ if (typesOnly || !isInstalled() || !isBuilt()) {
   if (!isInstalled()) install();
   if (typesOnly) generate();
   else if (!isBuilt()) {
-    say('Building (npm run build) …');
-    if (!build()) give('npm run build failed; the reason is above.');
+    log('Building (npm run build) …');
+    if (!build()) fail('npm run build failed; the reason is above.');
   }
 }

@@ -21,11 +21,11 @@ const hash = createHash('sha256');
 for (const path of ['package-lock.json', 'deploy/generate.mjs', ...files.map((name) => `proto/${name}`)])
   hash.update(`${path}\n`).update(readFileSync(join(root, path)));
 const stamp = hash.digest('hex');
-const isMade =
+const isUpToDate =
   existsSync(stampFile) &&
   readFileSync(stampFile, 'utf8') === stamp &&
   descriptors.every((path) => existsSync(join(root, path)));
-if (isMade) process.exit();
+if (isUpToDate) process.exit();
 
 // Stale types of deleted messages would still compile.
 rmSync(join(root, types), { recursive: true, force: true });

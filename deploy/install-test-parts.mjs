@@ -15,13 +15,13 @@ const policyFile = '/usr/sbin/policy-rc.d';
  * unchanged.
  */
 function withoutServices(work) {
-  const ours = !existsSync(policyFile);
-  const remove = () => ours && rmSync(policyFile, { force: true });
+  const ownsPolicy = !existsSync(policyFile);
+  const remove = () => ownsPolicy && rmSync(policyFile, { force: true });
   const interrupted = () => {
     remove();
     process.exit(1);
   };
-  if (ours) {
+  if (ownsPolicy) {
     writeFileSync(policyFile, '#!/bin/sh\nexit 101\n');
     chmodSync(policyFile, 0o755);
   }
@@ -53,13 +53,13 @@ function keepServicesOff(services) {
 }
 
 /** Timeout for the locks of apt. A fresh machine holds them in its first minutes, while it installs its own updates. */
-const lockWaitS = 600;
+const lockTimeoutS = 600;
 
 /**
  * Updates the package lists, with retries: apt-get waits for the lock of the packages, but not for that of the lists.
  */
 function updateLists() {
-  const until = Date.now() + lockWaitS * 1_000;
+  const until = Date.now() + lockTimeoutS * 1_000;
   for (;;) {
     const { status, stderr } = spawnSync('apt-get', ['update', '-q'], {
       stdio: ['ignore', 2, 'pipe'],
@@ -83,7 +83,7 @@ function install(missing) {
     updateLists();
     run('apt-get', [
       '-o',
-      `DPkg::Lock::Timeout=${lockWaitS}`,
+      `DPkg::Lock::Timeout=${lockTimeoutS}`,
       'install',
       '-y',
       '-q',

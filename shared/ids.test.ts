@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { idFromBytes, idMaker, idToBytes, isId, newId, timeOfId } from './ids.js';
+import { idFromBytes, idGenerator, idToBytes, isId, newId, timeOfId } from './ids.js';
 
-describe('idMaker', () => {
+describe('idGenerator', () => {
   it('makes an id from time, counter and random bytes', () => {
     let byte = 0;
-    const next = idMaker((bytes) => bytes.forEach((_, i) => (bytes[i] = byte++ & 0xff)));
+    const next = idGenerator((bytes) => bytes.forEach((_, i) => (bytes[i] = byte++ & 0xff)));
     expect(next(0x0123456789ab)).toBe('01234567-89ab-7000-8001-020304050607');
     expect(next(0x0123456789ab)).toBe('01234567-89ab-7001-8809-0a0b0c0d0e0f');
     expect(next(0x0123456789a0)).toBe('01234567-89ab-7002-9011-121314151617');
@@ -20,7 +20,7 @@ describe('idMaker', () => {
   });
 
   it('follows a clock that is set right after it was ahead', () => {
-    const next = idMaker((bytes) => bytes.fill(0));
+    const next = idGenerator((bytes) => bytes.fill(0));
     expect(timeOfId(next(1_900_000_000_000))).toBe(1_900_000_000_000);
     expect(timeOfId(next(1_800_000_000_000))).toBe(1_800_000_000_000);
   });

@@ -3,14 +3,14 @@ import { createHash, randomFillSync } from 'node:crypto';
 const digits = Buffer.from('0123456789abcdef');
 const poolBytes = 8 * 512;
 /** Minimum backward step that counts as a clock reset, which ids follow. Smaller steps must not change their order. */
-const setBackMs = 10_000;
+const clockResetThresholdMs = 10_000;
 
 /**
  * A generator of UUIDv7 (RFC 9562): 48 bits of milliseconds, then a 12-bit counter within the millisecond (method 1 of
  * section 6.2, so ids of one generator sort in the order they were made, unless the clock is set back), then 62 random
  * bits, which `fill` gives.
  */
-export function idMaker(fill: (bytes: Buffer) => void): (nowMs?: number) => string {
+export function idGenerator(fill: (bytes: Buffer) => void): (nowMs?: number) => string {
   // The id is written into one buffer, digit by digit: the cheapest way to a text, and every job has one.
   const text = Buffer.from('00000000-0000-7000-8000-000000000000');
   const pool = Buffer.alloc(poolBytes);
@@ -29,7 +29,7 @@ export function idMaker(fill: (bytes: Buffer) => void): (nowMs?: number) => stri
     text.write(time.slice(8), 9, 'latin1');
   };
   return (nowMs = Date.now()) => {
-    if (nowMs > lastMs || nowMs < lastMs - setBackMs) next(nowMs);
+    if (nowMs > lastMs || nowMs < lastMs - clockResetThresholdMs) next(nowMs);
     else if (++counter > 0xfff) next(lastMs + 1);
     if (used === poolBytes) {
       fill(pool);
@@ -45,7 +45,7 @@ export function idMaker(fill: (bytes: Buffer) => void): (nowMs?: number) => stri
 }
 
 /** Generates a UUIDv7, such as for the `instance_id` of a job. */
-export const newId: (nowMs?: number) => string = idMaker(randomFillSync);
+export const newId: (nowMs?: number) => string = idGenerator(randomFillSync);
 
 const uuidV7 = /^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/;
 

@@ -1,13 +1,13 @@
 /** Cache of the last hash, since consecutive jobs mostly have the same group. */
-let last = { nodeGroup: '', hash: hashOf('') };
+let lastHash = { nodeGroup: '', hash: hashOf('') };
 
 /**
  * The partition of a node group: FNV-1a (32 bit) over its UTF-8 bytes, modulo the number of partitions. Part of the
  * contract (ClusterMap.partitions): clients in any language compute the same.
  */
 export function partitionOf(nodeGroup: string, partitions: number): number {
-  if (nodeGroup !== last.nodeGroup) last = { nodeGroup, hash: hashOf(nodeGroup) };
-  return last.hash % partitions;
+  if (nodeGroup !== lastHash.nodeGroup) lastHash = { nodeGroup, hash: hashOf(nodeGroup) };
+  return lastHash.hash % partitions;
 }
 
 function hashOf(nodeGroup: string): number {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { LtsError } from '../../shared/errors/lts-error.js';
-import { idMaker, newId, timeOfId } from '../../shared/ids.js';
+import { idGenerator, newId, timeOfId } from '../../shared/ids.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { eventually } from '../../test/kit/eventually.js';
 import { lastingPort } from '../../test/kit/ports.js';
@@ -409,8 +409,8 @@ describe('the FailStore', () => {
     const client = connect({ trackers: [`127.0.0.1:${port}`], dataDir });
     const stored = await client.submit(job('a'));
     await client.cancel({ task_id: 'a', node_group: 'g' });
-    // By a maker of its own: ids of one maker only grow.
-    const younger = idMaker(randomFillSync)(systemClock.now() + 5_000);
+    // A separate generator, because the ids of one generator only grow.
+    const younger = idGenerator(randomFillSync)(systemClock.now() + 5_000);
     const tracker = new FakeTrackerForClients();
     tracker.onSchedule = (_method, request) => {
       if (schedule === undefined || request.live_only === true)

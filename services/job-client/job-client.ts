@@ -17,7 +17,12 @@ import type { RetryJobsResponse__Output } from '../../shared/grpc/generated/lts/
 import type { GroupMaster__Output } from '../../shared/grpc/generated/lts/v1/GroupMaster.js';
 import { requireFiltered } from '../../shared/job/require-filtered.js';
 import { type Logger, loggerOf, type PinoLogger } from '../../shared/log/logger.js';
-import { MasterLease, type MasterListener, type Mastership, tellListeners } from '../../shared/master/master-lease.js';
+import {
+  MasterLease,
+  type MasterListener,
+  type Mastership,
+  notifyListeners,
+} from '../../shared/master/master-lease.js';
 import type { Registry } from '../../shared/registry/registry.js';
 import { systemClock, type Timer } from '../../shared/time/clock.js';
 import { callOwner } from './discover/call-owner.js';
@@ -333,7 +338,7 @@ export class JobClient {
 
   #mastershipChanged(mastership: Mastership): void {
     this.#log.info('master.changed', { group: this.#nodeGroup, ...mastership });
-    tellListeners(this.#masterListeners, mastership, this.#log);
+    notifyListeners(this.#masterListeners, mastership, this.#log);
   }
 
   #requireOpen(): void {

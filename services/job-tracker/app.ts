@@ -17,7 +17,7 @@ import { newId } from '../../shared/ids.js';
 import type { Logger } from '../../shared/log/logger.js';
 import { version } from '../../shared/package-root.js';
 import { tzdataVersion } from '../../shared/schedule/tzdata.js';
-import { FirstTime } from '../../shared/registry/first-time.js';
+import { OneTimeEvent } from '../../shared/registry/one-time-event.js';
 import { LocalRegistry } from '../../shared/registry/registries/local.js';
 import { ZooKeeperRegistry } from '../../shared/registry/registries/zookeeper/zookeeper-registry.js';
 import type { Registry } from '../../shared/registry/registry.js';
@@ -66,9 +66,9 @@ export async function startJobTracker(
   config: JobTrackerConfig,
   { log, clock = systemClock }: JobTrackerSurroundings,
 ): Promise<RunningJobTracker> {
-  const closed = new FirstTime();
+  const closed = new OneTimeEvent();
   const incarnation = newId();
-  const opened = await open(config, { log, clock, incarnation, onFailed: (error) => closed.never(error) });
+  const opened = await open(config, { log, clock, incarnation, onFailed: (error) => closed.reject(error) });
   const { tracker, health, registry, port } = opened;
   const address = formatAddress({ host: config.listen.host, port });
   registry.start().catch((error: unknown) => log.warn('registry.failed', { operation: 'start', error }));

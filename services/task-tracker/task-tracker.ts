@@ -3,7 +3,7 @@ import { watchFolder } from '../../shared/access/access-warnings.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { newId } from '../../shared/ids.js';
 import { type Logger, loggerOf } from '../../shared/log/logger.js';
-import { type MasterListener, type Mastership, tellListeners } from '../../shared/master/master-lease.js';
+import { type MasterListener, type Mastership, notifyListeners } from '../../shared/master/master-lease.js';
 import { version } from '../../shared/package-root.js';
 import { noSecrets, readSecrets } from '../../shared/secrets/secrets-file.js';
 import { systemClock, type Timer } from '../../shared/time/clock.js';
@@ -212,7 +212,7 @@ export class TaskTracker {
   #mastershipChanged(mastership: Mastership): void {
     this.#mastership = mastership;
     this.#log.info('master.changed', { group: this.#options.nodeGroup, ...mastership });
-    tellListeners(this.#masterListeners, mastership, this.#log);
+    notifyListeners(this.#masterListeners, mastership, this.#log);
   }
 
   async #drain(graceMs: number): Promise<void> {

@@ -49,7 +49,7 @@ export function checkCallerFolder(folder: string, now: number): void {
 /** Reads a file of such a folder. Throws CONFIG_INVALID if it is missing or empty. */
 export function readAccessFile(folder: string, name: string, setting: FolderSetting = 'access'): Buffer {
   const path = join(folder, name);
-  const missing = (why: string, cause?: unknown): LtsError => unusable(setting, path, why, cause);
+  const missing = (why: string, cause?: unknown): LtsError => unusableError(setting, path, why, cause);
   try {
     const content = readFileSync(path);
     if (content.toString('latin1').trim() !== '') return content;
@@ -65,7 +65,7 @@ export function readAccessFile(folder: string, name: string, setting: FolderSett
 export function readToken(folder: string): string {
   const token = readAccessFile(folder, accessFiles.token).toString('latin1').trim();
   if (/^[\w.-]+$/.test(token)) return token;
-  throw unusable('access', join(folder, accessFiles.token), 'it has characters that no token has');
+  throw unusableError('access', join(folder, accessFiles.token), 'it has characters that no token has');
 }
 
 /** Returns the authorities: one must be valid now, since a bundle may hold old ones too. Throws CONFIG_INVALID. */
@@ -80,9 +80,9 @@ function checkValid(setting: FolderSetting, path: string, certificates: readonly
   try {
     validTo = Math.max(...certificates.map((certificate) => Date.parse(new X509Certificate(certificate).validTo)));
   } catch (error) {
-    throw unusable(setting, path, 'it is not a certificate in PEM form', error);
+    throw unusableError(setting, path, 'it is not a certificate in PEM form', error);
   }
-  if (validTo < now) throw unusable(setting, path, `it has expired on ${new Date(validTo).toISOString()}`);
+  if (validTo < now) throw unusableError(setting, path, `it has expired on ${new Date(validTo).toISOString()}`);
 }
 
 /**
@@ -109,7 +109,7 @@ export function checkCertificate(
     // OpenSSL silently accepts a key of another algorithm, and then fails at each handshake.
     if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(key))) throw new Error('it is another key');
   } catch (error) {
-    throw unusable(
+    throw unusableError(
       setting,
       join(folder, files.key),
       `it does not fit ${files.certificate}: ${messageOf(error)}`,
@@ -132,7 +132,7 @@ export function checkServerCertificate(
   const missing = usages.find((usage) => allowed?.includes(usageIds[usage]) === false);
   if (missing === undefined) return identity;
   const need = missing === 'serverAuth' ? 'a server needs' : 'this node needs for its calls with --require-certificate';
-  throw unusable('access', join(folder, files.certificate), `it lacks the key usage ${missing}, which ${need}`);
+  throw unusableError('access', join(folder, files.certificate), `it lacks the key usage ${missing}, which ${need}`);
 }
 
 /** Returns the files that the console shows to browsers: its own if the folder has them. */
@@ -148,12 +148,14 @@ export function hasCertificate(folder: string, files: IdentityFiles = accessFile
   return existsSync(join(folder, files.certificate)) || existsSync(join(folder, files.key));
 }
 
-const advice: Readonly<Record<FolderSetting, string>> = {
+const adviceBySetting: Readonly<Record<FolderSetting, string>> = {
   access:
     '"lts access init" makes a folder for each kind of node, "lts access renew" makes these anew, and "lts token create --out" those of applications',
   zookeeperTls: `name a folder with ${accessFiles.authorities}, and with ${accessFiles.certificate} and ${accessFiles.key} if ZooKeeper wants a certificate`,
 };
 
-function unusable(setting: FolderSetting, path: string, why: string, cause?: unknown): LtsError {
-  return new LtsError('CONFIG_INVALID', `${setting}: ${path} cannot be used: ${why}; ${advice[setting]}`, { cause });
+function unusableError(setting: FolderSetting, path: string, why: string, cause?: unknown): LtsError {
+  return new LtsError('CONFIG_INVALID', `${setting}: ${path} cannot be used: ${why}; ${adviceBySetting[setting]}`, {
+    cause,
+  });
 }

@@ -16,7 +16,7 @@ import {
   readToken,
 } from './access-folder.js';
 import { timeIn, unverifiedClaims } from './tokens/claims.js';
-import { rereadMs } from './last-good.js';
+import { reloadIntervalMs } from './last-good.js';
 
 /** A fault of certificates, tokens or keys that an administrator should fix. */
 export interface AccessWarning {
@@ -28,12 +28,12 @@ export interface AccessWarning {
 export const warnBeforeMs = 30 * 86_400_000;
 /** Prefix of the name of each authority that `lts access init` makes. */
 export const authorityName = 'CN=LTS cluster authority';
-const logAgainMs = 3_600_000;
+const logIntervalMs = 3_600_000;
 
 /** Returns the warning that a certificate or token expires soon. */
 export function expiryWarning(what: string, endsAt: number): AccessWarning {
-  const cure = '"lts access renew" makes new folders for nodes, "lts token create --out" for applications';
-  return { reason: 'ACCESS_EXPIRES', message: `${what} is valid until ${new Date(endsAt).toISOString()}; ${cure}` };
+  const remedy = '"lts access renew" makes new folders for nodes, "lts token create --out" for applications';
+  return { reason: 'ACCESS_EXPIRES', message: `${what} is valid until ${new Date(endsAt).toISOString()}; ${remedy}` };
 }
 
 /** Returns the warning that a changed file cannot be used. */
@@ -51,44 +51,44 @@ export function fileWarning(problem: string): AccessWarning {
  */
 export function folderWarnings(folder: string, now: number, identity?: () => Identity): AccessWarning[] {
   const { authorities, certificate, token } = accessFiles;
-  const check = (name: string, isThere: boolean, nearEnd: () => number | undefined): AccessWarning[] => {
+  const check = (name: string, exists: boolean, nearExpiry: () => number | undefined): AccessWarning[] => {
     try {
-      const endsAt = isThere ? nearEnd() : undefined;
+      const endsAt = exists ? nearExpiry() : undefined;
       return endsAt === undefined ? [] : [expiryWarning(join(folder, name), endsAt)];
     } catch (error) {
       return [fileWarning(messageOf(error))];
     }
   };
-  const nearEndOfOwn = ({ cert }: Identity): number | undefined => nearEndOf(pemBlocks(cert).slice(0, 1), now);
+  const nearExpiryOfOwn = ({ cert }: Identity): number | undefined => nearExpiryOf(pemBlocks(cert).slice(0, 1), now);
   const shown = consoleFiles(folder);
   return [
     ...check(authorities, existsSync(join(folder, authorities)), () =>
-      nearEndOf(pemBlocks(checkAuthorities(folder, now)), now),
+      nearExpiryOf(pemBlocks(checkAuthorities(folder, now)), now),
     ),
     ...check(certificate, identity !== undefined || hasCertificate(folder), () =>
-      nearEndOfOwn(identity?.() ?? checkCertificate(folder, now)),
+      nearExpiryOfOwn(identity?.() ?? checkCertificate(folder, now)),
     ),
     ...check(shown.certificate, shown !== accessFiles, () =>
-      nearEndOfOwn(checkCertificate(folder, now, 'access', shown)),
+      nearExpiryOfOwn(checkCertificate(folder, now, 'access', shown)),
     ),
-    ...check(token, existsSync(join(folder, token)), () => nearEndOfToken(readToken(folder), now)),
+    ...check(token, existsSync(join(folder, token)), () => nearExpiryOfToken(readToken(folder), now)),
   ];
 }
 
 /** Returns the latest expiry among the certificates, if it is near. */
-function nearEndOf(blocks: readonly string[], now: number): number | undefined {
+function nearExpiryOf(blocks: readonly string[], now: number): number | undefined {
   const ends = blocks.map((block) => {
     const { issuer, validFrom, validTo } = new X509Certificate(block);
     const endsAt = Date.parse(validTo);
     // Tools such as cert-manager renew short certificates by themselves, when a third of their time is left.
-    const shareMs = issuer.startsWith(authorityName) ? warnBeforeMs : (endsAt - Date.parse(validFrom)) / 4;
-    return { endsAt, isNear: endsAt - now < Math.min(warnBeforeMs, shareMs) };
+    const warningPeriodMs = issuer.startsWith(authorityName) ? warnBeforeMs : (endsAt - Date.parse(validFrom)) / 4;
+    return { endsAt, isNear: endsAt - now < Math.min(warnBeforeMs, warningPeriodMs) };
   });
   return ends.every(({ isNear }) => isNear) ? Math.max(...ends.map(({ endsAt }) => endsAt)) : undefined;
 }
 
 /** Tokens with an issuer are those of sessions and providers, which are short and replaced all the time. */
-function nearEndOfToken(token: string, now: number): number | undefined {
+function nearExpiryOfToken(token: string, now: number): number | undefined {
   const claims = unverifiedClaims(token);
   if (claims === undefined) throw new Error('the file token has no JWT');
   const endsAt = timeIn(claims, 'exp');
@@ -103,14 +103,14 @@ export function logWarnings(warnings: () => readonly AccessWarning[], log: Logge
     const present = new Map<string, number>();
     for (const { reason, message } of warnings()) {
       const last = loggedAt.get(message) ?? Number.NEGATIVE_INFINITY;
-      const isDue = now - last >= logAgainMs;
+      const isDue = now - last >= logIntervalMs;
       if (isDue) log.warn('access.warning', { reason, message });
       present.set(message, isDue ? now : last);
     }
     loggedAt = present;
   };
   check();
-  return every(clock, rereadMs, check);
+  return every(clock, reloadIntervalMs, check);
 }
 
 /** Logs the warnings about the folder of a caller. Undefined without a folder. */

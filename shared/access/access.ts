@@ -10,11 +10,11 @@ import { OwnToken } from './tokens/own-token.js';
  */
 export const serverName = 'server.lts.internal';
 
-const opened = new Map<string, ChannelCredentials>();
+const credentialsByFolder = new Map<string, ChannelCredentials>();
 
 /** Returns the credentials for outgoing calls: TLS, and its token. Throws CONFIG_INVALID. */
 export function channelAccess(folder: string): ChannelCredentials {
-  const known = opened.get(folder);
+  const known = credentialsByFolder.get(folder);
   if (known !== undefined) return known;
   const tls = tlsOnly(folder);
   const token = new OwnToken(folder, systemClock);
@@ -24,7 +24,7 @@ export function channelAccess(folder: string): ChannelCredentials {
     done(null, metadata);
   });
   const made = credentials.combineChannelCredentials(tls, withToken);
-  opened.set(folder, made);
+  credentialsByFolder.set(folder, made);
   return made;
 }
 

@@ -2,20 +2,20 @@ import { isEmptyValue } from '../grpc/empty-value.js';
 import { mapFields } from '../job/given-fields.js';
 
 /** Maximum length of a value in the audit. */
-export const mostCharacters = 16_000;
+export const maxAuditValueCharacters = 16_000;
 
 /**
  * The content of a message as JSON without secrets: payloads by their size, parameters and headers by their names, no
  * passwords. Fields without a value are left out.
  */
 export function auditValue(message: object): string {
-  const shown = shownIn(message);
+  const shown = redactedValue(message);
   if (Object.keys(shown).length === 0) return '';
   const text = JSON.stringify(shown);
-  return text.length <= mostCharacters ? text : JSON.stringify({ omitted: `${text.length} characters` });
+  return text.length <= maxAuditValueCharacters ? text : JSON.stringify({ omitted: `${text.length} characters` });
 }
 
-function shownIn(message: object): object {
+function redactedValue(message: object): object {
   return Object.fromEntries(
     Object.entries(message).flatMap(([name, value]: [string, unknown]) => {
       const isSecret = name.endsWith('password') && value !== '';
@@ -29,5 +29,5 @@ function shownIn(message: object): object {
 function show(value: unknown): unknown {
   if (value instanceof Uint8Array) return value.length === 0 ? '' : `${value.length} bytes`;
   if (Array.isArray(value)) return value.map(show);
-  return typeof value === 'object' && value !== null ? shownIn(value) : value;
+  return typeof value === 'object' && value !== null ? redactedValue(value) : value;
 }

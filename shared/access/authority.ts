@@ -8,9 +8,9 @@ import { authorityName } from './access-warnings.js';
 export { makeSigningKeys, makeToken, type SigningKeys } from './tokens/signing.js';
 
 /** Elliptic curve keys: every TLS library supports them, and they are quick to generate. */
-const keyKind = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
+const keyAlgorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 /** Time by which a certificate is backdated, for hosts whose clocks are behind. */
-const earlierMs = 3_600_000;
+const backdateMs = 3_600_000;
 /** Apple's systems refuse a server whose certificate is valid for more than 825 days. */
 export const maxBrowserValidMs = 824 * 86_400_000;
 
@@ -37,7 +37,7 @@ export async function renewAuthority(authority: Certificate, now: number, validM
 }
 
 /** Returns the expiry of an authority, which none of its certificates outlives. */
-export function authorityEnd(authority: Certificate): number {
+export function authorityExpiry(authority: Certificate): number {
   return ownCertificate(authority).notAfter.getTime();
 }
 
@@ -145,11 +145,11 @@ async function sign(
     serialNumber: serialNumber(),
     subject: subject.name,
     issuer: signer.name,
-    notBefore: new Date(now - earlierMs),
+    notBefore: new Date(now - backdateMs),
     notAfter: new Date(endsAt),
-    signingAlgorithm: keyKind,
+    signingAlgorithm: keyAlgorithm,
     publicKey: subject.publicKey,
-    signingKey: (await webcrypto.subtle.importKey('pkcs8', der, keyKind, false, ['sign'])) as never,
+    signingKey: (await webcrypto.subtle.importKey('pkcs8', der, keyAlgorithm, false, ['sign'])) as never,
     extensions: [
       ...extensions,
       new x509.SubjectKeyIdentifierExtension(subject.keyId),
@@ -160,7 +160,7 @@ async function sign(
 }
 
 async function makeKeys(): Promise<Pick<Signer, 'publicKey' | 'key'>> {
-  const { publicKey, privateKey } = await webcrypto.subtle.generateKey(keyKind, true, ['sign', 'verify']);
+  const { publicKey, privateKey } = await webcrypto.subtle.generateKey(keyAlgorithm, true, ['sign', 'verify']);
   return {
     publicKey: new x509.PublicKey(await webcrypto.subtle.exportKey('spki', publicKey)),
     key: `${x509.PemConverter.encode(await webcrypto.subtle.exportKey('pkcs8', privateKey), 'PRIVATE KEY')}\n`,

@@ -4,7 +4,7 @@ import { LtsError } from '../errors/lts-error.js';
 import type { IncomingCall } from '../grpc/handlers.js';
 import { type MethodName, pathOf } from '../grpc/methods.js';
 import { CallCounts, maxRefusedRecords } from './call-records.js';
-import { noteCaller } from './caller.js';
+import { recordCaller } from './caller.js';
 import { Rights } from './rights.js';
 
 const minute = 1_800_000_000_000;
@@ -12,14 +12,18 @@ const refusal = new LtsError('NOT_PERMITTED', 'no');
 
 function callOf(name: string, method: MethodName, request: object = {}): IncomingCall {
   const call = { getPath: () => pathOf(method), getPeer: () => '10.0.0.1:5', metadata: new Metadata(), request };
-  noteCaller(call, { name, rights: new Rights([]) });
+  recordCaller(call, { name, rights: new Rights([]) });
   return call;
 }
 
 it('records the first refused changes of a caller in each minute, and counts the others', () => {
   const counts = new CallCounts();
   const refuse = (name: string, now: number): unknown =>
-    counts.noteRefused(callOf(name, 'ScheduleService/DeleteSchedule', { node_group: 'g', task_id: 't' }), refusal, now);
+    counts.recordRefused(
+      callOf(name, 'ScheduleService/DeleteSchedule', { node_group: 'g', task_id: 't' }),
+      refusal,
+      now,
+    );
   const records = Array.from({ length: 500 }, () => refuse('app', minute + 5)).filter(Boolean);
   const record = { caller: 'app', method: 'DeleteSchedule', nodeGroup: 'g', target: 't', reason: 'NOT_PERMITTED' };
   expect(records).toEqual(Array(maxRefusedRecords).fill(expect.objectContaining(record)));
@@ -33,11 +37,11 @@ it('counts refused reads, refused jobs and guesses of hidden values', () => {
   const counts = new CallCounts();
   const batch = callOf('app', 'JobService/SubmitStream', { jobs: [1, 2, 3] });
   for (let i = 0; i < 7; i++) {
-    expect(counts.noteRefused(callOf('app', 'AdminService/ListQueues'), refusal, minute)).toBeUndefined();
-    counts.noteRefused(batch, refusal, minute, 2);
-    counts.noteHandled(batch, { jobs: [1] }, minute);
-    counts.noteHandled(callOf('app', 'ScheduleService/CompareSchedule'), {}, minute);
-    counts.noteHandled(callOf('app', 'AdminService/ListQueues'), {}, minute);
+    expect(counts.recordRefused(callOf('app', 'AdminService/ListQueues'), refusal, minute)).toBeUndefined();
+    counts.recordRefused(batch, refusal, minute, 2);
+    counts.recordHandled(batch, { jobs: [1] }, minute);
+    counts.recordHandled(callOf('app', 'ScheduleService/CompareSchedule'), {}, minute);
+    counts.recordHandled(callOf('app', 'AdminService/ListQueues'), {}, minute);
   }
   expect(counts.take(minute + 59_999)).toEqual([]);
   expect(counts.take(minute + 60_000).map(({ method, reason, jobs }) => [method, reason, jobs])).toEqual([
@@ -50,7 +54,7 @@ it('counts refused reads, refused jobs and guesses of hidden values', () => {
 
 it('keeps a bounded number of counts, however many callers there are', () => {
   const counts = new CallCounts();
-  for (let i = 0; i < 12_000; i++) counts.noteRefused(callOf(`app-${i}`, 'AdminService/ListQueues'), refusal, minute);
+  for (let i = 0; i < 12_000; i++) counts.recordRefused(callOf(`app-${i}`, 'AdminService/ListQueues'), refusal, minute);
   const taken = counts.take(Number.POSITIVE_INFINITY);
   expect([taken.length, taken.at(-1)]).toMatchObject([10_001, { caller: '(others)', jobs: 2_000 }]);
 });
@@ -59,8 +63,8 @@ it('counts the jobs of a caller that only says it is a gateway', () => {
   const counts = new CallCounts();
   const call = callOf('app', 'JobService/SubmitJob');
   call.metadata.set('user-agent', 'lts-gateway');
-  counts.noteHandled(call, {}, minute);
-  noteCaller(call, { name: 'gateway', rights: new Rights(['administer']) });
-  counts.noteHandled(call, {}, minute);
+  counts.recordHandled(call, {}, minute);
+  recordCaller(call, { name: 'gateway', rights: new Rights(['administer']) });
+  counts.recordHandled(call, {}, minute);
   expect(counts.take(Number.POSITIVE_INFINITY)).toMatchObject([{ caller: 'app', jobs: 1 }]);
 });

@@ -56,7 +56,7 @@ export function recordOf(call: IncomingCall, at: number): CallRecord | undefined
 }
 
 /** Returns the record with the outcome of its call. */
-export function endedWith(record: CallRecord, error: LtsError | undefined, at: number): CallRecord {
+export function withOutcome(record: CallRecord, error: LtsError | undefined, at: number): CallRecord {
   return { ...record, at, reason: error?.reason ?? '', message: error?.message ?? '' };
 }
 
@@ -70,7 +70,7 @@ export class CallCounts {
   #recorded = { minute: 0, byCaller: new Map<string, number>() };
 
   /** Counts a call that is handled. A gateway counts those of its callers itself. */
-  noteHandled(call: IncomingCall, request: unknown, now: number): void {
+  recordHandled(call: IncomingCall, request: unknown, now: number): void {
     const rpc = rpcAt(call.getPath());
     if ((rpc?.effect === 'submit' || rpc?.effect === 'probe') && !isFromGateway(call))
       this.#count(call, rpc, now, undefined, rpc.effect === 'submit' ? jobsIn(request) : 1);
@@ -82,11 +82,11 @@ export class CallCounts {
    *
    * @param jobs number of refused jobs of a batch. Default: all
    */
-  noteRefused(call: IncomingCall, error: LtsError, now: number, jobs?: number): CallRecord | undefined {
+  recordRefused(call: IncomingCall, error: LtsError, now: number, jobs?: number): CallRecord | undefined {
     const rpc = rpcAt(call.getPath());
     if (rpc === undefined) return undefined;
     const record = isChange(rpc) && this.#mayRecord(originOf(call).caller, now) ? recordOf(call, now) : undefined;
-    if (record !== undefined) return endedWith(record, error, now);
+    if (record !== undefined) return withOutcome(record, error, now);
     this.#count(call, rpc, now, error, jobs ?? (rpc.effect === 'submit' ? jobsIn(call.request) : 1));
     return undefined;
   }
@@ -117,7 +117,7 @@ export class CallCounts {
     const hasRoom = this.#counts.size < maxCounts || this.#counts.has(keyOf(origin.caller));
     const caller = hasRoom ? origin.caller : '(others)';
     const count =
-      this.#counts.get(keyOf(caller)) ?? endedWith({ ...blankRecord, ...origin, caller, method }, error, at);
+      this.#counts.get(keyOf(caller)) ?? withOutcome({ ...blankRecord, ...origin, caller, method }, error, at);
     count.jobs += amount;
     this.#counts.set(keyOf(caller), count);
   }

@@ -20,13 +20,13 @@ export const callerLimitSettings = {
 } as const;
 
 /** The limits of each caller. Undefined means no limit. */
-export interface LimitsOfCallers {
+export interface CallerLimitValues {
   callerCalls?: number | undefined;
   callerStreams?: number | undefined;
   callerJobsPerSecond?: number | undefined;
 }
 
-interface Use {
+interface CallerUsage {
   calls: number;
   streams: number;
   /** Jobs that may still be submitted. Negative after a large batch, whose jobs count against the next seconds. */
@@ -36,11 +36,11 @@ interface Use {
 
 /** Enforces the limits of each caller on a server. */
 export class CallerLimits {
-  readonly #limits: LimitsOfCallers;
+  readonly #limits: CallerLimitValues;
   readonly #clock: Clock;
-  readonly #uses = new Map<string, Use>();
+  readonly #usageByCaller = new Map<string, CallerUsage>();
 
-  constructor(limits: LimitsOfCallers, clock: Clock) {
+  constructor(limits: CallerLimitValues, clock: Clock) {
     this.#limits = limits;
     this.#clock = clock;
   }
@@ -51,25 +51,25 @@ export class CallerLimits {
    */
   begin(name: string, kind: 'calls' | 'streams', jobs = 0): () => void {
     const { callerCalls, callerStreams } = this.#limits;
-    const most = (kind === 'calls' ? callerCalls : callerStreams) ?? Number.POSITIVE_INFINITY;
-    const use = this.#uses.get(name) ?? { calls: 0, streams: 0, jobs: 0, filledAt: Number.NEGATIVE_INFINITY };
-    if (use[kind] >= most)
+    const maxOpen = (kind === 'calls' ? callerCalls : callerStreams) ?? Number.POSITIVE_INFINITY;
+    const use = this.#usageByCaller.get(name) ?? { calls: 0, streams: 0, jobs: 0, filledAt: Number.NEGATIVE_INFINITY };
+    if (use[kind] >= maxOpen)
       throw new LtsError(
         'TOO_MANY_CALLS',
-        `${name} has ${use[kind]} ${kind} at this node, and its limit is ${most}; wait until one has ended`,
+        `${name} has ${use[kind]} ${kind} at this node, and its limit is ${maxOpen}; wait until one has ended`,
       );
     if (jobs > 0) this.#take(name, use, jobs);
-    this.#uses.set(name, use);
+    this.#usageByCaller.set(name, use);
     use[kind]++;
     return () => {
       use[kind]--;
       // The allowance is full again after a second without jobs.
       if (use.calls + use.streams === 0 && this.#clock.monotonic() - use.filledAt > 1_000 && use.jobs >= 0)
-        this.#uses.delete(name);
+        this.#usageByCaller.delete(name);
     };
   }
 
-  #take(name: string, use: Use, jobs: number): void {
+  #take(name: string, use: CallerUsage, jobs: number): void {
     const { callerJobsPerSecond: rate } = this.#limits;
     if (rate === undefined) return;
     const now = this.#clock.monotonic();

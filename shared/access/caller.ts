@@ -11,7 +11,7 @@ export interface Caller {
 const callers = new WeakMap<object, Caller>();
 
 /** Records the caller of a call. */
-export function noteCaller(call: object, caller: Caller): void {
+export function recordCaller(call: object, caller: Caller): void {
   callers.set(call, caller);
 }
 

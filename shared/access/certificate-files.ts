@@ -7,7 +7,7 @@ import { LastGood } from './last-good.js';
 const pollMs = 1_000;
 
 /** Sends listeners the last good value of files: soon after they subscribe, and after each reload. */
-class Feed<T> {
+class FileFeed<T> {
   readonly #files: LastGood<T>;
   readonly #clock: Clock;
   readonly #listeners = new Set<(value: T) => void>();
@@ -22,11 +22,11 @@ class Feed<T> {
     this.#listeners.add(listener);
     // grpc-js is ready for the first value only when this call has returned.
     process.nextTick(listener, this.#files.value);
-    let told = this.#files.value;
+    let lastSent = this.#files.value;
     this.#timer ??= every(this.#clock, pollMs, () => {
-      if (this.#files.value === told) return;
-      told = this.#files.value;
-      for (const each of this.#listeners) each(told);
+      if (this.#files.value === lastSent) return;
+      lastSent = this.#files.value;
+      for (const each of this.#listeners) each(lastSent);
     });
   }
 
@@ -52,8 +52,8 @@ export function certificateFiles(
   { authorities, identity }: CertificateReaders,
   clock: Clock,
 ): experimental.CertificateProvider {
-  const trusted = authorities && new Feed(() => ({ caCertificate: authorities() }), clock);
-  const own = identity && new Feed(() => toUpdate(identity()), clock);
+  const trusted = authorities && new FileFeed(() => ({ caCertificate: authorities() }), clock);
+  const own = identity && new FileFeed(() => toUpdate(identity()), clock);
   return {
     addCaCertificateListener: (listener) => trusted?.add(listener),
     removeCaCertificateListener: (listener) => trusted?.remove(listener),

@@ -3,7 +3,7 @@ import { methodAt } from '../grpc/contract.js';
 import type { Job } from '../grpc/generated/lts/v1/Job.js';
 import { encodeJob } from '../grpc/codecs/job-codec.js';
 import { newId } from '../ids.js';
-import { noteCaller } from './caller.js';
+import { recordCaller } from './caller.js';
 import { GroupGuard, requireGroup } from './group-guard.js';
 import { Rights } from './rights.js';
 import { rpcs } from './rpc-table.js';
@@ -155,7 +155,7 @@ describe('a caller with a role in some groups', () => {
 
   it('opens streams only for them', () => {
     const stream = { getPath: () => '/lts.v1.WorkerService/Work' };
-    noteCaller(stream, { name: 'app', rights: new Rights(['work:billing']) });
+    recordCaller(stream, { name: 'app', rights: new Rights(['work:billing']) });
     requireGroup(stream, 'billing');
     expect(() => requireGroup(stream, 'secret')).toThrow('its token allows this for billing');
   });

@@ -10,7 +10,7 @@ import type { GroupSet } from './group-set.js';
 import { hideInspected, showsInspected } from './hide-inspected.js';
 import { requireNamedGroups, requireWriter, startRoles } from './job-rights.js';
 import { type AnyScope, type Message, type Rpc, textIn } from './rpc-row.js';
-import { rpcAt, seesPayloads } from './rpc-table.js';
+import { rpcAt, payloadRoles } from './rpc-table.js';
 import { type GroupOf, guardSubmit, requireRuns } from './submit-guard.js';
 
 type Handle<Req, Res> = (request: Req) => Promise<Res> | Res;
@@ -96,18 +96,18 @@ class GuardedCall {
   readonly #rpc: Rpc;
   /** The scope of the RPC. Undefined if the request names no groups. */
   readonly #scope: AnyScope | undefined;
-  readonly #inspected: GroupSet;
+  readonly #inspectableGroups: GroupSet;
   /** The groups in which the caller may make the call. */
   #groups: GroupSet;
   /** The groups that the request is about, as patterns. */
-  #asked: readonly string[] = ['*'];
+  #requestedGroups: readonly string[] = ['*'];
 
   constructor(caller: Caller, rpc: Rpc, scope: AnyScope | undefined) {
     this.#caller = caller;
     this.#rpc = rpc;
     this.#scope = scope;
     this.#groups = caller.rights.groupsOf(rpc.roles === 'everyone' ? [] : rpc.roles);
-    this.#inspected = caller.rights.groupsOf(seesPayloads);
+    this.#inspectableGroups = caller.rights.groupsOf(payloadRoles);
   }
 
   /** Returns the permitted request: the same object, or a narrowed one. Throws NOT_PERMITTED. */
@@ -121,13 +121,13 @@ class GuardedCall {
     const job = scope.job === undefined ? null : (request[scope.job] as Job__Output | null);
     if (job) await this.#requireJob(job, named, request, groupOf);
     const [allowed, asked] = named === '' ? this.#narrowed(request, scope) : [request, [named]];
-    this.#asked = ofRun === undefined ? asked : [ofRun];
-    return scope.search === undefined ? allowed : this.#searching(allowed, scope.search);
+    this.#requestedGroups = ofRun === undefined ? asked : [ofRun];
+    return scope.search === undefined ? allowed : this.#withSearchRules(allowed, scope.search);
   }
 
   /** Whether the response needs no filtering. */
   get showsAll(): boolean {
-    return !this.#filters && (this.#inspected.isAll || !showsInspected(typesOf(this.#rpc.name).response));
+    return !this.#filters && (this.#inspectableGroups.isAll || !showsInspected(typesOf(this.#rpc.name).response));
   }
 
   /** The response without the entries of other groups, and without the values that need the role `inspect`. */
@@ -143,7 +143,7 @@ class GuardedCall {
         });
       }
     return hideInspected(typesOf(this.#rpc.name).response, visible, (group) =>
-      group === undefined ? this.#inspectsAsked : this.#inspected.has(group),
+      group === undefined ? this.#mayInspectRequested : this.#inspectableGroups.has(group),
     );
   }
 
@@ -151,8 +151,8 @@ class GuardedCall {
     return typeof this.#scope?.list === 'object' && !this.#groups.isAll;
   }
 
-  get #inspectsAsked(): boolean {
-    return this.#asked.every((pattern) => this.#inspected.includes(pattern));
+  get #mayInspectRequested(): boolean {
+    return this.#requestedGroups.every((pattern) => this.#inspectableGroups.includes(pattern));
   }
 
   #applyStricter(request: Message): void {
@@ -177,7 +177,7 @@ class GuardedCall {
    * irrelevant.
    */
   async #groupOfRun(id: string, groupOf: GroupOf): Promise<string | undefined> {
-    if (this.#groups.isAll && (this.#inspected.isAll || this.#inspected.isEmpty)) return undefined;
+    if (this.#groups.isAll && (this.#inspectableGroups.isAll || this.#inspectableGroups.isEmpty)) return undefined;
     const group = await groupOf(id);
     if (group === undefined || this.#groups.has(group)) return group;
     throw refusal(this.#caller, this.#rpc, `for run ${quoted(id)}, which is of another group`, this.#groups);
@@ -203,10 +203,10 @@ class GuardedCall {
     return [field === undefined || isAll ? request : { ...request, [field]: patterns }, patterns];
   }
 
-  #searching(request: Message, { refused, forced }: NonNullable<AnyScope['search']>): Message {
-    if (this.#inspectsAsked) return request;
+  #withSearchRules(request: Message, { refused, forced }: NonNullable<AnyScope['search']>): Message {
+    if (this.#mayInspectRequested) return request;
     if (request[refused] !== true) return { ...request, [forced]: true };
-    const inspected = this.#inspected;
+    const inspected = this.#inspectableGroups;
     const advice = inspected.isEmpty
       ? 'this needs the role inspect'
       : `choose among the groups ${inspected.toString()}`;

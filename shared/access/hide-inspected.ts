@@ -50,15 +50,15 @@ const hiders: Readonly<Record<string, Hider<Message>>> = {
 const messageFields = (type: protobuf.Type): [string, protobuf.Type][] =>
   type.fieldsArray.flatMap(({ name, resolvedType: inner }) => (inner && 'fields' in inner ? [[name, inner]] : []));
 
-const showing = new Map<protobuf.Type, boolean>();
+const showsInspectedCache = new Map<protobuf.Type, boolean>();
 
 /** Whether messages of a type can have values that need the role `inspect`. */
 export function showsInspected(type: protobuf.Type): boolean {
-  let shows = showing.get(type);
+  let shows = showsInspectedCache.get(type);
   if (shows === undefined) {
-    showing.set(type, false);
+    showsInspectedCache.set(type, false);
     shows = Object.hasOwn(hiders, type.name) || messageFields(type).some(([, inner]) => showsInspected(inner));
-    showing.set(type, shows);
+    showsInspectedCache.set(type, shows);
   }
   return shows;
 }

@@ -14,7 +14,7 @@ import type { Role } from './roles.js';
 /** Roles with which a caller can have work done in a group, or put results into its queue. */
 export const startRoles: readonly Role[] = ['submit', 'operate'];
 
-const restricted = jobFieldRows.filter(([, { writer }]) => writer !== 'anyone');
+const restrictedRows = jobFieldRows.filter(([, { writer }]) => writer !== 'anyone');
 
 /** Throws NOT_PERMITTED if a job names a group outside `allowed`. `role` is the one that the message asks for. */
 export function requireNamedGroups(
@@ -44,7 +44,7 @@ export function requireWriter({ name: caller, rights }: Caller, job: AnyJob, gro
     operator: operates,
     scheduler: false,
   };
-  const refused = setFields(job, restricted).find(({ row }) => !mayWrite[row.writer]);
+  const refused = setFields(job, restrictedRows).find(({ row }) => !mayWrite[row.writer]);
   if (refused === undefined) return;
   const who = { attempt: 'workers and operators of its group', operator: 'operators of its group' };
   const allowed = refused.row.writer in who ? who[refused.row.writer as keyof typeof who] : 'the scheduler';

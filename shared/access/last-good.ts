@@ -2,7 +2,7 @@ import { messageOf } from '../errors/lts-error.js';
 import type { Clock } from '../time/clock.js';
 
 /** Interval at which the files of an access folder are read again. */
-export const rereadMs = 10_000;
+export const reloadIntervalMs = 10_000;
 
 /** A value from files that may be replaced at any time. The last good value is kept while they are unusable. */
 export class LastGood<T> {
@@ -33,7 +33,7 @@ export class LastGood<T> {
 
   #refresh(): void {
     const now = this.#clock.monotonic();
-    if (now - this.#readAt < rereadMs) return;
+    if (now - this.#readAt < reloadIntervalMs) return;
     this.#readAt = now;
     try {
       this.#value = this.#read();

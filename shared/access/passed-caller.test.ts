@@ -1,7 +1,7 @@
 import { Metadata } from '@grpc/grpc-js';
 import { expect, it } from 'vitest';
-import { type Caller, noteCaller } from './caller.js';
-import { type Asker, askerOf, nameAddress, passCaller } from './passed-caller.js';
+import { type Caller, recordCaller } from './caller.js';
+import { type Requester, requesterOf, nameAddress, passCaller } from './passed-caller.js';
 import { Rights } from './rights.js';
 
 const callerWith = (name: string, ...roles: string[]): Caller => ({
@@ -12,38 +12,38 @@ const callerWith = (name: string, ...roles: string[]): Caller => ({
 const gateway = callerWith('gateway', 'administer');
 
 /** The requester of a call that this caller makes from this address. */
-function askedBy(caller: Caller | undefined, metadata = new Metadata(), peer = '10.0.0.1:5000'): Asker {
+function requesterFor(caller: Caller | undefined, metadata = new Metadata(), peer = '10.0.0.1:5000'): Requester {
   const call = { metadata, getPeer: () => peer };
-  if (caller !== undefined) noteCaller(call, caller);
-  return askerOf(call);
+  if (caller !== undefined) recordCaller(call, caller);
+  return requesterOf(call);
 }
 
 /** The metadata of a call that a gateway passes on for this caller. */
 function passedFor(caller: Caller | undefined, metadata = new Metadata()): Metadata {
   const call = { getPeer: () => '10.0.0.2:6000' };
-  if (caller !== undefined) noteCaller(call, caller);
+  if (caller !== undefined) recordCaller(call, caller);
   passCaller(metadata, call);
   return metadata;
 }
 
 it('who asks is the same person directly and through a gateway', () => {
   const anna = { name: 'anna', tokenId: 'anna-1', administers: false };
-  expect(askedBy(callerWith('anna', 'read', 'administer:shop'))).toEqual({ ...anna, address: '10.0.0.1:5000' });
-  expect(askedBy(gateway, passedFor(callerWith('anna', 'read')))).toEqual({ ...anna, address: '10.0.0.2:6000' });
-  expect(askedBy(gateway, passedFor(callerWith('admin', 'administer')))).toMatchObject({ administers: true });
+  expect(requesterFor(callerWith('anna', 'read', 'administer:shop'))).toEqual({ ...anna, address: '10.0.0.1:5000' });
+  expect(requesterFor(gateway, passedFor(callerWith('anna', 'read')))).toEqual({ ...anna, address: '10.0.0.2:6000' });
+  expect(requesterFor(gateway, passedFor(callerWith('admin', 'administer')))).toMatchObject({ administers: true });
 });
 
 it('nobody takes the name or the address of another', () => {
   const forged = passedFor(callerWith('admin', 'administer'));
   const nobody = { name: '', tokenId: '', administers: false };
-  expect(askedBy(undefined, forged)).toEqual({ ...nobody, address: '10.0.0.1:5000' });
-  expect(askedBy(callerWith('ben', 'operate'), forged)).toMatchObject({ name: 'ben', administers: false });
+  expect(requesterFor(undefined, forged)).toEqual({ ...nobody, address: '10.0.0.1:5000' });
+  expect(requesterFor(callerWith('ben', 'operate'), forged)).toMatchObject({ name: 'ben', administers: false });
   // A caller without a token reaches the gateway in plain text, or to log in.
-  expect(askedBy(gateway, passedFor(undefined, forged.clone()))).toEqual({ ...nobody, address: '10.0.0.2:6000' });
+  expect(requesterFor(gateway, passedFor(undefined, forged.clone()))).toEqual({ ...nobody, address: '10.0.0.2:6000' });
 });
 
 it('the console names the browser that logs in', () => {
   const metadata = new Metadata();
   nameAddress(metadata, '192.0.2.7');
-  expect(askedBy(gateway, passedFor(gateway, metadata))).toMatchObject({ address: '192.0.2.7' });
+  expect(requesterFor(gateway, passedFor(gateway, metadata))).toMatchObject({ address: '192.0.2.7' });
 });

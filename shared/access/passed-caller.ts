@@ -56,7 +56,7 @@ export function nameAddress(metadata: Metadata, address: string): void {
 }
 
 /** The caller of a request about users and sessions. */
-export interface Asker {
+export interface Requester {
   /** Name in the token. Empty without a token. */
   name: string;
   tokenId: string;
@@ -67,7 +67,7 @@ export interface Asker {
 /**
  * Returns the requester, whether direct or behind a gateway. Unlike `originOf`, this trusts no caller without a token.
  */
-export function askerOf(call: Pick<IncomingCall, 'metadata' | 'getPeer'>): Asker {
+export function requesterOf(call: Pick<IncomingCall, 'metadata' | 'getPeer'>): Requester {
   const caller = callerOf(call);
   const administers = administersAll(caller);
   const address = headerOf(call.metadata, addressKey);

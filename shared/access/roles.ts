@@ -2,7 +2,7 @@
 export const roles = ['submit', 'work', 'read', 'inspect', 'operate', 'administer'] as const;
 export type Role = (typeof roles)[number];
 
-const included: Readonly<Record<Role, readonly Role[]>> = {
+const includedRoles: Readonly<Record<Role, readonly Role[]>> = {
   submit: [],
   work: [],
   read: [],
@@ -17,5 +17,5 @@ export function isRole(name: unknown): name is Role {
 
 /** Returns a role together with the roles that it includes. */
 export function withIncluded(role: Role): readonly Role[] {
-  return [role, ...included[role]];
+  return [role, ...includedRoles[role]];
 }

@@ -17,8 +17,9 @@ it('has each field of a request that looks like a group or a flag of a dry run i
   const forgotten = rpcs.flatMap(({ name, scope, dryRun }) => {
     const named = [dryRun, ...(typeof scope === 'string' ? [] : [scope.group, scope.groups])];
     const fields = typesOf(name).request.fieldsArray.map((field) => field.name);
-    const looksSo = (field: string): boolean => field === 'dry_run' || (scope !== 'cluster' && /groups?$/.test(field));
-    return fields.filter((field) => looksSo(field) && !named.includes(field)).map((field) => `${name} ${field}`);
+    const needsColumn = (field: string): boolean =>
+      field === 'dry_run' || (scope !== 'cluster' && /groups?$/.test(field));
+    return fields.filter((field) => needsColumn(field) && !named.includes(field)).map((field) => `${name} ${field}`);
   });
   expect(forgotten).toEqual([]);
 });

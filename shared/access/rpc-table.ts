@@ -3,7 +3,7 @@ import type { Role } from './roles.js';
 import type { Rpc, RpcRows } from './rpc-row.js';
 
 /** Roles that see payloads, parameters, scripts and output: senders and runners know them anyway. */
-export const seesPayloads: readonly Role[] = ['submit', 'work', 'inspect'];
+export const payloadRoles: readonly Role[] = ['submit', 'work', 'inspect'];
 
 /**
  * Timeout of a call that changes up to a thousand jobs. Callers give up after ten seconds, and must learn earlier that
@@ -14,32 +14,32 @@ export const stepTimeoutMs = 8_000;
 const passwordTimeoutMs = 20_000;
 
 /** Roles of clients. They include `work`, because workers add parts to their runs and watch them. */
-const clients = ['submit', 'work', 'read'] as const;
-const senders = ['submit', 'read'] as const;
+const clientRoles = ['submit', 'work', 'read'] as const;
+const senderRoles = ['submit', 'read'] as const;
 
-const ofGroup = { group: 'node_group' } as const;
+const groupScope = { group: 'node_group' } as const;
 const ofRun = { group: 'node_group', run: 'instance_id' } as const;
-const ofGroups = { group: 'node_group', groups: 'node_groups' } as const;
-const sums = { ...ofGroups, list: 'sums' } as const;
+const groupsScope = { group: 'node_group', groups: 'node_groups' } as const;
+const sumsScope = { ...groupsScope, list: 'sums' } as const;
 const groupOfEntry = (entry: { node_group: string }): string => entry.node_group;
 const groupOfJob = ({ job }: { job: { node_group: string } | null }): string => job?.node_group ?? '';
 
-const reads = { roles: ['read'], effect: 'read', route: 'owner' } as const;
-const operates = { roles: ['operate'], effect: 'change', route: 'owner' } as const;
-const submits = { scope: 'jobs', effect: 'submit', route: 'both' } as const;
-const changesRuns = { ...operates, timeoutMs: stepTimeoutMs } as const;
-const changesSchedule = { ...operates, scope: ofGroup, target: ['task_id'] } as const;
-const administers = { roles: ['administer'], scope: 'cluster', route: 'owner' } as const;
+const readRow = { roles: ['read'], effect: 'read', route: 'owner' } as const;
+const operateRow = { roles: ['operate'], effect: 'change', route: 'owner' } as const;
+const submitRow = { scope: 'jobs', effect: 'submit', route: 'both' } as const;
+const changeRunsRow = { ...operateRow, timeoutMs: stepTimeoutMs } as const;
+const changeScheduleRow = { ...operateRow, scope: groupScope, target: ['task_id'] } as const;
+const administerRow = { roles: ['administer'], scope: 'cluster', route: 'owner' } as const;
 /** Calls on the caller's own account. The JobTracker lets only administrators see and change those of others. */
-const ofSelf = { roles: 'everyone', scope: 'none', route: 'owner', timeoutMs: passwordTimeoutMs } as const;
+const ownAccountRow = { roles: 'everyone', scope: 'none', route: 'owner', timeoutMs: passwordTimeoutMs } as const;
 /** Routes all attempts with one name to one tracker, which counts them. */
-const byName = { route: { by: 'name' }, timeoutMs: passwordTimeoutMs } as const;
+const routedByName = { route: { by: 'name' }, timeoutMs: passwordTimeoutMs } as const;
 
 /** The methods of the contract. `rpc-row.ts` explains the columns. */
 const rows: RpcRows = {
-  'JobService/SubmitJob': { ...submits, roles: ['submit'] },
-  'JobService/SubmitJobs': { ...submits, roles: ['submit', 'work'] },
-  'JobService/SubmitStream': { ...submits, roles: ['submit', 'work'] },
+  'JobService/SubmitJob': { ...submitRow, roles: ['submit'] },
+  'JobService/SubmitJobs': { ...submitRow, roles: ['submit', 'work'] },
+  'JobService/SubmitStream': { ...submitRow, roles: ['submit', 'work'] },
   'JobService/CancelJob': {
     roles: ['submit', 'work', 'operate'],
     // A cancel by task also ends a schedule.
@@ -53,55 +53,59 @@ const rows: RpcRows = {
     target: ['instance_id', 'task_id'],
     route: 'both',
   },
-  'JobService/CancelJobs': { ...changesRuns, scope: ofGroup, target: [], dryRun: 'dry_run' },
-  'JobService/RetryJobs': { ...changesRuns, scope: ofRun, target: ['instance_id', 'task_id'], dryRun: 'dry_run' },
-  'JobService/ChangeWorkflow': { ...changesRuns, scope: ofRun, target: ['instance_id'] },
+  'JobService/CancelJobs': { ...changeRunsRow, scope: groupScope, target: [], dryRun: 'dry_run' },
+  'JobService/RetryJobs': { ...changeRunsRow, scope: ofRun, target: ['instance_id', 'task_id'], dryRun: 'dry_run' },
+  'JobService/ChangeWorkflow': { ...changeRunsRow, scope: ofRun, target: ['instance_id'] },
 
-  'ScheduleService/GetSchedule': { ...reads, roles: senders, scope: ofGroup },
+  'ScheduleService/GetSchedule': { ...readRow, roles: senderRoles, scope: groupScope },
   'ScheduleService/ListSchedules': {
-    ...reads,
-    roles: senders,
-    scope: { ...ofGroups, list: { schedules: groupOfJob } },
+    ...readRow,
+    roles: senderRoles,
+    scope: { ...groupsScope, list: { schedules: groupOfJob } },
   },
-  'ScheduleService/PreviewSchedule': { ...reads, roles: senders, scope: 'none' },
-  'ScheduleService/ListScheduleVersions': { ...reads, roles: senders, scope: ofGroup },
-  'ScheduleService/ForecastSchedules': { ...reads, roles: senders, scope: sums },
-  'ScheduleService/CompareSchedule': { ...operates, scope: ofGroup, effect: 'probe' },
-  'ScheduleService/UpdateSchedule': { ...changesSchedule, scope: { ...ofGroup, job: 'job' }, idField: 'instance_id' },
-  'ScheduleService/TriggerSchedule': { ...changesSchedule, idField: 'instance_id' },
-  'ScheduleService/BackfillSchedule': { ...changesSchedule, idField: 'instance_id', dryRun: 'dry_run' },
-  'ScheduleService/SuspendSchedule': changesSchedule,
-  'ScheduleService/ResumeSchedule': changesSchedule,
-  'ScheduleService/DeleteSchedule': changesSchedule,
+  'ScheduleService/PreviewSchedule': { ...readRow, roles: senderRoles, scope: 'none' },
+  'ScheduleService/ListScheduleVersions': { ...readRow, roles: senderRoles, scope: groupScope },
+  'ScheduleService/ForecastSchedules': { ...readRow, roles: senderRoles, scope: sumsScope },
+  'ScheduleService/CompareSchedule': { ...operateRow, scope: groupScope, effect: 'probe' },
+  'ScheduleService/UpdateSchedule': {
+    ...changeScheduleRow,
+    scope: { ...groupScope, job: 'job' },
+    idField: 'instance_id',
+  },
+  'ScheduleService/TriggerSchedule': { ...changeScheduleRow, idField: 'instance_id' },
+  'ScheduleService/BackfillSchedule': { ...changeScheduleRow, idField: 'instance_id', dryRun: 'dry_run' },
+  'ScheduleService/SuspendSchedule': changeScheduleRow,
+  'ScheduleService/ResumeSchedule': changeScheduleRow,
+  'ScheduleService/DeleteSchedule': changeScheduleRow,
 
   'WorkerService/Work': { roles: ['work'], scope: 'stream', effect: 'upkeep', route: 'tracker' },
   'FeedbackService/WatchFeedback': { roles: ['submit'], scope: 'stream', effect: 'upkeep', route: 'both' },
   'ClusterService/WatchCluster': { roles: 'everyone', scope: 'none', effect: 'read', route: 'tracker' },
 
-  'AdminService/GetInstance': { ...reads, roles: clients, scope: ofRun, waitField: 'wait' },
+  'AdminService/GetInstance': { ...readRow, roles: clientRoles, scope: ofRun, waitField: 'wait' },
   'AdminService/ListInstances': {
-    ...reads,
-    roles: clients,
+    ...readRow,
+    roles: clientRoles,
     scope: {
-      ...ofGroups,
+      ...groupsScope,
       list: { instances: groupOfJob },
       search: { refused: 'in_payloads', forced: 'not_in_output' },
     },
   },
-  'AdminService/ListAttempts': { ...reads, roles: senders, scope: { run: 'instance_id' } },
-  'AdminService/ListLogs': { ...reads, roles: ['inspect'], scope: { run: 'instance_id' } },
-  'AdminService/ExplainInstance': { ...reads, roles: senders, scope: ofRun },
-  'AdminService/ListQueues': { ...reads, scope: { ...ofGroup, list: { queues: groupOfEntry } }, route: 'all' },
+  'AdminService/ListAttempts': { ...readRow, roles: senderRoles, scope: { run: 'instance_id' } },
+  'AdminService/ListLogs': { ...readRow, roles: ['inspect'], scope: { run: 'instance_id' } },
+  'AdminService/ExplainInstance': { ...readRow, roles: senderRoles, scope: ofRun },
+  'AdminService/ListQueues': { ...readRow, scope: { ...groupScope, list: { queues: groupOfEntry } }, route: 'all' },
   'AdminService/ListNodes': {
-    ...reads,
+    ...readRow,
     roles: ['work', 'read'],
     // Trackers and gateways have no group.
     scope: { run: 'may_run', list: { nodes: (node) => node.node_group || undefined } },
     route: 'all',
   },
-  'AdminService/GetCluster': { ...reads, scope: 'none' },
+  'AdminService/GetCluster': { ...readRow, scope: 'none' },
   'AdminService/ListFeedback': {
-    ...reads,
+    ...readRow,
     scope: {
       group: 'submit_node_group',
       groups: 'submit_node_groups',
@@ -111,32 +115,36 @@ const rows: RpcRows = {
       },
     },
   },
-  'AdminService/ResendFeedback': { ...operates, scope: 'cluster', target: ['submit_node_group'] },
-  'AdminService/SetGroupLimits': { ...operates, scope: ofGroup, target: [] },
-  'AdminService/DrainNode': { ...operates, scope: 'cluster', target: ['node_id'], route: 'node' },
-  'AdminService/UndrainNode': { ...operates, scope: 'cluster', target: ['node_id'] },
-  'AdminService/ListAudit': { ...administers, scope: { ...ofGroups, list: { entries: groupOfEntry } }, effect: 'read' },
-  'AdminService/RecordAudit': { ...administers, effect: 'upkeep' },
-  'AdminService/RevokeTokens': { ...administers, effect: 'access', target: ['token_id', 'name'] },
-  'AdminService/ListRevokedTokens': { ...administers, effect: 'read' },
+  'AdminService/ResendFeedback': { ...operateRow, scope: 'cluster', target: ['submit_node_group'] },
+  'AdminService/SetGroupLimits': { ...operateRow, scope: groupScope, target: [] },
+  'AdminService/DrainNode': { ...operateRow, scope: 'cluster', target: ['node_id'], route: 'node' },
+  'AdminService/UndrainNode': { ...operateRow, scope: 'cluster', target: ['node_id'] },
+  'AdminService/ListAudit': {
+    ...administerRow,
+    scope: { ...groupsScope, list: { entries: groupOfEntry } },
+    effect: 'read',
+  },
+  'AdminService/RecordAudit': { ...administerRow, effect: 'upkeep' },
+  'AdminService/RevokeTokens': { ...administerRow, effect: 'access', target: ['token_id', 'name'] },
+  'AdminService/ListRevokedTokens': { ...administerRow, effect: 'read' },
 
-  'StatisticsService/GetSeries': { ...reads, scope: sums },
-  'StatisticsService/ListTypes': { ...reads, scope: sums },
-  'StatisticsService/ListFailures': { ...reads, scope: sums },
-  'StatisticsService/GetRetries': { ...reads, scope: sums },
+  'StatisticsService/GetSeries': { ...readRow, scope: sumsScope },
+  'StatisticsService/ListTypes': { ...readRow, scope: sumsScope },
+  'StatisticsService/ListFailures': { ...readRow, scope: sumsScope },
+  'StatisticsService/GetRetries': { ...readRow, scope: sumsScope },
 
-  'UserService/LogIn': { ...ofSelf, ...byName, effect: 'login', needsNoToken: true },
-  'UserService/ExchangeIdToken': { ...ofSelf, effect: 'login', needsNoToken: true },
-  'UserService/RenewSession': { ...ofSelf, effect: 'upkeep' },
-  'UserService/ChangePassword': { ...ofSelf, effect: 'access', target: [] },
-  'UserService/ListSessions': { ...ofSelf, effect: 'read' },
-  'UserService/EndSession': { ...ofSelf, effect: 'access', target: ['session_id'] },
-  'UserService/SetUser': { ...administers, ...byName, effect: 'access', target: ['name'] },
-  'UserService/DeleteUser': { ...administers, ...byName, effect: 'access', target: ['name'] },
-  'UserService/ListUsers': { ...administers, effect: 'read' },
+  'UserService/LogIn': { ...ownAccountRow, ...routedByName, effect: 'login', needsNoToken: true },
+  'UserService/ExchangeIdToken': { ...ownAccountRow, effect: 'login', needsNoToken: true },
+  'UserService/RenewSession': { ...ownAccountRow, effect: 'upkeep' },
+  'UserService/ChangePassword': { ...ownAccountRow, effect: 'access', target: [] },
+  'UserService/ListSessions': { ...ownAccountRow, effect: 'read' },
+  'UserService/EndSession': { ...ownAccountRow, effect: 'access', target: ['session_id'] },
+  'UserService/SetUser': { ...administerRow, ...routedByName, effect: 'access', target: ['name'] },
+  'UserService/DeleteUser': { ...administerRow, ...routedByName, effect: 'access', target: ['name'] },
+  'UserService/ListUsers': { ...administerRow, effect: 'read' },
 
-  'FailStoreService/ListEntries': { ...reads, scope: { list: { entries: groupOfEntry } }, route: 'gateway' },
-  'FailStoreService/ResendEntries': { ...operates, scope: 'cluster', target: ['entry_ids'], route: 'gateway' },
+  'FailStoreService/ListEntries': { ...readRow, scope: { list: { entries: groupOfEntry } }, route: 'gateway' },
+  'FailStoreService/ResendEntries': { ...operateRow, scope: 'cluster', target: ['entry_ids'], route: 'gateway' },
 };
 
 /** All rows with their names. */

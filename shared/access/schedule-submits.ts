@@ -1,6 +1,6 @@
 import type { SubmitResult } from '../grpc/generated/lts/v1/SubmitResult.js';
 import type { IncomingCall } from '../grpc/handlers.js';
-import { decodeJob, firesAgain } from '../grpc/codecs/job-codec.js';
+import { decodeJob, isRecurring } from '../grpc/codecs/job-codec.js';
 import { auditValue } from './audit-value.js';
 import { isFromGateway, originOf } from './passed-caller.js';
 
@@ -15,7 +15,7 @@ export interface SubmittedSchedule {
 }
 
 /** Maximum number of recorded schedules per batch. Only programs submit more. */
-const mostOfBatch = 100;
+const maxSchedulesPerBatch = 100;
 
 /** The schedules that a call has made or replaced. A gateway reports those of its callers itself. */
 export function submittedSchedules(
@@ -23,15 +23,15 @@ export function submittedSchedules(
   jobs: readonly Buffer[],
   results: readonly SubmitResult[],
 ): SubmittedSchedule[] {
-  if (!jobs.some(firesAgain) || isFromGateway(call)) return [];
+  if (!jobs.some(isRecurring) || isFromGateway(call)) return [];
   const made = jobs.flatMap((bytes, i) => {
     const { outcome, instance_id: id } = results[i] ?? {};
     const isMade = outcome === 'SUBMIT_OUTCOME_ACCEPTED' || outcome === 'SUBMIT_OUTCOME_REPLACED';
-    return isMade && firesAgain(bytes) ? [{ bytes, id }] : [];
+    return isMade && isRecurring(bytes) ? [{ bytes, id }] : [];
   });
   if (made.length === 0) return [];
   const { caller, address } = originOf(call);
-  return made.slice(0, mostOfBatch).map(({ bytes, id }) => {
+  return made.slice(0, maxSchedulesPerBatch).map(({ bytes, id }) => {
     const { task_id: taskId, node_group: nodeGroup, ...job } = decodeJob(bytes);
     return { caller, address, nodeGroup, taskId, value: auditValue({ ...job, instance_id: id }) };
   });

@@ -16,7 +16,7 @@ export interface SettingKind<T> {
   /** Whether the flag takes no value. */
   isSwitch?: boolean;
   /** Finds the first invalid entry of a list, with the expected form. */
-  firstBad?(raw: unknown): { entry: unknown; form: string } | undefined;
+  firstInvalidEntry?(raw: unknown): { entry: unknown; form: string } | undefined;
   /** Whether the flag may be given several times. */
   isList?: boolean;
 }
@@ -238,7 +238,7 @@ export function list<T>(item: SettingKind<T>, options: { commas?: boolean } = {}
     form: `${commas ? 'a list, comma between its entries' : 'a list'}; each ${item.form}`,
     word: `${item.word}${commas ? ',…' : ''}`,
     format: (values) => values.map((value) => item.format(value)).join(','),
-    firstBad: (raw) => {
+    firstInvalidEntry: (raw) => {
       const entry = split(raw).find((part) => !item.schema.safeParse(part).success);
       return entry === undefined ? undefined : { entry, form: item.form };
     },

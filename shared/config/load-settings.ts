@@ -37,7 +37,7 @@ export interface LoadedSettings<F extends SettingFields = SettingFields> {
   foreign: string[];
 }
 
-interface Found {
+interface GivenValue {
   raw: unknown;
   /** The text as typed, if it differs from the value: 007 is a group's name and the number 7. */
   typed?: unknown;
@@ -68,7 +68,7 @@ export function loadSettings<F extends SettingFields>(
     const result = asTyped.success ? asTyped : field.schema.schema.safeParse(given.raw);
     if (result.success) values[key] = result.data;
     else {
-      problems.push(`${key}: ${whyNot(field, given)}`);
+      problems.push(`${key}: ${describeInvalid(field, given)}`);
       Object.defineProperty(values, key, {
         get: () => {
           throw new Error(`${key} is bad`);
@@ -98,10 +98,10 @@ function collect(
   sources: SettingSources,
   problems: string[],
   foreign: string[],
-): Map<string, Found> {
+): Map<string, GivenValue> {
   const keys = Object.keys(settings.fields);
   const env = sources.env ?? process.env;
-  const found = new Map<string, Found>();
+  const found = new Map<string, GivenValue>();
   const file = sources.file === undefined ? env['LTS_CONFIG'] || null : sources.file;
   if (file !== null) {
     const { values, typed } = readFile(file, problems);
@@ -150,8 +150,8 @@ function readFile(file: string, problems: string[]): { values: Entries; typed: E
 }
 
 /** Explains an invalid value. For a list, it names the bad entry. */
-function whyNot(field: SettingField, { raw, source }: Found): string {
-  const { entry, form } = field.schema.firstBad?.(raw) ?? { entry: raw, form: field.schema.form };
+function describeInvalid(field: SettingField, { raw, source }: GivenValue): string {
+  const { entry, form } = field.schema.firstInvalidEntry?.(raw) ?? { entry: raw, form: field.schema.form };
   return `${shown(field, entry)} (${source}) is not ${form}`;
 }
 
@@ -161,13 +161,13 @@ function shown(field: SettingField, raw: unknown): string {
 
 /** Runs the checks across settings. A check that crashes on an already invalid value reports nothing. */
 function runChecks<F extends SettingFields>(settings: Settings<F>, values: ValuesOf<F>, problems: string[]): void {
-  const isWhole = problems.length === 0;
+  const allValuesValid = problems.length === 0;
   for (const check of settings.checks) {
     try {
       check(values);
     } catch (error) {
       if (error instanceof LtsError) problems.push(error.message);
-      else if (isWhole) throw error;
+      else if (allValuesValid) throw error;
     }
   }
 }

@@ -12,13 +12,13 @@ function editDistance(from: string, to: string): number {
   return previous[to.length] ?? 0;
 }
 
-const plain = (name: string): string => name.toLowerCase().replaceAll(/[-_]/g, '');
+const normalized = (name: string): string => name.toLowerCase().replaceAll(/[-_]/g, '');
 
 /** The known name that was probably meant, or undefined when none is near. */
 export function nearestName(name: string, known: readonly string[]): string | undefined {
-  const wanted = plain(name);
+  const wanted = normalized(name);
   const ranked = known
-    .map((candidate) => ({ candidate, distance: editDistance(wanted, plain(candidate)) }))
+    .map((candidate) => ({ candidate, distance: editDistance(wanted, normalized(candidate)) }))
     .toSorted((a, b) => a.distance - b.distance);
   const best = ranked[0];
   return best !== undefined && best.distance <= Math.max(2, Math.floor(wanted.length / 3)) ? best.candidate : undefined;

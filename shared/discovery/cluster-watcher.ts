@@ -65,7 +65,7 @@ export class ClusterWatcher {
   #tries = 0;
   #next = 0;
   /** The tracker to skip at the next connection. */
-  #avoided: string | undefined;
+  #skippedAddress: string | undefined;
   #closed = false;
 
   constructor(options: ClusterWatcherOptions) {
@@ -75,7 +75,7 @@ export class ClusterWatcher {
       log: options.log,
       clock: this.#clock,
       candidates: () => this.trackers,
-      registry: () => this.#registrySays(),
+      registry: () => this.#registryStatus(),
     });
     this.#search.begin();
     this.#registrySubscription = options.registry?.watchMembers('job-tracker', (members) => {
@@ -124,8 +124,8 @@ export class ClusterWatcher {
   }
 
   /** Remembers the owner that a NOT_OWNER or a Drain named, until a newer map comes. Empty or malformed ones are ignored. */
-  noteOwner(nodeGroup: string, address: string): void {
-    if (this.#routes.noteOwner(nodeGroup, address)) this.#emit();
+  recordOwner(nodeGroup: string, address: string): void {
+    if (this.#routes.recordOwner(nodeGroup, address)) this.#emit();
   }
 
   /** Forgets the hint to a tracker that is alive but is not the owner. */
@@ -137,11 +137,11 @@ export class ClusterWatcher {
    * Records that a tracker does not respond: forgets the NOT_OWNER hints to it, and watches another tracker if there is
    * one. A frozen tracker keeps its streams open and would long hide that it was replaced.
    */
-  noteUnreachable(address: string): void {
+  recordUnreachable(address: string): void {
     this.#routes.forgetHints(address);
     if (this.#watch?.address !== address || !this.#watching || this.trackers.length < 2) return;
-    this.#avoided = address;
-    this.#lost(this.#watch, 'it does not answer calls');
+    this.#skippedAddress = address;
+    this.#onStreamLost(this.#watch, 'it does not answer calls');
   }
 
   /** Called after the routes or the trackers changed, and when a tracker answers again. */
@@ -165,8 +165,8 @@ export class ClusterWatcher {
   #connect(): void {
     if (this.#closed || this.#watch !== undefined) return;
     this.#retry?.cancel();
-    const candidates = this.trackers.filter((each) => each !== this.#avoided);
-    this.#avoided = undefined;
+    const candidates = this.trackers.filter((each) => each !== this.#skippedAddress);
+    this.#skippedAddress = undefined;
     const address = candidates[this.#next++ % Math.max(candidates.length, 1)];
     if (address === undefined) return;
     try {
@@ -185,7 +185,7 @@ export class ClusterWatcher {
     const watch: Watch = {
       address,
       call,
-      timer: this.#clock.after(mapTimeoutMs, () => this.#lost(watch, `no answer within ${mapTimeoutMs} ms`)),
+      timer: this.#clock.after(mapTimeoutMs, () => this.#onStreamLost(watch, `no answer within ${mapTimeoutMs} ms`)),
       close: () => {
         watch.timer.cancel();
         call.cancel();
@@ -193,8 +193,8 @@ export class ClusterWatcher {
       },
     };
     call.on('data', (response: WatchClusterResponse__Output) => this.#take(watch, response.map));
-    call.on('error', (error) => this.#lost(watch, whyEnded(error)));
-    call.on('end', () => this.#lost(watch, 'the tracker ended the stream'));
+    call.on('error', (error) => this.#onStreamLost(watch, endReason(error)));
+    call.on('end', () => this.#onStreamLost(watch, 'the tracker ended the stream'));
     return watch;
   }
 
@@ -223,7 +223,7 @@ export class ClusterWatcher {
     this.#emit();
   }
 
-  #lost(watch: Watch, why: string): void {
+  #onStreamLost(watch: Watch, why: string): void {
     if (this.#watch !== watch) return;
     watch.close();
     this.#watch = undefined;
@@ -246,7 +246,7 @@ export class ClusterWatcher {
     this.#retry = this.#clock.after(backoffMs(rounds, 50, 2_000), () => this.#connect());
   }
 
-  #registrySays(): string | undefined {
+  #registryStatus(): string | undefined {
     if (this.#options.registry === undefined) return undefined;
     if (this.#registryAddresses === undefined) return 'the registry (ZooKeeper) has not answered yet';
     return this.#registryAddresses.length === 0
@@ -265,7 +265,7 @@ export class ClusterWatcher {
   }
 }
 
-function whyEnded(error: Error): string {
+function endReason(error: Error): string {
   const { code, details, metadata } = error as Partial<ServiceError>;
   // A gateway explains itself in its own error, with the addresses of the trackers.
   if (code === status.UNIMPLEMENTED && (metadata?.get(reasonKey).length ?? 0) === 0)

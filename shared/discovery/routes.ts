@@ -53,7 +53,7 @@ export class Routes {
   }
 
   /** Remembers an owner that a tracker named. Returns whether that changed the route. */
-  noteOwner(nodeGroup: string, address: string): boolean {
+  recordOwner(nodeGroup: string, address: string): boolean {
     if (!isAddress(address) || this.ownerOf(nodeGroup) === address) return false;
     this.#hints.delete(nodeGroup);
     if (this.#hints.size >= maxHints)

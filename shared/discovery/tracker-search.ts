@@ -2,10 +2,10 @@ import type { Logger } from '../log/logger.js';
 import type { Clock, Timer } from '../time/clock.js';
 
 /** Delay before the first report. Trackers and workers that start together find each other sooner. */
-const firstAfterMs = 3_000;
-const againAfterMs = 30_000;
+const firstLogDelayMs = 3_000;
+const logIntervalMs = 30_000;
 
-export interface TrackerSearchParts {
+export interface TrackerSearchDeps {
   log: Logger;
   clock: Clock;
   /** host:port of all candidates. */
@@ -19,21 +19,21 @@ export interface TrackerSearchParts {
  * every 30 s.
  */
 export class TrackerSearch {
-  readonly #parts: TrackerSearchParts;
+  readonly #deps: TrackerSearchDeps;
   /** The last failure of this search, by host:port. */
   readonly #failures = new Map<string, string>();
   /** Start of the search, in monotonic milliseconds. */
   #since = 0;
   #timer: Timer | undefined;
 
-  constructor(parts: TrackerSearchParts) {
-    this.#parts = parts;
+  constructor(deps: TrackerSearchDeps) {
+    this.#deps = deps;
   }
 
   /** Starts the search, because no tracker answers. */
   begin(): void {
-    this.#since = this.#parts.clock.monotonic();
-    this.#logAfter(firstAfterMs);
+    this.#since = this.#deps.clock.monotonic();
+    this.#logAfter(firstLogDelayMs);
   }
 
   failed(address: string, why: string): void {
@@ -48,16 +48,16 @@ export class TrackerSearch {
 
   /** The tried addresses with their failures, and the state of the registry. */
   get tried(): string[] {
-    const { candidates, registry } = this.#parts;
-    const said = registry();
+    const { candidates, registry } = this.#deps;
+    const registryStatus = registry();
     return [
       ...candidates().map((address) => `${address}: ${this.#failures.get(address) ?? 'not tried yet'}`),
-      ...(said === undefined ? [] : [said]),
+      ...(registryStatus === undefined ? [] : [registryStatus]),
     ];
   }
 
   #logAfter(delayMs: number): void {
-    const { clock, log } = this.#parts;
+    const { clock, log } = this.#deps;
     this.#timer = clock.after(
       delayMs,
       () => {
@@ -66,7 +66,7 @@ export class TrackerSearch {
           forMs: Math.round(clock.monotonic() - this.#since),
           what: 'no JobTracker answers; start one, or name the right addresses',
         });
-        this.#logAfter(againAfterMs);
+        this.#logAfter(logIntervalMs);
       },
       { unref: true },
     );

@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { noRoomFor, recogniseFullDisk } from './why-full.js';
+import { noSpaceReason, recogniseFullDisk } from './why-full.js';
 
 /** A failed write as Node throws it. */
 function failedWrite(name: keyof typeof constants.errno, code: string): Error {
@@ -10,10 +10,10 @@ function failedWrite(name: keyof typeof constants.errno, code: string): Error {
 }
 
 it('recognises a full disk, an exhausted quota and a limit of the file size', () => {
-  expect(noRoomFor(failedWrite('ENOSPC', 'ENOSPC'))).toContain('full');
-  expect(noRoomFor(failedWrite('EDQUOT', 'Unknown system error -122'))).toContain('quota');
-  expect(noRoomFor(failedWrite('EFBIG', 'EFBIG'))).toContain('ulimit');
-  expect(noRoomFor(failedWrite('EIO', 'EIO'))).toBeUndefined();
+  expect(noSpaceReason(failedWrite('ENOSPC', 'ENOSPC'))).toContain('full');
+  expect(noSpaceReason(failedWrite('EDQUOT', 'Unknown system error -122'))).toContain('quota');
+  expect(noSpaceReason(failedWrite('EFBIG', 'EFBIG'))).toContain('ulimit');
+  expect(noSpaceReason(failedWrite('EIO', 'EIO'))).toBeUndefined();
 });
 
 it('keeps the error as it is when the disk has room, and leaves no file behind', () => {

@@ -8,7 +8,7 @@ import { dirname, join, resolve } from 'node:path';
  */
 export function whyNotWritable(folder: string, isOurs: (name: string) => boolean = () => true): string | undefined {
   try {
-    return lookFor(folder, isOurs);
+    return findUnwritable(folder, isOurs);
   } catch (error) {
     // Another process has removed the folder since this one found it.
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
@@ -16,7 +16,7 @@ export function whyNotWritable(folder: string, isOurs: (name: string) => boolean
   }
 }
 
-function lookFor(folder: string, isOurs: (name: string) => boolean): string | undefined {
+function findUnwritable(folder: string, isOurs: (name: string) => boolean): string | undefined {
   const wanted = resolve(folder);
   let place = wanted;
   while (!existsSync(place) && place !== dirname(place)) place = dirname(place);
@@ -46,13 +46,13 @@ function describe(path: string, folder: string, error: unknown): string {
   const { code, message } = error as NodeJS.ErrnoException;
   if (code === 'EROFS') return `${path} is on a read-only file system; choose another data folder`;
   if (code !== 'EACCES' && code !== 'EPERM') return `${message}; choose another data folder`;
-  const me = thisUser();
+  const user = currentUser();
   const owner = statSync(path, { throwIfNoEntry: false })?.uid;
-  const whose = owner === 0 ? 'root' : `user ${owner ?? 'unknown'}`;
-  return `${path} belongs to ${whose}, and this process runs as ${me}, who may not write to it; run \`chown -R ${me} ${folder}\` as root, or choose another data folder`;
+  const ownerName = owner === 0 ? 'root' : `user ${owner ?? 'unknown'}`;
+  return `${path} belongs to ${ownerName}, and this process runs as ${user}, who may not write to it; run \`chown -R ${user} ${folder}\` as root, or choose another data folder`;
 }
 
-function thisUser(): string {
+function currentUser(): string {
   try {
     return userInfo().username;
   } catch {

@@ -10,9 +10,9 @@ const never = (): void => {
 
 describe('toGrpcStatus', () => {
   it('carries code, reason and owner', () => {
-    const told = toGrpcStatus(new LtsError('NOT_OWNER', 'not here', { owner: '127.0.0.1:1' }), never);
-    expect(told).toMatchObject({ code: status.UNAVAILABLE, details: 'not here' });
-    expect(fromGrpcError({ ...told, message: '' })).toMatchObject({ reason: 'NOT_OWNER', owner: '127.0.0.1:1' });
+    const sent = toGrpcStatus(new LtsError('NOT_OWNER', 'not here', { owner: '127.0.0.1:1' }), never);
+    expect(sent).toMatchObject({ code: status.UNAVAILABLE, details: 'not here' });
+    expect(fromGrpcError({ ...sent, message: '' })).toMatchObject({ reason: 'NOT_OWNER', owner: '127.0.0.1:1' });
   });
 
   it('says that an older server does not know a call', () => {
@@ -27,8 +27,8 @@ describe('toGrpcStatus', () => {
   it('never sends the text of an unknown error', () => {
     const seen: unknown[] = [];
     const cause = new Error('password in here');
-    const told = toGrpcStatus(cause, (error, id) => seen.push(error, id));
-    expect(told.details).toBe(`internal error, correlation id ${String(seen[1])}`);
+    const sent = toGrpcStatus(cause, (error, id) => seen.push(error, id));
+    expect(sent.details).toBe(`internal error, correlation id ${String(seen[1])}`);
     expect(seen[0]).toBe(cause);
   });
 

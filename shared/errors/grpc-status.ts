@@ -34,17 +34,17 @@ export function toGrpcStatus(error: unknown, onUnknown: (error: unknown, correla
     onUnknown(known.cause ?? known, correlationId);
     details = `internal error, correlation id ${correlationId}`;
   }
-  return { code: reasons[known.reason].code, details: sendable(details), metadata };
+  return { code: reasons[known.reason].code, details: toStatusDetails(details), metadata };
 }
 
 /**
  * Maximum length of the details. Longer texts would not fit into the trailers, and the caller would get none at all.
  */
-const longestDetails = 1_024;
+const maxDetailsLength = 1_024;
 
 /** Truncates a text and replaces lone surrogates, which cannot be encoded. */
-function sendable(text: string): string {
-  const cut = text.length <= longestDetails ? text : `${text.slice(0, longestDetails)}…`;
+function toStatusDetails(text: string): string {
+  const cut = text.length <= maxDetailsLength ? text : `${text.slice(0, maxDetailsLength)}…`;
   return cut.replaceAll(/[\uD800-\uDBFF](?![\uDC00-\uDFFF])|(?<![\uD800-\uDBFF])[\uDC00-\uDFFF]/g, '\uFFFD');
 }
 

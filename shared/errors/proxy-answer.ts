@@ -3,7 +3,7 @@ import { LtsError } from './lts-error.js';
 
 const httpStatus = /^Received HTTP status code (\d{3})/;
 /** The messages with which gRPC servers and proxies refuse a message above their size limit. */
-const tooLarge = /larger than max|(?:payload|entity|content) too large/i;
+const tooLargePattern = /larger than max|(?:payload|entity|content) too large/i;
 
 /**
  * Returns the error for an answer from a proxy or the gRPC server itself instead of the service. Undefined for other
@@ -12,11 +12,11 @@ const tooLarge = /larger than max|(?:payload|entity|content) too large/i;
 export function proxyAnswer(error: Partial<ServiceError>, address: string, advice: string): LtsError | undefined {
   const { details = '' } = error;
   const http = httpStatus.exec(details)?.[1];
-  if (http === '413' || tooLarge.test(details)) {
-    const said = http === undefined ? `"${details}"` : 'HTTP status 413 of a proxy';
+  if (http === '413' || tooLargePattern.test(details)) {
+    const answerText = http === undefined ? `"${details}"` : 'HTTP status 413 of a proxy';
     return new LtsError(
       'INVALID_ARGUMENT',
-      `${address} refuses calls of this size (${said}); send less in the payload and ext_params, or raise the limit there, ` +
+      `${address} refuses calls of this size (${answerText}); send less in the payload and ext_params, or raise the limit there, ` +
         'which nginx calls client_max_body_size',
       { cause: error },
     );

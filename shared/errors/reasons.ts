@@ -126,7 +126,7 @@ export const reasons = {
 /** Stable reason of an error. docs/reference/errors.md lists all. */
 export type Reason = keyof typeof reasons;
 
-const passingCodes = new Set([
+const transientCodes = new Set([
   status.UNAVAILABLE,
   status.DEADLINE_EXCEEDED,
   status.RESOURCE_EXHAUSTED,
@@ -135,5 +135,5 @@ const passingCodes = new Set([
 
 /** Whether the same request can succeed later. */
 export function mayRepeat(reason: string): boolean {
-  return reason === 'STALE_EPOCH' || (reason in reasons && passingCodes.has(reasons[reason as Reason].code));
+  return reason === 'STALE_EPOCH' || (reason in reasons && transientCodes.has(reasons[reason as Reason].code));
 }

@@ -29,7 +29,7 @@ const schema = `
 `;
 
 /** Whether the error means that the file itself is damaged. */
-export function isDamage(error: unknown): boolean {
+export function isCorruptionError(error: unknown): boolean {
   return (
     error instanceof Database.SqliteError && (error.code.startsWith('SQLITE_CORRUPT') || error.code === 'SQLITE_NOTADB')
   );
@@ -39,12 +39,12 @@ export function isDamage(error: unknown): boolean {
 export function openEntries(folder: string, incarnation: string, log: Logger): Database.Database {
   const path = join(folder, 'entries.db');
   try {
-    return openSound(path);
+    return openVerified(path);
   } catch (error) {
-    if (!isDamage(error)) throw toStoreError(error, path);
+    if (!isCorruptionError(error)) throw toStoreError(error, path);
     setAside(path, incarnation, error, log);
     try {
-      return openSound(path);
+      return openVerified(path);
     } catch (again) {
       throw toStoreError(again, path);
     }
@@ -78,7 +78,7 @@ export function toStoreError(thrown: unknown, path: string): LtsError {
   return new LtsError('STORE_FAILED', `the FailStore ${path} failed: ${messageOf(error)}`, { cause: error });
 }
 
-function openSound(path: string): Database.Database {
+function openVerified(path: string): Database.Database {
   const database = new Database(path, { timeout: 1_000 });
   try {
     setPragmas(database, path);

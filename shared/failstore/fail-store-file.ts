@@ -3,7 +3,7 @@ import type Database from 'better-sqlite3';
 import { LtsError } from '../errors/lts-error.js';
 import type { Logger } from '../log/logger.js';
 import type { Clock } from '../time/clock.js';
-import { isDamage, openEntries, setAside, toStoreError } from './entries-db.js';
+import { isCorruptionError, openEntries, setAside, toStoreError } from './entries-db.js';
 import type { EntryInfo, EntryTry, FailStoreCounts, ListOptions, NewEntry, StoredEntry } from './entry.js';
 
 /** Approximate cost of an entry besides its body: row and indexes. */
@@ -122,17 +122,17 @@ export class FailStoreFile {
     });
   }
 
-  noteTry(id: string, error: string, dead: boolean): void {
-    this.noteTries([{ id, error, dead }]);
+  recordTry(id: string, error: string, dead: boolean): void {
+    this.recordTries([{ id, error, dead }]);
   }
 
-  noteTries(tries: readonly EntryTry[]): void {
+  recordTries(tries: readonly EntryTry[]): void {
     this.#change((counts) => {
-      const note = this.#prepare('UPDATE entries SET tries = tries + 1, last_error = ? WHERE id = ?');
-      const bury = this.#prepare('UPDATE entries SET dead = 1 WHERE id = ? AND dead = 0');
+      const countTry = this.#prepare('UPDATE entries SET tries = tries + 1, last_error = ? WHERE id = ?');
+      const markDead = this.#prepare('UPDATE entries SET dead = 1 WHERE id = ? AND dead = 0');
       for (const { id, error, dead } of tries) {
-        note.run(error.slice(0, maxErrorChars), id);
-        if (dead) counts.dead += bury.run(id).changes;
+        countTry.run(error.slice(0, maxErrorChars), id);
+        if (dead) counts.dead += markDead.run(id).changes;
       }
     });
   }
@@ -169,7 +169,7 @@ export class FailStoreFile {
   }
 
   /** Adds ended incarnations from a folder that is merged into this one. */
-  notePredecessors(incarnations: readonly string[]): void {
+  recordPredecessors(incarnations: readonly string[]): void {
     this.#change(() => this.#remember(incarnations));
     this.#predecessors = this.#readPredecessors();
   }
@@ -232,7 +232,7 @@ export class FailStoreFile {
     try {
       return work();
     } catch (error) {
-      if (!isDamage(error)) throw toStoreError(error, path);
+      if (!isCorruptionError(error)) throw toStoreError(error, path);
       this.#database.close();
       this.#statements.clear();
       setAside(path, this.#options.incarnation, error, this.#options.log);

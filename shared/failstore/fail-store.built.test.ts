@@ -106,7 +106,7 @@ describe('entries', () => {
     const store = open();
     store.put([entry('a'), entry('b'), entry('c')]);
     store.put([entry('a')]);
-    store.noteTry('b', 'refused', true);
+    store.recordTry('b', 'refused', true);
     store.remove(['c', 'unknown']);
     const counts = { entries: 2, dead: 1, bytes: 2 * (4 + 300) };
     expect(store.counts).toEqual(counts);
@@ -126,8 +126,8 @@ describe('entries', () => {
   it('are listed first when dead, block no key, and are sent again when revived or stored again', () => {
     const store = open();
     store.put([entry('a'), entry('b'), entry('c')]);
-    store.noteTry('b', 'not yet', false);
-    store.noteTry('b', 'bad field', true);
+    store.recordTry('b', 'not yet', false);
+    store.recordTry('b', 'bad field', true);
     expect(ids(store.pending(0, 10))).toEqual(['a', 'c']);
     expect(store.hasKey('b')).toBe(false);
     expect(store.hasKey('a')).toBe(true);
@@ -137,10 +137,10 @@ describe('entries', () => {
     ]);
     expect(store.revive(['a', 'b'])).toBe(1);
     expect(store.hasKey('b')).toBe(true);
-    store.noteTry('b', 'again', true);
+    store.recordTry('b', 'again', true);
     store.put([entry('b')]);
     expect(store.counts).toMatchObject({ entries: 3, dead: 0 });
-    store.noteTry('c', 'no', true);
+    store.recordTry('c', 'no', true);
     expect(store.revive('all')).toBe(1);
     expect(ids(store.pending(0, 10))).toEqual(['a', 'c', 'b']);
   });
@@ -218,7 +218,7 @@ describe('the owner', () => {
     const third = open();
     expect(new Set([first.folder, second.folder, third.folder]).size).toBe(3);
     second.put([entry('b')]);
-    second.noteTry('b', 'refused', true);
+    second.recordTry('b', 'refused', true);
     second.close();
     expect(takeOver(first)).toBe(1);
     expect(first.list({ limit: 10 })).toMatchObject([{ id: 'b', dead: true, lastError: 'refused' }]);

@@ -8,7 +8,7 @@ import { FailStoreFile, type FailStoreFileOptions } from './fail-store-file.js';
 import { type FolderIdentity, readIdentity, sameNames, type StoreScope, writeIdentity } from './folder-identity.js';
 import { requireLocalDisk } from './local-disk.js';
 import { type OwnerLock, requireWritable, takeOwnerLock } from './owner-lock.js';
-import { TakeOver, type TakeOverPlace, type TakeOverStep } from './take-over.js';
+import { TakeOver, type TakeOverLocation, type TakeOverStep } from './take-over.js';
 
 /*
  * The FailStore: a queue on the local disk for entries that could not be sent.
@@ -51,9 +51,9 @@ export interface FailStore {
   get(id: string): StoredEntry | undefined;
   /** Removes delivered entries. */
   remove(ids: readonly string[]): void;
-  noteTry(id: string, error: string, dead: boolean): void;
-  /** Like noteTry, for several entries in one transaction. */
-  noteTries(tries: readonly EntryTry[]): void;
+  recordTry(id: string, error: string, dead: boolean): void;
+  /** Like recordTry, for several entries in one transaction. */
+  recordTries(tries: readonly EntryTry[]): void;
   /** Lists entries: dead ones first, then oldest first. */
   list(options: ListOptions): EntryInfo[];
   /** Makes these dead entries, or all dead ones, pending again. Returns their number. */
@@ -108,7 +108,7 @@ export function openFailStore(options: FailStoreOptions): FailStore {
       continue;
     }
     try {
-      if (scope !== undefined) introduce(folder, { ...scope, nodeId }, log);
+      if (scope !== undefined) tryWriteIdentity(folder, { ...scope, nodeId }, log);
       const file = { incarnation, maxBytes: options.maxBytes, log, clock: options.clock ?? systemClock };
       return new OwnedFailStore(lock, file, { dir, name, own: folder, scope, log });
     } catch (error) {
@@ -126,7 +126,7 @@ class OwnedFailStore extends FailStoreFile implements FailStore {
   readonly #lock: OwnerLock;
   readonly #takeOver: TakeOver;
 
-  constructor(lock: OwnerLock, file: FailStoreFileOptions, place: TakeOverPlace) {
+  constructor(lock: OwnerLock, file: FailStoreFileOptions, place: TakeOverLocation) {
     super(place.own, file);
     this.#lock = lock;
     this.#takeOver = new TakeOver(this, place);
@@ -146,7 +146,7 @@ class OwnedFailStore extends FailStoreFile implements FailStore {
 }
 
 /** Writes the identity file. Without it neighbours ignore this folder, which is no reason to fail the start. */
-function introduce(folder: string, identity: FolderIdentity, log: Logger): void {
+function tryWriteIdentity(folder: string, identity: FolderIdentity, log: Logger): void {
   try {
     writeIdentity(folder, identity);
   } catch (error) {

@@ -8,7 +8,7 @@ import { silentLogger } from '../log/logger.js';
 import { openFailStore } from './fail-store.js';
 import { takeOwnerLock } from './owner-lock.js';
 
-const looks = ['mkdirSync', 'existsSync', 'statSync', 'accessSync', 'readdirSync', 'statfsSync'] as const;
+const fsCalls = ['mkdirSync', 'existsSync', 'statSync', 'accessSync', 'readdirSync', 'statfsSync'] as const;
 
 afterEach(() => {
   vi.restoreAllMocks();
@@ -16,9 +16,9 @@ afterEach(() => {
 });
 
 /** Calls back after each read of the file system, except those that the callback makes. */
-function afterEachLook(callback: () => void): void {
+function afterEachFsCall(callback: () => void): void {
   let busy = false;
-  for (const name of looks) {
+  for (const name of fsCalls) {
     const real = fs[name] as (...all: unknown[]) => unknown;
     vi.spyOn(fs, name).mockImplementation(((...all: unknown[]) => {
       try {
@@ -41,10 +41,10 @@ it('opens a FailStore although another process removes its empty folder at any m
   let removed = true;
   for (; removed; moment++) {
     removed = false;
-    let look = 0;
-    afterEachLook(() => {
+    let callCount = 0;
+    afterEachFsCall(() => {
       const folder = join(dir, `${moment}`);
-      if (removed || look++ < moment || !fs.existsSync(folder)) return;
+      if (removed || callCount++ < moment || !fs.existsSync(folder)) return;
       const lock = takeOwnerLock(folder);
       if (lock === undefined) return;
       rmSync(folder, { recursive: true });

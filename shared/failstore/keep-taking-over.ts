@@ -2,10 +2,10 @@ import type { Clock, Timer } from '../time/clock.js';
 import type { FailStore } from './fail-store.js';
 
 /** Delay of the first poll in milliseconds. Later ones follow at the interval below. */
-const firstMs = 1_000;
-const everyMs = 10_000;
+const firstPollDelayMs = 1_000;
+const pollIntervalMs = 10_000;
 /** Pause between two steps, so that other work can run. */
-const stepMs = 5;
+const stepPauseMs = 5;
 
 /**
  * Takes over the entries of dead processes until it is closed. Calls `moved` when there are new predecessors, or new
@@ -16,12 +16,12 @@ export function keepTakingOver(store: FailStore, clock: Clock, moved: (afterSeq:
   const step = (): void => {
     const { predecessors } = store;
     const { moved: count, afterSeq, more } = store.takeOver();
-    arm(more ? stepMs : everyMs);
+    arm(more ? stepPauseMs : pollIntervalMs);
     if (count > 0 || store.predecessors !== predecessors) moved(afterSeq);
   };
   const arm = (delayMs: number): void => {
     timer = clock.after(delayMs, step, { unref: true });
   };
-  arm(firstMs);
+  arm(firstPollDelayMs);
   return { close: () => timer.cancel() };
 }

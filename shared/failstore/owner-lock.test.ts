@@ -37,15 +37,15 @@ it('the owner lock is refused on a file that was deleted, whether or not it was 
   expect(takeOwnerLock(folder)).toBeUndefined();
 
   mkdirSync(folder);
-  let young: ReturnType<typeof takeOwnerLock>;
+  let newerLock: ReturnType<typeof takeOwnerLock>;
   betweenOpenAndLock(() => {
     rmSync(folder, { recursive: true });
     mkdirSync(folder);
-    young = takeOwnerLock(folder);
+    newerLock = takeOwnerLock(folder);
   });
   expect(takeOwnerLock(folder)).toBeUndefined();
-  expect(young).toBeDefined();
-  young?.release();
+  expect(newerLock).toBeDefined();
+  newerLock?.release();
   expect(takeOwnerLock(folder)).toBeDefined();
 });
 

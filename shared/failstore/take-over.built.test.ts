@@ -48,11 +48,11 @@ function open(nodeId: string, options: OpenOptions = {}): FailStore {
 }
 
 /** A logger that keeps what is told. */
-function told(): { log: Logger; lines: [string, Record<string, unknown>][] } {
+function recordingLogger(): { log: Logger; lines: [string, Record<string, unknown>][] } {
   const lines: [string, Record<string, unknown>][] = [];
-  const note = (event: string, fields: object = {}): void =>
+  const record = (event: string, fields: object = {}): void =>
     void lines.push([event, fields as Record<string, unknown>]);
-  return { lines, log: { ...silentLogger, info: note, warn: note, error: note } };
+  return { lines, log: { ...silentLogger, info: record, warn: record, error: record } };
 }
 
 function put(store: FailStore, ...ids: string[]): void {
@@ -126,10 +126,10 @@ class Owner {
 
 describe('a dead neighbour', () => {
   it('leaves its entries to others with their ids and their order, and its folder is deleted', () => {
-    const { log, lines } = told();
+    const { log, lines } = recordingLogger();
     const dead = open('dead');
     put(dead, ...numbered('a', 450));
-    dead.noteTry('a-7', 'refused', true);
+    dead.recordTry('a-7', 'refused', true);
     dead.close();
     const store = open('alive', { log });
     expect(store.counts.entries).toBe(0);
@@ -309,7 +309,7 @@ describe('what is not taken over', () => {
   });
 
   it('is an entry that does not fit: it waits until there is room, or for another process', () => {
-    const { log, lines } = told();
+    const { log, lines } = recordingLogger();
     const dead = open('dead');
     for (const id of numbered('a', 10)) dead.put([{ id, kind: 'SUBMIT', key: id, body: Buffer.alloc(700) }]);
     dead.close();
@@ -326,7 +326,7 @@ describe('what is not taken over', () => {
   });
 
   it('is a damaged store: it is renamed, logged and not tried again', () => {
-    const { log, lines } = told();
+    const { log, lines } = recordingLogger();
     const dead = open('dead');
     put(dead, 'a');
     dead.close();
@@ -345,7 +345,7 @@ describe('what is not taken over', () => {
   });
 
   it('is a store of a newer version: it is logged once and left as it is', () => {
-    const { log, lines } = told();
+    const { log, lines } = recordingLogger();
     const dead = open('dead');
     put(dead, 'a');
     dead.close();

@@ -11,7 +11,7 @@ import { requireLocalDisk } from './local-disk.js';
 import { type OwnerLock, takeOwnerLock } from './owner-lock.js';
 
 /** The location of the folders of dead processes. */
-export interface TakeOverPlace {
+export interface TakeOverLocation {
   dir: string;
   /** Folder name of the node. Its further processes have `<name>-<incarnation>`. */
   name: string;
@@ -23,14 +23,14 @@ export interface TakeOverPlace {
 }
 
 /** A dead process's folder: this node's own from another start, or a neighbour's. */
-interface Found {
+interface DeadFolder {
   folder: string;
   /** Node id of the neighbour. Empty for this node. */
   neighbour: string;
 }
 
 /** A folder that is being emptied; its lock is held until it is empty, or until no more of it fits. */
-interface Taking extends Found {
+interface LockedFolder extends DeadFolder {
   lock: OwnerLock;
   from: FailStoreFile;
   moved: number;
@@ -47,8 +47,8 @@ export interface TakeOverStep {
 }
 
 /** Maximum work of a step, because calls are synchronous and block other work. */
-const stepEntries = 200;
-const stepBytes = 1024 * 1024;
+const maxEntriesPerStep = 200;
+const maxBytesPerStep = 1024 * 1024;
 
 /**
  * Moves entries of dead processes into the store of a living one: those of its own node and, within a scope, of its
@@ -62,56 +62,61 @@ const stepBytes = 1024 * 1024;
  * process with room.
  */
 export class TakeOver {
-  readonly #into: FailStoreFile;
-  readonly #place: TakeOverPlace;
-  #found: Found[] = [];
-  #taking: Taking | undefined;
+  readonly #target: FailStoreFile;
+  readonly #location: TakeOverLocation;
+  #deadFolders: DeadFolder[] = [];
+  #lockedFolder: LockedFolder | undefined;
   /** Folders whose problem was logged. */
   readonly #logged = new Set<string>();
 
-  constructor(into: FailStoreFile, place: TakeOverPlace) {
-    this.#into = into;
-    this.#place = place;
+  constructor(into: FailStoreFile, place: TakeOverLocation) {
+    this.#target = into;
+    this.#location = place;
   }
 
   /** Does one bounded step of the takeover. With `neighbours`, it also starts on their folders. Never throws. */
   step(neighbours: boolean): TakeOverStep {
     let afterSeq = 0;
-    this.#guard(this.#place.dir, () => {
-      afterSeq = this.#into.lastSeq;
-      if (this.#taking === undefined && this.#found.length === 0) this.#found = this.#lookRound(neighbours);
+    this.#guard(this.#location.dir, () => {
+      afterSeq = this.#target.lastSeq;
+      if (this.#lockedFolder === undefined && this.#deadFolders.length === 0)
+        this.#deadFolders = this.#scanFolders(neighbours);
     });
-    while (this.#taking === undefined) {
-      const next = this.#found.shift();
+    while (this.#lockedFolder === undefined) {
+      const next = this.#deadFolders.shift();
       if (next === undefined) return { moved: 0, afterSeq, more: false };
       this.#guard(next.folder, () => this.#begin(next));
     }
-    const taking = this.#taking;
+    const taking = this.#lockedFolder;
     const before = taking.moved;
     this.#guard(taking.folder, () => this.#move(taking));
-    return { moved: taking.moved - before, afterSeq, more: this.#taking !== undefined || this.#found.length > 0 };
+    return {
+      moved: taking.moved - before,
+      afterSeq,
+      more: this.#lockedFolder !== undefined || this.#deadFolders.length > 0,
+    };
   }
 
   /** Releases a folder that is not empty yet. */
   close(): void {
-    this.#endTaking(false);
-    this.#found = [];
+    this.#releaseFolder(false);
+    this.#deadFolders = [];
   }
 
-  #lookRound(neighbours: boolean): Found[] {
-    const { dir, own } = this.#place;
+  #scanFolders(neighbours: boolean): DeadFolder[] {
+    const { dir, own } = this.#location;
     return readdirSync(dir, { withFileTypes: true })
       .filter(
         (each) => each.isDirectory() && join(dir, each.name) !== own && existsSync(join(dir, each.name, 'entries.db')),
       )
-      .flatMap(({ name }) => this.#judge(name) ?? [])
+      .flatMap(({ name }) => this.#classify(name) ?? [])
       .filter(({ neighbour }) => neighbours || neighbour === '')
       .toSorted((a, b) => (a.folder < b.folder ? -1 : 1));
   }
 
   /** Classifies a folder. Undefined if this process must not take it over. */
-  #judge(name: string): Found | undefined {
-    const { dir, name: node, scope } = this.#place;
+  #classify(name: string): DeadFolder | undefined {
+    const { dir, name: node, scope } = this.#location;
     const folder = join(dir, name);
     const identity = readIdentity(folder);
     const prefix = `${node}-`;
@@ -125,7 +130,7 @@ export class TakeOver {
       : undefined;
   }
 
-  #begin(found: Found): void {
+  #begin(found: DeadFolder): void {
     const { folder } = found;
     requireLocalDisk(folder);
     const lock = takeOwnerLock(folder);
@@ -133,25 +138,25 @@ export class TakeOver {
     try {
       // Another process may have emptied or claimed the folder since the scan.
       const still = existsSync(join(folder, 'entries.db'))
-        ? this.#judge(folder.slice(this.#place.dir.length + 1))
+        ? this.#classify(folder.slice(this.#location.dir.length + 1))
         : undefined;
       if (still === undefined) return lock.release();
       const from = new FailStoreFile(folder, {
         incarnation: '',
         maxBytes: 0,
-        log: this.#place.log,
+        log: this.#location.log,
         clock: systemClock,
       });
-      this.#taking = { ...still, lock, from, moved: 0 };
+      this.#lockedFolder = { ...still, lock, from, moved: 0 };
     } catch (error) {
       lock.release();
       throw error;
     }
   }
 
-  #move(taking: Taking): void {
+  #move(taking: LockedFolder): void {
     const { from, neighbour } = taking;
-    const pending = from.pending(0, stepEntries, stepBytes);
+    const pending = from.pending(0, maxEntriesPerStep, maxBytesPerStep);
     const batch =
       pending.length > 0 ? pending : from.list({ deadOnly: true, limit: 10 }).flatMap(({ id }) => from.get(id) ?? []);
     if (batch.length > 0) {
@@ -159,21 +164,21 @@ export class TakeOver {
         ...entry,
         origin: entry.origin === '' ? neighbour : entry.origin,
       }));
-      const fitting = named.slice(0, Math.max(this.#into.countFitting(named), 1));
-      this.#into.putAs(fitting);
+      const fitting = named.slice(0, Math.max(this.#target.countFitting(named), 1));
+      this.#target.putAs(fitting);
       from.remove(fitting.map(({ id }) => id));
       taking.moved += fitting.length;
     }
     if (from.counts.entries > 0) return;
     // Records the predecessors only now, because naming an ended incarnation means having all of its results.
-    this.#into.notePredecessors(from.predecessors);
-    this.#endTaking(true);
+    this.#target.recordPredecessors(from.predecessors);
+    this.#releaseFolder(true);
   }
 
-  #endTaking(empty: boolean): void {
-    const taking = this.#taking;
+  #releaseFolder(empty: boolean): void {
+    const taking = this.#lockedFolder;
     if (taking === undefined) return;
-    this.#taking = undefined;
+    this.#lockedFolder = undefined;
     const { lock, from, folder, neighbour, moved } = taking;
     try {
       from.closeFile();
@@ -182,7 +187,7 @@ export class TakeOver {
       lock.release();
     }
     if (moved > 0)
-      this.#place.log.info('failstore.taken_over', {
+      this.#location.log.info('failstore.taken_over', {
         folder,
         from: neighbour === '' ? 'an earlier process of this node' : neighbour,
         entries: moved,
@@ -197,11 +202,11 @@ export class TakeOver {
       work();
     } catch (error) {
       const known = toLtsError(error);
-      this.#endTaking(false);
-      if (known.reason === 'FAIL_STORE_FULL') this.#found = [];
+      this.#releaseFolder(false);
+      if (known.reason === 'FAIL_STORE_FULL') this.#deadFolders = [];
       if (this.#logged.has(folder)) return;
       this.#logged.add(folder);
-      this.#place.log.warn('failstore.failed', {
+      this.#location.log.warn('failstore.failed', {
         what: 'the entries of a dead process could not be taken over; they stay in its folder',
         folder,
         reason: known.reason,
@@ -212,7 +217,7 @@ export class TakeOver {
 }
 
 /** The files of a store, in the order of deletion: after a kill, the rest is found again or is empty. */
-const ownFiles = [
+const storeFiles = [
   'entries.db-wal',
   'entries.db-shm',
   'owner.lock-journal',
@@ -224,7 +229,7 @@ const ownFiles = [
 
 /** Removes an emptied folder, whose lock is held. A file that was set aside stays, together with the folder. */
 function removeFolder(folder: string): void {
-  for (const name of ownFiles) rmSync(join(folder, name), { force: true });
+  for (const name of storeFiles) rmSync(join(folder, name), { force: true });
   try {
     rmdirSync(folder);
   } catch {

@@ -1,6 +1,6 @@
 import { type ChannelCredentials, type ChannelOptions, Client, credentials } from '@grpc/grpc-js';
 import { channelAccess, serverName, tlsOnly } from '../access/access.js';
-import { clientOptions, ownConnection } from './options.js';
+import { clientOptions, ownConnectionOptions } from './options.js';
 
 type ClientClass<C> = new (address: string, channel: ChannelCredentials, options: ChannelOptions) => C;
 
@@ -27,7 +27,7 @@ export function openClient<C>(service: ClientClass<C>, address: string, access?:
 /** Opens a client for a stream that stays open, on a connection of its own. */
 export function openStreamClient<C>(service: ClientClass<C>, address: string, access?: string, agent?: string): C {
   return new service(address, credentialsOf(access), {
-    ...ownConnection,
+    ...ownConnectionOptions,
     ...serverCheck(access),
     ...agentOption(agent),
   });
@@ -39,9 +39,9 @@ export function openStreamClient<C>(service: ClientClass<C>, address: string, ac
  *
  * @param access folder with the authorities that are trusted. Undefined means plain text
  */
-export function openPassingClient(address: string, access?: string): Client {
+export function openForwardingClient(address: string, access?: string): Client {
   const channel = access === undefined ? insecure : tlsOnly(access);
-  return new Client(address, channel, { ...ownConnection, ...serverCheck(access) });
+  return new Client(address, channel, { ...ownConnectionOptions, ...serverCheck(access) });
 }
 
 function credentialsOf(access: string | undefined): ChannelCredentials {

@@ -73,7 +73,10 @@ function definitionOf(service: protobuf.Service, hot: typeof hotCodecs): Service
         requestStream,
         responseStream: method.responseStream === true,
         requestSerialize: writerOf(request, hot[request.name]),
-        requestDeserialize: readGently(notingUnknown(request, readerOf(request, hot[request.name])), requestStream),
+        requestDeserialize: readOrMarkUnreadable(
+          recordingUnknown(request, readerOf(request, hot[request.name])),
+          requestStream,
+        ),
         responseSerialize: writerOf(response, hot[response.name]),
         responseDeserialize: readerOf(response, hot[response.name]),
       };
@@ -97,7 +100,7 @@ export function unknownJobField(request: object): string | undefined {
   return unknownFields.get(request);
 }
 
-function notingUnknown(type: protobuf.Type, read: (bytes: Buffer) => object): (bytes: Buffer) => object {
+function recordingUnknown(type: protobuf.Type, read: (bytes: Buffer) => object): (bytes: Buffer) => object {
   const job = type.fieldsArray.find(({ resolvedType, repeated }) => resolvedType?.name === 'Job' && !repeated);
   if (job === undefined) return read;
   const holder = new protobuf.Type('Holder').add(new protobuf.Field('job', job.id, 'bytes'));
@@ -112,7 +115,7 @@ function notingUnknown(type: protobuf.Type, read: (bytes: Buffer) => object): (b
  * Wraps a decoder so that unreadable bytes reach the handler. The library would answer them with INTERNAL and no
  * reason.
  */
-function readGently(read: (bytes: Buffer) => object, isStream: boolean): (bytes: Buffer) => object {
+function readOrMarkUnreadable(read: (bytes: Buffer) => object, isStream: boolean): (bytes: Buffer) => object {
   return (bytes) => {
     try {
       return read(bytes);

@@ -1,7 +1,7 @@
 import type { sendUnaryData, ServerDuplexStream, ServerUnaryCall, ServerWritableStream } from '@grpc/grpc-js';
 import { toGrpcStatus } from '../errors/grpc-status.js';
 import type { CallerLimits } from '../access/caller-limits.js';
-import { type Caller, noteCaller } from '../access/caller.js';
+import { type Caller, recordCaller } from '../access/caller.js';
 import { jobsIn } from '../access/call-records.js';
 import { type GroupGuard, onStreamRefused } from '../access/group-guard.js';
 import { rpcAt } from '../access/rpc-table.js';
@@ -56,7 +56,7 @@ export interface CallRules {
 }
 
 /** Interval between checks of the token of an open stream. */
-const streamCheckMs = 20_000;
+const streamCheckIntervalMs = 20_000;
 
 /** Handlers whose unknown errors go to this log. Every call to a server of LTS is authorised here. */
 export function createHandlers(log: Logger, rules: CallRules = {}): Handlers {
@@ -72,9 +72,9 @@ export function createHandlers(log: Logger, rules: CallRules = {}): Handlers {
       try {
         requireReadable(request);
         if (caller !== undefined && authorize !== undefined) {
-          noteCaller(call, caller);
+          recordCaller(call, caller);
           onStreamRefused(call, (error) => refused?.(call, error));
-          checkAgain(call, authorize, refuse);
+          recheckToken(call, authorize, refuse);
           if (limits !== undefined && isLimited(caller)) onEnd(call, limits.begin(caller.name, 'streams'));
         }
         begin(call);
@@ -122,7 +122,7 @@ async function answer<Req, Res>(
     const authorized = authorize?.(call);
     const caller = authorized instanceof Promise ? await authorized : authorized;
     requireReadable(call.request);
-    if (caller !== undefined) noteCaller(call, caller);
+    if (caller !== undefined) recordCaller(call, caller);
     leave = beginLimited(limits, caller, call);
     if (caller === undefined || guard === undefined) return await observed(call.request);
     const allowed = (request: Req): Promise<Res> | Res => {
@@ -162,8 +162,8 @@ interface StreamEvents {
 }
 
 /** Ends a stream whose token has expired or was revoked. */
-function checkAgain(call: IncomingCall & StreamEvents, authorize: Authorize, refuse: (error: unknown) => void): void {
-  const timer = every(systemClock, streamCheckMs, () => {
+function recheckToken(call: IncomingCall & StreamEvents, authorize: Authorize, refuse: (error: unknown) => void): void {
+  const timer = every(systemClock, streamCheckIntervalMs, () => {
     void new Promise((resolve) => resolve(authorize(call))).catch(refuse);
   });
   onEnd(call, () => timer.cancel());

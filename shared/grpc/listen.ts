@@ -20,7 +20,7 @@ export function isLoopback(host: string): boolean {
 }
 
 /** Translates the system's error to plain words. */
-function whyNot(message: string): string {
+function describeListenError(message: string): string {
   if (message.includes('EADDRINUSE')) return 'another process listens there';
   if (message.includes('EADDRNOTAVAIL')) return 'this machine does not have that address';
   if (message.includes('EACCES')) return 'this user has no right to that port';
@@ -33,7 +33,7 @@ function targetOf(host: string, port: number): string {
 
 /** The error for an address on which a server cannot listen. */
 export function cannotListen(host: string, port: number, error: Error): LtsError {
-  const what = `cannot listen on ${targetOf(host, port)}: ${whyNot(error.message)}`;
+  const what = `cannot listen on ${targetOf(host, port)}: ${describeListenError(error.message)}`;
   return new LtsError('CONFIG_INVALID', `${what}; choose another address`, { cause: error });
 }
 

@@ -38,7 +38,7 @@ export const clientOptions: ChannelOptions = {
  * Client options for a long-lived stream on its own connection. A hung connection is closed with its stream, and many
  * streams of one process do not hit the server's limit per connection.
  */
-export const ownConnection: ChannelOptions = { ...clientOptions, 'grpc.use_local_subchannel_pool': 1 };
+export const ownConnectionOptions: ChannelOptions = { ...clientOptions, 'grpc.use_local_subchannel_pool': 1 };
 
 /** Timeout for the first frame of a stream, in milliseconds. Then the stream is closed. */
-export const helloWithinMs = 10_000;
+export const helloTimeoutMs = 10_000;

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import type { SecureContext } from 'node:tls';
 import { ChannelCredentials, Client, credentials, type experimental } from '@grpc/grpc-js';
 import { formatAddress } from '../config/kinds.js';
-import { ownConnection } from './options.js';
+import { ownConnectionOptions } from './options.js';
 
 /** An external server whose name is already resolved. */
 export interface OutsideServer {
@@ -26,7 +26,7 @@ export function openOutsideClient({ host, port, peer, tunnel, plainText, tls }: 
   const secure = (): ChannelCredentials => (tls ? credentials.createFromSecureContext(tls) : credentials.createSsl());
   const own = plainText ? credentials.createInsecure() : secure();
   return new Client(`${isV6 ? 'ipv6' : 'ipv4'}:${places.join(',')}`, tunnel ? new Tunnelled(own, tunnel) : own, {
-    ...ownConnection,
+    ...ownConnectionOptions,
     'grpc.default_authority': formatAddress({ host, port }),
     ...(plainText ? {} : { 'grpc.ssl_target_name_override': host }),
   });

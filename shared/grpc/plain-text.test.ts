@@ -21,7 +21,7 @@ import type { GetInstanceRequest__Output } from './generated/lts/v1/GetInstanceR
 import type { GetInstanceResponse } from './generated/lts/v1/GetInstanceResponse.js';
 import { createHandlers, type IncomingCall } from './handlers.js';
 import { createServer, listen, shutDown } from './listen.js';
-import { helloWithinMs } from './options.js';
+import { helloTimeoutMs } from './options.js';
 import { exceptPlainText, listenForBoth } from './plain-text.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-plain-text-'));
@@ -82,7 +82,7 @@ async function closed(text: string): Promise<void> {
   socket.resume();
   // The server has the connection after its next call.
   await call();
-  await clock.advance(helloWithinMs);
+  await clock.advance(helloTimeoutMs);
   await end;
 }
 

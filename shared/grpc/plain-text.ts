@@ -13,7 +13,7 @@ import type { Logger } from '../log/logger.js';
 import { type Clock, systemClock } from '../time/clock.js';
 import { every } from '../time/every.js';
 import type { Authorize } from './handlers.js';
-import { helloWithinMs } from './options.js';
+import { helloTimeoutMs } from './options.js';
 
 /*
  * A port that accepts plain text beside TLS, for the time in which the callers of a running cluster change from one to
@@ -22,14 +22,14 @@ import { helloWithinMs } from './options.js';
 
 /** The first byte of every TLS connection. HTTP/2 in plain text begins with "PRI". */
 const tlsHandshake = 0x16;
-const reportEveryMs = 60_000;
+const reportIntervalMs = 60_000;
 /** Maximum number of hosts in a line of the log. */
-const mostHosts = 20;
+const maxLoggedHosts = 20;
 
 /** Marks the metadata of plain-text calls. The mark is not in the metadata itself, which callers control. */
 const plainCalls = new WeakSet<Metadata>();
 
-const notePlainCalls: ServerInterceptor = (_method, call) =>
+const markPlainCalls: ServerInterceptor = (_method, call) =>
   new ServerInterceptingCall(call, {
     start: (next) =>
       next({
@@ -65,13 +65,13 @@ export async function listenForBoth(
   clock: Clock = systemClock,
 ): Promise<number> {
   const withoutTls = experimental.createServerCredentialsWithInterceptors(ServerCredentials.createInsecure(), [
-    notePlainCalls,
+    markPlainCalls,
   ]);
   const secure = server.createConnectionInjector(credentials);
   const plain = server.createConnectionInjector(withoutTls);
   const callers = new PlainCallers();
   const accept = (socket: Socket): void => {
-    const silent = clock.after(helloWithinMs, () => socket.destroy());
+    const silent = clock.after(helloTimeoutMs, () => socket.destroy());
     socket.on('error', () => socket.destroy());
     socket.once('close', () => silent.cancel());
     socket.once('data', (first: Buffer) => {
@@ -85,7 +85,7 @@ export async function listenForBoth(
     });
   };
   const opened = await openAll(host, port, accept);
-  const reports = every(clock, reportEveryMs, () => callers.report(log));
+  const reports = every(clock, reportIntervalMs, () => callers.report(log));
   closers.set(server, () => {
     reports.cancel();
     for (const each of opened.servers) each.close();
@@ -124,21 +124,24 @@ async function openAll(
 class PlainCallers {
   readonly #open = new Set<Socket>();
   /** Hosts whose connections have ended since the last report. */
-  readonly #left = new Set<string>();
+  readonly #disconnectedHosts = new Set<string>();
 
   add(socket: Socket): void {
     const host = socket.remoteAddress ?? 'unknown';
     this.#open.add(socket);
     socket.once('close', () => {
       this.#open.delete(socket);
-      if (this.#left.size < mostHosts) this.#left.add(host);
+      if (this.#disconnectedHosts.size < maxLoggedHosts) this.#disconnectedHosts.add(host);
     });
   }
 
   report(log: Logger): void {
-    const hosts = new Set([...this.#left, ...[...this.#open].map(({ remoteAddress }) => remoteAddress ?? 'unknown')]);
-    this.#left.clear();
+    const hosts = new Set([
+      ...this.#disconnectedHosts,
+      ...[...this.#open].map(({ remoteAddress }) => remoteAddress ?? 'unknown'),
+    ]);
+    this.#disconnectedHosts.clear();
     if (hosts.size > 0)
-      log.warn('access.plain_text', { connections: this.#open.size, hosts: [...hosts].slice(0, mostHosts) });
+      log.warn('access.plain_text', { connections: this.#open.size, hosts: [...hosts].slice(0, maxLoggedHosts) });
   }
 }

@@ -4,7 +4,7 @@ import { contract } from './contract.js';
 import type { Handlers } from './handlers.js';
 import type { ServiceName } from './methods.js';
 
-const same = (bytes: Buffer): Buffer => bytes;
+const passThrough = (bytes: Buffer): Buffer => bytes;
 
 /**
  * Answers every call of a service of another kind of node with UNSUPPORTED and the text of `where`, which names the
@@ -15,7 +15,7 @@ export function refuseService(server: Server, handlers: Handlers, name: ServiceN
     throw new LtsError('UNSUPPORTED', where());
   };
   const methods = Object.entries(contract[name].service);
-  const bytesOnly = { requestDeserialize: same, responseSerialize: same };
+  const bytesOnly = { requestDeserialize: passThrough, responseSerialize: passThrough };
   server.addService(
     Object.fromEntries(methods.map(([method, definition]) => [method, { ...definition, ...bytesOnly }])),
     Object.fromEntries(

@@ -18,7 +18,7 @@ import type { ReceivedOf } from './methods.js';
 import { requireAccepted } from './submit-refusal.js';
 
 /** Maximum concurrent batches of a stream. Further ones wait in the connection. */
-const mostAtOnce = 64;
+const maxConcurrentBatches = 64;
 
 type Batch = Raw<SubmitStreamRequest__Output>;
 type Call = ServerDuplexStream<Batch, SubmitStreamResponse>;
@@ -82,7 +82,7 @@ export class SubmitStreams {
     // Earlier headers would keep a proxy from answering an oversized first batch with 413.
     call.once('data', () => call.sendMetadata(new Metadata()));
     call.on('data', (batch: Batch) => {
-      if (++unanswered === mostAtOnce) call.pause();
+      if (++unanswered === maxConcurrentBatches) call.pause();
       const single = {
         request: batch,
         metadata: call.metadata,
@@ -90,7 +90,7 @@ export class SubmitStreams {
         getPeer: () => call.getPeer(),
       };
       handle(single as unknown as ServerUnaryCall<Batch, SubmitStreamResponse>, (error, reply) => {
-        if (unanswered-- === mostAtOnce) call.resume();
+        if (unanswered-- === maxConcurrentBatches) call.resume();
         // If the reply cannot be sent any more, the client sees an unknown outcome.
         if (!call.cancelled)
           call.write(error ? { number: batch.number, error: toSubmitError(error) } : (reply as SubmitStreamResponse));

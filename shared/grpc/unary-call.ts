@@ -13,7 +13,7 @@ export interface UnaryCall {
 
 type Answer = (error: Error | null, response?: unknown) => void;
 
-const same = (bytes: object): Buffer => bytes as Buffer;
+const passThrough = (bytes: object): Buffer => bytes as Buffer;
 
 /**
  * Starts a call on any client of a connection, since the path names the service.
@@ -27,7 +27,7 @@ export function startCall(
   answer: Answer,
 ): ClientUnaryCall {
   const { path, requestSerialize, responseDeserialize } = methodNamed(name, hasRawJobs ? rawContract : contract);
-  const [write, read] = Buffer.isBuffer(request) ? [same, same] : [requestSerialize, responseDeserialize];
+  const [write, read] = Buffer.isBuffer(request) ? [passThrough, passThrough] : [requestSerialize, responseDeserialize];
   return client.makeUnaryRequest(path, write, read, request, metadata?.clone() ?? new Metadata(), { deadline }, answer);
 }
 

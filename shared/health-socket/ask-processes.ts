@@ -27,18 +27,18 @@ export interface AskedProcess {
 /** Queries in parallel all processes of this host whose sockets are in this folder, each with the timeout. */
 export async function askProcesses(
   folder: string,
-  withinMs: number,
+  timeoutMs: number,
   clock: Clock = systemClock,
 ): Promise<AskedProcess[]> {
   const asked = namesIn(folder).flatMap((name) => {
-    const whose = parseSocketName(name);
-    return whose === undefined ? [] : [{ ...whose, name }];
+    const socketOwner = parseSocketName(name);
+    return socketOwner === undefined ? [] : [{ ...socketOwner, name }];
   });
   const answers = await Promise.all(
     asked.map(async ({ service, pid, name }) => ({
       service,
       pid,
-      answer: await askSocket(join(folder, name), withinMs, clock),
+      answer: await askSocket(join(folder, name), timeoutMs, clock),
     })),
   );
   return answers
@@ -47,7 +47,7 @@ export async function askProcesses(
 }
 
 /** Asks one socket. Never rejects. */
-export function askSocket(path: string, withinMs: number, clock: Clock = systemClock): Promise<ProcessAnswer> {
+export function askSocket(path: string, timeoutMs: number, clock: Clock = systemClock): Promise<ProcessAnswer> {
   return new Promise((resolve) => {
     let text = '';
     const socket = connect(path);
@@ -56,7 +56,7 @@ export function askSocket(path: string, withinMs: number, clock: Clock = systemC
       socket.destroy();
       resolve(answer);
     };
-    const timer = clock.after(withinMs, () => end({ kind: 'silent' }));
+    const timer = clock.after(timeoutMs, () => end({ kind: 'silent' }));
     socket.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
     socket.once('end', () => end(readAnswer(text)));
     socket.once('error', (error: NodeJS.ErrnoException) => end(fromError(error)));

@@ -37,10 +37,10 @@ export interface HealthSocket {
  * Paths of the sockets that this thread serves. Many workers in one process would otherwise keep each other busy with
  * probes.
  */
-const own = new Set<string>();
+const ownSockets = new Set<string>();
 
 /** Time after which a silent socket counts as that of a suspended process. It is not removed. */
-const staleWithinMs = 1_000;
+const staleProbeTimeoutMs = 1_000;
 
 /*
  * The health socket, by which `lts node check --self` checks a process on this host: a Unix socket in its data folder,
@@ -68,8 +68,8 @@ export function openHealthSocket({ dataDir, service, state, log }: HealthSocketO
     makeDataFolder(dataDir);
     folder = socketFolder(dataDir);
     mkdirSync(folder, { recursive: true });
-    own.add(join(folder, name));
-    server.once('listening', () => void appear(folder, mark, name).catch(failed));
+    ownSockets.add(join(folder, name));
+    server.once('listening', () => void publishSocket(folder, mark, name).catch(failed));
     server.listen(join(folder, mark));
   } catch (error) {
     failed(error);
@@ -77,20 +77,20 @@ export function openHealthSocket({ dataDir, service, state, log }: HealthSocketO
   return {
     close: () => {
       server.close();
-      own.delete(join(folder, name));
+      ownSockets.delete(join(folder, name));
       if (folder !== '') rmSync(join(folder, name), { force: true });
     },
   };
 }
 
-async function appear(folder: string, mark: string, name: string): Promise<void> {
+async function publishSocket(folder: string, mark: string, name: string): Promise<void> {
   renameSync(join(folder, mark), join(folder, name));
   const others = readdirSync(folder).flatMap((other) =>
-    other.endsWith('.sock') && !own.has(join(folder, other)) ? join(folder, other) : [],
+    other.endsWith('.sock') && !ownSockets.has(join(folder, other)) ? join(folder, other) : [],
   );
   await Promise.all(
     others.map(async (other) => {
-      const { kind } = await askSocket(other, staleWithinMs);
+      const { kind } = await askSocket(other, staleProbeTimeoutMs);
       if (kind === 'dead') rmSync(other, { force: true });
     }),
   );

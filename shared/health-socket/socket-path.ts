@@ -4,8 +4,8 @@ import { relative, resolve } from 'node:path';
 import { LtsError } from '../errors/lts-error.js';
 
 /** Maximum length in bytes of a socket path on every system (macOS: 104 with the terminator). */
-const longestPath = 103;
-const longestName = '/task-tracker.4194304.0123abcd.sock'.length;
+const maxPathBytes = 103;
+const maxNameLength = '/task-tracker.4194304.0123abcd.sock'.length;
 
 /** Marks the sockets of this host (in a container: of this container) in a folder that several may share. */
 function hostMark(): string {
@@ -16,12 +16,12 @@ function hostMark(): string {
 export function socketFolder(dataDir: string): string {
   const whole = resolve(dataDir, 'self');
   const fits = [whole, relative(process.cwd(), whole)].find(
-    (folder) => Buffer.byteLength(folder) + longestName <= longestPath,
+    (folder) => Buffer.byteLength(folder) + maxNameLength <= maxPathBytes,
   );
   if (fits !== undefined) return fits;
   throw new LtsError(
     'CONFIG_INVALID',
-    `data-dir: a socket in ${whole} has a longer path than the ${longestPath} bytes that systems allow; choose a shorter --data-dir`,
+    `data-dir: a socket in ${whole} has a longer path than the ${maxPathBytes} bytes that systems allow; choose a shorter --data-dir`,
   );
 }
 

@@ -1,7 +1,7 @@
 import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.js';
 import { isBareReference } from '../secrets/references.js';
 import { withJobs } from '../workflow/with-jobs.js';
-import { type FieldCheck, flag, formed, message, milliseconds, refuse, whole } from './field-checks.js';
+import { type FieldCheck, flag, matching, message, milliseconds, refuse, whole } from './field-checks.js';
 import { hiddenValue } from './hidden-value.js';
 
 /** The fields of built-in jobs, which need no user code, with the job type that each requires. */
@@ -14,8 +14,8 @@ export const builtInTypes = {
 
 export type BuiltInField = keyof typeof builtInTypes;
 
-const names = Object.keys(builtInTypes) as BuiltInField[];
-const mostScriptBytes = 256 * 1024;
+const builtInFieldNames = Object.keys(builtInTypes) as BuiltInField[];
+const maxScriptBytes = 256 * 1024;
 /** Names of headers and methods: a token of RFC 9110. */
 const tokenForm = /^[A-Za-z0-9!#$%&'*+.^_`|~-]+$/;
 const statusForm = /^[1-5]\d\d(-[1-5]\d\d)?( *, *[1-5]\d\d(-[1-5]\d\d)?)*$/;
@@ -25,28 +25,28 @@ export const builtInFields: Record<Exclude<BuiltInField, 'workflow'>, FieldCheck
   script: message({
     program: text(1_024),
     text: (value, field) =>
-      typeof value === 'string' && Buffer.byteLength(value) <= mostScriptBytes && !value.includes('\0')
+      typeof value === 'string' && Buffer.byteLength(value) <= maxScriptBytes && !value.includes('\0')
         ? value
         : refuse(field, value, 'give a text of at most 256 KiB without NUL'),
     arguments: argumentsCheck,
     environment: secrets(/^[^=\0]+$/, 'a name of 1 to 128 bytes without =', /\0/),
-    folder: formed(/^\/[^\0]{0,1023}$/, 'give an absolute path, such as /opt/jobs', true),
-    user: formed(/^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}$/, 'give the name of a user', true),
+    folder: matching(/^\/[^\0]{0,1023}$/, 'give an absolute path, such as /opt/jobs', true),
+    user: matching(/^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}$/, 'give the name of a user', true),
     encoding: encodingCheck,
   }),
   web_call: message({
     url: urlCheck,
-    method: formed(/^[A-Za-z]{1,20}$/, 'give a method such as GET or POST', true),
+    method: matching(/^[A-Za-z]{1,20}$/, 'give a method such as GET or POST', true),
     headers: secrets(tokenForm, 'the name of a header'),
-    expected_status: formed(statusForm, 'give status codes such as 200-299,404', true),
+    expected_status: matching(statusForm, 'give status codes such as 200-299,404', true),
     expected_text: text(1_024),
     max_redirects: whole(0, 10, ''),
     connect_timeout: milliseconds,
     response_timeout: milliseconds,
   }),
   grpc_call: message({
-    address: formed(/^(?:\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9._-]+):\d{1,5}$/, 'give host:port', true),
-    method: formed(/^[A-Za-z_][\w.]*\/[A-Za-z_]\w*$/, 'give package.Service/Method', true),
+    address: matching(/^(?:\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9._-]+):\d{1,5}$/, 'give host:port', true),
+    method: matching(/^[A-Za-z_][\w.]*\/[A-Za-z_]\w*$/, 'give package.Service/Method', true),
     metadata: secrets(/^[0-9a-z_.-]+$/, 'a name of 0-9 a-z _ . -'),
     plain_text: flag,
     connect_timeout: milliseconds,
@@ -56,7 +56,7 @@ export const builtInFields: Record<Exclude<BuiltInField, 'workflow'>, FieldCheck
 
 /** Sets the type of a built-in job, unless it has one. */
 export function withBuiltInType(job: Job): void {
-  const name = names.find((each) => job[each]);
+  const name = builtInFieldNames.find((each) => job[each]);
   if (name !== undefined && !job.type) job.type = builtInTypes[name];
 }
 
@@ -64,7 +64,7 @@ export function withBuiltInType(job: Job): void {
 export function checkBuiltIn(job: Job | Job__Output): void {
   // Fast path: this runs for every job, and few are built-in.
   if (!job.script && !job.web_call && !job.grpc_call && !job.workflow) return refuseBareType(job.type ?? '');
-  const [name = 'script', other] = names.filter((each) => job[each]);
+  const [name = 'script', other] = builtInFieldNames.filter((each) => job[each]);
   if (other !== undefined) refuse(other, job[other], `the job has ${name}, too; give only one of them`);
   if (job.type !== builtInTypes[name])
     refuse('type', job.type ?? '', `a job with ${name} has the type ${builtInTypes[name]}`);
@@ -76,7 +76,7 @@ export function checkBuiltIn(job: Job | Job__Output): void {
 }
 
 function refuseBareType(type: string): void {
-  const name = type.startsWith('lts.') ? names.find((each) => builtInTypes[each] === type) : undefined;
+  const name = type.startsWith('lts.') ? builtInFieldNames.find((each) => builtInTypes[each] === type) : undefined;
   if (name !== undefined) refuse('type', type, `that type needs the field ${name}`);
 }
 
@@ -126,11 +126,11 @@ export function withoutSecrets<T extends Job | Job__Output>(job: T): T {
   return mapSecrets(job, (value) => (isBareReference(value) ? value : hiddenValue));
 }
 
-function text(most: number): FieldCheck {
+function text(maxLength: number): FieldCheck {
   return (value, field) =>
-    typeof value === 'string' && value.length <= most && !value.includes('\0')
+    typeof value === 'string' && value.length <= maxLength && !value.includes('\0')
       ? value
-      : refuse(field, value, `give a text of at most ${most.toLocaleString('en-US')} characters without NUL`);
+      : refuse(field, value, `give a text of at most ${maxLength.toLocaleString('en-US')} characters without NUL`);
 }
 
 function argumentsCheck(value: unknown, field: string): unknown {

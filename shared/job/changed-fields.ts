@@ -9,13 +9,13 @@ export interface ChangedField {
 }
 
 /** Fields that name the definition, not the job. */
-const ofDefinition = new Set(['instance_id', 'replace_on_exist']);
+const definitionFields = new Set(['instance_id', 'replace_on_exist']);
 
 /** The fields that differ between two definitions of a job. */
 export function changedFields(before: object, after: object): ChangedField[] {
   const [from, to] = [givenFields(before), givenFields(after)];
   return [...new Set([...Object.keys(from), ...Object.keys(to)])]
-    .filter((name) => !ofDefinition.has(name))
+    .filter((name) => !definitionFields.has(name))
     .flatMap((name) => {
       if (name === 'workflow') return changedSteps(from[name], to[name]);
       const field = { name, from: textOf(from[name]), to: textOf(to[name]) };

@@ -14,8 +14,8 @@ export function checkHeaders(job: Pick<Job, 'web_call' | 'grpc_call' | 'workflow
   if (job.web_call) {
     const headers = job.web_call.headers ?? {};
     checkValues(headers, `${prefix}web_call.headers`, headerForm, 'Latin-1; percent-encode others');
-    const twice = repeatedHeader(Object.keys(headers));
-    if (twice !== undefined) refuse(`a name in ${prefix}web_call.headers`, twice, repeatedHeaderRule);
+    const duplicate = repeatedHeader(Object.keys(headers));
+    if (duplicate !== undefined) refuse(`a name in ${prefix}web_call.headers`, duplicate, repeatedHeaderRule);
   }
   if (job.grpc_call)
     checkValues(

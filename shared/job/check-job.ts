@@ -12,15 +12,15 @@ const fields: Record<string, FieldCheck> = Object.fromEntries(
   jobFieldRows.flatMap(([name, { writer, check }]) => (writer === 'scheduler' ? [] : [[name, check]])),
 );
 /** Fields that an error suggests in place of an unknown one. */
-const suggested = fieldsWhere(({ writer }) => writer === 'anyone');
-const schedulerOnly = fieldsWhere(({ writer }) => writer === 'scheduler');
-const times = fieldsWhere(({ form }) => form === 'time');
+const suggestedFields = fieldsWhere(({ writer }) => writer === 'anyone');
+const schedulerFields = fieldsWhere(({ writer }) => writer === 'scheduler');
+const timeFields = fieldsWhere(({ form }) => form === 'time');
 
 /** Checks some fields of a job, each by itself. Throws INVALID_ARGUMENT. */
 export function checkJobFields(values: unknown): Job {
   if (typeof values !== 'object' || values === null || Array.isArray(values))
     return refuse('the job', values, 'give an object');
-  const checked = checkFields(values as Values, fields, '', suggested) as Job;
+  const checked = checkFields(values as Values, fields, '', suggestedFields) as Job;
   refuseTimesInSeconds(checked);
   checkHeaders(checked);
   return checked;
@@ -33,7 +33,7 @@ export function checkJobFields(values: unknown): Job {
  */
 export function checkJob(job: unknown, submitNodeGroup = ''): Job {
   if (typeof job !== 'object' || job === null || Array.isArray(job)) return refuse('the job', job, 'give an object');
-  const checked = checkFields(job as Values, fields, '', suggested) as Job;
+  const checked = checkFields(job as Values, fields, '', suggestedFields) as Job;
   if (checked.task_id === undefined) refuse('task_id', undefined, 'it is required');
   if (checked.node_group === undefined) refuse('node_group', undefined, 'it is required');
   refuseTimesInSeconds(checked);
@@ -41,18 +41,19 @@ export function checkJob(job: unknown, submitNodeGroup = ''): Job {
   if (checked.need_feedback && !checked.submit_node_group && submitNodeGroup !== '')
     checked.submit_node_group = submitNodeGroup;
   withBuiltInType(checked);
-  checkTogether(checked);
+  checkConsistency(checked);
   return checked;
 }
 
 /** Refuses times in seconds. Jobs accepted by earlier releases are exempt: they ran at once, and still do. */
 export function refuseTimesInSeconds(job: Job | Job__Output): void {
-  for (const name of times) refuseSeconds(name, job[name]);
+  for (const name of timeFields) refuseSeconds(name, job[name]);
 }
 
 /** Refuses fields that no caller may set, such as a result without a run. Throws INVALID_ARGUMENT. */
 export function refuseSchedulerFields(job: Job__Output): void {
-  for (const name of schedulerOnly) if (job[name] !== undefined) refuse(name, job[name], 'only the scheduler sets it');
+  for (const name of schedulerFields)
+    if (job[name] !== undefined) refuse(name, job[name], 'only the scheduler sets it');
 }
 
 /**
@@ -67,10 +68,10 @@ export function checkDecodedJob(job: Job__Output): void {
   }
   if (job.task_id === '') taskIdCheck('', 'task_id');
   if (job.node_group === '') groupCheck('', 'node_group');
-  checkTogether(job);
+  checkConsistency(job);
 }
 
-function checkTogether(job: Job | Job__Output): void {
+function checkConsistency(job: Job | Job__Output): void {
   if (job.need_feedback && !job.submit_node_group)
     refuse(
       'submit_node_group',

@@ -2,10 +2,10 @@ import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.js';
 import { flag, message, oneOf, refuse, shortText, texts, whole } from './field-checks.js';
 
 /** Orders that select exactly one node, for which a job can wait. */
-const definite = ['FIRST', 'LAST', 'TURN', 'HASH', 'LEAST_USED', 'LONGEST_UNUSED'];
+const singleNodeOrders = ['FIRST', 'LAST', 'TURN', 'HASH', 'LEAST_USED', 'LONGEST_UNUSED'];
 
 export const placementCheck = message({
-  order: oneOf([...definite, 'RANDOM', 'LEAST_LOADED'], 'NODE_ORDER_'),
+  order: oneOf([...singleNodeOrders, 'RANDOM', 'LEAST_LOADED'], 'NODE_ORDER_'),
   key: shortText,
   wait: flag,
   nodes: texts(100),
@@ -23,11 +23,11 @@ export function checkPlacement({ placement }: Job | Job__Output): void {
   const both = nodes.find((node) => notNodes.includes(node));
   if (both !== undefined)
     refuse('placement.not_nodes', notNodes, `it excludes ${both}, which is also in placement.nodes`);
-  const isDefinite = definite.some((name) => order === `NODE_ORDER_${name}`);
-  if (wait === true && !isDefinite && (nodes.length === 0 || onlyNodes === true))
+  const selectsOneNode = singleNodeOrders.some((name) => order === `NODE_ORDER_${name}`);
+  if (wait === true && !selectsOneNode && (nodes.length === 0 || onlyNodes === true))
     refuse(
       'placement.wait',
       true,
-      `there is no node to wait for; give an order (${definite.join(', ')}) or preferred nodes`,
+      `there is no node to wait for; give an order (${singleNodeOrders.join(', ')}) or preferred nodes`,
     );
 }

@@ -7,7 +7,7 @@ import {
   checkFields,
   type FieldCheck,
   flag,
-  formed,
+  matching,
   oneOf,
   params,
   payload,
@@ -25,11 +25,11 @@ export interface ScheduleName {
   task_id: string;
 }
 
-const name = { node_group: groupCheck, task_id: taskIdCheck };
+const nameFields = { node_group: groupCheck, task_id: taskIdCheck };
 const { cron_dialect, time_zone, dst_gap, dst_overlap } = scheduleChecks;
 
 const triggerFields: Record<Exclude<keyof TriggerScheduleRequest, '_payload'>, FieldCheck> = {
-  ...name,
+  ...nameFields,
   instance_id: instanceIdCheck,
   ext_params: params,
   payload,
@@ -37,7 +37,7 @@ const triggerFields: Record<Exclude<keyof TriggerScheduleRequest, '_payload'>, F
 };
 
 const previewFields = {
-  cron_expression: formed(
+  cron_expression: matching(
     /^[\x20-\x7e]{1,256}$/,
     'give a cron expression of at most 256 printable ASCII characters',
     false,
@@ -69,7 +69,7 @@ const listFields: Record<keyof ListSchedulesRequest, FieldCheck> = {
  */
 
 export function checkScheduleName(request: unknown): ScheduleName {
-  return named(checked(request, name));
+  return named(checked(request, nameFields));
 }
 
 export function checkTrigger(request: unknown): ScheduleName & TriggerScheduleRequest {

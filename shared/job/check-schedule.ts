@@ -1,4 +1,4 @@
-import { formed, message, milliseconds, oneOf, refuse, whole } from './field-checks.js';
+import { matching, message, milliseconds, oneOf, refuse, whole } from './field-checks.js';
 
 const cronForm = /^[\x20-\x7e]{0,256}$/;
 const zoneForm = /^[A-Za-z0-9._+/-]{0,64}$/;
@@ -10,13 +10,13 @@ function weekdays(value: unknown, field: string): unknown {
   return value;
 }
 
-const timeOfDay = formed(timeOfDayForm, 'give HH:MM or HH:MM:SS', false);
+const timeOfDay = matching(timeOfDayForm, 'give HH:MM or HH:MM:SS', false);
 
 /** Checks of the fields that make a job a schedule, each by itself. */
 export const scheduleChecks = {
-  cron_expression: formed(cronForm, 'give a cron expression of at most 256 printable ASCII characters', true),
+  cron_expression: matching(cronForm, 'give a cron expression of at most 256 printable ASCII characters', true),
   cron_dialect: oneOf(['AUTO', 'UNIX', 'QUARTZ'], 'CRON_DIALECT_'),
-  time_zone: formed(zoneForm, 'give an IANA time zone such as Europe/Berlin', true),
+  time_zone: matching(zoneForm, 'give an IANA time zone such as Europe/Berlin', true),
   dst_gap: oneOf(['SKIP', 'RUN_BEFORE', 'RUN_AFTER'], 'DST_GAP_POLICY_'),
   dst_overlap: oneOf(['FIRST', 'SECOND', 'BOTH'], 'DST_OVERLAP_POLICY_'),
   repeat_mode: oneOf(['FIXED_RATE', 'FIXED_DELAY'], 'REPEAT_MODE_'),

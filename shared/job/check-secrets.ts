@@ -1,13 +1,13 @@
 import { referencesIn, secretNameForm, secretNameRule } from '../secrets/references.js';
-import { type FieldCheck, formed, listOf, refuse } from './field-checks.js';
+import { type FieldCheck, matching, listOf, refuse } from './field-checks.js';
 import { hiddenValue } from './hidden-value.js';
 import type { AnyJob } from './job-field.js';
 
 const maxSecrets = 16;
-const places = 'a value of environment, headers or metadata, or the path or query of url';
+const referencePlaces = 'a value of environment, headers or metadata, or the path or query of url';
 
 /** The check of the secret names of a job. */
-export const secretsCheck: FieldCheck = listOf(formed(secretNameForm, `give ${secretNameRule}`, false), maxSecrets);
+export const secretsCheck: FieldCheck = listOf(matching(secretNameForm, `give ${secretNameRule}`, false), maxSecrets);
 
 /** Refuses references that would not be replaced, and unreferenced secrets. Throws INVALID_ARGUMENT. */
 export function checkSecrets(job: AnyJob): void {
@@ -24,7 +24,7 @@ export function checkSecrets(job: AnyJob): void {
   };
   for (const [field, text] of Object.entries(closed))
     for (const name of referencesIn(text))
-      refuse(`a part of ${field}`, `{{secret.${name}}}`, `a reference can only stand in ${places}`);
+      refuse(`a part of ${field}`, `{{secret.${name}}}`, `a reference can only stand in ${referencePlaces}`);
   const texts = [url, ...Object.values(script?.environment ?? webCall?.headers ?? grpcCall?.metadata ?? {})];
   const used = texts.flatMap(referencesIn);
   for (const name of used)
@@ -34,6 +34,6 @@ export function checkSecrets(job: AnyJob): void {
   for (const [index, name] of secrets.entries()) {
     if (secrets.indexOf(name) < index) refuse(`secrets[${index}]`, name, 'give each name once');
     if (!used.includes(name))
-      refuse(`secrets[${index}]`, name, `nothing uses it; write {{secret.${name}}} in ${places}`);
+      refuse(`secrets[${index}]`, name, `nothing uses it; write {{secret.${name}}} in ${referencePlaces}`);
   }
 }

@@ -1,8 +1,8 @@
 /** The first line of a failure of a script or web call. Its last output, or the body of the response, follows. */
-const headOfOutput =
+const outputHeadPattern =
   /^(?:exit code \d+|the program was ended by \w+|status \d{3}|the response lacks the expected text)(?=\n)/;
 
 /** The message of a run without the output in it, which needs the role `inspect` like log lines. */
 export function withoutOutput(message: string): string {
-  return headOfOutput.exec(message)?.[0] ?? message;
+  return outputHeadPattern.exec(message)?.[0] ?? message;
 }

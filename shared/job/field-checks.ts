@@ -5,13 +5,13 @@ import { LtsError } from '../errors/lts-error.js';
  * are serialised, against the limits that the contract states.
  */
 
-const longestMs = 366 * 86_400_000;
+const maxDurationMs = 366 * 86_400_000;
 const maxPayloadBytes = 1024 * 1024;
 /**
  * The maximum time, 9999-12-31T23:59:59.999Z. Later values are times that no Date can show, and the stores' marker for
  * "not yet".
  */
-export const lastTime = 253_402_300_799_999;
+export const maxTime = 253_402_300_799_999;
 
 export type Values = Record<string, unknown>;
 export type FieldCheck = (value: unknown, field: string) => unknown;
@@ -30,20 +30,20 @@ function show(value: unknown): string {
   return kind === 'Object' ? 'an object' : `a ${kind}`;
 }
 
-export function whole(least: number, most: number, unit: string): FieldCheck {
+export function whole(min: number, max: number, unit: string): FieldCheck {
   return (value, field) => {
-    if (typeof value === 'number' && Number.isSafeInteger(value) && value >= least && value <= most) return value;
-    return refuse(field, value, `give a whole number from ${least} to ${most}${unit}`);
+    if (typeof value === 'number' && Number.isSafeInteger(value) && value >= min && value <= max) return value;
+    return refuse(field, value, `give a whole number from ${min} to ${max}${unit}`);
   };
 }
 
-export const milliseconds = whole(0, longestMs, ' (milliseconds)');
+export const milliseconds = whole(0, maxDurationMs, ' (milliseconds)');
 
 export function flag(value: unknown, field: string): unknown {
   return typeof value === 'boolean' ? value : refuse(field, value, 'give true or false');
 }
 
-export function formed(form: RegExp, rule: string, emptyAllowed: boolean): FieldCheck {
+export function matching(form: RegExp, rule: string, emptyAllowed: boolean): FieldCheck {
   return (value, field) =>
     typeof value === 'string' && (form.test(value) || (emptyAllowed && value === ''))
       ? value
@@ -81,11 +81,11 @@ export function params(value: unknown, field: string): unknown {
 
 export function time(value: unknown, field: string): unknown {
   const ms = value instanceof Date ? value.getTime() : value;
-  if (typeof ms === 'number' && Number.isSafeInteger(ms) && ms >= 0 && ms <= lastTime) return ms;
+  if (typeof ms === 'number' && Number.isSafeInteger(ms) && ms >= 0 && ms <= maxTime) return ms;
   return refuse(
     field,
     value,
-    `give milliseconds since 1970 UTC, or a Date, at most ${lastTime} (the end of the year 9999)`,
+    `give milliseconds since 1970 UTC, or a Date, at most ${maxTime} (the end of the year 9999)`,
   );
 }
 
@@ -133,7 +133,7 @@ export function delays(value: unknown, field: string): unknown {
 }
 
 /** Field names of other tools, with their equivalent in a job. */
-const otherNames: Readonly<Record<string, string>> = {
+const foreignFieldNames: Readonly<Record<string, string>> = {
   steps: 'steps belong into workflow: { steps: […] }',
   ...Object.fromEntries(
     ['depends_on', 'dependsOn', 'depends', 'needs', 'requires', 'upstream'].map((name) => [
@@ -160,7 +160,7 @@ export function checkFields(
     if (value === undefined || value === null) continue;
     const check = Object.hasOwn(checks, name) ? checks[name] : undefined;
     if (check === undefined) {
-      const hint = Object.hasOwn(otherNames, name) ? otherNames[name] : undefined;
+      const hint = Object.hasOwn(foreignFieldNames, name) ? foreignFieldNames[name] : undefined;
       const rule = hint ?? `there is no such field; there are ${(suggested ?? Object.keys(checks)).join(', ')}`;
       return refuse(prefix + name, value, rule);
     }
@@ -196,10 +196,9 @@ export function text(max: number): FieldCheck {
 }
 
 /** Up to `maxCount` texts of 1 to 128 characters. */
-export function texts(most: number): FieldCheck {
+export function texts(max: number): FieldCheck {
   return (value, field) => {
-    if (!Array.isArray(value) || value.length > most)
-      return refuse(field, value, `give a list of at most ${most} texts`);
+    if (!Array.isArray(value) || value.length > max) return refuse(field, value, `give a list of at most ${max} texts`);
     value.forEach((entry, index) => {
       if (entry === '') refuse(`${field}[${index}]`, entry, 'give 1 to 128 characters');
       shortText(entry, `${field}[${index}]`);

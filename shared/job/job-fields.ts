@@ -35,7 +35,7 @@ import {
 import type { JobField, JobFieldName, JobFields } from './job-field.js';
 import { shardCheck, shardingCheck } from './sharding.js';
 
-const members = message({
+const retryPolicyMembers = message({
   law: oneOf(['FIXED', 'EXPONENTIAL', 'LIST'], 'RETRY_LAW_'),
   delay: milliseconds,
   max_delay: milliseconds,
@@ -43,7 +43,7 @@ const members = message({
 });
 
 function retryPolicyCheck(value: unknown, field: string): unknown {
-  const policy = members(value, field) as RetryPolicy;
+  const policy = retryPolicyMembers(value, field) as RetryPolicy;
   if (policy.law === 'RETRY_LAW_LIST' && (policy.delays ?? []).length === 0)
     refuse(`${field}.delays`, policy.delays, 'the law LIST needs 1 to 100 delays');
   return policy;
@@ -53,98 +53,103 @@ const int32 = 2 ** 31;
 /** Maximum nesting depth of workflows. */
 const maxWorkflowDepth = 8;
 
-const open = { writer: 'anyone', names: null, hide: null } as const;
+const unrestricted = { writer: 'anyone', names: null, hide: null } as const;
 /** A field that a runner sees. */
-const content = { ...open, kind: 'content', inShards: true, inSteps: 'own' } as const;
+const contentField = { ...unrestricted, kind: 'content', inShards: true, inSteps: 'own' } as const;
 /** A field that decides how each attempt runs. */
-const ofAttempts = { ...open, kind: 'policy', inShards: true, inSteps: 'own' } as const;
+const attemptField = { ...unrestricted, kind: 'policy', inShards: true, inSteps: 'own' } as const;
 /** A field of the outermost job. */
-const ofWhole = { ...open, kind: 'policy', inShards: false, inSteps: { refused: 'give it to the workflow' } } as const;
-const ofResult = {
-  ...ofWhole,
+const rootField = {
+  ...unrestricted,
+  kind: 'policy',
+  inShards: false,
+  inSteps: { refused: 'give it to the workflow' },
+} as const;
+const resultField = {
+  ...rootField,
   inSteps: { refused: 'the result of a step is for its workflow; give it to the workflow' },
 } as const;
-const timetable = {
-  ...ofWhole,
+const timetableField = {
+  ...rootField,
   kind: 'timetable',
   inSteps: { refused: 'only the whole workflow can be a schedule' },
 } as const;
 /** A field that ties a job to other runs. */
-const ofScheduler = { ...ofWhole, writer: 'attempt', inSteps: { refused: 'only the scheduler sets it' } } as const;
+const schedulerField = { ...rootField, writer: 'attempt', inSteps: { refused: 'only the scheduler sets it' } } as const;
 
 /** The fields of a job, in the order in which files have them. `job-field.ts` explains the columns. */
 export const jobFields: JobFields = {
   task_id: {
-    ...ofWhole,
+    ...rootField,
     kind: 'identity',
     check: taskIdCheck,
     form: 'text',
     inSteps: { refused: 'name the step instead' },
   },
   node_group: {
-    ...ofWhole,
+    ...rootField,
     kind: 'identity',
     check: groupCheck,
     form: 'text',
     inSteps: 'own',
     names: (group) => ({ groups: [group] }),
   },
-  type: { ...content, check: shortText, form: 'text' },
-  payload: { ...content, check: payload, form: 'bytes', hide: () => Buffer.alloc(0) },
-  content_type: { ...content, check: shortText, form: 'text' },
-  ext_params: { ...content, check: params, form: 'params', inSteps: 'merged', hide: () => ({}) },
-  priority: { ...ofAttempts, check: whole(-int32, int32 - 1, ''), form: 'number', inShards: false },
+  type: { ...contentField, check: shortText, form: 'text' },
+  payload: { ...contentField, check: payload, form: 'bytes', hide: () => Buffer.alloc(0) },
+  content_type: { ...contentField, check: shortText, form: 'text' },
+  ext_params: { ...contentField, check: params, form: 'params', inSteps: 'merged', hide: () => ({}) },
+  priority: { ...attemptField, check: whole(-int32, int32 - 1, ''), form: 'number', inShards: false },
   trigger_time: {
-    ...ofWhole,
+    ...rootField,
     check: time,
     form: 'time',
     inSteps: { refused: 'a step begins after others; give the time to the workflow' },
   },
-  max_retry_times: { ...ofAttempts, check: whole(0, 1_000, ''), form: 'number' },
-  retry_policy: { ...ofAttempts, check: retryPolicyCheck, form: 'message' },
-  need_feedback: { ...ofResult, check: flag, form: 'flag' },
+  max_retry_times: { ...attemptField, check: whole(0, 1_000, ''), form: 'number' },
+  retry_policy: { ...attemptField, check: retryPolicyCheck, form: 'message' },
+  need_feedback: { ...resultField, check: flag, form: 'flag' },
   submit_node_group: {
-    ...ofResult,
+    ...resultField,
     check: optionalGroupCheck,
     form: 'text',
     names: (group, job) => ({ groups: job.need_feedback ? [group] : [] }),
   },
-  replace_on_exist: { ...ofWhole, kind: 'identity', check: flag, form: 'flag' },
-  execution_timeout: { ...ofAttempts, check: milliseconds, form: 'number' },
-  on_worker_loss: { ...ofAttempts, check: oneOf(['REQUEUE', 'FAIL'], 'ON_WORKER_LOSS_'), form: 'text' },
-  max_lost: { ...ofAttempts, check: whole(1, 1_000, ''), form: 'number' },
-  instance_id: { ...ofScheduler, writer: 'anyone', kind: 'identity', check: instanceIdCheck, form: 'text' },
-  repeats: { ...ofScheduler, check: instanceIdCheck, form: 'text', names: (id) => ({ runs: [id] }) },
-  cron_expression: { ...timetable, check: schedule.cron_expression, form: 'text' },
-  cron_dialect: { ...timetable, check: schedule.cron_dialect, form: 'text' },
-  time_zone: { ...timetable, check: schedule.time_zone, form: 'text' },
-  dst_gap: { ...timetable, check: schedule.dst_gap, form: 'text' },
-  dst_overlap: { ...timetable, check: schedule.dst_overlap, form: 'text' },
-  repeat_interval: { ...timetable, check: milliseconds, form: 'number' },
-  repeat_count: { ...timetable, check: whole(-1, int32 - 1, ''), form: 'number' },
-  repeat_mode: { ...timetable, check: schedule.repeat_mode, form: 'text' },
-  rely_on_prev_cycle: { ...timetable, check: flag, form: 'flag' },
-  misfire_policy: { ...timetable, check: schedule.misfire_policy, form: 'message' },
-  blocking_policy: { ...timetable, check: schedule.blocking_policy, form: 'message' },
-  start_time: { ...timetable, check: time, form: 'time' },
-  end_time: { ...timetable, check: time, form: 'time' },
-  daily_window: { ...timetable, check: schedule.daily_window, form: 'message' },
-  placement: { ...ofAttempts, check: placementCheck, form: 'message', since: '0.7.0' },
-  sharding: { ...content, check: shardingCheck, form: 'message', inShards: false, since: '0.7.0' },
-  shard: { ...ofScheduler, kind: 'content', check: shardCheck, form: 'message' },
+  replace_on_exist: { ...rootField, kind: 'identity', check: flag, form: 'flag' },
+  execution_timeout: { ...attemptField, check: milliseconds, form: 'number' },
+  on_worker_loss: { ...attemptField, check: oneOf(['REQUEUE', 'FAIL'], 'ON_WORKER_LOSS_'), form: 'text' },
+  max_lost: { ...attemptField, check: whole(1, 1_000, ''), form: 'number' },
+  instance_id: { ...schedulerField, writer: 'anyone', kind: 'identity', check: instanceIdCheck, form: 'text' },
+  repeats: { ...schedulerField, check: instanceIdCheck, form: 'text', names: (id) => ({ runs: [id] }) },
+  cron_expression: { ...timetableField, check: schedule.cron_expression, form: 'text' },
+  cron_dialect: { ...timetableField, check: schedule.cron_dialect, form: 'text' },
+  time_zone: { ...timetableField, check: schedule.time_zone, form: 'text' },
+  dst_gap: { ...timetableField, check: schedule.dst_gap, form: 'text' },
+  dst_overlap: { ...timetableField, check: schedule.dst_overlap, form: 'text' },
+  repeat_interval: { ...timetableField, check: milliseconds, form: 'number' },
+  repeat_count: { ...timetableField, check: whole(-1, int32 - 1, ''), form: 'number' },
+  repeat_mode: { ...timetableField, check: schedule.repeat_mode, form: 'text' },
+  rely_on_prev_cycle: { ...timetableField, check: flag, form: 'flag' },
+  misfire_policy: { ...timetableField, check: schedule.misfire_policy, form: 'message' },
+  blocking_policy: { ...timetableField, check: schedule.blocking_policy, form: 'message' },
+  start_time: { ...timetableField, check: time, form: 'time' },
+  end_time: { ...timetableField, check: time, form: 'time' },
+  daily_window: { ...timetableField, check: schedule.daily_window, form: 'message' },
+  placement: { ...attemptField, check: placementCheck, form: 'message', since: '0.7.0' },
+  sharding: { ...contentField, check: shardingCheck, form: 'message', inShards: false, since: '0.7.0' },
+  shard: { ...schedulerField, kind: 'content', check: shardCheck, form: 'message' },
   parent: {
-    ...ofScheduler,
+    ...schedulerField,
     check: parentCheck,
     form: 'message',
     since: '0.7.0',
     // The owner of the group itself refuses an `instance_id` of another group, without reading the store.
     names: ({ repeats }) => ({ runs: repeats ? [repeats] : [] }),
   },
-  root_run: { ...ofScheduler, check: rootRunCheck, form: 'message' },
-  known_result: { ...ofScheduler, writer: 'scheduler', check: text(Number.POSITIVE_INFINITY), form: 'text' },
-  secrets: { ...content, check: secretsCheck, form: 'json', since: '0.16.0', capability: 'secrets' },
+  root_run: { ...schedulerField, check: rootRunCheck, form: 'message' },
+  known_result: { ...schedulerField, writer: 'scheduler', check: text(Number.POSITIVE_INFINITY), form: 'text' },
+  secrets: { ...contentField, check: secretsCheck, form: 'json', since: '0.16.0', capability: 'secrets' },
   script: {
-    ...content,
+    ...contentField,
     check: builtInFields.script,
     form: 'message',
     hide: (script) => ({
@@ -154,18 +159,18 @@ export const jobFields: JobFields = {
     }),
   },
   web_call: {
-    ...content,
+    ...contentField,
     check: builtInFields.web_call,
     form: 'message',
     hide: (call) => ({ ...call, ...(call.url && { url: call.url.replace(/([?#]).+/s, `$1${hiddenValue}`) }) }),
   },
-  grpc_call: { ...content, check: builtInFields.grpc_call, form: 'message' },
+  grpc_call: { ...contentField, check: builtInFields.grpc_call, form: 'message' },
   // The result of a failed script has its last output.
-  inputs: { ...ofScheduler, kind: 'content', check: inputsCheck, form: 'json', inShards: true, hide: () => ({}) },
-  rerun: { ...ofScheduler, writer: 'operator', check: rerunCheck, form: 'message' },
-  followers: { ...ofWhole, check: listOf(taskIdCheck, 10), form: 'json', since: '0.10.0' },
-  follows_all: { ...ofWhole, check: listOf(taskIdCheck, 100), form: 'json' },
-  workflow: { ...content, check: workflowCheck(stepJobCheck), form: 'json', inShards: false, since: '0.10.0' },
+  inputs: { ...schedulerField, kind: 'content', check: inputsCheck, form: 'json', inShards: true, hide: () => ({}) },
+  rerun: { ...schedulerField, writer: 'operator', check: rerunCheck, form: 'message' },
+  followers: { ...rootField, check: listOf(taskIdCheck, 10), form: 'json', since: '0.10.0' },
+  follows_all: { ...rootField, check: listOf(taskIdCheck, 100), form: 'json' },
+  workflow: { ...contentField, check: workflowCheck(stepJobCheck), form: 'json', inShards: false, since: '0.10.0' },
 };
 
 /** The rows with their names, for code that treats all fields alike. */

@@ -1,5 +1,5 @@
 import { isId } from '../ids.js';
-import { flag, formed, message, refuse, time, whole } from './field-checks.js';
+import { flag, matching, message, refuse, time, whole } from './field-checks.js';
 
 /*
  * Checks of the values that name tasks, groups and runs, in jobs and in requests.
@@ -10,13 +10,13 @@ export const groupForm = /^[A-Za-z0-9._:-]{1,64}$/;
 
 const groupRule = 'give 1 to 64 of the characters A-Z a-z 0-9 . _ : -';
 
-export const taskIdCheck = formed(
+export const taskIdCheck = matching(
   taskIdForm,
   'give 1 to 128 of the characters A-Z a-z 0-9 . _ : / @ + = , - and space inside',
   false,
 );
-export const groupCheck = formed(groupForm, groupRule, false);
-export const optionalGroupCheck = formed(groupForm, groupRule, true);
+export const groupCheck = matching(groupForm, groupRule, false);
+export const optionalGroupCheck = matching(groupForm, groupRule, true);
 
 export function instanceIdCheck(value: unknown, field: string): unknown {
   return typeof value === 'string' && (value === '' || isId(value))

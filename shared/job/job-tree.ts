@@ -40,9 +40,9 @@ function isSet(value: unknown, { writer, names }: JobField<unknown>): boolean {
   return typeof value === 'string' && names !== null ? value !== '' : !isEmptyValue(value);
 }
 
-const naming: Rows = jobFieldRows.filter(([, { names }]) => names !== null);
-const hiding: Rows = jobFieldRows.filter(([, { hide }]) => hide !== null);
-const demanding: Rows = jobFieldRows.filter(([, { capability }]) => capability !== undefined);
+const rowsWithNames: Rows = jobFieldRows.filter(([, { names }]) => names !== null);
+const rowsWithHide: Rows = jobFieldRows.filter(([, { hide }]) => hide !== null);
+const rowsWithCapability: Rows = jobFieldRows.filter(([, { capability }]) => capability !== undefined);
 
 /** A group or run, and the field that names it. */
 export interface Reference {
@@ -53,7 +53,7 @@ export interface Reference {
 /** The groups and the runs that a job names. */
 export function namedBy(root: AnyJob): { groups: Reference[]; runs: Reference[] } {
   const named = { groups: [] as Reference[], runs: [] as Reference[] };
-  for (const { name: field, row, value, job } of setFields(root, naming)) {
+  for (const { name: field, row, value, job } of setFields(root, rowsWithNames)) {
     const { groups = [], runs = [] } = row.names?.(value, job) ?? {};
     for (const name of groups) named.groups.push({ field, name });
     for (const name of runs) named.runs.push({ field, name });
@@ -63,12 +63,12 @@ export function namedBy(root: AnyJob): { groups: Reference[]; runs: Reference[] 
 
 /** Whether a job has values that need the role `inspect`. */
 export function needsInspect(job: AnyJob): boolean {
-  return setFields(job, hiding).some(({ row, value }) => !isDeepStrictEqual(row.hide?.(value), value));
+  return setFields(job, rowsWithHide).some(({ row, value }) => !isDeepStrictEqual(row.hide?.(value), value));
 }
 
 /** The job as callers without the role `inspect` see it. */
 export function withoutInspected<T extends AnyJob>(job: T): T {
-  const hidden = hiding.flatMap(([name, { hide }]) => (job[name] ? [[name, hide?.(job[name])] as const] : []));
+  const hidden = rowsWithHide.flatMap(([name, { hide }]) => (job[name] ? [[name, hide?.(job[name])] as const] : []));
   return {
     ...job,
     ...Object.fromEntries(hidden),
@@ -79,9 +79,9 @@ export function withoutInspected<T extends AnyJob>(job: T): T {
 const tagOf = ({ capability }: JobField<unknown>): string => `lts.can:${capability}`;
 
 /** The tags by which a worker of this release announces the fields that it knows. */
-export const capabilityTags: readonly string[] = [...new Set(demanding.map(([, row]) => tagOf(row)))];
+export const capabilityTags: readonly string[] = [...new Set(rowsWithCapability.map(([, row]) => tagOf(row)))];
 
 /** The tags among `capabilityTags` that the worker of a job must have. */
 export function demandedCapabilities(job: AnyJob): string[] {
-  return [...new Set(setFields(job, demanding).map(({ row }) => tagOf(row)))];
+  return [...new Set(setFields(job, rowsWithCapability).map(({ row }) => tagOf(row)))];
 }

@@ -2,19 +2,19 @@ import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.js';
 import type { Sharding } from '../grpc/generated/lts/v1/Sharding.js';
 import { flag, listOf, message, oneOf, refuse, whole } from './field-checks.js';
 
-const mostShards = 1_000;
-const mostParameterBytes = 8_192;
+const maxShards = 1_000;
+const maxParameterBytes = 8_192;
 const anyWorker = 'SHARD_ALLOCATION_UNSPECIFIED';
 
 export const shardingCheck = message({
-  count: whole(0, mostShards, ''),
-  parameters: listOf(parameter, mostShards),
-  disabled: listOf(whole(0, mostShards - 1, ''), mostShards),
+  count: whole(0, maxShards, ''),
+  parameters: listOf(parameter, maxShards),
+  disabled: listOf(whole(0, maxShards - 1, ''), maxShards),
   broadcast: flag,
   allocation: oneOf(['AVERAGE', 'ODD_EVEN', 'ROTATED', 'CONTIGUOUS', 'BALANCED'], 'SHARD_ALLOCATION_'),
 });
 
-export const shardCheck = message({ index: whole(0, mostShards - 1, ''), count: whole(1, mostShards, ''), parameter });
+export const shardCheck = message({ index: whole(0, maxShards - 1, ''), count: whole(1, maxShards, ''), parameter });
 
 /** Number of shards, including disabled ones. 0 means as many as there are workers. */
 export function shardCount({ count, parameters }: Sharding): number {
@@ -51,6 +51,6 @@ export function checkSharding({ sharding, parent, placement }: Job | Job__Output
 
 function parameter(value: unknown, field: string): unknown {
   if (typeof value !== 'string') return refuse(field, value, 'give a text');
-  if (Buffer.byteLength(value) <= mostParameterBytes && !value.includes('\0')) return value;
-  return refuse(field, value, `give at most ${mostParameterBytes} bytes without NUL`);
+  if (Buffer.byteLength(value) <= maxParameterBytes && !value.includes('\0')) return value;
+  return refuse(field, value, `give at most ${maxParameterBytes} bytes without NUL`);
 }

@@ -102,7 +102,7 @@ it('lets no bytes pass that read as another job after a retry has cut fields out
     seed: 1,
     numRuns: 20_000,
   });
-  const passing = jobs
+  const acceptedJobs = jobs
     .map((pieces) => Buffer.from(pieces.flat()))
     .filter((bytes) => {
       try {
@@ -111,6 +111,6 @@ it('lets no bytes pass that read as another job after a retry has cut fields out
         return false;
       }
     });
-  expect(passing.length).toBeGreaterThan(300);
-  for (const bytes of passing) expect(rest(asRepeated(bytes, { repeats: '', rerun: null }))).toEqual(rest(bytes));
+  expect(acceptedJobs.length).toBeGreaterThan(300);
+  for (const bytes of acceptedJobs) expect(rest(asRepeated(bytes, { repeats: '', rerun: null }))).toEqual(rest(bytes));
 });

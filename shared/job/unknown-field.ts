@@ -4,7 +4,7 @@ import { jobMessage } from '../grpc/codecs/job-codec.js';
 import { readNumber } from '../grpc/codecs/wire.js';
 
 /** The first field number that a release may ignore if it does not know the field. */
-const firstIgnorable = 1_000;
+const firstIgnorableField = 1_000;
 /** Maximum nesting depth of messages. The check of a job has a lower limit. */
 const maxDepth = 64;
 
@@ -36,7 +36,7 @@ const mapEntry: Fields = { 1: text, 2: text };
  * not by its wire type. Parts and retries cut fields out of the bytes, which would make another job than the checked one.
  */
 export function unknownField(job: Buffer): string | undefined {
-  const walk = new Walk(job);
+  const walk = new FieldScanner(job);
   walk.message(job.length, jobMessage().fieldsById, '', 0);
   return walk.unknown;
 }
@@ -57,7 +57,7 @@ export function refuseUnknown(found: string | undefined, server: 'JobTracker' | 
 }
 
 /** One pass over the bytes of a job. Each `end` is that of the enclosing message. */
-class Walk {
+class FieldScanner {
   unknown: string | undefined;
   readonly #bytes: Buffer;
   #at = 0;
@@ -76,7 +76,7 @@ class Walk {
       if (field !== undefined) this.#value(end, field, tag % 8, path, depth);
       else {
         this.#skip(end, tag % 8);
-        if (number < firstIgnorable) this.unknown ??= `field ${number}${path && ` in ${path}`}`;
+        if (number < firstIgnorableField) this.unknown ??= `field ${number}${path && ` in ${path}`}`;
       }
     }
   }

@@ -1,7 +1,7 @@
 import type { Clock } from '../time/clock.js';
 
 const intervalMs = 30_000;
-const mostKept = 10_000;
+const maxTrackedMessages = 10_000;
 
 /** Throttles the log during retries: each message is logged once, and again after 30 s. */
 export class LogThrottle {
@@ -16,7 +16,7 @@ export class LogThrottle {
   shouldLog(message: string): boolean {
     const now = this.#clock.monotonic();
     if (now - (this.#loggedAt.get(message) ?? -Infinity) < intervalMs) return false;
-    if (this.#loggedAt.size >= mostKept) this.#loggedAt.clear();
+    if (this.#loggedAt.size >= maxTrackedMessages) this.#loggedAt.clear();
     this.#loggedAt.set(message, now);
     return true;
   }

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { type Logger, silentLogger } from '../log/logger.js';
 import { VirtualClock } from '../../test/kit/virtual-clock.js';
-import { MasterLease, type Mastership, tellListeners } from './master-lease.js';
+import { MasterLease, type Mastership, notifyListeners } from './master-lease.js';
 
 it('all listeners hear of a change, although one fails', () => {
   const heard: string[] = [];
@@ -10,7 +10,7 @@ it('all listeners hear of a change, although one fails', () => {
   };
   const logged = vi.fn<Logger['error']>();
   const listeners = [fail, ({ nodeId }: Mastership) => void heard.push(nodeId)];
-  tellListeners(listeners, { master: false, nodeId: 'a', token: 1 }, { ...silentLogger, error: logged });
+  notifyListeners(listeners, { master: false, nodeId: 'a', token: 1 }, { ...silentLogger, error: logged });
   expect([heard, logged.mock.calls.length]).toEqual([['a'], 1]);
 });
 
@@ -61,10 +61,10 @@ describe('MasterLease', () => {
 
   it('counts from the time of this node that the tracker returns, not from the arrival', async () => {
     await clock.advance(5_000);
-    const told = lease.time;
-    hear(true, 'me', 6, told);
+    const sentAt = lease.time;
+    hear(true, 'me', 6, sentAt);
     await clock.advance(600);
-    hear(true, 'me', 6, told);
+    hear(true, 'me', 6, sentAt);
     await clock.advance(399);
     expect(lease.token).toBe(6);
     await clock.advance(1);
@@ -73,10 +73,10 @@ describe('MasterLease', () => {
   });
 
   it('is not renewed by frames that arrived while the process was paused', () => {
-    const told = lease.time;
-    hear(true, 'me', 6, told);
+    const sentAt = lease.time;
+    hear(true, 'me', 6, sentAt);
     clock.stand(1_500);
-    for (let i = 0; i < 3; i++) hear(true, 'me', 6, told);
+    for (let i = 0; i < 3; i++) hear(true, 'me', 6, sentAt);
     expect([lease.token, lease.mastership.master]).toEqual([0, false]);
     hear(true, 'me', 6, lease.time);
     expect([lease.token, lease.mastership.master]).toEqual([6, true]);

@@ -16,7 +16,7 @@ export interface Mastership {
 export type MasterListener = (mastership: Mastership) => void;
 
 /** Notifies listeners of a change, and logs their errors. */
-export function tellListeners(listeners: Iterable<MasterListener>, mastership: Mastership, log: Logger): void {
+export function notifyListeners(listeners: Iterable<MasterListener>, mastership: Mastership, log: Logger): void {
   for (const listener of listeners)
     try {
       listener(mastership);

@@ -7,10 +7,10 @@ export const maxMembers = 20_000;
 /** Maximum documents that one registry watches. Each costs the server one watch per session. */
 export const maxDocumentWatches = 10_000;
 
-const name = /^[A-Za-z0-9._-]{1,64}$/;
+const namePattern = /^[A-Za-z0-9._-]{1,64}$/;
 
 function isName(text: string): boolean {
-  return name.test(text) && text !== '.' && text !== '..';
+  return namePattern.test(text) && text !== '.' && text !== '..';
 }
 
 /** Returns the text when it can be one name in a path; INVALID_ARGUMENT otherwise. */

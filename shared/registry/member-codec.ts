@@ -7,11 +7,11 @@ import { memberKinds } from './registry.js';
 export const maxMemberBytes = 4096;
 
 // A text without control characters, because the texts end up in logs and terminals.
-const text = (least: number, most: number) =>
+const text = (minLength: number, maxLength: number) =>
   z
     .string()
-    .min(least)
-    .max(most)
+    .min(minLength)
+    .max(maxLength)
     .regex(/^\P{Cc}*$/u, 'has control characters');
 
 const schema = z.object({

@@ -3,7 +3,7 @@ import { monthLength, toDayNumber, weekdayOf } from './civil-date.js';
 import type { NumberSet } from './number-set.js';
 
 /** Makes the error for an expression from the faulty part and a remedy. */
-export type Refuse = (part: string, wayOut: string) => LtsError;
+export type Refuse = (part: string, remedy: string) => LtsError;
 
 /** The meaning of an expression, whatever its dialect. */
 export interface CronFields {

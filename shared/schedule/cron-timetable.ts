@@ -2,7 +2,7 @@ import { dayMs } from './civil-date.js';
 import type { CronFields } from './cron-fields.js';
 import { nextLocal } from './next-local.js';
 import type { Timetable } from './timetable.js';
-import type { Stretch, Zone } from './zone.js';
+import type { OffsetPeriod, Zone } from './zone.js';
 
 /** The policy for local times that a forward jump of the clocks skips. DEFAULT: see CronTimetable. */
 export type GapPolicy = 'DEFAULT' | 'SKIP' | 'RUN_BEFORE' | 'RUN_AFTER';
@@ -10,7 +10,7 @@ export type GapPolicy = 'DEFAULT' | 'SKIP' | 'RUN_BEFORE' | 'RUN_AFTER';
 export type OverlapPolicy = 'DEFAULT' | 'FIRST' | 'SECOND' | 'BOTH';
 
 /** A margin longer than any jump of a zone together with its offset. */
-const farMs = 2 * dayMs;
+const searchMarginMs = 2 * dayMs;
 
 /**
  * The instants whose local time matches the fields, with rules for local times that a zone skips or repeats.
@@ -43,27 +43,27 @@ export class CronTimetable implements Timetable {
   next(from: number): number | undefined {
     let instant = Math.max(from, 0);
     for (;;) {
-      const stretch = this.#zone.at(instant);
+      const period = this.#zone.at(instant);
       if (
-        instant <= stretch.start &&
+        instant <= period.start &&
         this.#gap === 'RUN_AFTER' &&
-        this.#owesGap(stretch.start, stretch.before, stretch.offset)
+        this.#gapSkipsFire(period.start, period.before, period.offset)
       )
-        return stretch.start;
-      const { low, high } = this.#localBounds(stretch, instant);
+        return period.start;
+      const { low, high } = this.#localBounds(period, instant);
       const local = nextLocal(this.#fields, low);
-      if (local !== undefined && local < high) return local - stretch.offset;
-      const beforeGap = this.#fireBeforeGap(stretch, instant);
+      if (local !== undefined && local < high) return local - period.offset;
+      const beforeGap = this.#fireBeforeGap(period, instant);
       if (beforeGap !== undefined) return beforeGap;
-      const repeats = stretch.end + stretch.after < low;
-      if (repeats) instant = stretch.end;
+      const repeats = period.end + period.after < low;
+      if (repeats) instant = period.end;
       else if (local === undefined) return undefined;
-      else instant = Math.max(stretch.end, local - farMs);
+      else instant = Math.max(period.end, local - searchMarginMs);
     }
   }
 
   /** Returns the bounds of the eligible local times of an offset period, from an instant in it on. */
-  #localBounds({ start, end, offset, before, after }: Stretch, instant: number): { low: number; high: number } {
+  #localBounds({ start, end, offset, before, after }: OffsetPeriod, instant: number): { low: number; high: number } {
     const skipsRepeated = this.#overlap === 'FIRST' && before > offset;
     const leavesToSecond = this.#overlap === 'SECOND' && after < offset;
     return {
@@ -72,13 +72,13 @@ export class CronTimetable implements Timetable {
     };
   }
 
-  #fireBeforeGap({ end, offset, after }: Stretch, instant: number): number | undefined {
+  #fireBeforeGap({ end, offset, after }: OffsetPeriod, instant: number): number | undefined {
     const fire = end - 1_000;
-    return this.#gap === 'RUN_BEFORE' && fire >= instant && this.#owesGap(end, offset, after) ? fire : undefined;
+    return this.#gap === 'RUN_BEFORE' && fire >= instant && this.#gapSkipsFire(end, offset, after) ? fire : undefined;
   }
 
   /** Whether the jump at `instant` skips a matching local time. */
-  #owesGap(instant: number, before: number, after: number): boolean {
+  #gapSkipsFire(instant: number, before: number, after: number): boolean {
     const [start, end] = [instant + before, instant + after];
     if (end <= start) return false;
     for (let low = start; low < end;) {

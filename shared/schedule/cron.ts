@@ -14,7 +14,7 @@ import { zoneOf } from './zone.js';
 const unitMs = { S: 1_000, M: 60_000, H: 3_600_000, D: 86_400_000 } as const;
 
 /** Maximum interval of @every: a hundred years. */
-const longestMs = 36_525 * unitMs.D;
+const maxIntervalMs = 36_525 * unitMs.D;
 
 /**
  * Parses `@every 90s` or `@every 1h30m`. These intervals are in real time, whatever clocks do. The fires lie on a grid
@@ -27,7 +27,7 @@ function parseEvery(text: string, spread: string, refuse: Refuse): Timetable {
     throw refuse(text, 'write @every with days, hours, minutes and seconds, such as @every 90s or @every 1h30m');
   const parts = [...duration.matchAll(/(\d+)([SMHD])/g)];
   const interval = parts.reduce((sum, [, count, unit]) => sum + Number(count) * unitMs[unit as keyof typeof unitMs], 0);
-  if (interval < 1_000 || interval > longestMs) throw refuse(duration, 'an interval is 1s to 36525d');
+  if (interval < 1_000 || interval > maxIntervalMs) throw refuse(duration, 'an interval is 1s to 36525d');
   return grid(spreadBelow(interval / 1_000, spread, '@every') * 1_000, interval);
 }
 
@@ -57,7 +57,7 @@ export interface CronSpec {
   spread: string;
 }
 
-const longest = 256;
+const maxExpressionLength = 256;
 
 const macros: Readonly<Record<string, string>> = {
   '@YEARLY': '0 0 1 1 *',
@@ -84,19 +84,20 @@ export function cron(spec: CronSpec): Timetable {
 }
 
 function refusalOf(expression: string): Refuse {
-  return (part, wayOut) =>
+  return (part, remedy) =>
     new LtsError(
       'CRON_INVALID',
-      `cron expression ${quoted(expression)}${part === '' ? '' : `, at ${quoted(asWritten(expression, part))}`}: ${wayOut}`,
+      `cron expression ${quoted(expression)}${part === '' ? '' : `, at ${quoted(asWritten(expression, part))}`}: ${remedy}`,
     );
 }
 
 function read({ expression, dialect, zone, gap, overlap, spread }: CronSpec): Timetable {
   const refuse = refusalOf(expression);
-  if (expression.length > longest)
-    throw refuse('', `has ${expression.length} characters, at most ${longest} are possible`);
-  const odd = /[^ \t\x21-\x7e]/u.exec(expression)?.[0];
-  if (odd !== undefined) throw refuse(odd, 'only letters, digits, signs, spaces and tabs are possible, on one line');
+  if (expression.length > maxExpressionLength)
+    throw refuse('', `has ${expression.length} characters, at most ${maxExpressionLength} are possible`);
+  const invalidCharacter = /[^ \t\x21-\x7e]/u.exec(expression)?.[0];
+  if (invalidCharacter !== undefined)
+    throw refuse(invalidCharacter, 'only letters, digits, signs, spaces and tabs are possible, on one line');
   const text = expression.trim().toUpperCase();
   if (text === '') throw refuse('', 'is empty; write something like "0 12 * * *" (UNIX, every day at 12:00)');
   const inZone = zoneOf(zone);
@@ -108,8 +109,8 @@ function read({ expression, dialect, zone, gap, overlap, spread }: CronSpec): Ti
 
 /** Suggests a corrected expression, if there is one. Each suggestion has been parsed. */
 function adviceFor(spec: CronSpec): string | undefined {
-  if (spec.expression.length > longest) return undefined;
-  const isRight = (expression: string, dialect: CronDialect, zone = spec.zone): boolean => {
+  if (spec.expression.length > maxExpressionLength) return undefined;
+  const isValid = (expression: string, dialect: CronDialect, zone = spec.zone): boolean => {
     try {
       return read({ ...spec, expression, dialect, zone }) !== undefined;
     } catch {
@@ -121,11 +122,11 @@ function adviceFor(spec: CronSpec): string | undefined {
     .toUpperCase()
     .split(/[ \t]+/);
   if (spec.dialect === 'AUTO' && fields.length === 6 && !fields.includes('?')) {
-    const ways = bothReadings(fields, isRight);
-    if (ways !== undefined) return ways;
+    const readings = bothReadings(fields, isValid);
+    if (readings !== undefined) return readings;
   }
   const reading = otherReadings(spec.expression, spec.dialect).find(({ expression, dialect = 'AUTO', zone }) =>
-    isRight(expression, dialect, zone),
+    isValid(expression, dialect, zone),
   );
   if (reading === undefined) return undefined;
   const { because, expression, zone } = reading;
@@ -176,7 +177,7 @@ function dialectOf(fields: readonly string[], dialect: CronDialect, refuse: Refu
  */
 function bothReadings(
   fields: readonly string[],
-  isRight: (expression: string, dialect: CronDialect) => boolean,
+  isValid: (expression: string, dialect: CronDialect) => boolean,
 ): string | undefined {
   const [second = '', minute, hour, day = '', month, weekday = ''] = fields;
   if (!/^[\dH*,/()-]+$/.test(second)) return undefined;
@@ -188,13 +189,13 @@ function bothReadings(
   const named = quartzWith(weekday.replaceAll(/[0-7]/g, (digit) => dayNames[Number(digit) % 7] ?? digit));
   const lost = weekday === '*' || day === '*' ? '' : ', and which takes only one of the two day fields';
   const unix = [minute, hour, day, month, weekday].join(' ');
-  const ways = [
-    isRight(quartzWith(weekday), 'QUARTZ')
+  const readings = [
+    isValid(quartzWith(weekday), 'QUARTZ')
       ? `"${quartzWith(weekday)}" (dialect QUARTZ, which begins with the seconds${dayIn('QUARTZ')}${lost})`
-      : isRight(named, 'QUARTZ') && `"${named}" (dialect QUARTZ, which begins with the seconds${lost})`,
-    isRight(unix, 'UNIX') &&
+      : isValid(named, 'QUARTZ') && `"${named}" (dialect QUARTZ, which begins with the seconds${lost})`,
+    isValid(unix, 'UNIX') &&
       `${second === '0' ? `"${unix}" (dialect UNIX` : `five fields without "${second}" (dialect UNIX`}, which has no seconds${dayIn('UNIX')})`,
   ].filter((way) => way !== false);
-  if (ways.length === 0) return undefined;
-  return `6 fields without ? ${ways.length === 1 ? 'are of another dialect' : 'can be read in two ways'}: write ${ways.join(' or ')}`;
+  if (readings.length === 0) return undefined;
+  return `6 fields without ? ${readings.length === 1 ? 'are of another dialect' : 'can be read in two ways'}: write ${readings.join(' or ')}`;
 }

@@ -17,7 +17,7 @@ export interface DailyWindowSpec {
 }
 
 /** A part of a window in which local time runs like real time. Both ends belong to it. */
-interface Part {
+interface Segment {
   start: number;
   end: number;
 }
@@ -61,9 +61,9 @@ class DailyWindow implements Timetable {
   #nextOfDay(day: number, from: number): number | undefined {
     if (this.#begins[weekdayOf(day)] !== true) return undefined;
     const { from: begin, to, every } = this.#spec;
-    const parts = this.#parts(day * dayMs + begin, (to < begin ? day + 1 : day) * dayMs + to);
-    const first = parts[0]?.start ?? 0;
-    for (const { start, end } of parts) {
+    const segments = this.#segments(day * dayMs + begin, (to < begin ? day + 1 : day) * dayMs + to);
+    const first = segments[0]?.start ?? 0;
+    for (const { start, end } of segments) {
       const fire = first + Math.ceil((Math.max(from, start) - first) / every) * every;
       if (fire <= end) return fire;
     }
@@ -71,19 +71,15 @@ class DailyWindow implements Timetable {
   }
 
   /** Returns the instants whose local time is from `low` to `high`, in order. */
-  #parts(low: number, high: number): Part[] {
-    const parts: Part[] = [];
-    for (
-      let stretch = this.#zone.at(low - dayMs);
-      stretch.start <= high + dayMs;
-      stretch = this.#zone.at(stretch.end)
-    ) {
-      const start = Math.max(stretch.start, low - stretch.offset);
-      const end = Math.min(stretch.end - 1, high - stretch.offset);
-      if (start <= end) parts.push({ start, end });
-      if (stretch.end === Infinity) break;
+  #segments(low: number, high: number): Segment[] {
+    const segments: Segment[] = [];
+    for (let period = this.#zone.at(low - dayMs); period.start <= high + dayMs; period = this.#zone.at(period.end)) {
+      const start = Math.max(period.start, low - period.offset);
+      const end = Math.min(period.end - 1, high - period.offset);
+      if (start <= end) segments.push({ start, end });
+      if (period.end === Infinity) break;
     }
-    return parts;
+    return segments;
   }
 }
 
@@ -98,8 +94,11 @@ export function dailyWindow(spec: DailyWindowSpec): Timetable {
   }
   if (!Number.isSafeInteger(spec.every) || spec.every < 1_000)
     throw new LtsError('INVALID_ARGUMENT', `every of a daily window is 1000 milliseconds or more, not ${spec.every}`);
-  const odd = spec.weekdays.find((weekday) => !Number.isInteger(weekday) || weekday < 1 || weekday > 7);
-  if (odd !== undefined)
-    throw new LtsError('INVALID_ARGUMENT', `a weekday of a daily window is 1 (Monday) to 7 (Sunday), not ${odd}`);
+  const invalidWeekday = spec.weekdays.find((weekday) => !Number.isInteger(weekday) || weekday < 1 || weekday > 7);
+  if (invalidWeekday !== undefined)
+    throw new LtsError(
+      'INVALID_ARGUMENT',
+      `a weekday of a daily window is 1 (Monday) to 7 (Sunday), not ${invalidWeekday}`,
+    );
   return new DailyWindow(spec, zoneOf(spec.zone));
 }

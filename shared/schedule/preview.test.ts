@@ -59,7 +59,7 @@ describe('a preview by JSON', () => {
 });
 
 describe('the notes of a preview', () => {
-  const notes = (
+  const remarks = (
     expression: string,
     zone: string,
     from: string,
@@ -71,25 +71,25 @@ describe('the notes of a preview', () => {
       zone,
       Date.parse(from),
       count,
-    ).map(({ at, offset, note }) => `${formatLocal(at, offset)} ${note}`.trim());
+    ).map(({ at, offset, remark }) => `${formatLocal(at, offset)} ${remark}`.trim());
 
   it('mark a fire that a forward jump has moved, and the first one after a jump', () => {
-    expect(notes('30 2 * * *', 'Europe/Berlin', '2026-03-28T00:00:00Z', 3)).toEqual([
+    expect(remarks('30 2 * * *', 'Europe/Berlin', '2026-03-28T00:00:00Z', 3)).toEqual([
       '2026-03-28T02:30:00+01:00',
       '2026-03-29T03:00:00+02:00 clocks go forward 1h at this instant',
       '2026-03-30T02:30:00+02:00',
     ]);
-    expect(notes('0 12 * * *', 'Europe/Berlin', '2026-03-28T00:00:00Z', 2)).toEqual([
+    expect(remarks('0 12 * * *', 'Europe/Berlin', '2026-03-28T00:00:00Z', 2)).toEqual([
       '2026-03-28T12:00:00+01:00',
       '2026-03-29T12:00:00+02:00 clocks went forward 1h',
     ]);
-    expect(notes('30 2 * * *', 'Europe/Berlin', '2026-03-29T00:00:00Z', 1, { gap: 'RUN_BEFORE' })).toEqual([
+    expect(remarks('30 2 * * *', 'Europe/Berlin', '2026-03-29T00:00:00Z', 1, { gap: 'RUN_BEFORE' })).toEqual([
       '2026-03-29T01:59:59+01:00 clocks go forward 1h a second later',
     ]);
   });
 
   it('mark repeated local times', () => {
-    expect(notes('45 1 * * *', 'Australia/Lord_Howe', '2026-04-04T13:00:00Z', 2, { overlap: 'BOTH' })).toEqual([
+    expect(remarks('45 1 * * *', 'Australia/Lord_Howe', '2026-04-04T13:00:00Z', 2, { overlap: 'BOTH' })).toEqual([
       '2026-04-05T01:45:00+11:00 first of two: clocks go back 30m',
       '2026-04-05T01:45:00+10:30 second of two: clocks went back 30m',
     ]);

@@ -13,25 +13,25 @@ export interface PreviewedFire {
   /** Local time minus UTC, in milliseconds. */
   offset: number;
   /** Explains the effect of a clock change on this fire. '' if there is none. */
-  note: string;
+  remark: string;
 }
 
-export const mostFires = 10_000;
+export const maxPreviewFires = 10_000;
 
 /** Returns at most `count` fires from `from` on (included). Throws INVALID_ARGUMENT. */
 export function previewFires(timetable: Timetable, zoneName: string, from: number, count: number): PreviewedFire[] {
-  if (!Number.isInteger(count) || count < 1 || count > mostFires)
-    throw new LtsError('INVALID_ARGUMENT', `count is 1 to ${mostFires.toLocaleString('en-US')}, not ${count}`);
+  if (!Number.isInteger(count) || count < 1 || count > maxPreviewFires)
+    throw new LtsError('INVALID_ARGUMENT', `count is 1 to ${maxPreviewFires.toLocaleString('en-US')}, not ${count}`);
   const zone = zoneOf(zoneName);
   const fires: PreviewedFire[] = [];
   let next = timetable.next(from);
   for (; next !== undefined && fires.length < count; next = timetable.next(next + 1)) {
-    fires.push({ at: next, offset: zone.at(next).offset, note: noteOf(zone, next, fires.at(-1)) });
+    fires.push({ at: next, offset: zone.at(next).offset, remark: clockChangeRemark(zone, next, fires.at(-1)) });
   }
   return fires;
 }
 
-function noteOf(zone: Zone, at: number, previous: PreviewedFire | undefined): string {
+function clockChangeRemark(zone: Zone, at: number, previous: PreviewedFire | undefined): string {
   const { start, end, offset, before, after } = zone.at(at);
   const change = (by: number): string => `${by > 0 ? 'forward' : 'back'} ${formatDuration(Math.abs(by))}`;
   if (at === start && offset > before) return `clocks go ${change(offset - before)} at this instant`;

@@ -5,10 +5,10 @@ import { checkDecodedJob, checkJob } from '../job/check-job.js';
 import { planFromText, planOf, planToText, timetableOf } from './schedule-plan.js';
 
 const now = Date.UTC(2030, 0, 1);
-const least = { task_id: 't', node_group: 'g' };
-const cron = { ...least, cron_expression: '0 12 * * *' };
-const repeat = { ...least, repeat_interval: 60_000, repeat_count: 5 };
-const window = { ...least, repeat_interval: 60_000, daily_window: { from: '09:00', to: '17:30' } };
+const minimalJob = { task_id: 't', node_group: 'g' };
+const cron = { ...minimalJob, cron_expression: '0 12 * * *' };
+const repeat = { ...minimalJob, repeat_interval: 60_000, repeat_count: 5 };
+const window = { ...minimalJob, repeat_interval: 60_000, daily_window: { from: '09:00', to: '17:30' } };
 
 function errorOf(work: () => unknown): LtsError {
   try {
@@ -25,8 +25,8 @@ const refused: [name: string, job: object, ...words: string[]][] = [
   ['cron and count', { ...cron, repeat_count: 5 }, 'repeat_count 5', 'end_time'],
   ['cron and window', { ...cron, daily_window: { from: '09:00', to: '10:00' } }, 'daily_window'],
   ['cron and repeat mode', { ...cron, repeat_mode: 'FIXED_DELAY' }, 'repeat_mode'],
-  ['a count alone', { ...least, repeat_count: 3 }, 'repeat_count is 3', 'interval'],
-  ['an interval alone', { ...least, repeat_interval: 3 }, 'repeat_interval is 3', '-1'],
+  ['a count alone', { ...minimalJob, repeat_count: 3 }, 'repeat_count is 3', 'interval'],
+  ['an interval alone', { ...minimalJob, repeat_interval: 3 }, 'repeat_interval is 3', '-1'],
   [
     'a repeat that fires too often',
     { ...repeat, repeat_interval: 99 },
@@ -35,7 +35,7 @@ const refused: [name: string, job: object, ...words: string[]][] = [
   ],
   [
     'a window without interval',
-    { ...least, daily_window: { from: '09:00', to: '10:00' } },
+    { ...minimalJob, daily_window: { from: '09:00', to: '10:00' } },
     'daily_window',
     'repeat_interval',
   ],
@@ -81,7 +81,7 @@ const refused: [name: string, job: object, ...words: string[]][] = [
     'COVER_EARLY',
   ],
   ['an end before the start', { ...cron, start_time: 2_000, end_time: 1_000 }, 'end_time is 1000', 'start_time 2000'],
-  ['a day that never comes', { ...least, cron_expression: '0 0 0 30 2 ?', cron_dialect: 'QUARTZ' }, 'never fires'],
+  ['a day that never comes', { ...minimalJob, cron_expression: '0 0 0 30 2 ?', cron_dialect: 'QUARTZ' }, 'never fires'],
   [
     'bounds without any fire between them',
     { ...cron, start_time: now + 13 * 3_600_000, end_time: now + 14 * 3_600_000 },
@@ -93,28 +93,38 @@ const refused: [name: string, job: object, ...words: string[]][] = [
   ['a zone of a repeat', { ...repeat, time_zone: 'Europe/Berlin' }, 'time_zone', 'Europe/Berlin'],
   [
     'a misfire policy of a job without a schedule',
-    { ...least, misfire_policy: { action: 'SKIP' } },
+    { ...minimalJob, misfire_policy: { action: 'SKIP' } },
     'misfire_policy',
     'no schedule',
   ],
-  ['an end of a job without a schedule', { ...least, end_time: 5 }, 'end_time', 'no schedule'],
-  ['a start of a job without a schedule', { ...least, start_time: 5 }, 'start_time', 'no schedule'],
-  ['a zone of a job without a schedule', { ...least, time_zone: 'Europe/Berlin' }, 'time_zone', 'no schedule'],
-  ['a repeat mode of a job without a schedule', { ...least, repeat_mode: 'FIXED_RATE' }, 'repeat_mode', 'no schedule'],
+  ['an end of a job without a schedule', { ...minimalJob, end_time: 5 }, 'end_time', 'no schedule'],
+  ['a start of a job without a schedule', { ...minimalJob, start_time: 5 }, 'start_time', 'no schedule'],
+  ['a zone of a job without a schedule', { ...minimalJob, time_zone: 'Europe/Berlin' }, 'time_zone', 'no schedule'],
+  [
+    'a repeat mode of a job without a schedule',
+    { ...minimalJob, repeat_mode: 'FIXED_RATE' },
+    'repeat_mode',
+    'no schedule',
+  ],
   [
     'a blocking policy of a job without a schedule',
-    { ...least, blocking_policy: { strategy: 'SERIAL' } },
+    { ...minimalJob, blocking_policy: { strategy: 'SERIAL' } },
     'blocking_policy',
     'no schedule',
   ],
   [
     'overlapping runs of a job without a schedule',
-    { ...least, rely_on_prev_cycle: false },
+    { ...minimalJob, rely_on_prev_cycle: false },
     'rely_on_prev_cycle is false',
     'no schedule',
     'leave it out',
   ],
-  ['a dialect of a job without a schedule', { ...least, cron_dialect: 'QUARTZ' }, 'cron_dialect', 'cron_expression'],
+  [
+    'a dialect of a job without a schedule',
+    { ...minimalJob, cron_dialect: 'QUARTZ' },
+    'cron_dialect',
+    'cron_expression',
+  ],
 ];
 
 describe('planOf', () => {
@@ -125,14 +135,14 @@ describe('planOf', () => {
   });
 
   it('refuses an invalid cron expression and an unknown zone', () => {
-    expect(errorOf(() => checkJob({ ...least, cron_expression: '61 * * * *' })).reason).toBe('CRON_INVALID');
+    expect(errorOf(() => checkJob({ ...minimalJob, cron_expression: '61 * * * *' })).reason).toBe('CRON_INVALID');
     expect(errorOf(() => checkJob({ ...cron, time_zone: 'Europe/Nowhere' })).reason).toBe('INVALID_ARGUMENT');
   });
 
   it('makes no plan for a one-shot job', () => {
-    expect(planOf(checkJob(least), now)).toBeUndefined();
+    expect(planOf(checkJob(minimalJob), now)).toBeUndefined();
     const filledIn = {
-      ...least,
+      ...minimalJob,
       rely_on_prev_cycle: true,
       repeat_interval: 0,
       repeat_count: 0,
@@ -143,7 +153,7 @@ describe('planOf', () => {
     };
     expect(planOf(checkJob(filledIn), now)).toBeUndefined();
     checkDecodedJob(decodeJob(encodeJob(checkJob(filledIn))));
-    checkDecodedJob(decodeJob(encodeJob(checkJob(least))));
+    checkDecodedJob(decodeJob(encodeJob(checkJob(minimalJob))));
   });
 
   it('is the same after it was stored as text, and fires at the same times', () => {

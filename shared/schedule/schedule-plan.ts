@@ -78,7 +78,7 @@ type ScheduleFields = Pick<
  * Minimum interval of a schedule. Every scheduled time makes a row, even without workers and even if it is discarded,
  * so a typing error such as 1 for 1000 must not fill the store.
  */
-const shortestIntervalMs = 100;
+const minIntervalMs = 100;
 const defaultThresholdMs = 60_000;
 const defaultNewest = 100;
 
@@ -93,7 +93,7 @@ export function planOf(job: ScheduleFields, now: number): SchedulePlan | undefin
   const interval = Number(job.repeat_interval ?? 0);
   const count = job.repeat_count ?? 0;
   if (!isCron && interval === 0 && count === 0 && !job.daily_window) {
-    refuseLeftovers(job);
+    refuseStrayScheduleFields(job);
     return undefined;
   }
   if (isCron) checkCron(job, interval, count);
@@ -130,7 +130,7 @@ export function planFromText(text: string): SchedulePlan {
 }
 
 /** Parsed expressions. They are shared, because many schedules use the same few. */
-const crons = new LRUCache<string, Timetable>({ max: 10_000 });
+const cronCache = new LRUCache<string, Timetable>({ max: 10_000 });
 
 /**
  * The scheduled times of a plan. A fixed delay may fire at any moment from its start on: each time follows from an end.
@@ -158,10 +158,10 @@ export function timesWithoutBounds(times: SchedulePlan['times'], spread: string)
   const { expression, dialect, zone, gap, overlap } = times;
   const own = isSpread(expression) ? spread : '';
   const key = [expression, dialect, zone, gap, overlap, own].join('\n');
-  const known = crons.get(key);
+  const known = cronCache.get(key);
   if (known !== undefined) return known;
   const timetable = cron({ expression, dialect, zone, gap, overlap, spread: own });
-  crons.set(key, timetable);
+  cronCache.set(key, timetable);
   return timetable;
 }
 
@@ -172,10 +172,10 @@ export function cronTimes(
   return {
     kind: 'cron',
     expression: job.cron_expression ?? '',
-    dialect: chosen(job.cron_dialect, 'CRON_DIALECT_', 'AUTO'),
+    dialect: enumName(job.cron_dialect, 'CRON_DIALECT_', 'AUTO'),
     zone: job.time_zone ?? '',
-    gap: chosen(job.dst_gap, 'DST_GAP_POLICY_', 'DEFAULT'),
-    overlap: chosen(job.dst_overlap, 'DST_OVERLAP_POLICY_', 'DEFAULT'),
+    gap: enumName(job.dst_gap, 'DST_GAP_POLICY_', 'DEFAULT'),
+    overlap: enumName(job.dst_overlap, 'DST_OVERLAP_POLICY_', 'DEFAULT'),
   };
 }
 
@@ -205,7 +205,7 @@ function windowTimes(job: ScheduleFields, every: number): WindowTimes {
 }
 
 function misfireOf({ misfire_policy: policy }: ScheduleFields): SchedulePlan['misfire'] {
-  const action = chosen<SchedulePlan['misfire']['action']>(policy?.action, 'MISFIRE_ACTION_', 'FIRE_ONCE');
+  const action = enumName<SchedulePlan['misfire']['action']>(policy?.action, 'MISFIRE_ACTION_', 'FIRE_ONCE');
   const given = (['newest', 'window'] as const).find((field) => isSet(policy?.[field]));
   if (given !== undefined && action !== 'FIRE_ALL')
     refuse(
@@ -221,7 +221,7 @@ function misfireOf({ misfire_policy: policy }: ScheduleFields): SchedulePlan['mi
 
 function blockingOf({ blocking_policy: policy, rely_on_prev_cycle: rely }: ScheduleFields): SchedulePlan['blocking'] {
   const given = policy?.limit ?? 0;
-  const strategy = chosen<SchedulePlan['blocking']['strategy']>(
+  const strategy = enumName<SchedulePlan['blocking']['strategy']>(
     policy?.strategy,
     'BLOCKING_STRATEGY_',
     rely === false ? 'CONCURRENT' : 'DISCARD_LATER',
@@ -277,14 +277,12 @@ function checkRepeat(job: ScheduleFields, interval: number, count: number): void
     refuse(
       'repeat_mode is FIXED_DELAY while rely_on_prev_cycle is false; a delay counts from the end of the previous run, so leave rely_on_prev_cycle out',
     );
-  if (interval < shortestIntervalMs)
-    refuse(
-      `repeat_interval is ${interval}; give ${shortestIntervalMs} milliseconds or more, and do more work in each run`,
-    );
+  if (interval < minIntervalMs)
+    refuse(`repeat_interval is ${interval}; give ${minIntervalMs} milliseconds or more, and do more work in each run`);
 }
 
 /** Refuses fields of a schedule in a job without one, because the user must have meant something else. */
-function refuseLeftovers(job: ScheduleFields): void {
+function refuseStrayScheduleFields(job: ScheduleFields): void {
   refuseCronOptions(job);
   const given = (
     ['time_zone', 'repeat_mode', 'misfire_policy', 'blocking_policy', 'start_time', 'end_time'] as const
@@ -321,7 +319,7 @@ function neverFires(job: ScheduleFields, { times, endAt }: SchedulePlan): string
 }
 
 /** Returns the name of an enum value of the contract without its prefix. */
-function chosen<T extends string>(value: unknown, prefix: string, unset: T): T {
+function enumName<T extends string>(value: unknown, prefix: string, unset: T): T {
   return typeof value === 'string' && isSet(value) ? (value.slice(prefix.length) as T) : unset;
 }
 

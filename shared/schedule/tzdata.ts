@@ -14,9 +14,9 @@ export function tzdataDiffers(trackers: Iterable<readonly [nodeId: string, versi
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(
       ([version, nodes]) =>
-        `${version} on ${nodes.toSorted().slice(0, mostNamed).join(', ')}${nodes.length > mostNamed ? ` and ${nodes.length - mostNamed} more` : ''}`,
+        `${version} on ${nodes.toSorted().slice(0, maxListedTrackers).join(', ')}${nodes.length > maxListedTrackers ? ` and ${nodes.length - maxListedTrackers} more` : ''}`,
     );
   return `trackers compute times by different time zone rules: tzdata ${named.join('; ')}. Schedules of a zone whose rules have changed fire as their owner has it; run the same release of Node.js on all`;
 }
 
-const mostNamed = 20;
+const maxListedTrackers = 20;

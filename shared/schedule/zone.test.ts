@@ -40,11 +40,11 @@ describe('a zone', () => {
   it('is divided into adjacent offset periods, each with the offsets of its neighbours', () => {
     for (const name of ['Europe/Berlin', 'Asia/Kathmandu', 'America/Boa_Vista', 'UTC']) {
       const zone = zoneOf(name);
-      for (let stretch = zone.at(Date.UTC(1999, 0, 1)); stretch.end < Date.UTC(2010, 0, 1);) {
-        const next = zone.at(stretch.end);
-        expect([next.start, next.before, next.offset]).toEqual([stretch.end, stretch.offset, stretch.after]);
-        expect(zone.at(stretch.end - 1)).toEqual(stretch);
-        stretch = next;
+      for (let period = zone.at(Date.UTC(1999, 0, 1)); period.end < Date.UTC(2010, 0, 1);) {
+        const next = zone.at(period.end);
+        expect([next.start, next.before, next.offset]).toEqual([period.end, period.offset, period.after]);
+        expect(zone.at(period.end - 1)).toEqual(period);
+        period = next;
       }
     }
   });

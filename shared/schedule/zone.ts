@@ -5,7 +5,7 @@ import { quoted } from '../errors/quoted.js';
  * A period in which a zone has one UTC offset. It also ends, without a jump, where a table of offsets ends. Times are
  * milliseconds. The offset is local time minus UTC.
  */
-export interface Stretch {
+export interface OffsetPeriod {
   readonly start: number;
   /** The first instant after the period. */
   readonly end: number;
@@ -19,7 +19,7 @@ export interface Stretch {
 export interface Zone {
   /** The requested name. UTC for ''. */
   readonly name: string;
-  at(instant: number): Stretch;
+  at(instant: number): OffsetPeriod;
 }
 
 /** A table of offsets spans about 398 days. It ends between two whole seconds, where no zone changes its offset. */
@@ -37,15 +37,15 @@ const sampleMs = 2 ** 28;
 class IanaZone implements Zone {
   readonly name: string;
   readonly #format: Intl.DateTimeFormat;
-  readonly #tables = new Map<number, Stretch[]>();
-  #last: Stretch | undefined;
+  readonly #tables = new Map<number, OffsetPeriod[]>();
+  #last: OffsetPeriod | undefined;
 
   constructor(name: string, format: Intl.DateTimeFormat) {
     this.name = name;
     this.#format = format;
   }
 
-  at(instant: number): Stretch {
+  at(instant: number): OffsetPeriod {
     if (this.#last !== undefined && instant >= this.#last.start && instant < this.#last.end) return this.#last;
     const index = Math.floor(instant / tableMs);
     let table = this.#tables.get(index);
@@ -59,18 +59,18 @@ class IanaZone implements Zone {
     return found;
   }
 
-  #makeTable(start: number): Stretch[] {
-    const stretches: Stretch[] = [];
+  #makeTable(start: number): OffsetPeriod[] {
+    const periods: OffsetPeriod[] = [];
     const first = this.#offset(start);
     let open = { start, offset: first, before: first };
     for (let sample = start; sample < start + tableMs; sample += sampleMs) {
       const after = this.#offset(sample + sampleMs);
       if (after === open.offset) continue;
       const change = this.#changeBetween(sample, sample + sampleMs, open.offset);
-      stretches.push({ ...open, end: change, after });
+      periods.push({ ...open, end: change, after });
       open = { start: change, offset: after, before: open.offset };
     }
-    return [...stretches, { ...open, end: start + tableMs, after: open.offset }];
+    return [...periods, { ...open, end: start + tableMs, after: open.offset }];
   }
 
   /**
@@ -95,11 +95,11 @@ class IanaZone implements Zone {
   }
 }
 
-const always: Stretch = { start: -Infinity, end: Infinity, offset: 0, before: 0, after: 0 };
-const utc: Zone = { name: 'UTC', at: () => always };
+const utcPeriod: OffsetPeriod = { start: -Infinity, end: Infinity, offset: 0, before: 0, after: 0 };
+const utc: Zone = { name: 'UTC', at: () => utcPeriod };
 
 /** Zones by lower-case name. Only names that Intl knows are added, so the map stays small. */
-const known = new Map<string, Zone>([
+const zonesByName = new Map<string, Zone>([
   ['', utc],
   ['utc', utc],
 ]);
@@ -107,10 +107,10 @@ const known = new Map<string, Zone>([
 /** Returns the zone of an IANA name. '' means UTC. Throws INVALID_ARGUMENT. */
 export function zoneOf(name: string): Zone {
   const key = name.toLowerCase();
-  let zone = known.get(key);
+  let zone = zonesByName.get(key);
   if (zone === undefined) {
     zone = new IanaZone(name, formatOf(name));
-    known.set(key, zone);
+    zonesByName.set(key, zone);
   }
   return zone;
 }

@@ -10,7 +10,7 @@ interface Escaping {
 }
 
 const percent = '%[0-7][0-9a-f]|%[c-f][0-9a-f](?:%[89ab][0-9a-f]){1,3}';
-const backslashed: Readonly<Record<string, string>> = { b: '\b', f: '\f', n: '\n', r: '\r', t: '\t' };
+const backslashEscapes: Readonly<Record<string, string>> = { b: '\b', f: '\f', n: '\n', r: '\r', t: '\t' };
 const entities: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
 
 const escapings: readonly Escaping[] = [
@@ -23,7 +23,7 @@ const escapings: readonly Escaping[] = [
     decode: (escape) =>
       escape.length === 6
         ? String.fromCharCode(Number.parseInt(escape.slice(2), 16))
-        : (backslashed[escape.slice(1)] ?? escape.slice(1)),
+        : (backslashEscapes[escape.slice(1)] ?? escape.slice(1)),
   },
   // A single quote within the single quotes of a shell, as `set -x` prints it.
   { pattern: /'\\''|'"'"'/g, decode: () => "'" },
@@ -38,12 +38,15 @@ const escapings: readonly Escaping[] = [
 export class Mask {
   readonly #forms: readonly string[];
   /** Maximum number of characters before a cut that can be the beginning of an escaped form. */
-  readonly #reach: number;
+  readonly #maxEscapedLength: number;
 
   /** @param forms texts to remove: see secret-forms.ts */
   constructor(forms: readonly string[]) {
     this.#forms = [...new Set(forms)];
-    this.#reach = Math.min(3 * forms.reduce((longest, { length }) => Math.max(longest, length), 0), maxTextBytes);
+    this.#maxEscapedLength = Math.min(
+      3 * forms.reduce((longest, { length }) => Math.max(longest, length), 0),
+      maxTextBytes,
+    );
   }
 
   /** The text with a mark in place of each secret. Secrets that overlap or touch share a mark. */
@@ -53,7 +56,7 @@ export class Mask {
 
   /** Like `hide`, for a text whose rest was cut off. Its end is left out, where the first part of a secret could stand. */
   hideBeginning(text: string): string {
-    return this.#hide(text, Math.max(text.length - this.#reach, 0));
+    return this.#hide(text, Math.max(text.length - this.#maxEscapedLength, 0));
   }
 
   #hide(text: string, length: number): string {

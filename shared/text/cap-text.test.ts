@@ -9,10 +9,10 @@ describe('capText', () => {
   });
 
   it.each(['x', 'é', '€', '🙂'])('cuts after a whole character and stays within the limit: %s', (character) => {
-    for (let most = 40; most < 48; most++) {
-      const { text, truncated } = capText(character.repeat(50), most);
+    for (let maxBytes = 40; maxBytes < 48; maxBytes++) {
+      const { text, truncated } = capText(character.repeat(50), maxBytes);
       expect(truncated).toBe(true);
-      expect(Buffer.byteLength(text)).toBeLessThanOrEqual(most);
+      expect(Buffer.byteLength(text)).toBeLessThanOrEqual(maxBytes);
       expect(text.endsWith(cutMark)).toBe(true);
       expect(text.slice(0, -cutMark.length).replaceAll(character, '')).toBe('');
     }

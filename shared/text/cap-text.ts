@@ -11,13 +11,13 @@ export interface CappedText {
 
 // NUL is refused by the contract, a lone surrogate has no UTF-8.
 // oxlint-disable-next-line no-control-regex -- the pattern must match NUL.
-const suspicious = /[\0\ud800-\udfff]/;
+const nulOrSurrogate = /[\0\ud800-\udfff]/;
 // oxlint-disable-next-line no-control-regex -- the pattern must match NUL.
-const bad = /\0|[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]/g;
+const invalidCharacters = /\0|[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]/g;
 
 /** Removes the characters that the contract refuses and cuts the text to this number of bytes. */
 export function capText(raw: string, maxBytes: number = maxTextBytes, mark: string = cutMark): CappedText {
-  const text = suspicious.test(raw) ? raw.replace(bad, '\ufffd') : raw;
+  const text = nulOrSurrogate.test(raw) ? raw.replace(invalidCharacters, '\ufffd') : raw;
   // A character of a string is at most three bytes.
   if (text.length * 3 <= maxBytes || Buffer.byteLength(text) <= maxBytes) return { text, truncated: isTruncated(text) };
   const room = maxBytes - Buffer.byteLength(mark);

@@ -17,7 +17,7 @@ const mayBeRounded = /\d[\d.]{15}|\d[eE][+-]?\d{3}/;
 const escapeQuoteOrNumber = /\\.|"|-?\d[\d.eE+-]*/g;
 /** Prefix of the strings that stand for numbers while JSON is parsed or written. No input can guess it. */
 const marker = `${crypto.getRandomValues(new Uint32Array(4)).join('-')}:`;
-const marked = new RegExp(`"${marker}([^"]*)"`, 'g');
+const markedNumber = new RegExp(`"${marker}([^"]*)"`, 'g');
 
 /** Whether a number of JSON would lose digits as a double. */
 export function isRounded(literal: string): boolean {
@@ -52,5 +52,5 @@ export function stringifyExactly(value: unknown): string {
   const json = JSON.stringify(value, (_name, each: unknown) =>
     each instanceof ExactNumber ? marker + each.text : each,
   );
-  return json.replaceAll(marked, '$1');
+  return json.replaceAll(markedNumber, '$1');
 }

@@ -14,7 +14,7 @@ const marks: readonly (readonly [mark: Buffer, encoding: string])[] = [
   [Buffer.from([0xff, 0xfe]), 'utf-16le'],
   [Buffer.from([0xfe, 0xff]), 'utf-16be'],
 ];
-const longestMark = 3;
+const maxMarkBytes = 3;
 
 /** Decodes a text file: UTF-8 with or without a byte-order mark, or UTF-16 with one. Throws UnknownEncoding. */
 export function readText(bytes: Buffer): string {
@@ -52,7 +52,7 @@ export async function* withoutMark(chunks: AsyncIterable<Buffer>): AsyncGenerato
     if (first === undefined) yield decode(chunk);
     else {
       first = Buffer.concat([first, chunk]);
-      if (first.length < longestMark) continue;
+      if (first.length < maxMarkBytes) continue;
       yield begin(first);
       first = undefined;
     }

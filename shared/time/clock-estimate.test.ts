@@ -7,24 +7,24 @@ describe('ClockEstimate', () => {
   const host = (aheadMs: number): Clock => ({ now: () => 1_000 + aheadMs, monotonic: () => 1_000 }) as Clock;
 
   it('has no estimate before the first answer', () => {
-    expect(new ClockEstimate().against(host(0))).toBeUndefined();
+    expect(new ClockEstimate().offsetFrom(host(0))).toBeUndefined();
   });
 
   it('uses the quickest answer of the last minute, and follows a clock that was set', () => {
     const estimate = new ClockEstimate();
-    estimate.heard(50_005, 0, 10);
-    expect(estimate.against(host(0))).toBe(50_000);
-    estimate.heard(50_650, 500, 700);
-    expect(estimate.against(host(0))).toBe(50_000);
-    estimate.heard(90_900, 800, 1_000);
-    expect(estimate.against(host(0))).toBe(90_000);
-    estimate.heard(160_000, 69_000, 69_400);
-    expect(estimate.against(host(0))).toBe(90_800);
+    estimate.addSample(50_005, 0, 10);
+    expect(estimate.offsetFrom(host(0))).toBe(50_000);
+    estimate.addSample(50_650, 500, 700);
+    expect(estimate.offsetFrom(host(0))).toBe(50_000);
+    estimate.addSample(90_900, 800, 1_000);
+    expect(estimate.offsetFrom(host(0))).toBe(90_000);
+    estimate.addSample(160_000, 69_000, 69_400);
+    expect(estimate.offsetFrom(host(0))).toBe(90_800);
   });
 
   it('is right at once when this host sets its own clock', () => {
     const estimate = new ClockEstimate();
-    estimate.heard(50_005, 0, 10);
-    expect([estimate.against(host(0)), estimate.against(host(3_600_000))]).toEqual([50_000, 50_000 - 3_600_000]);
+    estimate.addSample(50_005, 0, 10);
+    expect([estimate.offsetFrom(host(0)), estimate.offsetFrom(host(3_600_000))]).toEqual([50_000, 50_000 - 3_600_000]);
   });
 });

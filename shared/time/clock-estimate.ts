@@ -1,7 +1,7 @@
 import type { Clock } from './clock.js';
 
 /** Lifetime of the best measurement in milliseconds. It is limited because clocks drift. */
-const holdsMs = 60_000;
+const sampleTtlMs = 60_000;
 
 /**
  * Estimates the clock offset of a peer from requests that return its time. The error is at most half the round trip, so
@@ -13,17 +13,17 @@ export class ClockEstimate {
   #best: { ms: number; tripMs: number; at: number } | undefined;
 
   /** Records the peer's wall time in milliseconds, with the monotonic times of request and answer. */
-  heard(time: number, askedAt: number, heardAt: number): void {
+  addSample(time: number, askedAt: number, heardAt: number): void {
     const tripMs = heardAt - askedAt;
     const ms = time - (askedAt + tripMs / 2);
     const best = this.#best;
     const outdated =
-      best === undefined || heardAt - best.at > holdsMs || Math.abs(best.ms - ms) > best.tripMs + tripMs + 1;
+      best === undefined || heardAt - best.at > sampleTtlMs || Math.abs(best.ms - ms) > best.tripMs + tripMs + 1;
     if (outdated || tripMs <= best.tripMs) this.#best = { ms, tripMs, at: heardAt };
   }
 
   /** The peer's clock minus this one, in whole milliseconds. Undefined if unknown. */
-  against(clock: Clock): number | undefined {
+  offsetFrom(clock: Clock): number | undefined {
     return this.#best === undefined ? undefined : Math.round(this.#best.ms - (clock.now() - clock.monotonic())) + 0;
   }
 }

@@ -22,7 +22,7 @@ export interface Clock {
 }
 
 /** Maximum delay of setTimeout, which fires at once for longer ones. Longer delays use several timers. */
-const longestTimeoutMs = 2 ** 31 - 1;
+const maxTimeoutMs = 2 ** 31 - 1;
 
 class SystemClock implements Clock {
   now(): number {
@@ -36,7 +36,7 @@ class SystemClock implements Clock {
   after(delayMs: number, callback: () => void, options: { unref?: boolean } = {}): Timer {
     let handle: NodeJS.Timeout;
     const arm = (leftMs: number): void => {
-      const stepMs = Math.min(Math.max(leftMs, 0), longestTimeoutMs);
+      const stepMs = Math.min(Math.max(leftMs, 0), maxTimeoutMs);
       handle = setTimeout(() => (leftMs > stepMs ? arm(leftMs - stepMs) : callback()), stepMs);
       if (options.unref) handle.unref();
     };

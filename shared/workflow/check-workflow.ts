@@ -5,17 +5,17 @@ import { LtsError } from '../errors/lts-error.js';
 import { refuse } from '../job/field-checks.js';
 import { orderSteps } from './order-steps.js';
 
-const mostEdges = 10_000;
-const mostBytes = 1024 * 1024;
+const maxEdges = 10_000;
+const maxWorkflowBytes = 1024 * 1024;
 
 /** Fields that belong to the steps, because the workflow itself runs no code of the user. */
-const ofSteps = ['max_retry_times', 'retry_policy', 'max_lost', 'placement', 'sharding'] as const;
+const stepOnlyFields = ['max_retry_times', 'retry_policy', 'max_lost', 'placement', 'sharding'] as const;
 
 /** Refuses a workflow that could never end, and members that contradict each other. */
 export function checkWorkflow(job: Job | Job__Output): void {
   const { workflow } = job;
   if (!workflow) return;
-  for (const name of ofSteps) if (!isEmptyValue(job[name])) refuse(name, job[name], 'give it to the steps');
+  for (const name of stepOnlyFields) if (!isEmptyValue(job[name])) refuse(name, job[name], 'give it to the steps');
   if (job.on_worker_loss === 'ON_WORKER_LOSS_FAIL') refuse('on_worker_loss', 'FAIL', 'give it to the steps');
   const steps: readonly Step[] = workflow.steps ?? [];
   if (steps.length === 0) refuse('workflow.steps', steps, 'give the steps');
@@ -29,13 +29,13 @@ export function checkWorkflow(job: Job | Job__Output): void {
     names.add(name);
     edges += step.after?.length ?? 0;
   }
-  if (edges > mostEdges) refuse('workflow.steps', `${edges} entries in after`, 'at most 10,000 in all');
+  if (edges > maxEdges) refuse('workflow.steps', `${edges} entries in after`, 'at most 10,000 in all');
   for (const step of steps) checkEdges(step, names);
   const { circle } = orderSteps(steps);
   if (circle !== undefined)
     throw new LtsError('INVALID_ARGUMENT', `workflow.steps: these steps wait for each other: ${circle.join(' → ')}`);
   const bytes = sizeOf(steps);
-  if (bytes > mostBytes)
+  if (bytes > maxWorkflowBytes)
     refuse('workflow.steps', `${bytes} bytes long`, 'at most 1 MiB in all; store large payloads elsewhere');
 }
 

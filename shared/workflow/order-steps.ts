@@ -28,13 +28,13 @@ export function orderSteps(steps: readonly Step[]): StepOrder {
   if (ordered.length === steps.length) return { steps: ordered };
   const isOpen = (name: string): boolean => (open.get(byName.get(name) as Step) ?? 0) > 0;
   // Every open step follows an open one, so walking back ends in a cycle.
-  const way = [nameOf(steps.find((step) => isOpen(nameOf(step))) as Step)];
+  const path = [nameOf(steps.find((step) => isOpen(nameOf(step))) as Step)];
   for (;;) {
-    const step = byName.get(way.at(-1) ?? '');
+    const step = byName.get(path.at(-1) ?? '');
     const before = (step?.after ?? []).map((edge) => edge.step ?? '').find((name) => byName.has(name) && isOpen(name));
-    const start = way.indexOf(before ?? '');
-    way.push(before ?? '');
-    if (start >= 0) return { circle: way.slice(start).toReversed() };
+    const start = path.indexOf(before ?? '');
+    path.push(before ?? '');
+    if (start >= 0) return { circle: path.slice(start).toReversed() };
   }
 }
 

@@ -48,7 +48,7 @@ type Verdict = 'OPEN' | 'TAKEN' | 'REFUSED' | 'IGNORED' | 'UNDECIDABLE';
 type Failures = bigint;
 
 /** A planned step, as its successors see it. */
-interface Planned {
+interface PlannedStep {
   state: StepState;
   isOptional: boolean;
   /** Its own bit, if it has failed and is not optional. */
@@ -62,7 +62,7 @@ interface Planned {
 }
 
 /** The edges of a step, taken together. */
-interface Joined {
+interface JoinedEdges {
   verdicts: Verdict[];
   /** The failures that have cut off a step before it, or are that step's own. */
   cutBy: Failures;
@@ -78,11 +78,11 @@ interface Joined {
 }
 
 /** Cache of the step order. A run plans again at each end of a step, and sorting would take most of that time. */
-const orders = new WeakMap<readonly Step[], readonly Step[]>();
+const orderCache = new WeakMap<readonly Step[], readonly Step[]>();
 
 function inOrder(steps: readonly Step[]): readonly Step[] {
-  const known = orders.get(steps) ?? orderSteps(steps).steps ?? [];
-  orders.set(steps, known);
+  const known = orderCache.get(steps) ?? orderSteps(steps).steps ?? [];
+  orderCache.set(steps, known);
   return known;
 }
 
@@ -101,15 +101,15 @@ export function planSteps(
 }
 
 /** The cause of the steps that STOP leaves out. No step handles it. */
-const stop: Failures = 1n;
+const stopFailure: Failures = 1n;
 
 class Planner {
-  readonly #planned = new Map<string, Planned>();
+  readonly #planned = new Map<string, PlannedStep>();
   readonly #ends: Map<string, BegunStep>;
   readonly #assumed: ReadonlySet<string>;
   readonly #skipped: ReadonlySet<string>;
   readonly #isStopped: boolean;
-  #lastFailure: Failures = stop;
+  #lastFailure: Failures = stopFailure;
   /** Failures with a handler that has begun or may still begin. */
   #handled: Failures = 0n;
 
@@ -131,7 +131,7 @@ class Planner {
     };
   }
 
-  #planStep(step: Step): Planned {
+  #planStep(step: Step): PlannedStep {
     const name = step.name ?? '';
     const isDecided = this.#assumed.has(name) || this.#skipped.has(name);
     if (isDecided && this.#ends.get(name)?.end === 'FAILED') this.#ends.delete(name);
@@ -150,14 +150,14 @@ class Planner {
       state,
       isOptional,
       failure: state === 'FAILED' && !isOptional ? (this.#lastFailure <<= 1n) : 0n,
-      cutBy: planned === 'STOPPED' ? stop : state === 'SKIPPED' ? joined.cutBy : 0n,
+      cutBy: planned === 'STOPPED' ? stopFailure : state === 'SKIPPED' ? joined.cutBy : 0n,
       handles: state === 'SKIPPED' ? 0n : hasNoJob ? joined.inherits : handles,
       isSettled: joined.isSettled && !isOpen(state),
     };
   }
 
   /** The state of a step without a job. Records the error of one that fails. */
-  #stateOf(step: Step, joined: Joined, handles: Failures): StepState | 'STOPPED' {
+  #stateOf(step: Step, joined: JoinedEdges, handles: Failures): StepState | 'STOPPED' {
     const { name = '', after = [] } = step;
     const state = stateBy(joined, handles, step.any === true);
     if (state === 'WAITING' || state === 'SKIPPED') return state;
@@ -173,8 +173,8 @@ class Planner {
     return 'FAILED';
   }
 
-  #join({ after = [] }: Step): Joined {
-    const joined: Joined = {
+  #join({ after = [] }: Step): JoinedEdges {
+    const joined: JoinedEdges = {
       verdicts: [],
       cutBy: 0n,
       missing: 0n,
@@ -210,7 +210,7 @@ function isOpen(state: StepState): boolean {
 }
 
 /** The state that the edges of a step give it. FAILED: it depends on a condition that cannot be decided. */
-function stateBy({ verdicts, missing, isSettled }: Joined, handles: Failures, any: boolean): StepState {
+function stateBy({ verdicts, missing, isSettled }: JoinedEdges, handles: Failures, any: boolean): StepState {
   if (verdicts.length === 0 || (any && verdicts.includes('TAKEN'))) return 'READY';
   if (verdicts.includes('OPEN')) return 'WAITING';
   if (!any && verdicts.includes('REFUSED')) return 'SKIPPED';
@@ -220,7 +220,7 @@ function stateBy({ verdicts, missing, isSettled }: Joined, handles: Failures, an
   return verdicts.includes('TAKEN') ? 'READY' : 'SKIPPED';
 }
 
-function judge(edge: Edge, { state, isOptional }: Planned, result: string): Verdict {
+function judge(edge: Edge, { state, isOptional }: PlannedStep, result: string): Verdict {
   const { when = 'EDGE_WHEN_UNSPECIFIED', conditions = [] } = edge;
   if (isOpen(state)) return 'OPEN';
   if (state === 'SKIPPED') return when === 'EDGE_WHEN_ALWAYS' ? 'TAKEN' : 'IGNORED';

@@ -1,12 +1,12 @@
 import type { Condition } from '../grpc/generated/lts/v1/Condition.js';
-import { type FieldCheck, flag, formed, listOf, message, oneOf, refuse, text } from '../job/field-checks.js';
+import { type FieldCheck, flag, matching, listOf, message, oneOf, refuse, text } from '../job/field-checks.js';
 import { maxInputBytes } from './step-inputs.js';
 
-const mostSteps = 1_000;
-const mostConditions = 10;
+const maxSteps = 1_000;
+const maxConditions = 10;
 const stepNameForm = /^[A-Za-z0-9._-]{1,64}$/;
-const stepName = formed(stepNameForm, 'give the name of a step: 1 to 64 of the characters A-Z a-z 0-9 . _ -', false);
-const optionalName = formed(stepNameForm, 'give the name of a step', true);
+const stepName = matching(stepNameForm, 'give the name of a step: 1 to 64 of the characters A-Z a-z 0-9 . _ -', false);
+const optionalName = matching(stepNameForm, 'give the name of a step', true);
 
 const conditionFields = message({ path: text(1_024), equals: comparedValue, above: number, below: number });
 
@@ -27,10 +27,10 @@ function condition(value: unknown, field: string): unknown {
 const edge = message({
   step: stepName,
   when: oneOf(['SUCCESS', 'FAILURE', 'ALWAYS'], 'EDGE_WHEN_'),
-  conditions: listOf(condition, mostConditions),
+  conditions: listOf(condition, maxConditions),
 });
 
-const stepNames = listOf(stepName, mostSteps);
+const stepNames = listOf(stepName, maxSteps);
 
 export const rerunCheck = message({ from_steps: stepNames, succeeded_steps: stepNames, skipped_steps: stepNames });
 
@@ -44,14 +44,14 @@ export function workflowCheck(job: FieldCheck): FieldCheck {
         // A bare name is a step that must have succeeded.
         after: namesOrList(
           (value, field) => edge(typeof value === 'string' ? { step: value } : value, field),
-          mostSteps,
+          maxSteps,
         ),
         any: flag,
         optional: flag,
         disabled: flag,
         input: optionalName,
       }),
-      mostSteps,
+      maxSteps,
     ),
     on_failure: oneOf(['GO_ON', 'STOP', 'HOLD'], 'FAILURE_ACTION_'),
   });
@@ -70,8 +70,8 @@ export function inputsCheck(value: unknown, field: string): unknown {
 }
 
 /** The check of a list that also accepts a single name. */
-function namesOrList(check: FieldCheck, most: number): FieldCheck {
-  const list = listOf(check, most);
+function namesOrList(check: FieldCheck, maxCount: number): FieldCheck {
+  const list = listOf(check, maxCount);
   return (value, field) => list(typeof value === 'string' ? [value] : value, field);
 }
 

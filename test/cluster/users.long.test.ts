@@ -6,7 +6,7 @@ import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { unverifiedClaims } from '../../shared/access/tokens/claims.js';
 import { toLtsError } from '../../shared/errors/lts-error.js';
 import { fromGrpcError } from '../../shared/errors/grpc-status.js';
-import { openPassingClient } from '../../shared/grpc/channel.js';
+import { openForwardingClient } from '../../shared/grpc/channel.js';
 import { methodAt } from '../../shared/grpc/contract.js';
 import type { ListSessionsResponse__Output } from '../../shared/grpc/generated/lts/v1/ListSessionsResponse.js';
 import { systemClock } from '../../shared/time/clock.js';
@@ -50,7 +50,7 @@ afterAll(async () => {
 type Call = <T extends object>(method: string, request: object, token?: string) => Promise<T & { reason?: string }>;
 
 function callerAt(address: string): Call {
-  const client = openPassingClient(address, join(access, 'admin'));
+  const client = openForwardingClient(address, join(access, 'admin'));
   clients.push(client);
   return (path, request, token) => {
     const method = methodAt(`/lts.v1.${path}`);

@@ -380,7 +380,7 @@ describe('many watches', () => {
 describe('a counter of requests', () => {
   it('that is almost full makes the node reconnect within its session', async () => {
     const name = cluster();
-    const one = await proxiedRegistry(server.port, name, { sessionTimeoutMs: sessionMs, mostRequests: 200 });
+    const one = await proxiedRegistry(server.port, name, { sessionTimeoutMs: sessionMs, maxRequests: 200 });
     open.push(one);
     const election = one.registry.elect('lead', 'a');
     await eventually(() => election.leading);

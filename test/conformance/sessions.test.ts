@@ -6,7 +6,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { OpenSession } from '../../services/job-tracker/users/sessions.js';
 import { type Users, wireUsers } from '../../services/job-tracker/users/wire-users.js';
 import { unverifiedClaims } from '../../shared/access/tokens/claims.js';
-import type { Asker } from '../../shared/access/passed-caller.js';
+import type { Requester } from '../../shared/access/passed-caller.js';
 import { TokenChecks } from '../../shared/access/tokens/token-checks.js';
 import { silentLogger } from '../../shared/log/logger.js';
 import { TokenIssuer } from '../kit/token-issuer.js';
@@ -17,7 +17,7 @@ const folder = mkdtempSync(join(tmpdir(), 'lts-sessions-'));
 const clock = new VirtualClock();
 const hour = 3_600_000;
 const origin = { address: '192.0.2.1:5000', device: 'Firefox' };
-const admin: Asker = { name: 'admin', tokenId: 't', administers: true, address: origin.address };
+const admin: Requester = { name: 'admin', tokenId: 't', administers: true, address: origin.address };
 let sso: TokenIssuer;
 let users: Users;
 let nonces = 0;
@@ -49,7 +49,7 @@ const idToken = (...roles: string[]): Promise<string> =>
   sso.sign({ sub: 'anna', aud: 'console', nonce: String(nonces++), roles }, { alg: 'ES256' });
 const logIn = async (...roles: string[]): Promise<OpenSession> =>
   users.providerLogins.logIn(await idToken(...roles), origin);
-const askerOf = ({ session }: OpenSession): Asker => ({
+const askerOf = ({ session }: OpenSession): Requester => ({
   ...admin,
   name: session.name,
   tokenId: session.id,

@@ -2,7 +2,7 @@ import { randomFillSync } from 'node:crypto';
 import { explainInstance } from '../../services/job-tracker/status/explain/explain-instance.js';
 import type { WaitCause } from '../../shared/grpc/generated/lts/v1/WaitCause.js';
 import type { Schedule } from '../../shared/grpc/generated/lts/v1/Schedule.js';
-import { idMaker } from '../../shared/ids.js';
+import { idGenerator } from '../../shared/ids.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import type { Fire, FireRun, ScheduleRow } from '../../services/job-tracker/store/schedule-store.js';
 import type { InstanceRow } from '../../services/job-tracker/store/status-store.js';
@@ -188,7 +188,7 @@ export class ScheduleFixture {
 
   /** Makes an id with the time of this fixture's clock. */
   newId(): string {
-    return idMaker(randomFillSync)(this.now);
+    return idGenerator(randomFillSync)(this.now);
   }
 
   /** Stops the tracker. Throws if it has repaired something, since nothing was damaged. */

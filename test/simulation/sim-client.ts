@@ -5,7 +5,7 @@ import { fromBytes, type PendingJob } from '../../services/job-client/submit/pen
 import { SubmitStream } from '../../services/job-client/submit/submit-stream.js';
 import { sendBatch } from '../../services/job-client/submit/send-batch.js';
 import type { SubmitResult } from '../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { idMaker } from '../../shared/ids.js';
+import { idGenerator } from '../../shared/ids.js';
 import { ClientSchedules } from './client-schedules.js';
 import { makeJob, type SimJob } from './jobs.js';
 import { methods, unaryMethod } from './network/methods.js';
@@ -41,7 +41,7 @@ export class SimClient {
     this.#group = group;
     this.process = new Process(name, name);
     this.#clock = new NodeClock(world.scheduler, this.process, wall);
-    this.#newId = idMaker(this.#random.fork().fill);
+    this.#newId = idGenerator(this.#random.fork().fill);
     const router = new SimRouter(world.hub, world.scheduler, this.process, world.addresses);
     this.#parts = { router, clients: this.#clients(), clock: this.#clock };
     this.schedules = new ClientSchedules(

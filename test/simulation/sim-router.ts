@@ -58,15 +58,15 @@ export class SimRouter implements Router {
     return this.#routes.ownerOf(nodeGroup);
   }
 
-  noteOwner(nodeGroup: string, address: string): void {
-    if (this.#routes.noteOwner(nodeGroup, address)) this.#changed();
+  recordOwner(nodeGroup: string, address: string): void {
+    if (this.#routes.recordOwner(nodeGroup, address)) this.#changed();
   }
 
   forgetOwner(address: string): void {
     this.#routes.forgetHints(address);
   }
 
-  noteUnreachable(address: string): void {
+  recordUnreachable(address: string): void {
     this.#routes.forgetHints(address);
   }
 

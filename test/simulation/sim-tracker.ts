@@ -7,7 +7,7 @@ import { workerService } from '../../services/job-tracker/rpc/worker-service.js'
 import { Tracker } from '../../services/job-tracker/tracker.js';
 import type { TrackerDeps } from '../../services/job-tracker/wire-tracker.js';
 import { createHandlers } from '../../shared/grpc/handlers.js';
-import { idMaker } from '../../shared/ids.js';
+import { idGenerator } from '../../shared/ids.js';
 import type { ServerEnd } from './network/ends.js';
 import { methods } from './network/methods.js';
 import type { Serve } from './network/network.js';
@@ -41,7 +41,7 @@ export class SimTracker {
     const store = new MemoryStore(world.db, world.db, this.lane, () =>
       settings.storeHasClock ? world.storeWall.now() - clock.now() : 0,
     );
-    const newId = idMaker(random.fork().fill);
+    const newId = idGenerator(random.fork().fill);
     this.tracker = new Tracker({
       config: {
         cluster: 'sim',

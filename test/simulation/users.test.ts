@@ -1,6 +1,6 @@
 import { decodeJwt } from 'jose';
 import { beforeEach, expect, it } from 'vitest';
-import type { Asker } from '../../shared/access/passed-caller.js';
+import type { Requester } from '../../shared/access/passed-caller.js';
 import { toLtsError } from '../../shared/errors/lts-error.js';
 import { silentLogger } from '../../shared/log/logger.js';
 import { LoginKeys } from '../../services/job-tracker/users/login-keys.js';
@@ -16,7 +16,7 @@ const password = 'correct horse';
 /** Each connection has another port. */
 let port = 40_000;
 const from = (host: number): string => `10.0.0.${host}:${port++}`;
-const admin: Asker = { name: 'admin', tokenId: '', administers: true, address: from(1) };
+const admin: Requester = { name: 'admin', tokenId: '', administers: true, address: from(1) };
 
 let clock: VirtualClock;
 let accounts: UserAccounts;
@@ -27,7 +27,7 @@ beforeEach(async () => {
   const users = userStoreOf(memory);
   const parts = { store: { users }, clock, log: silentLogger, revoked: { refresh: async () => undefined } };
   const loginKeys = new LoginKeys(parts);
-  await loginKeys.follow({ learnKeys: () => undefined });
+  await loginKeys.follow({ setSessionKeys: () => undefined });
   // Hashes at the usual cost would take minutes here.
   const all = { ...parts, loginKeys, passwordCheck: new PasswordCheck(parts, new Passwords(2)) };
   accounts = new UserAccounts(all);
@@ -46,7 +46,7 @@ async function endOf(call: Promise<unknown>): Promise<string> {
   );
 }
 
-const asAnna = async (host = 1): Promise<Asker> => {
+const asAnna = async (host = 1): Promise<Requester> => {
   const { session } = await logIn({}, host);
   return { name: 'anna', tokenId: session.id, administers: false, address: from(host) };
 };

@@ -1,5 +1,5 @@
 import type { DrainedNode } from '../../services/job-tracker/lead/drained-nodes.js';
-import { idMaker } from '../../shared/ids.js';
+import { idGenerator } from '../../shared/ids.js';
 import type { Logger } from '../../shared/log/logger.js';
 import { LocalRegistryHub } from '../../shared/registry/registries/local-hub.js';
 import { History } from './history.js';
@@ -82,7 +82,7 @@ export class World {
     this.scheduler.onThrown = (error, what) =>
       this.history.violate(0, `${what} threw ${error instanceof Error ? error.stack : String(error)}`);
     this.network = new Network(this.scheduler);
-    const id = idMaker(this.random.fork().fill);
+    const id = idGenerator(this.random.fork().fill);
     this.newId = () => id(1_800_000_000_000);
     this.db = new MemoryDatabase('sim', settings.partitions, '00000000-0000-4000-8000-000000000000');
     // One run per transition, so that even a schedule with few runs ends in several transitions.

@@ -11,7 +11,7 @@ import { grantsOf, nameOf } from '../../../shared/access/tokens/provider-claims.
 import { Rights } from '../../../shared/access/rights.js';
 import type { Role } from '../../../shared/access/roles.js';
 import type { Rpc } from '../../../shared/access/rpc-row.js';
-import { rpcAt, rpcs, seesPayloads } from '../../../shared/access/rpc-table.js';
+import { rpcAt, rpcs, payloadRoles } from '../../../shared/access/rpc-table.js';
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { Gateway } from '../rpc/gateway.js';
@@ -125,7 +125,7 @@ export interface Limit {
 
 /** Returns the methods that a caller may not call for all groups, by names such as JobService/SubmitJob. */
 export function limitsOf(caller: Caller): Record<string, Limit> {
-  const limits = [...rpcs, { name: 'payloads', roles: seesPayloads, scope: 'none' } as const].map(
+  const limits = [...rpcs, { name: 'payloads', roles: payloadRoles, scope: 'none' } as const].map(
     (rpc) => [rpc.name as string, { roles: rpc.roles, groups: groupsFor(caller, rpc) }] as const,
   );
   return Object.fromEntries(

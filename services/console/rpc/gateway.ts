@@ -5,7 +5,7 @@ import { accessFiles } from '../../../shared/access/access-folder.js';
 import { OwnToken } from '../../../shared/access/tokens/own-token.js';
 import { nameAddress } from '../../../shared/access/passed-caller.js';
 import { fromGrpcError } from '../../../shared/errors/grpc-status.js';
-import { openPassingClient } from '../../../shared/grpc/channel.js';
+import { openForwardingClient } from '../../../shared/grpc/channel.js';
 import { ConnectionPool } from '../../../shared/grpc/connection-pool.js';
 import type { Clock } from '../../../shared/time/clock.js';
 
@@ -33,7 +33,7 @@ export class Gateway {
   readonly #ownToken: OwnToken | undefined;
 
   constructor(address: string, access: string | undefined, clock: Clock) {
-    this.#pool = new ConnectionPool(() => openPassingClient(address, access), { keepsIdle: true });
+    this.#pool = new ConnectionPool(() => openForwardingClient(address, access), { keepsIdle: true });
     this.#clock = clock;
     const hasToken = access !== undefined && existsSync(join(access, accessFiles.token));
     this.#ownToken = hasToken ? new OwnToken(access, clock) : undefined;

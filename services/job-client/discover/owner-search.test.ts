@@ -10,8 +10,8 @@ const router: Router = {
   connected: true,
   mapVersion: 0,
   ownerOf: () => '127.0.0.1:3',
-  noteOwner: () => undefined,
-  noteUnreachable: () => undefined,
+  recordOwner: () => undefined,
+  recordUnreachable: () => undefined,
   onChange: () => ({ close: () => undefined }),
   close: () => undefined,
 };
@@ -42,7 +42,7 @@ describe('the search for the owner of a group', () => {
   it('follows the owner that a tracker names, which later calls remember only if the call has a group', () => {
     const recorded: string[] = [];
     const search = new OwnerSearch(
-      { ...router, noteOwner: (group, address) => recorded.push(`${group} ${address}`) },
+      { ...router, recordOwner: (group, address) => recorded.push(`${group} ${address}`) },
       systemClock,
       1_000,
     );

@@ -111,7 +111,7 @@ export class OwnerSearch {
     this.#failed.add(address);
     // The tracker that named it may not know yet that it is gone.
     for (const [nodeGroup, owner] of this.#namedOwners) if (owner === address) this.#namedOwners.delete(nodeGroup);
-    this.#router.noteUnreachable(address);
+    this.#router.recordUnreachable(address);
   }
 
   /**
@@ -126,7 +126,7 @@ export class OwnerSearch {
     // The owner may have refused during its takeover, so the newer answer counts.
     refused.delete(owner);
     // The owner for a call without a group is valid only for that call.
-    if (nodeGroup !== '') this.#router.noteOwner(nodeGroup, owner);
+    if (nodeGroup !== '') this.#router.recordOwner(nodeGroup, owner);
     return !this.#failed.has(owner) && this.#redirects < 4;
   }
 

@@ -13,8 +13,8 @@ export interface Router {
   /** Advice for the error when an address does not answer. Default: the advice for JobTrackers. */
   readonly advice?: string;
   ownerOf(nodeGroup: string): string | undefined;
-  noteOwner(nodeGroup: string, address: string): void;
-  noteUnreachable(address: string): void;
+  recordOwner(nodeGroup: string, address: string): void;
+  recordUnreachable(address: string): void;
   onChange(listener: () => void): Subscription;
   close(): void;
 }
@@ -28,8 +28,8 @@ export function gatewayRouter(address: string): Router {
     mapVersion: 0,
     advice: 'start a gateway there, or check the option gateway',
     ownerOf: () => address,
-    noteOwner: () => undefined,
-    noteUnreachable: () => undefined,
+    recordOwner: () => undefined,
+    recordUnreachable: () => undefined,
     onChange: () => ({ close: () => undefined }),
     close: () => undefined,
   };

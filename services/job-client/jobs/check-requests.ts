@@ -7,7 +7,7 @@ import {
   checkFields,
   type FieldCheck,
   flag,
-  formed,
+  matching,
   oneOf,
   payload,
   refuse,
@@ -64,7 +64,7 @@ function listOf(names: readonly string[]): FieldCheck {
       : refuse(field, value, 'give a list of states');
 }
 
-const pageToken = formed(/^[ -~]{0,1000}$/, 'give next_page_token of the page before', true);
+const pageToken = matching(/^[ -~]{0,1000}$/, 'give next_page_token of the page before', true);
 const pageSize = whole(0, 1_000, '');
 
 const nameFields = { instance_id: instanceIdCheck, task_id: taskIdCheck, node_group: groupCheck };

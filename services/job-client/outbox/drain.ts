@@ -233,7 +233,7 @@ export class Drain {
         });
     }
     if (taken.length > 0) this.#outbox.store.remove(taken);
-    if (tries.length > 0) this.#outbox.store.noteTries(tries);
+    if (tries.length > 0) this.#outbox.store.recordTries(tries);
     pass.sent += taken.length + tries.filter((one) => one.dead).length;
   }
 }

@@ -29,8 +29,8 @@ function createFixture(answer: (call: Call) => void = (call) => call.emit('error
     connected: true,
     mapVersion: 1,
     ownerOf: () => undefined,
-    noteOwner: () => undefined,
-    noteUnreachable: () => undefined,
+    recordOwner: () => undefined,
+    recordUnreachable: () => undefined,
     onChange: (listener: () => void) => (listeners.push(listener), { close: () => undefined }),
     close: () => undefined,
   };

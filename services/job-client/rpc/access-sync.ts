@@ -1,5 +1,11 @@
 import type { JWK } from 'jose';
-import { blankRecord, CallCounts, type CallRecord, endedWith, recordOf } from '../../../shared/access/call-records.js';
+import {
+  blankRecord,
+  CallCounts,
+  type CallRecord,
+  withOutcome,
+  recordOf,
+} from '../../../shared/access/call-records.js';
 import { rpcAt } from '../../../shared/access/rpc-table.js';
 import type { SubmittedSchedule } from '../../../shared/access/schedule-submits.js';
 import type { TokenChecks } from '../../../shared/access/tokens/token-checks.js';
@@ -55,16 +61,16 @@ export class AccessSync {
     if (effect === 'access' || effect === 'login')
       return Promise.resolve((error) => (error === undefined ? this.#round(clock.now()) : Promise.resolve()));
     const record = route === 'gateway' ? recordOf(call, clock.now()) : undefined;
-    return record && Promise.resolve(async (error) => this.#send(endedWith(record, error, clock.now())));
+    return record && Promise.resolve(async (error) => this.#send(withOutcome(record, error, clock.now())));
   };
 
   /** Counts the jobs of a call. */
   readonly count = (call: IncomingCall, request: unknown): void =>
-    this.#counts.noteHandled(call, request, this.#deps.clock.now());
+    this.#counts.recordHandled(call, request, this.#deps.clock.now());
 
   /** Records or counts a call that was denied. */
   readonly refused = (call: IncomingCall, error: LtsError, jobs?: number): void => {
-    const record = this.#counts.noteRefused(call, error, this.#deps.clock.now(), jobs);
+    const record = this.#counts.recordRefused(call, error, this.#deps.clock.now(), jobs);
     if (record !== undefined) this.#send(record);
   };
 
@@ -125,7 +131,7 @@ export class AccessSync {
       revoked.map(({ name, token_id: tokenId, revoked_at: revokedAt }) => ({ name, tokenId, revokedAt })),
     );
     // A tracker without an access folder has no keys.
-    if (keys.length > 0) this.#tokens.learnKeys(keys.map((key) => JSON.parse(key) as JWK));
+    if (keys.length > 0) this.#tokens.setSessionKeys(keys.map((key) => JSON.parse(key) as JWK));
   }
 }
 

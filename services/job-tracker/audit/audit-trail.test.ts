@@ -1,6 +1,6 @@
 import { Metadata } from '@grpc/grpc-js';
 import { beforeEach, expect, it } from 'vitest';
-import { noteCaller } from '../../../shared/access/caller.js';
+import { recordCaller } from '../../../shared/access/caller.js';
 import { passCaller } from '../../../shared/access/passed-caller.js';
 import { Rights } from '../../../shared/access/rights.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
@@ -44,10 +44,10 @@ async function call(
   { roles = ['operate'], for: person = '', error = undefined as LtsError | undefined } = {},
 ): Promise<void> {
   const made = { getPath: () => `/lts.v1.${method}`, getPeer: () => '10.0.0.1:5', metadata: new Metadata(), request };
-  noteCaller(made, { name: 'anna', rights: new Rights(roles) });
+  recordCaller(made, { name: 'anna', rights: new Rights(roles) });
   if (person !== '') {
     const theirs = { getPeer: () => '10.0.0.9:7' };
-    noteCaller(theirs, { name: person, rights: new Rights([]) });
+    recordCaller(theirs, { name: person, rights: new Rights([]) });
     passCaller(made.metadata, theirs);
   }
   trail.count(made, request);

@@ -1,8 +1,14 @@
-import { auditValue, mostCharacters } from '../../../shared/access/audit-value.js';
+import { auditValue, maxAuditValueCharacters } from '../../../shared/access/audit-value.js';
 import type { SubmittedSchedule } from '../../../shared/access/schedule-submits.js';
-import { blankRecord, CallCounts, type CallRecord, endedWith, recordOf } from '../../../shared/access/call-records.js';
+import {
+  blankRecord,
+  CallCounts,
+  type CallRecord,
+  withOutcome,
+  recordOf,
+} from '../../../shared/access/call-records.js';
 import { callerOf } from '../../../shared/access/caller.js';
-import { askerOf } from '../../../shared/access/passed-caller.js';
+import { requesterOf } from '../../../shared/access/passed-caller.js';
 import type { Message } from '../../../shared/access/rpc-row.js';
 import type { LtsError } from '../../../shared/errors/lts-error.js';
 import type { CallEnd, IncomingCall } from '../../../shared/grpc/handlers.js';
@@ -62,23 +68,23 @@ export class AuditTrail {
       (oldValue) => async (error) =>
         error?.reason === 'NOT_PERMITTED'
           ? this.refused(call, error)
-          : this.append([{ ...endedWith(record, error, clock.now()), oldValue }]),
+          : this.append([{ ...withOutcome(record, error, clock.now()), oldValue }]),
     );
   };
 
   /** Counts the jobs of a call. */
   readonly count = (call: IncomingCall, request: unknown): void =>
-    this.#counts.noteHandled(call, request, this.#deps.clock.now());
+    this.#counts.recordHandled(call, request, this.#deps.clock.now());
 
   /** Records or counts a call that its caller may not make. */
   readonly refused = (call: IncomingCall, error: LtsError, jobs?: number): void => {
-    const record = this.#counts.noteRefused(call, error, this.#deps.clock.now(), jobs);
+    const record = this.#counts.recordRefused(call, error, this.#deps.clock.now(), jobs);
     if (record !== undefined) void this.append([{ ...noRow, ...record }]);
   };
 
   /** Records a login. Failed attempts go only to the log, since anyone could fill the audit with them. */
   recordLogin(call: IncomingCall, name: string): Promise<void> {
-    const { address } = askerOf(call);
+    const { address } = requesterOf(call);
     const via = callerOf(call)?.name ?? '';
     return this.append([{ ...noRow, at: this.#deps.clock.now(), caller: name, via, address, method: 'LogIn' }]);
   }
@@ -148,7 +154,7 @@ const maxTextLength = 1_000;
 /** Returns the row with its texts truncated, and without characters that a store refuses. */
 function storable(row: Row): Row {
   const fit = (name: string, text: string): string => {
-    const cut = text.slice(0, name.endsWith('Value') ? mostCharacters : maxTextLength);
+    const cut = text.slice(0, name.endsWith('Value') ? maxAuditValueCharacters : maxTextLength);
     // Lone surrogates become U+FFFD in the conversion to bytes.
     return Buffer.from(cut).toString().replaceAll('\0', '\uFFFD');
   };

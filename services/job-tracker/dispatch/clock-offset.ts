@@ -16,11 +16,11 @@ export class ClockOffset {
     const asked = this.#asked;
     if (asked?.nonce !== nonce || !Number.isSafeInteger(time) || time <= 0) return;
     this.#asked = undefined;
-    this.#estimate.heard(time, asked.at, now);
+    this.#estimate.addSample(time, asked.at, now);
   }
 
   /** Returns the peer's clock minus the given one in whole milliseconds, or undefined if it is not known yet. */
   against(clock: Clock): number | undefined {
-    return this.#estimate.against(clock);
+    return this.#estimate.offsetFrom(clock);
   }
 }

@@ -5,7 +5,7 @@ import type { FeedbackHello__Output } from '../../../shared/grpc/generated/lts/v
 import type { WatchFeedbackRequest__Output } from '../../../shared/grpc/generated/lts/v1/WatchFeedbackRequest.js';
 import type { WatchFeedbackResponse } from '../../../shared/grpc/generated/lts/v1/WatchFeedbackResponse.js';
 import { failStream, type Handlers } from '../../../shared/grpc/handlers.js';
-import { helloWithinMs } from '../../../shared/grpc/options.js';
+import { helloTimeoutMs } from '../../../shared/grpc/options.js';
 import { StreamWriter } from '../../../shared/grpc/stream-writer.js';
 import { groupForm } from '../../../shared/job/job-names.js';
 import type { Logger } from '../../../shared/log/logger.js';
@@ -47,8 +47,8 @@ function openReceiver(
   const writer = new StreamWriter<WatchFeedbackResponse>(call, { onStall: (error) => end(error), clock });
   writer.onDrain(() => receiver && delivery.drained(receiver));
   const helloTimer = clock.after(
-    helloWithinMs,
-    () => end(new LtsError('BAD_FRAME', `no hello came within ${helloWithinMs} ms`)),
+    helloTimeoutMs,
+    () => end(new LtsError('BAD_FRAME', `no hello came within ${helloTimeoutMs} ms`)),
     { unref: true },
   );
   const close = (): void => {

@@ -163,6 +163,6 @@ function previewSchedule(request: PreviewScheduleRequest__Output, clock: Clock):
   );
   return {
     fire_times: fires.map(({ at }) => at),
-    shifted_fire_times: fires.filter(({ note }) => note !== '').map(({ at }) => at),
+    shifted_fire_times: fires.filter(({ remark }) => remark !== '').map(({ at }) => at),
   };
 }

@@ -1,5 +1,5 @@
 import type { UntypedHandleCall } from '@grpc/grpc-js';
-import { type Asker, askerOf } from '../../../shared/access/passed-caller.js';
+import { type Requester, requesterOf } from '../../../shared/access/passed-caller.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { ChangePasswordRequest__Output } from '../../../shared/grpc/generated/lts/v1/ChangePasswordRequest.js';
 import type { DeleteUserRequest__Output } from '../../../shared/grpc/generated/lts/v1/DeleteUserRequest.js';
@@ -36,19 +36,19 @@ const maxSessions = 1_000;
 export function userService(handlers: Handlers, deps: UserDeps): Record<MethodsOf<'UserService'>, UntypedHandleCall> {
   const { accounts, sessions } = deps;
   const unary = <Req, Res>(
-    handle: (request: Req, asker: Asker, call: IncomingCall) => Promise<Res>,
+    handle: (request: Req, asker: Requester, call: IncomingCall) => Promise<Res>,
   ): UntypedHandleCall =>
     handlers.unary<Req, Res>((request, call) => {
       if (!deps.loginKeys.isNeeded)
         throw new LtsError('CONFIG_INVALID', 'people log in to clusters with access folders only; see --access');
       deps.ownership.requireAccepting();
-      return handle(request, askerOf(call), call);
+      return handle(request, requesterOf(call), call);
     }) as UntypedHandleCall;
   /**
    * Requires a named caller. While a cluster changes to TLS, plain-text callers have no token and could otherwise
    * create users.
    */
-  const named = <Req, Res>(handle: (request: Req, asker: Asker) => Promise<Res>): UntypedHandleCall =>
+  const named = <Req, Res>(handle: (request: Req, asker: Requester) => Promise<Res>): UntypedHandleCall =>
     unary<Req, Res>((request, asker) => {
       if (asker.name === '') throw new LtsError('TOKEN_INVALID', 'this call needs a token, also in plain text');
       return handle(request, asker);

@@ -7,7 +7,7 @@ import type { Hello__Output } from '../../../shared/grpc/generated/lts/v1/Hello.
 import type { Progress__Output } from '../../../shared/grpc/generated/lts/v1/Progress.js';
 import type { WorkRequest__Output } from '../../../shared/grpc/generated/lts/v1/WorkRequest.js';
 import { failStream, type Handlers } from '../../../shared/grpc/handlers.js';
-import { helloWithinMs } from '../../../shared/grpc/options.js';
+import { helloTimeoutMs } from '../../../shared/grpc/options.js';
 import { StreamWriter } from '../../../shared/grpc/stream-writer.js';
 import { isId } from '../../../shared/ids.js';
 import { groupForm } from '../../../shared/job/job-names.js';
@@ -87,8 +87,8 @@ class WorkStream {
     };
     this.#session = new WorkerSession({ writer, end, room, read }, deps.clock.monotonic());
     this.#helloTimer = deps.clock.after(
-      helloWithinMs,
-      () => this.#session.end(badFrame(`no hello came within ${helloWithinMs} ms`)),
+      helloTimeoutMs,
+      () => this.#session.end(badFrame(`no hello came within ${helloTimeoutMs} ms`)),
       { unref: true },
     );
     call.on('data', (frame: WorkRequest__Output) => this.#guard(frame));

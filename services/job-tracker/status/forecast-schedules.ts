@@ -1,7 +1,7 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { ForecastSchedulesRequest__Output } from '../../../shared/grpc/generated/lts/v1/ForecastSchedulesRequest.js';
 import type { ForecastSchedulesResponse } from '../../../shared/grpc/generated/lts/v1/ForecastSchedulesResponse.js';
-import { lastTime, refuseSeconds } from '../../../shared/job/field-checks.js';
+import { maxTime, refuseSeconds } from '../../../shared/job/field-checks.js';
 import type { SchedulePlan } from '../../../shared/schedule/schedule-plan.js';
 import { isSpread } from '../../../shared/schedule/spread.js';
 import type { Timetable } from '../../../shared/schedule/timetable.js';
@@ -99,7 +99,7 @@ function stepsOf(
   };
   if (from < 0 || until <= from || until - from > maxDays * dayMs)
     refuse(`the time range from ${from} to ${until} is not between 1 ms and ${maxDays} days`);
-  if (until > lastTime) refuse(`the time range ends at ${until}, after the year 9999; give milliseconds since 1970`);
+  if (until > maxTime) refuse(`the time range ends at ${until}, after the year 9999; give milliseconds since 1970`);
   if (step < minStepMs || (until - from) / step > maxSteps)
     refuse(`step is ${asked}; use at least ${minStepMs} ms, and at most ${maxSteps} steps`);
   return { from, until, step };

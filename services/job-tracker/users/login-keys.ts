@@ -13,7 +13,7 @@ import type { UserStore } from '../store/user-store.js';
 export class LoginKeys {
   readonly #store: Pick<UserStore, 'keepKey'>;
   readonly #log: Logger;
-  #tokens: Pick<TokenChecks, 'learnKeys'> | undefined;
+  #tokens: Pick<TokenChecks, 'setSessionKeys'> | undefined;
   #secret: JWK | undefined;
 
   constructor({ store, log }: { store: { users: Pick<UserStore, 'keepKey'> }; log: Logger }) {
@@ -34,7 +34,7 @@ export class LoginKeys {
   }
 
   /** Lets this server accept the tokens. */
-  follow(tokens: Pick<TokenChecks, 'learnKeys'>): Promise<void> {
+  follow(tokens: Pick<TokenChecks, 'setSessionKeys'>): Promise<void> {
     this.#tokens = tokens;
     return this.refresh();
   }
@@ -45,7 +45,7 @@ export class LoginKeys {
     try {
       const stored = await this.#store.keepKey('');
       this.#secret = JSON.parse(stored === '' ? await this.#make() : stored) as JWK;
-      this.#tokens.learnKeys(this.publicKeys);
+      this.#tokens.setSessionKeys(this.publicKeys);
     } catch (error) {
       this.#log.warn('access.no_login_key', { error });
     }

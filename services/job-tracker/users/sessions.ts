@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import type { Asker } from '../../../shared/access/passed-caller.js';
+import type { Requester } from '../../../shared/access/passed-caller.js';
 import { providerIn } from '../../../shared/access/tokens/provider-claims.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Clock } from '../../../shared/time/clock.js';
@@ -78,7 +78,7 @@ export class Sessions {
   }
 
   /** Returns a new token for a session that is used. Rejects with NOT_FOUND if it is over. */
-  async renew({ name, tokenId }: Asker): Promise<OpenSession> {
+  async renew({ name, tokenId }: Requester): Promise<OpenSession> {
     // Only a new login shows that a provider still knows the user, so use does not extend such a session.
     const limits = { idleMs, maxLifetimeMs: providerIn(name) === undefined ? maxLifetimeMs : idleMs };
     const used = await this.#store.useSession(tokenId, this.#deps.clock.now(), limits);
@@ -91,7 +91,7 @@ export class Sessions {
    * Returns the sessions of the caller, or of all users. A token that only has the name of a user has none. Throws
    * NOT_PERMITTED.
    */
-  async list({ name, tokenId, administers }: Asker, everyone: boolean): Promise<SessionRow[]> {
+  async list({ name, tokenId, administers }: Requester, everyone: boolean): Promise<SessionRow[]> {
     if (everyone && !administers)
       throw new LtsError('NOT_PERMITTED', 'the sessions of other people need the role administer in all groups');
     const now = this.#deps.clock.now();
@@ -102,7 +102,7 @@ export class Sessions {
   }
 
   /** Throws NOT_FOUND, also for sessions of others if the caller may not end them. */
-  async end(asker: Asker, sessionId: string): Promise<void> {
+  async end(asker: Requester, sessionId: string): Promise<void> {
     const id = sessionId || asker.tokenId;
     const found = (await this.list(asker, asker.administers)).some((session) => session.id === id);
     if (!found) throw new LtsError('NOT_FOUND', 'there is no such session; it may have ended already');

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import type { Asker } from '../../../shared/access/passed-caller.js';
+import type { Requester } from '../../../shared/access/passed-caller.js';
 import { isGrant } from '../../../shared/access/rights.js';
 import { roles as allRoles } from '../../../shared/access/roles.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
@@ -60,7 +60,7 @@ export class UserAccounts {
   }
 
   /** Changes the password of the caller, whose session goes on. Rejects with LOGIN_FAILED if the old one is wrong. */
-  async changePassword({ name, tokenId, address }: Asker, oldPassword: string, newPassword: string): Promise<void> {
+  async changePassword({ name, tokenId, address }: Requester, oldPassword: string, newPassword: string): Promise<void> {
     checkPassword(newPassword, name);
     const known = await this.#deps.passwordCheck.userWith(name, oldPassword, address);
     await this.#save(known, name, newPassword, known.roles, tokenId);

@@ -81,7 +81,7 @@ export class FailStoreLines implements LineStore {
       try {
         return { id: entry.id, lines: JSON.parse(entry.body.toString('utf8')) as LogLine[] };
       } catch {
-        this.#store.noteTry(entry.id, 'not log lines', true);
+        this.#store.recordTry(entry.id, 'not log lines', true);
       }
     }
   }

@@ -67,7 +67,7 @@ export class FailStoreResults implements ResultStore {
       }
       if (page.length === 0) break;
     }
-    for (const id of bad) this.#store.noteTry(id, 'not a result', true);
+    for (const id of bad) this.#store.recordTry(id, 'not a result', true);
     return results;
   }
 }

@@ -42,9 +42,9 @@ function setUp(): {
     trackers: ['proxy:1'],
     owners: {
       ownerOf: () => owner,
-      noteOwner: (_group, address) => record(address),
+      recordOwner: (_group, address) => record(address),
       forgetOwner: () => void recorded.push('forget'),
-      noteUnreachable: () => void recorded.push('unreachable'),
+      recordUnreachable: () => void recorded.push('unreachable'),
       onChange: (given) => {
         listener = given;
         return { close: () => undefined };

@@ -24,9 +24,9 @@ const logIntervalMs = 30_000;
 /** The owners of groups. ClusterWatcher implements it. */
 export interface OwnerMap {
   ownerOf(nodeGroup: string): string | undefined;
-  noteOwner(nodeGroup: string, address: string): void;
+  recordOwner(nodeGroup: string, address: string): void;
   forgetOwner(address: string): void;
-  noteUnreachable(address: string): void;
+  recordUnreachable(address: string): void;
   onChange(listener: () => void): Subscription;
   close(): void;
 }
@@ -144,7 +144,7 @@ export class OwnerLink {
     if (error.reason === 'NOT_OWNER' && error.owner !== undefined) this.#recordOwner(error.owner);
     // The tracker is alive and the group has no owner yet. After some tries its map may be outdated.
     else if (error.reason === 'NOT_OWNER' && this.#tries % triesPerMap !== 0) owners.forgetOwner(address);
-    else if (!retired && error.reason !== 'LOADING') owners.noteUnreachable(address);
+    else if (!retired && error.reason !== 'LOADING') owners.recordUnreachable(address);
     this.follow();
   }
 
@@ -178,7 +178,7 @@ export class OwnerLink {
 
   #recordOwner(address: string): void {
     this.#isRecordingOwner = true;
-    this.#deps.owners.noteOwner(this.#deps.nodeGroup, address);
+    this.#deps.owners.recordOwner(this.#deps.nodeGroup, address);
     this.#isRecordingOwner = false;
   }
 

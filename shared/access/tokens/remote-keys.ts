@@ -5,7 +5,7 @@ import { isSafeAddress } from './key-file.js';
 
 const refreshMs = 600_000;
 /** Minimum time between two requests, so that callers with unknown keys cannot flood the provider. */
-const pauseMs = 10_000;
+const minFetchIntervalMs = 10_000;
 const fetchTimeoutMs = 5_000;
 const maxAnswerBytes = 1024 * 1024;
 
@@ -36,13 +36,14 @@ export class RemoteKeys {
   }
 
   /** Fetches the keys in the background if they are old. */
-  keepFresh(): void {
+  refreshIfStale(): void {
     if (this.#problem !== undefined || this.#clock.monotonic() - this.#triedAt >= refreshMs) void this.reload();
   }
 
   /** Fetches the keys, unless that was just tried. Never rejects. */
   reload(): Promise<void> {
-    if (this.#loading === undefined && this.#clock.monotonic() - this.#triedAt >= pauseMs) this.#loading = this.#load();
+    if (this.#loading === undefined && this.#clock.monotonic() - this.#triedAt >= minFetchIntervalMs)
+      this.#loading = this.#load();
     return this.#loading ?? Promise.resolve();
   }
 

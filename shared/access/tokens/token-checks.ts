@@ -3,7 +3,7 @@ import { LtsError } from '../../errors/lts-error.js';
 import type { IncomingCall } from '../../grpc/handlers.js';
 import type { Clock } from '../../time/clock.js';
 import { type AccessWarning, expiryWarning, warnBeforeMs } from '../access-warnings.js';
-import { type Caller, noteCaller } from '../caller.js';
+import { type Caller, recordCaller } from '../caller.js';
 import { textsOf, timeIn } from './claims.js';
 import { Revocations } from './revocations.js';
 import { Rights } from '../rights.js';
@@ -11,9 +11,9 @@ import { rpcAt } from '../rpc-table.js';
 import { TokenKeys, type VerifiedToken } from './token-keys.js';
 
 /** Time after which a cached token is verified again, with the current keys of the file. */
-const knownMs = 30_000;
+const cacheTtlMs = 30_000;
 /** Maximum number of cached tokens. */
-const mostKnown = 10_000;
+const maxCachedTokens = 10_000;
 /** Time after its last check during which an expiring token causes a warning. */
 const inUseMs = 120_000;
 const maxExpiryWarnings = 10;
@@ -36,7 +36,7 @@ export class TokenChecks {
   readonly revocations = new Revocations();
   readonly #keys: TokenKeys;
   readonly #clock: Clock;
-  readonly #known = new Map<string, Token>();
+  readonly #cache = new Map<string, Token>();
   /** Tokens of callers that expire soon, by their warning, with the monotonic time of their last check. */
   readonly #expiring = new Map<string, { warning: AccessWarning; checkedAt: number }>();
 
@@ -47,8 +47,8 @@ export class TokenChecks {
   }
 
   /** Also accepts tokens that were signed with these keys, which the cluster keeps in its store. */
-  learnKeys(keys: JSONWebKeySet['keys']): void {
-    this.#keys.learn(keys);
+  setSessionKeys(keys: JSONWebKeySet['keys']): void {
+    this.#keys.setSessionKeys(keys);
   }
 
   /** Verifies the ID token of a login. Rejects with LOGIN_FAILED or PROVIDER_UNAVAILABLE. */
@@ -71,7 +71,7 @@ export class TokenChecks {
     const hasToken = call.metadata.get('authorization').length > 0;
     if (!hasToken && rpcAt(call.getPath())?.needsNoToken === true) return undefined;
     const text = tokenIn(call);
-    const known = this.#known.get(text);
+    const known = this.#cache.get(text);
     if (known !== undefined && known.until > this.#clock.monotonic()) return this.#admit(known, call);
     return this.#check(text).then((token) => this.#admit(token, call));
   };
@@ -83,7 +83,7 @@ export class TokenChecks {
         `the token of ${token.name} has been revoked; make a new one, or log in again`,
       );
     // The audit names the caller of a refused call, too.
-    noteCaller(call, token);
+    recordCaller(call, token);
     requireRole(token, call.getPath());
     return token;
   }
@@ -97,12 +97,12 @@ export class TokenChecks {
       rights: new Rights(grants),
       tokenId: textsOf(claims['jti'])[0] ?? '',
       issuedAt: timeIn(claims, 'iat'),
-      until: now + Math.min(knownMs, endsAt - this.#clock.now()),
+      until: now + Math.min(cacheTtlMs, endsAt - this.#clock.now()),
       whyNoRoles,
     };
-    if (!this.revocations.has(token)) this.#noteExpiry(verified);
-    if (this.#known.size >= mostKnown) this.#known.clear();
-    this.#known.set(text, token);
+    if (!this.revocations.has(token)) this.#recordExpiry(verified);
+    if (this.#cache.size >= maxCachedTokens) this.#cache.clear();
+    this.#cache.set(text, token);
     return token;
   }
 
@@ -110,7 +110,7 @@ export class TokenChecks {
    * Records a token that expires soon. Skips tokens with an issuer, which are replaced anyway, and those whose lifetime
    * is shorter than the warning period.
    */
-  #noteExpiry({ name, claims, endsAt }: VerifiedToken): void {
+  #recordExpiry({ name, claims, endsAt }: VerifiedToken): void {
     const isLasting = claims['iss'] === undefined && endsAt - timeIn(claims, 'iat') > warnBeforeMs;
     if (!isLasting || endsAt - this.#clock.now() >= warnBeforeMs) return;
     const warning = expiryWarning(`the token with which ${name} calls`, endsAt);

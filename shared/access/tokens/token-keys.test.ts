@@ -180,7 +180,7 @@ describe('a token of a provider', () => {
   it('cannot pass for one of the cluster, of a session or of another provider', async () => {
     const other = { ...usual(), name: 'other', issuer: 'https://other.example', keys: [own.public] };
     const keys = new TokenKeys(write({ providers: [usual(), other] }), clock);
-    keys.learn([(await makeSigningKeys()).public]);
+    keys.setSessionKeys([(await makeSigningKeys()).public]);
     for (const iss of [undefined, 'lts-login', 'https://other.example'])
       expect(await verify(keys, { ...anna, aud: ['api', 'lts'], iss })).toMatch(/^TOKEN_INVALID/);
   });
@@ -313,6 +313,6 @@ it('a session is not called invalid by a server that has yet to learn its key', 
   const content = { name: 'anna', roles: ['read'], now: clock.now(), validMs: day, issuer: 'lts-login' };
   const [keys, token] = [keysWith(), await makeToken(login.secret, content)];
   expect(await outcome(keys.verify(token))).toMatch(/^NO_TRACKER/);
-  keys.learn([login.public]);
+  keys.setSessionKeys([login.public]);
   expect(await outcome(keys.verify(token))).toBe('anna read');
 });

@@ -50,7 +50,7 @@ export class TokenKeys {
   readonly #clock: Clock;
   /** Remote keys by address or issuer, so that they outlive a change of the file. */
   readonly #remotes = new Map<string, RemoteKeys>();
-  #learned: readonly JWK[] = [];
+  #sessionKeys: readonly JWK[] = [];
 
   /** Throws CONFIG_INVALID if the folder has no keys. */
   constructor(folder: string, clock: Clock) {
@@ -60,8 +60,8 @@ export class TokenKeys {
   }
 
   /** Replaces the keys that sign sessions. */
-  learn(keys: readonly JWK[]): void {
-    this.#learned = keys;
+  setSessionKeys(keys: readonly JWK[]): void {
+    this.#sessionKeys = keys;
   }
 
   /**
@@ -113,7 +113,8 @@ export class TokenKeys {
     }
     for (const provider of [undefined, ...file.providers]) {
       const { remote } = this.#signersOf(provider);
-      if (remote?.problem !== undefined) warnings.push({ reason: 'PROVIDER_UNAVAILABLE', message: awayText(remote) });
+      if (remote?.problem !== undefined)
+        warnings.push({ reason: 'PROVIDER_UNAVAILABLE', message: unreachableText(remote) });
     }
     return warnings;
   }
@@ -131,7 +132,7 @@ export class TokenKeys {
     const key = JSON.stringify(source);
     const remote = this.#remotes.get(key) ?? new RemoteKeys(source, this.#clock);
     this.#remotes.set(key, remote);
-    remote.keepFresh();
+    remote.refreshIfStale();
     return { keys, remote };
   }
 
@@ -155,9 +156,9 @@ export class TokenKeys {
 
   async #verifyByFile(token: string, claims: Claims): Promise<VerifiedToken> {
     const isSession = claims['iss'] === loginIssuer;
-    if (isSession && this.#learned.length === 0)
+    if (isSession && this.#sessionKeys.length === 0)
       throw new LtsError('NO_TRACKER', 'this server does not have the key of sessions yet; try again in a moment');
-    const signers = isSession ? { keys: this.#learned, remote: undefined } : this.#signersOf(undefined);
+    const signers = isSession ? { keys: this.#sessionKeys, remote: undefined } : this.#signersOf(undefined);
     const isForeign = isFromProvider(claims);
     const skewMs = isForeign ? providerSkewMs : 0;
     if (!(await this.#isSignedBy(signers, token, { audience }, skewMs)))
@@ -196,7 +197,7 @@ export class TokenKeys {
     await remote.reload();
     if (await verifyWith(remote.keys, token, all)) return true;
     if (remote.problem === undefined) return false;
-    throw new LtsError('PROVIDER_UNAVAILABLE', `the token cannot be checked now: ${awayText(remote)}`);
+    throw new LtsError('PROVIDER_UNAVAILABLE', `the token cannot be checked now: ${unreachableText(remote)}`);
   }
 }
 
@@ -210,7 +211,7 @@ async function verifyWith(keys: readonly JWK[], token: string, options: JWTVerif
       return true;
     } catch (error) {
       if (error instanceof errors.JWTExpired || error instanceof errors.JWTClaimValidationFailed)
-        throw new Error(claimFault(error, options), { cause: error });
+        throw new Error(claimErrorText(error, options), { cause: error });
       if (!(error instanceof errors.JWKSNoMatchingKey || error instanceof errors.JWSSignatureVerificationFailed))
         unusable = error;
     }
@@ -218,7 +219,7 @@ async function verifyWith(keys: readonly JWK[], token: string, options: JWTVerif
   throw new Error(messageOf(unusable), { cause: unusable });
 }
 
-function claimFault(
+function claimErrorText(
   { claim, reason, message, payload }: { claim: string; reason: string; message: string; payload: Claims },
   options: JWTVerifyOptions,
 ): string {
@@ -236,7 +237,7 @@ function requireClaims(token: string): Claims {
   return claims;
 }
 
-function awayText({ problem }: RemoteKeys): string {
+function unreachableText({ problem }: RemoteKeys): string {
   return `the keys of an identity provider cannot be fetched: ${problem}`;
 }
 

@@ -12,30 +12,32 @@ import type { Job, Job__Output } from '../generated/lts/v1/Job.js';
  * This code is hand-written for speed. Add no field without a measurement by `npm run bench`.
  */
 
-const given: protobuf.IConversionOptions = { longs: Number, enums: String };
-const output: protobuf.IConversionOptions = { ...given, defaults: true };
+const givenFieldOptions: protobuf.IConversionOptions = { longs: Number, enums: String };
+const allFieldOptions: protobuf.IConversionOptions = { ...givenFieldOptions, defaults: true };
 
 /** The reflected type of the message Job. */
 interface JobType {
   type: protobuf.Type;
   /** The fields that are messages. */
-  parts: string[];
+  messageFields: string[];
   /** A job with no field set. */
   blank: Job__Output;
 }
 
-let made: JobType | undefined;
+let cachedJobType: JobType | undefined;
 
 /** Loads the type on first use. That takes a tenth of a second, and most commands and threads never need it. */
 function jobType(): JobType {
-  if (made !== undefined) return made;
+  if (cachedJobType !== undefined) return cachedJobType;
   const { Root, Type } = createRequire(import.meta.url)('protobufjs') as typeof protobuf;
   const root = new Root();
   root.loadSync(join(packageRoot, 'proto/lts/v1/job.proto'), { keepCase: true });
   const type = root.lookupType('lts.v1.Job');
-  const parts = type.fieldsArray.filter(({ resolvedType }) => resolvedType instanceof Type).map(({ name }) => name);
-  made = { type, parts, blank: type.toObject(type.create(), output) as Job__Output };
-  return made;
+  const messageFields = type.fieldsArray
+    .filter(({ resolvedType }) => resolvedType instanceof Type)
+    .map(({ name }) => name);
+  cachedJobType = { type, messageFields, blank: type.toObject(type.create(), allFieldOptions) as Job__Output };
+  return cachedJobType;
 }
 
 /** The message Job, for readers that convert values by the types of their fields. */
@@ -57,7 +59,7 @@ export function encodeSlowly(job: Job): Buffer {
 /** Decodes a job. Throws on invalid bytes. */
 export function decodeJob(bytes: Uint8Array): Job__Output {
   const { type } = jobType();
-  return type.toObject(type.decode(bytes), output) as Job__Output;
+  return type.toObject(type.decode(bytes), allFieldOptions) as Job__Output;
 }
 
 /**
@@ -71,11 +73,12 @@ export function readGivenFields(bytes: Uint8Array): Job__Output {
 
 /** Reads the given fields with protobufjs, which knows every field. */
 export function readSlowly(bytes: Uint8Array): Job__Output {
-  const { type, parts, blank } = jobType();
+  const { type, messageFields, blank } = jobType();
   const message = type.decode(bytes);
   // Nested messages have defaults of their own.
-  if (parts.some((part) => Object.hasOwn(message, part))) return type.toObject(message, output) as Job__Output;
-  return Object.assign(Object.create(blank) as Job__Output, type.toObject(message, given));
+  if (messageFields.some((part) => Object.hasOwn(message, part)))
+    return type.toObject(message, allFieldOptions) as Job__Output;
+  return Object.assign(Object.create(blank) as Job__Output, type.toObject(message, givenFieldOptions));
 }
 
 /** Field 17, length-delimited, 36 bytes: appending a field to a message sets it. */
@@ -104,10 +107,10 @@ function withoutFields(bytes: Buffer, fields: readonly number[]): Buffer[] {
 }
 
 /** Whether the job is recurring. Reads only the field tags. */
-export function firesAgain(bytes: Buffer): boolean {
+export function isRecurring(bytes: Buffer): boolean {
   for (let at = 0; at < bytes.length && at >= 0;) {
     const tag = readNumber(bytes, at);
-    if (tag < 0 || scheduleMarks.has(Math.floor(tag / 8))) return tag >= 0;
+    if (tag < 0 || scheduleFieldNumbers.has(Math.floor(tag / 8))) return tag >= 0;
     at = afterField(bytes, tag % 8, afterNumber());
   }
   return false;
@@ -128,7 +131,7 @@ function afterField(bytes: Buffer, wireType: number, at: number): number {
 
 const instanceIdField = 17;
 /** The field numbers of cron_expression and repeat_interval. */
-const scheduleMarks: ReadonlySet<number> = new Set([18, 23]);
+const scheduleFieldNumbers: ReadonlySet<number> = new Set([18, 23]);
 const parentField = 33;
 const repeatsField = 36;
 const knownResultField = 37;

@@ -15,12 +15,12 @@ type RawBuffer = Buffer & {
 
 const varint = 0;
 const lengthDelimited = 2;
-const mostInt32 = 0x7fff_ffff;
+const maxInt32 = 0x7fff_ffff;
 const noBytes = Buffer.alloc(0);
 /** Maximum size of a tag with a number. */
-const headBytes = 12;
+const maxHeadBytes = 12;
 /** Size of the buffer that a writer keeps between messages. */
-const keptBytes = 256 * 1024;
+const keptBufferBytes = 256 * 1024;
 
 /** End position of the last read. */
 let end = 0;
@@ -56,7 +56,7 @@ function sizeOfNumber(value: number): number {
 /** Writes a number and returns the position behind it. */
 export function writeNumber(bytes: Buffer, at: number, value: number): number {
   let rest = value;
-  for (; rest > mostInt32; rest = Math.floor(rest / 0x80)) bytes[at++] = rest | 0x80;
+  for (; rest > maxInt32; rest = Math.floor(rest / 0x80)) bytes[at++] = rest | 0x80;
   for (; rest >= 0x80; rest >>>= 7) bytes[at++] = rest | 0x80;
   bytes[at++] = rest;
   return at;
@@ -64,7 +64,7 @@ export function writeNumber(bytes: Buffer, at: number, value: number): number {
 
 /** Writes one message after the other. Fields whose value is undefined are left out. */
 export class WireWriter {
-  readonly #kept = Buffer.allocUnsafeSlow(keptBytes);
+  readonly #kept = Buffer.allocUnsafeSlow(keptBufferBytes);
   #bytes = this.#kept;
   #at = 0;
   #isPlain = true;
@@ -107,12 +107,12 @@ export class WireWriter {
   int64(field: number, value: unknown, most = Number.MAX_SAFE_INTEGER): void {
     if (value === undefined) return;
     if (typeof value !== 'number' || !Number.isInteger(value) || value < 0 || value > most) return this.giveUp();
-    this.#makeRoom(headBytes);
+    this.#makeRoom(maxHeadBytes);
     this.#at = writeNumber(this.#bytes, writeNumber(this.#bytes, this.#at, (field << 3) | varint), value);
   }
 
   int32(field: number, value: unknown): void {
-    this.int64(field, value, mostInt32);
+    this.int64(field, value, maxInt32);
   }
 
   bool(field: number, value: unknown): void {
@@ -144,7 +144,7 @@ export class WireWriter {
 
   /** Writes the tag and the size of a field, and returns the place for its content. */
   #content(field: number, size: number): number {
-    this.#makeRoom(headBytes + size);
+    this.#makeRoom(maxHeadBytes + size);
     const at = writeNumber(this.#bytes, writeNumber(this.#bytes, this.#at, (field << 3) | lengthDelimited), size);
     this.#at = at + size;
     return at;
@@ -232,7 +232,7 @@ export class WireReader {
   }
 
   int32(field: number): number {
-    return this.int64(field, mostInt32) | 0;
+    return this.int64(field, maxInt32) | 0;
   }
 
   bool(field: number): boolean {
@@ -279,7 +279,7 @@ export class WireReader {
     const tag = readNumber(this.#bytes, at);
     const number = readNumber(this.#bytes, end);
     const after = (tag & 7) === lengthDelimited ? end + number : end;
-    this.#tag = tag < 8 || tag > mostInt32 || number < 0 || after > this.#to ? -1 : tag | 0;
+    this.#tag = tag < 8 || tag > maxInt32 || number < 0 || after > this.#to ? -1 : tag | 0;
     this.#number = number;
     this.#at = end;
   }

@@ -1,6 +1,6 @@
 import { LtsError } from '../../errors/lts-error.js';
 import type { Logger } from '../../log/logger.js';
-import { FirstTime } from '../first-time.js';
+import { OneTimeEvent } from '../one-time-event.js';
 import { Listeners } from '../listeners.js';
 import type { Election, Member, Registration, Subscription } from '../registry.js';
 import type { LocalRegistryHub } from './local-hub.js';
@@ -22,10 +22,10 @@ export class LocalRegistration implements Registration, LocalEntry {
   readonly member: Member;
   readonly #hub: LocalRegistryHub;
   readonly #onClose: () => void;
-  readonly #ready = new FirstTime();
+  readonly #ready = new OneTimeEvent();
   #registered = false;
   #closed = false;
-  #away = false;
+  #suspended = false;
 
   constructor(hub: LocalRegistryHub, member: Member, onClose: () => void) {
     this.#hub = hub;
@@ -42,15 +42,15 @@ export class LocalRegistration implements Registration, LocalEntry {
   }
 
   enter(): void {
-    this.#away = false;
+    this.#suspended = false;
     if (this.#closed) return this.leave();
     if (!this.#registered) this.#hub.putMember(this, this.member);
     this.#registered = true;
-    this.#ready.happened();
+    this.#ready.resolve();
   }
 
   pause(): void {
-    this.#away = true;
+    this.#suspended = true;
   }
 
   leave(): void {
@@ -61,8 +61,8 @@ export class LocalRegistration implements Registration, LocalEntry {
 
   async close(): Promise<void> {
     this.#closed = true;
-    this.#ready.never(new LtsError('CANCELLED', `registration of ${this.member.nodeId} was closed`));
-    if (!this.#away) this.leave();
+    this.#ready.reject(new LtsError('CANCELLED', `registration of ${this.member.nodeId} was closed`));
+    if (!this.#suspended) this.leave();
   }
 }
 
@@ -76,7 +76,7 @@ export class LocalElection implements Election, LocalEntry {
   #sequence: number | undefined;
   #leading = false;
   #closed = false;
-  #away = false;
+  #suspended = false;
 
   constructor(hub: LocalRegistryHub, name: string, candidateId: string, log: Logger, onClose: () => void) {
     this.#hub = hub;
@@ -101,14 +101,14 @@ export class LocalElection implements Election, LocalEntry {
   }
 
   enter(): void {
-    this.#away = false;
+    this.#suspended = false;
     if (this.#closed) return this.leave();
     if (this.#sequence === undefined) this.#sequence = this.#hub.enqueue(this.name, this, this.candidateId).sequence;
     this.#set(this.#hub.queue(this.name)[0]?.owner === this);
   }
 
   pause(): void {
-    this.#away = true;
+    this.#suspended = true;
     this.#set(false);
   }
 
@@ -122,7 +122,7 @@ export class LocalElection implements Election, LocalEntry {
   async close(): Promise<void> {
     this.#closed = true;
     this.#set(false);
-    if (!this.#away) this.leave();
+    if (!this.#suspended) this.leave();
   }
 
   #set(leading: boolean): void {

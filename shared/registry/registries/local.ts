@@ -28,7 +28,7 @@ export class LocalRegistry implements Registry, LocalSession {
   readonly #log: Logger;
   readonly #states: Listeners<RegistryState>;
   readonly #entries = new Set<LocalEntry & { close(): Promise<void> }>();
-  readonly #looks = new Set<() => void>();
+  readonly #checks = new Set<() => void>();
   readonly #unwatch: () => void;
   #state: RegistryState = 'LOCAL';
 
@@ -101,7 +101,7 @@ export class LocalRegistry implements Registry, LocalSession {
     // The end of the session removes the entries that could not leave by themselves.
     for (const entry of this.#entries) entry.leave();
     this.#unwatch();
-    this.#looks.clear();
+    this.#checks.clear();
     this.#set('CLOSED');
   }
 
@@ -140,23 +140,23 @@ export class LocalRegistry implements Registry, LocalSession {
     const listeners = new Listeners<T>(this.#log);
     listeners.add(listener);
     let shown: string | undefined;
-    const look = (): void => {
-      if (this.#state !== 'LOCAL' || !this.#looks.has(look)) return;
+    const check = (): void => {
+      if (this.#state !== 'LOCAL' || !this.#checks.has(check)) return;
       const value = read();
       const print = fingerprint(value);
       if (print === shown) return;
       shown = print;
       listeners.emit(value);
     };
-    this.#looks.add(look);
-    queueMicrotask(look);
-    return { close: () => void this.#looks.delete(look) };
+    this.#checks.add(check);
+    queueMicrotask(check);
+    return { close: () => void this.#checks.delete(check) };
   }
 
   #refresh(): void {
     if (this.#state !== 'LOCAL') return;
     for (const entry of this.#entries) entry.enter();
-    for (const look of this.#looks) look();
+    for (const check of this.#checks) check();
   }
 
   #set(state: RegistryState): void {

@@ -6,7 +6,7 @@ import type { JWK } from 'jose';
 import { DoNotRetry, type RunnerContext, TaskTracker } from '../../../services/task-tracker/index.js';
 import { makeToken } from '../../../shared/access/authority.js';
 import { fromGrpcError } from '../../../shared/errors/grpc-status.js';
-import { openPassingClient } from '../../../shared/grpc/channel.js';
+import { openForwardingClient } from '../../../shared/grpc/channel.js';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.js';
@@ -100,7 +100,7 @@ export class Scene {
   }
 
   client(address: string): Client {
-    const client = this.#clients.get(address) ?? openPassingClient(address, join(this.access, 'admin'));
+    const client = this.#clients.get(address) ?? openForwardingClient(address, join(this.access, 'admin'));
     this.#clients.set(address, client);
     return client;
   }

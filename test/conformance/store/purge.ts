@@ -2,7 +2,7 @@ import { randomFillSync } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { partIdOf } from '../../../services/job-tracker/store/part-id.js';
 import { partKey } from '../../../services/job-tracker/store/task-key.js';
-import { idMaker } from '../../../shared/ids.js';
+import { idGenerator } from '../../../shared/ids.js';
 import { admit, allPartitions, cancel, finish, OpenStore, t0, worker, type StoreFixture } from './fixture.js';
 
 /** Tests which rows retention deletes and keeps. */
@@ -11,7 +11,7 @@ export function purging(fixture: () => StoreFixture): void {
   const owing = (taskId: string, values = {}) =>
     admit({ taskId, needFeedback: true, submitNodeGroup: 'clients', ...values });
   /** Ids contain the time at which purged jobs were made. */
-  const oldId = idMaker(randomFillSync);
+  const oldId = idGenerator(randomFillSync);
 
   it('purges only runs that ended before a time, with all that belongs to them', async () => {
     const open = await opened();

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { randomFillSync } from 'node:crypto';
-import { idMaker, newId } from '../../../shared/ids.js';
+import { idGenerator, newId } from '../../../shared/ids.js';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Enroll, ScheduleKey, ScheduleRow } from '../../../services/job-tracker/store/schedule-store.js';
 import { runKey } from '../../../services/job-tracker/store/task-key.js';
@@ -513,7 +513,7 @@ export function schedules(fixture: () => StoreFixture): void {
 
   it('purges ended schedules and their ended runs, but no live ones', async () => {
     const open = await opened();
-    const oldId = idMaker(randomFillSync);
+    const oldId = idGenerator(randomFillSync);
     const id = () => oldId(t0);
     const [gone, replaced, live] = [
       enroll({ id: id(), taskId: 'gone' }),

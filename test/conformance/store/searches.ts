@@ -4,7 +4,7 @@ import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
 import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
 import type { Admit } from '../../../services/job-tracker/store/transitions.js';
 import type { InstanceFilter } from '../../../services/job-tracker/store/status-store.js';
-import { idMaker } from '../../../shared/ids.js';
+import { idGenerator } from '../../../shared/ids.js';
 import { Random } from '../../simulation/random.js';
 import { admit, cancel, finish, OpenStore, otherWorker, t0, type StoreFixture, worker } from './fixture.js';
 
@@ -30,7 +30,7 @@ type Wanted = Partial<Omit<InstanceFilter, 'before' | 'limit'>>;
 
 /** Compares searches among very many runs with a check of each run. */
 export function searches(fixture: () => StoreFixture): void {
-  const oldId = idMaker(randomFillSync);
+  const oldId = idGenerator(randomFillSync);
 
   it('finds runs by every field of the filter, whenever they ended', async () => {
     const random = new Random(12);

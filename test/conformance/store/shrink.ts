@@ -2,7 +2,7 @@ import { randomFillSync } from 'node:crypto';
 import { beforeEach, expect, it } from 'vitest';
 import { partIdOf } from '../../../services/job-tracker/store/part-id.js';
 import { partKey } from '../../../services/job-tracker/store/task-key.js';
-import { idMaker, timeOfId } from '../../../shared/ids.js';
+import { idGenerator, timeOfId } from '../../../shared/ids.js';
 import {
   admit,
   allPartitions,
@@ -24,7 +24,7 @@ const until = t0 + 1_000 * minuteMs;
 
 /** Tests which rows a limit by size deletes and keeps. */
 export function shrinking(fixture: () => StoreFixture): void {
-  const idAt = idMaker(randomFillSync);
+  const idAt = idGenerator(randomFillSync);
   let open: OpenStore;
 
   beforeEach(async () => {

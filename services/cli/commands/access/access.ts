@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { accessFiles } from '../../../../shared/access/access-folder.js';
 import {
-  authorityEnd,
+  authorityExpiry,
   type Certificate,
   makeAuthority,
   makeCallerCertificate,
@@ -180,7 +180,7 @@ export const createToken: ClientHandler<ValuesOf<typeof createTokenOptions>> = a
   if (existsSync(out) && !existsSync(join(out, accessFiles.token)))
     throw new UsageError(`--out ${out} exists already and is not an access folder; choose another one`);
   const authority = readAuthority(home);
-  const endsAt = authorityEnd(authority);
+  const endsAt = authorityExpiry(authority);
   if (endsAt <= now) throw new UsageError(`the authority in ${home} has expired; extend it with "lts access renew"`);
   const files = callerFiles(out, authority, await makeCallerCertificate(authority, name, now, expires), now);
   recordToken(home, token);

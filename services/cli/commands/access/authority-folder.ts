@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from '
 import { join } from 'node:path';
 import type { JWK } from 'jose';
 import { accessFiles } from '../../../../shared/access/access-folder.js';
-import { authorityEnd, type Certificate } from '../../../../shared/access/authority.js';
+import { authorityExpiry, type Certificate } from '../../../../shared/access/authority.js';
 import { messageOf } from '../../../../shared/errors/lts-error.js';
 import { UsageError } from '../../usage-error.js';
 
@@ -19,7 +19,7 @@ export function readAuthority(folder: string): Authority {
   const signing = readSigningKey(folder);
   const own = { certificate: read(folder, accessFiles.authorities), key: read(folder, authorityFiles.key) };
   try {
-    authorityEnd(own);
+    authorityExpiry(own);
   } catch (error) {
     throw new UsageError(`${accessFiles.authorities} and ca.key in ${folder} cannot be used: ${messageOf(error)}`);
   }

@@ -59,7 +59,7 @@ export const previewSchedule: ClientHandler<PreviewOptions> = async ({ options, 
 function toRows(fires: readonly PreviewedFire[]): Rows {
   return {
     head: ['local time', 'UTC', 'clocks'],
-    rows: fires.map(({ at, offset, note }) => [formatLocal(at, offset), formatInstant(at) ?? '', note]),
+    rows: fires.map(({ at, offset, remark }) => [formatLocal(at, offset), formatInstant(at) ?? '', remark]),
   };
 }
 

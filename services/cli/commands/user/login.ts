@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { accessFiles, checkAuthorities } from '../../../../shared/access/access-folder.js';
 import type { ValuesOf } from '../../../../shared/config/settings.js';
-import { openPassingClient } from '../../../../shared/grpc/channel.js';
+import { openForwardingClient } from '../../../../shared/grpc/channel.js';
 import { systemClock } from '../../../../shared/time/clock.js';
 import type { ClientHandler } from '../../command.js';
 import { formatTime } from '../../output/output.js';
@@ -23,7 +23,7 @@ export const logIn: ClientHandler<ValuesOf<typeof loginOptions>> = async ({ opti
     );
   }
   const [password = ''] = await readPasswords([{ prompt: `Password of ${name}` }]);
-  const client = openPassingClient(target.address, out);
+  const client = openForwardingClient(target.address, out);
   try {
     // The target's own clients send a token, which this folder may not have yet.
     const request = { name, password, device: `lts on ${hostname()}` };

@@ -21,11 +21,11 @@ export interface ConnectionOptions {
   /** The requested session timeout. The server answers with the granted one. */
   sessionTimeoutMs: number;
   /** Timeout for connect and handshake together. */
-  handshakeMs: number;
+  handshakeTimeoutMs: number;
   /** The session to resume. */
   key: SessionKey | undefined;
   /** Maximum requests before the connection is replaced, so that the library's counter does not overflow. */
-  mostRequests: number;
+  maxRequests: number;
   clock: Clock;
   onOpen(connection: Connection): void;
   /** Reports a monotonic time at which the session was certainly alive. */
@@ -41,9 +41,9 @@ interface Operation {
 }
 
 /** Maximum operations in flight. Further ones are queued. */
-const mostInFlight = 100;
-const mostWaiting = 100_000;
-const nothing = Buffer.alloc(0);
+const maxInFlightOperations = 100;
+const maxQueuedOperations = 100_000;
+const noBytes = Buffer.alloc(0);
 
 /**
  * Operations on one connection, from the handshake to its end. It detects a silent server: with T the granted session
@@ -75,8 +75,8 @@ export class Connection {
       connected: () => this.#onConnected(),
       ended: (cause, expired) => this.#onEnded(cause, expired),
     });
-    this.#timer = this.#clock.after(options.handshakeMs, () =>
-      this.end(`no session within ${Math.round(options.handshakeMs)} ms`),
+    this.#timer = this.#clock.after(options.handshakeTimeoutMs, () =>
+      this.end(`no session within ${Math.round(options.handshakeTimeoutMs)} ms`),
     );
   }
 
@@ -122,7 +122,7 @@ export class Connection {
     const watcher = onChange && this.#watchers.add(`data ${path}`, onChange);
     return this.#call(`get ${path}`, (client, done) =>
       client.getData(path, watcher, (error, data, stat) =>
-        error ? done(error) : done(null, { data: data ?? nothing, stat: toStat(stat) }),
+        error ? done(error) : done(null, { data: data ?? noBytes, stat: toStat(stat) }),
       ),
     );
   }
@@ -152,7 +152,7 @@ export class Connection {
     return this.#call(`create ${path}`, (client, done) =>
       client
         .transaction()
-        .create(path, nothing, CreateMode.PERSISTENT)
+        .create(path, noBytes, CreateMode.PERSISTENT)
         .setData(path, data, -1)
         .commit((error) => done(error, undefined)),
     );
@@ -175,11 +175,11 @@ export class Connection {
   }
 
   /** Ends the session, which removes its ephemeral nodes. Gives up after the timeout. */
-  async closeSession(limitMs: number): Promise<void> {
+  async closeSession(timeoutMs: number): Promise<void> {
     if (!this.#open || this.#ended) return this.end('closed');
     this.#open = false;
     this.#timer.cancel();
-    this.#timer = this.#clock.after(limitMs, () => this.end('closed without an answer'));
+    this.#timer = this.#clock.after(timeoutMs, () => this.end('closed without an answer'));
     const ended = new Promise<void>((resolve) => {
       this.#onClosed = resolve;
     });
@@ -228,18 +228,18 @@ export class Connection {
 
   #tick(): void {
     const now = this.#clock.monotonic();
-    const fifth = this.sessionMs / 5;
+    const probeIntervalMs = this.sessionMs / 5;
     const standstill = now - this.#tickAt;
     this.#tickAt = now;
-    if (standstill > fifth) return this.end(`this process stood still for ${Math.round(standstill)} ms`);
+    if (standstill > probeIntervalMs) return this.end(`this process stood still for ${Math.round(standstill)} ms`);
     for (const oldest of this.#inFlight) {
       if (now - oldest.sentAt > this.sessionMs / 3)
         return this.end(`no answer to "${oldest.what}" within ${Math.round(now - oldest.sentAt)} ms`);
       break;
     }
-    if (this.#probeSentAt !== undefined && now - this.#probeSentAt > fifth)
-      return this.end(`no answer to a probe within ${Math.round(fifth)} ms`);
-    if (this.#link.requests > this.#options.mostRequests)
+    if (this.#probeSentAt !== undefined && now - this.#probeSentAt > probeIntervalMs)
+      return this.end(`no answer to a probe within ${Math.round(probeIntervalMs)} ms`);
+    if (this.#link.requests > this.#options.maxRequests)
       return this.end(`replaced after ${this.#link.requests} requests`);
     if (now >= this.#probeDueAt && this.#probeSentAt === undefined) this.#probe(now);
     this.#armTick();
@@ -260,8 +260,8 @@ export class Connection {
   ): Promise<T> {
     return new Promise<T>((resolve, reject) => {
       if (!this.#open) return reject(new ZkError('NOT_SENT', `${what}: not connected`));
-      if (this.#waiting.length >= mostWaiting)
-        return reject(new ZkError('NOT_SENT', `${what}: ${mostWaiting} operations are waiting`));
+      if (this.#waiting.length >= maxQueuedOperations)
+        return reject(new ZkError('NOT_SENT', `${what}: ${maxQueuedOperations} operations are waiting`));
       const operation: Operation = { what, reject, sentAt: 0, send: () => undefined };
       operation.send = (client) =>
         send(client, (error, value) => {
@@ -275,7 +275,7 @@ export class Connection {
   }
 
   #sendNext(): void {
-    while (this.#open && this.#inFlight.size < mostInFlight) {
+    while (this.#open && this.#inFlight.size < maxInFlightOperations) {
       const operation = this.#waiting.shift();
       if (operation === undefined) return;
       operation.sentAt = this.#clock.monotonic();

@@ -3,7 +3,7 @@ import { checkDocumentSize, checkExpected, maxDocumentBytes } from '../../limits
 import type { DocumentValue, RegistryDocument, Subscription } from '../../registry.js';
 import type { Connection } from './connection.js';
 import { ensurePath, parentOf } from './layout.js';
-import type { Part, PartContext } from './part.js';
+import type { Resource, ResourceContext } from './resource.js';
 import { ReconcileLoop } from './reconcile-loop.js';
 import { codeOf, toRegistryError } from './zk-error.js';
 
@@ -11,10 +11,10 @@ import { codeOf, toRegistryError } from './zk-error.js';
 export class ZooKeeperDocument implements RegistryDocument {
   readonly path: string;
   readonly #node: string;
-  readonly #context: PartContext;
+  readonly #context: ResourceContext;
   readonly #watch: (watch: DocumentWatch) => Subscription;
 
-  constructor(context: PartContext, path: string, watch: (watch: DocumentWatch) => Subscription) {
+  constructor(context: ResourceContext, path: string, watch: (watch: DocumentWatch) => Subscription) {
     this.#context = context;
     this.path = path;
     this.#node = context.layout.document(path);
@@ -65,15 +65,15 @@ export class ZooKeeperDocument implements RegistryDocument {
 }
 
 /** Notifies one listener of the changes of one document. Costs one watch of the server. */
-export class DocumentWatch implements Part {
-  readonly #context: PartContext;
+export class DocumentWatch implements Resource {
+  readonly #context: ResourceContext;
   readonly #node: string;
   readonly #listener: (value: DocumentValue | null) => void;
   readonly #loop: ReconcileLoop;
   #shown: string | undefined;
   #closed = false;
 
-  constructor(context: PartContext, node: string, listener: (value: DocumentValue | null) => void) {
+  constructor(context: ResourceContext, node: string, listener: (value: DocumentValue | null) => void) {
     this.#context = context;
     this.#node = node;
     this.#listener = listener;

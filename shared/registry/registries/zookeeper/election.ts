@@ -28,36 +28,36 @@
  */
 import { randomUUID } from 'node:crypto';
 import { Listeners } from '../../listeners.js';
-import { FirstTime } from '../../first-time.js';
+import { OneTimeEvent } from '../../one-time-event.js';
 import { isCandidate } from '../../limits.js';
 import type { Election, ElectionNode, Subscription } from '../../registry.js';
 import type { Connection } from './connection.js';
 import { type QueueNode, queueOf } from './election-queue.js';
 import { withFolder } from './layout.js';
-import type { Part, PartContext } from './part.js';
+import type { Resource, ResourceContext } from './resource.js';
 import { ReconcileLoop } from './reconcile-loop.js';
 import { codeOf, toRegistryError } from './zk-error.js';
 
 /** Maximum listed positions of a queue. */
-const mostShown = 1_000;
+const maxListedCandidates = 1_000;
 
 /** A candidate in an election on ZooKeeper. */
-export class ZooKeeperElection implements Election, Part {
+export class ZooKeeperElection implements Election, Resource {
   readonly name: string;
   readonly candidateId: string;
-  readonly #context: PartContext;
+  readonly #context: ResourceContext;
   readonly #folder: string;
   readonly #uuid = randomUUID();
   readonly #data: Buffer;
   readonly #loop: ReconcileLoop;
   readonly #listeners: Listeners<boolean>;
-  readonly #gone = new FirstTime();
+  readonly #gone = new OneTimeEvent();
   #place: QueueNode | undefined;
   #session = 0n;
   #leading = false;
   #closing = false;
 
-  constructor(context: PartContext, name: string, candidateId: string) {
+  constructor(context: ResourceContext, name: string, candidateId: string) {
     this.#context = context;
     this.name = name;
     this.candidateId = candidateId;
@@ -89,7 +89,7 @@ export class ZooKeeperElection implements Election, Part {
   attach(connection: Connection | undefined): void {
     if (connection === undefined) {
       this.#set(false);
-      if (this.#closing) this.#gone.happened();
+      if (this.#closing) this.#gone.resolve();
     }
     this.#loop.attach(connection);
   }
@@ -173,7 +173,7 @@ export class ZooKeeperElection implements Election, Part {
     this.#place = undefined;
     this.#loop.stop();
     this.#context.forget(this);
-    this.#gone.happened();
+    this.#gone.resolve();
   }
 
   #set(leading: boolean): void {
@@ -184,11 +184,11 @@ export class ZooKeeperElection implements Election, Part {
 }
 
 /** The queue with the candidates' ids, as far as they can be read. */
-export async function readQueue(context: PartContext, name: string): Promise<ElectionNode[]> {
+export async function readQueue(context: ResourceContext, name: string): Promise<ElectionNode[]> {
   const folder = context.layout.election(name);
   try {
     const connection = context.session.require();
-    const nodes = queueOf(await connection.children(folder)).slice(0, mostShown);
+    const nodes = queueOf(await connection.children(folder)).slice(0, maxListedCandidates);
     const read = nodes.map(async ({ name: node, sequence }) => {
       const { data } = await connection.get(`${folder}/${node}`);
       const candidateId = data.toString();

@@ -5,21 +5,21 @@ import { compareMembers, decodeMember } from '../../member-codec.js';
 import type { Member, MemberKind, Subscription } from '../../registry.js';
 import type { Connection } from './connection.js';
 import { withFolder } from './layout.js';
-import type { Part, PartContext } from './part.js';
+import type { Resource, ResourceContext } from './resource.js';
 import { ReconcileLoop } from './reconcile-loop.js';
 import { codeOf } from './zk-error.js';
 
 /**
  * Minimum pause between two lists, so that many new members cost a few lists, not one each. Each list has all members.
  */
-const restMs = 50;
+const minListIntervalMs = 50;
 
 /**
  * The live members of one kind, kept with a single watch on their folder. A node's data never changes (its name has the
  * incarnation in it), so only new names are read; all of them again in a new session.
  */
-export class MemberWatch implements Part {
-  readonly #context: PartContext;
+export class MemberWatch implements Resource {
+  readonly #context: ResourceContext;
   readonly #kind: MemberKind;
   readonly #loop: ReconcileLoop;
   readonly #listeners: Listeners<readonly Member[]>;
@@ -29,7 +29,7 @@ export class MemberWatch implements Part {
   #members: readonly Member[] | undefined;
   #shown = '';
 
-  constructor(context: PartContext, kind: MemberKind) {
+  constructor(context: ResourceContext, kind: MemberKind) {
     this.#context = context;
     this.#kind = kind;
     this.#listeners = new Listeners(context.log);
@@ -38,7 +38,7 @@ export class MemberWatch implements Part {
       step: (connection) => this.#step(connection),
       clock: context.clock,
       log: context.log,
-      restMs,
+      restMs: minListIntervalMs,
     });
   }
 

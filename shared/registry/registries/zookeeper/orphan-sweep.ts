@@ -1,12 +1,12 @@
 import type { Timer } from '../../../time/clock.js';
 import type { Connection } from './connection.js';
-import type { Part, PartContext } from './part.js';
+import type { Resource, ResourceContext } from './resource.js';
 import { codeOf } from './zk-error.js';
 
 /** Pause between two sweeps in milliseconds. */
-const everyMs = 60_000;
+const sweepIntervalMs = 60_000;
 /** Maximum nodes of a folder whose owner one sweep reads. The next sweep continues after them. */
-const mostAsked = 100;
+const maxNodesPerSweep = 100;
 
 /** The folders and nodes that a sweep checks. */
 export interface SweepOptions {
@@ -21,15 +21,15 @@ export interface SweepOptions {
  * given up, and its node would stay for the whole session and might lead an election. Nodes of other sessions and
  * persistent ones are never touched.
  */
-export class OrphanSweep implements Part {
-  readonly #context: PartContext;
+export class OrphanSweep implements Resource {
+  readonly #context: ResourceContext;
   readonly #options: SweepOptions;
   /** The last name that was read, by folder. */
   readonly #cursors = new Map<string, string>();
   #connection: Connection | undefined;
   #timer: Timer | undefined;
 
-  constructor(context: PartContext, options: SweepOptions) {
+  constructor(context: ResourceContext, options: SweepOptions) {
     this.#context = context;
     this.#options = options;
   }
@@ -46,7 +46,7 @@ export class OrphanSweep implements Part {
   }
 
   #next(): Timer {
-    return this.#context.clock.after(everyMs, () => void this.#sweep(), { unref: true });
+    return this.#context.clock.after(sweepIntervalMs, () => void this.#sweep(), { unref: true });
   }
 
   async #sweep(): Promise<void> {
@@ -63,7 +63,7 @@ export class OrphanSweep implements Part {
   async #sweepFolder(connection: Connection, folder: string): Promise<void> {
     const names = (await connection.children(folder)).toSorted();
     const behind = names.filter((name) => name > (this.#cursors.get(folder) ?? ''));
-    const asked = behind.slice(0, mostAsked);
+    const asked = behind.slice(0, maxNodesPerSweep);
     this.#cursors.set(folder, asked.length < behind.length ? (asked.at(-1) ?? '') : '');
     for (const name of asked) {
       const path = `${folder}/${name}`;

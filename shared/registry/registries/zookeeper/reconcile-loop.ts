@@ -18,7 +18,7 @@ export interface LoopOptions {
 }
 
 const firstRetryMs = 50;
-const mostRetryMs = 2_000;
+const maxRetryMs = 2_000;
 
 /**
  * Runs one step at a time: at the beginning of each connected period, whenever it is poked (by a watch, say), and after
@@ -83,7 +83,7 @@ export class ReconcileLoop {
       if (this.#failures % 20 === 0)
         this.#options.log.warn('registry.failed', { what: this.#options.what, failures: this.#failures + 1, error });
       this.#retry?.cancel();
-      this.#retry = this.#options.clock.after(backoffMs(this.#failures++, firstRetryMs, mostRetryMs), this.poke);
+      this.#retry = this.#options.clock.after(backoffMs(this.#failures++, firstRetryMs, maxRetryMs), this.poke);
     }
   }
 }

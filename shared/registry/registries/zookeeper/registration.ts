@@ -1,10 +1,10 @@
 import { LtsError } from '../../../errors/lts-error.js';
-import { FirstTime } from '../../first-time.js';
+import { OneTimeEvent } from '../../one-time-event.js';
 import { encodeMember } from '../../member-codec.js';
 import type { Member, Registration } from '../../registry.js';
 import type { Connection } from './connection.js';
 import { withFolder, parentOf } from './layout.js';
-import type { Part, PartContext } from './part.js';
+import type { Resource, ResourceContext } from './resource.js';
 import { ReconcileLoop } from './reconcile-loop.js';
 import { codeOf } from './zk-error.js';
 
@@ -13,18 +13,18 @@ import { codeOf } from './zk-error.js';
  * came the node is simply read again. A reconnect within the session changes nothing; a node of an earlier session is
  * replaced in one transaction, so that no other member ever sees it gone; one that somebody removed comes back.
  */
-export class ZooKeeperRegistration implements Registration, Part {
+export class ZooKeeperRegistration implements Registration, Resource {
   readonly member: Member;
   readonly loop: ReconcileLoop;
-  readonly #context: PartContext;
+  readonly #context: ResourceContext;
   readonly #path: string;
   readonly #data: Buffer;
-  readonly #ready = new FirstTime();
-  readonly #gone = new FirstTime();
+  readonly #ready = new OneTimeEvent();
+  readonly #gone = new OneTimeEvent();
   #session = 0n;
   #closing = false;
 
-  constructor(context: PartContext, member: Member) {
+  constructor(context: ResourceContext, member: Member) {
     this.#context = context;
     this.member = member;
     this.#path = context.layout.member(member);
@@ -46,7 +46,7 @@ export class ZooKeeperRegistration implements Registration, Part {
   }
 
   attach(connection: Connection | undefined): void {
-    if (connection === undefined && this.#closing) this.#gone.happened();
+    if (connection === undefined && this.#closing) this.#gone.resolve();
     this.loop.attach(connection);
   }
 
@@ -56,7 +56,7 @@ export class ZooKeeperRegistration implements Registration, Part {
 
   async close(): Promise<void> {
     this.#closing = true;
-    this.#ready.never(new LtsError('CANCELLED', `registration of ${this.member.nodeId} was closed`));
+    this.#ready.reject(new LtsError('CANCELLED', `registration of ${this.member.nodeId} was closed`));
     if (!this.#context.session.connection?.open) return;
     this.loop.poke();
     await this.#gone.promise;
@@ -76,7 +76,7 @@ export class ZooKeeperRegistration implements Registration, Part {
       return this.loop.poke();
     }
     this.#session = connection.sessionId;
-    this.#ready.happened();
+    this.#ready.resolve();
   }
 
   async #leave(connection: Connection): Promise<void> {
@@ -86,7 +86,7 @@ export class ZooKeeperRegistration implements Registration, Part {
     });
     this.loop.stop();
     this.#context.forget(this);
-    this.#gone.happened();
+    this.#gone.resolve();
   }
 }
 

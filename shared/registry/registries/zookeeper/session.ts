@@ -4,7 +4,7 @@ import type { Logger } from '../../../log/logger.js';
 import { backoffMs } from '../../../time/backoff.js';
 import type { Clock, Timer } from '../../../time/clock.js';
 import { withDeadline } from '../../../time/deadline.js';
-import { FirstTime } from '../../first-time.js';
+import { OneTimeEvent } from '../../one-time-event.js';
 import { Listeners } from '../../listeners.js';
 import type { RegistryState, Subscription } from '../../registry.js';
 import { Connection } from './connection.js';
@@ -16,7 +16,7 @@ export interface SessionOptions {
   /** Folder with certificates for TLS. Undefined means plain text. */
   tls: string | undefined;
   sessionTimeoutMs: number;
-  mostRequests: number;
+  maxRequests: number;
   clock: Clock;
   log: Logger;
   random: () => number;
@@ -40,7 +40,7 @@ export class Session {
   readonly #log: Logger;
   readonly #states: Listeners<RegistryState>;
   readonly #periods: Listeners<Connection | undefined>;
-  readonly #firstContact = new FirstTime();
+  readonly #firstContact = new OneTimeEvent();
   readonly #stop = new AbortController();
   readonly #servers: Server[];
   #state: RegistryState = 'LOST';
@@ -110,7 +110,7 @@ export class Session {
     this.#running ??= this.#run();
     const timer = this.#clock.after(deadlineMs, () => {
       const servers = this.#servers.map(({ host, port }) => `${host}:${port}`).join(', ');
-      this.#firstContact.never(
+      this.#firstContact.reject(
         new LtsError(
           'REGISTRY_UNAVAILABLE',
           `no ZooKeeper session within ${deadlineMs} ms from ${servers}: ${this.#lastFailure}`,
@@ -128,7 +128,7 @@ export class Session {
   async close(): Promise<void> {
     if (this.#state === 'CLOSED') return;
     this.#stop.abort(new Error('closed'));
-    this.#firstContact.never(new LtsError('CANCELLED', 'the registry was closed'));
+    this.#firstContact.reject(new LtsError('CANCELLED', 'the registry was closed'));
     if (this.#connection !== undefined) await this.#connection.closeSession(Math.min(this.#sessionMs / 3, 2_000));
     else this.#current?.end('closed');
     await this.#running;
@@ -165,10 +165,10 @@ export class Session {
     const round = Math.floor(tries / this.#servers.length);
     if (round === 0 || isIP(server.host) !== 0) return server;
     const found = withAddress(server, round);
-    return withDeadline(found, this.#handshakeMs, `looking up ${server.host}`, this.#clock).catch(() => server);
+    return withDeadline(found, this.#handshakeTimeoutMs, `looking up ${server.host}`, this.#clock).catch(() => server);
   }
 
-  get #handshakeMs(): number {
+  get #handshakeTimeoutMs(): number {
     const { sessionTimeoutMs } = this.#options;
     return Math.max(250, Math.min(sessionTimeoutMs / this.#servers.length, sessionTimeoutMs / 3));
   }
@@ -176,14 +176,14 @@ export class Session {
   /** Runs a connection from beginning to end. */
   #connect(server: Server): Promise<{ cause: string; expired: boolean }> {
     return new Promise((resolve) => {
-      const { tls, sessionTimeoutMs, mostRequests, clock } = this.#options;
+      const { tls, sessionTimeoutMs, maxRequests, clock } = this.#options;
       const connection = new Connection({
         server,
         tls,
         sessionTimeoutMs,
-        handshakeMs: this.#handshakeMs,
+        handshakeTimeoutMs: this.#handshakeTimeoutMs,
         key: this.#key,
-        mostRequests,
+        maxRequests,
         clock,
         onAlive: (sentAt) => {
           this.#aliveAt = Math.max(this.#aliveAt, sentAt);
@@ -216,7 +216,7 @@ export class Session {
     });
     this.#periods.emit(connection);
     this.#set('CONNECTED');
-    this.#firstContact.happened();
+    this.#firstContact.resolve();
   }
 
   #endPeriod(connection: Connection, cause: string): void {

@@ -46,7 +46,7 @@ export class TlsRelay {
     this.#secure = connect(optionsOf(server, folder));
     this.#secure.setNoDelay();
     this.#secure.once('secureConnect', () => this.#listen());
-    this.#secure.on('error', (error) => this.#fail(explained(error, folder)));
+    this.#secure.on('error', (error) => this.#fail(explainFailure(error, folder)));
     this.#secure.once('close', () => this.#fail('the server closed the connection'));
     this.#listener.on('error', (error) => this.#fail(`no port of this host is free: ${messageOf(error)}`));
   }
@@ -117,7 +117,7 @@ function optionsOf({ host, port, address }: Server, folder: string): ConnectionO
 }
 
 /** Explains a failed TLS connection, with the remedy. */
-function explained(error: Error, folder: string): string {
+function explainFailure(error: Error, folder: string): string {
   const message = messageOf(error);
   if (/alert/.test(message)) {
     const alert = /alert ([a-z ]+)/.exec(message)?.[1] ?? message;

@@ -21,14 +21,14 @@ import { Listeners } from '../../listeners.js';
 import { layoutOf } from './layout.js';
 import { MemberWatch } from './member-watch.js';
 import { OrphanSweep } from './orphan-sweep.js';
-import type { Part, PartContext } from './part.js';
+import type { Resource, ResourceContext } from './resource.js';
 import { ZooKeeperRegistration } from './registration.js';
 import { parseConnect } from './servers.js';
 import { Session } from './session.js';
 import { checkZooKeeperTls } from './tls-relay.js';
 
 /** Maximum time for removing nodes one by one, in milliseconds. */
-const closeLimitMs = 3_000;
+const closeTimeoutMs = 3_000;
 
 export interface ZooKeeperRegistryOptions {
   /** The connection string `host:port,host:port`, optionally followed by a chroot path. */
@@ -52,16 +52,16 @@ export interface ZooKeeperRegistryOptions {
   clock?: Clock;
   random?: () => number;
   /** Maximum requests before a connection is replaced, below 2^31 - 1. Default 2,000,000,000. */
-  mostRequests?: number;
+  maxRequests?: number;
 }
 
 /** The registry on a ZooKeeper ensemble. */
 export class ZooKeeperRegistry implements Registry {
-  readonly #context: PartContext;
+  readonly #context: ResourceContext;
   readonly #session: Session;
   readonly #startDeadlineMs: number;
   readonly #keepTrying: boolean;
-  readonly #parts = new Set<Part>();
+  readonly #resources = new Set<Resource>();
   readonly #orphanListeners: Listeners<string>;
   /** Folders in which this process has created ephemeral nodes. */
   readonly #folders = new Set<string>();
@@ -79,7 +79,7 @@ export class ZooKeeperRegistry implements Registry {
       servers,
       tls: options.tls,
       sessionTimeoutMs: options.sessionTimeoutMs ?? 10_000,
-      mostRequests: options.mostRequests ?? 2_000_000_000,
+      maxRequests: options.maxRequests ?? 2_000_000_000,
       clock,
       log: options.log,
       random: options.random ?? Math.random,
@@ -89,7 +89,7 @@ export class ZooKeeperRegistry implements Registry {
       session: this.#session,
       clock,
       log: options.log,
-      forget: (part) => void this.#parts.delete(part),
+      forget: (resource) => void this.#resources.delete(resource),
       onOrphan: (path) => {
         options.log.warn('registry.failed', {
           what: 'nothing used a node of this session any more; it was removed',
@@ -101,11 +101,11 @@ export class ZooKeeperRegistry implements Registry {
     this.#orphanListeners = new Listeners(options.log);
     this.#sweep = new OrphanSweep(this.#context, {
       folders: () => this.#folders,
-      isClaimed: (path) => [...this.#parts].some((part) => part.claims?.(path)),
+      isClaimed: (path) => [...this.#resources].some((resource) => resource.claims?.(path)),
     });
-    this.#parts.add(this.#sweep);
+    this.#resources.add(this.#sweep);
     this.#session.onPeriod((connection) => {
-      for (const part of this.#parts) part.attach(connection);
+      for (const resource of this.#resources) resource.attach(connection);
     });
   }
 
@@ -163,13 +163,13 @@ export class ZooKeeperRegistry implements Registry {
   }
 
   async close(): Promise<void> {
-    const closing = Promise.all([...this.#parts].map(async (part) => part.close?.()));
+    const closing = Promise.all([...this.#resources].map(async (resource) => resource.close?.()));
     // The end of the session removes the remaining nodes.
-    await withDeadline(closing, closeLimitMs, 'leaving ZooKeeper', this.#context.clock).catch(() => undefined);
+    await withDeadline(closing, closeTimeoutMs, 'leaving ZooKeeper', this.#context.clock).catch(() => undefined);
     for (const watch of this.#memberWatches.values()) watch.stop();
     this.#sweep.stop();
     await this.#session.close();
-    this.#parts.clear();
+    this.#resources.clear();
   }
 
   #watchDocument(watch: DocumentWatch): Subscription {
@@ -182,16 +182,16 @@ export class ZooKeeperRegistry implements Registry {
     this.#keep(watch);
     return {
       close: () => {
-        if (!this.#parts.delete(watch)) return;
+        if (!this.#resources.delete(watch)) return;
         this.#documentWatches--;
         watch.stop();
       },
     };
   }
 
-  #keep(part: Part): void {
+  #keep(resource: Resource): void {
     if (this.#session.state === 'CLOSED') throw new LtsError('REGISTRY_UNAVAILABLE', 'the registry is closed');
-    this.#parts.add(part);
-    part.attach(this.#session.connection);
+    this.#resources.add(resource);
+    resource.attach(this.#session.connection);
   }
 }

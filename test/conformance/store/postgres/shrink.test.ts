@@ -1,7 +1,7 @@
 import { randomFillSync } from 'node:crypto';
 import pg from 'pg';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { idMaker } from '../../../../shared/ids.js';
+import { idGenerator } from '../../../../shared/ids.js';
 import { eventually } from '../../../kit/eventually.js';
 import { admit, cancel, finish, OpenStore } from '../fixture.js';
 import { type PostgresFixture, SharedPostgres } from './fixture.js';
@@ -17,7 +17,7 @@ describe('a limit by size, while trackers commit', () => {
   let fixture: PostgresFixture;
   let open: OpenStore;
   let session: pg.Client;
-  const idAt = idMaker(randomFillSync);
+  const idAt = idGenerator(randomFillSync);
 
   beforeEach(async () => {
     fixture = await server.prepared();

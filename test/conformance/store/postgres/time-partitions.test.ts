@@ -3,7 +3,7 @@ import pg from 'pg';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { partIdOf } from '../../../../services/job-tracker/store/part-id.js';
 import { partKey } from '../../../../services/job-tracker/store/task-key.js';
-import { idMaker } from '../../../../shared/ids.js';
+import { idGenerator } from '../../../../shared/ids.js';
 import { systemClock } from '../../../../shared/time/clock.js';
 import { Connection } from '../../../../services/job-tracker/store/postgres/connections/connection.js';
 import { dropTimePartition } from '../../../../services/job-tracker/store/postgres/retention/time-partitions.js';
@@ -28,7 +28,7 @@ describe('the days of the histories', () => {
   });
   afterEach(() => fixture.destroy());
 
-  const idAt = idMaker(randomFillSync);
+  const idAt = idGenerator(randomFillSync);
   const worker = { nodeId: 'w', incarnation: 'w' };
   const job = (taskId: string, values = {}) =>
     admit({

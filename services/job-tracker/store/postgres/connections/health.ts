@@ -57,7 +57,7 @@ export class ServerHealth {
     if (away === undefined) {
       try {
         // The first measurement may include the time to connect.
-        if (this.#serverClock.against(this.#clock) === undefined) await this.#measure();
+        if (this.#serverClock.offsetFrom(this.#clock) === undefined) await this.#measure();
         await this.#measure();
         if (this.#clock.monotonic() - this.#warnedAt >= warningsEveryMs) await this.#checkSessions();
       } catch (error) {
@@ -65,7 +65,7 @@ export class ServerHealth {
         away = error;
       }
     }
-    const known = { freeBytes: undefined, clockOffsetMs: this.#serverClock.against(this.#clock) ?? 0 };
+    const known = { freeBytes: undefined, clockOffsetMs: this.#serverClock.offsetFrom(this.#clock) ?? 0 };
     if (away !== undefined) return { state: 'AWAY', message: away.message, ...known, warnings: [] };
     return { state: 'OK', message: '', ...known, warnings: [...this.#clockWarning(), ...this.#warnings] };
   }
@@ -77,7 +77,7 @@ export class ServerHealth {
       undefined,
       readTimeoutMs,
     );
-    this.#serverClock.heard(rows[0]?.now ?? 0, sent, this.#clock.monotonic());
+    this.#serverClock.addSample(rows[0]?.now ?? 0, sent, this.#clock.monotonic());
   }
 
   async #checkSessions(): Promise<void> {
@@ -104,7 +104,7 @@ export class ServerHealth {
   }
 
   #clockWarning(): StoreWarning[] {
-    const ms = this.#serverClock.against(this.#clock) ?? 0;
+    const ms = this.#serverClock.offsetFrom(this.#clock) ?? 0;
     if (Math.abs(ms) <= this.#limits.clockOffsetMs) return [];
     return [
       {

@@ -5,7 +5,7 @@ import type { Layout } from './layout.js';
 import type { Session } from './session.js';
 
 /** A registration, election or watch that a registry maintains across connected periods. */
-export interface Part {
+export interface Resource {
   /** Called with the connection when a period begins, and with undefined when it ends. */
   attach(connection: Connection | undefined): void;
   /** Removes its nodes from ZooKeeper, if it has any. */
@@ -14,13 +14,13 @@ export interface Part {
   claims?(path: string): boolean;
 }
 
-export interface PartContext {
+export interface ResourceContext {
   layout: Layout;
   session: Session;
   clock: Clock;
   log: Logger;
   /** Removes a closed resource, which is not attached again. */
-  forget(part: Part): void;
+  forget(resource: Resource): void;
   /** Reports the removal of an orphaned node of this session. */
   onOrphan(path: string): void;
 }

@@ -1,5 +1,5 @@
 /** A promise for a one-time event. Its rejection never counts as unhandled. */
-export class FirstTime {
+export class OneTimeEvent {
   readonly promise: Promise<void>;
   #resolve: () => void = () => undefined;
   #reject: (error: Error) => void = () => undefined;
@@ -12,12 +12,12 @@ export class FirstTime {
     this.promise.catch(() => undefined);
   }
 
-  happened(): void {
+  resolve(): void {
     this.#resolve();
   }
 
   /** Rejects the promise, because the event can no longer happen. No effect if it has happened. */
-  never(error: Error): void {
+  reject(error: Error): void {
     this.#reject(error);
   }
 }
