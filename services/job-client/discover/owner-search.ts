@@ -109,7 +109,7 @@ export class OwnerSearch {
   failed(address: string, reason: Reason): void {
     if (sameAddressReasons.has(reason)) return;
     this.#failed.add(address);
-    // The tracker that named it may not know yet that it is gone.
+    // The tracker that named this owner may not know yet that the owner is gone.
     for (const [nodeGroup, owner] of this.#namedOwners) if (owner === address) this.#namedOwners.delete(nodeGroup);
     this.#router.recordUnreachable(address);
   }

@@ -105,7 +105,7 @@ export class FeedbackStream {
     this.#retry?.cancel();
     const open = this.#open;
     if (open === undefined) return;
-    // A tracker that has not said hello has sent nothing to ack.
+    // A tracker that has not sent its hello has sent no results to ack.
     if (!this.#isRegistered) return this.#lost(open, new Error('closed'));
     const left = new Promise<void>((resolve) => {
       this.#onLeft = resolve;

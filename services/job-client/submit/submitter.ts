@@ -18,7 +18,7 @@ export interface SubmitterSettings {
   outbox: Outbox | undefined;
 }
 
-/** Limits of one call; a call may hold 1,000 jobs or 4 MiB. */
+/** Limits of one call. The contract allows 1,000 jobs or 4 MiB. */
 const maxJobsPerCall = 500;
 const maxBytesPerCall = 3 * 1024 * 1024;
 const maxCallsInFlight = 8;
@@ -47,13 +47,13 @@ export class Submitter {
     return this.#jobs < this.#settings.maxJobs && this.#bytes < this.#settings.maxBytes;
   }
 
-  /** Resolves when there is room again. */
+  /** Resolves when more jobs may be submitted. */
   whenRoom(): Promise<void> {
     if (this.hasRoom) return Promise.resolve();
     return new Promise((resolve) => this.#room.push(resolve));
   }
 
-  /** Throws TOO_MANY_CALLS when there is no room. */
+  /** Throws TOO_MANY_CALLS if too many jobs are in flight. */
   requireRoom(): void {
     if (this.hasRoom) return;
     throw new LtsError(

@@ -142,7 +142,7 @@ async function answerOf(
   const ofRun = { 'idempotency-key': instanceId, 'job-scheduled-time': scheduledTime.toISOString() };
   for (const [name, value] of Object.entries(ofRun)) if (!Object.hasOwn(call.metadata, name)) metadata.set(name, value);
   const response = await send(client, call.method, request, { metadata, deadline, signal });
-  // The server has done its work, so nothing may fail the attempt any more: a retry would repeat the call.
+  // The server has done its work, so a conversion error must not fail the attempt: a retry would repeat the call.
   const text = await schema?.toText(response).catch((error: unknown) => {
     log.warn(`the result is the response in base64, since it cannot be shown as JSON: ${messageOf(error)}`);
   });

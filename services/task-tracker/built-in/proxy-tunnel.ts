@@ -11,7 +11,10 @@ import type { Destination } from './targets.js';
 /** The answer of a proxy to CONNECT. A refusal has no text of the proxy, which could repeat the credentials. */
 export type Tunnel = { socket: Socket } | { status: number; refusal: string };
 
-/** Asks a proxy for a tunnel (RFC 9110, 9.3.6). Closes the connection unless there is one. Throws RunFailed without an answer. */
+/**
+ * Asks a proxy for a tunnel (RFC 9110, 9.3.6). Closes the connection if it is refused. Throws RunFailed without an
+ * answer.
+ */
 export async function openTunnel(toProxy: Socket, proxy: Proxy, to: Destination, signal: AbortSignal): Promise<Tunnel> {
   const [name, authority] = [`the proxy ${formatAddress(proxy)}`, formatAddress(to)];
   const socket = proxy.isTls ? await startTls(toProxy, proxy, name, signal) : toProxy;

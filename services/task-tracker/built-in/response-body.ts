@@ -74,7 +74,7 @@ async function* unpacked(response: IncomingMessage): AsyncGenerator<Buffer> {
       yield chunk;
     }
   } catch (error) {
-    // The server has done its work, which a retry would repeat.
+    // The server has done its work, so a retry would repeat it.
     if (status < 300 && corruptDataCode.test((error as NodeJS.ErrnoException).code ?? ''))
       throw new DoNotRetry(`the response (status ${status}) cannot be unpacked: ${messageOf(error)}`);
     throw error;

@@ -206,7 +206,7 @@ function requireInterpreter(file: string): void {
     throw new RunFailed(`the #! line of ${file} names ${interpreter}, which is not installed on this worker`);
 }
 
-/** The beginning of a file; empty if it cannot be read. */
+/** Reads the beginning of a file. Empty if it cannot be read. */
 function headOf(file: string): string {
   let descriptor: number | undefined;
   try {
@@ -220,7 +220,7 @@ function headOf(file: string): string {
   }
 }
 
-/** The executable file of this name in the absolute folders of a PATH. */
+/** Finds the executable of this name in the absolute folders of a PATH. */
 export function findProgram(name: string, searchPath: string): string | undefined {
   if (name.includes('/')) return undefined;
   return searchPath

@@ -35,7 +35,7 @@ export async function openPipes({ ids }: HostUser): Promise<ScriptPipes | undefi
     const open = (held: number, flags: number): number => {
       const descriptor = openSync(`/proc/${Number(String(pid))}/fd/${held}`, flags);
       opened.push(descriptor);
-      // Only its owner can open a pipe again.
+      // Only the owner of a pipe can open it again.
       if (ids !== undefined) fchownSync(descriptor, ids.uid, ids.gid);
       return descriptor;
     };

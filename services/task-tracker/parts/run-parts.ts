@@ -256,7 +256,8 @@ export class RunParts {
   async *#results(counts: WaitHooks['counts']): AsyncIterable<PartResult> {
     const { nodeGroup, instanceId: parent } = this.#owner;
     const request: ListInstancesRequest = { node_group: nodeGroup, parent, page_size: resultsPerPage };
-    // Numbers are in the order of adding, whichever was stored first. Other names, as of the parts of parts, are listed first.
+    // Numbered parts are listed in the order of adding, whichever was stored first. Parts with other names, such as
+    // those of parts, come first.
     const [first] = (await this.#page({ ...request, page_size: 1 })).instances;
     request.by_arrival = this.#hasNames || !/^\d*$/.test(first?.job?.task_id ?? '');
     const read: ReadPage = async (token) => {

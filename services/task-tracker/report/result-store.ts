@@ -47,7 +47,7 @@ export class FailStoreResults implements ResultStore {
     try {
       this.#store.remove(results.map(idOf));
     } catch (error) {
-      // The next incarnation sends them again, and the tracker refuses them as stale.
+      // The next incarnation sends these results again, and the tracker refuses them as stale.
       this.#log.error('failstore.failed', { kind, count: results.length, error });
     }
   }

@@ -1,8 +1,8 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 
 /**
- * The highest epoch that this process has seen, by store and partition. It only grows, and it outlives every stream: a
- * tracker that was displaced can no longer give work, even when it does not know yet.
+ * The highest epoch that this process has seen, by store and partition. It only grows and outlives every stream, so a
+ * displaced tracker cannot assign work even before it knows that it was displaced.
  */
 export class Epochs {
   readonly #byStore = new Map<string, Map<number, number>>();

@@ -41,7 +41,7 @@ export async function leave(node: WorkerNode, limits: LeaveLimits, clock: Clock)
   const hasNoOwner = (): boolean => node.link.owned === undefined;
   node.pump();
   await waitUntil(node, () => delivered() || hasNoOwner(), Math.min(ackWaitMs, limits.deliverMs), clock);
-  // After this a kill loses nothing.
+  // Once the results are stored, a kill loses nothing.
   node.results.storeAll();
   await waitUntil(node, () => delivered() || hasNoOwner(), limits.deliverMs, clock);
   const session = node.link.owned;

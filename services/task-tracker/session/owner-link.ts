@@ -82,7 +82,7 @@ export class OwnerLink {
     const { owners, nodeGroup, clock, log } = this.#deps;
     const address = owners.ownerOf(nodeGroup);
     if (this.#stopped || address === undefined || this.#current?.address === address) return;
-    // Trackers that name each other as the owner must not keep us spinning.
+    // Trackers that name each other as the owner must not cause a busy loop.
     if (this.#pause !== undefined && (this.#pause.address === address || this.#tries > maxQuickTries)) return;
     // When this session closes, the worker checks again. A tracker that shuts down closes it itself. One that was left
     // because of an outdated map does not, and its frames were dropped since, so it must ask again.

@@ -26,9 +26,9 @@ interface StopState {
 }
 
 /**
- * Runs that were asked to stop, by their time limit or a cancel, and have not ended. Nothing else of their task may
- * start until their code ends, so the attempt is not reported before, but only for a limited time. Code that continues
- * after that keeps its slot.
+ * Runs that were asked to stop, by their timeout or a cancel, and have not ended. No other run of their task may start
+ * until their code ends, so the attempt's report is delayed, for a limited time. Code that continues after that keeps
+ * its slot.
  */
 export class StoppingRuns {
   readonly #clock: Clock;

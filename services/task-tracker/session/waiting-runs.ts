@@ -2,8 +2,8 @@ import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequ
 import type { Attempt } from './attempts.js';
 
 /**
- * Runs that only wait for the end of their parts. They need no slot. The tracker must know of them, or a limit of the
- * group could count them and let none of their parts begin.
+ * Runs that only wait for their parts and need no slot. The tracker must know of them, or a group's limit could count
+ * them and keep their parts from starting.
  */
 export class WaitingRuns {
   readonly #runs = new Set<Attempt>();

@@ -103,7 +103,7 @@ export class WorkSession {
     }
   }
 
-  /** Says goodbye and half-closes; the tracker ends the stream. */
+  /** Sends the goodbye frame and half-closes. The tracker then ends the stream. */
   leave(): void {
     if (this.closed || !this.#writer.ready) return;
     this.#writer.write({ goodbye: {} });

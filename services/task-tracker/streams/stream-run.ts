@@ -6,7 +6,7 @@ import { RunAborted, type RunnerContext } from '../run/runner.js';
 import { messageOfError } from '../run/settle.js';
 import type { CheckedStream, StreamKey } from './stream-options.js';
 
-/** An item with its key; without keys, every item has one of its own. */
+/** An item with its key. Without a `key` option, every item gets a unique one. */
 interface Entry {
   key: StreamKey | symbol;
   item: unknown;

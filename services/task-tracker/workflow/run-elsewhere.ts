@@ -31,8 +31,8 @@ export async function stepToPassOn(context: WorkflowContext, run: Job__Output): 
 }
 
 /**
- * Runs a step in another group, whose owner may be another tracker: submits it there as a job of its own, and waits for its
- * end. The id of that job follows from this run, so an attempt that follows a lost worker finds it.
+ * Runs a step in another group, whose owner may be another tracker: submits it there as a separate job, and waits for
+ * its end. That job's id is derived from this run, so an attempt that follows a lost worker finds it.
  */
 export async function runElsewhere(context: WorkflowContext, run: Job__Output, step: Step): Promise<Outcome> {
   const { instanceId, attempt, root, signal, log } = context;

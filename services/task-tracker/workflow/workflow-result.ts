@@ -4,8 +4,8 @@ import { firstOf, maxErrorCharacters } from '../report/first-of.js';
 import { Outcome } from '../run/outcome.js';
 
 /**
- * The result of a workflow whose steps have ended: that of its last step, if only one is the last. Otherwise the number of
- * steps, or the errors of those that failed it.
+ * Returns the result of a workflow whose steps have ended: that of its last step, if there is only one. Otherwise the
+ * number of steps, or the errors of those that failed it.
  */
 export function resultOf({ states, ends, failures }: StepPlan, { workflow }: Pick<Job__Output, 'workflow'>): Outcome {
   const steps = workflow?.steps ?? [];
