@@ -26,7 +26,7 @@ export class PostgresFixture implements StoreFixture {
 
   /** @param template the database that it is a copy of; default: an empty one */
   static async make(server: Postgres, template = 'template1'): Promise<PostgresFixture> {
-    const fixture = new PostgresFixture(server, `bench_${randomBytes(6).toString('hex')}`);
+    const fixture = new PostgresFixture(server, `fixture_${randomBytes(6).toString('hex')}`);
     await sql(server.url, `CREATE DATABASE ${fixture.#name} TEMPLATE ${template}`);
     return fixture;
   }
@@ -62,7 +62,7 @@ export async function makeTemplate(server: Postgres): Promise<string> {
   return 'schema_only';
 }
 
-/** One server for all benches of a file. */
+/** One server for all fixtures of a file. */
 export class SharedPostgres {
   #server: Promise<Postgres> | undefined;
   #template: Promise<string> | undefined;
