@@ -12,6 +12,7 @@ export const growing = [
   'kinds/parts',
   'kinds/promises',
   'kinds/secrets',
+  'kinds/titles',
   'kinds/workflows',
   'schedules/results.built',
   'simulation/crash-points',

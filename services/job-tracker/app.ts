@@ -40,7 +40,7 @@ import { serve } from './rpc/serve.js';
 import type { TrackerPorts } from './tracker-ports.js';
 import { Tracker } from './tracker.js';
 
-export interface JobTrackerSurroundings {
+export interface JobTrackerDeps {
   log: Logger;
   clock?: Clock;
 }
@@ -64,7 +64,7 @@ const registryTimeoutMs = 15_000;
 /** Starts a JobTracker. Rejects with CONFIG_INVALID, or with the STORE_ reason, when it cannot. */
 export async function startJobTracker(
   config: JobTrackerConfig,
-  { log, clock = systemClock }: JobTrackerSurroundings,
+  { log, clock = systemClock }: JobTrackerDeps,
 ): Promise<RunningJobTracker> {
   const closed = new OneTimeEvent();
   const incarnation = newId();

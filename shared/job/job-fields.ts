@@ -11,6 +11,7 @@ import {
   delays,
   flag,
   listOf,
+  matching,
   message,
   milliseconds,
   oneOf,
@@ -48,6 +49,8 @@ function retryPolicyCheck(value: unknown, field: string): unknown {
     refuse(`${field}.delays`, policy.delays, 'the law LIST needs 1 to 100 delays');
   return policy;
 }
+
+const titleCheck = matching(/^[^\p{Cc}\p{Zl}\p{Zp}]{1,200}$/u, 'give one line of at most 200 characters', true);
 
 const int32 = 2 ** 31;
 /** Maximum nesting depth of workflows. */
@@ -94,6 +97,8 @@ export const jobFields: JobFields = {
     inSteps: 'own',
     names: (group) => ({ groups: [group] }),
   },
+  title: { ...attemptField, check: titleCheck, form: 'text', inShards: false },
+  description: { ...attemptField, check: text(4_000), form: 'text', inShards: false },
   type: { ...contentField, check: shortText, form: 'text' },
   payload: { ...contentField, check: payload, form: 'bytes', hide: () => Buffer.alloc(0) },
   content_type: { ...contentField, check: shortText, form: 'text' },

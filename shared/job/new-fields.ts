@@ -52,6 +52,8 @@ export interface NewEdge {
 /** The fields that steps and parts share. */
 export interface CommonFields extends Pick<
   Job,
+  | 'title'
+  | 'description'
   | 'type'
   | 'content_type'
   | 'ext_params'

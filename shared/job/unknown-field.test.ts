@@ -71,11 +71,11 @@ it.each([
 });
 
 it('takes the forms that other encoders choose', () => {
-  // retry_policy.delays unpacked, priority -1 in 5 bytes, and field 1001 with 4 and with 8 bytes.
+  // retry_policy.delays unpacked, priority -1 in 5 bytes, and field 1900 with 4 and with 8 bytes.
   const forms = [
     [0x52, 4, 0x20, 1, 0x20, 2],
     [0x38, 0xff, 0xff, 0xff, 0xff, 0x0f],
-    [0xcd, 0x3e, 1, 2, 3, 4, 0xc9, 0x3e, 1, 2, 3, 4, 5, 6, 7, 8],
+    [0xe5, 0x76, 1, 2, 3, 4, 0xe1, 0x76, 1, 2, 3, 4, 5, 6, 7, 8],
   ];
   expect(forms.map((bytes) => unknownField(Buffer.from(bytes)))).toEqual([undefined, undefined, undefined]);
 });
@@ -83,7 +83,7 @@ it('takes the forms that other encoders choose', () => {
 it('lets no bytes pass that read as another job after a retry has cut fields out of them', () => {
   const cut = ['parent', 'repeats', 'known_result', 'rerun'];
   const rest = (bytes: Buffer): unknown => Object.entries(decodeJob(bytes)).filter(([name]) => !cut.includes(name));
-  const tag = fc.tuple(fc.constantFrom(2, 6, 7, 8, 10, 33, 36, 37, 39, 1_001), fc.constantFrom(0, 0, 2, 2, 1, 3, 4, 5));
+  const tag = fc.tuple(fc.constantFrom(2, 6, 7, 8, 10, 33, 36, 37, 39, 1_900), fc.constantFrom(0, 0, 2, 2, 1, 3, 4, 5));
   const piece = fc.oneof(
     tag.map(([number, wireType]) => [
       ...protobuf.Writer.create()

@@ -56,7 +56,7 @@ export const events = {
   'failstore.taken_over': 'This process took over the FailStore of a dead one.',
   'failstore.duplicate':
     'A stored job was sent while another job of its task was already waiting: the waiting one stays.',
-  'failstore.dead': 'An entry was refused for good.',
+  'failstore.dead': 'An entry was refused permanently.',
   'failstore.failed': 'The FailStore failed.',
   'stream.connected': 'A stream to a tracker is open.',
   'stream.lost': 'A stream to a tracker is lost; the node reconnects.',
@@ -69,7 +69,7 @@ export const events = {
     'Somebody tried to log in with a wrong name or password, or a login through an identity provider has failed; `why` has the cause of the latter.',
   'access.warning':
     'A certificate or token expires soon, a file of the access folder cannot be used, or an identity provider is away or unchecked. `reason` is that of `lts cluster`. Logged again every hour.',
-  'access.no_login_key': 'The key that signs the tokens of people could not be read or stored; it is tried again.',
+  'access.no_login_key': 'The key that signs the tokens of users could not be read or stored; it is tried again.',
   'access.not_synced':
     'The gateway cannot ask a tracker which tokens are revoked, or tell it what its callers did; it tries again.',
   'audit.failed': 'Changes could not be recorded in the audit; the changes themselves were made.',

@@ -207,11 +207,13 @@ describe('the console', () => {
     await page.goto(`${cluster.url}new`);
     await page.locator('[name=task]').fill('heartbeat');
     await page.locator('[name=group]').fill('shop');
+    await page.locator('[name=title]').fill('心跳 <b>');
+    await page.locator('[name=description]').fill('Owner: on call');
     await page.locator('[name=type]').fill('cleanup');
     await page.getByText('By a cron expression').click();
     await page.getByRole('button', { name: 'every 5 minutes' }).click();
     await page.getByRole('button', { name: 'Submit' }).click();
-    await shows('The schedule is accepted.', 'Next times', '*/5 * * * *');
+    await shows('The schedule is accepted.', 'Next times', '*/5 * * * *', '心跳 <b>', 'Owner: on call');
     await page.getByRole('button', { name: 'Suspend' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Suspend' }).click();
     await shows('heartbeat is suspended.');
@@ -225,6 +227,8 @@ describe('the console', () => {
     await page.getByRole('button', { name: 'Run them' }).click();
     await shows('12 times run now.');
     expect(await page.getByRole('dialog').count()).toBe(0);
+    await page.goto(`${cluster.url}schedules`);
+    await shows('心跳 <b>');
   });
 
   it('runs failed jobs of a cause again, and shows everyone with the address what became of them', async () => {

@@ -70,11 +70,11 @@ const rows: readonly (readonly [string, string, string, string, string])[] = [
     '',
     methods('operate'),
   ],
-  ['the job of a retry', `${manage}/retry-many.js`, 'parts.checkStart?.(decodeJob(job));', '', methods('operate')],
+  ['the job of a retry', `${manage}/retry-many.js`, 'deps.checkStart?.(decodeJob(job));', '', methods('operate')],
   [
     'the steps of a changed workflow',
     `${manage}/change-workflow.js`,
-    'parts.checkStart?.({ workflow: job.workflow });',
+    'deps.checkStart?.({ workflow: job.workflow });',
     ';',
     methods('operate'),
   ],

@@ -59,6 +59,8 @@ export function jobFromOptions(options: SubmitOptions, nowMs: number): Job {
   return definedFields({
     task_id: options.taskId,
     node_group: options.group,
+    title: options.title,
+    description: options.description,
     ...builtIn,
     type: options.type ?? builtIn.type,
     secrets: options.secret,

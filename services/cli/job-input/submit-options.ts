@@ -166,6 +166,8 @@ const followerOptions = {
 export const submitOptions = {
   taskId,
   group,
+  title: { schema: verbatim({ max: 800 }), description: 'Display name in any language, up to 200 characters.' },
+  description: { schema: verbatim({ max: 16_000 }), description: 'Plain text about the job, up to 4,000 characters.' },
   type: { schema: text(), description: 'Runner within the TaskTracker. Default: the one named default.' },
   payload: { schema: verbatim({ max: 1_048_576 }), description: 'Payload as text (content type text/plain).' },
   payloadFile: { schema: path('file'), description: 'File with the payload. Use - for standard input.' },

@@ -9,6 +9,8 @@ import { namedSteps, problemOf, type StepDraft, stepDrafts } from './workflow/st
 export interface Draft {
   task: string;
   group: string;
+  title: string;
+  description: string;
   kind: 'runner' | 'workflow';
   /** The workflow without its steps. */
   workflow: Omit<Workflow, 'steps'>;
@@ -36,6 +38,8 @@ type NewJob = NonNullable<Request<'JobService/SubmitJob'>['job']>;
 export const emptyDraft: Draft = {
   task: '',
   group: '',
+  title: '',
+  description: '',
   kind: 'runner',
   workflow: {},
   steps: [],
@@ -64,6 +68,8 @@ export function draftOf(job: Job): Draft {
     ...emptyDraft,
     task: job.task_id ?? '',
     group: job.node_group ?? '',
+    title: job.title ?? '',
+    description: job.description ?? '',
     kind: isWorkflow ? 'workflow' : 'runner',
     workflow,
     steps: stepDrafts(steps),
@@ -155,6 +161,8 @@ export function jobOf(draft: Draft): NewJob {
   return {
     task_id: draft.task.trim(),
     node_group: draft.group.trim(),
+    ...(draft.title.trim() === '' ? {} : { title: draft.title.trim() }),
+    ...(draft.description.trim() === '' ? {} : { description: draft.description }),
     ...workOf(draft),
     ...(draft.payload === undefined || draft.payload === '' ? {} : { payload: toBase64(draft.payload) }),
     ...(draft.params.trim() === '' ? {} : { ext_params: paramsOf(draft.params) }),

@@ -20,6 +20,7 @@ export function policyOf(job: Job__Output): RunPolicy {
   // job.
   if (job.root_run && !job.workflow) policy.rootTime = job.root_run.scheduled_time;
   if (job.followers.length > 0) policy.followers = job.followers;
+  if (job.title !== '' || job.description !== '') policy.titled = true;
   const placement = placementOf(job);
   if (placement !== undefined) policy.placement = placement;
   return policy;

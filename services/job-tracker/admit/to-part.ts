@@ -66,6 +66,7 @@ const ownFields = Object.keys({
   placement: true,
   rootTime: true,
   followers: true,
+  titled: true,
 } satisfies Record<Exclude<keyof RunPolicy, 'parent' | 'step'>, true>) as Exclude<keyof RunPolicy, 'parent' | 'step'>[];
 
 let lastPolicy: RunPolicy | undefined;

@@ -1,7 +1,7 @@
 import type { Clock } from '../../../shared/time/clock.js';
 
 /** The facts that decide whether a holder may be displaced. */
-export interface DisplacementPorts {
+export interface DisplacementDeps {
   /** Whether the registry shows this incarnation of a tracker. */
   isLive(incarnation: string): boolean;
   /** Whether the registry answers. Without it nobody is displaced. */
@@ -13,11 +13,11 @@ export interface DisplacementPorts {
 
 /** Decides how long a tracker waits for the previous holders of its assigned partitions. */
 export class Displacement {
-  readonly #ports: DisplacementPorts;
+  readonly #ports: DisplacementDeps;
   /** Time since which another live tracker holds each partition, in monotonic milliseconds. */
   readonly #waitingSince = new Map<number, number>();
 
-  constructor(ports: DisplacementPorts) {
+  constructor(ports: DisplacementDeps) {
     this.#ports = ports;
   }
 

@@ -1,6 +1,6 @@
 import type { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Logger } from '../../../shared/log/logger.js';
-import type { DisplacementPorts } from './displacement.js';
+import type { DisplacementDeps } from './displacement.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import type { OwnerIdentity, QueueStore } from '../store/queue-store.js';
 import type { LoadedSchedules } from '../store/schedule-store.js';
@@ -21,7 +21,7 @@ export interface OwnershipEvents extends Required<PartitionListener> {
   fenced(): void;
 }
 
-export interface OwnershipDeps extends DisplacementPorts {
+export interface OwnershipDeps extends DisplacementDeps {
   store: QueueStore;
   groups: OwnedGroups;
   identity: Omit<OwnerIdentity, 'nodeId'>;

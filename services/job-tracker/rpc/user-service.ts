@@ -36,7 +36,7 @@ const maxSessions = 1_000;
 export function userService(handlers: Handlers, deps: UserDeps): Record<MethodsOf<'UserService'>, UntypedHandleCall> {
   const { accounts, sessions } = deps;
   const unary = <Req, Res>(
-    handle: (request: Req, asker: Requester, call: IncomingCall) => Promise<Res>,
+    handle: (request: Req, requester: Requester, call: IncomingCall) => Promise<Res>,
   ): UntypedHandleCall =>
     handlers.unary<Req, Res>((request, call) => {
       if (!deps.loginKeys.isNeeded)
@@ -48,10 +48,10 @@ export function userService(handlers: Handlers, deps: UserDeps): Record<MethodsO
    * Requires a named caller. While a cluster changes to TLS, plain-text callers have no token and could otherwise
    * create users.
    */
-  const named = <Req, Res>(handle: (request: Req, asker: Requester) => Promise<Res>): UntypedHandleCall =>
-    unary<Req, Res>((request, asker) => {
-      if (asker.name === '') throw new LtsError('TOKEN_INVALID', 'this call needs a token, also in plain text');
-      return handle(request, asker);
+  const named = <Req, Res>(handle: (request: Req, requester: Requester) => Promise<Res>): UntypedHandleCall =>
+    unary<Req, Res>((request, requester) => {
+      if (requester.name === '') throw new LtsError('TOKEN_INVALID', 'this call needs a token, also in plain text');
+      return handle(request, requester);
     });
   return {
     LogIn: unary(async (request: LogInRequest__Output, { address }, call) => {
@@ -64,7 +64,7 @@ export function userService(handlers: Handlers, deps: UserDeps): Record<MethodsO
       await deps.audit.recordLogin(call, opened.session.name);
       return toOpened(opened);
     }),
-    RenewSession: named(async (_request, asker) => toOpened(await sessions.renew(asker))),
+    RenewSession: named(async (_request, requester) => toOpened(await sessions.renew(requester))),
     SetUser: named(async ({ must_be_new: mustBeNew, ...request }: SetUserRequest__Output) => ({
       user: toUser(await accounts.set({ ...request, mustBeNew })),
     })),
@@ -73,16 +73,16 @@ export function userService(handlers: Handlers, deps: UserDeps): Record<MethodsO
       await accounts.delete(name);
       return {};
     }),
-    ChangePassword: named(async (request: ChangePasswordRequest__Output, asker) => {
-      await accounts.changePassword(asker, request.old_password, request.new_password);
+    ChangePassword: named(async (request: ChangePasswordRequest__Output, requester) => {
+      await accounts.changePassword(requester, request.old_password, request.new_password);
       return {};
     }),
-    ListSessions: named(async ({ everyone }: ListSessionsRequest__Output, asker) => {
-      const all = await sessions.list(asker, everyone);
-      return { sessions: all.slice(0, maxSessions).map((row) => toSession(row, asker.tokenId)) };
+    ListSessions: named(async ({ everyone }: ListSessionsRequest__Output, requester) => {
+      const all = await sessions.list(requester, everyone);
+      return { sessions: all.slice(0, maxSessions).map((row) => toSession(row, requester.tokenId)) };
     }),
-    EndSession: named(async ({ session_id: id }: EndSessionRequest__Output, asker) => {
-      await sessions.end(asker, id);
+    EndSession: named(async ({ session_id: id }: EndSessionRequest__Output, requester) => {
+      await sessions.end(requester, id);
       return {};
     }),
   };

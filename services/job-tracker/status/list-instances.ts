@@ -12,13 +12,14 @@ import { isChosen } from '../store/group-choice.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import { partsTask } from '../store/task-key.js';
 import type { InstanceFilter, InstanceRow, StatusStore, WithStatus } from '../store/status-store.js';
-import { page } from '../store/page.js';
+import { page, pageBytes } from '../store/page.js';
 import { causeOf, failedStates } from './failure-cause.js';
 import { toInstance } from './instance-views.js';
 import { chosenGroups } from './chosen-groups.js';
 import { isPartsToken, listParts, type TokenPage } from './list-parts.js';
 import { pageSize, pageToken } from './paging.js';
 import { TextSearch } from './text-search.js';
+import { type JobTexts, runsWithTexts } from './titles.js';
 import { listed, withJobs } from './with-jobs.js';
 
 export interface ListDeps {
@@ -44,7 +45,7 @@ export async function listInstances(
   const found = await (request.parent === '' ? search(store, request, filter) : partsOf(store, request, filter));
   const rows = request.with_jobs
     ? await withJobs(found.rows, ({ id }) => store.status.findInstance({ id }))
-    : found.rows;
+    : await runsWithTexts(store, found.rows);
   const last = rows.at(-1);
   const isCut = rows.length < found.rows.length && last !== undefined;
   const next = isCut ? found.tokenOf(last) : found.next;
@@ -122,13 +123,14 @@ async function wantedOf(
   );
   if (text === '') return { rows: fitting, nextBefore };
   const wanted = new TextSearch(text);
-  const hasText = ({ id, taskId, type, message }: InstanceRow): boolean =>
-    id === text || wanted.isIn(taskId, type, request.not_in_output ? withoutOutput(message) : message);
-  if (!inPayloads) return { rows: fitting.filter(hasText), nextBefore };
-  const jobs = await store.status.findJobs(fitting.map(({ id }) => id));
-  const read = fitting.slice(0, jobs.length);
+  const hasText = ({ id, taskId, type, title, description, message }: InstanceRow & JobTexts): boolean =>
+    id === text ||
+    wanted.isIn(taskId, type, title, description, request.not_in_output ? withoutOutput(message) : message);
+  const described = await runsWithTexts(store, fitting, pageBytes);
+  const jobs = inPayloads ? await store.status.findJobs(described.map(({ id }) => id)) : undefined;
+  const read = described.slice(0, jobs?.length);
   return {
-    rows: read.filter((row, i) => hasText(row) || wanted.isInJob(jobs[i] as Buffer)),
+    rows: read.filter((row, i) => hasText(row) || (jobs !== undefined && wanted.isInJob(jobs[i] as Buffer))),
     nextBefore: read.length < fitting.length ? read.at(-1)?.seq : nextBefore,
   };
 }

@@ -9,7 +9,8 @@ import type { WithStatus } from '../store/status-store.js';
 import { chosenGroups } from './chosen-groups.js';
 import { fromPageToken, toListedSchedule, toPageToken } from './schedule-views.js';
 import { TextSearch } from './text-search.js';
-import { withJobs } from './with-jobs.js';
+import { schedulesWithTexts } from './titles.js';
+import { listed, withJobs } from './with-jobs.js';
 
 type Store = WithStatus<'listSchedules' | 'listNextSchedules' | 'findSchedule'>;
 
@@ -52,10 +53,13 @@ export async function listSchedules(
   for (let pages = 0; pages < maxPages && found.length < limit; pages++) {
     const size = pages === 0 ? limit : maxRows;
     const rows = await order.read(token, size);
-    found.push(...rows.filter((row) => chosen.has(row.nodeGroup) && wanted.isIn(row.taskId, row.type, row.nodeGroup)));
-    const last = rows[size - 1];
+    const ofGroups = rows.filter((row) => chosen.has(row.nodeGroup));
+    const read = await schedulesWithTexts(store, ofGroups);
+    found.push(...read.filter((row) => wanted.isIn(row.taskId, row.type, row.nodeGroup, row.title, row.description)));
+    const isCut = read.length < ofGroups.length;
+    const last = isCut ? read.at(-1) : rows[size - 1];
     token = last === undefined ? '' : order.tokenOf(last);
-    if (token === '') break;
+    if (token === '' || isCut) break;
   }
   const first = found.slice(0, limit);
   const shown = request.with_jobs
@@ -63,7 +67,7 @@ export async function listSchedules(
     : first;
   const last = shown.at(-1);
   return {
-    schedules: shown.map(toListedSchedule),
+    schedules: shown.map((row) => listed(toListedSchedule(row), row)),
     next_page_token: last !== undefined && shown.length < found.length ? order.tokenOf(last) : token,
     filtered,
   };

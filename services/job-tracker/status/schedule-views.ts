@@ -39,7 +39,7 @@ export function toListedSchedule(row: ScheduleRow): Schedule {
     const given = job[name];
     if (!given || (typeof given === 'string' && given.endsWith('_UNSPECIFIED'))) job[name] = value;
   }
-  return { ...schedule, job: { ...job, type: row.type, priority: row.priority } };
+  return { ...schedule, job };
 }
 
 /** Converts a schedule that has ended to its message, as far as it is kept. */

@@ -5,12 +5,12 @@ const maxBytes = 1_900_000;
 /** Number of jobs that are read at once. */
 const readAtOnce = 20;
 
-/** List items always have type and priority, even if the job relied on defaults. */
+/** List items always have type, priority and title, even if the job relied on defaults. */
 export function listed<T extends { job?: Job | null }>(
   item: T,
-  { type, priority }: { type: string; priority: number },
+  { type, priority, title = '' }: { type: string; priority: number; title?: string },
 ): T {
-  return { ...item, job: { ...item.job, type, priority } };
+  return { ...item, job: { ...(title !== '' && { title }), ...item.job, type, priority } };
 }
 
 /** Returns the rows with their jobs, or as many of the first ones as fit into one reply. */

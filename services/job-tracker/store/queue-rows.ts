@@ -47,6 +47,8 @@ export interface RunPolicy {
   rootTime?: number | undefined;
   /** Tasks of schedules in the group that begin when the run has succeeded. */
   followers?: readonly string[] | undefined;
+  /** Whether the job has a title or a description, so that lists read only the jobs that have one. */
+  titled?: true | undefined;
 }
 
 /** Delays of retries, in milliseconds. */

@@ -106,6 +106,8 @@ export interface InstanceRow {
   state: InstanceState;
   /** Whether the instance waits for an earlier run of the same task. */
   blocked: boolean;
+  /** Whether its job has a title or a description. */
+  titled?: true | undefined;
   createdAt: number;
   dueAt: number;
   /** Scheduled time of a run. 0 if it belongs to no schedule. */

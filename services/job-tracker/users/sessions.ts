@@ -102,9 +102,9 @@ export class Sessions {
   }
 
   /** Throws NOT_FOUND, also for sessions of others if the caller may not end them. */
-  async end(asker: Requester, sessionId: string): Promise<void> {
-    const id = sessionId || asker.tokenId;
-    const found = (await this.list(asker, asker.administers)).some((session) => session.id === id);
+  async end(requester: Requester, sessionId: string): Promise<void> {
+    const id = sessionId || requester.tokenId;
+    const found = (await this.list(requester, requester.administers)).some((session) => session.id === id);
     if (!found) throw new LtsError('NOT_FOUND', 'there is no such session; it may have ended already');
     await this.#store.endSession(id);
     await this.#deps.revoked.refresh();

@@ -250,6 +250,7 @@ function instanceRow(row: Row, job: Buffer | undefined): InstanceRow {
     priority,
     state: stateOf(row),
     blocked: row.state === 'BLOCKED',
+    titled: row.policy.titled,
     createdAt,
     dueAt,
     ...namesOf(key, scheduledAt),

@@ -38,6 +38,8 @@ function describe(instance: Instance__Output): string {
   return formatRecord([
     ['instance id', instance.instance_id],
     ['task id', job?.task_id ?? ''],
+    ['title', job?.title ?? ''],
+    ['description', job?.description ?? ''],
     ['part of run', instance.parent],
     ['runs again what failed in', job?.repeats ?? ''],
     ['group', job?.node_group ?? ''],

@@ -26,6 +26,7 @@ const columns: readonly Column<Instance__Output>[] = [
   ['scheduled', ({ scheduled_time: at }) => formatTime(at), 'rare'],
   ['created', ({ created_at: at }) => formatTime(at)],
   ['message', ({ message }) => shortened(message)],
+  ['title', ({ job }) => job?.title ?? '', 'rare'],
 ];
 
 /** lts job list: lists runs, newest first. */
@@ -57,7 +58,7 @@ export const listJobs: ClientHandler<ValuesOf<typeof listJobsOptions>> = async (
     });
     if (count === 0 && options.text !== undefined)
       output.message(
-        `no job has this text in its task id, type or message${options.payloads ? ', payload or parameters' : '; --payloads looks further'}. Quotes and * are searched for as they are`,
+        `no job has this text in its task id, title, description, type or message${options.payloads ? ', payload or parameters' : '; --payloads looks further'}. Quotes and * are searched for as they are`,
       );
   } catch (error) {
     if (searchedAfter > 0)

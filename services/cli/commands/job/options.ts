@@ -12,7 +12,8 @@ export const listJobsOptions = {
   cause: causeOption,
   text: {
     schema: text({ max: 128 }),
-    description: 'Only jobs whose task id, type or message contains this text, in any case. Faster with --from.',
+    description:
+      'Only jobs whose task id, title, description, type or message contains this text, in any case. Faster with --from.',
   },
   payloads: { schema: bool(), default: false, description: 'Searches for --text in payloads and parameters, too.' },
   parent: { schema: text({ word: 'id' }), description: 'Only parts of the run with this instance id.' },

@@ -15,6 +15,8 @@ export function describeSchedule(schedule: Schedule__Output): string {
   const zone = job?.time_zone ?? '';
   return formatRecord([
     ['task id', job?.task_id ?? ''],
+    ['title', job?.title ?? ''],
+    ['description', job?.description ?? ''],
     ['group', job?.node_group ?? ''],
     ['type', job?.type ?? ''],
     ['does', job === null ? '' : describeWork(job)],

@@ -8,7 +8,7 @@ export const listSchedulesOptions = {
   state: { schema: choice(['ACTIVE', 'SUSPENDED']), description: 'Only schedules in this state.' },
   text: {
     schema: text({ max: 128 }),
-    description: 'Only schedules whose task id, type or group contains this text, in any case.',
+    description: 'Only schedules whose task id, title, description, type or group contains this text, in any case.',
   },
   next: { schema: bool(), default: false, description: 'Only schedules that have a next time, the earliest first.' },
   overdue: {
@@ -25,6 +25,8 @@ export const listSchedulesOptions = {
 
 /** Maps the names that `lts schedule update --clear` accepts to job fields. */
 export const clearable = {
+  title: 'title',
+  description: 'description',
   type: 'type',
   payload: 'payload',
   'content-type': 'content_type',

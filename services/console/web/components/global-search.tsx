@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { addressOf, navigate, mainPages, runAddress, scheduleAddress } from '../state/address.js';
 import { call } from '../state/call.js';
+import type { Job } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 import { Dialog } from './dialog.js';
 import { Icon, type IconName } from './icon.js';
@@ -42,6 +43,10 @@ const pageEntries = (): SearchEntry[] =>
     rank: 0,
   }));
 
+function labelOf(job: Job | undefined): string {
+  return [job?.task_id, job?.title].filter(Boolean).join(' · ');
+}
+
 async function loadSchedules(): Promise<SearchEntry[]> {
   const entries: SearchEntry[] = [];
   let token = '';
@@ -52,7 +57,7 @@ async function loadSchedules(): Promise<SearchEntry[]> {
       const { task_id: task = '', node_group: group = '' } = job;
       entries.push({
         icon: 'calendar',
-        text: task,
+        text: labelOf(job),
         kind: `${kind} · ${group}`,
         href: scheduleAddress(group, task),
         rank: 0,
@@ -104,7 +109,7 @@ async function loadRuns(): Promise<SearchEntry[]> {
       })),
     ...[...newest.values()].map((run): SearchEntry => ({
       icon: stateIcons[stateOf(run)],
-      text: run.job?.task_id ?? '',
+      text: labelOf(run.job),
       kind: `${t.run} · ${t.states[stateOf(run)]}`,
       href: runAddress(run.instance_id ?? ''),
       rank: 1,

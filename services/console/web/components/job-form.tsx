@@ -90,6 +90,17 @@ function JobFields({ draft, change, isFixed }: { draft: Draft; change: Change; i
         hint={groups.length > 0 && draft.group !== '' && !groups.includes(draft.group) ? t.form.newGroup : t.form.group}
         onChange={(group) => change({ group })}
       />
+      <TextField name="title" label={t.jobTitle} value={draft.title} onChange={(title) => change({ title })} />
+      <label class="wide">
+        <span>{t.jobDescription}</span>
+        <textarea
+          name="description"
+          rows={2}
+          dir="auto"
+          value={draft.description}
+          onInput={(event) => change({ description: event.currentTarget.value })}
+        />
+      </label>
       {!isFixed && <KindChoice draft={draft} change={change} />}
       {draft.kind === 'workflow' ? (
         <WithWorkflows>

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import type { Run } from '../state/calls.js';
+import type { Job, Run } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 
 /** A run or a schedule. */
@@ -20,4 +20,20 @@ export function Names({ of }: { of: readonly WithJob[] }): JSX.Element {
 /** Returns the distinct groups of runs or schedules. */
 export function groupsOf(all: readonly WithJob[]): string[] {
   return [...new Set(all.map(({ job }) => job?.node_group ?? ''))];
+}
+
+/** Shows the title of a job after its task id, in a row of a list. */
+export function Title({ job }: { job: Job | undefined }): JSX.Element | null {
+  return job?.title ? <span class="title name">{job.title}</span> : null;
+}
+
+/** Shows the title and the description of a job below the heading of its page. */
+export function About({ job }: { job: Job | undefined }): JSX.Element | null {
+  if (!job?.title && !job?.description) return null;
+  return (
+    <div class="about">
+      {job.title && <strong dir="auto">{job.title}</strong>}
+      {job.description && <p dir="auto">{job.description}</p>}
+    </div>
+  );
 }

@@ -4,6 +4,7 @@ import { addressOf, runAddress } from '../state/address.js';
 import { num, type Queue, type Run } from '../state/calls.js';
 import { now } from '../state/time.js';
 import { t } from '../texts/texts.js';
+import { Title } from './names.js';
 import { badStates, liveStates, stateOf, StateMark } from './state.js';
 import { type Column, Table } from './table.js';
 import { RelativeTime, Elapsed, Time } from './text.js';
@@ -96,7 +97,7 @@ const columns = (
     title,
     cell: (run) => (
       <a class="main" href={runAddress(run.instance_id ?? '')}>
-        {nameOf(run)}
+        {nameOf(run)} {nameOf === nameOfTask && <Title job={run.job} />}
       </a>
     ),
   },

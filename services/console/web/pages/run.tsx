@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { formatFullTime } from '../format.js';
-import { ActionButton, ask } from '../components/dialog.js';
+import { ActionButton, ask, errorText } from '../components/dialog.js';
 import { Icon } from '../components/icon.js';
 import { Fact } from '../components/fact.js';
 import { Loaded } from '../components/loaded.js';
@@ -16,7 +16,7 @@ import { RelativeTime, Block, CopyButton, Time } from '../components/text.js';
 import { Timeline } from '../components/timeline.js';
 import { WaitCauses } from '../components/wait-causes.js';
 import { WithWorkflows } from '../components/on-demand.js';
-import { errorText } from '../components/dialog.js';
+import { About } from '../components/names.js';
 import { addressOf, runAddress, scheduleAddress } from '../state/address.js';
 import { type Job, num, type Run as RunData } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
@@ -50,6 +50,7 @@ function RunDetails({ run }: { run: RunData }): JSX.Element {
         </h1>
         <Buttons run={run} />
       </header>
+      <About job={job} />
       <Facts run={run} />
       {isLive(run) && stateOf(run) !== 'EXECUTING' && <WaitCauses id={id} />}
       {stateOf(run) === 'EXECUTING' && <Progress run={run} />}

@@ -4,6 +4,7 @@ import { firesWhen } from '../firing.js';
 import { JobDetails } from '../components/job-details.js';
 import { Fact } from '../components/fact.js';
 import { Loaded } from '../components/loaded.js';
+import { About } from '../components/names.js';
 import { RunTable } from '../components/run-table.js';
 import { ScheduleButtons } from '../components/schedule-actions.js';
 import { ScheduleMark } from '../components/state.js';
@@ -36,6 +37,7 @@ export function Schedule({ group, task }: { group: string; task: string }): JSX.
             </h1>
             {num(schedule.ended_at) === 0 && <ScheduleButtons schedule={schedule} />}
           </header>
+          <About job={schedule.job} />
           <Facts schedule={schedule} group={group} />
           <section class="details">
             <div>

@@ -5,6 +5,7 @@ import { firesWhen } from '../firing.js';
 import { ChangeAllButton } from '../components/all-schedules.js';
 import { FirstSteps } from '../components/first-steps.js';
 import { Loaded } from '../components/loaded.js';
+import { Title } from '../components/names.js';
 import { RecentRuns } from '../components/recent-runs.js';
 import { Field } from '../components/run-filters.js';
 import { ScheduleButtons } from '../components/schedule-actions.js';
@@ -40,7 +41,7 @@ const columns: () => Column<Schedule>[] = () => [
     title: t.task,
     cell: ({ job }) => (
       <a class="main" href={scheduleAddress(job?.node_group ?? '', job?.task_id ?? '')}>
-        {job?.task_id ?? ''}
+        {job?.task_id ?? ''} <Title job={job} />
       </a>
     ),
   },

@@ -77,6 +77,8 @@ export const en = {
   },
 
   task: 'Task',
+  jobTitle: 'Title',
+  jobDescription: 'Description',
   type: 'Type',
   standardType: 'default',
   caller: 'Who',

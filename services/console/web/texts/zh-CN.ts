@@ -80,6 +80,8 @@ export const zhCN = {
   },
 
   task: '任务',
+  jobTitle: '标题',
+  jobDescription: '描述',
   type: '类型',
   standardType: '默认',
   caller: '操作人',

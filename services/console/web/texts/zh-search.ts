@@ -6,8 +6,8 @@ const schedules = (count: number): string => `${count.toLocaleString('zh-CN')} �
 export const zhSearch = {
   search: {
     contains: '包含',
-    inRuns: '任务、类型或消息',
-    inSchedules: '任务、类型或分组',
+    inRuns: '任务、标题、类型或消息',
+    inSchedules: '任务、标题、类型或分组',
     inPayloads: '同时搜索任务数据',
     runsWith: '包含此文本的运行',
     schedulesWith: '包含此文本的定时计划',

@@ -19,12 +19,13 @@ export function policyText(policy: RunPolicy): string {
 }
 
 function textOf(policy: RunPolicy): string {
-  const { placement, parent, step, rootTime, followers, retry } = policy;
+  const { placement, parent, step, rootTime, followers, titled, retry } = policy;
   if (
     placement === undefined &&
     parent === undefined &&
     rootTime === undefined &&
     followers === undefined &&
+    titled === undefined &&
     retry === undefined &&
     policy.maxRetryTimes === 0 &&
     policy.timeoutMs === 0 &&
@@ -37,16 +38,18 @@ function textOf(policy: RunPolicy): string {
   if (parent !== undefined) more.push(step ? { parent, step } : { parent });
   if (rootTime !== undefined) more.push({ rootTime });
   if (followers !== undefined) more.push({ followers });
+  if (titled) more.push({ titled });
   if (placement !== undefined) more.push(placement.binds ? placement.text : [placement.text]);
   if (more.length > 0) return JSON.stringify([...head, retry ?? null, ...more]);
   return JSON.stringify(retry === undefined ? head : [...head, retry]);
 }
 
-/** Rare fields: the run to which a part belongs and its time, followers, and a placement, as a list if it does not bind. */
+/** Rare fields: the run to which a part belongs and its time, followers, the mark of a title, and a placement, as a list if it does not bind. */
 type Further =
   | { parent: string; step?: true }
   | { rootTime: number }
   | { followers: readonly string[] }
+  | { titled: true }
   | string
   | [string];
 
@@ -81,7 +84,7 @@ export function policyOf(text: string | null): RunPolicy {
   return policy;
 }
 
-function furtherOf(stored: Further): Pick<RunPolicy, 'parent' | 'step' | 'rootTime' | 'followers' | 'placement'> {
+function furtherOf(stored: Further): Partial<RunPolicy> {
   if (typeof stored === 'object' && !Array.isArray(stored)) return stored;
   return { placement: ruleOf(typeof stored === 'string' ? stored : stored[0]) };
 }

@@ -10,6 +10,7 @@ import type {
 } from '../../status-store.js';
 import { namesOf } from '../../task-key.js';
 import { outcomeOf, stateCodes, stateOf } from '../../common/codes.js';
+import { policyOf } from '../../common/policy-text.js';
 import { isOpen, page, pageByTask } from '../../page.js';
 import { codesOf, findRuns } from '../search/find-runs.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
@@ -24,6 +25,7 @@ const maxSteps = 8;
 
 interface InstanceData extends Omit<InstanceRow, 'state' | 'blocked' | 'worker' | 'message' | 'job'> {
   state: number;
+  policy: string | null;
   worker: string | null;
   message: string | null;
   job: Buffer | null;
@@ -39,7 +41,7 @@ interface AttemptData extends Omit<AttemptRow, 'outcome' | 'lateOutcome'> {
   lateOutcome: number | null;
 }
 
-const columns = `i.seq, i.id, g.name AS "nodeGroup", i.task_id AS "taskId", i.type, i.priority, i.created_at AS "createdAt",
+const columns = `i.seq, i.id, g.name AS "nodeGroup", i.task_id AS "taskId", i.type, i.policy, i.priority, i.created_at AS "createdAt",
   coalesce(l.due_at, i.due_at) AS "dueAt", i.due_at AS "scheduledAt", coalesce(e.ended_at, 0) AS "endedAt", coalesce(e.state, l.state, 0) AS state,
   coalesce(e.attempts, l.attempts, 0) AS attempts, coalesce(e.retry_times, l.retry_times, 0) AS "retryTimes",
   coalesce(e.lost_times, l.lost_times, 0) AS "lostTimes", k.node_id AS worker,
@@ -241,12 +243,13 @@ function pageOf(found: readonly InstanceData[], limit: number, next: number | un
   return { rows: rows.map(instanceRow), nextBefore: full ? rows.at(-1)?.seq : next };
 }
 
-function instanceRow({ state, ...row }: InstanceData): InstanceRow {
+function instanceRow({ state, policy, ...row }: InstanceData): InstanceRow {
   return {
     ...row,
     ...namesOf(row.taskId, row.scheduledAt),
     state: stateOf(state === 0 ? stateCodes.WAITING : state),
     blocked: state === 0,
+    titled: policyOf(policy).titled,
     worker: row.worker ?? '',
     message: row.message ?? '',
     job: row.job ?? undefined,

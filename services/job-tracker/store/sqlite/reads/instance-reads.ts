@@ -10,6 +10,7 @@ import type {
   LivePage,
 } from '../../status-store.js';
 import { outcomeOf, stateCodes, stateOf } from '../../common/codes.js';
+import { policyOf } from '../../common/policy-text.js';
 import { isOpen, page, pageByTask } from '../../page.js';
 import { namesOf } from '../../task-key.js';
 import { ChosenGroups } from './chosen-groups.js';
@@ -27,6 +28,7 @@ interface InstanceData extends Omit<InstanceRow, 'id' | 'state' | 'blocked' | 'w
   id: Buffer;
   state: number;
   blocked: number;
+  policy: string | null;
   worker: string | null;
   message: string | null;
   job: Buffer | null;
@@ -42,7 +44,7 @@ interface AttemptData extends Omit<AttemptRow, 'outcome' | 'truncated' | 'lateOu
 const stateColumn = `CASE WHEN e.seq IS NOT NULL THEN e.state WHEN x.seq IS NOT NULL THEN ${stateCodes.EXECUTING} + (x.cancelling = 1)
   WHEN r.seq IS NOT NULL THEN ${stateCodes.READY} ELSE ${stateCodes.WAITING} END`;
 
-const columns = `i.seq, i.id, g.name AS nodeGroup, i.task_id AS taskId, i.type, i.priority, i.created_at AS createdAt,
+const columns = `i.seq, i.id, g.name AS nodeGroup, i.task_id AS taskId, i.type, i.policy, i.priority, i.created_at AS createdAt,
   coalesce(t.due_at, i.due_at) AS dueAt, i.due_at AS scheduledAt, coalesce(e.ended_at, 0) AS endedAt, ${stateColumn} AS state,
   e.seq IS NULL AND t.seq IS NULL AS blocked,
   coalesce(e.attempts, x.attempt, r.attempts, w.attempts, 0) AS attempts,
@@ -267,14 +269,16 @@ function statesOf({ states }: Pick<InstanceFilter, 'states'>): string {
 
 function instanceRow(row: InstanceData): InstanceRow;
 function instanceRow(row: InstanceData | undefined): InstanceRow | undefined;
-function instanceRow(row: InstanceData | undefined): InstanceRow | undefined {
-  if (row === undefined) return undefined;
+function instanceRow(data: InstanceData | undefined): InstanceRow | undefined {
+  if (data === undefined) return undefined;
+  const { policy, ...row } = data;
   return {
     ...row,
     id: idFromBytes(row.id),
     ...namesOf(row.taskId, row.scheduledAt),
     state: stateOf(row.state),
     blocked: row.blocked === 1,
+    titled: policyOf(policy).titled,
     worker: row.worker ?? '',
     message: row.message ?? '',
     job: row.job ?? undefined,
