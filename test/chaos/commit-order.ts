@@ -5,7 +5,7 @@ import { epochOf, record } from '../checker/history.js';
 export const observerName = 'chaos-observer';
 const slot = 'chaos';
 const changesAtOnce = 20_000;
-const withinMs = 15_000;
+const timeoutMs = 15_000;
 
 /**
  * Reads from PostgreSQL's write-ahead log, in the order of the commits, who took each partition and under which epoch
@@ -89,8 +89,8 @@ export class CommitOrder {
     const client = new pg.Client({
       connectionString: this.#url,
       application_name: observerName,
-      connectionTimeoutMillis: withinMs,
-      query_timeout: withinMs,
+      connectionTimeoutMillis: timeoutMs,
+      query_timeout: timeoutMs,
     });
     client.on('error', () => undefined);
     try {

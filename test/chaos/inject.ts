@@ -64,7 +64,7 @@ async function quorumLoss({ zookeepers }: Topology, survivor: string): Promise<H
 /** Starts a server until it has joined its ensemble, which may fail on a busy machine. */
 async function restarted(server: ZooKeeperServer): Promise<void> {
   await eventually(() => server.restart().then(() => true), {
-    withinMs: 180_000,
+    timeoutMs: 180_000,
     everyMs: 500,
     what: 'ZooKeeper serves again',
   });

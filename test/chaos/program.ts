@@ -56,7 +56,7 @@ export class Program {
   }
 
   /** Starts the process, and resolves when it works. Rejects when it ends before that or takes too long. */
-  async start(withinMs = 180_000): Promise<void> {
+  async start(timeoutMs = 180_000): Promise<void> {
     const path = join(this.#options.folder, `${this.name}-${++this.#starts}.log`);
     const log = openSync(path, 'a');
     const [script = '', ...args] = this.#options.command;
@@ -80,7 +80,7 @@ export class Program {
       return this.#options.readyWhen.test(readFileSync(path, 'utf8'));
     };
     await eventually(() => this.#wanted || ready(), {
-      withinMs,
+      timeoutMs,
       everyMs: 100,
       what: `${this.name} is at work (see ${path})`,
     });

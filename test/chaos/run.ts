@@ -133,11 +133,11 @@ export class ChaosRun {
   }
 
   /** Resolves with the time it took until every group had begun a run. */
-  async #allWork(withinMs: number): Promise<number> {
+  async #allWork(timeoutMs: number): Promise<number> {
     const from = hostMs();
     let at = 0;
     this.#tail.whenAllWork(from, (when) => (at = when));
-    await eventually(() => at > 0, { withinMs, everyMs: pollMs, what: 'every group works' }).catch(() =>
+    await eventually(() => at > 0, { timeoutMs, everyMs: pollMs, what: 'every group works' }).catch(() =>
       this.#options.say(`no run began in ${this.#tail.idle.join(', ')}`),
     );
     return (at > 0 ? at : hostMs()) - from;
@@ -168,7 +168,7 @@ export class ChaosRun {
         .join(', ');
       return busy.length === 0 && (await this.#unknown()) === 0;
     };
-    await eventually(empty, { withinMs: emptyTimeoutMs, everyMs: 1_000, what: 'the queues are empty' }).catch(
+    await eventually(empty, { timeoutMs: emptyTimeoutMs, everyMs: 1_000, what: 'the queues are empty' }).catch(
       (error: unknown) =>
         say(`the queues do not get empty (waiting + ready + executing + owed): ${left}; ${String(error)}`),
     );

@@ -16,15 +16,15 @@ type Answer<Res> = (error: unknown, response?: Res) => void;
 export class Admin {
   readonly address: string;
   readonly #client: InstanceType<typeof contract.AdminService>;
-  readonly #withinMs: number;
+  readonly #timeoutMs: number;
 
   /**
-   * @param withinMs longest time for one call
+   * @param timeoutMs longest time for one call
    * @param access folder with certificates and token. Undefined means plain text
    */
-  constructor(address: string, withinMs = 20_000, access?: string) {
+  constructor(address: string, timeoutMs = 20_000, access?: string) {
     this.address = address;
-    this.#withinMs = withinMs;
+    this.#timeoutMs = timeoutMs;
     this.#client = new contract.AdminService(address, access ? channelAccess(access) : credentials.createInsecure(), {
       ...clientOptions,
       ...(access ? { 'grpc.ssl_target_name_override': serverName } : {}),
@@ -128,7 +128,7 @@ export class Admin {
   }
 
   #soon(): { deadline: number } {
-    return { deadline: Date.now() + this.#withinMs };
+    return { deadline: Date.now() + this.#timeoutMs };
   }
 }
 

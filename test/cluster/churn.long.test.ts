@@ -22,7 +22,7 @@ const slackMb = 60;
 /** Limits the heap and the arenas of the allocator, so that the measurement shows memory in use, not garbage. */
 const capped = { NODE_OPTIONS: '--max-old-space-size=128 --max-semi-space-size=4', MALLOC_ARENA_MAX: '2' };
 /** Maximum time of a phase, which takes about a minute on an idle machine. */
-const withinMs = 200_000;
+const timeoutMs = 200_000;
 
 interface Use {
   rssMb: number;
@@ -35,7 +35,7 @@ function useOf({ pid }: { pid: number }): Use {
 }
 
 async function leaves(process: ServiceProcess | undefined): Promise<void> {
-  const code = await process?.stop(withinMs);
+  const code = await process?.stop(timeoutMs);
   if (code !== 0) throw new Error(`it left with code ${code}: ${process?.output.slice(-1_000)}`);
 }
 
@@ -50,7 +50,7 @@ class Churn {
 
   constructor(cluster: Cluster) {
     this.cluster = cluster;
-    this.load = new Load(cluster, { submitTimeout: withinMs / 2 });
+    this.load = new Load(cluster, { submitTimeout: timeoutMs / 2 });
   }
 
   get survivor(): Tracker {
@@ -63,7 +63,7 @@ class Churn {
 
   async begin(): Promise<void> {
     for (const name of ['w0', 'w1', 'w2', 'w3'])
-      this.#workers.set(name, await this.cluster.startWorker(name, { workThreads, withinMs, env: capped }));
+      this.#workers.set(name, await this.cluster.startWorker(name, { workThreads, timeoutMs, env: capped }));
     this.load.receive();
   }
 
@@ -109,7 +109,7 @@ class Churn {
         worker?.kill();
         await worker?.exited();
       } else await leaves(worker);
-      this.#workers.set(name, await this.cluster.startWorker(name, { workThreads, withinMs, env: capped }));
+      this.#workers.set(name, await this.cluster.startWorker(name, { workThreads, timeoutMs, env: capped }));
     }
   }
 
@@ -125,7 +125,7 @@ class Churn {
         if (i % 2 === 0) await owner.kill();
         else await leaves(owner.process);
         await this.#ownedByOthersThan(owner);
-        await owner.start(withinMs);
+        await owner.start(timeoutMs);
         await this.cluster.allKnown();
       }
     }
@@ -137,14 +137,14 @@ class Churn {
    */
   async idle(): Promise<void> {
     await this.#drain(['a', 'b']);
-    await this.cluster.evenly([this.survivor.name], withinMs);
+    await this.cluster.evenly([this.survivor.name], timeoutMs);
     await this.cluster.allKnown();
     await this.cluster.workersConnected(4);
     const empty = async (): Promise<boolean> =>
       (await this.survivor.admin.queues()).every(
         ({ waiting, ready, executing, feedback }) => waiting + ready + executing + feedback === 0,
       );
-    await eventually(empty, { withinMs, everyMs: 100, what: 'the queues are empty' });
+    await eventually(empty, { timeoutMs, everyMs: 100, what: 'the queues are empty' });
   }
 
   async watches(): Promise<number> {
@@ -154,17 +154,17 @@ class Churn {
   /** Repeats a drain, because the registry may not answer in time on a busy machine. */
   async #drain(names: readonly string[]): Promise<void> {
     for (const name of names)
-      await eventually(async () => (await this.survivor.admin.drain(name), true), { withinMs, everyMs: 200 });
+      await eventually(async () => (await this.survivor.admin.drain(name), true), { timeoutMs, everyMs: 200 });
   }
 
   async #undrain(names: readonly string[]): Promise<void> {
     for (const name of names)
-      await eventually(async () => (await this.survivor.admin.undrain(name), true), { withinMs, everyMs: 200 });
+      await eventually(async () => (await this.survivor.admin.undrain(name), true), { timeoutMs, everyMs: 200 });
   }
 
   #ownedByOthersThan(owner: Tracker): Promise<unknown> {
     return eventually(async () => (await this.cluster.owner()) !== owner, {
-      withinMs,
+      timeoutMs,
       everyMs: 50,
       what: `another than ${owner.name} owns`,
     });

@@ -11,7 +11,7 @@ import { Load } from './load.js';
 const hour = 3_600_000;
 
 /** Enough time for any machine. A bug would last as long as the clock was ahead. */
-const withinMs = 180_000;
+const timeoutMs = 180_000;
 
 describe.each(storesFor('sqlite'))('the clock of a store on %s was an hour ahead', (store) => {
   let cluster: Cluster;
@@ -54,13 +54,15 @@ describe.each(storesFor('sqlite'))('the clock of a store on %s was an hour ahead
       const before = tasks.map((task) => cluster.witness.starts(task).length);
       const silent = (): string[] =>
         tasks.filter((task, i) => cluster.witness.starts(task).length < (before[i] ?? 0) + 2);
-      await eventually(() => silent().length === 0, { withinMs, what: `all go on ${when}` }).catch((error: unknown) => {
-        throw new Error(`silent ${when}: ${silent().join(', ')}`, { cause: error });
-      });
+      await eventually(() => silent().length === 0, { timeoutMs, what: `all go on ${when}` }).catch(
+        (error: unknown) => {
+          throw new Error(`silent ${when}: ${silent().join(', ')}`, { cause: error });
+        },
+      );
     };
     const jumps = async (count: number): Promise<void> => {
       const seen = (): boolean => a.process.logged('clock.jumped').length >= count;
-      await eventually(seen, { withinMs, what: `jump ${count} is noticed` });
+      await eventually(seen, { timeoutMs, what: `jump ${count} is noticed` });
     };
     await goOn('at first');
     for (const round of [0, 1]) {

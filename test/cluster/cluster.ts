@@ -70,9 +70,9 @@ export class Tracker {
   }
 
   /** Starts the process, and resolves when it serves. */
-  async start(withinMs = 180_000): Promise<void> {
+  async start(timeoutMs = 180_000): Promise<void> {
     this.#process = new ServiceProcess(this.#args, this.#env);
-    await this.#process.address(withinMs);
+    await this.#process.address(timeoutMs);
   }
 
   /** Lets it leave, and starts it again with these words besides. From then on it is asked with this access folder. */
@@ -96,8 +96,8 @@ export class Tracker {
   }
 
   /** Waits until it owns the partitions, and returns the epoch. */
-  owns(withinMs = 180_000): Promise<number> {
-    return eventually(() => this.epoch(), { withinMs, everyMs: 50, what: `${this.name} owns the partition` });
+  owns(timeoutMs = 180_000): Promise<number> {
+    return eventually(() => this.epoch(), { timeoutMs, everyMs: 50, what: `${this.name} owns the partition` });
   }
 }
 
@@ -221,7 +221,7 @@ export class Cluster {
   }
 
   /** Waits until all partitions are owned and loaded by these trackers alone, in equal numbers. */
-  async evenly(names = this.liveTrackers.map(({ name }) => name), withinMs = 180_000): Promise<void> {
+  async evenly(names = this.liveTrackers.map(({ name }) => name), timeoutMs = 180_000): Promise<void> {
     let seen = '';
     const check = async (): Promise<boolean> => {
       const all = await Promise.all(
@@ -236,7 +236,7 @@ export class Cluster {
         all.every(({ name, owned }) => names.includes(name) || owned.length === 0)
       );
     };
-    await eventually(check, { withinMs, everyMs: 50 }).catch((error: unknown) => {
+    await eventually(check, { timeoutMs, everyMs: 50 }).catch((error: unknown) => {
       throw new Error(`the partitions are not with ${names.join(', ')}: ${seen}`, { cause: error });
     });
   }
@@ -273,8 +273,8 @@ export class Cluster {
   }
 
   /** Waits for the owner of the group that runs the jobs. On SQLite it owns everything. */
-  owner(withinMs = 180_000): Promise<Tracker> {
-    return eventually(() => this.ownerOf(group), { withinMs, everyMs: 50, what: `a tracker owns ${group}` });
+  owner(timeoutMs = 180_000): Promise<Tracker> {
+    return eventually(() => this.ownerOf(group), { timeoutMs, everyMs: 50, what: `a tracker owns ${group}` });
   }
 
   /** Starts a worker, and resolves when it works. The same name gives the same node with the same FailStore. */
@@ -283,9 +283,9 @@ export class Cluster {
     {
       workThreads = 4,
       env = {},
-      withinMs = 180_000,
+      timeoutMs = 180_000,
       runners = join(packageRoot, 'dist/test/cluster/witness-runners.js'),
-    }: { workThreads?: number; env?: Record<string, string>; withinMs?: number; runners?: string } = {},
+    }: { workThreads?: number; env?: Record<string, string>; timeoutMs?: number; runners?: string } = {},
   ): Promise<ServiceProcess> {
     const process = new ServiceProcess(
       [
@@ -306,7 +306,7 @@ export class Cluster {
     );
     this.workers.push(process);
     record(this.history, 'workers', { kind: 'worker', pid: process.pid, workThreads });
-    await process.says('works as', withinMs);
+    await process.says('works as', timeoutMs);
     return process;
   }
 

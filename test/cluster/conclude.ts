@@ -19,13 +19,13 @@ const readAtOnce = 20;
 export async function conclude(
   cluster: Cluster,
   load: Load,
-  { withinMs = 180_000, wanted }: { withinMs?: number; wanted?: (instance: Instance__Output) => boolean } = {},
+  { timeoutMs = 180_000, wanted }: { timeoutMs?: number; wanted?: (instance: Instance__Output) => boolean } = {},
 ): Promise<Violation[]> {
   await load.stop();
   const { admin } = await cluster.owner();
   await quiet(
     cluster.liveTrackers.map((tracker) => tracker.admin),
-    withinMs,
+    timeoutMs,
   );
   await recordStored(cluster.history, admin, wanted);
   if (cluster.zookeeper !== undefined)
@@ -42,7 +42,7 @@ async function queuesOf(admin: Admin): Promise<Queue__Output[]> {
 }
 
 /** Waits until all jobs have ended and all results are delivered. */
-async function quiet(admins: readonly Admin[], withinMs: number): Promise<void> {
+async function quiet(admins: readonly Admin[], timeoutMs: number): Promise<void> {
   let left = '';
   const done = async (): Promise<boolean> => {
     const busy = (await Promise.all(admins.map(queuesOf)))
@@ -51,7 +51,7 @@ async function quiet(admins: readonly Admin[], withinMs: number): Promise<void> 
     left = JSON.stringify(busy);
     return busy.length === 0;
   };
-  await eventually(done, { withinMs, everyMs: 100, what: 'the queues are empty' }).catch((error: unknown) => {
+  await eventually(done, { timeoutMs, everyMs: 100, what: 'the queues are empty' }).catch((error: unknown) => {
     throw new Error(`the queues do not get empty: ${left}`, { cause: error });
   });
 }

@@ -33,9 +33,9 @@ export class DirectClient {
   }
 
   /** Submits one job without repetitions. Returns the outcome, or the LtsError of the call. */
-  submit(job: Job, withinMs = 180_000): Promise<SubmitResult__Output | LtsError> {
+  submit(job: Job, timeoutMs = 180_000): Promise<SubmitResult__Output | LtsError> {
     return new Promise((resolve) => {
-      this.#client.submitJob({ job }, { deadline: Date.now() + withinMs }, (error, response) => {
+      this.#client.submitJob({ job }, { deadline: Date.now() + timeoutMs }, (error, response) => {
         if (error !== null) resolve(fromGrpcError(error));
         else resolve(response?.result ?? new LtsError('INTERNAL', 'SubmitJob gave no result'));
       });

@@ -47,7 +47,10 @@ describe('files that may not grow, as with an exhausted quota,', () => {
   ): Promise<string> {
     await submit(client);
     limitFiles(service.pid, statSync(join(folder, file)).size + 500_000);
-    await eventually(async () => refusal.test(await submit(client)), { withinMs: 180_000, what: `${refusal} is said` });
+    await eventually(async () => refusal.test(await submit(client)), {
+      timeoutMs: 180_000,
+      what: `${refusal} is said`,
+    });
     // Several in a row: two failed writes of a bad disk would end the tracker.
     for (let i = 0; i < 5; i++) expect(await submit(client)).toMatch(refusal);
     limitFiles(service.pid, undefined);

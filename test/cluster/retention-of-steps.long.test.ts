@@ -8,7 +8,7 @@ import { Cluster, group } from './cluster.js';
 import { runners, step } from './workflow-runners.js';
 
 /** The retention is a minute, and PostgreSQL deletes whole minutes. */
-const withinMs = 900_000;
+const timeoutMs = 900_000;
 
 let cluster: Cluster | undefined;
 let client: JobClient | undefined;
@@ -52,7 +52,7 @@ it.each(['sqlite', 'postgres'] as const)(
         () => false,
         (error: unknown) => toLtsError(error).reason === 'INSTANCE_NOT_FOUND',
       );
-    await eventually(isGone, { withinMs, everyMs: 1_000, what: 'a job that ended later is deleted' });
+    await eventually(isGone, { timeoutMs, everyMs: 1_000, what: 'a job that ended later is deleted' });
 
     // The worker of the workflow is lost. The next one reads the steps.
     const { task_tracker: runs } = await client.get({ instance_id });
@@ -62,7 +62,7 @@ it.each(['sqlite', 'postgres'] as const)(
       const { state, message } = await (client as JobClient).get({ instance_id });
       return `${state} ${message}`;
     };
-    await eventually(async () => /SUCCEEDED|FAILED/.test(await ended()), { withinMs, everyMs: 200 });
+    await eventually(async () => /SUCCEEDED|FAILED/.test(await ended()), { timeoutMs, everyMs: 200 });
     expect(await ended()).toBe('INSTANCE_STATE_SUCCEEDED cut=2 of 2 shards succeeded,map=5');
     expect(started().filter((line) => line === 'load' || line === 'map')).toEqual(['load', 'map', 'load']);
   },

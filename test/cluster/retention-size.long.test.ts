@@ -15,7 +15,7 @@ const limit = 48 * 1024 * 1024;
 const perSecond = 25;
 const payload = Buffer.alloc(10_000, 'x');
 /** The store is full only after some minutes. */
-const withinMs = 1_500_000;
+const timeoutMs = 1_500_000;
 
 describe('a store with a limit by size', () => {
   let cluster: Cluster;
@@ -79,7 +79,7 @@ describe('a store with a limit by size', () => {
         () => false,
         (error: unknown) => /there is no instance/.test(String(error)),
       );
-    await eventually(isGone, { withinMs, everyMs: 1_000, what: 'the first job has gone' });
+    await eventually(isGone, { timeoutMs, everyMs: 1_000, what: 'the first job has gone' });
   }
 
   /** Creates results that nobody receives for now. */
@@ -104,7 +104,7 @@ describe('a store with a limit by size', () => {
     await forgotten(first, a);
     const enough = (1.5 * limit) / payload.length;
     await eventually(() => load.acked.length > enough, {
-      withinMs,
+      timeoutMs,
       everyMs: 1_000,
       what: 'more has come than it holds',
     });
@@ -131,12 +131,16 @@ describe('a store with a limit by size', () => {
     const first = job('first');
     expect(await submit(owner, first)).toMatchObject({ outcome: 'SUBMIT_OUTCOME_ACCEPTED' });
     load.start(perSecond, () => ({ payload, need_feedback: false }));
-    await eventually(async () => (await size()) > 0.7 * limit, { withinMs, everyMs: 1_000, what: 'it is nearly full' });
+    await eventually(async () => (await size()) > 0.7 * limit, {
+      timeoutMs,
+      everyMs: 1_000,
+      what: 'it is nearly full',
+    });
 
     // The repeated submit stays in the socket until the owner continues.
     direct = await DirectClient.connect(owner.address);
     owner.process.pause();
-    const late = direct.submit(first, withinMs);
+    const late = direct.submit(first, timeoutMs);
     await forgotten(first, other);
     await eventually(async () => (await size()) <= limit, { everyMs: 1_000, what: 'the store is below its limit' });
     owner.process.resume();

@@ -70,7 +70,7 @@ describe('an agent', () => {
         const [queue] = JSON.parse(out) as { waiting: number; ready: number; executing: number }[];
         return queue !== undefined && queue.waiting + queue.ready + queue.executing === 0;
       },
-      { withinMs: 1_500_000, everyMs: 1_000 },
+      { timeoutMs: 1_500_000, everyMs: 1_000 },
     );
     const failed = await lts(['job', 'list', '--group', 'ops', '--state', 'FAILED,LOST', '-o', 'json'], { env });
     expect(JSON.parse(failed.out)).toEqual([]);

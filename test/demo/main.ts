@@ -20,7 +20,7 @@ import { slotsPerWorker, startSuite, type Suite, workerGroup } from './suite.js'
 // Runs a real piece of work on all services: a job counts the repository by map-reduce, with a part for each file. One job
 // is poison, one asks to run later, one is timed, and one of the two workers is killed half way.
 
-const withinMs = 300_000;
+const timeoutMs = 300_000;
 const pollIntervalMs = 300;
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
@@ -49,7 +49,7 @@ async function work(suite: Suite, paths: readonly string[]): Promise<Map<string,
         victim = undefined;
       }
     };
-    await withDeadline(finish(), withinMs, `the work (${total} jobs and parts)`);
+    await withDeadline(finish(), timeoutMs, `the work (${total} jobs and parts)`);
     return results;
   } finally {
     board.close();

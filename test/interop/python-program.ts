@@ -61,9 +61,9 @@ export class PythonProgram {
   }
 
   /** Waits for its end, and returns the exit code. */
-  async exited(withinMs = 180_000): Promise<number | null> {
+  async exited(timeoutMs = 180_000): Promise<number | null> {
     return (
-      await eventually(() => this.#ended, { withinMs, what: `the end of the program; it wrote:\n${this.#output}` })
+      await eventually(() => this.#ended, { timeoutMs, what: `the end of the program; it wrote:\n${this.#output}` })
     ).code;
   }
 }

@@ -3,7 +3,7 @@ import { systemClock } from '../../shared/time/clock.js';
 /** Options of a wait. */
 export interface EventuallyOptions {
   /** Maximum wait in milliseconds. Default 180,000, which no busy machine needs and which does not judge speed. */
-  withinMs?: number;
+  timeoutMs?: number;
   /** Pause between two checks in milliseconds. Default 20. */
   everyMs?: number;
   /** Name of the condition for the message of a failure. */
@@ -18,8 +18,8 @@ export async function eventually<T>(
   check: () => T | Promise<T>,
   options: EventuallyOptions = {},
 ): Promise<Exclude<T, undefined | null | false>> {
-  const { withinMs = 180_000, everyMs = 20, what = check.toString() } = options;
-  const until = systemClock.monotonic() + withinMs;
+  const { timeoutMs = 180_000, everyMs = 20, what = check.toString() } = options;
+  const until = systemClock.monotonic() + timeoutMs;
   let last: unknown;
   for (;;) {
     try {
@@ -30,7 +30,7 @@ export async function eventually<T>(
       last = error;
     }
     if (systemClock.monotonic() > until)
-      throw new Error(`not within ${withinMs} ms: ${what} (last: ${String(last)})`, { cause: last });
+      throw new Error(`not within ${timeoutMs} ms: ${what} (last: ${String(last)})`, { cause: last });
     await systemClock.sleep(everyMs);
   }
 }

@@ -56,8 +56,8 @@ export class OwnServer {
   }
 
   /** Repeats `probe` until it succeeds. Fails early with the output of the server when that ends. */
-  async ready(probe: () => Promise<void>, withinMs = 180_000): Promise<void> {
-    const until = systemClock.monotonic() + withinMs;
+  async ready(probe: () => Promise<void>, timeoutMs = 180_000): Promise<void> {
+    const until = systemClock.monotonic() + timeoutMs;
     for (;;) {
       try {
         return await probe();
@@ -66,7 +66,7 @@ export class OwnServer {
           await systemClock.sleep(20);
           continue;
         }
-        const state = this.#running ? `is not ready after ${withinMs} ms` : `ended with code ${this.#child.exitCode}`;
+        const state = this.#running ? `is not ready after ${timeoutMs} ms` : `ended with code ${this.#child.exitCode}`;
         const log = readFileSync(join(this.#program.folder, 'server.log'), 'utf8').slice(-2_000);
         await this.stop();
         throw new Error(`${this.#program.name} ${state}; its log ends with:\n${log}`, { cause: error });

@@ -57,20 +57,20 @@ export class ServiceProcess {
   }
 
   /** Waits until the service has printed its address, and returns that. */
-  async address(withinMs = 180_000): Promise<string> {
+  async address(timeoutMs = 180_000): Promise<string> {
     return eventually(
       () => {
         if (this.#ended !== undefined) throw new Error(`it ended: ${this.#output}`);
         return / serves on (\S+)/.exec(this.#output)?.[1];
       },
-      { withinMs, what: `the address of the process ${this.#child.spawnargs.slice(2).join(' ')}` },
+      { timeoutMs, what: `the address of the process ${this.#child.spawnargs.slice(2).join(' ')}` },
     );
   }
 
   /** Waits until the output contains a text. */
-  async says(text: string | RegExp, withinMs = 180_000): Promise<void> {
+  async says(text: string | RegExp, timeoutMs = 180_000): Promise<void> {
     const found = (): boolean => (typeof text === 'string' ? this.#output.includes(text) : text.test(this.#output));
-    await eventually(found, { withinMs, what: `${String(text)} in the output:\n${this.#output.slice(-2_000)}` });
+    await eventually(found, { timeoutMs, what: `${String(text)} in the output:\n${this.#output.slice(-2_000)}` });
   }
 
   pause(): void {
@@ -87,17 +87,17 @@ export class ServiceProcess {
   }
 
   /** Sends SIGTERM, waits for the end, and returns the exit code. */
-  async stop(withinMs = 180_000): Promise<number | null> {
+  async stop(timeoutMs = 180_000): Promise<number | null> {
     if (this.#ended === undefined) this.#child.kill('SIGTERM');
-    return this.exited(withinMs);
+    return this.exited(timeoutMs);
   }
 
   /** Waits for the end, and returns the exit code (null after a signal). */
-  async exited(withinMs = 180_000): Promise<number | null> {
+  async exited(timeoutMs = 180_000): Promise<number | null> {
     if (this.#ended === undefined) {
       await Promise.race([
         once(this.#child, 'close'),
-        eventually(() => this.#ended, { withinMs, what: 'the end of the process' }),
+        eventually(() => this.#ended, { timeoutMs, what: 'the end of the process' }),
       ]);
     }
     return this.#ended?.code ?? null;

@@ -11,7 +11,7 @@ import { type Mutant, mutants } from './mutants.js';
 
 type Verdict = 'caught' | 'SURVIVED' | 'DOES NOT APPLY' | 'TEST IS RED WITHOUT IT';
 
-const withinMs = 240_000;
+const timeoutMs = 240_000;
 
 /** Copies everything that the tests need. */
 function copy(): string {
@@ -39,7 +39,7 @@ function green(folder: string, { proof }: Mutant): boolean {
   const { status, stdout } = spawnSync(process.execPath, args, {
     cwd: folder,
     encoding: 'utf8',
-    timeout: withinMs,
+    timeout: timeoutMs,
     env: { ...process.env, TESTS_IN_FULL: '1' },
   });
   // At least one test must have passed, since a name without a test would always succeed.

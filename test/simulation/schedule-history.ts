@@ -133,13 +133,13 @@ export class ScheduleHistory {
    * Describes schedules whose next time was before `now`, schedules without one that have waited for nothing since
    * then, and schedules that are silent for too long.
    */
-  overdue(tables: Tables, now: number, withinMs: number): string[] {
+  overdue(tables: Tables, now: number, timeoutMs: number): string[] {
     return [...tables.schedules.values()].flatMap(({ sched, taskId, nodeGroup, state, nextAt, id }) => {
       if (state === 'SUSPENDED') return [];
       const track = this.#tracks.get(sched);
       if (nextAt !== undefined && track !== undefined) {
-        const latest = track.schedule.times === 'delay' ? afterDelay(track, now) : openFrom(track, now + withinMs);
-        if (nextAt > latest + withinMs)
+        const latest = track.schedule.times === 'delay' ? afterDelay(track, now) : openFrom(track, now + timeoutMs);
+        if (nextAt > latest + timeoutMs)
           return [`${id} (${taskId} of ${nodeGroup}) is silent until ${nextAt}, it should fire at ${latest}`];
       }
       if (nextAt !== undefined)

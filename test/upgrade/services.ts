@@ -96,7 +96,7 @@ export class Services {
         if (check((task, state) => counts[`${task} ${state}`] ?? 0)) return true;
         throw new Error(`there are ${JSON.stringify(counts)}`);
       },
-      { withinMs: 180_000, everyMs: 200, what },
+      { timeoutMs: 180_000, everyMs: 200, what },
     );
   }
 

@@ -107,7 +107,7 @@ async function untilDone(print: Print, before: readonly Job[], tasks: readonly s
     const waiting = open.map((job) => `${job.job.task_id} is ${states.get(job.instance_id)}`);
     throw new Error([...idle.map((task) => `${task} did not run`), ...waiting].join(', '));
   };
-  await eventually(check, { withinMs: 180_000, everyMs: 2_000, what: 'all that waited has run' });
+  await eventually(check, { timeoutMs: 180_000, everyMs: 2_000, what: 'all that waited has run' });
 }
 
 /**
@@ -122,7 +122,7 @@ async function goOn(release: string, store: 'sqlite' | 'postgres'): Promise<Ende
   const options = '--listen 127.0.0.1:0 --node-id tracker-1 --retention 36500d --grace 10m';
   const address = await start(folder, `job-tracker ${options}`, ...stored).address();
   const print: Print = (command) => lts.json(...command.split(' '), '--target', address);
-  await eventually(() => print(allJobs), { withinMs: 180_000, what: 'the tracker owns its groups' });
+  await eventually(() => print(allJobs), { timeoutMs: 180_000, what: 'the tracker owns its groups' });
   await expectWhole(print, printed);
 
   // Uses the folders and the names of the former gateway and worker.
@@ -148,7 +148,7 @@ async function goOn(release: string, store: 'sqlite' | 'postgres'): Promise<Ende
   expect(await lts.json('failstore', 'list', '--target', await gateway.address())).toMatchObject({ total: 0 });
   const owed = ['failed', 'gateway-kept', 'result-kept', 'succeeded'];
   const isDelivered = (task: string): boolean => results.some((result) => result.task_id === task);
-  await eventually(() => owed.every(isDelivered), { withinMs: 180_000, what: 'all owed results are delivered' });
+  await eventually(() => owed.every(isDelivered), { timeoutMs: 180_000, what: 'all owed results are delivered' });
   return lts.lts('store', 'check', '--data-dir', folder, ...stored);
 }
 

@@ -143,7 +143,7 @@ async function undoAll(undo: (() => Promise<void>)[]): Promise<void> {
 /** Resolves when every partition has an owner and, unless one tracker owns all, every tracker has its share. */
 export async function allOwn(
   addresses: readonly string[],
-  { oneOwner = false, withinMs = 60_000, access }: { oneOwner?: boolean; withinMs?: number; access?: string } = {},
+  { oneOwner = false, timeoutMs = 60_000, access }: { oneOwner?: boolean; timeoutMs?: number; access?: string } = {},
 ): Promise<void> {
   const admins = addresses.map((address) => openClient(contract.AdminService, address, access));
   const owned = (admin: (typeof admins)[number]): Promise<{ owned: number; partitions: number }> =>
@@ -161,7 +161,7 @@ export async function allOwn(
     return shared && partitions > 0 && all.reduce((sum, each) => sum + each.owned, 0) === partitions;
   };
   await eventually(() => complete().catch(() => false), {
-    withinMs,
+    timeoutMs,
     everyMs: 50,
     what: 'the trackers own all partitions',
   });

@@ -59,7 +59,7 @@ export class TimedStage {
     await server?.kill('SIGTERM');
     const begun = machineNow();
     server?.restart();
-    await allOwn(this.#trackers.addresses, { withinMs: longestStartMs });
+    await allOwn(this.#trackers.addresses, { timeoutMs: longestStartMs });
     return machineNow() - begun;
   }
 

@@ -27,7 +27,7 @@ const perSecond = 500;
 const tickMs = 20;
 const runMs = 20;
 const steadyMs = 3_000;
-const soon = { withinMs: 60_000, everyMs: 100 };
+const soon = { timeoutMs: 60_000, everyMs: 100 };
 
 /** Results of one round. */
 interface Round {

@@ -115,8 +115,8 @@ export class WorkStream {
   }
 
   /** Waits until the tracker has ended it. */
-  ended(withinMs = 180_000): Promise<StreamEnd> {
-    return eventually(() => this.#end, { withinMs, everyMs: 3, what: 'the end of the stream' });
+  ended(timeoutMs = 180_000): Promise<StreamEnd> {
+    return eventually(() => this.#end, { timeoutMs, everyMs: 3, what: 'the end of the stream' });
   }
 
   /** Cancels the stream without a Goodbye. */
