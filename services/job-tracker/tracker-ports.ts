@@ -25,7 +25,7 @@ export interface TrackerPorts {
   > & { partitions: number; worthSending?: number; fewRows?: TestSizes | undefined };
   store: QueueStore;
   registry: Registry;
-  /** Undefined without an access folder. */
+  /** Token checks and warnings. Undefined without an access folder. */
   access?: Pick<ServerAccess, 'tokens' | 'warnings'> | undefined;
   /** Whether several trackers share the partitions: not on a store with one writer. */
   spread: boolean;

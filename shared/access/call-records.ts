@@ -31,7 +31,7 @@ export interface CallRecord {
   /** Reason of the failure. Empty after success. */
   reason: string;
   message: string;
-  /** For a count, the number of jobs or calls. Otherwise 0. */
+  /** Number of jobs or calls if the record is a count, otherwise 0. */
   jobs: number;
 }
 

@@ -8,7 +8,10 @@ type FieldOf<Message, Type> = {
 }[keyof Message] &
   string;
 
-/** For each list of messages in a response, the group of an entry. Undefined for an entry that all may see. */
+/**
+ * Functions that return the group of an entry, one for each list in a response. Undefined for an entry that all may
+ * see.
+ */
 type EntryGroups<Response> = {
   [Name in FieldOf<Response, readonly object[]>]: (
     entry: Response[Name & keyof Response] extends readonly (infer Entry)[] ? Entry : never,

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 export interface StoreScope {
   kind: 'job-client' | 'task-tracker';
   cluster: string;
-  /** Empty for services without a group. */
+  /** Node group. Empty for services without one. */
   nodeGroup: string;
   /**
    * The endpoints of the cluster: see endpointsOf. Clusters with the same name and no common endpoint count as

@@ -16,7 +16,7 @@ export interface SchedulePlan {
   endAt: number;
   /** Maximum runs in all, without those of `before`. -1 means no limit. */
   count: number;
-  /** For an edited schedule: the number of its runs until then, and when it was accepted. */
+  /** The number of runs before the last edit of a schedule, and when it was accepted. */
   before?: { fires: number; createdAt: number };
   misfire: { action: 'SKIP' | 'FIRE_ONCE' | 'FIRE_ALL'; threshold: number; newest: number; window: number };
   /**

@@ -97,7 +97,7 @@ export class Mask {
 
 type Span = [from: number, to: number];
 
-/** For each character of the decoded text, its offset in the text itself. */
+/** Returns the offset in the text of each character of the decoded text. */
 function offsetsOf(text: string, { pattern, decode }: Escaping): number[] {
   const offsets: number[] = [];
   let at = 0;

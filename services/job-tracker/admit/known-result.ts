@@ -8,7 +8,7 @@ import { partIdOf } from '../store/part-id.js';
 import { partPages } from '../queue/part-pages.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
-const content = fieldsWhere(({ kind }) => kind === 'content');
+const contentFields = fieldsWhere(({ kind }) => kind === 'content');
 
 export type KnownResultStore = WithStatus<'findInstance' | 'listByIds' | 'findJobs'>;
 
@@ -64,7 +64,7 @@ export class KnownResults {
       const before = await (run.repeats ??= this.#repeatedBy(runId));
       return before === '' ? undefined : this.#find(job, before, depth + 1);
     }
-    if (!content.every((field) => isDeepStrictEqual(stored[field], job[field]))) return undefined;
+    if (!contentFields.every((field) => isDeepStrictEqual(stored[field], job[field]))) return undefined;
     if (isStep) return earlier.message;
     const adders = await (run.adders ??= this.#addersOf({ id: runId, nodeGroup: earlier.nodeGroup }));
     return adders.has(earlier.id) ? undefined : earlier.message;

@@ -49,7 +49,7 @@ export class RevokedTokens {
     return [...(await this.#store.audit.listRevocations()), ...ended].toSorted((a, b) => b.revokedAt - a.revokedAt);
   }
 
-  /** Throws INVALID_ARGUMENT. */
+  /** Stores a revocation. Throws INVALID_ARGUMENT. */
   async revoke({ name, tokenId }: Omit<Revocation, 'revokedAt'>): Promise<Revocation> {
     if ((name === '') === (tokenId === ''))
       throw new LtsError('INVALID_ARGUMENT', 'give the name of the tokens, or the token_id of one');

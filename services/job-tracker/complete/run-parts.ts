@@ -98,7 +98,7 @@ export class RunParts implements PartitionListener {
   }
 
   /**
-   * Call this before a job starts. If it is a part whose run may be over, it must wait for the returned promise, which
+   * Checks a job before its start. If it is a part whose run may be over, it must wait for the returned promise, which
    * never rejects.
    */
   check(place: Place, { parent }: RunPolicy): Promise<void> | undefined {
@@ -156,8 +156,8 @@ export class RunParts implements PartitionListener {
   }
 
   /**
-   * Call this when a run has ended. If it ended between two attempts, its parts may still be on workers: the returned
-   * promise then resolves when they have stopped.
+   * Handles the end of a run. If it ended between two attempts, its parts may still be on workers: the returned promise
+   * then resolves when they have stopped.
    */
   ended(runId: string): Promise<void> | undefined {
     const place = this.#runs.size === 0 ? undefined : this.#runs.get(runId);
@@ -173,14 +173,14 @@ export class RunParts implements PartitionListener {
   }
 
   /**
-   * Call this when a run was cancelled between two attempts. An earlier attempt may have added parts, perhaps under
+   * Handles a run that was cancelled between two attempts. An earlier attempt may have added parts, perhaps under
    * another owner.
    */
   retryCancelled({ name: nodeGroup, partition }: GroupQueue, runId: string): void {
     this.#track(runId, partition, nodeGroup);
   }
 
-  /** Call this when a run was asked to stop. An earlier attempt may have added parts under another owner. */
+  /** Handles a run that was asked to stop. An earlier attempt may have added parts under another owner. */
   cancelling(execution: Execution): void {
     const { id, partition, nodeGroup, attempt } = execution;
     if (attempt > 1 && ownsParts(execution)) this.#track(id, partition, nodeGroup);

@@ -28,7 +28,7 @@ export function announceChange(directory: Pick<WorkerDirectory, 'find' | 'touche
   directory.touched(session);
 }
 
-/** Only workers that run workflows know these reports. */
+/** Returns the session of a run's worker, if that runs workflows. Other workers do not know these reports. */
 function sessionOf(run: Execution | undefined, directory: Pick<WorkerDirectory, 'find'>): WorkerSession | undefined {
   const worker = run && directory.find(run.worker);
   return worker?.runsWorkflows === true ? worker.session : undefined;

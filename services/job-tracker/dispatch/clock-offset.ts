@@ -6,7 +6,7 @@ export class ClockOffset {
   readonly #estimate = new ClockEstimate();
   #asked: { nonce: number; at: number } | undefined;
 
-  /** Call this just before a ping is written. */
+  /** Records the time of a ping, just before it is written. */
   asked(nonce: number, now: number): void {
     this.#asked = { nonce, at: now };
   }

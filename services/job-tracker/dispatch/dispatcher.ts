@@ -67,7 +67,7 @@ export class Dispatcher {
     for (const group of this.#groups.groups.values()) if (group.partition === partition) this.dispatch(group);
   }
 
-  /** Call this when slots of the group's workers have become free. */
+  /** Dispatches a group whose workers have free slots again. */
   slotsChanged(nodeGroup: string): void {
     const group = this.#groups.groups.get(nodeGroup);
     if (group !== undefined) this.dispatch(group);

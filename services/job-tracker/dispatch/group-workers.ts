@@ -6,7 +6,7 @@ import type { Worker } from './worker.js';
 /** A worker that was chosen for a start. */
 export interface Taken {
   worker: Worker;
-  /** Call this when the start is stored or has failed. */
+  /** Callback for when the start is stored or has failed. */
   end?: EndStart | undefined;
 }
 
@@ -32,7 +32,7 @@ export class GroupWorkers {
     this.changed();
   }
 
-  /** Call this when the types of a worker have changed. */
+  /** Handles a change of a worker's types. */
   changed(): void {
     this.#order = [...this.all];
     this.selective = this.#order.some((worker) => worker.types.size > 0);

@@ -16,7 +16,7 @@ export class Heartbeat {
     this.#beatAt = clock.monotonic();
   }
 
-  /** Call this once per interval. */
+  /** Pings all sessions. Call this once per interval. */
   beat(): void {
     const now = this.#clock.monotonic();
     // After a pause of this process the workers' frames are still unread, so their silence means nothing.

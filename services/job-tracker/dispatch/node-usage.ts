@@ -21,7 +21,7 @@ interface KeyUsage {
   byNode: Map<string, Starts>;
 }
 
-/** Call this when the start is stored, or has failed. */
+/** Callback for when the start is stored or has failed. */
 export type EndStart = (started: boolean) => void;
 
 /**

@@ -26,7 +26,7 @@ export class Reservation {
     group.gate.begin();
   }
 
-  /** Call this when the commit has succeeded or failed, then dispatch the group again if nothing was started. */
+  /** Releases the slot after the commit has succeeded or failed. Dispatch the group again if nothing was started. */
   release(started: boolean): void {
     this.session.unreserve(this.#bytes);
     this.#group.gate.end(started);

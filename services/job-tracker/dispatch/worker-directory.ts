@@ -93,7 +93,7 @@ export class WorkerDirectory {
     return this.#byIncarnation.get(identity.incarnation);
   }
 
-  /** Call this when something waits to be written on the session. `flush` writes it. */
+  /** Marks a session that has frames to write. `flush` writes them. */
   touched(session: WorkerSession): void {
     this.#touched.add(session);
   }
@@ -157,7 +157,7 @@ export class WorkerDirectory {
     this.masters.dropped();
   }
 
-  /** Call this when the set of drained nodes has changed. */
+  /** Applies a change of the drained nodes to the workers. */
   drainedChanged(): void {
     for (const worker of this.#byIncarnation.values()) {
       const before = worker.drained;
@@ -276,7 +276,7 @@ export class WorkerDirectory {
     this.#events.slotsChanged(worker.group);
   }
 
-  /** Call this when the worker's stream has room again. */
+  /** Resumes a worker whose stream has room again. */
   room(worker: Worker): void {
     this.#events.slotsChanged(worker.group);
   }
@@ -315,7 +315,7 @@ export class WorkerDirectory {
     else worker.resend.push(execution);
   }
 
-  /** Call this when the attempt is over. */
+  /** Removes an ended attempt from its worker. */
   ended(execution: Execution): void {
     const worker = this.find(execution.worker);
     if (worker === undefined) return;
@@ -324,7 +324,7 @@ export class WorkerDirectory {
       this.#remove(worker);
   }
 
-  /** Call this when the stream of a session has closed, with a Goodbye (`graceful`) or without. */
+  /** Handles the close of a session's stream, with a Goodbye (`graceful`) or without. */
   closed(worker: Worker, session: WorkerSession, graceful: boolean): void {
     session.closed = true;
     if (worker.session !== session) return;

@@ -99,7 +99,7 @@ export class Worker {
     this.predecessors = new Set(predecessors);
   }
 
-  /** Call this before its partition is adopted again, which replaces the objects of its attempts. */
+  /** Forgets the worker's attempts before its partition is adopted again, which replaces their objects. */
   forget(): void {
     this.executions.clear();
     this.resend = [];

@@ -98,7 +98,7 @@ export class FeedbackDelivery {
     else this.#deliver(receiver.submitNodeGroup, group);
   }
 
-  /** Call this when a commit has made a result of the group owed. */
+  /** Handles a commit that has made a result of the group owed. */
   owed(submitNodeGroup: string): void {
     const group = this.#groups.get(submitNodeGroup);
     if (group === undefined) return;
@@ -106,7 +106,7 @@ export class FeedbackDelivery {
     this.#deliver(submitNodeGroup, group);
   }
 
-  /** Call this when the receiver's stream has room again. */
+  /** Resumes a receiver whose stream has room again. */
   drained(receiver: Receiver): void {
     const group = this.#groups.get(receiver.submitNodeGroup);
     if (group !== undefined) this.#deliver(receiver.submitNodeGroup, group);

@@ -46,7 +46,7 @@ export class UnclaimedFeedback {
       .map(({ submitNodeGroup, owed, since }) => ({ submitNodeGroup, owed, since }));
   }
 
-  /** Call this every few seconds. Never rejects. */
+  /** Checks all groups for unclaimed results. Call this every few seconds. Never rejects. */
   async check(): Promise<void> {
     if (this.#checking) return;
     this.#checking = true;

@@ -31,7 +31,7 @@ export class Displacement {
     return now - since >= this.#ports.displaceAfterMs;
   }
 
-  /** Call this when the partition was taken, or is no longer wanted. */
+  /** Ends the wait for a partition that was taken, or is no longer wanted. */
   over(partition: number): void {
     this.#waitingSince.delete(partition);
   }

@@ -119,7 +119,7 @@ export class Lead {
     this.#registry.onState((state) => this.#logState(state));
   }
 
-  /** Call this when the drained nodes have changed. */
+  /** Assigns the partitions again, after the drained nodes have changed. */
   reassign(): void {
     this.#decide();
   }

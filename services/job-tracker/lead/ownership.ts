@@ -425,7 +425,10 @@ export class Ownership {
   }
 }
 
-/** Without its row a partition has no fence. Nobody may own it, and a new row could repeat an epoch. */
+/**
+ * Makes the error for partitions without a row. They have no fence, so nobody may own them, and a new row could repeat
+ * an epoch.
+ */
 function noRow(partitions: readonly number[]): LtsError {
   return new LtsError(
     'STORE_DAMAGED',

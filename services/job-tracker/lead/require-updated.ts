@@ -10,13 +10,13 @@ import { isOlder } from './older-releases.js';
  * registered may take over a group with such a job.
  */
 
-const versioned = jobFieldRows.filter(([, { since }]) => since !== undefined);
+const versionedFields = jobFieldRows.filter(([, { since }]) => since !== undefined);
 
 /** First release whose trackers keep the parts of a run that has not ended. */
 export const keepsPartsSince = '0.11.0';
 
 /** Oldest tracker version that supports all job fields and keeps parts. Older ones are in `ClusterView.older`. */
-export const minTrackerVersion = versioned.reduce<string>(
+export const minTrackerVersion = versionedFields.reduce<string>(
   (newest, [, { since = '' }]) => (isOlder(newest, since) ? since : newest),
   keepsPartsSince,
 );
@@ -24,7 +24,7 @@ export const minTrackerVersion = versioned.reduce<string>(
 /** Refuses a job with a field, also in a step, that a registered tracker does not know. Throws OLDER_TRACKER. */
 export function requireUpdated(job: Job__Output, older: ClusterView['older']): void {
   if (older.length === 0) return;
-  for (const { name, row } of setFields(job, versioned)) {
+  for (const { name, row } of setFields(job, versionedFields)) {
     const unable = older.filter(({ version }) => isOlder(version, row.since ?? ''));
     if (unable.length === 0) continue;
     const names = unable.map(({ nodeId, version }) => `${nodeId} (${version})`).join(', ');

@@ -75,7 +75,7 @@ export async function backfill(
   return response;
 }
 
-/** Throws INVALID_ARGUMENT. */
+/** Returns the period of a request. Throws INVALID_ARGUMENT. */
 function periodOf(request: BackfillScheduleRequest__Output, now: number): { from: number; until: number } {
   const { time_from: from, time_before: before, at_once: atOnce, instance_id: id } = request;
   refuseSeconds('time_from', from);

@@ -68,7 +68,7 @@ async function cancelAll(
   return done.toReversed().flat();
 }
 
-const cancellable = ['WAITING', 'READY', 'EXECUTING'];
+const cancellableStates = ['WAITING', 'READY', 'EXECUTING'];
 
 function filterOf({
   type,
@@ -78,13 +78,13 @@ function filterOf({
   created_before: createdBefore,
 }: CancelJobsRequest__Output): (row: InstanceRow) => boolean {
   const named = states.map((state) => String(state).replace('INSTANCE_STATE_', ''));
-  const wrong = named.find((state) => !cancellable.includes(state));
+  const wrong = named.find((state) => !cancellableStates.includes(state));
   if (wrong !== undefined)
-    throw new LtsError('INVALID_ARGUMENT', `states has ${quoted(wrong)}; use ${cancellable.join(', ')}`);
+    throw new LtsError('INVALID_ARGUMENT', `states has ${quoted(wrong)}; use ${cancellableStates.join(', ')}`);
   refuseSeconds('due_from', from);
   refuseSeconds('due_before', before);
   refuseSeconds('created_before', createdBefore);
-  const wanted = new Set(named.length === 0 ? cancellable : named);
+  const wanted = new Set(named.length === 0 ? cancellableStates : named);
   return (row) => {
     if (createdBefore !== 0 && row.createdAt >= createdBefore) return false;
     // A held run has no due time, so its scheduled time counts.

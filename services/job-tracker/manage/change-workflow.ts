@@ -164,7 +164,7 @@ async function add({ admission }: ChangeDeps, run: Execution, job: Job): Promise
   throw new LtsError(reason as Reason, message, { owner });
 }
 
-/** Throws INVALID_ARGUMENT. */
+/** Validates a request. Throws INVALID_ARGUMENT. */
 function check({ instance_id: id, node_group: group, change, step, until }: ChangeWorkflowRequest__Output): void {
   const refuse = (message: string): never => {
     throw new LtsError('INVALID_ARGUMENT', message);

@@ -287,7 +287,7 @@ function alreadyRetried(id: string): Outcome {
   return { outcome: 'RETRY_OUTCOME_ALREADY_RETRIED', new_instance_id: id };
 }
 
-/** Throws INVALID_ARGUMENT. */
+/** Validates a request. Throws INVALID_ARGUMENT. */
 function check(request: RetryJobsRequest__Output): void {
   const { node_group: nodeGroup, instance_id: id, task_id: taskId, page_size: size, page_token: token } = request;
   const { ended_from: from, ended_before: before, payload } = request;

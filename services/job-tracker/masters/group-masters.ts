@@ -92,7 +92,7 @@ export class GroupMasters<M> {
     if (token > 0 && group?.members.has(member) === true && group.master === undefined) this.#choose(group, member);
   }
 
-  /** Call this when the stream of a member is lost. The member may still be alive. */
+  /** Handles the loss of a member's stream. The member may still be alive. */
   lost(name: string, member: M): void {
     const group = this.#groups.get(name);
     if (group === undefined) return;
@@ -103,7 +103,7 @@ export class GroupMasters<M> {
     } else this.#forgetEmpty(group);
   }
 
-  /** Call this when a member has certainly left and no longer considers itself the master. */
+  /** Removes a member that has certainly left and no longer considers itself the master. */
   left(name: string, member: M): void {
     const group = this.#groups.get(name);
     if (group === undefined) return;
@@ -112,7 +112,7 @@ export class GroupMasters<M> {
     this.#forgetEmpty(group);
   }
 
-  /** Call this when the partition was taken over or reloaded. Tokens then start with its new epoch. */
+  /** Handles the takeover or reload of a partition. Tokens then start with its new epoch. */
   adopted(partition: number): void {
     const epoch = this.#owned.partitions.get(partition)?.epoch ?? 0;
     // With consecutive epochs nobody else owned the partition in between and chose other masters.

@@ -31,7 +31,7 @@ export class DueTimer {
     this.#clock = clock;
   }
 
-  /** Call this when a row of the partition waits until a time. */
+  /** Registers the due time of a waiting row of the partition. */
   dueAt(partition: number, at: number): void {
     const owned = this.#groups.partitions.get(partition);
     if (owned === undefined) return;

@@ -72,7 +72,7 @@ export class StartGate {
     this.#gathered--;
   }
 
-  /** Call this when the start is stored or has failed. Another one may then take its place. */
+  /** Ends a start that is stored or has failed. Another one may then take its place. */
   end(started: boolean): void {
     this.starting--;
     if (this.#ofOtherRate > 0) this.#ofOtherRate--;

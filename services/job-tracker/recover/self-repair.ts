@@ -63,7 +63,7 @@ export class SelfRepair {
     registry.onOrphan((path) => repairs.count('ORPHAN_NODE', { path }));
   }
 
-  /** Call this about every second. */
+  /** Runs one bounded piece of each check. Call this about every second. */
   tick(): void {
     const { directory, delivery, groups, unclaimed } = this.#deps;
     directory.askAgain();

@@ -112,13 +112,13 @@ export class GuardedRuns {
     task.more = more;
   }
 
-  /** Call this when the schedule was replaced, because it may have had no limit meanwhile. */
+  /** Handles the replacement of a schedule, which may have had no limit meanwhile. */
   replaced(nodeGroup: string, taskId: string): void {
     const task = this.find(nodeGroup, taskId);
     if (task !== undefined) this.#recount(task);
   }
 
-  /** Call this when a run is stored. */
+  /** Marks a run as stored. */
   made(id: string, seq: number): void {
     const run = this.#byId.get(id);
     if (run === undefined) return;
@@ -127,7 +127,7 @@ export class GuardedRuns {
     if (run.phase === 'held') this.#ended(run.task);
   }
 
-  /** Call this when a run has ended permanently or was not stored. */
+  /** Removes a run that has reached a final state or was not stored. */
   ended(id: string): void {
     const run = this.#byId.get(id);
     if (run === undefined) return;
@@ -139,12 +139,12 @@ export class GuardedRuns {
     this.#ended(task);
   }
 
-  /** Call this when a run waits for its retry. */
+  /** Marks a run as waiting for its retry. */
   waiting(id: string): void {
     this.#setPhase(id, 'waiting');
   }
 
-  /** Call this when a run is ready or on a worker. */
+  /** Marks a run as ready or on a worker. */
   active(id: string): void {
     this.#setPhase(id, 'active');
   }

@@ -122,7 +122,7 @@ export class Scheduler {
     this.timer.dropped();
   }
 
-  /** Call this when a run has ended, so that another one may start and a fixed delay begins. */
+  /** Handles the end of a run: another one may start, and a fixed delay begins. */
   runEnded(task: GuardedTask): void {
     this.#held.releaseNext(task);
     this.#resting.setIfIdle(task.nodeGroup, task.taskId);
@@ -141,7 +141,7 @@ export class Scheduler {
     this.changed(partition, row);
   }
 
-  /** Call this when a schedule does not fire any more, because it is suspended or over. */
+  /** Removes a schedule that does not fire any more, because it is suspended or over. */
   stopped(partition: number, nodeGroup: string, taskId: string): void {
     this.#resting.remove(nodeGroup, taskId);
     this.timer.remove(partition, nodeGroup, taskId);

@@ -15,7 +15,7 @@ export class Releases {
     this.#deps = deps;
   }
 
-  /** Call this when a worker with this release has connected. An empty name is ignored. */
+  /** Records the release of a worker that has connected. An empty name is ignored. */
   seen(nodeGroup: string, name: string): void {
     const key = `${nodeGroup}\n${name}`;
     if (name === '' || this.#stored.has(key)) return;

@@ -87,7 +87,7 @@ export class RunCounter {
     counts.ran.add(ranMs);
   }
 
-  /** Call this every second. */
+  /** Adds the fresh counts to the current minute and hour. Call this every second. */
   settle(): void {
     const now = this.#deps.clock.now();
     const fresh = this.#fresh;

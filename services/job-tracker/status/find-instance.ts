@@ -103,7 +103,7 @@ export function requireNoOtherOwner(
   if (error.owner !== undefined && error.owner !== '') throw error;
 }
 
-/** Throws INVALID_ARGUMENT. */
+/** Validates the name of an instance. Throws INVALID_ARGUMENT. */
 export function checkTarget({ instance_id, task_id, node_group }: Target): void {
   if (instance_id !== '' && !isId(instance_id))
     throw new LtsError('INVALID_ARGUMENT', `instance_id is ${quoted(instance_id)}; use the UUIDv7 that submit gave`);

@@ -84,7 +84,7 @@ export async function forecastSchedules(
   };
 }
 
-/** Throws INVALID_ARGUMENT. */
+/** Returns the time steps of a request. Throws INVALID_ARGUMENT. */
 function stepsOf(
   { time_from: given, time_before: before, step: asked }: ForecastSchedulesRequest__Output,
   now: number,

@@ -21,7 +21,7 @@ export function toLimits(limits: GroupLimits | undefined): GroupLimitsView | und
   };
 }
 
-/** Throws INVALID_ARGUMENT. */
+/** Converts a request to a change of limits. Throws INVALID_ARGUMENT. */
 export function toLimitChange({ node_group: group, limits }: SetGroupLimitsRequest__Output): LimitChange {
   if (!groupForm.test(group))
     throw new LtsError('INVALID_ARGUMENT', `node_group is ${quoted(group)}; name the group whose limits to set`);

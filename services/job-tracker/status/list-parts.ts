@@ -9,7 +9,7 @@ import { partKey } from '../store/task-key.js';
 /** A page of instances, and the token of the next one. */
 export interface TokenPage {
   rows: InstanceRow[];
-  /** Empty on the last page. */
+  /** Token of the next page. Empty on the last one. */
   next: string;
   /** Returns the token with which a page continues after a row. */
   tokenOf: (row: InstanceRow) => string;

@@ -95,7 +95,7 @@ export function toPageToken({ nodeGroup, taskId }: ScheduleRow): string {
   return `${nodeGroup} ${taskId}`;
 }
 
-/** Throws INVALID_ARGUMENT. */
+/** Parses a page token. Throws INVALID_ARGUMENT. */
 export function fromPageToken(token: string): { nodeGroup: string; taskId: string } | undefined {
   if (token === '') return undefined;
   const [nodeGroup = '', ...rest] = token.split(' ');

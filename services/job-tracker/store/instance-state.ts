@@ -21,7 +21,7 @@ export type FinalState = (typeof finalStates)[number];
 /** Outcome of an attempt, named like the contract's AttemptOutcome without its prefix. */
 export type AttemptOutcome = 'SUCCESS' | 'FAILED' | 'LATER' | 'EXCEPTION' | 'CANCELLED' | 'LOST' | 'INTERRUPTED';
 
-const followers: Record<InstanceState, readonly InstanceState[]> = {
+const nextStates: Record<InstanceState, readonly InstanceState[]> = {
   WAITING: ['READY', 'CANCELLED', 'REPLACED', 'FAILED', 'DISCARDED'],
   READY: ['EXECUTING', 'CANCELLED', 'REPLACED', 'FAILED', 'DISCARDED'],
   EXECUTING: ['CANCELLING', 'WAITING', 'READY', 'SUCCEEDED', 'FAILED', 'LOST'],
@@ -37,10 +37,10 @@ const followers: Record<InstanceState, readonly InstanceState[]> = {
 
 /** Whether an instance in `from` may become `to`. */
 export function mayFollow(from: InstanceState, to: InstanceState): boolean {
-  return followers[from].includes(to);
+  return nextStates[from].includes(to);
 }
 
 /** Whether a state never changes any more. */
 export function isFinal(state: string): state is FinalState {
-  return followers[state as InstanceState]?.length === 0;
+  return nextStates[state as InstanceState]?.length === 0;
 }

@@ -255,7 +255,7 @@ export interface Release {
 
 export interface ReleaseOutcome {
   kind: 'release';
-  /** Undefined if the run was not held. */
+  /** The row that became ready. Undefined if the run was not held. */
   ready: NewlyReady | undefined;
 }
 

@@ -20,7 +20,7 @@ export interface CountedRuns {
 export interface CountsFilter {
   of: 'everything' | 'groups' | 'types';
   nodeGroup: GroupChoice;
-  /** With `types`: only this one. */
+  /** The only type to select, with `types`. */
   type?: string | undefined;
   bucket: Bucket;
   /** Start of the time range, inclusive, and its end, exclusive. */

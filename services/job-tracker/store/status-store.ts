@@ -66,7 +66,7 @@ export interface IdRange {
 /** A page of `listByIds`. */
 export interface IdPage {
   rows: InstanceRow[];
-  /** Where the range of the next page ends. Undefined on the last page. */
+  /** End of the next page's range. Undefined on the last page. */
   nextBefore: string | undefined;
 }
 

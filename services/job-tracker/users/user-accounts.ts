@@ -37,7 +37,7 @@ export class UserAccounts {
     return (await this.#store.listUsers()).filter(({ password }) => password !== '');
   }
 
-  /** Throws INVALID_ARGUMENT. */
+  /** Creates or changes a user. Throws INVALID_ARGUMENT. */
   async set({ name, password, roles, mustBeNew }: UserChange): Promise<UserRow> {
     checkName(name);
     checkRoles(roles);
@@ -53,7 +53,7 @@ export class UserAccounts {
     return this.#save(known, name, password, given || (known?.roles ?? ''), '');
   }
 
-  /** Throws NOT_FOUND. */
+  /** Deletes a user. Throws NOT_FOUND. */
   async delete(name: string): Promise<void> {
     if (!(await this.#store.deleteUser(name))) throw new LtsError('NOT_FOUND', 'there is no person of this name');
     await this.#deps.revoked.refresh();

@@ -5,14 +5,14 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
  * displaced tracker cannot assign work even before it knows that it was displaced.
  */
 export class Epochs {
-  readonly #byStore = new Map<string, Map<number, number>>();
+  readonly #epochsByStore = new Map<string, Map<number, number>>();
 
   /** Raises the remembered epoch. Returns the remembered one if it is higher. */
   raise(storeId: string, partition: number, epoch: number): number | undefined {
-    let partitions = this.#byStore.get(storeId);
+    let partitions = this.#epochsByStore.get(storeId);
     if (partitions === undefined) {
       partitions = new Map();
-      this.#byStore.set(storeId, partitions);
+      this.#epochsByStore.set(storeId, partitions);
     }
     const remembered = partitions.get(partition) ?? 0;
     if (epoch < remembered) return remembered;
@@ -22,7 +22,7 @@ export class Epochs {
 
   /** Whether exactly this epoch was seen before. */
   knows(storeId: string, partition: number, epoch: number): boolean {
-    return this.#byStore.get(storeId)?.get(partition) === epoch;
+    return this.#epochsByStore.get(storeId)?.get(partition) === epoch;
   }
 }
 

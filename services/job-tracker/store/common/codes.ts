@@ -47,7 +47,7 @@ function inverse<T extends string>(codes: Record<T, number>): ReadonlyMap<number
 const states = inverse(stateCodes);
 const outcomes = inverse(outcomeCodes);
 const levels = inverse(levelCodes);
-const enders = inverse(leftCodes);
+const leftByCode = inverse(leftCodes);
 
 /** Returns the state for a stored number. */
 export function stateOf(code: number): InstanceState {
@@ -73,7 +73,7 @@ export function levelOf(code: number): LogRow['level'] {
 
 /** Returns the change for a stored number. */
 export function leftBy(code: number): LeftRuns['by'] {
-  const by = enders.get(code);
+  const by = leftByCode.get(code);
   if (by === undefined) throw new Error(`the store has runs that remain after the unknown change ${code}`);
   return by;
 }

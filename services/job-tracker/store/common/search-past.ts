@@ -3,7 +3,7 @@ import type { PastSchedule } from '../schedule-store.js';
 /** Result of one step of the search for a past schedule. The times are the newest ones of that step. */
 export interface PastStep extends Pick<PastSchedule, 'lastAt' | 'answeredAt'> {
   schedule: Pick<PastSchedule, 'id' | 'endedAt' | 'job'> | undefined;
-  /** Where the next step continues. Undefined at the end. */
+  /** Position at which the next step continues. Undefined at the end. */
   nextBefore: number | undefined;
 }
 

@@ -27,7 +27,7 @@ const lockKey = 0x6c7473;
 /** Maximum time that a change of the schema waits for a table, since every commit waits behind it. */
 const lockTimeoutMs = 2_000;
 /** SQLSTATE of a deadlock. */
-const deadlock = '40P01';
+const deadlockState = '40P01';
 const maxRepeats = 5;
 
 /** Reads the migrations of a folder, in order. */
@@ -55,7 +55,8 @@ export async function alone<T>(connection: Connection, work: () => Promise<T>): 
     try {
       return await inTransaction(connection, work);
     } catch (error) {
-      if (connection.isLost || repeats === maxRepeats || (error as { code?: unknown }).code !== deadlock) throw error;
+      if (connection.isLost || repeats === maxRepeats || (error as { code?: unknown }).code !== deadlockState)
+        throw error;
     }
   }
 }

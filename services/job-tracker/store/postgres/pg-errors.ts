@@ -141,7 +141,7 @@ export function failureOf(server: string, error: unknown, sent: boolean): PgFail
 }
 
 /** Functions of PostgreSQL that extend the files of tables. */
-const extending = /^md(zero)?extend$/;
+const extendingFunctions = /^md(zero)?extend$/;
 
 /**
  * Returns SQLSTATE and severity of a server error, or the system's code of a network error. Corrects two codes of
@@ -153,6 +153,6 @@ function meantFields(error: unknown): { code: string; severity: string } {
   const [code, severity, routine] = [fields.code, fields.severity, fields.routine].map((field) =>
     typeof field === 'string' ? field : '',
   ) as [string, string, string];
-  if (!extending.test(routine)) return { code, severity };
+  if (!extendingFunctions.test(routine)) return { code, severity };
   return { code: code === 'XX000' ? '53100' : code === '42501' ? '25006' : code, severity };
 }

@@ -86,10 +86,10 @@ export interface PostgresStoreOptions {
   answerTimeoutMs?: number;
   /** Retention of ended runs, which determines the length of the time partitions. Default: 7 days. */
   keeps?: RetentionLimits;
-  /** For tests: the migrations of another release. */
+  /** Migrations of another release, for tests. */
   migrations?: readonly Migration[];
   functions?: FunctionTexts;
-  /** For tests: unused space from which an index is rebuilt. */
+  /** Unused space from which an index is rebuilt, for tests. */
   spareIndexBytes?: number;
 }
 

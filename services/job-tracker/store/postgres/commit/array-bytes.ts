@@ -2,7 +2,7 @@ import { numbersText } from './array-text.js';
 
 const headerBytes = 20;
 const elementBytes = 12;
-const bigint = 20;
+const bigintOid = 20;
 
 /**
  * Writes whole numbers in the binary form of a bigint[]: dimensions, whether there are nulls, element type, length,
@@ -14,7 +14,7 @@ export function numbersBytes(numbers: readonly number[]): Buffer | string {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   view.setInt32(0, 1);
   view.setInt32(4, 0);
-  view.setInt32(8, bigint);
+  view.setInt32(8, bigintOid);
   view.setInt32(12, numbers.length);
   view.setInt32(16, 1);
   // An index instead of an iterator, which would create an object for each number.

@@ -9,7 +9,7 @@ export class ArrayText {
   }
 
   add(item: string): void {
-    this.#items.push(special.test(item) ? item.replaceAll('\\', '\\\\').replaceAll('"', '\\"') : item);
+    this.#items.push(escapedCharacters.test(item) ? item.replaceAll('\\', '\\\\').replaceAll('"', '\\"') : item);
   }
 
   text(): string {
@@ -17,7 +17,7 @@ export class ArrayText {
   }
 }
 
-const special = /["\\]/;
+const escapedCharacters = /["\\]/;
 
 /** An array of numbers in the form of the server. */
 export function numbersText(numbers: readonly number[]): string {

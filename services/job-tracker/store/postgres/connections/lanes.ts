@@ -17,7 +17,7 @@ export interface LanesOptions {
 /** Maximum time of a read. Its caller does not wait longer. */
 const readTimeoutMs = 8_000;
 /** Number of simultaneous status reads. */
-const readers = 3;
+const readerCount = 3;
 /**
  * Part of the deadline after which the server gives up a statement. As it does so before the client, the client learns
  * that nothing is stored.
@@ -47,7 +47,7 @@ export class Lanes {
     };
     this.commits = lane('commit', true);
     this.background = lane('low', true);
-    this.#reads = Array.from({ length: readers }, () => lane('read', false, readTimeoutMs));
+    this.#reads = Array.from({ length: readerCount }, () => lane('read', false, readTimeoutMs));
   }
 
   get server(): string {

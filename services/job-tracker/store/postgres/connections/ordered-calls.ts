@@ -23,7 +23,7 @@ export type CallKind = 'commit' | 'read' | 'readAhead' | 'alone';
  * The kinds of running calls behind which a call is sent without waiting. A read waits for commits, because a commit
  * that is split would be stored after it.
  */
-const follows: Record<CallKind, readonly CallKind[]> = {
+const pipelinedBehind: Record<CallKind, readonly CallKind[]> = {
   commit: ['commit', 'read', 'readAhead'],
   read: ['read', 'readAhead'],
   readAhead: ['commit', 'read', 'readAhead'],
@@ -82,7 +82,7 @@ export class OrderedCalls {
   }
 
   #mayBegin({ kind }: Call): boolean {
-    for (const running of this.#running) if (!follows[kind].includes(running.kind)) return false;
+    for (const running of this.#running) if (!pipelinedBehind[kind].includes(running.kind)) return false;
     return true;
   }
 

@@ -23,10 +23,10 @@ const findIn = (name: string): string =>
 /**
  * Name of the default partitions, for runs that outlive their time partition and for ids outside all time partitions.
  */
-const others = 'other';
+const defaultPartition = 'other';
 const minId = '00000000-0000-0000-0000-000000000000';
 
-/** Ended rows no longer change, so the tables can be cleaned one after the other. */
+/** Deletes ended runs. Their rows no longer change, so the tables can be cleaned one after the other. */
 export const deleteSql = `WITH feedback AS (DELETE FROM lts.feedback WHERE id = ANY ($1::uuid[])), log AS (DELETE FROM lts.log WHERE id = ANY ($1::uuid[])),
     attempt AS (DELETE FROM lts.attempt WHERE id = ANY ($1::uuid[])), instance AS (DELETE FROM lts.instance WHERE id = ANY ($1::uuid[])),
     ended AS (DELETE FROM lts.ended WHERE id = ANY ($1::uuid[]) RETURNING 1)
@@ -67,7 +67,7 @@ export class Purge {
     await this.#partitionMaker.ahead();
     const dropped = await this.#dropTimePartitions(before);
     let deleted = dropped;
-    for (const name of [others, ...this.#kept.keys()])
+    for (const name of [defaultPartition, ...this.#kept.keys()])
       if (deleted < limit) deleted += await this.#deleteRows(name, before, limit - deleted);
     if (dropped > 0 || (deleted > 0 && deleted < limit)) await this.#forgetWorkers(before);
     return deleted;

@@ -32,10 +32,10 @@ export async function renewTimePartition(
   const last = async (): Promise<number | null> =>
     (await run<{ last: number | null }>(`SELECT max(seq) AS last FROM lts.instance_${name}`))[0]?.last ?? null;
   try {
-    const [counts] = await run<{ ended: number; all: number; stay: number }>(
-      `SELECT (SELECT count(*) FROM lts.ended_${name}) AS ended, (SELECT count(*) FROM lts.instance_${name}) AS all, (SELECT count(*) FROM ${stayIn(partition, before)}) AS stay`,
+    const [counts] = await run<{ ended: number; all: number; staying: number }>(
+      `SELECT (SELECT count(*) FROM lts.ended_${name}) AS ended, (SELECT count(*) FROM lts.instance_${name}) AS all, (SELECT count(*) FROM ${stayIn(partition, before)}) AS staying`,
     );
-    const { ended = 0, all = 0, stay: staying = 0 } = counts ?? {};
+    const { ended = 0, all = 0, staying = 0 } = counts ?? {};
     if (2 * ended < all) return 'alive';
     if (staying > maxMovedRuns) return before === undefined ? 'alive' : 'busy';
     await run('BEGIN');

@@ -10,7 +10,7 @@ const minuteMs = 60_000;
 export const dayMs = 86_400_000;
 
 /** Possible lengths of time partitions: whole minutes that divide a day. */
-const lengths = [dayMs, 6 * 60 * minuteMs, 60 * minuteMs, 10 * minuteMs, minuteMs];
+const partitionLengths = [dayMs, 6 * 60 * minuteMs, 60 * minuteMs, 10 * minuteMs, minuteMs];
 /** Minimum number of time partitions within the retention, where possible. Many more would make every commit slower. */
 const minPartitions = 4;
 /** Maximum number of time partitions within the retention, and within a limit by size at the greatest pace. */
@@ -49,11 +49,12 @@ export interface RetentionLimits {
  * small part of the limit at the greatest pace so far, even while there is little to do.
  */
 export function partitionMs({ retentionMs, maxBytes }: RetentionLimits, bytesPerMs = Infinity): number {
-  const wanted = lengths.filter((length) => length * minPartitions <= retentionMs);
+  const wanted = partitionLengths.filter((length) => length * minPartitions <= retentionMs);
   if (maxBytes === undefined) return wanted[0] ?? minuteMs;
   const short = wanted.findLast((length) => length * maxPartitions >= retentionMs) ?? minuteMs;
   return (
-    lengths.find((length) => length <= short && length * bytesPerMs <= maxBytes / minPartitionsInLimit) ?? minuteMs
+    partitionLengths.find((length) => length <= short && length * bytesPerMs <= maxBytes / minPartitionsInLimit) ??
+    minuteMs
   );
 }
 
@@ -121,7 +122,7 @@ export async function dropTimePartition(
     await connection.query(`BEGIN; SET LOCAL lock_timeout = '${lockTimeout}'`, undefined);
     const isDropped = await drop(connection, partition, seen);
     await connection.query(isDropped ? 'COMMIT' : 'ROLLBACK', undefined);
-    return isDropped ? seen.ended - seen.stay : 'busy';
+    return isDropped ? seen.ended - seen.keptCount : 'busy';
   } catch (error) {
     if (connection.isLost || !isTransient(error)) throw error;
     await connection.query('ROLLBACK', undefined);
@@ -136,7 +137,7 @@ interface Seen {
   alive: number;
   ended: number;
   /** Number of ended instances that must be kept. */
-  stay: number;
+  keptCount: number;
   /** The last arrival of the time partition. While it is the same, nothing was added. */
   last: number | null;
 }
@@ -152,13 +153,13 @@ async function inspect(connection: Session, partition: TimePartition, before: nu
   // Live instances are read first, so that one that ends in between is found among the ended ones.
   const inPartition = 'id >= lts.least_id($1) AND id < lts.least_id($2)';
   const alive = await ids(`SELECT id FROM lts.live WHERE ${inPartition}`, [from, to]);
-  const stay = await ids(`SELECT id FROM ${stayIn(partition, before)}`, []);
+  const keptIds = await ids(`SELECT id FROM ${stayIn(partition, before)}`, []);
   const run: RunStatement = (text, values) => connection.query(text, values);
   const parts = await partsOf(run, partition, before, maxMovedRuns);
   return {
-    wanted: [...new Set([...alive, ...stay, ...parts])],
+    wanted: [...new Set([...alive, ...keptIds, ...parts])],
     alive: new Set([...alive, ...parts]).size,
-    stay: new Set([...stay, ...parts]).size,
+    keptCount: new Set([...keptIds, ...parts]).size,
     ...(counts[0] ?? { last: null, ended: 0 }),
   };
 }

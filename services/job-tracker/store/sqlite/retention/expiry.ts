@@ -27,7 +27,7 @@ export class Expiry {
     this.#cutoff = undefined;
   }
 
-  /** Call this at the start of the transaction that applies the transitions, before it reads the counters. */
+  /** Deletes old runs for a large commit. Call this at the start of its transaction, before it reads the counters. */
   makeRoom(db: Database, transitions: readonly Transition[]): void {
     const cutoff = this.#cutoff;
     if (cutoff === undefined) return;

@@ -25,7 +25,7 @@ const start: OutlivedRun = { endedAt: -1, seq: 0 };
  */
 export class Shrinking {
   readonly #writer: Writer;
-  /** Where the search through outlived runs continues. */
+  /** Position at which the search through outlived runs continues. */
   #after: OutlivedRun = start;
 
   constructor(writer: Writer) {

@@ -40,7 +40,7 @@ export interface Found {
 }
 
 interface Place {
-  /** Only earlier arrivals are searched. */
+  /** Arrival before which the search begins. */
   before: number;
   /** Number of runs that is enough. */
   want: number;

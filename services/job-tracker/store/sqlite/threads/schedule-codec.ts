@@ -7,7 +7,7 @@ import type { BatchPacker, BatchReader } from './batch-codec.js';
 /** Transitions of schedules on their way to the writer's thread. */
 type OfSchedule = Enroll | Fire | Alter | EndRuns | Release;
 
-const enders = ['suspend', 'delete', 'cancel'] as const satisfies EndRuns['by'][];
+const endCauses = ['suspend', 'delete', 'cancel'] as const satisfies EndRuns['by'][];
 const changes = ['suspend', 'resume', 'next', 'delete'] as const satisfies Alter['change'][];
 
 export function packSchedule(packer: BatchPacker, t: OfSchedule): void {
@@ -50,7 +50,7 @@ export function packSchedule(packer: BatchPacker, t: OfSchedule): void {
       break;
     case 'endRuns':
       packer.texts(t.taskId);
-      packer.numbers.push(packer.name(t.nodeGroup), enders.indexOf(t.by), t.max, t.at);
+      packer.numbers.push(packer.name(t.nodeGroup), endCauses.indexOf(t.by), t.max, t.at);
       break;
     case 'release':
       packer.numbers.push(packer.name(t.nodeGroup), t.seq, t.at);
@@ -89,7 +89,7 @@ export function unpackSchedule(reader: BatchReader, kind: OfSchedule['kind'], pa
         partition,
         taskId: reader.text(),
         nodeGroup: reader.name(),
-        by: enders[reader.number()] as EndRuns['by'],
+        by: endCauses[reader.number()] as EndRuns['by'],
         max: reader.number(),
         at: reader.number(),
       };
