@@ -1,7 +1,7 @@
 // System parts: none.
-import { parse } from 'csv-parse/sync';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { JobFilter } from '../../services/job-client/index.js';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { storesFor } from '../kit/sized.js';
 import { group, Suite } from './suite.js';
@@ -11,11 +11,10 @@ describe.each(storesFor('sqlite'))('titles and descriptions on %s', (store) => {
   beforeAll(() => suite.start(store));
   afterAll(() => suite.stop());
 
-  /** Returns the task id and title of each run that the command lists. */
-  async function listed(...options: string[]): Promise<string[]> {
-    const printed = await suite.lts('job', 'list', '--group', group, '-o', 'csv', ...options);
-    const rows = parse<Record<string, string>>(printed, { columns: true });
-    return rows.map((row) => `${row['task id']}: ${row.title}`).toSorted();
+  /** Returns the task id and title of each listed run. */
+  async function listed(filter: JobFilter = {}): Promise<string[]> {
+    const { instances } = await suite.client.list({ node_group: group, ...filter });
+    return instances.map(({ job }) => `${job?.task_id}: ${job?.title}`).toSorted();
   }
   const schedule = (verb: string, ...options: string[]): Promise<string> =>
     suite.lts('schedule', verb, '--group', group, ...options);
@@ -25,23 +24,23 @@ describe.each(storesFor('sqlite'))('titles and descriptions on %s', (store) => {
     const payload = Buffer.alloc(100_000);
     await suite.run('bill', { type: 'work', payload, title: '每月账单 Straße', description: 'Owner:\nJosé' });
     expect(await listed()).toEqual(['bill: 每月账单 Straße', 'plain: ']);
-    for (const text of ['账单', 'STRASSE', 'josé'])
-      expect(await listed('--text', text)).toEqual(['bill: 每月账单 Straße']);
+    for (const text of ['账单', 'STRASSE', 'josé']) expect(await listed({ text })).toEqual(['bill: 每月账单 Straße']);
+    expect(await suite.lts('job', 'list')).toMatch(/ bill .*每月账单 Straße$/m);
     expect(await suite.lts('job', 'get', '--task-id', 'bill', '--group', group)).toMatch(/title +每月账单 Straße\n/);
   });
 
   it('stay with a retry, belong to single steps, and are not copied to shards', async () => {
     suite.witness.on('again', (visit) => visit.fail());
     await suite.retryFailed(await suite.run('again', { type: 'work', title: 'Zweiter Versuch' }));
-    expect(await listed('--text', 'versuch')).toEqual(['again: Zweiter Versuch', 'again: Zweiter Versuch']);
+    expect(await listed({ text: 'versuch' })).toEqual(['again: Zweiter Versuch', 'again: Zweiter Versuch']);
     const steps = [
       { name: 'load', job: { type: 'work', title: 'Загрузка' } },
       { name: 'other', job: { type: 'work' } },
     ];
     const flow = await suite.run('flow', { title: 'Ночной отчёт', workflow: { steps } });
-    expect(await listed('--parent', flow.instance_id)).toEqual(['load: Загрузка', 'other: ']);
+    expect(await listed({ parent: flow.instance_id })).toEqual(['load: Загрузка', 'other: ']);
     await suite.run('cut', { type: 'work', title: 'In pieces', sharding: { count: 2 } });
-    expect(await listed('--parts', '--text', 'pieces')).toEqual(['cut: In pieces']);
+    expect(await listed({ with_parts: true, text: 'pieces' })).toEqual(['cut: In pieces']);
   });
 
   it('follow a schedule through update, trigger, export and apply', async () => {
@@ -49,7 +48,7 @@ describe.each(storesFor('sqlite'))('titles and descriptions on %s', (store) => {
     await schedule('update', '--task-id', 'nightly', '--title', 'تقرير ليلي', '--description', 'a: b\n# c');
     expect(await schedule('list', '--text', 'ليلي')).toMatch(/^nightly .*تقرير ليلي$/m);
     await schedule('trigger', '--task-id', 'nightly');
-    expect(await listed('--text', '# c')).toEqual(['nightly: تقرير ليلي']);
+    expect(await listed({ text: '# c' })).toEqual(['nightly: تقرير ليلي']);
 
     const file = join(suite.folder, 'jobs.yaml');
     writeFileSync(file, await suite.lts('export', '--group', group));

@@ -8,8 +8,9 @@ export interface Rows {
 
 /**
  * A column of a list: its heading and its cell for an item. A rare column is omitted if it is empty on the first page.
+ * `rareText` is the same, and never in CSV, whose released columns programs rely on.
  */
-export type Column<T> = readonly [heading: string, cell: (item: T) => string | number, rare?: 'rare'];
+export type Column<T> = readonly [heading: string, cell: (item: T) => string | number, rare?: 'rare' | 'rareText'];
 
 /** Formats a table without borders. */
 export function formatRows({ head, rows }: Rows): string {

@@ -13,7 +13,7 @@ export class List<T> {
 
   constructor(form: OutputForm, columns: readonly Column<T>[], toData: (item: T) => unknown) {
     this.#form = form;
-    this.#columns = columns;
+    this.#columns = columns.filter(([, , rare]) => form !== 'csv' || rare !== 'rareText');
     this.#toData = toData;
   }
 

@@ -26,7 +26,7 @@ const columns: readonly Column<Instance__Output>[] = [
   ['scheduled', ({ scheduled_time: at }) => formatTime(at), 'rare'],
   ['created', ({ created_at: at }) => formatTime(at)],
   ['message', ({ message }) => shortened(message)],
-  ['title', ({ job }) => job?.title ?? '', 'rare'],
+  ['title', ({ job }) => job?.title ?? '', 'rareText'],
 ];
 
 /** lts job list: lists runs, newest first. */

@@ -19,7 +19,7 @@ const columns: readonly Column<Schedule__Output>[] = [
   ['next', ({ next_fire_time: at }) => formatTime(at)],
   ['last', ({ last_fire_time: at }) => formatTime(at)],
   ['runs', ({ fire_count: count }) => count],
-  ['title', ({ job }) => job?.title ?? '', 'rare'],
+  ['title', ({ job }) => job?.title ?? '', 'rareText'],
 ];
 
 /** lts schedule list: lists schedules, sorted by group and task. */
