@@ -16,7 +16,7 @@ const timeoutMs = 240_000;
 /** Copies everything that the tests need. */
 function copy(): string {
   const folder = mkdtempSync(join(tmpdir(), 'lts-mutations-'));
-  for (const part of ['dist', 'services', 'shared', 'test', 'proto', 'deploy', 'package.json'])
+  for (const part of ['dist', 'services', 'shared', 'test', 'proto', 'deploy', 'docs', 'package.json'])
     cpSync(join(packageRoot, part), join(folder, part), { recursive: true });
   symlinkSync(join(packageRoot, 'node_modules'), join(folder, 'node_modules'));
   return folder;

@@ -92,11 +92,11 @@ export const mutants: readonly Mutant[] = [
     proof: onSqlite('applies a fire once'),
   },
   {
-    guard: 'a run of a suspended schedule is not tried again (SQLite)',
+    guard: 'a run of a deleted schedule is not tried again (SQLite)',
     file: `${sqlite}/end-runs.js`,
     from: 'w.schedules.markLast.run(run.seq);',
     to: 'undefined;',
-    proof: onSqlite('retries no run of a suspended schedule'),
+    proof: onSqlite('deletes a schedule with its waiting runs'),
   },
   {
     guard: 'a held run is released, never promoted (SQLite)',
@@ -236,7 +236,7 @@ export const mutants: readonly Mutant[] = [
     file: 'shared/workflow/plan-steps.ts',
     from: "if (verdicts.includes('OPEN')) return 'WAITING';",
     to: '',
-    proof: unit('shared/workflow/plan-steps.test.ts', 'runs the same steps of random graphs'),
+    proof: unit('shared/workflow/workflow-rules.test.ts', 'begin no step without'),
   },
   ...borderMutants,
   {
