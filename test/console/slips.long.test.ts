@@ -104,7 +104,7 @@ it('asks before it submits a job for a time that has passed', async () => {
 
 it('asks before it saves broken JSON, and saves a payload as it was typed', async () => {
   await open('schedules/reports/sales-report/edit');
-  const payload = page.locator('textarea').first();
+  const payload = page.locator('[name=payload]');
   await payload.fill('{"price":10.0,}');
   // Escape would miss a dialog that is in the page before it is open.
   await page.evaluate(`new MutationObserver(() => (window.wasOpen ??= document.querySelector('dialog')?.open))

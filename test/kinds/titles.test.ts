@@ -26,7 +26,9 @@ describe.each(storesFor('sqlite'))('titles and descriptions on %s', (store) => {
     expect(await listed()).toEqual(['bill: 每月账单 Straße', 'plain: ']);
     for (const text of ['账单', 'STRASSE', 'josé']) expect(await listed({ text })).toEqual(['bill: 每月账单 Straße']);
     expect(await suite.lts('job', 'list')).toMatch(/ bill .*每月账单 Straße$/m);
-    expect(await suite.lts('job', 'get', '--task-id', 'bill', '--group', group)).toMatch(/title +每月账单 Straße\n/);
+    expect(await suite.lts('job', 'get', '--task-id', 'bill', '--group', group)).toMatch(
+      /title +每月账单 Straße\ndescription +Owner: José\n/,
+    );
   });
 
   it('stay with a retry, belong to single steps, and are not copied to shards', async () => {

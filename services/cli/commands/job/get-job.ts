@@ -39,7 +39,7 @@ function describe(instance: Instance__Output): string {
     ['instance id', instance.instance_id],
     ['task id', job?.task_id ?? ''],
     ['title', job?.title ?? ''],
-    ['description', job?.description ?? ''],
+    ['description', job?.description.replaceAll(/[\s\p{Cc}]+/gu, ' ') ?? ''],
     ['part of run', instance.parent],
     ['runs again what failed in', job?.repeats ?? ''],
     ['group', job?.node_group ?? ''],

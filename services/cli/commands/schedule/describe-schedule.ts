@@ -16,7 +16,7 @@ export function describeSchedule(schedule: Schedule__Output): string {
   return formatRecord([
     ['task id', job?.task_id ?? ''],
     ['title', job?.title ?? ''],
-    ['description', job?.description ?? ''],
+    ['description', job?.description.replaceAll(/[\s\p{Cc}]+/gu, ' ') ?? ''],
     ['group', job?.node_group ?? ''],
     ['type', job?.type ?? ''],
     ['does', job === null ? '' : describeWork(job)],

@@ -24,7 +24,11 @@ export function groupsOf(all: readonly WithJob[]): string[] {
 
 /** Shows the title of a job after its task id, in a row of a list. */
 export function Title({ job }: { job: Job | undefined }): JSX.Element | null {
-  return job?.title ? <span class="title name">{job.title}</span> : null;
+  return job?.title ? (
+    <span class="title name" title={job.title}>
+      {job.title}
+    </span>
+  ) : null;
 }
 
 /** Shows the title and the description of a job below the heading of its page. */

@@ -42,7 +42,13 @@ export function PayloadField({ value, onChange }: { value: string; onChange: (te
   return (
     <label class="wide">
       <span>{t.payload}</span>
-      <textarea rows={5} spellcheck={false} value={value} onInput={(event) => onChange(event.currentTarget.value)} />
+      <textarea
+        name="payload"
+        rows={5}
+        spellcheck={false}
+        value={value}
+        onInput={(event) => onChange(event.currentTarget.value)}
+      />
       <small class={problem === undefined ? '' : 'warn'}>
         {problem === undefined ? (looksLikeJson(value) ? t.validJson : t.anyText) : t.invalidJson(problem)}
       </small>

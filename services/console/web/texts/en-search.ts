@@ -4,8 +4,8 @@ import { counted } from './en-counted.js';
 export const enSearch = {
   search: {
     contains: 'Contains',
-    inRuns: 'in task, title, type or message',
-    inSchedules: 'in task, title, type or group',
+    inRuns: 'task, title or message',
+    inSchedules: 'task, title or group',
     inPayloads: 'Also in payloads',
     runsWith: 'runs that contain this',
     schedulesWith: 'schedules that contain this',
