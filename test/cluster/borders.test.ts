@@ -205,6 +205,15 @@ describe.each(nodes)('at the %s', (node) => {
     expect((await scene.admin('ScheduleService/GetSchedule', name)).schedule?.state).toBe('SCHEDULE_STATE_ACTIVE');
   });
 
+  it('lets no update change a schedule that has a step in another group', async () => {
+    const [task_id] = (await scene.linkedThings(`update-${node}`)).tasks;
+    const [address, token] = [scene.addresses[node], await scene.token(`operate:${own}`)];
+    const update = { node_group: own, task_id, job: { ext_params: { day: 'chosen' } } };
+    expect(await answerText(address, token, 'ScheduleService/UpdateSchedule', update)).toContain(
+      `needs the role operate:${linked}`,
+    );
+  });
+
   it('lets no cancel release a held workflow that has a step in another group', async () => {
     const [, id = ''] = (await scene.linkedThings(`hold-${node}`)).runs;
     await scene.admin('JobService/ChangeWorkflow', {

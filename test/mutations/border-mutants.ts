@@ -61,7 +61,13 @@ const rows: readonly (readonly [string, string, string, string, string])[] = [
     'return true ?',
     methods('operate'),
   ],
-  ['the job after an update', `${manage}/schedule-edits.js`, 'checkStart?.(job);', '', fields('operate')],
+  [
+    'the job after an update',
+    `${manage}/schedule-edits.js`,
+    'checkStart?.(job);',
+    '',
+    'at the gateway lets no update change',
+  ],
   ['the job of a trigger', `${manage}/schedule-control.js`, 'await this.#requireStart(order);', '', methods('operate')],
   [
     'the job of a resumed schedule',

@@ -25,8 +25,6 @@ export const listSchedulesOptions = {
 
 /** Maps the names that `lts schedule update --clear` accepts to job fields. */
 export const clearable = {
-  title: 'title',
-  description: 'description',
   type: 'type',
   payload: 'payload',
   'content-type': 'content_type',
@@ -63,6 +61,8 @@ export const clearable = {
   header: 'web_call.headers',
   'expect-status': 'web_call.expected_status',
   'expect-text': 'web_call.expected_text',
+  title: 'title',
+  description: 'description',
 } as const;
 
 const {
