@@ -9,7 +9,7 @@ import type { WithStatus } from '../store/status-store.js';
 import { chosenGroups } from './chosen-groups.js';
 import { fromPageToken, toListedSchedule, toPageToken } from './schedule-views.js';
 import { TextSearch } from './text-search.js';
-import { schedulesWithTexts } from './titles.js';
+import { type JobTexts, schedulesWithTexts } from './titles.js';
 import { listed, withJobs } from './with-jobs.js';
 
 type Store = WithStatus<'listSchedules' | 'listNextSchedules' | 'findSchedule'>;
@@ -48,14 +48,18 @@ export async function listSchedules(
     : byName(store, groups, state);
   const chosen = new GroupSet((groups || '*').split(','));
   const wanted = new TextSearch(request.text);
+  // Whole jobs contain their texts, so only a search needs these before.
+  const needsTexts = request.text !== '' || !request.with_jobs;
   const found: ScheduleRow[] = [];
   let token = request.page_token;
   for (let pages = 0; pages < maxPages && found.length < limit; pages++) {
     const size = pages === 0 ? limit : maxRows;
     const rows = await order.read(token, size);
     const ofGroups = rows.filter((row) => chosen.has(row.nodeGroup));
-    const read = await schedulesWithTexts(store, ofGroups);
-    found.push(...read.filter((row) => wanted.isIn(row.taskId, row.type, row.nodeGroup, row.title, row.description)));
+    const read: (ScheduleRow & Partial<JobTexts>)[] = needsTexts ? await schedulesWithTexts(store, ofGroups) : ofGroups;
+    found.push(
+      ...read.filter((row) => wanted.isIn(row.taskId, row.type, row.nodeGroup, row.title ?? '', row.description ?? '')),
+    );
     const isCut = read.length < ofGroups.length;
     const last = isCut ? read.at(-1) : rows[size - 1];
     token = last === undefined ? '' : order.tokenOf(last);
