@@ -21,7 +21,7 @@ it.each<[string, Job]>([
     reason: 'OLDER_TRACKER',
     message: expect.stringMatching(new RegExp(`^${field} needs .* update tracker`)),
   });
-  await expect(requireTrackersFor(job, clusterWith('0.19.0'))).resolves.toBeUndefined();
+  await expect(requireTrackersFor(job, clusterWith('0.20.0'))).resolves.toBeUndefined();
 });
 
 it('lets a job with the fields of 0.14.1 through', async () => {

@@ -61,7 +61,7 @@ function hideUrl(text: string): string {
 export const channel: CatalogKind<Channel__Output> = {
   list: 'channels',
   plural: 'channels',
-  since: '0.19.0',
+  since: '0.20.0',
   maxEntries: 200,
   read: ['read'],
   write: ['administer'],

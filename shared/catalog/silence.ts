@@ -7,7 +7,7 @@ import type { CatalogKind } from './kind.js';
 export const silence: CatalogKind<Silence__Output> = {
   list: 'silences',
   plural: 'silences',
-  since: '0.19.0',
+  since: '0.20.0',
   maxEntries: 1_000,
   read: ['read'],
   write: ['operate'],

@@ -17,7 +17,7 @@ const versionedFields = jobFieldRows.filter(([, { since }]) => since !== undefin
 /** First release whose trackers keep the parts of a run that has not ended. */
 export const keepsPartsSince = '0.11.0';
 
-const nodeDialectSince = '0.19.0';
+const nodeDialectSince = '0.20.0';
 
 /** Oldest tracker version that supports all job fields and keeps parts. Older ones are in `ClusterView.older`. */
 export const minTrackerVersion = versionedFields.reduce<string>(
