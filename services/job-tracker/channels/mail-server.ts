@@ -9,18 +9,22 @@ export interface MailServer extends Destination {
   tls: 'implicit' | 'starttls' | 'none' | undefined;
   /** File of a private certificate authority. */
   ca: string | undefined;
+  /** The name with which the tracker greets the server. Undefined: that of its host. */
+  helo: string | undefined;
   auth: { user: string; pass: string } | undefined;
 }
 
 /** Reads an smtp: or smtps: address. Throws DeliveryFailed. */
 export function mailServerOf(url: URL): MailServer {
-  const { tls, ca, ...others } = Object.fromEntries(url.searchParams);
+  const { tls, ca, helo, ...others } = Object.fromEntries(url.searchParams);
   const isImplicit = url.protocol === 'smtps:';
   const isKnown = tls === undefined || (!isImplicit && (tls === 'starttls' || (tls === 'none' && ca === undefined)));
   if (!isKnown || Object.keys(others).length > 0)
     throw new DeliveryFailed('url has parameters that a mail channel does not know, or that contradict each other', {
-      remedy: 'give ca=FILE, or with smtp:// also tls=starttls or tls=none',
+      remedy: 'give ca=FILE or helo=NAME, or with smtp:// also tls=starttls or tls=none',
     });
+  if (helo !== undefined && !/^[a-z\d][a-z\d.-]{0,252}$/i.test(helo))
+    throw new DeliveryFailed('helo in url is no host name', { remedy: 'give one such as lts.example.com' });
   const [user, pass] = [percentDecoded(url.username), percentDecoded(url.password)];
   if ((user === '') !== (pass === ''))
     throw new DeliveryFailed('url has only one of user and password', { remedy: 'give both, or none for a relay' });
@@ -32,6 +36,7 @@ export function mailServerOf(url: URL): MailServer {
     port: Number(url.port) || (isImplicit ? 465 : auth === undefined ? 25 : 587),
     tls: isImplicit ? 'implicit' : (tls ?? (ca === undefined && auth === undefined ? undefined : 'starttls')),
     ca,
+    helo,
     auth,
   };
 }

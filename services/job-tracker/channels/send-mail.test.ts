@@ -113,6 +113,15 @@ describe('a mail channel', () => {
     await expect(sendTo(server.url)).rejects.toThrow(/451 not now; the server is busy/);
   });
 
+  it('greets with the name in the address, and points to it if the server refuses the default', async () => {
+    const server = await serverWith({ helo: 'lts.example.com' });
+    await expect(sendTo(server.url)).rejects.toThrow(/554 .*Helo command rejected; add \?helo=NAME/);
+    for (const name of ['', 'a%0D%0AQUIT', 'a'.repeat(254)])
+      await expect(sendTo(`${server.url}&helo=${name}`)).rejects.toThrow('helo in url is no host name');
+    await sendTo(`${server.url}&helo=lts.example.com`);
+    expect(server.mails).toHaveLength(1);
+  });
+
   it('reaches the other recipients if one is refused', async () => {
     const [server, warn] = [await serverWith(), vi.fn<() => void>()];
     const channel = sampleChannel('mail', server.url, {

@@ -29,6 +29,7 @@ export async function sendMail(mail: Mail, delivery: Delivery): Promise<string[]
     requireTLS: tls === 'starttls',
     ignoreTLS: tls === 'none',
     tls: secureContext === undefined ? {} : { secureContext },
+    ...(server.helo !== undefined && { name: server.helo }),
     ...(server.auth && { auth: server.auth }),
     // The try has its own limit. These end nodemailer's timers soon after it.
     connectionTimeout: 2 * deliveryTimeoutMs,
@@ -61,10 +62,15 @@ const isOnThisHost = ({ addresses, proxy }: Route): boolean => proxy === undefin
 interface SmtpError extends Error {
   code?: string;
   command?: string;
+  response?: string;
   responseCode?: number;
 }
 
-function remedyOf({ code, command, responseCode = 0, message }: SmtpError, { tls, auth }: MailServer): string {
+function remedyOf(error: SmtpError, { tls, auth }: MailServer): string {
+  const { code, command, response = '', responseCode = 0, message } = error;
+  // Servers may refuse the greeting at any later command, and also with a code for temporary faults.
+  if (/\b(?:helo|ehlo)\b/i.test(response))
+    return 'add ?helo=NAME to url, with a full host name that the server accepts from the trackers';
   if (responseCode >= 400 && responseCode < 500) return 'the server is busy; if this lasts, check its log';
   if (code === 'EAUTH') return 'check the user and the password in url; many providers demand an app password';
   if (command === 'STARTTLS')

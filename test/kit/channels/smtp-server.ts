@@ -39,6 +39,8 @@ export interface SmtpServerOptions {
   tls?: 'starttls' | 'implicit' | 'none';
   /** Accepts mail without a login. */
   isRelay?: boolean;
+  /** The only name with which clients may greet. Default: any. */
+  helo?: string;
 }
 
 const refusal = (responseCode: number, text: string): Error => Object.assign(new Error(text), { responseCode });
@@ -47,6 +49,7 @@ const refusal = (responseCode: number, text: string): Error => Object.assign(new
 export async function startSmtpServer({
   tls = 'starttls',
   isRelay = false,
+  helo,
 }: SmtpServerOptions = {}): Promise<SmtpServerFixture> {
   const authority = await issueCertificate('mail authority');
   const { certificate, key } = await issueCertificate('mail', authority, ['127.0.0.1', 'localhost', 'mail.example']);
@@ -66,6 +69,8 @@ export async function startSmtpServer({
       if (username === smtpUser && password === smtpPassword) done(null, { user: username });
       else done(refusal(535, `${password} is not the password`));
     },
+    onMailFrom: (_address, { hostNameAppearsAs: name }, done) =>
+      done(helo === undefined || name === helo ? null : refusal(554, `<${name}>: Helo command rejected`)),
     onRcptTo: ({ address }, _session, done) =>
       done(address.startsWith('unknown') ? refusal(550, 'no such user') : null),
     onData(stream, { envelope: { mailFrom, rcptTo }, secure }, done) {
