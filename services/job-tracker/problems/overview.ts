@@ -42,7 +42,7 @@ export function overviewOf(catalog: Catalog, own: OwnView, now: number): Overvie
     .map(({ name, value }) => ({
       ...value,
       name,
-      isStale: now - value.at > staleAfterMs || !own.owners.includes(name),
+      isStale: now - value.at > staleAfterMs || (value.partitions.length > 0 && !own.owners.includes(name)),
     }));
   const known = new Set([
     ...own.partitions,

@@ -10,6 +10,7 @@ import type { Node } from '../../../shared/grpc/generated/lts/v1/Node.js';
 import { LogThrottle } from '../../../shared/log/log-throttle.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import { formatRanges } from '../../../shared/ranges.js';
+import { isGood } from '../../../shared/registry/registry.js';
 import { withDeadline } from '../../../shared/time/deadline.js';
 import type { Worker } from '../dispatch/worker.js';
 import type { OwnedPartition } from '../queue/owned-groups.js';
@@ -154,14 +155,17 @@ export class ProblemWatch {
         ? this.#silentFindings()
         : [{ kind: 'STORE_AWAY', cause: `tracker ${this.#nodeId}: ${fault}` } as const]),
       ...(read.warnings ?? (this.#own.filter(({ values }) => values['warning']) as Finding[])),
-      ...mapFindings(this.#deps),
+      ...mapFindings(this.#deps, this.#nodeId),
       ...this.#delays.findings(this.#nodeId),
     ];
     this.#own = continued(findings, before, clock.now());
-    if (read.fault !== undefined || partitions.length === 0) {
-      if (partitions.length === 0) this.#errors.clear();
-      return this.#onRound();
+    if (partitions.length === 0) {
+      this.#errors.clear();
+      // A tracker that stands by, is drained or has lost the registry writes only to begin, keep or end its problems.
+      if (read.fault === undefined && before.length + findings.length > 0)
+        void this.#step('report', () => this.#report());
     }
+    if (read.fault !== undefined || partitions.length === 0) return this.#onRound();
     const ends = this.#step('ends', () => this.#ends.round(startedAt, partitions));
     const conditions = this.#step('conditions', async () => {
       const done = await this.#partitions.round(partitions).catch((error: unknown) => {
@@ -190,9 +194,11 @@ export class ProblemWatch {
   }
 
   #silentFindings(): Finding[] {
-    const { view, clock } = this.#deps;
+    const { view, registry, clock } = this.#deps;
     const now = clock.monotonic();
-    const owned = this.overview().unknown.filter((partition) => view.assignment?.owners[partition]);
+    // Others have taken over from such a tracker, so its map names former owners.
+    const isCutOff = !isGood(registry.state) && this.#open.length === 0;
+    const owned = isCutOff ? [] : this.overview().unknown.filter((partition) => view.assignment?.owners[partition]);
     this.#unknownSince = new Map(owned.map((partition) => [partition, this.#unknownSince.get(partition) ?? now]));
     const silent = [...this.#unknownSince].filter(([, since]) => now - since >= silentAfterMs).map(([each]) => each);
     const owners = new Set(silent.map((partition) => view.assignment?.owners[partition]));

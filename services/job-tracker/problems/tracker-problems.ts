@@ -15,8 +15,12 @@ export function warningFindings(warnings: readonly Warning[]): Finding[] {
 }
 
 /** Returns the problems of the registry and the map. */
-export function mapFindings({ view, registry, drain }: Pick<ClusterDeps, 'view' | 'registry' | 'drain'>): Finding[] {
-  if (!isGood(registry.state)) return [{ kind: 'REGISTRY_AWAY', cause: `the connection is ${registry.state}` }];
+export function mapFindings(
+  { view, registry, drain }: Pick<ClusterDeps, 'view' | 'registry' | 'drain'>,
+  ownId: string,
+): Finding[] {
+  if (!isGood(registry.state))
+    return [{ kind: 'REGISTRY_AWAY', cause: `the connection of tracker ${ownId} is ${registry.state}` }];
   const { owners = [], trackers = [] } = view.assignment ?? {};
   const unowned = owners.flatMap((nodeId, partition) => (nodeId === '' ? [partition] : []));
   const rules = tzdataDiffers(trackers.map(({ nodeId, incarnation }) => [nodeId, view.tzdata.get(incarnation) ?? '']));
