@@ -65,11 +65,12 @@ async function contentOf(store: QueueStore): Promise<unknown> {
       await store.status.listFeedback('clients', false, 100),
       await store.status.listFeedback('clients', true, 100),
     ],
+    channels: await store.catalog.listEntries('channel'),
     groups: loaded.flatMap(({ groups }) => groups).toSorted((a, b) => (a.nodeGroup < b.nodeGroup ? -1 : 1)),
   };
 }
 
-it('the copy has schedules, waiting jobs, owed results, limits and ended jobs', async () => {
+it('the copy has schedules, waiting jobs, owed results, limits, ended jobs and the catalog', async () => {
   const { dataDir, connect } = source();
   const open = await OpenStore.of(connect());
   const owing = { needFeedback: true, submitNodeGroup: 'clients' };
@@ -98,8 +99,10 @@ it('the copy has schedules, waiting jobs, owed results, limits and ended jobs', 
   await open.one(past);
   await open.one(alter('delete', { taskId: 'past' }));
   await open.one(limit({ backlog: 5_000, maxRunning: 3, startsPerSecond: 0.5 }));
+  const channel = { kind: 'channel', name: 'ops', revision: 1, body: '{"text":"告警"}', changedAt: t0 };
+  await open.store.catalog.putEntry(channel, null);
   const before = await contentOf(open.store);
-  expect(before).toMatchObject({ lastRuns: '[]' });
+  expect(before).toMatchObject({ lastRuns: '[]', channels: [channel] });
   const { storeId } = await open.store.open();
   const held = open.held[0]?.epoch ?? 0;
   await open.store.close();
