@@ -16,6 +16,7 @@ it.each<[string, Job]>([
   ['calendar', { calendar: { name: 'work' } }],
   ['data_period', { data_period: { unit: 'PERIOD_UNIT_DAY' } }],
   ['secrets', { secrets: ['TOKEN'] }],
+  ['placement.resources', { workflow: { steps: [{ name: 'a', job: { placement: { resources: { gpu: '1' } } } }] } }],
 ])('refuses %s only while a tracker would ignore it', async (field, job) => {
   await expect(requireTrackersFor(job, clusterWith('0.14.1'))).rejects.toMatchObject({
     reason: 'OLDER_TRACKER',

@@ -1,21 +1,20 @@
 import { LtsError } from '../../shared/errors/lts-error.js';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
 import type { Node__Output } from '../../shared/grpc/generated/lts/v1/Node.js';
-import { jobFieldRows } from '../../shared/job/job-fields.js';
-import { setFields } from '../../shared/job/job-tree.js';
+import { versionedFields } from '../../shared/job/job-tree.js';
 import { isOlder } from '../../shared/older-releases.js';
 import type { Target } from './target.js';
 
-/** Fields that a tracker of 0.14.1 accepts and ignores if it owns the group, so that the job does the wrong work. */
-const ignoredFields = jobFieldRows.filter(([, { since = '' }]) => isOlder('0.14.1', since));
+/** Last release whose trackers accept and ignore later fields if they own the group, so that the job does the wrong work. */
+const lastIgnoringRelease = '0.14.1';
 
 /** The nodes behind each target. One answer serves all jobs of a file. */
 const nodesByTarget = new WeakMap<Target, Promise<Node__Output[]>>();
 
 /** Throws OLDER_TRACKER if a tracker would ignore a field of the job. */
 export async function requireTrackersFor(job: Job, target: Target): Promise<void> {
-  for (const { name, row } of setFields(job, ignoredFields)) {
-    const { since = '' } = row;
+  for (const { name, since } of versionedFields(job)) {
+    if (!isOlder(lastIgnoringRelease, since)) continue;
     const nodes = nodesByTarget.get(target) ?? listNodes(target);
     nodesByTarget.set(target, nodes);
     const older = (await nodes).find(

@@ -7,6 +7,7 @@ import {
   requireCertificateSetting,
 } from '../../shared/access/access-setting.js';
 import { requireInsecure } from '../../shared/config/require-insecure.js';
+import { checkOffer } from '../../shared/job/resources-setting.js';
 import { defineSettings, type SettingsOf } from '../../shared/config/settings.js';
 import { consoleSettings } from '../console/config.js';
 import { jobClientSettings } from '../job-client/config.js';
@@ -96,6 +97,7 @@ export const standaloneSettings = defineSettings(
       description: 'Maximum number of tasks that this worker runs at the same time.',
     },
     tags: taskTrackerSettings.fields.tags,
+    resources: taskTrackerSettings.fields.resources,
     release: taskTrackerSettings.fields.release,
     allowPrograms: taskTrackerSettings.fields.allowPrograms,
     allowFolders: taskTrackerSettings.fields.allowFolders,
@@ -138,6 +140,7 @@ export const standaloneSettings = defineSettings(
     if (consoleListen !== 'none') requireInsecure(consoleListen, insecure, access);
   },
   checkStore,
+  checkOffer,
 );
 
 /** Parsed settings of the suite. */

@@ -1,5 +1,6 @@
 import { requireOwnRole } from '../../shared/access/own-role.js';
 import { formatAddress } from '../../shared/config/address.js';
+import { resourcesFromList } from '../../shared/job/resources-setting.js';
 import type { Logger } from '../../shared/log/logger.js';
 import { inNamespace } from '../../shared/namespace/names.js';
 import { allowedBy } from './built-in/allow-settings.js';
@@ -56,6 +57,7 @@ export async function startTaskTracker(config: WorkerConfig, { log }: { log: Log
     ...(config.secrets === undefined ? {} : { secrets: config.secrets }),
     workThreads: config.workThreads,
     tags: config.tags,
+    resources: resourcesFromList(config.resources, 'resources'),
     ...(config.release === undefined ? {} : { release: config.release }),
     dataDir: config.dataDir,
     failStoreBytes: config.failStoreSize,

@@ -1,6 +1,7 @@
 import { parseAddress } from '../../shared/config/address.js';
 import { unknownOptions } from '../../shared/config/unknown-options.js';
-import { LtsError } from '../../shared/errors/lts-error.js';
+import { LtsError, messageOf } from '../../shared/errors/lts-error.js';
+import { resourcesCheck } from '../../shared/job/resources.js';
 import { tracingProblems } from '../../shared/trace/open-telemetry.js';
 import { inNamespace, namespaceProblems } from '../../shared/namespace/names.js';
 import { maxTags } from './announced-tags.js';
@@ -22,6 +23,7 @@ type Defaulted =
 export type CheckedOptions = Required<Pick<TaskTrackerOptions, Defaulted | 'nodeGroup' | 'runners'>> & {
   namespace: string;
   allow: Allowed;
+  resources: Record<string, string>;
   connections: string | undefined;
   secrets: string | undefined;
   zookeeper: string | undefined;
@@ -52,6 +54,7 @@ export function checkOptions(options: TaskTrackerOptions): CheckedOptions {
     secrets: options.secrets,
     workThreads: options.workThreads ?? 64,
     tags: options.tags ?? [],
+    resources: {},
     release: options.release ?? '',
     dataDir: options.dataDir ?? './data',
     failStoreBytes: options.failStoreBytes ?? 64 * mebibyte,
@@ -83,6 +86,7 @@ export function checkOptions(options: TaskTrackerOptions): CheckedOptions {
   if (checked.runners === undefined || checked.runners === null)
     problems.push('runners: is missing; give functions by job type, or the path of a module that exports them');
   if (!isTags(checked.tags)) problems.push('tags: is not a list of at most 100 texts, each with 1 to 128 characters');
+  checked.resources = checkedResources(options.resources ?? {}, problems);
   if (typeof checked.release !== 'string' || checked.release.length > 128)
     problems.push('release: is not a text of at most 128 characters');
   checkNumber('workThreads', checked.workThreads, 1, 10_000, problems);
@@ -92,6 +96,15 @@ export function checkOptions(options: TaskTrackerOptions): CheckedOptions {
   checkNumber('deliverMs', checked.deliverMs, 0, 3_600_000, problems);
   if (problems.length > 0) throw new LtsError('CONFIG_INVALID', problems.join('\n'));
   return checked;
+}
+
+function checkedResources(resources: unknown, problems: string[]): Record<string, string> {
+  try {
+    return resourcesCheck(resources, 'resources');
+  } catch (error) {
+    problems.push(messageOf(error));
+    return {};
+  }
 }
 
 function isTags(tags: unknown): boolean {

@@ -2,6 +2,7 @@ import { accessSetting, checkZookeeper, zookeeperTlsSetting } from '../../shared
 import { address, bool, duration, int, list, name, path, size, text } from '../../shared/config/kinds.js';
 import { allowSettings } from './built-in/allow-settings.js';
 import { defineSettings, type SettingsOf } from '../../shared/config/settings.js';
+import { checkOffer, resourceList } from '../../shared/job/resources-setting.js';
 import { namespaceSetting } from '../../shared/namespace/setting.js';
 
 /** Settings of the TaskTracker. It serves no calls: it calls the trackers. */
@@ -41,6 +42,12 @@ export const taskTrackerSettings = defineSettings(
       schema: list(text({ max: 128, word: 'tag' })),
       default: [],
       description: 'Tags of the worker, such as gpu or zone=eu. Jobs can ask for them.',
+    },
+    resources: {
+      schema: resourceList,
+      default: [],
+      description:
+        'Amounts that the worker offers to jobs with --needs, such as cpu=8,memory=32GiB,gpu=1. At most 8 names.',
     },
     release: {
       schema: text({ max: 128, word: 'name' }),
@@ -86,6 +93,7 @@ export const taskTrackerSettings = defineSettings(
     },
   },
   checkZookeeper,
+  checkOffer,
 );
 
 /** Parsed settings of a worker. */
@@ -101,6 +109,7 @@ export const agentSettings = defineSettings(
     workThreads: { ...withoutRunners.workThreads, default: 16 },
   },
   checkZookeeper,
+  checkOffer,
 );
 
 /** Parsed settings of an agent. */

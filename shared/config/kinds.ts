@@ -29,7 +29,8 @@ export interface Range {
 }
 
 const mebibyte = 1024 * 1024;
-const sizeUnits = {
+/** Units of sizes, in bytes. */
+export const sizeUnits = {
   B: 1,
   KiB: 1024,
   MiB: mebibyte,

@@ -1,5 +1,6 @@
 import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.js';
 import { flag, message, oneOf, refuse, shortText, texts, whole } from './field-checks.js';
+import { resourcesCheck } from './resources.js';
 
 /** Orders that select exactly one node, for which a job can wait. */
 const singleNodeOrders = ['FIRST', 'LAST', 'TURN', 'HASH', 'LEAST_USED', 'LONGEST_UNUSED'];
@@ -13,6 +14,7 @@ export const placementCheck = message({
   not_nodes: texts(100),
   tags: texts(20),
   max_per_node: whole(0, 10_000, ''),
+  resources: resourcesCheck,
 });
 
 /** Refuses members that contradict each other or have no effect. */

@@ -39,6 +39,12 @@ export function whole(min: number, max: number, unit: string): FieldCheck {
 
 export const milliseconds = whole(0, maxDurationMs, ' (milliseconds)');
 
+export function fraction(value: unknown, field: string): unknown {
+  return typeof value === 'number' && value >= 0 && value <= 1
+    ? value
+    : refuse(field, value, 'give a number from 0 to 1');
+}
+
 export function flag(value: unknown, field: string): unknown {
   return typeof value === 'boolean' ? value : refuse(field, value, 'give true or false');
 }

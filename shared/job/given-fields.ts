@@ -1,7 +1,14 @@
 import { isEmptyValue } from '../grpc/empty-value.js';
 
 /** Fields of a job that are maps. Each of their entries counts, whatever its name and value. */
-export const mapFields: ReadonlySet<string> = new Set(['ext_params', 'inputs', 'environment', 'headers', 'metadata']);
+export const mapFields: ReadonlySet<string> = new Set([
+  'ext_params',
+  'inputs',
+  'environment',
+  'headers',
+  'metadata',
+  'resources',
+]);
 
 /** Fields that describe one submission of a job. They are no part of its definition. */
 export const submissionFields: readonly string[] = [

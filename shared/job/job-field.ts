@@ -58,6 +58,16 @@ export interface JobField<Value> {
    * it then demand the tag `lts.can:NAME`, which only workers that know the field have.
    */
   capability?: string;
+  /** Members of the value that came with a later release than the field, by name. */
+  laterMembers?: Readonly<Record<string, LaterMember>>;
+}
+
+/** A member of a field that only the JobTracker heeds. */
+export interface LaterMember {
+  /** First release whose JobTrackers know the member. */
+  since: string;
+  /** The capability of a worker that copies the member into shards or steps. An older one would drop it. */
+  capability: string;
 }
 
 /**

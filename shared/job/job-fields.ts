@@ -11,6 +11,7 @@ import { checkWork } from './check-work.js';
 import {
   delays,
   flag,
+  fraction,
   listOf,
   matching,
   message,
@@ -43,6 +44,7 @@ const retryPolicyMembers = message({
   delay: milliseconds,
   max_delay: milliseconds,
   delays,
+  jitter: fraction,
 });
 
 function retryPolicyCheck(value: unknown, field: string): unknown {
@@ -153,7 +155,13 @@ export const jobFields: JobFields = {
     since: '0.20.0',
     capability: 'period',
   },
-  placement: { ...attemptField, check: placementCheck, form: 'message', since: '0.7.0' },
+  placement: {
+    ...attemptField,
+    check: placementCheck,
+    form: 'message',
+    since: '0.7.0',
+    laterMembers: { resources: { since: '0.20.0', capability: 'resources' } },
+  },
   sharding: { ...contentField, check: shardingCheck, form: 'message', inShards: false, since: '0.7.0' },
   shard: { ...schedulerField, kind: 'content', check: shardCheck, form: 'message' },
   parent: {

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isEmptyValue } from '../grpc/empty-value.js';
 import { withJobs } from '../workflow/with-jobs.js';
-import type { AnyJob, JobField, JobFieldName } from './job-field.js';
+import type { AnyJob, JobField, JobFieldName, LaterMember } from './job-field.js';
 import { jobFieldRows } from './job-fields.js';
 
 /*
@@ -42,6 +42,8 @@ function isSet(value: unknown, { writer, names }: JobField<unknown>): boolean {
 
 const rowsWithNames: Rows = jobFieldRows.filter(([, { names }]) => names !== null);
 const rowsWithHide: Rows = jobFieldRows.filter(([, { hide }]) => hide !== null);
+const rowsWithSince: Rows = jobFieldRows.filter(([, { since }]) => since !== undefined);
+const rowsWithMembers: Rows = jobFieldRows.filter(([, { laterMembers }]) => laterMembers !== undefined);
 const rowsWithCapability: Rows = jobFieldRows.filter(([, { capability }]) => capability !== undefined);
 
 /** A group or run, and the field that names it. */
@@ -76,12 +78,38 @@ export function withoutInspected<T extends AnyJob>(job: T): T {
   };
 }
 
-const tagOf = ({ capability }: JobField<unknown>): string => `lts.can:${capability}`;
+/** The later members that are set in a job or in its steps, each with its path as name. */
+function setMembers(job: AnyJob): (LaterMember & { name: string })[] {
+  return setFields(job, rowsWithMembers).flatMap(({ name, row, value }) =>
+    Object.entries(row.laterMembers ?? {})
+      .filter(([member]) => !isEmptyValue((value as Record<string, unknown>)[member]))
+      .map(([member, later]) => ({ ...later, name: `${name}.${member}` })),
+  );
+}
+
+const laterMembers = rowsWithMembers.flatMap(([, row]) => Object.values(row.laterMembers ?? {}));
+
+/** The releases that have added fields or members. */
+export const fieldReleases: readonly string[] = [...rowsWithSince.map(([, row]) => row), ...laterMembers].map(
+  ({ since = '' }) => since,
+);
+
+/** The fields and members of a job that the first JobTrackers did not know, each with its release. */
+export function versionedFields(job: AnyJob): { name: string; since: string }[] {
+  const fields = setFields(job, rowsWithSince).map(({ name, row: { since = '' } }) => ({ name, since }));
+  return [...fields, ...setMembers(job)];
+}
+
+const tagOf = ({ capability }: { capability?: string }): string => `lts.can:${capability}`;
 
 /** The tags by which a worker of this release announces the fields that it knows. */
-export const capabilityTags: readonly string[] = [...new Set(rowsWithCapability.map(([, row]) => tagOf(row)))];
+export const capabilityTags: readonly string[] = [
+  ...new Set([...rowsWithCapability.map(([, row]) => row), ...laterMembers].map(tagOf)),
+];
 
 /** The tags among `capabilityTags` that the worker of a job must have. */
 export function demandedCapabilities(job: AnyJob): string[] {
-  return [...new Set(setFields(job, rowsWithCapability).map(({ row }) => tagOf(row)))];
+  const tags = setFields(job, rowsWithCapability).map(({ row }) => tagOf(row));
+  if (job.sharding || job.workflow) tags.push(...setMembers(job).map(tagOf));
+  return [...new Set(tags)];
 }

@@ -23,10 +23,14 @@ export interface NewRetryPolicy {
   max_delay?: number;
   /** LIST: the delay of each retry; the last one repeats. */
   delays?: number[];
+  /** Share by which each delay may be shortened, 0 to 1, so that retries are spread. Default 0. */
+  jitter?: number;
 }
 
 /** Rules for choosing the node that runs a job: see Placement in job.proto. */
-export interface NewPlacement extends Omit<Placement, 'order'> {
+export interface NewPlacement extends Omit<Placement, 'order' | 'resources'> {
+  /** Amounts that the job needs on its node, such as `{ gpu: 1, memory: '8GiB' }`. At most 8 names. */
+  resources?: Record<string, number | string>;
   /** Order in which the eligible nodes are tried. Default: the next free worker. */
   order?: EnumName<
     'NODE_ORDER',

@@ -32,7 +32,7 @@ export function nextJob(random: Random, groups: readonly string[], trueNow: numb
           type: 'fail',
           payload: `${random.whole(1, 2)}`,
           max_retry_times: random.whole(1, 2),
-          retry_policy: { delay: random.whole(1, 1_000) },
+          retry_policy: { delay: random.whole(1, 1_000), jitter: 0.5 },
         },
       },
     },
@@ -47,6 +47,7 @@ export function nextJob(random: Random, groups: readonly string[], trueNow: numb
     { weight: 1, job: { job: { ...base, type: 'cut', sharding: { broadcast: true } } } },
     { weight: 2, job: { job: { ...slow, placement: { order: 'HASH', key: `${random.whole(1, 9)}`, wait: true } } } },
     { weight: 2, job: { job: { ...slow, placement: { order: 'TURN', key: 'turn', max_per_node: 3 } } } },
+    { weight: 2, job: { job: { ...slow, placement: { resources: { cpu: random.pick([0.5, 1, 4]) } } } } },
     { weight: 7, job: { job: { ...slow, on_worker_loss: 'FAIL' } } },
     { weight: 3, job: { job: { ...base, type: 'slow', payload: '1500' }, cancelAfterMs: random.whole(0, 1_000) } },
     {

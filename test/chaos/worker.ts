@@ -20,6 +20,7 @@ const workers = groups.split(',').map((nodeGroup) => {
     nodeId: name,
     runners,
     workThreads,
+    resources: { cpu: 4 },
     dataDir: data,
     failStoreBytes: 2 * 1024 * 1024,
     graceMs: 2_000,

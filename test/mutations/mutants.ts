@@ -26,6 +26,11 @@ const onPostgres = (name: string): Mutant['proof'] => ({
   name,
 });
 const unit = (test: string, name: string): Mutant['proof'] => ({ project: 'unit', test, name });
+const simulated = (file: string, name: string): Mutant['proof'] => ({
+  project: 'simulation',
+  test: `dist/test/simulation/${file}.test.js`,
+  name,
+});
 
 export const mutants: readonly Mutant[] = [
   {
@@ -237,6 +242,27 @@ export const mutants: readonly Mutant[] = [
     from: "if (verdicts.includes('OPEN')) return 'WAITING';",
     to: '',
     proof: unit('shared/workflow/workflow-rules.test.ts', 'begin no step without'),
+  },
+  {
+    guard: 'resources: a job starts only where enough is left',
+    file: `dist/${tracker}/dispatch/node-resources.js`,
+    from: 'this.lack(needs, worker) === 0 &&',
+    to: '',
+    proof: simulated('seeds-1', 'keeps every promise'),
+  },
+  {
+    guard: 'resources: starts that are being committed count',
+    file: `dist/${tracker}/dispatch/node-resources.js`,
+    from: 'this.#underWay.get(nodeId)?.needs.of(name) ?? 0',
+    to: '0',
+    proof: simulated('resources', 'never starts more than a node offers'),
+  },
+  {
+    guard: 'resources: a waiting job claims a node',
+    file: `dist/${tracker}/dispatch/node-resources.js`,
+    from: 'if (best !== undefined)',
+    to: 'if (false)',
+    proof: simulated('resources', 'a large job'),
   },
   ...borderMutants,
   {

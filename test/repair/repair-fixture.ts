@@ -56,6 +56,7 @@ export class FakeWorker {
       incarnation: this.incarnation,
       node_group: group,
       tags: [],
+      resources: {},
       release: '',
       types,
       shards: true,

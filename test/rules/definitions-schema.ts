@@ -12,6 +12,11 @@ export const schemaFile = 'docs/reference/definitions.schema.json';
 const numbers = ['int32', 'int64', 'uint32', 'uint64', 'double', 'float'];
 /** Fields that a file has in another form, or that have no meaning there. */
 const ofCalls = [...submissionFields, ...fieldsWhere(({ writer }) => writer !== 'anyone')];
+/** Texts of the contract that a file may also have as other values. */
+const looseTypes: Readonly<Record<string, object>> = {
+  '.lts.v1.Condition.equals': { type: ['string', 'number', 'boolean'] },
+  '.lts.v1.Placement.resources': { type: ['string', 'number'] },
+};
 const payloads = {
   payload: { type: 'string', description: 'The payload as base64.' },
   payload_text: { type: 'string', description: 'The payload as a text.' },
@@ -55,8 +60,7 @@ export function definitionsSchema(): string {
     },
   });
   const propertyOf = (field: protobuf.Field): object => {
-    const one =
-      field.fullName === '.lts.v1.Condition.equals' ? { type: ['string', 'number', 'boolean'] } : schemaOf(field);
+    const one = looseTypes[field.fullName] ?? schemaOf(field);
     // A bare name means a step that must have succeeded.
     if (field.fullName === '.lts.v1.Step.after') return { type: 'array', items: { anyOf: [{ type: 'string' }, one] } };
     const value =

@@ -68,6 +68,7 @@ export function makeJob(
       law: random.pick(['RETRY_LAW_FIXED', 'RETRY_LAW_EXPONENTIAL'] as const),
       delay: random.int(1, 4_000),
       max_delay: 8_000,
+      jitter: needFeedback ? 0.5 : 0,
     },
     need_feedback: needFeedback,
     submit_node_group: submitNodeGroup,

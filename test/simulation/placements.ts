@@ -2,11 +2,32 @@ import { mayRun } from '../../services/job-tracker/dispatch/choose-worker.js';
 import type { CommitBatch } from '../../services/job-tracker/store/queue-store.js';
 import type { Outcome } from '../../services/job-tracker/store/transitions.js';
 import type { Placement } from '../../shared/grpc/generated/lts/v1/Placement.js';
+import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
+import { capabilityTags } from '../../shared/job/job-tree.js';
 import { Random } from './random.js';
+import { partCount } from './sim-parts.js';
 import type { Row, Tables } from './store/rows.js';
 
 /** Tag of the first worker in each group, which runs all types. */
-export const firstTag = 'first';
+const firstTag = 'first';
+
+export function tagsOf(nodeId: string): string[] {
+  return [...(nodeId.endsWith('-1') ? [firstTag] : []), ...capabilityTags];
+}
+
+/** Returns the resources that a node offers. The first worker of each group has enough for every job. */
+export function offerOf(nodeId: string): Record<string, string> {
+  if (nodeId.endsWith('-1')) return { cpu: '2', gpu: '1' };
+  return nodeId.endsWith('-2') ? { cpu: '1.5' } : {};
+}
+
+/** Needs of jobs. Their sums are exact in binary numbers. */
+const needs: readonly Record<string, string>[] = [
+  { cpu: '0.5' },
+  { cpu: '1' },
+  { cpu: '2' },
+  { cpu: '0.25', gpu: '1' },
+];
 
 const orders = ['FIRST', 'LAST', 'TURN', 'HASH', 'LEAST_USED', 'LONGEST_UNUSED', 'RANDOM', 'LEAST_LOADED'] as const;
 
@@ -31,6 +52,7 @@ export function makePlacement(id: string, nodeGroup: string): Placement | undefi
     not_nodes: nodes.includes(second) || random.chance(0.8) ? [] : [second],
     tags: random.chance(0.15) ? [firstTag] : [],
     max_per_node: random.chance(0.2) ? random.int(1, 2) : 0,
+    resources: random.chance(0.5) ? random.pick(needs) : {},
   };
 }
 
@@ -51,14 +73,32 @@ export class PlacementChecks {
     });
     // A limit counts what runs when its job starts.
     started.forEach((row, i) => this.#check(row, tables, new Set(started.slice(i + 1))));
+    this.#checkOffers(tables);
+  }
+
+  /** Compares the needs of the jobs on each node with its offer. Runs that may wait for parts need nothing. */
+  #checkOffers(tables: Tables): void {
+    const used = new Map<string, number>();
+    for (const { id, job, policy, worker } of tables.in('EXECUTING', 'CANCELLING')) {
+      if (policy.placement === undefined) continue;
+      const { placement, sharding, parent, known_result: knownResult } = decodeJob(job);
+      if (sharding !== null || knownResult !== undefined || (parent === null && partCount(id) > 0)) continue;
+      for (const [name, need] of Object.entries(placement?.resources ?? {})) {
+        const resource = `${name} of ${worker.nodeId}`;
+        const [sum, offered] = [(used.get(resource) ?? 0) + Number(need), Number(offerOf(worker.nodeId)[name] ?? 0)];
+        used.set(resource, sum);
+        if (sum > offered) this.#violate(`with ${id}, jobs need ${sum} ${resource}, which offers ${offered}`);
+      }
+    }
   }
 
   #check(row: Row, tables: Tables, later: ReadonlySet<Row>): void {
     const { placement } = row.policy;
     if (placement === undefined) return;
     const { nodeId } = row.worker;
-    const tags = new Set(nodeId.endsWith('-1') ? [firstTag] : []);
-    if (!mayRun(placement, { identity: row.worker, tags, runsShards: true, runsWorkflows: true }))
+    const tags = new Set(tagsOf(nodeId));
+    const { resources: _needs, ...nodeRule } = placement;
+    if (!mayRun(nodeRule, { identity: row.worker, tags, offer: new Map(), runsShards: true, runsWorkflows: true }))
       this.#violate(`${row.id} was started on ${nodeId}, against its placement ${placement.text}`);
     const { key, maxPerNode = Number.POSITIVE_INFINITY } = placement;
     const running = tables

@@ -30,6 +30,8 @@ export interface Settings {
   worthSending: number;
   /** Starts a second from which a group holds admits. Undefined means the usual rate, which no simulation reaches. */
   minStartRate: number | undefined;
+  /** Slots of each worker, which then runs all types. Default: a random number up to 4. */
+  workThreads?: number;
   /** Very small sizes, so that trackers have most ready rows only in the store. */
   fewRows: TestSizes | undefined;
 }

@@ -8,7 +8,7 @@ import type { TaskResult } from '../../shared/grpc/generated/lts/v1/TaskResult.j
 import type { Mastership } from '../../shared/master/master-lease.js';
 import { methods } from './network/methods.js';
 import { NodeClock, type WallClock } from './node-clock.js';
-import { firstTag } from './placements.js';
+import { offerOf, tagsOf } from './placements.js';
 import { Process, Queue } from './scheduler.js';
 import { SimRouter } from './sim-router.js';
 import { SimRunner } from './sim-runner.js';
@@ -77,7 +77,8 @@ export class SimWorker {
         incarnation: this.#incarnation,
         node_group: place.nodeGroup,
         types: place.types,
-        tags: place.nodeId.endsWith('-1') ? [firstTag] : [],
+        tags: tagsOf(place.nodeId),
+        resources: offerOf(place.nodeId),
         work_threads: place.workThreads,
         shards: true,
         workflows: true,

@@ -242,12 +242,14 @@ export class World {
   }
 
   #place(nodeGroup: string, group: number, i: number): WorkerPlace {
-    const types = i > 0 && this.random.chance(0.3) ? [this.random.pick(['default', 'mail'])] : [];
+    const { workThreads } = this.settings;
+    const types =
+      i > 0 && workThreads === undefined && this.random.chance(0.3) ? [this.random.pick(['default', 'mail'])] : [];
     return {
       nodeId: `worker-${group + 1}-${i + 1}`,
       nodeGroup,
       types,
-      workThreads: this.random.int(1, 4),
+      workThreads: workThreads ?? this.random.int(1, 4),
       disk: new WorkerDisk(),
       wall: this.#wall(),
     };

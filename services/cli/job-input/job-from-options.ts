@@ -36,7 +36,12 @@ function payloadOf(options: SubmitOptions): Pick<Job, 'payload' | 'content_type'
   };
 }
 
-function retryPolicyOf({ retryDelay = [], retryMaxDelay }: SubmitOptions): RetryPolicy | undefined {
+function retryPolicyOf(options: SubmitOptions): RetryPolicy | undefined {
+  const delays = retryDelaysOf(options);
+  return options.retryJitter === undefined ? delays : { ...delays, jitter: options.retryJitter };
+}
+
+function retryDelaysOf({ retryDelay = [], retryMaxDelay }: SubmitOptions): RetryPolicy | undefined {
   const first = retryDelay[0];
   if (retryMaxDelay !== undefined) {
     if (retryDelay.length > 1) throw new UsageError('--retry-max-delay goes with one --retry-delay, not with a list');

@@ -1,13 +1,14 @@
 import type { ValuesOf } from '../../../shared/config/settings.js';
 import type { NodeOrder } from '../../../shared/grpc/generated/lts/v1/NodeOrder.js';
 import type { Placement } from '../../../shared/grpc/generated/lts/v1/Placement.js';
+import { resourcesFromList } from '../../../shared/job/resources-setting.js';
 import type { placementOptions } from './submit-options.js';
 import { definedFields } from './defined-fields.js';
 import { UsageError } from '../usage-error.js';
 
 /** Builds the placement from the options, or undefined if they have none. Throws UsageError. */
 export function placementFromOptions(options: ValuesOf<typeof placementOptions>): Placement | undefined {
-  const { node, preferNode, notNode, tag, nodeOrder, nodeKey, waitForNode, maxPerNode } = options;
+  const { node, preferNode, notNode, tag, nodeOrder, nodeKey, waitForNode, maxPerNode, needs } = options;
   if (node !== undefined && preferNode !== undefined)
     throw new UsageError('give --node or --prefer-node, not both: with --node no other node may run the job');
   const placement = definedFields({
@@ -19,6 +20,7 @@ export function placementFromOptions(options: ValuesOf<typeof placementOptions>)
     not_nodes: notNode,
     tags: tag,
     max_per_node: maxPerNode,
+    resources: needs && resourcesFromList(needs, '--needs'),
   });
   return Object.keys(placement).length === 0 ? undefined : placement;
 }

@@ -1,5 +1,6 @@
 import { builtInOptions } from './built-in-options.js';
-import { bool, choice, duration, int, list, path, text, verbatim } from '../../../shared/config/kinds.js';
+import { bool, choice, decimal, duration, int, list, path, text, verbatim } from '../../../shared/config/kinds.js';
+import { resourceList } from '../../../shared/job/resources-setting.js';
 import { group, taskId } from '../options/common-options.js';
 
 /** The --param option, for entries of ext_params. */
@@ -135,6 +136,11 @@ export const placementOptions = {
     schema: list(text({ word: 'tag' })),
     description: 'Tag that the worker must have (its --tags). Can be repeated: it must have all.',
   },
+  needs: {
+    schema: resourceList,
+    description:
+      'Amounts that the job needs on its node, such as gpu=1,memory=8GiB. Workers offer them with --resources.',
+  },
   nodeOrder: {
     schema: choice(['first', 'last', 'turn', 'random', 'hash', 'least-used', 'longest-unused', 'least-loaded']),
     description: 'Node that comes first among those that may run the job. Default: the next free one.',
@@ -222,6 +228,11 @@ export const submitOptions = {
   retryMaxDelay: {
     schema: duration(),
     description: 'Maximum delay before a retry. With it, --retry-delay doubles each time up to this maximum.',
+  },
+  retryJitter: {
+    schema: decimal({ min: 0, max: 1 }),
+    description:
+      'Share by which each delay may be shortened, so that retries are spread: 0.25 is up to a quarter. Default: 0.',
   },
   needFeedback: { schema: bool(), description: 'Delivers the result to the --submit-group.' },
   submitGroup: { schema: text(), description: 'JobClient group that receives the result.' },

@@ -27,6 +27,7 @@ const node = (
   tzdata: '',
   stopping: 0,
   tags: [],
+  resources: [],
   release: '',
   load: 0,
   last_seen: 0,

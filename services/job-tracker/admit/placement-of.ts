@@ -3,6 +3,7 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Placement__Output } from '../../../shared/grpc/generated/lts/v1/Placement.js';
 import { isSchedule } from '../../../shared/job/check-schedule.js';
 import { demandedCapabilities } from '../../../shared/job/job-tree.js';
+import { amountsOf } from '../../../shared/job/resources.js';
 import { secretTag } from '../../../shared/secrets/references.js';
 import { hashSlots, type NodeOrder, type PlacementRule, ruleOf, type StoredRule } from '../store/placement-rule.js';
 
@@ -34,6 +35,8 @@ function chosenBy(placement: Placement__Output, job: Job__Output): StoredRule {
   if (placement.not_nodes.length > 0) rule.notNodes = placement.not_nodes.toSorted();
   if (placement.tags.length > 0) rule.tags = placement.tags.toSorted();
   if (maxPerNode > 0) rule.maxPerNode = maxPerNode;
+  const resources = amountsOf(placement.resources);
+  if (resources.length > 0) rule.resources = resources;
   return rule;
 }
 

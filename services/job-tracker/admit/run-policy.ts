@@ -15,7 +15,10 @@ export function policyOf(job: Job__Output): RunPolicy {
     ...(job.sharding ? { timeoutMs: 0, maxLost: 1_000, failOnLoss: false } : {}),
     ...(job.workflow ? { maxLost: 1_000, failOnLoss: false } : {}),
   };
-  if (job.retry_policy) policy.retry = retryLaw(job.retry_policy);
+  if (job.retry_policy) {
+    policy.retry = retryLaw(job.retry_policy);
+    if (job.retry_policy.jitter > 0) policy.retry.jitter = job.retry_policy.jitter;
+  }
   // A workflow needs its own scheduled time for the ids of its steps in other groups. It reads the root's time from its
   // job.
   if (job.root_run && !job.workflow) policy.rootTime = job.root_run.scheduled_time;

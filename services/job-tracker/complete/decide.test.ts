@@ -5,6 +5,7 @@ import { decide, type EndHints, type FinishedRun } from './decide.js';
 
 const policy: RunPolicy = { maxRetryTimes: 2, timeoutMs: 0, maxLost: 3, failOnLoss: false };
 const run = (more: Partial<FinishedRun> = {}): FinishedRun => ({
+  id: 'run',
   policy,
   retryTimes: 0,
   lostTimes: 0,

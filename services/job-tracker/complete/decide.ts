@@ -5,6 +5,7 @@ import { retryDelay } from './retry-delay.js';
 
 /** The facts of a run that the decision depends on. */
 export interface FinishedRun {
+  id: string;
   policy: RunPolicy;
   retryTimes: number;
   lostTimes: number;
@@ -51,7 +52,7 @@ export function decide(run: FinishedRun, outcome: AttemptOutcome, hints: EndHint
       const wished =
         outcome === 'LATER' && retryAt > 0
           ? Math.min(retryAt, now + maxRetryDelayMs)
-          : now + retryDelay(policy.retry, retryTimes + 1);
+          : now + retryDelay(policy.retry, retryTimes + 1, run.id);
       return { dueAt: Math.max(wished, now), retryTimes: retryTimes + 1, lostTimes };
     }
     case 'LOST':

@@ -23,6 +23,7 @@ class Group {
       info: { workThreads: 2 },
       tags: new Set(),
       types: new Set(),
+      offer: new Map(),
       runs: () => true,
       available: true,
       credits: 2,

@@ -21,7 +21,10 @@ const singleNodeOrders: ReadonlySet<NodeOrder> = new Set([
  * @param workers workers with a runner for the job, the next one in turn first
  */
 export function chooseWorker(rule: PlacementRule, workers: readonly Worker[], usage: NodeUsage): Worker | undefined {
-  const hasRoom = (worker: Worker): boolean => worker.credits > 0 && !isFull(rule, worker, usage);
+  const hasRoom = (worker: Worker): boolean =>
+    worker.credits > 0 &&
+    !isFull(rule, worker, usage) &&
+    (rule.resources === undefined || usage.resources.hasRoom(rule.resources, worker));
   const fitting = workers.filter((worker) => worker.available && mayRun(rule, worker));
   if (rule.wait !== true) return firstOf(rule, fitting.filter(hasRoom), usage);
   const awaited = awaitedOf(rule, fitting);
@@ -40,6 +43,27 @@ export function firstNode(rule: PlacementRule, fitting: readonly Worker[], usage
   return singleNodeOrders.has(rule.order) || awaited.length === 1 ? firstOf(rule, awaited, usage) : undefined;
 }
 
+/**
+ * Returns the workers on which a job can start as soon as they have a slot and resources for it.
+ *
+ * @param workers workers with a runner for the job
+ */
+export function claimableWorkers(rule: PlacementRule, workers: readonly Worker[], usage: NodeUsage): readonly Worker[] {
+  const fitting = workers.filter((worker) => worker.available && mayRun(rule, worker));
+  return awaitedWorkers(rule, fitting, usage).filter((worker) => !isFull(rule, worker, usage));
+}
+
+/**
+ * Returns the workers of which a job takes the first that has room.
+ *
+ * @param fitting workers that may run the job
+ */
+function awaitedWorkers(rule: PlacementRule, fitting: readonly Worker[], usage: NodeUsage): readonly Worker[] {
+  if (rule.wait !== true) return fitting;
+  const first = firstNode(rule, fitting, usage);
+  return first === undefined ? awaitedOf(rule, fitting) : [first];
+}
+
 /** Returns the nodes for which a job waits: the preferred ones, unless none of them is connected. */
 function awaitedOf(rule: PlacementRule, fitting: readonly Worker[]): readonly Worker[] {
   const preferred = fitting.filter((worker) => isPreferred(rule, worker));
@@ -56,18 +80,20 @@ function firstOf(rule: PlacementRule, among: readonly Worker[], usage: NodeUsage
 
 /** Whether the rule allows the node. */
 export function mayRun(
-  { nodes, onlyNodes, notNodes, tags, shards, workflows }: StoredRule,
+  { nodes, onlyNodes, notNodes, tags, shards, workflows, resources }: StoredRule,
   {
     identity,
     tags: has,
+    offer,
     runsShards,
     runsWorkflows,
-  }: Pick<Worker, 'identity' | 'tags' | 'runsShards' | 'runsWorkflows'>,
+  }: Pick<Worker, 'identity' | 'tags' | 'offer' | 'runsShards' | 'runsWorkflows'>,
 ): boolean {
   return (
     notNodes?.includes(identity.nodeId) !== true &&
     (onlyNodes !== true || nodes?.includes(identity.nodeId) === true) &&
     (tags === undefined || tags.every((tag) => has.has(tag))) &&
+    (resources === undefined || resources.every(([name, need]) => need <= (offer.get(name)?.amount ?? 0))) &&
     (shards !== true || runsShards) &&
     (workflows !== true || runsWorkflows)
   );

@@ -76,6 +76,7 @@ class Fixture {
     const worker = {
       identity: { nodeId: 'w', incarnation: 'i' },
       types: new Set(),
+      offer: new Map(),
       session,
       confirmed: true,
       credits: 1_000,
@@ -281,6 +282,7 @@ describe('Dispatcher of workers that run some types only', () => {
       return {
         identity: { nodeId: 'w', incarnation: types.join() },
         types: new Set(types),
+        offer: new Map(),
         session,
         confirmed: true,
         available: true,
@@ -438,6 +440,7 @@ describe('Dispatcher that sends again', () => {
     const worker = {
       identity: { nodeId: 'w', incarnation: 'i' },
       types: new Set(),
+      offer: new Map(),
       session: session('first'),
       confirmed: true,
       ownCredits: 10,

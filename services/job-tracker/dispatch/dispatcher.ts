@@ -7,6 +7,7 @@ import { type Demanding, readDemand } from '../store/placement-rule.js';
 import type { ReadyRow, RunPolicy } from '../store/queue-rows.js';
 import type { QueueStore } from '../store/queue-store.js';
 import { justBefore } from '../store/ready-key.js';
+import { shiftClaiming, wantedDemands } from './claiming-rows.js';
 import type { GroupWorkers } from './group-workers.js';
 import { Reservation } from './reservation.js';
 import type { Worker } from './worker.js';
@@ -129,6 +130,7 @@ export class Dispatcher {
     if (workers.peek('') === undefined) return undefined;
     const first = ready.first();
     if (!workers.selective && first !== undefined && !hasPlacement(first)) return ready.shift();
+    if (workers.usage.resources.isOffered) return shiftClaiming(workers, ready);
     // Many rows have the same demand, so each demand is checked once.
     const answers = new Map<string, boolean>();
     const canStart = (demand: string): boolean => {
@@ -338,7 +340,7 @@ export class Dispatcher {
   #searchFurther(group: GroupQueue, workers: GroupWorkers): void {
     const { name, ready, refilling } = group;
     if (refilling || ready.whole || ready.wanted > 0) return;
-    const demands = workers.freeDemands(ready.further.known);
+    const demands = wantedDemands(workers, ready);
     if (demands.length === 0 && !workers.differ && !hasPlacement(ready.first())) return;
     const read = ready.further.next(demands);
     if (read?.kind === 'demands') this.#indexDemands(group, read);

@@ -1,6 +1,7 @@
 import type { Execution } from '../queue/owned-groups.js';
 import { type Demanding, type PlacementRule, readDemand } from '../store/placement-rule.js';
-import { chooseWorker } from './choose-worker.js';
+import type { ReadyRow } from '../store/queue-rows.js';
+import { chooseWorker, claimableWorkers } from './choose-worker.js';
 import { type EndStart, NodeUsage } from './node-usage.js';
 import type { Worker } from './worker.js';
 
@@ -42,9 +43,10 @@ export class GroupWorkers {
     if (this.all.has(worker)) this.resending.add(worker);
   }
 
-  /** Handles a change of a worker's types. */
+  /** Handles a change of a worker's types or offer. */
   changed(): void {
     this.#order = [...this.all];
+    this.usage.resources.changed(this.#order);
     this.selective = this.#order.some((worker) => worker.types.size > 0);
     const types = this.#order[0]?.types ?? new Set<string>();
     this.differ = this.#order.some(
@@ -61,6 +63,41 @@ export class GroupWorkers {
   canStart(job: Demanding): boolean {
     const { placement } = job.policy;
     return (placement === undefined ? this.peek(job.type) : this.#choose(job.type, placement)) !== undefined;
+  }
+
+  /**
+   * Returns the first row that can start now. Each row before it that needs resources claims a node, in place of all
+   * earlier claims.
+   *
+   * @param rows the first ready row of each demand, in their order
+   */
+  claimUntilStart(rows: Iterable<ReadyRow>): ReadyRow | undefined {
+    this.usage.resources.dropClaims();
+    for (const row of rows) {
+      if (this.canStart(row)) return row;
+      this.claim(row);
+    }
+    return undefined;
+  }
+
+  /** Lets a row that cannot start claim a node, if it needs resources. */
+  claim(row: ReadyRow): void {
+    const needs = row.policy.placement?.resources;
+    if (needs !== undefined) this.usage.resources.claim({ runId: row.id, needs }, this.#unclaimed(row));
+  }
+
+  canClaim(job: Demanding): boolean {
+    return this.#unclaimed(job).length > 0;
+  }
+
+  /** Returns the workers that a job could claim and no earlier claim keeps from it. */
+  #unclaimed({ type, policy: { placement } }: Demanding): Worker[] {
+    if (placement?.resources === undefined) return [];
+    const { resources: needs } = placement;
+    const able = this.#order.filter((worker) => worker.runs(type));
+    return claimableWorkers(placement, able, this.usage).filter(
+      (worker) => this.usage.resources.claimAgainst(needs, worker) === undefined,
+    );
   }
 
   /** Takes the worker that starts the job. Without a placement, workers take turns. */

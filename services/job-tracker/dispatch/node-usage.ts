@@ -1,5 +1,6 @@
 import { LRUCache } from 'lru-cache';
 import type { PlacementRule } from '../store/placement-rule.js';
+import { NodeResources } from './node-resources.js';
 import type { Worker } from './worker.js';
 
 /** Maximum number of remembered keys. */
@@ -29,6 +30,7 @@ export type EndStart = (started: boolean) => void;
  * counts from zero.
  */
 export class NodeUsage {
+  readonly resources = new NodeResources();
   /** Limited by size, because `max` would allocate all entries at once, for every group. */
   readonly #keys = new LRUCache<string, KeyUsage>({ maxSize: maxKeys, sizeCalculation: () => 1 });
   /** Starts that are being committed, by key and node. */
@@ -78,9 +80,10 @@ export class NodeUsage {
   }
 
   /** Counts a start on a node. A failed start is taken back, unless others followed it. */
-  begin({ order, key }: PlacementRule, nodeId: string, others: readonly Worker[]): EndStart | undefined {
-    if (key === undefined) return undefined;
-    const ends: EndStart[] = [];
+  begin({ order, key, resources }: PlacementRule, nodeId: string, others: readonly Worker[]): EndStart | undefined {
+    const endBooking = resources && this.resources.begin(resources, nodeId);
+    if (key === undefined) return endBooking;
+    const ends: EndStart[] = endBooking ? [endBooking] : [];
     ends.push(this.#beginRun(placeOf(key, nodeId)));
     if (order === 'TURN' || order === 'LEAST_USED' || order === 'LONGEST_UNUSED')
       ends.push(this.#count(key, nodeId, others));

@@ -85,6 +85,7 @@ class Fixture {
       node_group: 'g',
       types: [],
       tags: [],
+      resources: {},
       release: '',
       shards: true,
       workflows: true,

@@ -1,7 +1,9 @@
 import type { Hello__Output } from '../../../shared/grpc/generated/lts/v1/Hello.js';
+import { amountsOf } from '../../../shared/job/resources.js';
 import type { Timer } from '../../../shared/time/clock.js';
 import type { Execution } from '../queue/owned-groups.js';
 import type { WorkerIdentity } from '../store/queue-rows.js';
+import { WorkerExecutions } from './worker-executions.js';
 import type { WorkerSession } from './worker-session.js';
 
 /** Maximum length of a worker's descriptive texts. */
@@ -28,6 +30,8 @@ export class Worker {
   types: ReadonlySet<string> = new Set();
   /** Tags that placements can require. */
   tags: ReadonlySet<string> = new Set();
+  /** Resources that it offers, by name: each in thousandths, and as the worker wrote it. */
+  offer: ReadonlyMap<string, { amount: number; text: string }> = new Map();
   /** Whether it can run shards, and cut jobs into them. */
   runsShards = false;
   /** Whether it can run workflows. */
@@ -50,7 +54,7 @@ export class Worker {
   /** Attempts that its inventory has listed so far, by instance id. */
   inventory = new Map<string, { attempt: number; finished: boolean }>();
   /** Attempts that the worker has, by the store. */
-  readonly executions = new Set<Execution>();
+  readonly executions = new WorkerExecutions();
   /** Attempts that certainly have not started. They are sent again under the same number. */
   resend: Execution[] = [];
   grace: Timer | undefined;
@@ -77,6 +81,7 @@ export class Worker {
       release,
       types,
       tags,
+      resources,
       shards,
       workflows,
       predecessors,
@@ -94,6 +99,7 @@ export class Worker {
     };
     this.types = new Set(types);
     this.tags = new Set(tags);
+    this.offer = new Map(amountsOf(resources).map(([name, amount]) => [name, { amount, text: resources[name] ?? '' }]));
     this.runsShards = shards;
     this.runsWorkflows = workflows;
     this.predecessors = new Set(predecessors);

@@ -1,7 +1,6 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { jobFieldRows } from '../../../shared/job/job-fields.js';
-import { setFields } from '../../../shared/job/job-tree.js';
+import { fieldReleases, versionedFields } from '../../../shared/job/job-tree.js';
 import { needsNodeDialect } from '../../../shared/schedule/cron-dialect.js';
 import { cronTimes } from '../../../shared/schedule/schedule-plan.js';
 import type { ClusterView } from './cluster-view.js';
@@ -12,23 +11,21 @@ import { isOlder } from '../../../shared/older-releases.js';
  * registered may take over a group with such a job.
  */
 
-const versionedFields = jobFieldRows.filter(([, { since }]) => since !== undefined);
-
 /** First release whose trackers keep the parts of a run that has not ended. */
 export const keepsPartsSince = '0.11.0';
 
 const nodeDialectSince = '0.20.0';
 
 /** Oldest tracker version that supports all job fields and keeps parts. Older ones are in `ClusterView.older`. */
-export const minTrackerVersion = versionedFields.reduce<string>(
-  (newest, [, { since = '' }]) => (isOlder(newest, since) ? since : newest),
+export const minTrackerVersion = fieldReleases.reduce(
+  (newest, since) => (isOlder(newest, since) ? since : newest),
   nodeDialectSince,
 );
 
 /** Refuses a job with a field, also in a step, that a registered tracker does not know. Throws OLDER_TRACKER. */
 export function requireUpdated(job: Job__Output, older: ClusterView['older']): void {
   if (older.length === 0) return;
-  for (const { name, row } of setFields(job, versionedFields)) requireVersion(name, row.since ?? '', older);
+  for (const { name, since } of versionedFields(job)) requireVersion(name, since, older);
   const { expression, dialect } = cronTimes(job);
   if (needsNodeDialect(expression, dialect)) requireVersion('the cron dialect NODE', nodeDialectSince, older);
 }

@@ -73,6 +73,7 @@ export class FollowCommits {
     if (!('placement' in outcome)) return;
     this.created(group, admit, outcome.seq, outcome.placement, reservation);
     if (outcome.placement === 'waiting') this.#listener.waitsUntil(admit.partition, admit.dueAt);
+    if (outcome.result === 'replaced') this.#dispatchAfterLeaving(group, [{ placement: outcome.existingPlacement }]);
   }
 
   /** Follows the creation of an instance. */
@@ -160,7 +161,8 @@ export class FollowCommits {
       if (!runsAgain) group.waiting--;
       this.#enter(outcome.ready);
     }
-    const lets = group.gate.limits.maxRunning ?? execution.policy.placement?.maxPerNode;
+    const { placement } = execution.policy;
+    const lets = group.gate.limits.maxRunning ?? placement?.maxPerNode ?? placement?.resources;
     if (lets !== undefined) this.#listener.dispatch(group);
   }
 
@@ -189,6 +191,12 @@ export class FollowCommits {
     }
     if (outcome.ready !== undefined) this.released(group, outcome.ready);
     if (outcome.waitingUntil !== undefined) this.#listener.waitsUntil(group.partition, outcome.waitingUntil);
+    this.#dispatchAfterLeaving(group, outcome.cancelled);
+  }
+
+  /** Dispatches a group that ready rows have left, because they may have claimed resources from those behind them. */
+  #dispatchAfterLeaving(group: GroupQueue, left: readonly { placement: Placement }[]): void {
+    if (left.some(({ placement }) => placement === 'ready')) this.#listener.dispatch(group);
   }
 
   /** Follows scheduled times that do not run. */

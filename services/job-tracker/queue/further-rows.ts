@@ -73,6 +73,7 @@ export interface RowsRead {
 export class FurtherRows {
   /** The held rows, sorted. */
   #rows: ReadyRow[] = [];
+  readonly #pinned = new Set<ReadyRow>();
   #segments: ReadySegments;
   /** The last row of each demand that is held or was taken. Later rows are only in the store. */
   readonly #seen = new Map<string, ReadyKey>();
@@ -138,14 +139,39 @@ export class FurtherRows {
 
   /** Takes the first row with one of these demands, unless an earlier one may have to be read first. */
   take(demands: readonly string[]): ReadyRow | undefined {
-    const at = this.#rows.findIndex((row) => demands.includes(demandOf(row)));
-    const row = this.#rows[at];
+    const row = this.first(demands);
+    if (row !== undefined) this.remove(row.seq);
+    return row;
+  }
+
+  /** Returns the row that `take` would take. */
+  first(demands: readonly string[]): ReadyRow | undefined {
+    const row = this.#rows.find((each) => demands.includes(demandOf(each)));
     if (row === undefined) return undefined;
     for (const demand of demands) {
       const found = this.#find(demand);
       if (found !== undefined && compareReady(found.after, row) < 0) return undefined;
     }
-    return this.#rows.splice(at, 1)[0];
+    return row;
+  }
+
+  /** The held rows that are pinned, sorted. */
+  get pinned(): ReadyRow[] {
+    return this.#rows.filter((row) => this.#pinned.has(row));
+  }
+
+  /** Whether another row may be pinned. Most of the room stays free for reads. */
+  get mayPin(): boolean {
+    return this.#pinned.size < Math.floor(this.#sizes.held / 4);
+  }
+
+  /** Keeps the first row of a demand from being dropped, because the dispatcher needs it although it cannot start. */
+  pin(row: ReadyRow): void {
+    this.#pinned.add(row);
+  }
+
+  unpinAll(): void {
+    this.#pinned.clear();
   }
 
   /**
@@ -261,9 +287,12 @@ export class FurtherRows {
     if (this.#rows.length > this.#sizes.held) this.#dropLast();
   }
 
-  /** Drops the last row from memory. It stays in the store, and later rows with its demand must be read there, too. */
+  /** Drops the last row that is not pinned from memory. It stays in the store, and later rows with its demand must be read there, too. */
   #dropLast(): void {
-    const row = this.#rows.pop();
+    const [row] = this.#rows.splice(
+      this.#rows.findLastIndex((each) => !this.#pinned.has(each)),
+      1,
+    );
     if (row === undefined) return;
     const [demand, before] = [demandOf(row), justBefore(row)];
     this.#index(row, demand);

@@ -105,6 +105,15 @@ export class ReadySet {
     return this.#rows[this.#head];
   }
 
+  /** Returns the first row of each demand in memory, in their order. */
+  *firstRows(): Iterable<ReadyRow> {
+    const seen = new Set<string>();
+    for (let at = this.#head; at < this.#rows.length && seen.size < this.#demands.size; at++) {
+      const row = this.#rows[at] as ReadyRow;
+      if (seen.size < seen.add(demandOf(row)).size) yield row;
+    }
+  }
+
   /** Returns the earliest due time in memory. Only the first row of each priority can have it. */
   oldestDueAt(): number | undefined {
     let oldest: number | undefined;

@@ -36,7 +36,16 @@ function setUp(): { clock: VirtualClock; lines: string[]; hello: (incarnation: s
     (service['Work'] as unknown as (call: EventEmitter) => void)(call);
     call.emit('data', {
       frame: 'hello',
-      hello: { node_id: 'w', incarnation, node_group: 'g', types: [], tags: [], predecessors: [], work_threads: 1 },
+      hello: {
+        node_id: 'w',
+        incarnation,
+        node_group: 'g',
+        types: [],
+        tags: [],
+        resources: {},
+        predecessors: [],
+        work_threads: 1,
+      },
     });
   };
   return { clock, lines, hello };

@@ -1,6 +1,6 @@
 import { type ServerDuplexStream, status, type UntypedHandleCall } from '@grpc/grpc-js';
 import { requireGroup } from '../../../shared/access/group-guard.js';
-import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
+import { LtsError, messageOf, toLtsError } from '../../../shared/errors/lts-error.js';
 import { reasons } from '../../../shared/errors/reasons.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { Hello__Output } from '../../../shared/grpc/generated/lts/v1/Hello.js';
@@ -11,6 +11,7 @@ import { helloTimeoutMs } from '../../../shared/grpc/options.js';
 import { StreamWriter } from '../../../shared/grpc/stream-writer.js';
 import { isId } from '../../../shared/ids.js';
 import { groupForm } from '../../../shared/job/job-names.js';
+import { resourcesCheck } from '../../../shared/job/resources.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 import type { LogIntake } from '../complete/take-logs.js';
@@ -187,6 +188,7 @@ class WorkStream {
       throw badFrame('hello names more than 1,000 types or predecessors');
     if (hello.tags.length > 100 || hello.tags.some((tag) => tag.length > maxTypeLength))
       throw badFrame(`hello.tags are more than 100, or longer than ${maxTypeLength} characters`);
+    checkOffer(hello);
     const longType = hello.types.find((type) => type.length > maxTypeLength);
     if (longType !== undefined)
       throw badFrame(`hello.types has ${quoted(longType)}; use at most ${maxTypeLength} characters`);
@@ -219,7 +221,9 @@ class WorkStream {
     }
     for (const run of waiting) {
       const execution = running(run);
-      if (execution !== undefined) this.#deps.runParts.waits(execution);
+      if (execution === undefined) continue;
+      this.#deps.runParts.waits(execution);
+      worker.executions.unbook(execution);
     }
     if (waiting.length > 0) this.#deps.dispatcher.slotsChanged(worker.group);
   }
@@ -235,4 +239,12 @@ class WorkStream {
 
 function badFrame(message: string): LtsError {
   return new LtsError('BAD_FRAME', message);
+}
+
+function checkOffer({ resources }: Hello__Output): void {
+  try {
+    resourcesCheck(resources, 'hello.resources');
+  } catch (error) {
+    throw badFrame(messageOf(error));
+  }
 }

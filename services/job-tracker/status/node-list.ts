@@ -1,6 +1,7 @@
 import { hostname } from 'node:os';
 import type { Member } from '../../../shared/registry/registry.js';
 import { capabilityTags } from '../../../shared/job/job-tree.js';
+import { formatAmount } from '../../../shared/job/resources.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import type { DrainedNodes } from '../lead/drained-nodes.js';
 import type { StoreClock } from '../queue/store-clock.js';
@@ -40,7 +41,7 @@ export function listNodes({ trackers, directory, delivery, clientMasters, clock 
       state: trackerState(drained, leaving),
       ...facts,
     })),
-    ...[...directory.all()].map((worker) => toNode(worker, directory.masters.tokenOf(worker.group, worker), clock)),
+    ...[...directory.all()].map((worker) => toNode(worker, directory, clock)),
     ...delivery.receivers().map((receiver): Node => ({
       kind: 'NODE_KIND_JOB_CLIENT',
       node_id: receiver.clientId,
@@ -54,7 +55,8 @@ export function listNodes({ trackers, directory, delivery, clientMasters, clock 
   ];
 }
 
-function toNode(worker: Worker, masterToken: number, clock: Clock): Node {
+function toNode(worker: Worker, directory: WorkerDirectory, clock: Clock): Node {
+  const { resources } = directory.ofGroup(worker.group).usage;
   const offset = worker.session?.clock.against(clock);
   const givenUp = worker.session?.givenUp ?? 0;
   return {
@@ -72,11 +74,16 @@ function toNode(worker: Worker, masterToken: number, clock: Clock): Node {
     pid: worker.info.pid,
     host: worker.info.host,
     tags: [...worker.tags].filter((tag) => !capabilityTags.includes(tag)),
+    resources: [...worker.offer].map(([name, { text }]) => ({
+      name,
+      offered: text,
+      used: formatAmount(resources.used(worker.identity.nodeId, name), text),
+    })),
     release: worker.info.release,
     // The load is rounded, so that the list of many workers does not change with every heartbeat.
     load: Math.round((worker.session?.load ?? 0) * 20) / 20,
     ...(offset === undefined ? {} : { clock_offset: offset }),
-    ...mastership(masterToken),
+    ...mastership(directory.masters.tokenOf(worker.group, worker)),
   };
 }
 

@@ -1,3 +1,5 @@
+import type { Amounts } from '../../../shared/job/resources.js';
+
 /** The order in which a job chooses among nodes. ANY means the next free worker. */
 export type NodeOrder =
   | 'ANY'
@@ -29,6 +31,8 @@ export interface StoredRule {
   /** Whether the worker must be able to run workflows. */
   workflows?: true;
   maxPerNode?: number;
+  /** Amounts that the job needs on its node. */
+  resources?: Amounts;
 }
 
 /** Decides which nodes may run a job, and which of them comes first. See Placement in job.proto. */
@@ -60,8 +64,10 @@ export function ruleOf(text: string): PlacementRule {
   const known = parsed.get(text);
   if (known !== undefined) return known;
   const stored = JSON.parse(text) as StoredRule;
-  const { order = 'ANY', wait, onlyNodes, notNodes, tags, shards, workflows, maxPerNode } = stored;
-  const binds = [wait, onlyNodes, notNodes, tags, shards, workflows, maxPerNode].some((member) => member !== undefined);
+  const { order = 'ANY', wait, onlyNodes, notNodes, tags, shards, workflows, maxPerNode, resources } = stored;
+  const binds = [wait, onlyNodes, notNodes, tags, shards, workflows, maxPerNode, resources].some(
+    (member) => member !== undefined,
+  );
   const rule = Object.freeze({ ...stored, order, text, binds });
   if (parsed.size >= maxParsedRules) parsed.clear();
   parsed.set(text, rule);

@@ -51,11 +51,12 @@ export interface RunPolicy {
   titled?: true | undefined;
 }
 
-/** Delays of retries, in milliseconds. */
-export type RetryLaw =
+/** Delays of retries, in milliseconds. `jitter` is the share by which each may be shortened. */
+export type RetryLaw = { jitter?: number } & (
   | { law: 'FIXED'; delay: number }
   | { law: 'EXPONENTIAL'; delay: number; maxDelay: number }
-  | { law: 'LIST'; delays: number[] };
+  | { law: 'LIST'; delays: number[] }
+);
 
 /** An instance that is due and waits for a worker. */
 export interface ReadyRow extends ReadyKey {

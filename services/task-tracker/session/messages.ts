@@ -87,6 +87,7 @@ export interface ThreadSettings {
   types: readonly string[];
   workThreads: number;
   tags: readonly string[];
+  resources: Record<string, string>;
   release: string;
   dataDir: string;
   failStoreBytes: number;

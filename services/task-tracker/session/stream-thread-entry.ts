@@ -149,6 +149,7 @@ function open(settings: ThreadSettings, post: Post, log: Logger): OpenWorker {
       types: [...types],
       work_threads: workThreads,
       tags: [...tags],
+      resources: settings.resources,
       release,
       shards: true,
       workflows: true,

@@ -98,9 +98,15 @@ export function demands(fixture: () => StoreFixture): void {
       { nodes: ['a "b" \\, {c}', 'ü'], onlyNodes: true },
       { tags: ['gpu'] },
       { order: 'HASH', slot: 3, wait: true },
+      {
+        resources: [
+          ['gpu', 500],
+          ['memory', 2 ** 33 * 1_000],
+        ],
+      },
     ];
     const policies: Partial<RunPolicy>[] = [
-      { retry: { law: 'LIST', delays: [1, 2] } },
+      { retry: { law: 'LIST', delays: [1, 2], jitter: 0.25 } },
       ...rules.map((rule) => ({ placement: ruleOf(JSON.stringify(rule)) })),
       { maxLost: 9, placement: ruleOf('{"tags":["gpu"]}') },
     ];
@@ -110,7 +116,7 @@ export function demands(fixture: () => StoreFixture): void {
     const rows = await open.store.readReady('group', undefined, 10);
     expect(rows.map(({ policy }) => policy)).toEqual(policies.map((policy) => ({ ...defaultPolicy, ...policy })));
     const demands = rows.map(demandOf);
-    expect(new Set(demands).size).toBe(4);
+    expect(new Set(demands).size).toBe(5);
     const found = await open.store.readDemands('group', undefined, 10);
     expect(found.demands.toSorted()).toEqual([...new Set(demands)].toSorted());
     for (const demand of demands) {

@@ -59,6 +59,8 @@ const jobCases: RequestCase[] = [
     { retry_policy: { law: 'RETRY_LAW_FIXED', delay: -1 } },
     /retry_policy\.delay is -1/,
   ),
+  badJob('a jitter that is no number', { retry_policy: { jitter: Number.NaN } }, /retry_policy\.jitter is NaN/),
+  badJob('a negative need', { placement: { resources: { gpu: '-1' } } }, /placement\.resources\.gpu is "-1"/),
   badJob('an empty retry list', { retry_policy: { law: 'RETRY_LAW_LIST' } }, /retry_policy\.delays/),
   badJob(
     '101 retry delays',

@@ -122,6 +122,7 @@ describe('a worker is disconnected with a reason', () => {
     ['a type of 129 characters', hello({ types: ['t'.repeat(129)] }), /hello\.types has/],
     ['1,001 predecessors', hello({ predecessors: many(1_001, newId()) }), /predecessors/],
     ['negative work_threads', hello({ work_threads: -1 }), /work_threads is -1/],
+    ['an offer that is no amount', hello({ resources: { gpu: 'all' } }), /hello\.resources\.gpu is "all"/],
   ];
 
   it.each(first)('for %s', async (_, frame, says) => {

@@ -32,6 +32,7 @@ export const listNodes: ClientHandler<ValuesOf<typeof listOptions>> = async ({ o
       'tags',
       'release',
       'load',
+      'resources',
     ],
     rows: nodes.map((node) => [
       shortName(node.kind, 'NODE_KIND'),
@@ -51,6 +52,7 @@ export const listNodes: ClientHandler<ValuesOf<typeof listOptions>> = async ({ o
       node.tags.join(', '),
       node.release,
       node.load === 0 ? '' : node.load.toFixed(2),
+      node.resources.map(({ name, used, offered }) => `${name} ${used}/${offered}`).join(', '),
     ]),
   }));
   for (const { node_id: id, clock_offset: offset = 0 } of nodes) {

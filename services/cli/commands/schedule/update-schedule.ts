@@ -1,5 +1,6 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
+import { jobMessage } from '../../../../shared/grpc/codecs/job-codec.js';
 import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import { newId } from '../../../../shared/ids.js';
 import { systemClock } from '../../../../shared/time/clock.js';
@@ -10,6 +11,7 @@ import { jobFromOptions } from '../../job-input/job-from-options.js';
 import { droppedValues, mergesValues, withMergedValues } from './named-values.js';
 import { scheduleIn, scheduleName } from './schedule-call.js';
 import { liveSchedule } from './schedule-changes.js';
+import { requireTrackersFor } from '../../require-trackers.js';
 import { UsageError } from '../../usage-error.js';
 
 type UpdateOptions = ValuesOf<typeof updateOptions>;
@@ -27,6 +29,7 @@ export const updateSchedule: ClientHandler<UpdateOptions> = async ({ options, ta
   const cleared = (options.clear ?? []).map(clearedField);
   const fields = [...Object.entries(job).flatMap(([field, value]) => pathsOf(field, value, options)), ...cleared];
   if (fields.length === 0) throw new UsageError('say what changes, such as --cron "30 7 * * *"');
+  await requireTrackersFor(change, target);
   // The version keeps a call that is redirected to another owner from undoing later changes.
   const version = options.ifVersion ?? (merges && stored ? stored.version : 0);
   const request = { ...name, instance_id: newId(), job, fields, version };
@@ -63,8 +66,19 @@ const nestedFields = new Set([
   'grpc_call',
 ]);
 
+/** Subfields that are updated by themselves, by field. The other subfields of such a field are replaced together. */
+const separateSubfields: Readonly<Record<string, string>> = { retry_policy: 'jitter', placement: 'resources' };
+
 /** Returns the update paths of a field: itself, or only its given subfields. */
 function pathsOf(field: string, value: unknown, { weekdays }: UpdateOptions): string[] {
+  const separate = separateSubfields[field];
+  if (separate !== undefined) {
+    const given = Object.keys(value as object);
+    const hasOthers = given.some((part) => part !== separate);
+    const { fields } = jobMessage().lookupType(jobMessage().fields[field]?.type ?? '');
+    const parts = Object.keys(fields).filter((part) => (part === separate ? given.includes(part) : hasOthers));
+    return parts.map((part) => `${field}.${part}`);
+  }
   if (!nestedFields.has(field)) return [field];
   const parts = Object.keys(value as object).filter((part) => part !== 'weekdays' || weekdays !== undefined);
   return parts.map((part) => `${field}.${part}`);

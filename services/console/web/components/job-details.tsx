@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { formatCount, formatDuration, formatTime } from '../format.js';
+import { formatCount, formatDuration, formatShare, formatTime } from '../format.js';
 import { type Job, num } from '../state/calls.js';
 import { denialReason } from '../state/session.js';
 import { t } from '../texts/texts.js';
@@ -20,15 +20,19 @@ export function policiesOf(job: Job): string[] {
   const isScheduled = job.cron_expression !== undefined || job.repeat_interval !== undefined;
   const blocking = (job.blocking_policy?.strategy ?? '').replace('BLOCKING_STRATEGY_', '') as keyof typeof t.blocking;
   const misfire = (job.misfire_policy?.action ?? '').replace('MISFIRE_ACTION_', '') as keyof typeof t.misfire;
+  const { resources = {}, ...nodeRules } = placement ?? {};
+  const needs = Object.entries(resources).map((need) => need.join('='));
   return [
     retries === 0
       ? t.policy.noRetry
       : t.policy.retries(retries, formatDuration(delay), retry?.law === 'RETRY_LAW_EXPONENTIAL'),
+    ...(retries > 0 && num(retry?.jitter) > 0 ? [t.policy.jitter(formatShare(num(retry?.jitter)))] : []),
     num(job.execution_timeout) > 0 ? t.policy.timeout(formatDuration(num(job.execution_timeout))) : t.policy.noTimeout,
     job.on_worker_loss === 'ON_WORKER_LOSS_FAIL' ? t.policy.atMostOnce : t.policy.atLeastOnce,
     ...(job.priority === undefined ? [] : [t.policy.priority(formatCount(job.priority as number))]),
     ...(job.need_feedback === true ? [t.policy.feedback(job.submit_node_group ?? '')] : []),
-    ...(placement === undefined ? [] : [t.policy.placement]),
+    ...(Object.keys(nodeRules).length === 0 ? [] : [t.policy.placement]),
+    ...(needs.length === 0 ? [] : [t.policy.needs(needs.join(', '))]),
     ...(job.data_period === undefined ? [] : [periodText(job.data_period)]),
     ...(isScheduled
       ? [t.blocking[job.rely_on_prev_cycle === false ? 'CONCURRENT' : blocking] ?? t.blocking.DISCARD_LATER]

@@ -14,6 +14,8 @@ const pagesByReason: Readonly<Record<string, string>> = {
   WORKERS_DRAINED: 'nodes',
   NO_NODE_FITS: 'nodes',
   NODE_BUSY: 'nodes',
+  RESOURCES_IN_USE: 'nodes',
+  RESOURCES_CLAIMED: 'nodes',
   MAX_RUNNING: 'groups',
   PAUSED: 'groups',
   START_RATE: 'groups',

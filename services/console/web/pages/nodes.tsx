@@ -75,6 +75,11 @@ function NodeDetails({ node }: { node: Node }): JSX.Element {
           {tag}
         </span>
       ))}
+      {node.resources?.map(({ name = '', used = '', offered = '' }) => (
+        <span key={name} class="tag">
+          {t.resourceUse(name, used, offered)}
+        </span>
+      ))}
       {num(node.load) > 0 && (
         <span class={num(node.load) >= 1 ? 'warn' : 'soft'}>{t.hostLoad(formatShare(num(node.load)))}</span>
       )}
@@ -133,7 +138,7 @@ function Drain({ node }: { node: Node }): JSX.Element | null {
 
 /** Whether the row of a node contains all the words. */
 function hasWords(node: Node, words: readonly string[]): boolean {
-  const { node_id: id, node_group: group, host, address, version, tags = [] } = node;
+  const { node_id: id, node_group: group, host, address, version, tags = [], resources = [] } = node;
   const text = [
     id,
     group,
@@ -144,6 +149,7 @@ function hasWords(node: Node, words: readonly string[]): boolean {
     node.master ? t.master : '',
     t.nodeStates[stateOfNode(node)],
     ...tags,
+    ...resources.map(({ name }) => name),
   ]
     .join(' ')
     .toLowerCase();

@@ -3,6 +3,7 @@ import { enAudit } from './en-audit.js';
 import { counted } from './en-counted.js';
 import { enFrame } from './en-frame.js';
 import { enPeriods } from './en-periods.js';
+import { enPolicies } from './en-policies.js';
 import { enReruns } from './en-reruns.js';
 import { enSearch } from './en-search.js';
 import { enStatistics } from './en-statistics.js';
@@ -164,6 +165,8 @@ export const en = {
     RESULT_REFUSED: 'The result of the worker was refused',
     NO_NODE_FITS: 'No worker fits the placement',
     NODE_BUSY: 'The chosen worker is busy',
+    RESOURCES_IN_USE: 'Its resources are in use',
+    RESOURCES_CLAIMED: 'Resources are kept for an earlier job',
     PARTS: 'Waits for its parts',
   },
 
@@ -184,6 +187,7 @@ export const en = {
   nothingRuns: 'Nothing runs now.',
   firesNext: 'Fires next',
   noSchedules: 'There are no schedules.',
+  resourceUse: (name: string, used: string, offered: string): string => `${name}: ${used} of ${offered} used`,
   hostLoad: (share: string): string => `host load ${share}`,
   runsRelease: (name: string): string => `release ${name}`,
   trackers: 'Trackers',
@@ -272,36 +276,6 @@ export const en = {
   shownInPart: (size: string): string => `The first ${size} are shown.`,
   parameters: 'Parameters',
   howItRuns: 'How it runs',
-  policy: {
-    fixedPeriod: (from: string, until: string): string => `Processes the period from ${from} until ${until}`,
-    period: (unit: string, offset: number, length: number): string =>
-      offset === -length
-        ? `Processes the ${length === 1 ? unit : counted(length, unit)} before its scheduled time`
-        : `Processes ${counted(length, unit)}, beginning with ${unit} ${offset} (0 has the scheduled time)`,
-    noRetry: 'Is not retried',
-    retries: (count: number, delay: string, isGrowing: boolean): string =>
-      `Is retried up to ${count === 1 ? 'once' : `${count} times`}, first after ${delay}${isGrowing ? ', then twice as long each time' : ''}`,
-    timeout: (duration: string): string => `Is stopped after ${duration}`,
-    noTimeout: 'May run for any time',
-    atLeastOnce: 'Runs again if its worker is lost',
-    atMostOnce: 'Never runs again if its worker is lost',
-    priority: (priority: string): string => `Has priority ${priority} (standard is 100, smaller runs first)`,
-    feedback: (group: string): string => `Sends its result to ${group}`,
-    placement: 'Chooses its worker by a placement',
-    from: 'Fires from',
-    until: 'Fires until',
-  },
-  blocking: {
-    SERIAL: 'If the previous run has not ended, the next one waits for it',
-    DISCARD_LATER: 'If the previous run has not ended, the next one is discarded',
-    COVER_EARLY: 'If the previous run has not ended, it is cancelled',
-    CONCURRENT: 'Runs may overlap',
-  },
-  misfire: {
-    FIRE_ONCE: 'Of times that were missed, the newest one runs late',
-    SKIP: 'Times that were missed do not run',
-    FIRE_ALL: 'All times that were missed run late',
-  },
 
   // Schedules.
   schedule: 'schedule',
@@ -440,6 +414,7 @@ export const en = {
   ...enReruns,
   ...enSearch,
   ...enPeriods,
+  ...enPolicies,
   ...enFrame,
   ...enUsers,
   ...enWorkflow,

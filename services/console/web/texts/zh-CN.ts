@@ -1,6 +1,7 @@
 import { zhAlerts } from './zh-alerts.js';
 import { zhAudit } from './zh-audit.js';
 import { zhPeriods } from './zh-periods.js';
+import { zhPolicies } from './zh-policies.js';
 import { zhReruns } from './zh-reruns.js';
 import { zhSearch } from './zh-search.js';
 import { zhStatistics } from './zh-statistics.js';
@@ -22,6 +23,7 @@ export const zhCN = {
   ...zhReruns,
   ...zhSearch,
   ...zhPeriods,
+  ...zhPolicies,
   pages: {
     home: '首页',
     failures: '失败',
@@ -167,6 +169,8 @@ export const zhCN = {
     RESULT_REFUSED: '执行节点的结果被拒绝',
     NO_NODE_FITS: '没有符合条件的执行节点',
     NODE_BUSY: '选定的执行节点在忙',
+    RESOURCES_IN_USE: '所需资源正被占用',
+    RESOURCES_CLAIMED: '资源已为排在前面的任务预留',
     PARTS: '等待其子任务',
   },
 
@@ -186,6 +190,7 @@ export const zhCN = {
   nothingRuns: '现在没有任务在运行。',
   firesNext: '即将触发',
   noSchedules: '没有定时计划。',
+  resourceUse: (name, used, offered) => `${name}：已用 ${used}，共 ${offered}`,
   hostLoad: (share) => `主机负载 ${share}`,
   runsRelease: (name) => `发布版本 ${name}`,
   trackers: 'Tracker',
@@ -267,36 +272,6 @@ export const zhCN = {
   shownInPart: (size) => `仅显示前 ${size}。`,
   parameters: '参数',
   howItRuns: '运行方式',
-  policy: {
-    fixedPeriod: (from, until) => `处理 ${from} 至 ${until} 的数据`,
-    period: (unit, offset, length) => {
-      const name = { hour: '小时', day: '天', week: '周', month: '个月' }[unit] ?? unit;
-      return `处理 ${length} ${name}的数据，起点相对计划时间偏移 ${offset} ${name}`;
-    },
-    noRetry: '不重试',
-    retries: (count, delay, isGrowing) =>
-      `最多重试 ${count} 次，首次在 ${delay} 后${isGrowing ? '，之后每次间隔加倍' : ''}`,
-    timeout: (duration) => `超过 ${duration} 会被停止`,
-    noTimeout: '不限运行时间',
-    atLeastOnce: '执行节点丢失后会重新运行',
-    atMostOnce: '执行节点丢失后不再运行',
-    priority: (priority) => `优先级 ${priority}（默认 100，数字小者先运行）`,
-    feedback: (group) => `结果发送给 ${group}`,
-    placement: '按放置规则选择执行节点',
-    from: '开始触发于',
-    until: '触发截止于',
-  },
-  blocking: {
-    SERIAL: '上一次运行未结束时，下一次排队等待',
-    DISCARD_LATER: '上一次运行未结束时，丢弃下一次',
-    COVER_EARLY: '上一次运行未结束时，取消上一次',
-    CONCURRENT: '允许同时运行',
-  },
-  misfire: {
-    FIRE_ONCE: '错过的时间中，只补跑最近一次',
-    SKIP: '错过的时间不再运行',
-    FIRE_ALL: '错过的时间全部补跑',
-  },
 
   schedule: '定时计划',
   suspendedSchedule: '已暂停的定时计划',

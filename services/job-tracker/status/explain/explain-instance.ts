@@ -4,6 +4,7 @@ import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.js';
 import type { Clock } from '../../../../shared/time/clock.js';
 import { roughDuration } from '../../../../shared/time/duration.js';
 import { placementOf } from '../../admit/placement-of.js';
+import { rowsAhead } from '../../dispatch/claiming-rows.js';
 import type { GroupWorkers } from '../../dispatch/group-workers.js';
 import type { WorkerDirectory } from '../../dispatch/worker-directory.js';
 import type { Ownership } from '../../lead/ownership.js';
@@ -127,13 +128,15 @@ export async function explainInstance(
 ): Promise<ExplainInstanceResponse> {
   const { nodeGroup, taskId, parent } = instance;
   const before = instance.state === 'READY' ? await store.status.countBefore(nodeGroup, instance, maxCountedJobs) : 0;
-  const limit = holdingLimit(groups.groups.get(nodeGroup), clock);
+  const group = groups.groups.get(nodeGroup);
+  const limit = holdingLimit(group, clock);
   const causes = explain({
     instance,
     placement: instance.job && placementOf(readGivenFields(instance.job)),
     workers,
     limit,
     before,
+    ahead: group && rowsAhead(group.ready, instance),
     ending: groups.isHalted(nodeGroup, parent === undefined ? taskId : partsTask(parent)),
     unheldRuns,
     refused: groups.executions.get(instance.id)?.refused,

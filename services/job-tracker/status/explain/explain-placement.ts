@@ -2,10 +2,11 @@ import type { WaitCause } from '../../../../shared/grpc/generated/lts/v1/WaitCau
 import { capabilityTags } from '../../../../shared/job/job-tree.js';
 import { secretOfTag } from '../../../../shared/secrets/references.js';
 import { counted } from '../../../../shared/text/counted.js';
-import { firstNode, isFull, mayRun } from '../../dispatch/choose-worker.js';
+import { claimableWorkers, firstNode, isFull, mayRun } from '../../dispatch/choose-worker.js';
 import type { GroupWorkers } from '../../dispatch/group-workers.js';
 import type { Worker } from '../../dispatch/worker.js';
 import type { PlacementRule } from '../../store/placement-rule.js';
+import { explainResources, whichOfferLacks } from './explain-resources.js';
 
 /** Maximum nodes that an explanation names. */
 const maxListedNodes = 20;
@@ -22,10 +23,15 @@ export function explainPlacement(
   const able = [...workers.all].filter((worker) => worker.available && worker.runs(type));
   const fitting = able.filter((worker) => mayRun(rule, worker));
   if (fitting.length === 0) return { reason: 'WAIT_REASON_NO_NODE_FITS', message: whyNoneFits(rule, able, nodeGroup) };
-  return { reason: 'WAIT_REASON_NODE_BUSY', message: whyBusy(rule, fitting, workers) };
+  const { usage } = workers;
+  const byResources =
+    rule.resources && explainResources(rule.resources, claimableWorkers(rule, able, usage), usage.resources);
+  return byResources ?? { reason: 'WAIT_REASON_NODE_BUSY', message: whyBusy(rule, fitting, workers) };
 }
 
-function whyNoneFits(rule: PlacementRule, able: readonly Worker[], nodeGroup: string): string {
+function whyNoneFits({ resources, ...rule }: PlacementRule, able: readonly Worker[], nodeGroup: string): string {
+  const allowed = able.filter((worker) => mayRun(rule, worker));
+  if (resources !== undefined && allowed.length > 0) return whichOfferLacks(resources, allowed);
   const { nodes = [], onlyNodes, tags = [] } = rule;
   const { shards, workflows, ...whole } = rule;
   if ((shards || workflows) && able.some((worker) => mayRun(whole, worker)))
@@ -68,7 +74,7 @@ function whyBusy(rule: PlacementRule, fitting: readonly Worker[], workers: Group
   const isAtLimit = among.every((worker) => isFull(rule, worker, workers.usage));
   const why = isAtLimit
     ? `${among.length === 1 ? 'has' : 'have'} ${counted(maxPerNode, 'running job')} with the key ${key}, as many as max_per_node allows`
-    : `${among.length === 1 ? 'has' : 'have'} no free slot`;
+    : `${among.length === 1 ? 'has' : 'have'} no free slot${rule.resources && among.length > 1 ? ', or too few resources left' : ''}`;
   if (first !== undefined) return `the job waits for node ${names}, which comes first and ${why}`;
   return `${names} ${why}, and no other connected worker may run the job`;
 }

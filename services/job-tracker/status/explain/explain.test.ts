@@ -82,6 +82,7 @@ describe('explain', () => {
         info: { workThreads: 1 },
         tags: new Set(['gpu']),
         types: new Set(),
+        offer: new Map(),
         runs: () => true,
         available: true,
         confirmed: true,

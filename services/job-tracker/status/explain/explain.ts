@@ -8,6 +8,7 @@ import type { Worker } from '../../dispatch/worker.js';
 import { splitPause } from '../../store/group-limits.js';
 import { busyOf, type GroupQueue } from '../../queue/owned-groups.js';
 import type { PlacementRule } from '../../store/placement-rule.js';
+import type { ReadyRow } from '../../store/queue-rows.js';
 import { heldUntil } from '../../store/schedule-store.js';
 import type { InstanceRow } from '../../store/status-store.js';
 import { explainPlacement } from './explain-placement.js';
@@ -24,6 +25,8 @@ export interface ExplainInput {
   waitsForParts?: boolean | undefined;
   /** Number of ready instances before it. */
   before: number;
+  /** The first ready row of each demand before it. */
+  ahead?: Iterable<ReadyRow> | undefined;
   /** Whether very many runs of its task are being ended. */
   ending?: boolean;
   /** Live runs of its schedule that are not held, where the schedule limits how many there are. */
@@ -62,7 +65,7 @@ export function explain(input: ExplainInput): WaitCause[] {
   }
   if (instance.state === 'WAITING') return [whyWaiting(instance, unheldRuns, now)];
   if (instance.state !== 'READY') return [];
-  const causes = explainReady(instance, placement, workers);
+  const causes = explainReady(instance, placement, workers, input.ahead);
   if (limit !== undefined) causes.push(limit);
   if (before > 0)
     causes.push({
@@ -77,6 +80,7 @@ export function explainReady(
   instance: Pick<InstanceRow, 'nodeGroup' | 'type'>,
   placement: PlacementRule | undefined,
   workers: GroupWorkers,
+  ahead: Iterable<ReadyRow> = [],
 ): WaitCause[] {
   const all = [...workers.all].filter((worker) => !worker.leaving);
   const connected = all.filter((worker) => worker.confirmed);
@@ -90,6 +94,7 @@ export function explainReady(
       message: `${online.length === 1 ? 'the connected worker has no' : `none of the ${online.length} connected workers has a`} runner for type ${instance.type}, only: ${typesOf(online)}; start one that has it`,
     });
   } else if (placement !== undefined) {
+    if (placement.resources !== undefined) workers.claimUntilStart(ahead);
     const cause = explainPlacement(placement, instance, workers);
     if (cause !== undefined) causes.push(cause);
   } else if (workers.peek(instance.type) === undefined) {
