@@ -10,6 +10,7 @@ import {
   WithAudit,
   WithCalendars,
   WithJobForms,
+  WithNodes,
   WithReruns,
   WithSettings,
 } from './components/on-demand.js';
@@ -18,7 +19,6 @@ import { Failures } from './pages/failures.js';
 import { Groups } from './pages/groups.js';
 import { Home } from './pages/home.js';
 import { Login } from './pages/login.js';
-import { Nodes } from './pages/nodes.js';
 import { Run } from './pages/run.js';
 import { Runs } from './pages/runs.js';
 import { Schedule } from './pages/schedule.js';
@@ -63,7 +63,7 @@ function pageAt(path: string): { title: string; page: JSX.Element } {
     case 'groups':
       return { title: t.pages.groups, page: <Groups /> };
     case 'nodes':
-      return { title: t.pages.nodes, page: <Nodes /> };
+      return { title: t.pages.nodes, page: <WithNodes>{({ Nodes }) => <Nodes />}</WithNodes> };
     case 'audit':
       return { title: t.pages.audit, page: <WithAudit>{({ Audit }) => <Audit />}</WithAudit> };
     case 'alerts':

@@ -28,3 +28,4 @@ export const WithAlerts = onDemand(() => import('../alerts/alerts.js'));
 export const WithAudit = onDemand(() => import('../pages/audit.js'));
 export const WithReruns = onDemand(() => import('../pages/rerun.js'));
 export const WithCalendars = onDemand(() => import('../catalog/calendars.js'));
+export const WithNodes = onDemand(() => import('../pages/nodes.js'));
