@@ -1,8 +1,9 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { failedStates } from '../../services/job-tracker/status/failure-cause.js';
 import { sized } from '../kit/sized.js';
 import { AlertFixture, minute } from './alert-fixture.js';
 import { Faults } from './faults.js';
+import { Random } from './random.js';
 import { settingsOf } from './settings.js';
 
 const failed = '1 run of type mail in group group-1 failed';
@@ -143,6 +144,10 @@ it('calls a heartbeat every minute, and not while the store is away', async () =
 it.each(Array.from({ length: sized(1, 100) }, (_, i) => 2 * i + 4))(
   'under the load and the faults of seed %d, the numbers told add up to the failed runs in the store',
   async (seed) => {
+    // The jitter of back-offs also follows from the seed.
+    const { random } = Math;
+    Math.random = new Random(seed).next;
+    onTestFinished(() => void (Math.random = random));
     // A clock that is set back may hide a failure, or show it twice.
     const fixture = await AlertFixture.start({ ...settingsOf(seed), storeHasClock: true, stepMs: 0 });
     const { world } = fixture;
@@ -159,6 +164,9 @@ it.each(Array.from({ length: sized(1, 100) }, (_, i) => 2 * i + 4))(
       before = ended();
       for (let i = 0; i < 5; i++, await fixture.pass(2_000)) world.clients[0]?.schedules.endAll();
     }
+    // The final count comes with the "solved", ten quiet minutes after the last failure.
+    for (let i = 0; i < 20 && fixture.problems().some(({ kind }) => kind === 'FAILED'); i++) await fixture.pass(minute);
+    await fixture.pass(minute);
     const items = fixture.notices
       .flatMap(({ items: some }) => some)
       .filter(({ labels }) => labels['kind'] === 'FAILED');
