@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
+import { decodeJob, encodeJob } from '../../shared/grpc/codecs/job-codec.js';
+import { AlertFixture } from './alert-fixture.js';
 import { makeSchedule } from './make-schedule.js';
 import { settingsOf } from './settings.js';
 import { World } from './world.js';
@@ -49,4 +50,26 @@ it('a run by hand that is requested twice at once is one run, and does not block
   expect(states.length).toBeGreaterThan(5);
   expect(new Set(states.slice(0, -1))).toEqual(new Set(['SUCCEEDED']));
   expect(history.violations).toEqual([]);
+});
+
+it('a run by hand that is requested again after its schedule has got a limit does not block the next one', async () => {
+  const fixture = await AlertFixture.start({ partitions: 1, groups: 1 });
+  const { world } = fixture;
+  // The checks of the history know only the schedules of the random load.
+  world.db.onApplied = () => undefined;
+  fixture.plans.set('yearly', { durationMs: 5_000 });
+  await fixture.submit({ task_id: 'yearly', cron_expression: '@yearly', rely_on_prev_cycle: false });
+  const { schedules } = fixture.ownerOf(0).parts;
+  const name = { nodeGroup: 'group-1', taskId: 'yearly' };
+  const trigger = (instanceId: string): Promise<unknown> =>
+    fixture.answer(schedules.trigger({ ...name, instanceId, extParams: {}, payload: undefined, scheduledTime: 0 }));
+  const [first, next] = [world.newId(), world.newId()];
+  await trigger(first);
+  const change = decodeJob(encodeJob({ rely_on_prev_cycle: true }));
+  await fixture.answer(
+    schedules.update({ ...name, instanceId: '', change, fields: ['rely_on_prev_cycle'], version: 0 }),
+  );
+  expect(await trigger(first)).toEqual({ instanceId: first, waits: false });
+  await fixture.pass(6_000);
+  expect(await trigger(next)).toEqual({ instanceId: next, waits: false });
 });

@@ -171,6 +171,8 @@ export class Scheduler {
     const { plan } = this.plans.of(row);
     if (owned !== undefined && isGuardedPlan(plan) && this.#unguarded.mayExist(row))
       await new Promise<boolean>((resolve) => this.#unguarded.count(owned, row, resolve));
+    // The count may have found the run of an earlier call. Memory must not get it twice, or one entry would never end.
+    if (this.#guarded.has(id)) return { kind: 'fire', applied: false, again: true, runs: [], held: false };
     const { nodeGroup, taskId, sched, version } = row;
     const task = this.#guarded.find(nodeGroup, taskId);
     // Without a limit of the schedule, that of the caller counts.
