@@ -1,5 +1,6 @@
 import { decodeJob, encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import type { RunPlan } from './jobs.js';
+import { makeNeeds } from './placements.js';
 import type { Random } from './random.js';
 
 /** A schedule of the load, with everything that its client knows. */
@@ -51,6 +52,7 @@ export function makeSchedule(
   const limit = strategy === 'CONCURRENT' ? random.int(0, 3) : strategy === 'SERIAL' ? random.int(1, 3) : 0;
   const atMostOnce = random.chance(0.15);
   const needFeedback = random.chance(0.3);
+  const resources = makeNeeds(id, nodeGroup);
   const bytes = encodeJob({
     instance_id: id,
     task_id: taskId,
@@ -64,6 +66,7 @@ export function makeSchedule(
     replace_on_exist: random.chance(0.5),
     execution_timeout: random.chance(0.15) ? random.int(1_000, 10_000) : 0,
     on_worker_loss: atMostOnce ? 'ON_WORKER_LOSS_FAIL' : 'ON_WORKER_LOSS_REQUEUE',
+    ...(resources && { placement: { resources } }),
     ...(times === 'cron'
       ? { cron_expression: `*/${seconds} * * * * ?`, cron_dialect: 'CRON_DIALECT_QUARTZ' }
       : {

@@ -15,8 +15,12 @@ export function tagsOf(nodeId: string): string[] {
   return [...(nodeId.endsWith('-1') ? [firstTag] : []), ...capabilityTags];
 }
 
-/** Returns the resources that a node offers. The first worker of each group has enough for every job. */
-export function offerOf(nodeId: string): Record<string, string> {
+/** Whether a group has resources. Every second one has none, because the dispatcher takes another path for those. */
+const hasResources = (nodeGroup: string): boolean => /[13579]$/.test(nodeGroup);
+
+/** Returns the resources that a node offers. The first worker of a group has enough for every job. */
+export function offerOf(nodeGroup: string, nodeId: string): Record<string, string> {
+  if (!hasResources(nodeGroup)) return {};
   if (nodeId.endsWith('-1')) return { cpu: '2', gpu: '1' };
   return nodeId.endsWith('-2') ? { cpu: '1.5' } : {};
 }
@@ -28,6 +32,12 @@ const needs: readonly Record<string, string>[] = [
   { cpu: '2' },
   { cpu: '0.25', gpu: '1' },
 ];
+
+/** Returns the needs of a job or a schedule, or none. They follow only from the id. */
+export function makeNeeds(id: string, nodeGroup: string): Record<string, string> | undefined {
+  const random = new Random(Number.parseInt(id.slice(-8), 16) + 5);
+  return hasResources(nodeGroup) && random.chance(0.5) ? random.pick(needs) : undefined;
+}
 
 const orders = ['FIRST', 'LAST', 'TURN', 'HASH', 'LEAST_USED', 'LONGEST_UNUSED', 'RANDOM', 'LEAST_LOADED'] as const;
 
@@ -52,13 +62,21 @@ export function makePlacement(id: string, nodeGroup: string): Placement | undefi
     not_nodes: nodes.includes(second) || random.chance(0.8) ? [] : [second],
     tags: random.chance(0.15) ? [firstTag] : [],
     max_per_node: random.chance(0.2) ? random.int(1, 2) : 0,
-    resources: random.chance(0.5) ? random.pick(needs) : {},
+    resources: makeNeeds(id, nodeGroup) ?? {},
   };
+}
+
+/** Returns the needs of a run as its job has them. A run that waits for parts, or only reports a result, has none. */
+function needsOf({ id, job }: Row): [name: string, need: string][] {
+  const { placement, sharding, parent, known_result: knownResult } = decodeJob(job);
+  const needsNothing = sharding !== null || knownResult !== undefined || (parent === null && partCount(id) > 0);
+  return needsNothing ? [] : Object.entries(placement?.resources ?? {});
 }
 
 /** Compares each start with the placement of its job. */
 export class PlacementChecks {
   readonly #violate: (message: string) => void;
+  readonly #needs = new WeakMap<Row, [string, string][]>();
 
   constructor(violate: (message: string) => void) {
     this.#violate = violate;
@@ -76,16 +94,18 @@ export class PlacementChecks {
     this.#checkOffers(tables);
   }
 
-  /** Compares the needs of the jobs on each node with its offer. Runs that may wait for parts need nothing. */
+  /** Compares the needs of the jobs on each node with its offer. */
   #checkOffers(tables: Tables): void {
     const used = new Map<string, number>();
-    for (const { id, job, policy, worker } of tables.in('EXECUTING', 'CANCELLING')) {
-      if (policy.placement === undefined) continue;
-      const { placement, sharding, parent, known_result: knownResult } = decodeJob(job);
-      if (sharding !== null || knownResult !== undefined || (parent === null && partCount(id) > 0)) continue;
-      for (const [name, need] of Object.entries(placement?.resources ?? {})) {
+    for (const row of tables.in('EXECUTING', 'CANCELLING')) {
+      const { id, nodeGroup, worker } = row;
+      if (!this.#needs.has(row)) this.#needs.set(row, needsOf(row));
+      for (const [name, need] of this.#needs.get(row) ?? []) {
         const resource = `${name} of ${worker.nodeId}`;
-        const [sum, offered] = [(used.get(resource) ?? 0) + Number(need), Number(offerOf(worker.nodeId)[name] ?? 0)];
+        const [sum, offered] = [
+          (used.get(resource) ?? 0) + Number(need),
+          Number(offerOf(nodeGroup, worker.nodeId)[name] ?? 0),
+        ];
         used.set(resource, sum);
         if (sum > offered) this.#violate(`with ${id}, jobs need ${sum} ${resource}, which offers ${offered}`);
       }

@@ -78,7 +78,7 @@ export class SimWorker {
         node_group: place.nodeGroup,
         types: place.types,
         tags: tagsOf(place.nodeId),
-        resources: offerOf(place.nodeId),
+        resources: offerOf(place.nodeGroup, place.nodeId),
         work_threads: place.workThreads,
         shards: true,
         workflows: true,

@@ -20,7 +20,7 @@ export function placementFromOptions(options: ValuesOf<typeof placementOptions>)
     not_nodes: notNode,
     tags: tag,
     max_per_node: maxPerNode,
-    resources: needs && resourcesFromList(needs, '--needs'),
+    resources: needs && resourcesFromList(needs, 'placement.resources'),
   });
   return Object.keys(placement).length === 0 ? undefined : placement;
 }

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { followCommits } from '../../../test/kit/follow-commits.js';
 import { settle, VirtualClock } from '../../../test/kit/virtual-clock.js';
@@ -6,6 +6,7 @@ import { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import { type Execution, OwnedGroups } from '../queue/owned-groups.js';
 import type { GroupLimits } from '../store/group-limits.js';
+import { ruleOf } from '../store/placement-rule.js';
 import type { ReadyChoice, ReadyRow } from '../store/queue-rows.js';
 import type { CommitBatch, QueueStore } from '../store/queue-store.js';
 import type { Outcome } from '../store/transitions.js';
@@ -129,6 +130,16 @@ class Fixture {
     await settle();
   }
 }
+
+it('a group whose workers offer no resources starts its jobs without a walk for claims', async () => {
+  const fixture = new Fixture({});
+  const placed = { ...policy, placement: ruleOf('{"tags":["absent"]}') };
+  fixture.group.ready.insert({ ...row(0), policy: placed });
+  const walk = vi.spyOn(fixture.group.ready, 'firstRows');
+  await fixture.ready(3);
+  expect(fixture.started).toEqual([1, 2, 3]);
+  expect(walk).not.toHaveBeenCalled();
+});
 
 describe('Dispatcher with limits', () => {
   it('starts at most max_running attempts at once, and the next one when one has ended', async () => {
