@@ -12,6 +12,7 @@ export const growing = [
   'test/interop/docs',
   'test/interop/malformed/requests',
   'test/interop/python',
+  'test/kinds/keys',
   'test/kinds/parts',
   'test/kinds/promises',
   'test/kinds/secrets',

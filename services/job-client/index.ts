@@ -19,6 +19,7 @@ export {
   type SubmittedJob,
 } from './job-client.js';
 export type { JobFilter, JobName, JobRetry } from './jobs/check-requests.js';
+export type { GroupLimitChange, KeyFilter, KeyLimitChange } from './limits/limits.js';
 export { JobFailed, type RunOptions } from './jobs/run-job.js';
 export type { JobResult, ResultHandler, ResultSubscription } from './results/result-receiver.js';
 export type { NewPreview, NewTrigger, ScheduleChange, ScheduleFilter } from './schedules/schedules.js';

@@ -14,6 +14,7 @@ import type { SubmitResult__Output } from '../../shared/grpc/generated/lts/v1/Su
 import type { Instance__Output } from '../../shared/grpc/generated/lts/v1/Instance.js';
 import type { ListInstancesResponse__Output } from '../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
 import type { RetryJobsResponse__Output } from '../../shared/grpc/generated/lts/v1/RetryJobsResponse.js';
+import type { RunNowResponse__Output } from '../../shared/grpc/generated/lts/v1/RunNowResponse.js';
 import type { GroupMaster__Output } from '../../shared/grpc/generated/lts/v1/GroupMaster.js';
 import { requireFiltered } from '../../shared/job/require-filtered.js';
 import { type Logger, loggerOf, type PinoLogger } from '../../shared/log/logger.js';
@@ -36,6 +37,7 @@ import {
 } from './jobs/check-requests.js';
 import { runJob, type RunOptions } from './jobs/run-job.js';
 import { EndWaiter, readInstance } from './jobs/wait-for-end.js';
+import { Limits } from './limits/limits.js';
 import { clientMetrics } from './metrics.js';
 import { type ClientDeps, wireClient } from './wire-client.js';
 import { gatewayRouter, type Router } from './discover/router.js';
@@ -132,6 +134,8 @@ export interface ResultOptions {
 export class JobClient {
   /** Manages existing schedules. To create one, submit it like any job. */
   readonly schedules: Schedules;
+  /** Sets the limits of groups and keys. */
+  readonly limits: Limits;
   readonly #deps: ClientDeps;
   readonly #nodeGroup: string;
   readonly #namespace: string;
@@ -196,6 +200,7 @@ export class JobClient {
     this.#accessWatch = watchFolder(options.access, log, systemClock);
     this.#waiter = new EndWaiter(this.#deps);
     this.schedules = new Schedules(this.#deps, timeoutMs, () => this.#requireOpen());
+    this.limits = new Limits(this.#deps, timeoutMs, () => this.#requireOpen());
   }
 
   /**
@@ -306,6 +311,20 @@ export class JobClient {
   async retry(request: JobRetry): Promise<RetryJobsResponse__Output> {
     this.#requireOpen();
     return callOwner(this.#deps, 'JobService/RetryJobs', checkJobRetry(request), stepTimeoutMs);
+  }
+
+  /**
+   * Makes a waiting run ready now, ahead of all others. `causes` says why it still waits, such as for a pause. Throws
+   * INSTANCE_NOT_FOUND, or NOT_CHANGEABLE if it has ended.
+   */
+  async runNow(name: JobName): Promise<RunNowResponse__Output> {
+    const { instance_id, job } = await this.get(name);
+    return callOwner(
+      this.#deps,
+      'JobService/RunNow',
+      { instance_id, node_group: job?.node_group ?? '' },
+      searchTimeoutMs,
+    );
   }
 
   /**

@@ -98,6 +98,7 @@ export class TrackerMetrics {
       scrape.add('lts_jobs', [name, 'waiting'], group?.waiting ?? 0);
       scrape.add('lts_jobs', [name, 'ready'], group?.readyCount ?? 0);
       scrape.add('lts_jobs', [name, 'executing'], group?.executing ?? 0);
+      scrape.add('lts_jobs_held_by_key', [name], group?.heldByKey ?? 0);
       scrape.add('lts_ready_oldest_age_seconds', [name], ageOf(group && oldestReadyAt(group), clock.now()));
       scrape.add('lts_group_paused', [name], group !== undefined && splitPause(group.gate.limits).isPaused);
       scrape.add('lts_slots', [name, 'busy'], group === undefined ? 0 : busyOf(group));

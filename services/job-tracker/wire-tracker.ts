@@ -294,7 +294,7 @@ function wireRequests(deps: TrackerDeps, { config, registry, newId, log }: Track
   const releaseHeld = (nodeGroup: string): void => deps.admission.held.releaseGroup(groups.groups.get(nodeGroup));
   deps.cancellation = new Cancellation(ownership, pipeline, follow, deps.scheduler, deps.runParts, clock, releaseHeld);
   deps.schedules = new ScheduleControl({ ...deps, retentionMs, newId });
-  deps.limits = new LimitSetting(ownership, groups, pipeline, dispatcher);
+  deps.limits = new LimitSetting(deps);
   deps.catalogRequests = new CatalogRequests(deps);
   deps.audit = new AuditTrail({ ...deps, log });
   deps.revoked = new RevokedTokens({ ...deps, log });

@@ -60,6 +60,7 @@ const rows: RpcRows = {
   'JobService/CancelJobs': { ...changeRunsRow, scope: groupScope, target: [], dryRun: 'dry_run' },
   'JobService/RetryJobs': { ...changeRunsRow, scope: ofRun, target: ['instance_id', 'task_id'], dryRun: 'dry_run' },
   'JobService/ChangeWorkflow': { ...changeRunsRow, scope: ofRun, target: ['instance_id'] },
+  'JobService/RunNow': { ...operateRow, scope: ofRun, target: ['instance_id'] },
 
   'ScheduleService/GetSchedule': { ...readRow, roles: senderRoles, scope: groupScope },
   'ScheduleService/ListSchedules': {
@@ -122,6 +123,8 @@ const rows: RpcRows = {
   },
   'AdminService/ResendFeedback': { ...operateRow, scope: 'cluster', target: ['submit_node_group'] },
   'AdminService/SetGroupLimits': { ...operateRow, scope: groupScope, target: [] },
+  'AdminService/SetKeyLimits': { ...operateRow, scope: groupScope, target: ['limit_key'] },
+  'AdminService/ListKeys': { ...readRow, scope: groupScope },
   'AdminService/DrainNode': { ...operateRow, scope: 'cluster', target: ['node_id'], route: 'node' },
   'AdminService/UndrainNode': { ...operateRow, scope: 'cluster', target: ['node_id'] },
   'AdminService/ListAudit': {

@@ -103,7 +103,7 @@ export const reasons = {
   },
   NOT_CHANGEABLE: {
     code: status.FAILED_PRECONDITION,
-    action: 'The run of the workflow has ended, or the step is in another state: look at it first.',
+    action: 'The run has ended, or the step is in another state: look at it first.',
   },
   LAST_TRACKER: {
     code: status.FAILED_PRECONDITION,

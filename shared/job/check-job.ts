@@ -11,10 +11,8 @@ import { groupCheck, taskIdCheck } from './job-names.js';
 const fields: Record<string, FieldCheck> = Object.fromEntries(
   jobFieldRows.flatMap(([name, { writer, check }]) => (writer === 'scheduler' ? [] : [[name, check]])),
 );
-/** Fields that libraries, `lts export` and `lts import` write, and people rarely do. */
-const generatedField = /^(?:trace_|instance_id$|suspended$)/;
 /** Fields that an error suggests in place of an unknown one. */
-const suggestedFields = fieldsWhere(({ writer }) => writer === 'anyone').filter((name) => !generatedField.test(name));
+const suggestedFields = fieldsWhere(({ writer }) => writer === 'anyone');
 const schedulerFields = fieldsWhere(({ writer }) => writer === 'scheduler');
 const timeFields = fieldsWhere(({ form }) => form === 'time');
 
@@ -105,4 +103,5 @@ function checkPart(job: Job | Job__Output): void {
   if (!job.parent.instance_id) refuse('parent.instance_id', job.parent.instance_id, 'give the id of the run');
   if (isSchedule(job)) refuse('parent', job.parent, 'a part runs once; leave the fields of schedules out');
   if (job.need_feedback) refuse('need_feedback', true, 'the result of a part is for its run');
+  if (job.limit_key) refuse('limit_key', job.limit_key, 'a part has no key; its run keeps the place of the key');
 }

@@ -1,3 +1,4 @@
+import { didYouMean } from '../config/nearest-name.js';
 import { LtsError } from '../errors/lts-error.js';
 
 /*
@@ -167,12 +168,20 @@ export function checkFields(
     const check = Object.hasOwn(checks, name) ? checks[name] : undefined;
     if (check === undefined) {
       const hint = Object.hasOwn(foreignFieldNames, name) ? foreignFieldNames[name] : undefined;
-      const rule = hint ?? `there is no such field; there are ${(suggested ?? Object.keys(checks)).join(', ')}`;
+      const rule = hint ?? unknownFieldRule(name, suggested ?? Object.keys(checks));
       return refuse(prefix + name, value, rule);
     }
     checked[name] = check(value, prefix + name);
   }
   return checked;
+}
+
+/** Maximum number of field names that an error lists. */
+const maxListedFields = 20;
+
+function unknownFieldRule(name: string, known: readonly string[]): string {
+  const more = known.length > maxListedFields ? ' and more' : '';
+  return `there is no such field${didYouMean(name, known)}; there are ${known.slice(0, maxListedFields).join(', ')}${more}`;
 }
 
 /** The check of a nested message. In a decoded job an unset one is null. */

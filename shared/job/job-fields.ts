@@ -30,6 +30,7 @@ import { hiddenValue } from './hidden-value.js';
 import {
   groupCheck,
   instanceIdCheck,
+  limitKeyCheck,
   optionalGroupCheck,
   parentCheck,
   rootRunCheck,
@@ -114,6 +115,8 @@ export const jobFields: JobFields = {
     form: 'time',
     inSteps: { refused: 'a step begins after others; give the time to the workflow' },
   },
+  start_within: { ...attemptField, check: milliseconds, form: 'number', inShards: false, since: '0.20.0' },
+  limit_key: { ...rootField, check: limitKeyCheck, form: 'text', since: '0.20.0' },
   max_retry_times: { ...attemptField, check: whole(0, 1_000, ''), form: 'number' },
   retry_policy: { ...attemptField, check: retryPolicyCheck, form: 'message' },
   need_feedback: { ...resultField, check: flag, form: 'flag' },

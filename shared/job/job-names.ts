@@ -8,13 +8,11 @@ import { flag, matching, message, refuse, time, whole } from './field-checks.js'
 export const taskIdForm = /^[A-Za-z0-9._:/@+=,-](?:[A-Za-z0-9._:/@+=, -]{0,126}[A-Za-z0-9._:/@+=,-])?$/;
 export const groupForm = /^[A-Za-z0-9._:-]{1,64}$/;
 
+const taskIdRule = 'give 1 to 128 of the characters A-Z a-z 0-9 . _ : / @ + = , - and space inside';
 const groupRule = 'give 1 to 64 of the characters A-Z a-z 0-9 . _ : -';
 
-export const taskIdCheck = matching(
-  taskIdForm,
-  'give 1 to 128 of the characters A-Z a-z 0-9 . _ : / @ + = , - and space inside',
-  false,
-);
+export const taskIdCheck = matching(taskIdForm, taskIdRule, false);
+export const limitKeyCheck = matching(taskIdForm, taskIdRule, true);
 export const groupCheck = matching(groupForm, groupRule, false);
 export const optionalGroupCheck = matching(groupForm, groupRule, true);
 

@@ -73,6 +73,8 @@ export interface CommonFields extends Pick<
   payload?: Uint8Array | string;
   /** Timeout of one attempt in milliseconds. 0 means no limit. */
   execution_timeout?: number;
+  /** Milliseconds within which the run must begin. Later it fails without running. 0 means no limit. */
+  start_within?: number;
   retry_policy?: NewRetryPolicy | null;
   /** Handling of a running attempt whose worker is lost. Default REQUEUE. */
   on_worker_loss?: EnumName<'ON_WORKER_LOSS', 'REQUEUE' | 'FAIL'>;

@@ -18,6 +18,10 @@ const [counter, gauge, histogram] = [family('counter'), family('gauge'), family(
 
 const tracker = {
   lts_jobs: gauge(['node_group', 'state'], 'Live runs by state: waiting, ready or executing.'),
+  lts_jobs_held_by_key: gauge(
+    ['node_group'],
+    'Waiting runs that are due, and wait for the limits or the turn of their key.',
+  ),
   lts_ready_oldest_age_seconds: gauge(['node_group'], 'Time since the oldest ready run became due. 0 without any.'),
   lts_running_oldest_age_seconds: gauge(['node_group', 'type'], 'Time since the oldest running attempt began.'),
   lts_workers: gauge(

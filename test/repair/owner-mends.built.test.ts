@@ -37,6 +37,16 @@ describe('the owner mends', () => {
     expect(await fixture.repairs()).toEqual({ EXECUTION_DROPPED: 1 });
   });
 
+  it('a key that holds a run for nothing: it gets a turn', async () => {
+    await fixture.parts.limits.setKey('g', 'acme', { isPaused: true });
+    const worker = fixture.worker(1);
+    const id = await fixture.submit({ limit_key: 'acme' });
+    await fixture.ticks(2);
+    fixture.damage.prepare('DELETE FROM limit_key').run();
+    await fixture.until(() => worker.has.has(id), 'it runs');
+    expect(await fixture.repairs()).toEqual({ STUCK_KEY: 1 });
+  });
+
   it('an attempt that only the store has: its worker is asked, and ends it', async () => {
     const worker = fixture.worker();
     const id = await fixture.submit();

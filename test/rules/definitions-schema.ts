@@ -73,7 +73,12 @@ export function definitionsSchema(): string {
     // Beside $ref, editors ignore other members.
     return '$ref' in value ? { allOf: [value], description } : { ...value, description };
   };
-  const entryOf = (name: string, without: readonly string[], more: object, required: readonly string[]): object => {
+  const entryOf = (
+    name: string,
+    without: readonly string[],
+    more: object,
+    required: readonly string[],
+  ): { type: 'array'; items: object } => {
     const fields = root.lookupType(`lts.v1.${name}`).fieldsArray.filter((field) => !without.includes(field.name));
     const properties = { ...Object.fromEntries(fields.map((field) => [field.name, propertyOf(field)])), ...more };
     return { type: 'array', items: { type: 'object', required, additionalProperties: false, properties } };
@@ -87,7 +92,14 @@ export function definitionsSchema(): string {
     const name = { type: 'string', description: `Name of the ${kind.name}.` };
     return entryOf(type.name, [], { name, ...Object.fromEntries(asText) }, ['name']);
   };
-  const group = { node_group: { type: 'string', description: 'Name of the group.' } };
+  const group = {
+    node_group: { type: 'string', description: 'Name of the group.' },
+    keys: {
+      type: 'object',
+      description: 'Own limits by key. Keys that it does not name lose theirs. Without it, all keep theirs.',
+      additionalProperties: entryOf('KeyLimits', ['paused'], {}, []).items,
+    },
+  };
   const schema = {
     $schema: 'http://json-schema.org/draft-07/schema#',
     title: 'Definitions for lts apply',

@@ -3,6 +3,8 @@ import { epochOf, type Event } from '../checker/history.js';
 import type { AttemptOutcome } from '../../services/job-tracker/store/instance-state.js';
 import type { CommitBatch } from '../../services/job-tracker/store/queue-store.js';
 import type { Finish, Outcome } from '../../services/job-tracker/store/transitions.js';
+import { isManual } from '../../services/job-tracker/store/task-key.js';
+import { KeyChecks } from './key-checks.js';
 import { LimitChecks } from './limit-checks.js';
 import { PlacementChecks } from './placements.js';
 import { RefusalChecks } from './refusal-checks.js';
@@ -36,6 +38,7 @@ export class History {
   readonly #masters = new Map<string, string>();
   readonly refusals = new RefusalChecks((message) => this.violate(1, message));
   readonly limits = new LimitChecks((message) => this.violate(0, message));
+  readonly keys = new KeyChecks((message) => this.violate(0, message));
   readonly #placements = new PlacementChecks((message) => this.violate(0, message));
 
   readonly #graceMs: number;
@@ -154,6 +157,7 @@ export class History {
     }
     this.refusals.committed(transitions, outcomes);
     this.limits.committed({ epochs, transitions }, outcomes, tables, now);
+    this.keys.committed(tables);
     this.#placements.committed({ epochs, transitions }, outcomes, tables);
     for (const [i, outcome] of outcomes.entries()) {
       const t = transitions[i];
@@ -165,7 +169,9 @@ export class History {
       const row = tables.rows.get(t.seq);
       if (row === undefined) continue;
       this.startedAt.set(row.nodeGroup, now);
-      const { parent = '' } = row.policy;
+      const { parent = '', startWithinMs = Infinity } = row.policy;
+      if (t.attempt === 1 && !isManual(row.key) && t.at > row.scheduledAt + startWithinMs + 1)
+        this.violate(0, `${row.id} was started after its start_within`);
       if (this.#cancelAckedAt.has(parent))
         this.violate(10, `part ${row.id} was started after the cancel of its run ${parent} was acked`);
       if (this.#cancelAckedAt.has(row.id))

@@ -4,6 +4,7 @@ import type { Workflow } from '../../shared/grpc/generated/lts/v1/Workflow.js';
 import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { makeSharding } from './sim-shards.js';
 import { makeWorkflow } from './sim-workflows.js';
+import { makeKeyFields } from './key-checks.js';
 import { makePlacement } from './placements.js';
 import type { Random } from './random.js';
 
@@ -75,6 +76,7 @@ export function makeJob(
     replace_on_exist: random.chance(0.3),
     execution_timeout: random.chance(0.15) ? random.int(1_000, 10_000) : 0,
     on_worker_loss: atMostOnce ? 'ON_WORKER_LOSS_FAIL' : 'ON_WORKER_LOSS_REQUEUE',
+    ...makeKeyFields(id),
     placement: placement ?? null,
     sharding: sharding ?? null,
     ...(random.chance(0.2) && workflow === undefined ? { max_lost: random.int(1, 2) } : {}),

@@ -1,5 +1,6 @@
 import { decodeJob, encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import type { RunPlan } from './jobs.js';
+import { makeKeyFields } from './key-checks.js';
 import { makeNeeds } from './placements.js';
 import type { Random } from './random.js';
 
@@ -66,6 +67,7 @@ export function makeSchedule(
     replace_on_exist: random.chance(0.5),
     execution_timeout: random.chance(0.15) ? random.int(1_000, 10_000) : 0,
     on_worker_loss: atMostOnce ? 'ON_WORKER_LOSS_FAIL' : 'ON_WORKER_LOSS_REQUEUE',
+    ...makeKeyFields(id),
     ...(resources && { placement: { resources } }),
     ...(times === 'cron'
       ? { cron_expression: `*/${seconds} * * * * ?`, cron_dialect: 'CRON_DIALECT_QUARTZ' }

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { GroupLimits } from '../../services/job-tracker/store/group-limits.js';
 import { isGuarded } from '../../services/job-tracker/store/task-key.js';
 import type { SimTracker } from './sim-tracker.js';
@@ -22,8 +23,13 @@ export function compareMemory(world: World, tracker: SimTracker): void {
           `${where}: waiting, ready, executing of ${nodeGroup} are ${kept} in memory and ${stored} in the store`,
         );
     }
-    for (const { nodeGroup, limits } of loaded.groups) {
-      const gate = groups.groups.get(nodeGroup)?.gate;
+    for (const { nodeGroup, limits, keys } of loaded.groups) {
+      const { gate, heldByKey = 0, keyLimits = {} } = groups.groups.get(nodeGroup) ?? {};
+      if (!isDeepStrictEqual({ held: heldByKey, limits: keyLimits }, keys ?? { held: 0, limits: {} }))
+        world.history.violate(
+          16,
+          `${where}: the keys of ${nodeGroup} hold ${heldByKey} in memory, and are ${JSON.stringify(keys)} in the store`,
+        );
       if (gate !== undefined && shown(gate.limits) !== shown(limits))
         world.history.violate(
           16,

@@ -1,15 +1,19 @@
 import type { LimitChange } from '../../services/job-tracker/store/group-limits.js';
+import { allKeys, hasLimits, type KeyLimitChange } from '../../services/job-tracker/store/key-store.js';
+import { runNow } from '../../services/job-tracker/manage/run-now.js';
+import { simKeys } from './key-checks.js';
 import type { Random } from './random.js';
 import type { SimTracker } from './sim-tracker.js';
 import type { World } from './world.js';
 
 const values = { backlog: [5, 50, 200], maxRunning: [1, 2, 4], startsPerSecond: [0.5, 2, 20] };
-const none: LimitChange = { backlog: null, maxRunning: null, startsPerSecond: null, isPaused: false };
+const noneOfKeys: KeyLimitChange = { maxRunning: null, startsPerSecond: null, inOrder: null, isPaused: null };
+const none: LimitChange = { backlog: null, maxRunning: null, startsPerSecond: null, isPaused: false, keys: noneOfKeys };
 const againMs = 1_000;
 /** Time after the last request in which it may still take effect, and must then be undone, too. */
 const lateMs = 10_000;
 
-/** Operators who change the cluster while it works: they set limits of groups and drain trackers. */
+/** Operators who change the cluster while it works: they set limits, hurry runs and drain trackers. */
 export class Operators {
   readonly #world: World;
   readonly #random: Random;
@@ -44,6 +48,7 @@ export class Operators {
     }
     scheduler.after(inMs, 'operator', () => {
       this.#random.pick([() => this.#limits(), () => this.#limits(), () => this.#drains(), () => this.#undrains()])();
+      this.#keys();
       this.#next();
     });
   }
@@ -54,6 +59,33 @@ export class Operators {
       if (this.#random.chance(0.6)) change[name] = this.#random.chance(0.3) ? null : this.#random.pick(values[name]);
     if (this.#random.chance(0.2)) change.isPaused = this.#random.chance(0.3);
     this.#limit(this.#random.pick(this.#world.groups), change);
+  }
+
+  /** Sets limits for all keys of a group or for one, and sometimes hurries a run. */
+  #keys(): void {
+    const random = this.#random;
+    const nodeGroup = random.pick(this.#world.groups);
+    const change: KeyLimitChange = {
+      maxRunning: random.pick([null, 1, 2]),
+      startsPerSecond: random.pick([null, null, 0.5, 3]),
+      inOrder: random.chance(0.4) || null,
+    };
+    if (random.chance(0.6)) this.#limit(nodeGroup, { keys: change });
+    else this.#limitKey(nodeGroup, random.pick(simKeys), { ...change, isPaused: random.chance(0.2) || null });
+    const queued = this.#world.db.tables.in('WAITING', 'READY');
+    if (queued.length === 0 || random.chance(0.5)) return;
+    const run = random.pick(queued);
+    for (const tracker of this.#world.runningTrackers)
+      this.#askOne(tracker, `run ${run.id} now`, ({ parts }) =>
+        runNow(parts, { instance_id: run.id, node_group: run.nodeGroup }, undefined),
+      );
+  }
+
+  #limitKey(nodeGroup: string, key: string, change: KeyLimitChange): void {
+    for (const tracker of this.#world.runningTrackers)
+      this.#askOne(tracker, `limits of ${key} in ${nodeGroup} ${JSON.stringify(change)}`, ({ parts }) =>
+        parts.limits.setKey(nodeGroup, key, change),
+      );
   }
 
   /** Sends the request to all trackers. Only the owner accepts it. */
@@ -77,9 +109,13 @@ export class Operators {
 
   #undo(): void {
     const isQuiet = this.#world.scheduler.now > this.#endsAt + lateMs;
-    if (isQuiet && this.#drained.length + this.#limited.length === 0) return;
+    const keys = [...this.#world.db.tables.keys.values()].filter(({ limits }) => hasLimits(limits));
+    if (isQuiet && this.#drained.length + this.#limited.length + keys.length === 0) return;
     for (const nodeId of this.#drained) this.#ask(`undrain ${nodeId}`, ({ parts }) => parts.drain.undrain(nodeId));
     for (const nodeGroup of this.#limited) this.#limit(nodeGroup, none);
+    for (const { nodeGroup, key } of keys)
+      if (key === allKeys) this.#limit(nodeGroup, none);
+      else this.#limitKey(nodeGroup, key, noneOfKeys);
     this.#world.scheduler.after(againMs, 'operators undo what they did', () => this.#undo());
   }
 

@@ -72,7 +72,8 @@ export async function runSimulated(
 
 /** Finds workflows whose steps did not run as the rule says for their results. */
 export function* wrongWorkflows({ rows }: Tables): Generator<string> {
-  for (const { id, type, state, job } of rows.values()) {
+  for (const { id, type, state, job, message } of rows.values()) {
+    if (message.startsWith('not started: its start_within')) continue;
     const { workflow, rerun } = type === 'lts.workflow' ? decodeJob(job) : {};
     if (!workflow || proxiedStep(decodeJob(job)) !== undefined) continue;
     const begun = new Map<string, BegunStep>();

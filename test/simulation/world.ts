@@ -99,6 +99,7 @@ export class World {
       this.db.tables.byId.get(id)?.records.find((record) => record.attempt === attempt)?.outcome ??
       'which the store has running';
     this.db.onApplied = (t, outcome) => {
+      this.history.keys.applied(t, outcome, this.db.tables);
       this.scheduleHistory.applied(t, outcome, this.db.tables);
       for (const { id } of t.kind === 'fire' && outcome.kind === 'fire' && outcome.applied ? t.runs : [])
         this.history.owed(id, this.scheduleHistory.madeBy.get(id));

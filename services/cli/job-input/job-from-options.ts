@@ -80,6 +80,8 @@ export function jobFromOptions(options: SubmitOptions, nowMs: number): Job {
     submit_node_group: options.submitGroup,
     replace_on_exist: options.replace,
     execution_timeout: options.timeoutRun,
+    start_within: options.startWithin,
+    limit_key: options.limitKey,
     on_worker_loss: options.onWorkerLoss === undefined ? undefined : losses[options.onWorkerLoss],
     max_lost: options.maxLost,
     placement: placementFromOptions(options),

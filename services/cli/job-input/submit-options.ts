@@ -243,6 +243,14 @@ export const submitOptions = {
     description: 'Exits with 4 if a job was ignored because another job of its task already waits.',
   },
   timeoutRun: { schema: duration(), description: 'Maximum duration of one attempt. Default: no limit.' },
+  startWithin: {
+    schema: duration(),
+    description: 'Time within which a due run must begin. Later it fails without running. Default: no limit.',
+  },
+  limitKey: {
+    schema: text({ max: 128 }),
+    description: 'Key, such as a customer, whose jobs share limits and take turns with those of other keys.',
+  },
   onWorkerLoss: {
     schema: choice(['requeue', 'fail']),
     description:

@@ -150,7 +150,7 @@ export function checkJobRetry(retry: JobRetry): RetryJobsRequest {
   return checkRequest(retry, retryFields);
 }
 
-function checkRequest(request: unknown, fields: Record<string, FieldCheck>): Values {
+export function checkRequest(request: unknown, fields: Record<string, FieldCheck>): Values {
   if (typeof request !== 'object' || request === null || Array.isArray(request))
     return refuse('the request', request, 'give an object');
   return checkFields(request as Values, fields, '');

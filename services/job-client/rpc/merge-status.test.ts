@@ -38,6 +38,8 @@ const queue = (node_group: string, more: Partial<Queue__Output> = {}): Queue__Ou
   node_group,
   feedback_unclaimed_since: 0,
   waiting: 0,
+  held_by_key: 0,
+  has_keys: false,
   ready: 0,
   executing: 0,
   oldest_ready_at: 0,

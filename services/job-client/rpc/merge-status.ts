@@ -55,6 +55,8 @@ function mergeQueue(a: Queue__Output, b: Queue__Output): Queue__Output {
   return {
     ...a,
     waiting: a.waiting + b.waiting,
+    held_by_key: a.held_by_key + b.held_by_key,
+    has_keys: a.has_keys || b.has_keys,
     ready: a.ready + b.ready,
     executing: a.executing + b.executing,
     oldest_ready_at:

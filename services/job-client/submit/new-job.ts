@@ -78,6 +78,7 @@ type ConvenienceField =
   | 'payload'
   | 'trigger_time'
   | 'execution_timeout'
+  | 'start_within'
   | 'retry_policy'
   | 'on_worker_loss'
   | 'task_id'
@@ -107,6 +108,8 @@ interface JobMembers extends Omit<Job, ConvenienceField | ConvenienceTimeField>,
   trigger_time?: number | Date;
   /** Timeout of one attempt in milliseconds. 0 means no limit. */
   execution_timeout?: number;
+  /** Milliseconds within which the run must begin. Later it fails without running. 0 means no limit. */
+  start_within?: number;
   /** Backoff between attempts. Default: 30 s before each retry. */
   retry_policy?: NewRetryPolicy | null;
   /** Handling of a running attempt whose worker is lost. Default REQUEUE. */

@@ -30,7 +30,8 @@ import { HeldAdmits } from './held-admits.js';
 import { KnownResults, type KnownResultStore } from './known-result.js';
 import { keepsPartsSince, requireUpdated } from '../lead/require-updated.js';
 import type { WithStatus } from '../store/status-store.js';
-import { toAdmit } from './to-admit.js';
+import { SmallKeys } from './small-keys.js';
+import { countLateArrival, toAdmit } from './to-admit.js';
 import { toPart } from './to-part.js';
 
 /** Maximum transitions that may wait for a commit before callers are asked to back off. */
@@ -55,6 +56,7 @@ export class Admission {
   readonly #backlog: Backlog;
   readonly #instances: WithStatus<'findInstance' | 'findSchedule'>;
   readonly #knownResults: KnownResults;
+  readonly #smallKeys: SmallKeys;
   readonly #retentionMs: () => number;
   readonly #clock: Clock;
   readonly #newId: (now: number) => string;
@@ -72,7 +74,7 @@ export class Admission {
     enrollment: Enrollment;
     calendars: Calendars;
     backlog: Backlog;
-    store: KnownResultStore & WithStatus<'findSchedule'>;
+    store: KnownResultStore & WithStatus<'findSchedule' | 'findKeys'>;
     /** Minimum time for which ended instances are kept. */
     retentionMs: () => number;
     clock: Clock;
@@ -93,6 +95,7 @@ export class Admission {
     this.#backlog = deps.backlog;
     this.#instances = deps.store;
     this.#knownResults = new KnownResults(deps.store);
+    this.#smallKeys = new SmallKeys(deps.store);
     this.#retentionMs = deps.retentionMs;
     this.#clock = deps.clock;
     this.#newId = deps.newId;
@@ -187,8 +190,9 @@ export class Admission {
         return this.#enrollment.enroll(job, admit, settle);
       }
       const group = this.#groups.group(job.node_group, partition);
+      countLateArrival(admit, job.trigger_time);
       if (this.#backlog.room(group) > 0) this.#store(group, admit, settle);
-      else void this.#admitKnown(group, admit, () => this.#backlog.refusal(group), settle);
+      else void this.#admitToFull(group, admit, settle);
     } catch (error) {
       settle(refusal(id, toLtsError(error)));
     }
@@ -239,6 +243,14 @@ export class Admission {
     }
   }
 
+  /** Admits a job to a full backlog if its key has few runs, or if it is a repeated one. */
+  async #admitToFull(group: GroupQueue, admit: Admit, settle: (result: SubmitResult) => void): Promise<void> {
+    const { limitKey: key } = admit.policy;
+    const isSmall = key !== undefined && (await this.#smallKeys.mayAdd(group.name, key).catch(() => false));
+    if (isSmall && this.#isOpen(group) && this.#backlog.hasReserve(group)) this.#store(group, admit, settle);
+    else await this.#admitKnown(group, admit, () => this.#backlog.refusal(group), settle);
+  }
+
   /** Replies while the backlog is full: a repeated job still gets its first reply, a new one is refused. */
   async #admitKnown(
     group: GroupQueue,
@@ -256,7 +268,7 @@ export class Admission {
   }
 
   #store(group: GroupQueue, admit: Admit, settle: (result: SubmitResult) => void): void {
-    const isDue = admit.dueAt <= admit.createdAt;
+    const isDue = admit.dueAt <= admit.createdAt && (admit.policy.startWithinMs ?? 0) >= 0;
     // A cancel of a run must find all its parts in the pipeline, so parts are not held.
     const isPart = admit.policy.parent !== undefined;
     const mayStart = isDue && (isPart || group.held === 0);

@@ -24,6 +24,8 @@ export function policyOf(job: Job__Output): RunPolicy {
   if (job.root_run && !job.workflow) policy.rootTime = job.root_run.scheduled_time;
   if (job.followers.length > 0) policy.followers = job.followers;
   if (job.title !== '' || job.description !== '') policy.titled = true;
+  if (job.limit_key !== '') policy.limitKey = job.limit_key;
+  if (job.start_within > 0) policy.startWithinMs = job.start_within;
   const placement = placementOf(job);
   if (placement !== undefined) policy.placement = placement;
   return policy;

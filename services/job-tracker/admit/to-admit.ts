@@ -1,4 +1,5 @@
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import { timeOfId } from '../../../shared/ids.js';
 import type { Admit } from '../store/transitions.js';
 import { policyOf } from './run-policy.js';
 
@@ -29,4 +30,14 @@ export function toAdmit(
     policy: policyOf(job),
     job: bytes,
   };
+}
+
+/**
+ * Shortens the `start_within` of a job by the time that has passed before its arrival: since its trigger time, or since
+ * its submission if it has waited in a FailStore.
+ */
+export function countLateArrival({ policy, dueAt, id, fromFailStore }: Admit, triggerTime: number): void {
+  if (policy.startWithinMs === undefined) return;
+  const wantedAt = triggerTime > 0 ? triggerTime : fromFailStore ? timeOfId(id) : dueAt;
+  policy.startWithinMs -= Math.max(0, dueAt - wantedAt);
 }

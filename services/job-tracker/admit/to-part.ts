@@ -67,6 +67,8 @@ const ownFields = Object.keys({
   rootTime: true,
   followers: true,
   titled: true,
+  limitKey: true,
+  startWithinMs: true,
 } satisfies Record<Exclude<keyof RunPolicy, 'parent' | 'step'>, true>) as Exclude<keyof RunPolicy, 'parent' | 'step'>[];
 
 let lastPolicy: RunPolicy | undefined;

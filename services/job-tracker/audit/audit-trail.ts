@@ -17,7 +17,7 @@ import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { AuditRow, WithAudit } from '../store/audit-store.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import { toLimits } from '../status/limit-views.js';
+import { toKeyLimits, toLimits } from '../status/limit-views.js';
 import type { WithStatus } from '../store/status-store.js';
 import type { UserStore } from '../store/user-store.js';
 import type { CatalogRequests } from '../catalog/catalog-requests.js';
@@ -40,7 +40,7 @@ async function formerUser(store: FormerUsers, request: Readonly<Record<string, u
 }
 
 export interface AuditDeps {
-  store: WithAudit<'appendAudit'> & WithStatus<'findSchedule'> & { users: FormerUsers };
+  store: WithAudit<'appendAudit'> & WithStatus<'findSchedule' | 'findKeys'> & { users: FormerUsers };
   groups: Pick<OwnedGroups, 'groups'>;
   catalogRequests: Pick<CatalogRequests, 'formerValue'>;
   clock: Clock;
@@ -121,7 +121,11 @@ export class AuditTrail {
   /** Reads the value that a change replaces. A failed read does not stop the change. */
   async #oldValue({ method, nodeGroup, target: taskId }: CallRecord, request: Message): Promise<string> {
     const { store, groups } = this.#deps;
-    if (method === 'SetGroupLimits') return JSON.stringify(toLimits(groups.groups.get(nodeGroup)?.gate.limits) ?? {});
+    if (method === 'SetGroupLimits') return JSON.stringify(toLimits(groups.groups.get(nodeGroup)) ?? {});
+    if (method === 'SetKeyLimits') {
+      const [row] = await store.status.findKeys(nodeGroup, [taskId], 0).catch(() => []);
+      return JSON.stringify(toKeyLimits(row?.ownLimits ?? {}) ?? {});
+    }
     if (userRpcs.has(method)) return formerUser(store.users, request).catch(() => '');
     if (method.endsWith('CatalogEntry'))
       return auditValue((await this.#deps.catalogRequests.formerValue(request).catch(() => undefined)) ?? {});

@@ -9,6 +9,7 @@ import type { QueueStore } from '../store/queue-store.js';
 import { justBefore } from '../store/ready-key.js';
 import { shiftClaiming, wantedDemands } from './claiming-rows.js';
 import type { GroupWorkers } from './group-workers.js';
+import { isTooLate, type LateRunDeps, LateRuns } from './late-runs.js';
 import { Reservation } from './reservation.js';
 import type { Worker } from './worker.js';
 import type { WorkerDirectory } from './worker-directory.js';
@@ -41,6 +42,7 @@ export class Dispatcher {
   readonly #store: Pick<QueueStore, 'readReady' | 'seekReady' | 'readDemands'>;
   readonly #clock: Clock;
   readonly #runParts: PartChecks;
+  readonly #lateRuns: LateRuns;
   readonly #resting = new Set<string>();
   /** Large groups whose slots have changed in this turn of the event loop. */
   readonly #changed = new Set<GroupQueue>();
@@ -52,7 +54,7 @@ export class Dispatcher {
     workers: WorkerDirectory,
     pipeline: CommitPipeline,
     follow: FollowCommits,
-    store: Pick<QueueStore, 'readReady' | 'seekReady' | 'readDemands'>,
+    store: Pick<QueueStore, 'readReady' | 'seekReady' | 'readDemands'> & LateRunDeps['store'],
     clock: Clock,
     runParts: PartChecks,
   ) {
@@ -63,6 +65,7 @@ export class Dispatcher {
     this.#store = store;
     this.#clock = clock;
     this.#runParts = runParts;
+    this.#lateRuns = new LateRuns({ pipeline, follow, store, clock });
   }
 
   /** Sets the listener that gets the slots which the ready rows of a group with held admits have left. */
@@ -107,6 +110,7 @@ export class Dispatcher {
       if (row === undefined) break;
       const check = this.#runParts.check({ partition: group.partition, nodeGroup: group.name }, row.policy);
       if (check !== undefined) return this.#rest(group, row, (wake) => void check.then(wake));
+      if (this.#endIfLate(group, row)) continue;
       const reservation = this.#take(group, workers, row, row.job?.length ?? group.largeJobBytes);
       if (reservation === undefined) {
         this.place(group, row);
@@ -119,6 +123,16 @@ export class Dispatcher {
     const isIdle = workers.selective || workers.peek('') !== undefined;
     if (isIdle && group.gate.reachedLimit(busyOf(group), this.#clock) === undefined)
       this.#searchFurther(group, workers);
+  }
+
+  /** Whether the row may have passed its `start_within`. It comes back if it has not. */
+  #endIfLate(group: GroupQueue, row: ReadyRow): boolean {
+    const ending = this.#lateRuns.take(group, row);
+    ending?.then(
+      (inTime) => inTime && this.#rest(group, inTime, (wake) => wake()),
+      () => this.#rest(group, row, (wake) => this.#clock.after(restMs, wake, { unref: true })),
+    );
+    return ending !== undefined;
   }
 
   /**
@@ -152,8 +166,14 @@ export class Dispatcher {
    *
    * @param held number of held admits that go before it
    */
-  reserve(group: GroupQueue, job: Demanding, bytes: number, held = group.held): Reservation | undefined {
+  reserve(
+    group: GroupQueue,
+    job: Demanding & { policy: Pick<RunPolicy, 'limitKey'> },
+    bytes: number,
+    held = group.held,
+  ): Reservation | undefined {
     if (
+      job.policy.limitKey !== undefined ||
       this.#resting.has(group.name) ||
       this.#stopped ||
       this.#groups.hasHalted(group.name) ||
@@ -289,6 +309,10 @@ export class Dispatcher {
       const execution = worker.resend.shift() as Execution;
       // If a commit for an earlier session is about to send it, the outcome of that commit puts it back here if needed.
       if (!worker.executions.has(execution) || execution.finishing || execution.resending) continue;
+      if (isTooLate(execution, this.#clock)) {
+        this.#workers.giveUp(execution);
+        continue;
+      }
       execution.resending = true;
       const bytes = this.#groups.groups.get(execution.nodeGroup)?.largeJobBytes ?? 0;
       session.reserve(bytes);

@@ -311,6 +311,11 @@ export class WorkerDirectory {
       this.#events.unstarted(execution);
   }
 
+  /** Ends an attempt that its worker does not have, instead of sending it again. */
+  giveUp(execution: Execution): void {
+    this.#events.unstarted(execution);
+  }
+
   /** Sends an attempt again. A cancelled attempt that has not started ends instead. */
   #sendAgain(worker: Worker, execution: Execution): void {
     if (execution.cancelling) this.#events.unstarted(execution);

@@ -25,7 +25,7 @@ import { isFinal } from '../store/instance-state.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import type { Cancellation } from './cancellation.js';
 import { type StepPart, storedSteps } from '../status/stored-steps.js';
-import type { WithStatus } from '../store/status-store.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
 export interface ChangeDeps {
   ownership: Pick<Ownership, 'require'>;
@@ -48,10 +48,7 @@ const lastValidTime = 253_402_300_799_999;
 export async function changeWorkflow(deps: ChangeDeps, request: ChangeWorkflowRequest__Output): Promise<void> {
   check(request);
   const { instance_id: id, node_group: group } = request;
-  deps.ownership.require(group);
-  const row = await deps.store.status.findInstance({ id });
-  if (row?.nodeGroup !== group)
-    throw new LtsError('INSTANCE_NOT_FOUND', `group ${group} has no instance ${id}; check the id and the group`);
+  const row = await requireRun(deps, group, id);
   const job = decodeJob(row.job ?? Buffer.alloc(0));
   if (!job.workflow) throw new LtsError('INVALID_ARGUMENT', `run ${id} is no workflow; it has no steps`);
   // A hold starts nothing.
@@ -88,6 +85,25 @@ export async function changeWorkflow(deps: ChangeDeps, request: ChangeWorkflowRe
   }
   announceChange(deps.directory, run);
   deps.directory.flush();
+}
+
+/** Returns a run of an owned group with its job. Throws INVALID_ARGUMENT, NOT_OWNER or INSTANCE_NOT_FOUND. */
+export async function requireRun(
+  deps: Pick<ChangeDeps, 'ownership' | 'store'>,
+  group: string,
+  id: string,
+): Promise<InstanceRow> {
+  if (!isId(id))
+    throw new LtsError('INVALID_ARGUMENT', `instance_id is ${quoted(id)}; use the UUIDv7 that submit gave`);
+  deps.ownership.require(group);
+  const row = await deps.store.status.findInstance({ id });
+  if (row?.nodeGroup === group) return row;
+  throw new LtsError('INSTANCE_NOT_FOUND', `group ${group} has no instance ${id}; check the id and the group`);
+}
+
+/** Whether a run is a part that only records a change of its workflow. */
+export function isChangePart({ parent, taskId, dueAt }: InstanceRow): boolean {
+  return parent !== undefined && (isHoldPart(taskId) || dueAt === lastValidTime);
 }
 
 /** Throws NOT_PERMITTED if a cancel of this instance would release a workflow that the caller may not start. */

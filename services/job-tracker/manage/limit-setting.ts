@@ -1,43 +1,94 @@
+import type { GroupLimits as GroupLimitsView } from '../../../shared/grpc/generated/lts/v1/GroupLimits.js';
+import { toLimits } from '../status/limit-views.js';
+import type { ClusterView } from '../lead/cluster-view.js';
 import type { Ownership } from '../lead/ownership.js';
-import type { CommitPipeline } from '../queue/commit-pipeline.js';
-import type { OwnedGroups } from '../queue/owned-groups.js';
-import { type GroupLimits, type LimitChange, pausedLimit, splitPause } from '../store/group-limits.js';
+import { requireVersion } from '../lead/require-updated.js';
+import { jobFields } from '../../../shared/job/job-fields.js';
+import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
+import type { GroupQueue, OwnedGroups } from '../queue/owned-groups.js';
+import { type GroupLimits, type Limit, type LimitChange, pausedLimit, splitPause } from '../store/group-limits.js';
+import { allKeys, type KeyLimitChange, type KeyLimits, type LimitKey } from '../store/key-store.js';
+import type { WithStatus } from '../store/status-store.js';
 import type { Dispatcher } from '../dispatch/dispatcher.js';
 
-/** Changes the limits of groups: first in the store, then in memory. */
+export interface LimitSettingDeps {
+  ownership: Pick<Ownership, 'require'>;
+  groups: OwnedGroups;
+  pipeline: CommitPipeline;
+  dispatcher: Pick<Dispatcher, 'dispatch'>;
+  store: WithStatus<'findKeys'>;
+  view: Pick<ClusterView, 'older'>;
+}
+
+/**
+ * Changes the limits of groups and keys: first in the store, then in memory. Changes run one at a time, each on top of
+ * the one before.
+ */
 export class LimitSetting {
-  readonly #ownership: Ownership;
-  readonly #groups: OwnedGroups;
-  readonly #pipeline: CommitPipeline;
-  readonly #dispatcher: Dispatcher;
+  readonly #deps: LimitSettingDeps;
   #last: Promise<unknown> = Promise.resolve();
 
-  constructor(ownership: Ownership, groups: OwnedGroups, pipeline: CommitPipeline, dispatcher: Dispatcher) {
-    this.#ownership = ownership;
-    this.#groups = groups;
-    this.#pipeline = pipeline;
-    this.#dispatcher = dispatcher;
+  constructor(deps: LimitSettingDeps) {
+    this.#deps = deps;
   }
 
-  /** Returns the limits in force afterwards. Changes run one at a time, each on top of the one before. */
-  set(nodeGroup: string, change: LimitChange): Promise<GroupLimits> {
-    const done = this.#last.then(() => this.#set(nodeGroup, change));
+  /** Returns the limits in force afterwards. */
+  set(nodeGroup: string, change: LimitChange): Promise<GroupLimitsView> {
+    return this.#inTurn(() => this.#set(this.#groupOf(nodeGroup), change));
+  }
+
+  /** Returns the own limits of the key afterwards. */
+  setKey(nodeGroup: string, key: string, change: KeyLimitChange): Promise<KeyLimits> {
+    return this.#inTurn(async () => {
+      const { pipeline, store } = this.#deps;
+      const [stored] = await store.status.findKeys(nodeGroup, [key], 0);
+      const transition = this.#limitKey(this.#groupOf(nodeGroup), key, stored?.ownLimits ?? {}, change);
+      return new Promise((resolve, reject) => {
+        pipeline.add(transition, (_outcome, error) => (error ? reject(error) : resolve(transition.limits)));
+      });
+    });
+  }
+
+  #inTurn<T>(change: () => Promise<T>): Promise<T> {
+    const done = this.#last.then(change);
     this.#last = done.catch(() => undefined);
     return done;
   }
 
-  #set(nodeGroup: string, change: LimitChange): Promise<GroupLimits> {
-    const partition = this.#ownership.require(nodeGroup);
-    const limits = changed(this.#groups.group(nodeGroup, partition).gate.limits, change);
+  #groupOf(nodeGroup: string): GroupQueue {
+    return this.#deps.groups.group(nodeGroup, this.#deps.ownership.require(nodeGroup));
+  }
+
+  #set(before: GroupQueue, change: LimitChange): Promise<GroupLimitsView> {
+    const { groups, pipeline, dispatcher } = this.#deps;
+    const { name: nodeGroup, partition } = before;
+    const limit: Limit = { kind: 'limit', partition, nodeGroup, limits: changed(before.gate.limits, change) };
+    const ofKeys = change.keys && this.#limitKey(before, allKeys, before.keyLimits ?? {}, change.keys);
     return new Promise((resolve, reject) => {
-      this.#pipeline.add({ kind: 'limit', partition, nodeGroup, limits }, (_outcome, error) => {
+      const settle: Settle<Limit> = (_outcome, error) => {
         if (error !== undefined) return reject(error);
-        const group = this.#groups.group(nodeGroup, partition);
-        this.#groups.limit(group, limits);
-        this.#dispatcher.dispatch(group);
-        resolve(limits);
-      });
+        const group = groups.group(nodeGroup, partition);
+        groups.limit(group, limit.limits);
+        dispatcher.dispatch(group);
+        resolve(toLimits(group) ?? {});
+      };
+      if (ofKeys === undefined) return pipeline.add(limit, settle);
+      const settleKeys: Settle<LimitKey> = (_outcome, error) => {
+        if (error !== undefined) return reject(error);
+        groups.group(nodeGroup, partition).keyLimits = ofKeys.limits;
+      };
+      pipeline.addPair({ transition: ofKeys, settle: settleKeys, bytes: 0 }, { transition: limit, settle });
     });
+  }
+
+  #limitKey(group: GroupQueue, key: string, before: KeyLimits, change: KeyLimitChange): LimitKey {
+    // Each change needs trackers that give turns, except the removal of limits before going back to an older release.
+    if (Object.values(change).some((value) => value !== null))
+      requireVersion('a limit of keys', jobFields.limit_key.since ?? '', this.#deps.view.older);
+    // The commit then ends with the turns of the keys.
+    group.keyLimits ??= {};
+    const limits = Object.fromEntries(Object.entries({ ...before, ...change }).filter(([, value]) => value !== null));
+    return { kind: 'limitKey', partition: group.partition, nodeGroup: group.name, key, limits };
   }
 }
 

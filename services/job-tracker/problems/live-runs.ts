@@ -1,12 +1,14 @@
 /** Problems of runs that have not ended. Memory tells where to look, so an idle tracker reads nothing. */
 import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
+import { derivedId } from '../../../shared/ids.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { formatDuration } from '../../../shared/time/duration.js';
 import { oldestReadyAt } from '../queue/oldest-ready.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import { explainHolds } from '../status/explain/explain-workflow.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
-import { newestRuns } from '../store/find-runs.js';
+import { newestRuns, type RunFilter } from '../store/find-runs.js';
+import { heldByKeyUntil } from '../store/key-store.js';
 import { type Finding, keyOf, type Problem, subjectOf, titleOf } from './problem.js';
 import { covers, fromRule, type Rule } from './rules.js';
 
@@ -36,20 +38,32 @@ export class LiveRuns {
     const found = new Map<string, Finding>();
     for (const group of rules.length === 0 ? [] : groups.groups.values()) {
       const waitedMs = clock.now() - (oldestReadyAt(group) ?? Infinity);
-      for (const rule of waitedMs > 0 ? rules : []) {
-        if (waitedMs <= rule.after || !rule.groups.has(group.name)) continue;
-        const filter = {
-          nodeGroup: group.name,
-          taskId: rule.task_id,
-          type: rule.type,
-          until: clock.now() - rule.after,
-        };
-        const runs = await newestRuns(store, { ...filter, states: ['READY'] }, maxLateRuns, 10);
+      for (const rule of waitedMs > 0 || group.heldByKey > 0 ? rules : []) {
+        if (!rule.groups.has(group.name)) continue;
+        const filter = { nodeGroup: group.name, taskId: rule.task_id, type: rule.type };
+        const until = clock.now() - rule.after;
+        const runs = [
+          ...(waitedMs > rule.after
+            ? await newestRuns(store, { ...filter, until, states: ['READY'] }, maxLateRuns, 10)
+            : []),
+          ...(group.heldByKey > 0 ? await this.#heldRuns(filter, until) : []),
+        ];
         for (const run of runs)
-          await this.#count(found, 'STARTS_LATE', rule, run, run.dueAt, runs.length === maxLateRuns);
+          await this.#count(found, 'STARTS_LATE', rule, run, run.dueAt, runs.length >= maxLateRuns);
       }
     }
     return [...found.values()];
+  }
+
+  /** Returns runs that their keys hold before their first attempt, and that were due before a time. */
+  async #heldRuns(filter: Omit<RunFilter, 'states'>, until: number): Promise<InstanceRow[]> {
+    const { store } = this.#deps;
+    // Lists cannot select held runs by their due time, so the search begins at the last arrival before that time.
+    const ids = { from: derivedId('', 0), before: derivedId('', Math.max(until, 1)) };
+    const [last] = (await store.status.listByIds({ nodeGroup: '', taskId: '', states: [], limit: 1 }, ids)).rows;
+    if (last === undefined) return [];
+    const held: RunFilter = { ...filter, states: ['WAITING'], from: heldByKeyUntil, before: last.seq + 1 };
+    return (await newestRuns(store, held, maxLateRuns, 10)).filter((run) => run.attempts === 0 && run.dueAt < until);
   }
 
   async runsLong(rules: readonly Rule[]): Promise<Finding[]> {

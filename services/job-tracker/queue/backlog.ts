@@ -18,6 +18,11 @@ export class Backlog {
     return this.#limitOf(group) - sizeOf(group);
   }
 
+  /** Whether a key with few jobs may still add one although the backlog is full. So no key locks the others out. */
+  hasReserve(group: GroupQueue): boolean {
+    return sizeOf(group) < 2 * this.#limitOf(group);
+  }
+
   /** Explains why a scheduled time does not run while the backlog is full. */
   describeFull(group: GroupQueue): string {
     return `the backlog of group ${group.name} is full: ${sizeOf(group)} jobs wait, the limit is ${this.#limitOf(group)}`;

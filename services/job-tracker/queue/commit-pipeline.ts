@@ -4,7 +4,7 @@ import { Histogram } from '../../../shared/metrics/histogram.js';
 import { FairQueue, type Queued } from './fair-queue.js';
 import { CommitFailed } from '../store/commit-failed.js';
 import type { HeldEpoch, QueueStore } from '../store/queue-store.js';
-import type { Outcome, OutcomeOf, Transition } from '../store/transitions.js';
+import type { Outcome, OutcomeOf, Promote, Transition } from '../store/transitions.js';
 
 /** Called once, with the outcome or with the error that kept the transition from the store. */
 export type Settle<T extends Transition> = (
@@ -20,6 +20,12 @@ interface Pending extends Queued {
   settle: SettleAny;
   /** A second transition for the same commit, directly after the first one. */
   second?: Pick<Pending, 'transition' | 'settle'>;
+}
+
+/** A transition with its callback. */
+export interface Closing<T extends Transition> {
+  transition: T;
+  settle: Settle<T>;
 }
 
 /** A commit that was sent to the store. */
@@ -95,6 +101,8 @@ export class CommitPipeline {
   #barriers: { at: number; resolve: () => void }[] = [];
   readonly #listeners = new Set<(transition: Transition) => void>();
 
+  #closingsOf: (groups: ReadonlySet<string>) => Closing<Promote>[] = () => [];
+
   /** @param min for tests */
   constructor(
     store: QueueStore,
@@ -167,6 +175,11 @@ export class CommitPipeline {
   onGiven(listener: (transition: Transition) => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
+  }
+
+  /** Sets the source of the transitions that end a commit of these groups. They do not count towards its size. */
+  closeWith(closingsOf: (groups: ReadonlySet<string>) => Closing<Promote>[]): void {
+    this.#closingsOf = closingsOf;
   }
 
   #push(pending: Pending): void {
@@ -246,7 +259,14 @@ export class CommitPipeline {
     if (owned.length === 0) return;
     const taken = owned.some(({ second }) => second !== undefined) ? owned.flatMap(unpaired) : owned;
     const touched = new Set<number>();
-    for (const { transition } of taken) touched.add(transition.partition);
+    const groups = new Set<string>();
+    for (const { transition, lane } of taken) {
+      touched.add(transition.partition);
+      groups.add(lane);
+    }
+    const { order } = taken[0] as Pending;
+    for (const { transition, settle } of this.#closingsOf(groups))
+      taken.push({ transition, settle: settle as SettleAny, bytes: 0, lane: groupOf(transition), order });
     const epochs: HeldEpoch[] = Array.from(touched, (partition) => ({
       partition,
       epoch: this.#owner.epochOf(partition) as number,

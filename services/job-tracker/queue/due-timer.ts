@@ -1,18 +1,21 @@
 import type { Clock, Timer } from '../../../shared/time/clock.js';
-import type { CommitPipeline } from './commit-pipeline.js';
+import type { Closing, CommitPipeline } from './commit-pipeline.js';
 import type { FollowCommits } from './follow-commits.js';
 import type { OwnedGroups } from './owned-groups.js';
+import type { Promote } from '../store/transitions.js';
 
 /** Maximum number of rows that one commit promotes. */
 const promoteAtOnce = 1_000;
 /** Maximum sleep, so that a jump of the clock is noticed. */
 const maxSleepMs = 1_000;
 const retryMs = 500;
+/** Maximum time by which the due time of released runs is ahead of the clock. */
+const maxAheadMs = 50;
 
 /**
  * Makes waiting rows ready when they are due. Memory holds only the next due time of each partition, the rows stay in
  * the store. One timer serves all partitions and never sleeps longer than a second, so that it notices a jump of the
- * clock.
+ * clock. Keys get their turns in the same transition, which also ends each commit of a group with keys.
  */
 export class DueTimer {
   readonly #groups: OwnedGroups;
@@ -23,12 +26,15 @@ export class DueTimer {
   #timer: Timer | undefined;
   /** Time at which the timer fires, in monotonic milliseconds. */
   #firesAt = Number.POSITIVE_INFINITY;
+  /** Due time of the runs that keys have released last. */
+  #releasedAt = 0;
 
   constructor(groups: OwnedGroups, pipeline: CommitPipeline, follow: FollowCommits, clock: Clock) {
     this.#groups = groups;
     this.#pipeline = pipeline;
     this.#follow = follow;
     this.#clock = clock;
+    pipeline.closeWith((names) => this.#turnsOf(names));
   }
 
   /** Registers the due time of a waiting row of the partition. */
@@ -77,15 +83,35 @@ export class DueTimer {
     this.#promoting.add(partition);
     const before = this.#groups.partitions.get(partition);
     if (before !== undefined) before.nextDueAt = undefined;
-    this.#pipeline.add({ kind: 'promote', partition, now, limit: promoteAtOnce }, (outcome, error) => {
+    const { transition, settle } = this.#promotion(partition, now);
+    this.#pipeline.add(transition, (...result) => {
       this.#promoting.delete(partition);
-      const owned = this.#groups.partitions.get(partition);
-      if (owned === undefined) return;
+      settle(...result);
+    });
+  }
+
+  /** Returns a promotion for each partition in which one of these groups uses keys. */
+  #turnsOf(names: ReadonlySet<string>): Closing<Promote>[] {
+    const partitions = new Set<number>();
+    for (const name of names) {
+      const group = this.#groups.groups.get(name);
+      if (group?.keyLimits !== undefined) partitions.add(group.partition);
+    }
+    return Array.from(partitions, (partition) => this.#promotion(partition, this.#clock.now()));
+  }
+
+  #promotion(partition: number, now: number): Closing<Promote> {
+    // Runs that a later commit releases come later, also within one millisecond.
+    const releaseAt = Math.min(Math.max(now, this.#releasedAt + 1), now + maxAheadMs);
+    this.#releasedAt = releaseAt;
+    const settle: Closing<Promote>['settle'] = (outcome, error) => {
+      if (!this.#groups.partitions.has(partition)) return;
       if (error !== undefined) return this.dueAt(partition, now + retryMs);
       const { nextDueAt } = outcome;
       this.#follow.promoted(partition, outcome);
       if (nextDueAt !== undefined) this.dueAt(partition, nextDueAt);
       else this.arm();
-    });
+    };
+    return { transition: { kind: 'promote', partition, now, limit: promoteAtOnce, releaseAt }, settle };
   }
 }

@@ -3,6 +3,7 @@ import type { Reservation } from '../dispatch/reservation.js';
 import type { RunCounter } from '../statistics/run-counter.js';
 import type { FinalState } from '../store/instance-state.js';
 import type { Execution, GroupQueue, OwnedGroups } from './owned-groups.js';
+import { heldByKeyUntil, type HurryOutcome } from '../store/key-store.js';
 import { type ExecutingRow, type NewlyReady, type ReadyRow, smallJobBytes } from '../store/queue-rows.js';
 import type {
   Admit,
@@ -90,8 +91,10 @@ export class FollowCommits {
         this.#startNew(instance, seq, reservation, instance.job);
       return;
     }
+    if (instance.policy.limitKey !== undefined) this.#usesKeys(group);
     if (placement !== 'ready') {
       group.waiting++;
+      if (placement === 'heldByKey') group.heldByKey++;
       return;
     }
     const { id, type, priority, dueAt, policy, job } = instance;
@@ -152,10 +155,10 @@ export class FollowCommits {
     this.#listener.counter.ended(group.name, execution.type, how, at - execution.assignedAt, isPart);
     if (!runsAgain && execution.policy.step) this.#listener.stepEnded(execution, next.state, end.message);
     if (!runsAgain) this.#listener.runs.ended(execution.id);
-    else if (outcome.ready === undefined) this.#listener.runs.waiting(execution.id);
+    else if ((outcome.waitingUntil ?? heldByKeyUntil) !== heldByKeyUntil) this.#listener.runs.waiting(execution.id);
     if (outcome.waitingUntil !== undefined) {
       if (runsAgain) group.waiting++;
-      this.#listener.waitsUntil(group.partition, outcome.waitingUntil);
+      this.waits(group, outcome.waitingUntil);
     }
     if (outcome.ready !== undefined) {
       if (!runsAgain) group.waiting--;
@@ -166,16 +169,21 @@ export class FollowCommits {
     if (lets !== undefined) this.#listener.dispatch(group);
   }
 
-  /** Follows a cancel. Runs that are still active begin their final message with `reason`. */
+  /**
+   * Follows a cancel. Runs that are still active begin their final message with `reason`.
+   *
+   * @param failedType the type of the runs, if they count as failed
+   */
   cancelled(
     nodeGroup: string,
     outcome: Pick<CancelOutcome, 'cancelled' | 'cancelling' | 'ready' | 'waitingUntil'>,
     reason = '',
+    failedType?: string,
   ): void {
     const group = this.#groups.group(nodeGroup, this.#groups.partitionOf(nodeGroup));
     for (const { id, seq, placement, attempts, owedTo } of outcome.cancelled) {
       this.#left(group, seq, placement);
-      this.#listener.counter.count(nodeGroup, undefined, 'cancelled');
+      this.#listener.counter.count(nodeGroup, failedType, failedType === undefined ? 'cancelled' : 'failed');
       if (attempts !== undefined) this.#listener.retryCancelled(group, id);
       if (owedTo !== undefined) this.#listener.resultOwed(owedTo);
       this.#listener.runs.ended(id);
@@ -190,7 +198,7 @@ export class FollowCommits {
       this.#listener.cancelling(execution);
     }
     if (outcome.ready !== undefined) this.released(group, outcome.ready);
-    if (outcome.waitingUntil !== undefined) this.#listener.waitsUntil(group.partition, outcome.waitingUntil);
+    if (outcome.waitingUntil !== undefined) this.waits(group, outcome.waitingUntil);
     this.#dispatchAfterLeaving(group, outcome.cancelled);
   }
 
@@ -204,12 +212,20 @@ export class FollowCommits {
     if (count > 0) this.#listener.counter.count(nodeGroup, type, 'missed', count);
   }
 
-  /** Follows the promotion of waiting instances that are due. */
-  promoted(partition: number, { ready }: PromoteOutcome): void {
+  /** Follows the promotion of waiting instances that are due, and the turns of keys. */
+  promoted(partition: number, { ready, held = [] }: PromoteOutcome): void {
     const touched = new Set<GroupQueue>();
+    for (const { nodeGroup, id, seq, wasReady } of held) {
+      const group = this.#groups.group(nodeGroup, partition);
+      this.#left(group, seq, wasReady ? 'ready' : 'waiting');
+      group.waiting++;
+      this.waits(group, heldByKeyUntil);
+      this.#listener.runs.active(id);
+      if (wasReady) touched.add(group);
+    }
     for (const row of ready) {
       const group = this.#groups.group(row.nodeGroup, partition);
-      group.waiting--;
+      this.#left(group, row.seq, row.policy.limitKey === undefined ? 'waiting' : 'heldByKey');
       group.readyCount++;
       this.#listener.ready(group, row);
       this.#listener.runs.active(row.id);
@@ -224,6 +240,31 @@ export class FollowCommits {
     this.#enter(row);
   }
 
+  /** Follows a run that was moved to the front. */
+  hurried(group: GroupQueue, id: string, { left, ready }: HurryOutcome): void {
+    if (left === undefined) return;
+    this.#left(group, left.seq, left.placement);
+    this.#listener.runs.active(id);
+    if (ready !== undefined) return this.#enter(ready);
+    group.waiting++;
+    this.waits(group, heldByKeyUntil);
+    this.#dispatchAfterLeaving(group, [left]);
+  }
+
+  /** Follows a row that already counts as waiting, and now waits for this time or for its key. */
+  waits(group: GroupQueue, until: number): void {
+    if (until !== heldByKeyUntil) return this.#listener.waitsUntil(group.partition, until);
+    group.heldByKey++;
+    this.#usesKeys(group);
+  }
+
+  /** Lets all further commits of the group end with the turns of its keys, and makes up for those before. */
+  #usesKeys(group: GroupQueue): void {
+    if (group.keyLimits !== undefined) return;
+    group.keyLimits = {};
+    this.#listener.waitsUntil(group.partition, 0);
+  }
+
   #enter(row: NewlyReady): void {
     const group = this.#groups.group(row.nodeGroup, this.#groups.partitionOf(row.nodeGroup));
     group.readyCount++;
@@ -236,6 +277,7 @@ export class FollowCommits {
       group.readyCount--;
       group.ready.remove(seq);
     } else group.waiting--;
+    if (placement === 'heldByKey') group.heldByKey--;
   }
 
   #startNew(made: NewInstance, seq: number, reservation: Reservation, job: Buffer): void {
@@ -263,8 +305,9 @@ export class FollowCommits {
     // store.
     if (!this.#groups.isOf(partition, row.fence)) return;
     const execution = this.#groups.execute(row, partition);
-    // The scheduled time of a run can be before its creation.
-    const waitedMs = row.attempt === 1 ? row.assignedAt - Math.max(row.dueAt, timeOfId(row.id)) : undefined;
+    // The scheduled time of a run can be before its creation. A key gives its runs a new due time.
+    const dueAt = row.policy.limitKey === undefined ? row.dueAt : Math.min(row.dueAt, row.scheduledAt);
+    const waitedMs = row.attempt === 1 ? row.assignedAt - Math.max(dueAt, timeOfId(row.id)) : undefined;
     this.#listener.counter.started(row.nodeGroup, row.type, waitedMs);
     reservation.worker.executions.add(execution);
     this.#listener.sendTask(execution, reservation, job);

@@ -1,6 +1,7 @@
 import { partitionOf } from '../../../shared/partition.js';
 import type { FurtherSizes } from './further-rows.js';
 import type { GroupLimits } from '../store/group-limits.js';
+import type { KeyLimits } from '../store/key-store.js';
 import type { ExecutingRow, ReadyKey } from '../store/queue-rows.js';
 import type { HeldEpoch, LoadedPartition } from '../store/queue-store.js';
 import { ReadySet } from './ready-set.js';
@@ -14,8 +15,12 @@ export interface GroupQueue {
   readonly ready: ReadySet;
   /** Limits of the group, and the starts that they allow. */
   readonly gate: StartGate;
-  /** Number of stored rows that wait for their time, their retry or another run of their task. */
+  /** Number of stored rows that wait for their time, their retry, their key or another run of their task. */
   waiting: number;
+  /** Number of waiting rows that are held by their keys. */
+  heldByKey: number;
+  /** Limits for each key of the group. Undefined until the group uses keys. */
+  keyLimits: KeyLimits | undefined;
   /** Number of stored rows that are ready, in memory or not. */
   readyCount: number;
   /** The oldest ready row at the last look into the store. Read it through `oldestReadyAt`. */
@@ -134,10 +139,12 @@ export class OwnedGroups {
       leaving: false,
       confirmedAt: Number.NEGATIVE_INFINITY,
     });
-    for (const { nodeGroup, waiting, ready, limits } of loaded.groups) {
+    for (const { nodeGroup, waiting, ready, limits, keys } of loaded.groups) {
       const group = this.#make(nodeGroup, held.partition, ready === 0);
       group.waiting = waiting;
       group.readyCount = ready;
+      group.heldByKey = keys?.held ?? 0;
+      group.keyLimits = keys?.limits;
       if (limits !== undefined) this.limit(group, limits);
     }
     for (const row of loaded.executing) this.execute(row, held.partition);
@@ -298,6 +305,8 @@ export class OwnedGroups {
       ready: new ReadySet(capacity, complete, this.#few?.further),
       gate: new StartGate(),
       waiting: 0,
+      heldByKey: 0,
+      keyLimits: undefined,
       readyCount: 0,
       oldestStored: undefined,
       executing: 0,

@@ -101,6 +101,11 @@ export class ReadySet {
     } else if (last !== undefined) this.further.begin(last);
   }
 
+  /** Returns the rows in memory, in their order. */
+  rows(): ReadyRow[] {
+    return this.#rows.slice(this.#head);
+  }
+
   first(): ReadyRow | undefined {
     return this.#rows[this.#head];
   }

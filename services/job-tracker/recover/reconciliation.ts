@@ -1,8 +1,9 @@
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { OwnedGroups } from '../queue/owned-groups.js';
+import type { GroupQueue, OwnedGroups } from '../queue/owned-groups.js';
 import type { ExecutingCheck } from './check-executing.js';
 import type { GroupCheck } from './check-groups.js';
+import type { KeyCheck } from './check-keys.js';
 import type { ScheduleCheck } from './check-schedules.js';
 import type { TimerCheck } from './check-timer.js';
 
@@ -26,7 +27,13 @@ export class Reconciliation {
 
   constructor(
     groups: OwnedGroups,
-    checks: { executing: ExecutingCheck; timer: TimerCheck; schedules: ScheduleCheck; groups: GroupCheck },
+    checks: {
+      executing: ExecutingCheck;
+      timer: TimerCheck;
+      schedules: ScheduleCheck;
+      groups: GroupCheck;
+      keys: KeyCheck;
+    },
     clock: Clock,
     log: Logger,
   ) {
@@ -43,6 +50,10 @@ export class Reconciliation {
         const group = this.#groups.groups.get(name);
         return group === undefined || (await checks.groups.check(group));
       }),
+      this.#cycle(
+        () => names().filter((name) => groups.groups.get(name)?.heldByKey),
+        (name) => checks.keys.check(groups.groups.get(name) as GroupQueue).then(() => true),
+      ),
     ];
   }
 

@@ -14,6 +14,7 @@ export const repairKinds = {
   READY_ROWS: 'Ready rows of the store were missing in memory, which counted as complete.',
   FIRE: 'A schedule was due that memory did not know.',
   HELD_RUN: 'A run of a schedule waited for another run, but there was none.',
+  STUCK_KEY: 'A key held runs, but had no run and no time that would release them.',
   FEEDBACK_REWOUND: 'A result that was due for delivery had been skipped.',
   ORPHAN_NODE: 'ZooKeeper had a node of this session that nothing used any more.',
 } as const;

@@ -12,13 +12,14 @@ import type { GuardedRuns } from '../schedule/guarded-runs.js';
 import type { Scheduler } from '../schedule/scheduler.js';
 import { ExecutingCheck } from './check-executing.js';
 import { GroupCheck } from './check-groups.js';
+import { KeyCheck, type KeyCheckDeps } from './check-keys.js';
 import { ScheduleCheck } from './check-schedules.js';
 import { TimerCheck } from './check-timer.js';
 import { Reconciliation } from './reconciliation.js';
 import type { Repairs } from './repairs.js';
 
 /** The components that are checked. */
-export interface SelfRepairDeps {
+export interface SelfRepairDeps extends KeyCheckDeps {
   groups: OwnedGroups;
   directory: WorkerDirectory;
   dispatcher: Dispatcher;
@@ -58,6 +59,7 @@ export class SelfRepair {
       timer: new TimerCheck(groups, dueTimer, store, clock, repairs),
       schedules: new ScheduleCheck(groups, scheduler, guarded, store, clock, repairs),
       groups: new GroupCheck(groups, dispatcher, store, repairs),
+      keys: new KeyCheck(deps, repairs),
     };
     this.#reconciliation = new Reconciliation(groups, checks, clock, log);
     registry.onOrphan((path) => repairs.count('ORPHAN_NODE', { path }));

@@ -22,9 +22,10 @@ import { findInstance, getInstance } from '../status/find-instance.js';
 import { textLimit } from '../status/fit-texts.js';
 import { fittingWorkers } from '../status/fitting-workers.js';
 import { toAttempt } from '../status/instance-views.js';
-import { toLimitChange, toLimits } from '../status/limit-views.js';
+import { toKeyLimitChange, toKeyLimits, toLimitChange } from '../status/limit-views.js';
 import { listFeedback } from '../status/list-feedback.js';
 import { listInstances } from '../status/list-instances.js';
+import { listKeys } from '../status/list-keys.js';
 import { listLogs } from '../status/list-logs.js';
 import { listQueues, type QueueDeps } from '../status/list-queues.js';
 import { listNodes, trackerFacts } from '../status/node-list.js';
@@ -46,7 +47,7 @@ export interface AdminDeps extends ClusterDeps, ExplainDeps, QueueDeps {
 }
 
 /**
- * Serves AdminService: status calls, ResendFeedback, SetGroupLimits and the drains. Facts from memory come from the
+ * Serves AdminService: status calls, ResendFeedback, the limits and the drains. Facts from memory come from the
  * owner of an instance (NOT_OWNER names it); any owner answers from the store.
  */
 export function adminService(handlers: Handlers, deps: AdminDeps): Record<string, UntypedHandleCall> {
@@ -63,8 +64,12 @@ export function adminService(handlers: Handlers, deps: AdminDeps): Record<string
       missing: missing(),
     }),
     SetGroupLimits: async (request) => ({
-      limits: toLimits(await limits.set(request.node_group, toLimitChange(request))) ?? {},
+      limits: await limits.set(request.node_group, toLimitChange(request)),
     }),
+    SetKeyLimits: async (request) => ({
+      limits: toKeyLimits(await limits.setKey(request.node_group, request.limit_key, toKeyLimitChange(request))) ?? {},
+    }),
+    ListKeys: (request) => listKeys(deps, request),
     ListNodes: async ({ may_run: instanceId, with_gone: withGone }) => {
       const nodes = listNodes({ ...deps, trackers: trackerFacts(deps) });
       if (instanceId === '')

@@ -10,19 +10,17 @@ import type { Admission } from '../admit/admission.js';
 import { cancelMany, type CancelManyDeps } from '../manage/cancel-many.js';
 import { type ChangeDeps, changeWorkflow, requireNoRelease } from '../manage/change-workflow.js';
 import { retryMany, type RetryDeps } from '../manage/retry-many.js';
-import type { Ownership } from '../lead/ownership.js';
-import type { OwnedGroups } from '../queue/owned-groups.js';
+import { runNow, type RunNowDeps } from '../manage/run-now.js';
 import { toInstance } from '../status/instance-views.js';
 
-export interface JobDeps extends RetryDeps, CancelManyDeps, ChangeDeps {
-  ownership: Ownership;
-  store: RetryDeps['store'] & CancelManyDeps['store'] & ChangeDeps['store'];
-  cancellation: CancelManyDeps['cancellation'] & ChangeDeps['cancellation'];
-  admission: Admission;
-  groups: OwnedGroups;
-  submitStreams: SubmitStreams;
-  audit: Pick<AuditTrail, 'recordSchedules'>;
-}
+export type JobDeps = RetryDeps &
+  CancelManyDeps &
+  ChangeDeps &
+  RunNowDeps & {
+    admission: Admission;
+    submitStreams: SubmitStreams;
+    audit: Pick<AuditTrail, 'recordSchedules'>;
+  };
 
 /** Serves JobService. Jobs arrive as their bytes. */
 export function jobService(handlers: Handlers, deps: JobDeps): Record<string, UntypedHandleCall> {
@@ -48,6 +46,7 @@ export function jobService(handlers: Handlers, deps: JobDeps): Record<string, Un
       await changeWorkflow({ ...deps, checkStart: startCheckOf(call) }, request);
       return {};
     },
+    RunNow: (request, call) => runNow(deps, request, startCheckOf(call)),
     RetryJobs: async (request, call) => {
       const at = deps.clock.now();
       const { retried, nextToken, skipped } = await retryMany({ ...deps, checkStart: startCheckOf(call) }, request);

@@ -3,6 +3,7 @@ import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { Histogram } from '../../../shared/metrics/histogram.js';
 import type { Dispatcher } from '../dispatch/dispatcher.js';
+import { isTooLate } from '../dispatch/late-runs.js';
 import type { Reservation } from '../dispatch/reservation.js';
 import type { Backlog } from '../queue/backlog.js';
 import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
@@ -207,7 +208,8 @@ export class Firing {
   #reserve(group: GroupQueue, row: ScheduleRow, run: FireRun): Reservation | undefined {
     if (run.held) return undefined;
     const job = run.job ?? row.job;
-    const reservation = job === undefined ? undefined : this.#dispatcher.reserve(group, row, job.length);
+    const mayStart = job !== undefined && !isTooLate({ policy: row.policy, scheduledAt: run.scheduledAt }, this.#clock);
+    const reservation = mayStart ? this.#dispatcher.reserve(group, row, job.length) : undefined;
     if (reservation === undefined) group.admitting++;
     run.start = reservation?.start;
     return reservation;

@@ -65,9 +65,9 @@ export class HeldRuns {
         this.#clock.after(retryMs, () => this.releaseNext(task), { unref: true });
         return;
       }
-      const { ready } = outcome;
-      if (ready === undefined) return;
-      this.#follow.released(this.#groups.group(nodeGroup, partition), ready);
+      const { ready, waitingUntil } = outcome;
+      if (ready !== undefined) this.#follow.released(this.#groups.group(nodeGroup, partition), ready);
+      if (waitingUntil !== undefined) this.#follow.waits(this.#groups.group(nodeGroup, partition), waitingUntil);
     });
   }
 }

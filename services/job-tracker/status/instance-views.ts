@@ -87,11 +87,13 @@ export function toQueue(
   unclaimedSince = 0,
 ): Queue {
   const group = groups.groups.get(name);
-  const limits = toLimits(group?.gate.limits);
+  const limits = toLimits(group);
   const workers = [...directory.ofGroup(name).all].filter((worker) => worker.session !== undefined);
   return {
     node_group: name,
     waiting: group?.waiting ?? 0,
+    held_by_key: group?.heldByKey ?? 0,
+    has_keys: group?.keyLimits !== undefined,
     ready: group?.readyCount ?? 0,
     executing: group?.executing ?? 0,
     oldest_ready_at: (group && oldestReadyAt(group)) ?? 0,

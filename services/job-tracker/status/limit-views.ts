@@ -1,59 +1,94 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { GroupLimits as GroupLimitsView } from '../../../shared/grpc/generated/lts/v1/GroupLimits.js';
+import type { KeyLimits as KeyLimitsView } from '../../../shared/grpc/generated/lts/v1/KeyLimits.js';
 import type { SetGroupLimitsRequest__Output } from '../../../shared/grpc/generated/lts/v1/SetGroupLimitsRequest.js';
-import { groupForm } from '../../../shared/job/job-names.js';
-import { type GroupLimits, type LimitChange, splitPause } from '../store/group-limits.js';
+import type { SetKeyLimitsRequest__Output } from '../../../shared/grpc/generated/lts/v1/SetKeyLimitsRequest.js';
+import { groupCheck, groupForm, taskIdCheck } from '../../../shared/job/job-names.js';
+import type { FieldCheck } from '../../../shared/job/field-checks.js';
+import { groupLimitChecks, keyLimitChecks, noLimit } from '../../../shared/job/limit-fields.js';
+import type { GroupQueue } from '../queue/owned-groups.js';
+import { type LimitChange, splitPause } from '../store/group-limits.js';
+import type { KeyLimitChange, KeyLimits } from '../store/key-store.js';
 
-/** The value that removes a limit. */
-const removeLimit = -1;
+/** Returns the members that are not undefined, or undefined if there is none. */
+function given<T extends object>(values: T): { [K in keyof T]?: Exclude<T[K], undefined> } | undefined {
+  const entries = Object.entries(values).filter(([, value]) => value !== undefined);
+  return entries.length === 0 ? undefined : (Object.fromEntries(entries) as never);
+}
 
-/** Converts limits to their message. Returns undefined if the group has none of its own. */
-export function toLimits(limits: GroupLimits | undefined): GroupLimitsView | undefined {
-  const { backlog, startsPerSecond } = limits ?? {};
-  const { isPaused, maxRunning } = splitPause(limits ?? {});
-  if (backlog === undefined && maxRunning === undefined && startsPerSecond === undefined && !isPaused) return undefined;
-  return {
-    ...(backlog === undefined ? {} : { backlog }),
-    ...(maxRunning === undefined ? {} : { max_running: maxRunning }),
-    ...(startsPerSecond === undefined ? {} : { starts_per_second: startsPerSecond }),
-    ...(isPaused ? { paused: true } : {}),
-  };
+/** Converts the limits of a group to their message. Returns undefined if it has none of its own. */
+export function toLimits(group: Pick<GroupQueue, 'gate' | 'keyLimits'> | undefined): GroupLimitsView | undefined {
+  const limits = group?.gate.limits ?? {};
+  const { isPaused, maxRunning } = splitPause(limits);
+  return given({
+    backlog: limits.backlog,
+    max_running: maxRunning,
+    starts_per_second: limits.startsPerSecond,
+    paused: isPaused || undefined,
+    key_max_running: group?.keyLimits?.maxRunning,
+    key_starts_per_second: group?.keyLimits?.startsPerSecond,
+    key_in_order: group?.keyLimits?.inOrder,
+  });
+}
+
+/** Converts the limits of a key to their message. Returns undefined if there is none. */
+export function toKeyLimits({ maxRunning, startsPerSecond, inOrder, isPaused }: KeyLimits): KeyLimitsView | undefined {
+  return given({ max_running: maxRunning, starts_per_second: startsPerSecond, in_order: inOrder, paused: isPaused });
 }
 
 /** Converts a request to a change of limits. Throws INVALID_ARGUMENT. */
 export function toLimitChange({ node_group: group, limits }: SetGroupLimitsRequest__Output): LimitChange {
   if (!groupForm.test(group))
     throw new LtsError('INVALID_ARGUMENT', `node_group is ${quoted(group)}; name the group whose limits to set`);
-  const { backlog, max_running: maxRunning, starts_per_second: startsPerSecond, paused } = limits ?? {};
-  const change = {
-    ...checked('backlog', backlog, (value) => Number.isSafeInteger(value) && value >= 0, 'use a whole number from 0'),
-    ...checked('maxRunning', maxRunning, (value) => value >= 0, 'use a whole number from 0'),
-    ...checked(
-      'startsPerSecond',
-      startsPerSecond,
-      (value) => value >= 0.001 && value <= 1_000_000,
-      'use 0.001 to 1,000,000; to pause the group, set paused',
-    ),
-    ...(paused === undefined ? {} : { isPaused: paused }),
-  };
-  if (Object.keys(change).length === 0)
-    throw new LtsError(
-      'INVALID_ARGUMENT',
-      'limits names no limit; set backlog, max_running, starts_per_second or paused',
-    );
-  return change;
+  const change = given({
+    backlog: checked(groupLimitChecks, limits, 'backlog'),
+    maxRunning: checked(groupLimitChecks, limits, 'max_running'),
+    startsPerSecond: checked(groupLimitChecks, limits, 'starts_per_second'),
+    isPaused: limits?.paused,
+    keys: given({
+      maxRunning: checked(groupLimitChecks, limits, 'key_max_running'),
+      startsPerSecond: checked(groupLimitChecks, limits, 'key_starts_per_second'),
+      inOrder: trueOrRemoved(limits?.key_in_order),
+    }),
+  });
+  if (change !== undefined) return change;
+  throw new LtsError(
+    'INVALID_ARGUMENT',
+    'limits names no limit; set backlog, max_running, starts_per_second, paused or a limit for each key',
+  );
 }
 
-function checked(
-  name: keyof GroupLimits,
-  value: number | undefined,
-  fits: (value: number) => boolean,
-  rule: string,
-): LimitChange {
-  if (value === undefined) return {};
-  if (value === removeLimit) return { [name]: null };
-  if (fits(value)) return { [name]: value };
-  const field = name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
-  throw new LtsError('INVALID_ARGUMENT', `limits.${field} is ${value}; ${rule}, or -1 to remove the limit`);
+/** Converts a request to a change of the own limits of a key. Throws INVALID_ARGUMENT. */
+export function toKeyLimitChange(request: SetKeyLimitsRequest__Output): KeyLimitChange {
+  const { limits, clear } = request;
+  groupCheck(request.node_group, 'node_group');
+  taskIdCheck(request.limit_key, 'limit_key');
+  const change = given({
+    maxRunning: checked(keyLimitChecks, limits, 'max_running'),
+    startsPerSecond: checked(keyLimitChecks, limits, 'starts_per_second'),
+    inOrder: limits?.in_order,
+    isPaused: trueOrRemoved(limits?.paused),
+  });
+  if (clear) return { maxRunning: null, startsPerSecond: null, inOrder: null, ...change };
+  if (change !== undefined) return change;
+  throw new LtsError(
+    'INVALID_ARGUMENT',
+    'limits names no limit; set max_running, starts_per_second, in_order or paused',
+  );
+}
+
+function trueOrRemoved(flag: boolean | undefined): true | null | undefined {
+  return flag === false ? null : flag;
+}
+
+/** Returns a numeric limit of a request, or null if it is removed. */
+function checked<Name extends string>(
+  checks: Record<Name, FieldCheck>,
+  limits: { [name in NoInfer<Name>]?: unknown } | null,
+  name: NoInfer<Name>,
+): number | null | undefined {
+  const value = limits?.[name];
+  if (value === undefined) return undefined;
+  return value === noLimit ? null : (checks[name](value, `limits.${name}`) as number);
 }

@@ -8,7 +8,7 @@ export async function* runPages(
   filter: RunFilter,
   limit = 1_000,
 ): AsyncGenerator<InstanceRow[]> {
-  let before: number | undefined;
+  let { before } = filter;
   do {
     const page = await store.status.listInstances({ taskId: '', ...filter, before, limit });
     yield page.rows.filter(({ parent }) => parent === undefined);

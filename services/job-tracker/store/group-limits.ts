@@ -1,3 +1,5 @@
+import type { KeyLimitChange } from './key-store.js';
+
 /** Limits of a node group. Undefined means that the group sets no limit. */
 export interface GroupLimits {
   /** Maximum number of waiting and ready jobs. More are refused. */
@@ -36,4 +38,8 @@ export interface LimitOutcome {
 }
 
 /** A change of limits. Null removes a limit, and omitted ones stay. */
-export type LimitChange = { [name in keyof GroupLimits]?: number | null } & { isPaused?: boolean };
+export type LimitChange = { [name in keyof GroupLimits]?: number | null } & {
+  isPaused?: boolean;
+  /** The change of the limits for each key. */
+  keys?: KeyLimitChange;
+};

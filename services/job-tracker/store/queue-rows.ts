@@ -1,4 +1,5 @@
 import type { GroupLimits } from './group-limits.js';
+import type { KeyLimits } from './key-store.js';
 import type { PlacementRule } from './placement-rule.js';
 
 /** Maximum size of a job that is read together with its ready row. */
@@ -49,6 +50,10 @@ export interface RunPolicy {
   followers?: readonly string[] | undefined;
   /** Whether the job has a title or a description, so that lists read only the jobs that have one. */
   titled?: true | undefined;
+  /** The key whose limits and turns apply. See key-store.ts. */
+  limitKey?: string | undefined;
+  /** Time after `scheduledAt` within which the run must begin, in milliseconds. Negative if it came too late. */
+  startWithinMs?: number | undefined;
 }
 
 /** Delays of retries, in milliseconds. `jitter` is the share by which each may be shortened. */
@@ -123,11 +128,13 @@ export interface LoadedGroup {
   ready: number;
   /** Limits of the group. Undefined means that it has none of its own. */
   limits?: GroupLimits | undefined;
+  /** Missing if the group has neither keyed runs nor limits of keys. */
+  keys?: { held: number; limits: KeyLimits } | undefined;
 }
 
 /** Number of rows of a group. Undefined means that there are more than were counted. */
 export interface GroupCounts {
-  /** Instances that wait for their time, their retry or another run of the task. */
+  /** Instances that wait for their time, their retry, their key or another run of the task. */
   waiting: number | undefined;
   ready: number | undefined;
 }

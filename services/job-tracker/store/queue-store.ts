@@ -61,7 +61,7 @@ export interface QueueStore extends ScheduleReads {
   readExecuting(partition: number, afterSeq: number, limit: number): Promise<ExecutingRow[]>;
   /** Counts the rows of a group, up to about `most` of each kind. */
   recount(nodeGroup: string, max: number): Promise<GroupCounts>;
-  /** Returns when the next waiting row of the partition is due, or undefined if none waits for a time. */
+  /** Returns when the next waiting row or key of the partition is due, or undefined if none waits for a time. */
   nextDue(partition: number): Promise<number | undefined>;
   /**
    * Reads the next ready rows of a group after a key, in their order (priority, due time, arrival). `only` limits them
@@ -165,7 +165,7 @@ export interface StoredOwner extends HeldEpoch {
 export interface LoadedPartition {
   groups: LoadedGroup[];
   executing: ExecutingRow[];
-  /** Due time of the next waiting row. Undefined if none waits for a time. */
+  /** Due time of the next waiting row or key. Undefined if none waits for a time. */
   nextDueAt: number | undefined;
   schedules: LoadedSchedules;
 }

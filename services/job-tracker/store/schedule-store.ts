@@ -1,6 +1,6 @@
 import type { GroupChoice } from './group-choice.js';
 import type { EndedQueued, NewlyReady, RunPolicy, WorkerIdentity } from './queue-rows.js';
-import type { Admit, Placement } from './transitions.js';
+import type { Admit, Placement, QueuedPlacement } from './transitions.js';
 import type { RanRecord } from './ran-record.js';
 import type { TaskKey } from './task-key.js';
 
@@ -53,8 +53,8 @@ export interface GuardedRun {
   nodeGroup: string;
   taskKey: TaskKey;
   /**
-   * held: waits for the end of another run (`heldUntil`). waiting: waits for its retry until dueAt. active: ready or on
-   * a worker.
+   * held: waits for the end of another run (`heldUntil`). waiting: waits for its retry until dueAt. active: held by its
+   * key, ready or on a worker.
    */
   phase: 'held' | 'waiting' | 'active';
   dueAt: number;
@@ -143,7 +143,7 @@ export interface FireRun {
   held: boolean;
   /** Whether it adds to `fires` and is recorded as the last run. False for a manual run. */
   counts: boolean;
-  /** Starts the run in the same commit, unless it is held. */
+  /** Starts the run in the same commit, unless it is held. Never with a key. */
   start?: { worker: WorkerIdentity; fence: number } | undefined;
   /** Replaces the schedule's job for this run. */
   job?: Buffer | undefined;
@@ -243,7 +243,7 @@ export interface AlterOutcome {
   /** The present version. 0 if the schedule is unknown, like `sched`. */
   version: number;
   /** Both lists are in the order of arrival. */
-  cancelled: EndedQueued<'ready' | 'waiting'>[];
+  cancelled: EndedQueued<QueuedPlacement>[];
   running: { id: string; seq: number; attempt: number }[];
   /** Some runs remain for `endRuns`. */
   left?: true | undefined;
@@ -260,8 +260,10 @@ export interface Release {
 
 export interface ReleaseOutcome {
   kind: 'release';
-  /** The row that became ready. Undefined if the run was not held. */
+  /** The row that became ready. Undefined if the run was not held, or is held by its key now. */
   ready: NewlyReady | undefined;
+  /** `heldByKeyUntil` if it is held by its key now. */
+  waitingUntil?: number | undefined;
 }
 
 /** The order of schedules by their next fire time. */

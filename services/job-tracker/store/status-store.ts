@@ -1,11 +1,12 @@
 import type { GroupChoice } from './group-choice.js';
 import type { AttemptOutcome, InstanceState } from './instance-state.js';
+import type { KeyQueries } from './key-store.js';
 import type { FeedbackRow, LogRow } from './log-and-feedback-rows.js';
 import type { ReadyKey } from './queue-rows.js';
 import type { ScheduleQueries } from './schedule-store.js';
 
 /** Reads for status calls. They run beside the commits on their own snapshot and never delay them. */
-export interface StatusStore extends ScheduleQueries {
+export interface StatusStore extends ScheduleQueries, KeyQueries {
   /** Finds an instance by id, or the newest one of a task with its runs. Live instances come before ended ones. */
   findInstance(target: InstanceTarget): Promise<InstanceRow | undefined>;
   /**
@@ -112,6 +113,10 @@ export interface InstanceRow {
   state: InstanceState;
   /** Whether the instance waits for an earlier run of the same task. */
   blocked: boolean;
+  /** Whether the instance is due and held by its key. `dueAt` is then its first due time. */
+  heldByKey?: true | undefined;
+  /** Whether it is a run of a schedule that somebody has asked for, by a trigger or a backfill. */
+  manual?: true | undefined;
   /** Whether its job has a title or a description. */
   titled?: true | undefined;
   createdAt: number;

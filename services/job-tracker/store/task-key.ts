@@ -71,9 +71,9 @@ export function partKey(runId: string, name: string): TaskKey {
 export function namesOf(
   key: TaskKey,
   scheduledAt: number,
-): { taskId: string; scheduledAt: number; parent?: string | undefined } {
+): { taskId: string; scheduledAt: number; parent?: string | undefined; manual?: true } {
   if (!isRunKey(key)) return { taskId: key, scheduledAt: 0 };
   const taskId = taskIdOf(key);
-  if (!taskId.startsWith('%')) return { taskId, scheduledAt };
+  if (!taskId.startsWith('%')) return { taskId, scheduledAt, ...(isManual(key) && { manual: true }) };
   return { taskId: key.slice(key.lastIndexOf('#') + 2), scheduledAt: 0, parent: taskId.slice(1) };
 }

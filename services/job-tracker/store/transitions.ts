@@ -1,5 +1,6 @@
 import type { Limit, LimitOutcome } from './group-limits.js';
 import type { AttemptOutcome, FinalState } from './instance-state.js';
+import type { HeldRun, Hurry, HurryOutcome, LimitKey } from './key-store.js';
 import type { EndedQueued, NewlyReady, RunPolicy, WorkerIdentity } from './queue-rows.js';
 import type {
   Alter,
@@ -29,7 +30,9 @@ export type Transition =
   | Fire
   | Alter
   | EndRuns
-  | Release;
+  | Release
+  | LimitKey
+  | Hurry;
 
 /** Step 1: accepts a job. */
 export interface Admit {
@@ -51,7 +54,7 @@ export interface Admit {
   fromFailStore?: boolean;
   policy: RunPolicy;
   job: Buffer;
-  /** Starts the job in the same commit if it is due and not blocked. A slot is reserved for it. */
+  /** Starts the job in the same commit if it is due and not blocked. A slot is reserved for it. Never with a key. */
   start?: { worker: WorkerIdentity; fence: number } | undefined;
 }
 
@@ -129,12 +132,14 @@ export interface Cancel extends Bounded {
   as?: { state: 'FAILED' | 'DISCARDED' | 'CANCELLED'; message: string } | undefined;
 }
 
-/** Makes waiting rows ready that are due. */
+/** Makes waiting rows ready that are due, then gives a turn to the keys that are noted or due. */
 export interface Promote {
   kind: 'promote';
   partition: number;
   now: number;
   limit: number;
+  /** Due time of the runs that their keys release. Default: `now`. */
+  releaseAt?: number | undefined;
 }
 
 /**
@@ -166,6 +171,8 @@ export interface Outcomes {
   alter: AlterOutcome;
   endRuns: EndRunsOutcome;
   release: ReleaseOutcome;
+  limitKey: { kind: 'limitKey' };
+  hurry: HurryOutcome;
 }
 
 export type OutcomeOf<T extends Transition> = Outcomes[T['kind']];
@@ -178,7 +185,10 @@ export type Outcome = Outcomes[keyof Outcomes] | RefusedOutcome;
 export type RefusedOutcome = { kind: 'refused'; message: string };
 
 /** The queue or state in which an accepted job is now. */
-export type Placement = 'started' | 'ready' | 'waiting' | 'blocked';
+export type Placement = 'started' | 'blocked' | QueuedPlacement;
+
+/** The queue of the current instance of a task. One that is held by its key counts as waiting too. */
+export type QueuedPlacement = 'ready' | 'waiting' | 'heldByKey';
 
 export type AdmitOutcome =
   | { kind: 'admit'; result: 'accepted'; seq: number; placement: Placement }
@@ -219,7 +229,7 @@ export interface FinishOutcome {
   scheduleStopped?: true | undefined;
   /** The instance that has become ready by the end or the retry: the same one, or the next one of its task. */
   ready?: NewlyReady | undefined;
-  /** Due time of an instance that waits for it after the end. */
+  /** Due time of an instance that waits for it after the end, or `heldByKeyUntil`. */
   waitingUntil?: number | undefined;
   /** The JobClient group that must get the result. */
   owedTo?: string | undefined;
@@ -251,7 +261,10 @@ export interface CancelOutcome {
 
 export interface PromoteOutcome {
   kind: 'promote';
+  /** Rows that became ready. Those with a key were held by it. */
   ready: NewlyReady[];
+  /** Runs that their keys hold now. One that came due may be in `ready` too. */
+  held?: HeldRun[] | undefined;
   nextDueAt: number | undefined;
 }
 

@@ -52,6 +52,10 @@ export class DecodedJob implements RunnerJob {
     return this.#job.execution_timeout;
   }
 
+  get limitKey(): string | undefined {
+    return this.#job.limit_key || undefined;
+  }
+
   get submitNodeGroup(): string {
     return this.#job.submit_node_group;
   }

@@ -25,6 +25,8 @@ export interface RunnerJob {
   readonly maxRetryTimes: number;
   /** Timeout of one attempt in milliseconds. 0 means no limit. */
   readonly executionTimeoutMs: number;
+  /** The `limit_key` of the job, if it has one. */
+  readonly limitKey?: string | undefined;
   /** Group that receives the result, or empty. */
   readonly submitNodeGroup: string;
   /** Script of a job that needs no runner: see Job in job.proto. */

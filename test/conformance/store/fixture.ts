@@ -1,5 +1,6 @@
 import { newId } from '../../../shared/ids.js';
 import type { GroupLimits, Limit } from '../../../services/job-tracker/store/group-limits.js';
+import type { Hurry, KeyLimits, LimitKey } from '../../../services/job-tracker/store/key-store.js';
 import type { RunPolicy, WorkerIdentity } from '../../../services/job-tracker/store/queue-rows.js';
 import type {
   HeldEpoch,
@@ -125,6 +126,15 @@ export function promote(now: number, values: Partial<Promote> = {}): Promote {
 /** Sets the limits of "group". */
 export function limit(limits: GroupLimits, values: Partial<Limit> = {}): Limit {
   return { kind: 'limit', partition: 0, nodeGroup: 'group', limits, ...values };
+}
+
+/** Sets the limits of a key of "group". */
+export function limitKey(key: string, limits: KeyLimits, values: Partial<LimitKey> = {}): LimitKey {
+  return { kind: 'limitKey', partition: 0, nodeGroup: 'group', key, limits, ...values };
+}
+
+export function hurry(id: string, values: Partial<Hurry> = {}): Hurry {
+  return { kind: 'hurry', partition: 0, nodeGroup: 'group', id, at: t0 + 5, ...values };
 }
 
 /** An enroll of a schedule: of task "task", first at t0 + 1,000, unless `values` differ. */

@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import type { GroupLimits } from '../../../services/job-tracker/store/group-limits.js';
+import type { LoadedGroup } from '../../../services/job-tracker/store/queue-rows.js';
 import type { Bounded, Enroll, ScheduleRow } from '../../../services/job-tracker/store/schedule-store.js';
 import type { Admit, Outcome, Transition } from '../../../services/job-tracker/store/transitions.js';
 import type { InstanceRow } from '../../../services/job-tracker/store/status-store.js';
@@ -12,7 +13,9 @@ import {
   allPartitions,
   cancel,
   finish,
+  hurry,
   limit,
+  limitKey,
   OpenStore,
   otherWorker,
   promote,
@@ -23,6 +26,7 @@ import {
   type StoreFixture,
 } from './fixture.js';
 import { bound, type ScheduleStep, scheduleStep, scheduleTransition } from './model-schedules.js';
+import { inOneOrder, type KeyStep, keyStep, modelKeys, withKey } from './model-keys.js';
 import { MemoryDatabase } from '../../simulation/store/memory-database.js';
 import { MemoryStore } from '../../simulation/store/memory-store.js';
 import { sized } from '../../kit/sized.js';
@@ -52,6 +56,7 @@ type Step =
   | { do: 'cancel'; pick: number; byTask: boolean; as: 'FAILED' | 'DISCARDED' | undefined; bound: Bounded['bound'] }
   | { do: 'release'; pick: number }
   | ScheduleStep
+  | KeyStep
   | { do: 'promote'; limit: number }
   | { do: 'limit'; limits: GroupLimits };
 
@@ -125,37 +130,53 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
 );
 
-const run = fc.array(fc.array(step, { minLength: 1, maxLength: 6 }), { minLength: 8, maxLength: 25 });
+const runOf = (steps: fc.Arbitrary<Step>): fc.Arbitrary<Step[][]> =>
+  fc.array(fc.array(steps, { minLength: 1, maxLength: 6 }), { minLength: 8, maxLength: 25 });
+
+/** Keys need many promotes and starts, and few schedules. */
+const stepWithKeys: fc.Arbitrary<Step> = fc.oneof(
+  { weight: 3, arbitrary: step },
+  { weight: 4, arbitrary: step.filter((each) => ['admit', 'start', 'finish'].includes(each.do)) },
+  { weight: 2, arbitrary: fc.constant({ do: 'promote', limit: 100 } as const) },
+  { weight: 1, arbitrary: keyStep },
+);
 
 /** Applies random transitions to two stores: the tested one, and the one in memory that the simulation uses. */
 export function model(fixture: () => StoreFixture): void {
-  it('behaves like the store in memory for random transitions in random batches', async () => {
-    const db = new MemoryDatabase('test', allPartitions.length, '00000000-0000-4000-8000-000000000000');
-    const [tested, reference] = await Promise.all([
-      OpenStore.of(fixture().connect()),
-      OpenStore.of(new MemoryStore(db, { cluster: 'test', partitions: allPartitions.length })),
-    ]);
-    let runs = 0;
-    const property = fc.asyncProperty(run, async (batches) => {
-      const test = new Comparison(tested, reference, `group-${++runs}`);
-      try {
-        for (const batch of batches) await test.commit(batch);
-        await test.resendAll();
-      } finally {
-        await test.endAll();
-      }
-    });
-    // Limits the search for the smallest failure, so that it is reported before the test times out.
-    await expect(
-      fc.assert(property, {
-        numRuns: sized(20, 100),
-        ...sized({ seed: 1 }, {}),
-        interruptAfterTimeLimit: 150_000,
-        markInterruptAsFailure: true,
-      }),
-    ).resolves.toBeUndefined();
-    // About 20,000 calls, each a round trip to a server.
-  }, 180_000);
+  it.each([
+    ['random transitions in random batches', false],
+    ['the same with keys', true],
+  ])(
+    'behaves like the store in memory for %s',
+    async (_name, hasKeys) => {
+      const db = new MemoryDatabase('test', allPartitions.length, '00000000-0000-4000-8000-000000000000');
+      const [tested, reference] = await Promise.all([
+        OpenStore.of(fixture().connect()),
+        OpenStore.of(new MemoryStore(db, { cluster: 'test', partitions: allPartitions.length })),
+      ]);
+      let runs = 0;
+      const property = fc.asyncProperty(runOf(hasKeys ? stepWithKeys : step), async (batches) => {
+        const test = new Comparison(tested, reference, `group-${++runs}`, hasKeys);
+        try {
+          for (const batch of batches) await test.commit(batch);
+          await test.resendAll();
+        } finally {
+          await test.endAll();
+        }
+      });
+      // Limits the search for the smallest failure, so that it is reported before the test times out.
+      await expect(
+        fc.assert(property, {
+          numRuns: sized(20, 100),
+          ...sized({ seed: 1 }, {}),
+          interruptAfterTimeLimit: 150_000,
+          markInterruptAsFailure: true,
+        }),
+      ).resolves.toBeUndefined();
+      // About 20,000 calls, each a round trip to a server.
+    },
+    180_000,
+  );
 }
 
 /** A job or schedule that was sent, and its first answer. */
@@ -187,7 +208,7 @@ class Side {
   async commit(transitions: readonly Transition[]): Promise<Outcome[]> {
     const outcomes = await this.open.commit(transitions);
     for (const [i, transition] of transitions.entries()) this.#note(transition, outcomes[i] as Outcome);
-    return outcomes;
+    return outcomes.map(inOneOrder);
   }
 
   /** Translates a transition of the other side to the numbers of this one. */
@@ -220,7 +241,7 @@ class Side {
     // Outcomes do not contain the numbers of times that did not run.
     for (const { id, seq } of instances) this.#learn(id, seq);
     const loaded = await this.open.load(0);
-    const [counts = { nodeGroup, waiting: 0, ready: 0 }] = ofGroup(loaded.groups);
+    const counts: LoadedGroup = ofGroup(loaded.groups)[0] ?? { nodeGroup, waiting: 0, ready: 0 };
     const { guarded, resting, left } = loaded.schedules;
     const owed = await store.readFeedback(`${nodeGroup}-clients`, allPartitions, 0, Number.MAX_SAFE_INTEGER, 1_000);
     same(await store.readExecuting(0, 0, 1_000), loaded.executing);
@@ -233,7 +254,10 @@ class Side {
       // Compares only the order of the ends, since their numbers differ.
       owed: owed.map(({ seq: _seq, ...result }) => result),
       nextDueAt: loaded.nextDueAt,
-      counts,
+      // A store need not know of the key of a blocked run.
+      counts: { ...counts, keys: { held: 0, limits: {}, ...counts.keys } },
+      keys: (await store.status.findKeys(nodeGroup, modelKeys, 1_000)).map((key) => ({ ...key, notDue: 0 })),
+      limitedKeys: await store.status.listKeys(nodeGroup, 'limits', '', 10),
       executing: loaded.executing,
       schedules: await store.status.listSchedules({ nodeGroup, state: undefined, after: undefined, limit: 1_000 }),
       due: ofGroup(await store.readSchedules(0, undefined, Number.MAX_SAFE_INTEGER, 1_000)),
@@ -276,13 +300,15 @@ class Comparison {
   readonly #tested: Side;
   readonly #reference: Side;
   readonly #group: string;
+  readonly #hasKeys: boolean;
   readonly #sent = new Map<string, Sent>();
   /** State of both stores after the last batch. */
   #view: View = { instances: [], schedules: [] };
   #time = 0;
   #now = t0;
 
-  constructor(tested: OpenStore, reference: OpenStore, group: string) {
+  constructor(tested: OpenStore, reference: OpenStore, group: string, hasKeys: boolean) {
+    this.#hasKeys = hasKeys;
     this.#tested = new Side(tested, group);
     this.#reference = new Side(reference, group);
     this.#group = group;
@@ -290,7 +316,14 @@ class Comparison {
 
   async commit(steps: readonly Step[]): Promise<void> {
     this.#now += 10;
-    const transitions = steps.map((each) => this.#transition(each)).filter((each) => each !== undefined);
+    const transitions = steps.flatMap((each) => {
+      const transition = this.#transition(each);
+      if (transition === undefined || each.do === 'again' || !this.#hasKeys) return transition ?? [];
+      return withKey(
+        transition,
+        each.do === 'admit' ? [undefined, 'a', ...modelKeys][(this.#time + each.task) % 4] : undefined,
+      );
+    });
     if (transitions.length === 0) return;
     const translated = transitions.map((each) => this.#reference.translate(each, this.#tested));
     const [outcomes, expected] = await Promise.all([
@@ -321,7 +354,9 @@ class Comparison {
   async endAll(): Promise<void> {
     for (const { open } of [this.#tested, this.#reference]) {
       const { executing } = await open.load(0);
-      await open.commit([0, 1, 2, 3, 4].map((task) => cancel({ taskId: `task-${task}` }, { nodeGroup: this.#group })));
+      await open.commit(
+        Array.from({ length: 13 }, (_, task) => cancel({ taskId: `task-${task}` }, { nodeGroup: this.#group })),
+      );
       await open.commit(executing.map(({ seq, attempt }) => finish(seq, { attempt })));
     }
   }
@@ -343,11 +378,17 @@ class Comparison {
     if (each.do === 'admit') return this.#admit(each);
     if (each.do === 'promote') return promote(this.#now, { limit: each.limit });
     if (each.do === 'limit') return limit(each.limits, { nodeGroup: this.#group });
+    if (each.do === 'limitKey') return limitKey(each.key, each.limits, { nodeGroup: this.#group });
     if (each.do === 'enroll' || each.do === 'fire' || each.do === 'alter' || each.do === 'endRuns')
       return this.#schedule(each);
     // Chooses a live instance every other time, since most end soon.
     const known = this.#view.instances.filter(({ endedAt }) => each.pick % 2 === 0 || endedAt === 0);
-    const chosen = known[Math.floor(each.pick / 2) % Math.max(known.length, 1)];
+    // Keys hold most runs, so a start or an end would rarely find one that it applies to.
+    const fitting = known.filter(
+      ({ state }) => this.#hasKeys && state === { start: 'READY', finish: 'EXECUTING' }[each.do as string],
+    );
+    const among = fitting.length > 0 ? fitting : known;
+    const chosen = among[Math.floor(each.pick / 2) % Math.max(among.length, 1)];
     if (chosen === undefined) return undefined;
     const { id, seq, taskId, attempts: attempt } = chosen;
     const at = this.#now;
@@ -380,6 +421,8 @@ class Comparison {
         } as const;
         return finish(seq, { attempt: attempt + wrong, end, next, at });
       }
+      case 'hurry':
+        return hurry(id, { nodeGroup: this.#group, at });
       case 'release':
         return release(seq, { nodeGroup: this.#group, at });
       case 'cancel':
@@ -407,7 +450,7 @@ class Comparison {
       // A late job from a FailStore has an id from before all others.
       ...(each.late ? { id: `00000000-0000-7${newId().slice(15)}`, fromFailStore: true } : {}),
       nodeGroup: this.#group,
-      taskId: `task-${each.task}`,
+      taskId: `task-${each.task + (this.#hasKeys ? 3 * (this.#time++ % 4) : 0)}`,
       priority: each.priority,
       dueAt: this.#now + each.dueIn,
       createdAt: this.#now,

@@ -10,6 +10,7 @@ import { cancelling } from './cancelling.js';
 import { demands } from './demands.js';
 import { failures } from './failures.js';
 import { fires } from './fires.js';
+import { keys } from './keys.js';
 import { leftRuns } from './left.js';
 import { limits } from './limits.js';
 import { model } from './model.js';
@@ -79,6 +80,9 @@ export function queueStoreConformance(name: string, make: MakeFixture): void {
     });
     describe('limits', () => {
       limits(current);
+    });
+    describe('keys', () => {
+      keys(current);
     });
     describe('schedules', () => {
       schedules(current);

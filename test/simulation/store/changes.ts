@@ -2,6 +2,8 @@ import { isDeepStrictEqual } from 'node:util';
 import type { FinalState } from '../../../services/job-tracker/store/instance-state.js';
 import type { EndedQueued, NewlyReady } from '../../../services/job-tracker/store/queue-rows.js';
 import { isRunKey } from '../../../services/job-tracker/store/task-key.js';
+import { heldByKeyUntil } from '../../../services/job-tracker/store/key-store.js';
+import type { Placement, QueuedPlacement } from '../../../services/job-tracker/store/transitions.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newlyReady, type Row, type Tables, taskKey } from './rows.js';
 
@@ -20,13 +22,33 @@ export function runs({ state }: Row): boolean {
   return state === 'EXECUTING' || state === 'CANCELLING';
 }
 
-export function enqueue(row: Row, now: number): 'ready' | 'waiting' {
+export function enqueue(tables: Tables, row: Row, now: number): QueuedPlacement {
+  const isHeld = row.dueAt <= now && row.policy.limitKey !== undefined;
+  if (isHeld) row.dueAt = heldByKeyUntil;
   row.state = row.dueAt <= now ? 'READY' : 'WAITING';
-  return row.state === 'READY' ? 'ready' : 'waiting';
+  if (isHeld || row.attempts > 0) noteKey(tables, row);
+  return placementOf(row) as QueuedPlacement;
+}
+
+/** Enqueues a row, and returns what its owner must know of it. */
+export function enqueueFreed(tables: Tables, row: Row, now: number): { ready?: NewlyReady; waitingUntil?: number } {
+  return enqueue(tables, row, now) === 'ready' ? { ready: newlyReady(row) } : { waitingUntil: row.dueAt };
+}
+
+/** Returns the placement of a live row that does not run. */
+export function placementOf({ state, dueAt }: Row): Placement {
+  return dueAt === heldByKeyUntil ? 'heldByKey' : (state.toLowerCase() as Placement);
+}
+
+/** Notes the key of a row for a turn, if it has one. */
+export function noteKey(tables: Tables, { partition, nodeGroup, policy: { limitKey: key } }: Row): void {
+  if (key !== undefined) tables.notedKeys.set(taskKey({ nodeGroup, taskId: key }), { partition, nodeGroup, key });
 }
 
 /** Ends an instance for good and returns the group that gets its result. */
 export function end(tables: Tables, row: Row, state: FinalState, at: number, message: string): string | undefined {
+  if (row.state !== 'BLOCKED') noteKey(tables, row);
+  if (row.dueAt === heldByKeyUntil) row.dueAt = row.scheduledAt;
   Object.assign(row, { state, endedAt: at, message, worker: { nodeId: '', incarnation: '' } });
   tables.live.delete(row.seq);
   if (row.owes === undefined || state === 'REPLACED') return undefined;
@@ -63,17 +85,17 @@ export function advance(
     return {};
   }
   tables.tasks.set(taskKey({ nodeGroup, taskId: key }), { current: next, next: undefined });
-  return enqueue(next, now) === 'waiting' ? { waitingUntil: next.dueAt } : { ready: newlyReady(next) };
+  return enqueueFreed(tables, next, now);
 }
 
 /** Ends a row that is not on a worker. */
-export function cancelIdle<P extends 'ready' | 'waiting' | 'blocked'>(
+export function cancelIdle<P extends Placement>(
   tables: Tables,
   row: Row,
   at: number,
   as?: { state: FinalState; message: string },
 ): EndedQueued<P> {
-  const placement = row.state.toLowerCase() as P;
+  const placement = placementOf(row) as P;
   const { state, message } = as ?? {
     state: 'CANCELLED',
     message: row.attempts === 0 ? 'cancelled before it ran' : 'cancelled before its retry',

@@ -32,6 +32,8 @@ import {
 import type { Outcome, Transition } from '../../../services/job-tracker/store/transitions.js';
 import { isManual, isGuarded, isRunKey, namesOf } from '../../../services/job-tracker/store/task-key.js';
 import { timeOfId } from '../../../shared/ids.js';
+import { allKeys, heldByKeyUntil } from '../../../services/job-tracker/store/key-store.js';
+import { ownLimits, storeNotedKeys } from './keys.js';
 import { runsOf } from './end-runs.js';
 import {
   type EndedSchedule,
@@ -113,6 +115,7 @@ export class MemoryDatabase {
       this.onApplied(t, outcome);
       return outcome;
     });
+    storeNotedKeys(this.tables);
     this.onCommit(batch, outcomes);
     return outcomes;
   }
@@ -155,11 +158,16 @@ export class MemoryDatabase {
       groups: names.sort().map((nodeGroup) => {
         const ofGroup = rows.filter((row) => row.nodeGroup === nodeGroup);
         const waiting = ofGroup.filter(({ state }) => state === 'WAITING' || state === 'BLOCKED').length;
+        const held = ofGroup.filter(({ dueAt }) => dueAt === heldByKeyUntil).length;
+        const hasKeys =
+          ofGroup.some(({ policy }) => policy.limitKey !== undefined) ||
+          [...tables.keys.values()].some((key) => key.nodeGroup === nodeGroup);
         return {
           nodeGroup,
           waiting,
           ready: ofGroup.filter(({ state }) => state === 'READY').length,
           limits: tables.groups.get(nodeGroup)?.limits,
+          ...(hasKeys && { keys: { held, limits: ownLimits(tables, nodeGroup, allKeys) } }),
         };
       }),
       executing: this.readExecuting(partition, 0, Number.POSITIVE_INFINITY),
@@ -234,7 +242,7 @@ export class MemoryDatabase {
   }
 
   nextDue(partition: number): number | undefined {
-    return this.tables.waiting(partition)[0]?.dueAt;
+    return this.tables.nextDue(partition);
   }
 
   readSchedules(partition: number, after: ScheduleKey | undefined, until: number, limit: number): ScheduleRow[] {
@@ -450,7 +458,7 @@ export class MemoryDatabase {
 }
 
 function guardedRun({ seq, id, nodeGroup, key, state, dueAt }: Row): GuardedRun {
-  const phase = state !== 'WAITING' ? 'active' : dueAt === heldUntil ? 'held' : 'waiting';
+  const phase = state !== 'WAITING' || dueAt === heldByKeyUntil ? 'active' : dueAt === heldUntil ? 'held' : 'waiting';
   return { seq, id, nodeGroup, taskKey: key, phase, dueAt };
 }
 

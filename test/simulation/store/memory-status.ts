@@ -22,6 +22,8 @@ import type {
   StatusStore,
 } from '../../../services/job-tracker/store/status-store.js';
 import { namesOf } from '../../../services/job-tracker/store/task-key.js';
+import { dueOf, hasLimits, type KeyRow } from '../../../services/job-tracker/store/key-store.js';
+import { keyRow } from './keys.js';
 import type { MemoryDatabase } from './memory-database.js';
 import { attemptOf, isBefore, type Row, taskKey } from './rows.js';
 
@@ -43,6 +45,27 @@ export class MemoryStatus implements StatusStore {
       const row = db.tables.byId.get(('id' in target ? target.id : db.newestOf(target)) ?? '');
       return row === undefined || row.state === 'IGNORED' ? undefined : instanceRow(row, row.job);
     });
+  }
+
+  listKeys(nodeGroup: string, having: 'runs' | 'limits', after: string, limit: number): Promise<string[]> {
+    return this.#run('listKeys', ({ tables }) => {
+      const names =
+        having === 'runs'
+          ? [...tables.live.values()].map((row) => (row.nodeGroup === nodeGroup && row.policy.limitKey) || '')
+          : [...tables.keys.values()].map((row) =>
+              row.nodeGroup === nodeGroup && hasLimits(row.limits) ? row.key : '',
+            );
+      return [...new Set(names)]
+        .filter((name) => name > after)
+        .sort()
+        .slice(0, limit);
+    });
+  }
+
+  findKeys(nodeGroup: string, keys: readonly string[], maxCounted: number): Promise<KeyRow[]> {
+    return this.#run('findKeys', ({ tables }) =>
+      tables.groups.has(nodeGroup) ? keys.map((key) => keyRow(tables, nodeGroup, key, maxCounted)) : [],
+    );
   }
 
   listInstances({
@@ -268,7 +291,7 @@ function instanceRow(row: Row, job: Buffer | undefined): InstanceRow {
     blocked: row.state === 'BLOCKED',
     titled: row.policy.titled,
     createdAt,
-    dueAt,
+    ...dueOf(dueAt, scheduledAt),
     ...namesOf(key, scheduledAt),
     endedAt,
     attempts,

@@ -1,6 +1,7 @@
 import { timeOfId } from '../../../shared/ids.js';
 import type { AttemptOutcome, FinalState } from '../../../services/job-tracker/store/instance-state.js';
 import type { GroupLimits } from '../../../services/job-tracker/store/group-limits.js';
+import type { KeyLimits } from '../../../services/job-tracker/store/key-store.js';
 import type { FeedbackRow, LogRow } from '../../../services/job-tracker/store/log-and-feedback-rows.js';
 import type {
   NewlyReady,
@@ -39,7 +40,7 @@ export interface Row extends Answered {
   readonly key: TaskKey;
   readonly scheduledAt: number;
   readonly type: string;
-  readonly priority: number;
+  priority: number;
   readonly createdAt: number;
   readonly policy: RunPolicy;
   readonly job: Buffer;
@@ -74,6 +75,16 @@ export interface TaskRows {
   next: Row | undefined;
 }
 
+/** A key that has own limits, spent starts, or a turn to come. */
+export interface StoredKey {
+  readonly partition: number;
+  readonly nodeGroup: string;
+  readonly key: string;
+  limits: KeyLimits;
+  fullAt?: number | undefined;
+  wakeAt?: number | undefined;
+}
+
 /** All stored data. */
 export class Tables {
   readonly owners: (StoredOwner & { takenAt: number })[];
@@ -93,6 +104,9 @@ export class Tables {
   readonly past = new Map<string, Answered | EndedSchedule>();
   /** Runs that remain to be ended, by group, task and reason. */
   readonly left = new Map<string, LeftRuns & { partition: number; lastSeq: number; nextKey: TaskKey }>();
+  readonly keys = new Map<string, StoredKey>();
+  /** Keys that need a turn, in this commit. */
+  readonly notedKeys = new Map<string, Pick<StoredKey, 'partition' | 'nodeGroup' | 'key'>>();
   readonly feedback = new Map<string, FeedbackRow>();
   readonly logs = new Map<string, LogRow[]>();
   lastSeq = 0;
@@ -143,6 +157,19 @@ export class Tables {
     return this.in('WAITING')
       .filter((row) => row.partition === partition && row.dueAt < heldUntil)
       .sort((a, b) => a.dueAt - b.dueAt || a.seq - b.seq);
+  }
+
+  /** Returns the keys of the partition that wait for a time, earliest first. */
+  waking(partition: number): StoredKey[] {
+    return [...this.keys.values()]
+      .filter((key) => key.partition === partition && (key.wakeAt ?? heldUntil) < heldUntil)
+      .sort((a, b) => (a.wakeAt ?? 0) - (b.wakeAt ?? 0));
+  }
+
+  /** Returns when the next row or key of the partition is due. */
+  nextDue(partition: number): number | undefined {
+    const times = [this.waiting(partition)[0]?.dueAt, this.waking(partition)[0]?.wakeAt];
+    return times.filter((time) => time !== undefined).sort((a, b) => a - b)[0];
   }
 }
 

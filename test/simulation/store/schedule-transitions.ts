@@ -15,9 +15,9 @@ import type { Cancel, CancelOutcome, RefusedOutcome } from '../../../services/jo
 import { newSeries, oneTime, replacedSeries } from '../../../services/job-tracker/store/ran-record.js';
 import { isGuarded, type TaskKey } from '../../../services/job-tracker/store/task-key.js';
 import { isId } from '../../../shared/ids.js';
-import { keep, sameJob } from './changes.js';
+import { enqueue, enqueueFreed, keep, sameJob } from './changes.js';
 import { areTooMany, runsOf, stopRuns } from './end-runs.js';
-import { newlyReady, type Row, type StoredSchedule, type Tables, taskKey } from './rows.js';
+import { type Row, type StoredSchedule, type Tables, taskKey } from './rows.js';
 
 const maxTimes = 1_001;
 
@@ -158,10 +158,7 @@ function makeRun(
     Object.assign(row, { state: 'WAITING', dueAt: heldUntil });
     return { seq: row.seq, placement: 'waiting' };
   }
-  if (run.start === undefined) {
-    row.state = 'READY';
-    return { seq: row.seq, placement: 'ready' };
-  }
+  if (run.start === undefined) return { seq: row.seq, placement: enqueue(tables, row, row.dueAt) };
   Object.assign(row, {
     state: 'EXECUTING',
     attempts: 1,
@@ -274,6 +271,6 @@ export function cancelSchedule(tables: Tables, t: Cancel & { taskId: string }, o
 export function release(tables: Tables, t: Release): ReleaseOutcome {
   const row = tables.of(t.partition, t.seq);
   if (row?.state !== 'WAITING' || row.dueAt !== heldUntil) return { kind: 'release', ready: undefined };
-  Object.assign(row, { state: 'READY', dueAt: row.scheduledAt });
-  return { kind: 'release', ready: newlyReady(row) };
+  row.dueAt = row.scheduledAt;
+  return { kind: 'release', ready: undefined, ...enqueueFreed(tables, row, row.dueAt) };
 }

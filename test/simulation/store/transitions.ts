@@ -19,8 +19,9 @@ import type {
 } from '../../../services/job-tracker/store/transitions.js';
 import { isPartKey, taskIdOf } from '../../../services/job-tracker/store/task-key.js';
 import { isId } from '../../../shared/ids.js';
-import { advance, cancelIdle, end, enqueue, keep, runs, sameJob } from './changes.js';
+import { advance, cancelIdle, end, enqueue, enqueueFreed, keep, placementOf, runs, sameJob } from './changes.js';
 import { areTooMany, endRuns } from './end-runs.js';
+import { giveTurns, hurry, limitKey, startInKey } from './keys.js';
 import { attemptOf, newlyReady, type Row, type Tables, taskKey } from './rows.js';
 import { alter, cancelSchedule, enroll, fire, release } from './schedule-transitions.js';
 
@@ -57,6 +58,10 @@ export function applyTransition(tables: Tables, t: Transition): Outcome {
       return endRuns(tables, t);
     case 'release':
       return release(tables, t);
+    case 'limitKey':
+      return limitKey(tables, t);
+    case 'hurry':
+      return hurry(tables, t);
   }
 }
 
@@ -77,7 +82,7 @@ function admit(tables: Tables, t: Admit): AdmitOutcome {
   if (task === undefined) {
     keep(tables, row);
     tables.tasks.set(taskKey(t), { current: row, next: undefined });
-    return { kind: 'admit', result: 'accepted', seq: row.seq, placement: place(row, t) };
+    return { kind: 'admit', result: 'accepted', seq: row.seq, placement: place(tables, row, t) };
   }
   if (task.next === undefined && runs(task.current)) {
     keep(tables, row);
@@ -89,7 +94,7 @@ function admit(tables: Tables, t: Admit): AdmitOutcome {
   if (!t.replaceOnExist || (t.fromFailStore === true && t.id < existing.id)) return ignore(tables, t, row, existing.id);
   keep(tables, row);
   Object.assign(row, { first: 'replaced', existingId: existing.id });
-  const existingPlacement = existing.state.toLowerCase() as Placement;
+  const existingPlacement = placementOf(existing);
   end(tables, existing, 'REPLACED', t.createdAt, `replaced by ${t.id}`);
   const outcome = {
     kind: 'admit',
@@ -104,7 +109,7 @@ function admit(tables: Tables, t: Admit): AdmitOutcome {
     return { ...outcome, placement: 'blocked' };
   }
   task.current = row;
-  return { ...outcome, placement: place(row, t) };
+  return { ...outcome, placement: place(tables, row, t) };
 }
 
 function newRow(seq: number, t: Admit): Row {
@@ -151,8 +156,8 @@ function ignore(tables: Tables, t: Admit, row: Row, existingId: string): AdmitOu
   return { kind: 'admit', result: 'duplicate', existingId };
 }
 
-function place(row: Row, t: Admit): Placement {
-  if (t.start === undefined || t.dueAt > t.createdAt) return enqueue(row, t.createdAt);
+function place(tables: Tables, row: Row, t: Admit): Placement {
+  if (t.start === undefined || t.dueAt > t.createdAt) return enqueue(tables, row, t.createdAt);
   Object.assign(row, {
     state: 'EXECUTING',
     attempts: 1,
@@ -167,6 +172,7 @@ function start(tables: Tables, t: Start): StartOutcome {
   const row = tables.of(t.partition, t.seq);
   if (row?.state !== 'READY' || row.attempts !== t.attempt - 1) return { kind: 'start', started: false };
   Object.assign(row, { state: 'EXECUTING', attempts: t.attempt, fence: t.fence, worker: t.worker, assignedAt: t.at });
+  startInKey(tables, row, t.at);
   return { kind: 'start', started: true, job: t.wantJob ? row.job : undefined };
 }
 
@@ -190,8 +196,7 @@ function finish(tables: Tables, t: Finish): FinishOutcome {
   if ('dueAt' in t.next) {
     const { dueAt, retryTimes, lostTimes } = t.next;
     Object.assign(row, { dueAt, retryTimes, lostTimes });
-    if (enqueue(row, t.at) === 'waiting') return { kind: 'finish', applied: true, waitingUntil: row.dueAt };
-    return { kind: 'finish', applied: true, ready: newlyReady(row) };
+    return { kind: 'finish', applied: true, ...enqueueFreed(tables, row, t.at) };
   }
   if (outcome === 'LOST') row.lostTimes++;
   row.outcome = outcome;
@@ -236,9 +241,13 @@ function cancelTask(tables: Tables, t: Cancel, named: Row | undefined, outcome: 
 
 function promote(tables: Tables, t: Promote): PromoteOutcome {
   const due = tables.waiting(t.partition).filter((row) => row.dueAt <= t.now);
-  const ready = due.slice(0, t.limit);
-  for (const row of ready) row.state = 'READY';
-  return { kind: 'promote', ready: ready.map(newlyReady), nextDueAt: tables.waiting(t.partition)[0]?.dueAt };
+  const outcome: PromoteOutcome = { kind: 'promote', ready: [], nextDueAt: undefined };
+  for (const row of due.slice(0, t.limit)) {
+    if (enqueue(tables, row, t.now) === 'ready') outcome.ready.push(newlyReady(row));
+    else (outcome.held ??= []).push({ nodeGroup: row.nodeGroup, id: row.id, seq: row.seq, wasReady: false });
+  }
+  giveTurns(tables, t, outcome);
+  return { ...outcome, nextDueAt: tables.nextDue(t.partition) };
 }
 
 function late(tables: Tables, t: Late): LateOutcome {

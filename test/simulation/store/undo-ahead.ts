@@ -12,12 +12,13 @@ export function undoAhead(
   for (const row of tables.live.values()) {
     if (row.partition !== partition) continue;
     if (row.assignedAt > now) row.assignedAt = now;
-    if (row.dueAt <= now || row.dueAt === heldUntil) continue;
+    if (row.dueAt <= now || row.dueAt >= heldUntil) continue;
     const endedAt = row.records.at(-1)?.endedAt ?? 0;
     if (row.state === 'READY') row.dueAt = now;
     else if (row.state === 'BLOCKED' && row.dueAt <= row.createdAt) row.dueAt = now;
     else if (row.state === 'WAITING' && endedAt > now) row.dueAt = now + Math.max(0, row.dueAt - endedAt);
   }
+  for (const key of tables.waking(partition)) if ((key.wakeAt ?? 0) > now) key.wakeAt = 0;
   for (const row of tables.feedback.values()) if (row.nextAt > now) row.nextAt = now;
   for (const schedule of tables.schedules.values()) {
     const { nextAt, movedAt = 0, updatedAt } = schedule;

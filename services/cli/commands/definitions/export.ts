@@ -2,7 +2,6 @@ import { GroupSet } from '../../../../shared/access/group-set.js';
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import type { Values } from '../../../../shared/job/field-checks.js';
-import { givenFields } from '../../../../shared/job/given-fields.js';
 import type { ClientHandler } from '../../command.js';
 import { groupFilter } from '../../options/group-filter.js';
 import { reportMissing } from '../../output/report-missing.js';
@@ -16,6 +15,7 @@ import { inNamespace, isInNamespace, withoutNamespace } from '../../../../shared
 import type { Target } from '../../target.js';
 import { allEntries } from '../catalog/entries.js';
 import { toFileForm } from '../catalog/file-form.js';
+import { keyLimitsOf, lastingLimits } from './group-steps.js';
 import { yamlOf } from './yaml-text.js';
 
 /** lts export: prints schedules, limits and the catalog in the format of `lts apply`, without their namespace. */
@@ -30,12 +30,14 @@ export const exportDefinitions: ClientHandler<ValuesOf<typeof exportOptions>> = 
     if (!isInNamespace(namespace, group)) foreign.add(group);
     return withoutNamespace(namespace, group);
   };
-  const groups = queues.flatMap(({ node_group: name, limits }) => {
-    if (!chosen.has(name)) return [];
-    // A pause is temporary, so it is not exported.
-    const { paused: _paused, ...lasting } = givenFields(limits ?? {});
-    return Object.keys(lasting).length === 0 ? [] : [{ node_group: shortName(name), ...lasting }];
-  });
+  const groups: object[] = [];
+  for (const { node_group: name, limits, has_keys: hasKeys } of queues.filter((queue) =>
+    chosen.has(queue.node_group),
+  )) {
+    const keys = hasKeys ? await keyLimitsOf(target, name) : undefined;
+    const lasting = { ...lastingLimits(limits), ...(keys?.size && { keys: Object.fromEntries(keys) }) };
+    if (Object.keys(lasting).length > 0) groups.push({ node_group: shortName(name), ...lasting });
+  }
   const jobs: object[] = [];
   const calendars = new Set<string>();
   for await (const { job, state, payloads_hidden: isHidden } of allSchedules(target, { ...filter, with_jobs: true })) {

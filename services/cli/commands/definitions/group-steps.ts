@@ -1,27 +1,63 @@
+import { givenFields } from '../../../../shared/job/given-fields.js';
+import { noLimit } from '../../../../shared/job/limit-fields.js';
 import type { Target } from '../../target.js';
-import { type Definitions, limitNames } from './read-definitions.js';
+import { keysWithLimits } from '../queue/keys.js';
+import { setLimits } from '../queue/limit-queue.js';
+import type { Definitions, Limits } from './read-definitions.js';
 import type { Step } from './step.js';
 
-/** Value that removes a limit. */
-const noLimit = -1;
+/** Returns the limits of a message as files have them: a pause is temporary. */
+export function lastingLimits(message: object | null | undefined): Limits {
+  const { paused: _paused, ...lasting } = givenFields(message ?? {}) as Limits;
+  return lasting;
+}
+
+/** Returns the own limits of the keys of a group. */
+export async function keyLimitsOf(target: Target, group: string): Promise<Map<string, Limits>> {
+  const keys = (await keysWithLimits(target, group)).map(
+    (key) => [key.limit_key, lastingLimits(key.own_limits)] as const,
+  );
+  return new Map(keys.filter(([, limits]) => Object.keys(limits).length > 0));
+}
 
 /** Compares the limits of groups with those of the files. A limit that an entry does not name is removed; a pause stays. */
 export async function groupSteps({ groups }: Definitions, target: Target): Promise<Step[]> {
   if (groups.length === 0) return [];
   const { queues } = await target.call('AdminService/ListQueues', {});
-  return groups.map(({ name, limits }): Step => {
-    const known = queues.find(({ node_group: group }) => group === name)?.limits;
-    const changed = limitNames.filter((limit) => known?.[limit] !== limits[limit]);
-    const changes = changed
-      .map((limit) => `${limit} ${known?.[limit] ?? '(none)'} → ${limits[limit] ?? '(none)'}`)
-      .join(', ');
-    const step = { what: 'limits', node_group: name, name: '', changes } as const;
-    if (changed.length === 0) return { ...step, outcome: 'UNCHANGED' };
-    const wanted = Object.fromEntries(changed.map((limit) => [limit, limits[limit] ?? noLimit]));
-    return {
-      ...step,
-      outcome: 'CHANGED',
-      run: () => target.call('AdminService/SetGroupLimits', { node_group: name, limits: wanted }),
-    };
-  });
+  const steps: Step[] = [];
+  for (const { name: group, limits, keys } of groups) {
+    const queue = queues.find(({ node_group: name }) => name === group);
+    // The tracker does not store that keys are not in order.
+    const wanted: Limits = { ...limits, key_in_order: limits['key_in_order'] || undefined };
+    const setGroup = (changed: readonly string[]): Promise<unknown> =>
+      setLimits(
+        target,
+        group,
+        Object.fromEntries(changed.map((name) => [name, wanted[name] ?? (name === 'key_in_order' ? false : noLimit)])),
+      );
+    steps.push(limitStep(group, '', lastingLimits(queue?.limits), wanted, setGroup));
+    if (keys === undefined) continue;
+    const known = queue?.has_keys ? await keyLimitsOf(target, group) : new Map<string, Limits>();
+    for (const key of new Set([...keys.keys(), ...known.keys()])) {
+      const request = { node_group: group, limit_key: key, limits: keys.get(key) ?? {}, clear: true };
+      const setKey = (): Promise<unknown> => target.call('AdminService/SetKeyLimits', request);
+      steps.push(limitStep(group, key, known.get(key) ?? {}, request.limits, setKey));
+    }
+  }
+  return steps;
+}
+
+function limitStep(
+  group: string,
+  key: string,
+  known: Limits,
+  wanted: Limits,
+  set: (changed: readonly string[]) => Promise<unknown>,
+): Step {
+  const changed = Object.keys({ ...wanted, ...known }).filter((name) => known[name] !== wanted[name]);
+  const changes = changed.map((name) => `${name} ${known[name] ?? '(none)'} → ${wanted[name] ?? '(none)'}`).join(', ');
+  const step = { what: 'limits', node_group: group, name: key, changes } as const;
+  return changed.length === 0
+    ? { ...step, outcome: 'UNCHANGED' }
+    : { ...step, outcome: 'CHANGED', run: () => set(changed) };
 }

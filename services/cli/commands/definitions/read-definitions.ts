@@ -1,5 +1,5 @@
 import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { groupForm } from '../../../../shared/job/job-names.js';
+import { groupForm, taskIdCheck } from '../../../../shared/job/job-names.js';
 import { isSchedule } from '../../../../shared/job/check-schedule.js';
 import { jobFromRecord } from '../../job-input/job-from-record.js';
 import { UsageError } from '../../usage-error.js';
@@ -7,7 +7,8 @@ import { entriesOf, type Entry } from '../../job-input/yaml/read-entries.js';
 import type { KindName } from '../../../../shared/catalog/kind.js';
 import { catalogKinds } from '../../../../shared/catalog/kinds.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Values } from '../../../../shared/job/field-checks.js';
+import { type FieldCheck, flag, type Values } from '../../../../shared/job/field-checks.js';
+import { groupLimitChecks, keyLimitChecks } from '../../../../shared/job/limit-fields.js';
 import {
   entryInNamespace,
   entryNameInNamespace,
@@ -16,13 +17,13 @@ import {
 } from '../../../../shared/namespace/groups.js';
 import { fromFileForm } from '../catalog/file-form.js';
 
-/** Limits that a group can have. */
-export const limitNames = ['max_running', 'starts_per_second', 'backlog'] as const;
-type Limits = Partial<Record<(typeof limitNames)[number], number>>;
+/** Limits of a group or a key, by their fields. */
+export type Limits = Partial<Record<string, number | boolean>>;
 
 /** Desired state, as read from the files. */
 export interface Definitions {
-  groups: { name: string; limits: Limits }[];
+  /** `keys` is missing if the entry leaves the own limits of keys alone. */
+  groups: { name: string; limits: Limits; keys?: Map<string, Limits> }[];
   jobs: Job[];
   entries: { kind: KindName; name: string; value: Values }[];
 }
@@ -63,21 +64,24 @@ function addEntry(
   { groups, jobs, entries }: Definitions,
   namespace: string,
 ): string {
-  if (typeof value !== 'object' || value === null || Array.isArray(value))
-    throw new UsageError(`${place} is no entry with fields, such as node_group: etl`);
+  if (!isRecord(value)) throw new UsageError(`${place} is no entry with fields, such as node_group: etl`);
   const kind = catalogKinds.find((each) => each.list === list);
   if (kind !== undefined) {
-    const given = fromFileForm(kind, value as Values);
+    const given = fromFileForm(kind, value);
     const name = entryNameInNamespace(namespace, kind, given.name);
     entries.push({ kind: kind.name, name, value: entryInNamespace(namespace, kind, given.value) });
     return `${kind.name} ${name}`;
   }
   if (list === 'groups') {
-    const { node_group: name, ...limits } = value as Record<string, unknown>;
+    const { node_group: name, keys, ...limits } = value;
     if (typeof name !== 'string' || !groupForm.test(name))
       throw new UsageError(`${place} has no node_group of up to 64 letters, digits and ._:-`);
     const group = groupInNamespace(namespace, name);
-    groups.push({ name: group, limits: checkedLimits(limits, place) });
+    groups.push({
+      name: group,
+      limits: checkedLimits(limits, groupLimitChecks, place, 'a group'),
+      ...(keys !== undefined && { keys: checkedKeys(keys, place) }),
+    });
     return `group ${group}`;
   }
   const job = jobInNamespace(namespace, jobFromRecord({ place, read: () => value, placeOf }, { keepsHidden: true }));
@@ -89,11 +93,32 @@ function addEntry(
   return `job ${job.node_group}/${job.task_id}`;
 }
 
-function checkedLimits(limits: Record<string, unknown>, place: string): Limits {
+/** Checks the limits of a group or a key. `owner` names it for errors. */
+function checkedLimits(limits: unknown, checks: Record<string, FieldCheck>, place: string, owner: string): Limits {
+  if (!isRecord(limits)) throw new UsageError(`${place} has no limits, such as max_running: 5`);
+  // A pause is temporary, so files do not have it.
+  const { paused: _paused, ...lasting } = checks;
   for (const [name, value] of Object.entries(limits)) {
-    if (!limitNames.some((each) => each === name))
-      throw new UsageError(`${place} has ${name}; a group has ${limitNames.join(', ')}`);
-    if (typeof value !== 'number' || !(value >= 0)) throw new UsageError(`${place}: ${name} is not a number from 0`);
+    const check = Object.hasOwn(lasting, name) ? lasting[name] : undefined;
+    if (check === undefined)
+      throw new UsageError(`${place} has ${name}; ${owner} has ${Object.keys(lasting).join(', ')}`);
+    if (check !== flag && (typeof value !== 'number' || !(value >= 0)))
+      throw new UsageError(`${place}: ${name} is not a number from 0`);
+    check(value, name);
   }
-  return limits;
+  return limits as Limits;
+}
+
+function checkedKeys(keys: unknown, place: string): Map<string, Limits> {
+  if (!isRecord(keys)) throw new UsageError(`${place}: keys is no map, such as { acme: { max_running: 5 } }`);
+  return new Map(
+    Object.entries(keys).map(([key, limits]) => [
+      taskIdCheck(key, 'keys') as string,
+      checkedLimits(limits, keyLimitChecks, `${place}: key ${key}`, 'a key'),
+    ]),
+  );
+}
+
+function isRecord(value: unknown): value is Values {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -5,7 +5,7 @@ export interface Step {
   outcome: 'CREATED' | 'CHANGED' | 'DELETED' | 'UNCHANGED' | 'FAILED';
   what: 'schedule' | 'limits' | KindName;
   node_group: string;
-  /** Task of the schedule, or name of the entry of the catalog. */
+  /** Task of the schedule, key of the limits, or name of the entry of the catalog. */
   name: string;
   changes: string;
   /** Effects that the user may not expect. */

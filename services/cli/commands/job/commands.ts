@@ -12,7 +12,7 @@ const instanceId: ArgumentSpec = {
 /** `lts job`: commands on single jobs and their runs. */
 export const jobCommands: CommandSet = {
   nouns: {
-    job: 'Jobs: submit, get, list, cancel, retry, logs, explain.',
+    job: 'Jobs: submit, get, list, cancel, retry, run-now, logs, explain.',
   },
   commands: [
     command({
@@ -72,6 +72,15 @@ export const jobCommands: CommandSet = {
       ],
       exits: ['notFound', 'interrupted'],
       handler: async () => (await import('./retry-jobs.js')).retryJobs,
+    }),
+    command({
+      path: ['job', 'run-now'],
+      description: 'Makes a waiting job ready now, ahead of all others, and shows why it still waits.',
+      arguments: [instanceId],
+      options: selectorOptions,
+      examples: ['lts job run-now --task-id report --group demo'],
+      exits: ['notFound'],
+      handler: async () => (await import('./run-now.js')).runNow,
     }),
     command({
       path: ['job', 'logs'],

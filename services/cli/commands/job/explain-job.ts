@@ -1,5 +1,6 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
+import type { WaitCause__Output } from '../../../../shared/grpc/generated/lts/v1/WaitCause.js';
 import type { ClientHandler } from '../../command.js';
 import type { selectorOptions } from '../../options/common-options.js';
 import { hasEnded, instanceName, readInstance, stateOf } from '../../runs/instances.js';
@@ -26,21 +27,25 @@ export const explainJob: ClientHandler<ValuesOf<typeof selectorOptions>> = async
       : '';
   output.data(answer, () => {
     if (answer.causes.length === 0) return free;
-    const rows = answer.causes.map((cause) => [
-      shortName(cause.reason, 'WAIT_REASON'),
-      cause.message,
-      formatTime(cause.until),
-    ]);
     // The id is empty if the store is unreachable or the tracker cannot read it yet.
     const name = answer.instance_id || `of task ${options.taskId ?? ''}`;
     const about =
       state === 'UNSPECIFIED'
         ? `the tracker cannot say whether there is a job ${name} until this is solved:`
         : `${answer.instance_id} is ${state}`;
-    return `${about}\n\n${formatRows({ head: ['cause', 'message', 'until'], rows })}`;
+    return `${about}\n\n${formatCauses(answer.causes)}`;
   });
   return 'ok';
 };
+
+export function formatCauses(causes: readonly WaitCause__Output[]): string {
+  const rows = causes.map(({ reason, message, until }) => [
+    shortName(reason, 'WAIT_REASON'),
+    message,
+    formatTime(until),
+  ]);
+  return formatRows({ head: ['cause', 'message', 'until'], rows });
+}
 
 async function describeState(target: Target, instance: Instance__Output): Promise<string> {
   const { instance_id: id, task_tracker: worker } = instance;

@@ -2,6 +2,7 @@ import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { Attempt__Output } from '../../../../shared/grpc/generated/lts/v1/Attempt.js';
 import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
 import { traceIdOf, traceOfJob } from '../../../../shared/trace/trace-context.js';
+import { roughDuration } from '../../../../shared/time/duration.js';
 import type { ClientHandler } from '../../command.js';
 import type { selectorOptions } from '../../options/common-options.js';
 import { describeWork } from '../../output/describe-work.js';
@@ -50,6 +51,8 @@ function describe(instance: Instance__Output): string {
     ['state', stateOf(instance)],
     ['message', instance.message],
     ['priority', job?.priority ?? 100],
+    ['key', job?.limit_key ?? ''],
+    ['start within', job?.start_within ? roughDuration(job.start_within) : ''],
     ['params', formatParams(job?.ext_params)],
     [
       'payload',

@@ -1,10 +1,14 @@
 import { command, type CommandSet } from '../../command.js';
-import { queueLimitOptions, queueOptions } from './options.js';
+import { keyLimitOptions, keyListOptions, queueLimitOptions, queueOptions } from './options.js';
 
-/** `lts queue`: commands on the queues and limits of groups. */
+const groupArgument = { name: 'group', required: true, description: 'node_group of the key.' };
+const keyArguments = [groupArgument, { name: 'key', required: true, description: 'limit_key of its jobs.' }];
+
+/** `lts queue` and `lts key`: commands on the queues and limits of groups, and on their keys. */
 export const queueCommands: CommandSet = {
   nouns: {
     queue: 'Queues of the groups: list, limit, pause, resume.',
+    key: 'Keys of the jobs of a group: list, limit, pause, resume.',
   },
   commands: [
     command({
@@ -25,6 +29,7 @@ export const queueCommands: CommandSet = {
       examples: [
         'lts queue limit demo --max-running 10 --starts-per-second 0.5',
         'lts queue limit demo --backlog none',
+        'lts queue limit demo --key-max-running 2 --key-starts-per-second 10',
       ],
       exits: [],
       handler: async () => (await import('./limit-queue.js')).limitQueue,
@@ -46,6 +51,43 @@ export const queueCommands: CommandSet = {
       examples: ['lts queue resume demo'],
       exits: [],
       handler: async () => (await import('./limit-queue.js')).pauseQueue(false),
+    }),
+    command({
+      path: ['key', 'list'],
+      description: 'Shows keys of a group with their jobs and limits, those that hold most jobs first.',
+      arguments: [groupArgument],
+      options: keyListOptions,
+      examples: ['lts key list demo'],
+      exits: [],
+      handler: async () => (await import('./keys.js')).listKeys,
+    }),
+    command({
+      path: ['key', 'limit'],
+      description:
+        'Sets own limits of a key; the value none returns to that of the group. Without options, shows the key.',
+      arguments: keyArguments,
+      options: keyLimitOptions,
+      examples: ['lts key limit demo acme --max-running 50', 'lts key limit demo acme --clear'],
+      exits: [],
+      handler: async () => (await import('./keys.js')).limitKey,
+    }),
+    command({
+      path: ['key', 'pause'],
+      description: 'Starts no more jobs of a key. Running ones continue, new ones are accepted, and all limits stay.',
+      arguments: keyArguments,
+      options: {},
+      examples: ['lts key pause demo acme'],
+      exits: [],
+      handler: async () => (await import('./keys.js')).pauseKey(true),
+    }),
+    command({
+      path: ['key', 'resume'],
+      description: 'Starts the jobs of a paused key again, within its limits.',
+      arguments: keyArguments,
+      options: {},
+      examples: ['lts key resume demo acme'],
+      exits: [],
+      handler: async () => (await import('./keys.js')).pauseKey(false),
     }),
   ],
 };

@@ -1,8 +1,10 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import type { GroupLimits, GroupLimits__Output } from '../../../../shared/grpc/generated/lts/v1/GroupLimits.js';
+import { requireKeyLimits } from '../../../../shared/job/limit-fields.js';
 import { inNamespace } from '../../../../shared/namespace/names.js';
 import type { ClientHandler } from '../../command.js';
+import { limitFields } from './limit-text.js';
 import type { queueLimitOptions } from './options.js';
 import { formatRecord, type Output } from '../../output/output.js';
 import type { Target } from '../../target.js';
@@ -14,13 +16,15 @@ export const limitQueue: ClientHandler<ValuesOf<typeof queueLimitOptions>> = asy
   target,
   output,
 }) => {
-  const { backlog, maxRunning, startsPerSecond } = options;
   const group = inNamespace(target.namespace, args[0] ?? '');
-  const limits = {
-    ...limitField('backlog', backlog),
-    ...limitField('max_running', maxRunning),
-    ...limitField('starts_per_second', startsPerSecond),
-  };
+  const limits = limitFields({
+    backlog: options.backlog,
+    max_running: options.maxRunning,
+    starts_per_second: options.startsPerSecond,
+    key_max_running: options.keyMaxRunning,
+    key_starts_per_second: options.keyStartsPerSecond,
+    key_in_order: options.keyInOrder,
+  });
   const held =
     Object.keys(limits).length === 0 ? await readLimits(target, group) : await setLimits(target, group, limits);
   printLimits(output, group, held);
@@ -44,12 +48,20 @@ function printLimits(output: Output, group: string, held: GroupLimits__Output | 
       ['backlog', held?.backlog ?? 'none'],
       ['max running', held?.max_running ?? 'none'],
       ['starts per second', held?.starts_per_second ?? 'none'],
+      ['max running per key', held?.key_max_running ?? ''],
+      ['starts per second per key', held?.key_starts_per_second ?? ''],
+      ['keys in order', held?.key_in_order === true ? 'yes' : ''],
     ]),
   );
 }
 
-async function setLimits(target: Target, group: string, limits: GroupLimits): Promise<GroupLimits__Output | null> {
+export async function setLimits(
+  target: Target,
+  group: string,
+  limits: GroupLimits,
+): Promise<GroupLimits__Output | null> {
   const answer = await target.call('AdminService/SetGroupLimits', { node_group: group, limits });
+  requireKeyLimits(limits, answer.limits);
   return answer.limits;
 }
 
@@ -63,9 +75,4 @@ async function readLimits(target: Target, group: string): Promise<GroupLimits__O
       `this server does not know the limits of group ${group}, and ${missing.join(', ')} did not answer; try again, or ask a gateway`,
     );
   return found?.limits ?? null;
-}
-
-/** Converts an option to a limit field. The contract removes a limit with -1. */
-function limitField(name: keyof GroupLimits, given: number | 'none' | undefined): GroupLimits {
-  return given === undefined ? {} : { [name]: given === 'none' ? -1 : given };
 }

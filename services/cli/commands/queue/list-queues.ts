@@ -1,6 +1,6 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
-import type { GroupLimits__Output } from '../../../../shared/grpc/generated/lts/v1/GroupLimits.js';
 import type { ClientHandler } from '../../command.js';
+import { formatLimits } from './limit-text.js';
 import type { queueOptions } from './options.js';
 import { reportMissing } from '../../output/report-missing.js';
 import { formatTime } from '../../output/output.js';
@@ -10,6 +10,7 @@ export const listQueues: ClientHandler<ValuesOf<typeof queueOptions>> = async ({
   const request = { node_group: options.group ?? '' };
   const { queues, missing } = await target.call('AdminService/ListQueues', request);
   const limited = queues.some(({ limits }) => limits !== null);
+  const keyed = queues.some((queue) => queue.has_keys);
   output.data(queues, () => ({
     head: [
       'group',
@@ -22,6 +23,7 @@ export const listQueues: ClientHandler<ValuesOf<typeof queueOptions>> = async ({
       'feedback',
       'dead',
       'unclaimed since',
+      ...(keyed ? ['held by key'] : []),
       ...(limited ? ['limits'] : []),
     ],
     rows: queues.map((queue) => [
@@ -35,19 +37,10 @@ export const listQueues: ClientHandler<ValuesOf<typeof queueOptions>> = async ({
       queue.feedback,
       queue.feedback_dead,
       formatTime(queue.feedback_unclaimed_since),
+      ...(keyed ? [queue.held_by_key] : []),
       ...(limited ? [formatLimits(queue.limits)] : []),
     ]),
   }));
   reportMissing(missing, output);
   return 'ok';
 };
-
-function formatLimits(limits: GroupLimits__Output | null): string {
-  const named = [
-    ['backlog', limits?.backlog],
-    ['running', limits?.max_running],
-    ['starts/s', limits?.starts_per_second],
-  ] as const;
-  const shown = named.flatMap(([name, value]) => (value === undefined ? [] : [`${name} ${value}`]));
-  return [...(limits?.paused === true ? ['paused'] : []), ...shown].join(', ');
-}

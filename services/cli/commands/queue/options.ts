@@ -1,7 +1,11 @@
-import { decimal, int, orNone } from '../../../../shared/config/kinds.js';
+import { bool, decimal, int, orNone, text } from '../../../../shared/config/kinds.js';
+import { maxGroupRate, maxKeyRate, maxRunningLimit, minRate } from '../../../../shared/job/limit-fields.js';
 import { group } from '../../options/common-options.js';
 
 export const queueOptions = { group: { ...group, description: 'Only this group.' } } as const;
+
+const keyRunning = orNone(int({ min: 1, max: maxRunningLimit }));
+const keyRate = orNone(decimal({ min: minRate, max: maxKeyRate }));
 
 export const queueLimitOptions = {
   backlog: {
@@ -9,11 +13,29 @@ export const queueLimitOptions = {
     description: 'Maximum number of jobs that wait or are ready. Further jobs are refused.',
   },
   maxRunning: {
-    schema: orNone(int({ min: 0, max: 2_147_483_647 })),
+    schema: orNone(int({ min: 0, max: maxRunningLimit })),
     description: 'Maximum number of attempts at the same time, over all workers. 0 pauses the group.',
   },
   startsPerSecond: {
-    schema: orNone(decimal({ min: 0.001, max: 1_000_000 })),
+    schema: orNone(decimal({ min: minRate, max: maxGroupRate })),
     description: 'Maximum number of attempts that start per second, such as 0.5.',
   },
+  keyMaxRunning: { schema: keyRunning, description: 'Maximum number of attempts at the same time for each key.' },
+  keyStartsPerSecond: {
+    schema: keyRate,
+    description: 'Maximum number of attempts that start per second for each key.',
+  },
+  keyInOrder: { schema: bool(), description: 'Runs the jobs of each key one after the other.' },
+} as const;
+
+export const keyLimitOptions = {
+  maxRunning: { schema: keyRunning, description: 'Maximum number of attempts at the same time.' },
+  startsPerSecond: { schema: keyRate, description: 'Maximum number of attempts that start per second.' },
+  inOrder: { schema: bool(), description: 'Runs the jobs one after the other.' },
+  clear: { schema: bool(), default: false, description: 'Removes all own limits first. A pause stays.' },
+} as const;
+
+export const keyListOptions = {
+  key: { schema: text({ max: 128 }), description: 'Only this key.' },
+  ownLimits: { schema: bool(), default: false, description: 'Lists all keys that have own limits or are paused.' },
 } as const;

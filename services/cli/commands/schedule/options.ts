@@ -36,6 +36,8 @@ export const clearable = {
   'retry-jitter': 'retry_policy.jitter',
   'need-feedback': 'need_feedback',
   'timeout-run': 'execution_timeout',
+  'start-within': 'start_within',
+  'limit-key': 'limit_key',
   'on-worker-loss': 'on_worker_loss',
   'max-lost': 'max_lost',
   placement: 'placement',

@@ -17,6 +17,7 @@ import type { InstanceRow } from '../../store/status-store.js';
 import type { Scheduler } from '../../schedule/scheduler.js';
 import type { Calendars } from '../../schedule/calendars.js';
 import { explainCalendar } from './explain-calendar.js';
+import { explainKey } from './explain-key.js';
 import { explainParts } from './explain-parts.js';
 import { explainWorkflow } from './explain-workflow.js';
 import { explain, holdingLimit, maxCountedJobs } from './explain.js';
@@ -130,8 +131,11 @@ export async function explainInstance(
   const before = instance.state === 'READY' ? await store.status.countBefore(nodeGroup, instance, maxCountedJobs) : 0;
   const group = groups.groups.get(nodeGroup);
   const limit = holdingLimit(group, clock);
+  const key = instance.heldByKey && instance.job && readGivenFields(instance.job).limit_key;
+  const [keyRow] = key ? await store.status.findKeys(nodeGroup, [key], maxCountedJobs) : [];
   const causes = explain({
     instance,
+    byKey: keyRow && explainKey(nodeGroup, keyRow, group?.keyLimits ?? {}, clock.now()),
     placement: instance.job && placementOf(readGivenFields(instance.job)),
     workers,
     limit,

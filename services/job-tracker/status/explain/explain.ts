@@ -21,6 +21,8 @@ export interface ExplainInput {
   workers: GroupWorkers;
   /** The limit of its group that prevents starts now. */
   limit?: WaitCause | undefined;
+  /** The cause for which its key holds it. */
+  byKey?: WaitCause | undefined;
   /** Whether it runs and only waits for its parts. */
   waitsForParts?: boolean | undefined;
   /** Number of ready instances before it. */
@@ -63,6 +65,10 @@ export function explain(input: ExplainInput): WaitCause[] {
     const { message = '', ...cause } = whyStopping(stopping(stoppingBefore) ?? { forMs: 0, leftMs: 0 });
     return [{ ...cause, message: `it waits until run ${stoppingBefore} of the same task has ended: ${message}` }];
   }
+  if (input.byKey !== undefined && input.byKey.reason !== 'WAIT_REASON_KEY_TURN') return [input.byKey];
+  // The ready runs of its key wait for the same as it will.
+  if (input.byKey !== undefined)
+    return [input.byKey, ...explain({ ...input, byKey: undefined, instance: { ...instance, state: 'READY' } })];
   if (instance.state === 'WAITING') return [whyWaiting(instance, unheldRuns, now)];
   if (instance.state !== 'READY') return [];
   const causes = explainReady(instance, placement, workers, input.ahead);

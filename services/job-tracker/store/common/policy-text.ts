@@ -19,13 +19,15 @@ export function policyText(policy: RunPolicy): string {
 }
 
 function textOf(policy: RunPolicy): string {
-  const { placement, parent, step, rootTime, followers, titled, retry } = policy;
+  const { placement, parent, step, rootTime, followers, titled, limitKey, startWithinMs, retry } = policy;
   if (
     placement === undefined &&
     parent === undefined &&
     rootTime === undefined &&
     followers === undefined &&
     titled === undefined &&
+    limitKey === undefined &&
+    startWithinMs === undefined &&
     retry === undefined &&
     policy.maxRetryTimes === 0 &&
     policy.timeoutMs === 0 &&
@@ -39,17 +41,22 @@ function textOf(policy: RunPolicy): string {
   if (rootTime !== undefined) more.push({ rootTime });
   if (followers !== undefined) more.push({ followers });
   if (titled) more.push({ titled });
+  // postgres/functions/keys/key_of.sql finds the key in this text.
+  if (limitKey !== undefined) more.push({ limitKey });
+  if (startWithinMs !== undefined) more.push({ startWithinMs });
   if (placement !== undefined) more.push(placement.binds ? placement.text : [placement.text]);
   if (more.length > 0) return JSON.stringify([...head, retry ?? null, ...more]);
   return JSON.stringify(retry === undefined ? head : [...head, retry]);
 }
 
-/** Rare fields: the run to which a part belongs and its time, followers, the mark of a title, and a placement, as a list if it does not bind. */
+/** Rare fields of a policy. A placement is its text, in a list if it does not bind. */
 type Further =
   | { parent: string; step?: true }
   | { rootTime: number }
   | { followers: readonly string[] }
   | { titled: true }
+  | { limitKey: string }
+  | { startWithinMs: number }
   | string
   | [string];
 

@@ -38,7 +38,14 @@ export const notRead: Record<string, readonly string[]> = {
   'the tracker indexes the runs again': [...searchIndexTables, 'block_worker_kinds', 'kind'],
   '`setNumbers` carries over the id, the numbers and the epochs': ['meta', 'counter', 'ownership'],
   'a store with running jobs or unfinished cancels is refused': ['executing', 'left_runs'],
-  'it follows from other columns': ['ready.job_type', 'schedule.part'],
+  'it follows from other columns': [
+    'ready.job_type',
+    'schedule.part',
+    'task.limit_key',
+    'task.key_phase',
+    'task.key_priority',
+    'limit_key.part',
+  ],
   'it only helps the retention of SQLite': ['outlived'],
 };
 
@@ -171,15 +178,32 @@ export const copiedTables: readonly CopiedTable[] = [
       ['assigned_at', 'bigint'],
       ['task_id', 'text'],
       ['job_type', 'text'],
+      ['limit_key', 'text', 'lts.key_of(limit_key)'],
     ],
     select: `SELECT i.seq, CASE WHEN i.seq = t.seq THEN t.due_at ELSE i.due_at END, uuid(i.id), part_of(g.name), i.group_id, i.priority, i.client_id,
         CASE WHEN i.seq <> t.seq THEN 0 WHEN r.seq IS NOT NULL THEN 2 ELSE 1 END,
         coalesce(r.attempts, w.attempts, 0), coalesce(r.retry_times, w.retry_times, 0), coalesce(r.lost_times, w.lost_times, 0),
-        a.worker_id, a.fence, a.assigned_at, i.task_id, i.type
+        a.worker_id, a.fence, a.assigned_at, i.task_id, i.type, i.policy
       FROM task t JOIN instance i ON i.seq IN (t.seq, t.next_seq) ${ofGroup}
       LEFT JOIN ready r ON r.group_id = t.group_id AND r.priority = i.priority AND r.due_at = t.due_at AND r.seq = i.seq
       LEFT JOIN waiting w ON w.part = g.part AND w.due_at = t.due_at AND w.seq = i.seq
       LEFT JOIN attempt a ON a.seq = i.seq AND a.attempt = (SELECT max(attempt) FROM attempt WHERE seq = i.seq)`,
+  },
+  {
+    name: 'limit_key',
+    columns: [
+      ['group_id', 'int'],
+      ['name', 'text'],
+      ['part', 'int'],
+      ['max_running', 'int'],
+      ['starts_per_second', 'double precision'],
+      ['in_order', 'int', 'in_order <> 0'],
+      ['paused', 'int', 'paused <> 0'],
+      ['full_at', 'double precision'],
+      ['wake_at', 'bigint'],
+    ],
+    select: `SELECT i.group_id, i.name, part_of(g.name), i.max_running, i.starts_per_second, i.in_order, i.paused, i.full_at, i.wake_at
+      FROM limit_key i ${ofGroup}`,
   },
   {
     name: 'schedule',

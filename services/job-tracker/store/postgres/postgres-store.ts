@@ -42,6 +42,7 @@ import type { Connection } from './connections/connection.js';
 import { FeedbackReads } from './reads/feedback-reads.js';
 import { ServerHealth } from './connections/health.js';
 import { InstanceReads } from './reads/instance-reads.js';
+import { findKeys, listKeys } from './reads/key-reads.js';
 import { Lanes } from './connections/lanes.js';
 import type { FunctionTexts } from './function-texts.js';
 import type { Migration } from './migrate.js';
@@ -138,6 +139,8 @@ class PostgresStore implements QueueStore {
       findLastRuns,
       findSchedule,
       findPastSchedule,
+      listKeys,
+      findKeys,
     }),
     size: () => sizeOf(this.#read),
   };

@@ -27,6 +27,7 @@ const frozen: Record<string, string> = {
   '0017_worker_kinds.sql': '3cf9df81ded4d55451c9101398e37b675aa40c3a79f6890305ab3cd92f65086f',
   '0018_catalog.sql': '80cb3dfe4a71f233dd271b879547b3b768651ba6d06e554de19b55f6db3d71aa',
   '0019_last_runs.sql': '1f83bd99a52fd28f6764f30dfe71fc85fb83933d75bf946ef724fbd37f0487f5',
+  '0020_keys.sql': 'bf861928d076bc0594f5cc43f94ac5cf302d049d1cc2bab361c7bb3397ea4a82',
 };
 
 describe('the migrations', () => {

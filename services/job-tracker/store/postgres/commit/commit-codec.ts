@@ -1,6 +1,6 @@
 import type { WorkerIdentity } from '../../queue-rows.js';
 import type { CommitBatch } from '../../queue-store.js';
-import { type Alter, heldUntil } from '../../schedule-store.js';
+import { type Alter, type EndRuns, type Enroll, type Fire, heldUntil, type Release } from '../../schedule-store.js';
 import type { Transition } from '../../transitions.js';
 import { leftCodes, outcomeCodes, stateCodes } from '../../common/codes.js';
 import { policyText } from '../../common/policy-text.js';
@@ -35,6 +35,8 @@ export const aloneCodes = {
   alter: 8,
   release: 9,
   endRuns: 10,
+  limitKey: 11,
+  hurry: 12,
 } as const;
 const changeCodes: Record<Alter['change'], number> = { suspend: 1, resume: 2, next: 3, delete: 4 };
 
@@ -111,9 +113,17 @@ export class BatchPacker {
             t.as?.message ?? '',
           );
         return;
-      case 'promote':
+      case 'promote': {
         // Held runs are never due.
-        return this.#single(ord, aloneCodes.promote, t.partition, 0, Math.min(t.now, heldUntil - 1), t.limit, '', '');
+        const now = Math.min(t.now, heldUntil - 1);
+        return this.#single(ord, aloneCodes.promote, t.partition, 0, now, t.limit, String(t.releaseAt ?? ''), '');
+      }
+      case 'limitKey': {
+        const group = this.#group(t.nodeGroup, t.partition);
+        return this.#single(ord, aloneCodes.limitKey, t.partition, group, 0, 0, t.key, JSON.stringify(t.limits));
+      }
+      case 'hurry':
+        return this.#single(ord, aloneCodes.hurry, t.partition, this.#group(t.nodeGroup, -1), t.at, 0, t.id, '');
       case 'late':
         return this.#single(
           ord,
@@ -136,6 +146,13 @@ export class BatchPacker {
           JSON.stringify(t.limits),
           '',
         );
+      default:
+        return this.#addOfSchedule(t, ord);
+    }
+  }
+
+  #addOfSchedule(t: Enroll | Fire | Alter | EndRuns | Release, ord: number): void {
+    switch (t.kind) {
       case 'enroll':
         return this.#enroll(t, ord);
       case 'fire':

@@ -1,3 +1,4 @@
+import type { HurryOutcome } from '../../key-store.js';
 import type { NewlyReady } from '../../queue-rows.js';
 import type { CommitBatch } from '../../queue-store.js';
 import {
@@ -6,7 +7,6 @@ import {
   type Enroll,
   type EnrollOutcome,
   type FireOutcome,
-  heldUntil,
   type ReleaseOutcome,
 } from '../../schedule-store.js';
 import type {
@@ -17,6 +17,7 @@ import type {
   Outcome,
   Placement,
   PromoteOutcome,
+  QueuedPlacement,
   Transition,
 } from '../../transitions.js';
 import { policyOf } from '../../common/policy-text.js';
@@ -62,11 +63,12 @@ export const outcomeKinds = [
   'runsLeft',
   'tooManyRuns',
   'owesFire',
+  'hurried',
 ] as const;
 
 const kindOf = ({ what }: OutcomeRow): (typeof outcomeKinds)[number] | undefined => outcomeKinds[what - 1];
 
-const placements = ['blocked', 'waiting', 'ready', 'started'] as const satisfies readonly Placement[];
+const placements = ['blocked', 'waiting', 'ready', 'started', 'heldByKey'] as const satisfies readonly Placement[];
 const firstAnswers = ['accepted', 'replaced', 'duplicate', 'accepted', 'replaced'] as const;
 const alterResults = [
   'unknown',
@@ -125,8 +127,11 @@ class Outcomes {
       case 'ready':
         return this.#ready(row);
       case 'waiting':
-        this.#change<FinishOutcome | CancelOutcome>(row.ord, { waitingUntil: first });
-        return;
+        return this.#waiting(row, numbers);
+      case 'hurried':
+        return this.#change<HurryOutcome>(row.ord, {
+          left: { seq: first, placement: placements[second] as QueuedPlacement },
+        });
       case 'admittedBeside':
         return this.#put(row.ord, {
           kind: 'admit',
@@ -156,7 +161,7 @@ class Outcomes {
         this.#of<CancelOutcome | AlterOutcome | EndRunsOutcome>(row.ord).cancelled.push({
           id,
           seq: first,
-          placement: placements[second] as 'ready' | 'waiting',
+          placement: placements[second] as QueuedPlacement,
           ...(third === 0 ? {} : { attempts: third }),
           ...(row.name === null ? {} : { owedTo: row.name }),
         });
@@ -167,7 +172,7 @@ class Outcomes {
         this.#of<CancelOutcome>(row.ord).ended.push(id);
         return;
       case 'nextDue':
-        this.#change<PromoteOutcome>(row.ord, { nextDueAt: first >= heldUntil ? undefined : numbers[0] });
+        this.#change<PromoteOutcome>(row.ord, { nextDueAt: numbers[0] });
         return;
       case 'lateKnown':
         return this.#put(row.ord, { kind: 'late', known: true });
@@ -256,9 +261,15 @@ class Outcomes {
 
   #ready(row: OutcomeRow): void {
     const ready = readyOf(row);
-    const outcome = this.#of<PromoteOutcome | FinishOutcome | CancelOutcome | ReleaseOutcome>(row.ord);
+    const outcome = this.#of<PromoteOutcome | FinishOutcome | CancelOutcome | ReleaseOutcome | HurryOutcome>(row.ord);
     if (outcome.kind === 'promote') outcome.ready.push(ready);
     else outcome.ready = ready;
+  }
+
+  #waiting({ ord, id, name }: OutcomeRow, [dueAt, seq = 0, wasReady]: readonly number[]): void {
+    const outcome = this.#of<PromoteOutcome | FinishOutcome | CancelOutcome | ReleaseOutcome>(ord);
+    if (outcome.kind !== 'promote') outcome.waitingUntil = dueAt;
+    else (outcome.held ??= []).push({ nodeGroup: name ?? '', id: id ?? '', seq, wasReady: wasReady === 1 });
   }
 
   #put(ord: number, outcome: Outcome): void {
@@ -296,7 +307,9 @@ function nothing(t: Transition): Outcome | undefined {
     case 'late':
       return { kind: 'late', known: false };
     case 'limit':
-      return { kind: 'limit' };
+    case 'limitKey':
+    case 'hurry':
+      return { kind: t.kind };
     case 'fire':
       return { kind: 'fire', applied: false, again: false, runs: [] };
     case 'alter':
@@ -309,8 +322,9 @@ function nothing(t: Transition): Outcome | undefined {
 }
 
 /** The placement of a job whose task was free. */
-function placementOf({ dueAt, createdAt, start }: Admit): Placement {
+function placementOf({ dueAt, createdAt, start, policy }: Admit): Placement {
   if (dueAt > createdAt) return 'waiting';
+  if (policy.limitKey !== undefined) return 'heldByKey';
   return start === undefined ? 'ready' : 'started';
 }
 

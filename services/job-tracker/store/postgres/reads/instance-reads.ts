@@ -8,6 +8,7 @@ import type {
   KnownState,
   LivePage,
 } from '../../status-store.js';
+import { dueOf } from '../../key-store.js';
 import { namesOf } from '../../task-key.js';
 import { outcomeOf, stateCodes, stateOf } from '../../common/codes.js';
 import { policyOf } from '../../common/policy-text.js';
@@ -247,6 +248,7 @@ function instanceRow({ state, policy, ...row }: InstanceData): InstanceRow {
   return {
     ...row,
     ...namesOf(row.taskId, row.scheduledAt),
+    ...dueOf(row.dueAt, row.scheduledAt),
     state: stateOf(state === 0 ? stateCodes.WAITING : state),
     blocked: state === 0,
     titled: policyOf(policy).titled,

@@ -8,7 +8,8 @@ import {
   smallJobBytes,
 } from '../../queue-rows.js';
 import type { LoadedPartition } from '../../queue-store.js';
-import { heldUntil } from '../../schedule-store.js';
+import { type KeyLimitColumns, keyLimitColumns, keyLimitsOf } from '../../common/key-limit-columns.js';
+import { allKeys, heldByKeyUntil } from '../../key-store.js';
 import { startOfOrder } from '../../ready-key.js';
 import { taskIdOf } from '../../task-key.js';
 import { policyOf } from '../../common/policy-text.js';
@@ -42,6 +43,9 @@ type GroupData = {
   waiting: number;
   ready: number;
   nextDueAt: number | null;
+  held: number;
+  hasKeys: boolean;
+  keyLimits: KeyLimitColumns | null;
 } & LimitColumns;
 
 const instanceOf = `LATERAL (SELECT type, policy, job, due_at FROM lts.instance WHERE id = l.id OFFSET 0) i`;
@@ -126,16 +130,8 @@ export async function readExecuting(
 }
 
 export async function nextDue(query: RunStatement, partition: number): Promise<number | undefined> {
-  const { rows } = await query<{ dueAt: number }>(
-    'SELECT due_at AS "dueAt" FROM lts.live WHERE part = $1 AND state = 1 ORDER BY due_at, seq LIMIT 1',
-    [partition],
-  );
-  return timeOf(rows[0]?.dueAt);
-}
-
-/** Due time of a waiting row. A held run has none. */
-function timeOf(dueAt: number | null | undefined): number | undefined {
-  return dueAt === heldUntil ? undefined : (dueAt ?? undefined);
+  const { rows } = await query<{ dueAt: number | null }>('SELECT due_at AS "dueAt" FROM lts.next_due($1)', [partition]);
+  return rows[0]?.dueAt ?? undefined;
 }
 
 /**
@@ -160,10 +156,14 @@ export async function recount(query: RunStatement, nodeGroup: string, max: numbe
 }
 
 const groupsText = `SELECT p.part AS partition, g.name AS "nodeGroup", coalesce(w.rows, 0) + coalesce(b.rows, 0) AS waiting, coalesce(r.rows, 0) AS ready,
-    g.backlog, g.max_running AS "maxRunning", g.starts_per_second AS "startsPerSecond", d.due_at AS "nextDueAt"
-  FROM unnest($1::int[]) p (part) LEFT JOIN LATERAL (SELECT due_at FROM lts.live WHERE part = p.part AND state = 1 ORDER BY due_at, seq LIMIT 1) d ON true
+    g.backlog, g.max_running AS "maxRunning", g.starts_per_second AS "startsPerSecond", d.due_at AS "nextDueAt", coalesce(w.held, 0) AS held,
+    coalesce((SELECT name FROM lts.limit_key WHERE group_id = g.group_id ORDER BY name LIMIT 1),
+      (SELECT limit_key FROM lts.live WHERE group_id = g.group_id AND limit_key IS NOT NULL ORDER BY limit_key LIMIT 1)) IS NOT NULL AS "hasKeys",
+    (SELECT to_json(l) FROM (SELECT ${keyLimitColumns} FROM lts.limit_key k WHERE group_id = g.group_id AND name = '${allKeys}') l) AS "keyLimits"
+  FROM unnest($1::int[]) p (part) CROSS JOIN lts.next_due(p.part) d
     JOIN lts.node_group g ON g.part = p.part
-    LEFT JOIN (SELECT group_id, count(*) AS rows FROM lts.live WHERE part = ANY ($1::int[]) AND state = 1 GROUP BY group_id) w USING (group_id)
+    LEFT JOIN (SELECT group_id, count(*) AS rows, count(*) FILTER (WHERE due_at = ${heldByKeyUntil}) AS held
+      FROM lts.live WHERE part = ANY ($1::int[]) AND state = 1 GROUP BY group_id) w USING (group_id)
     LEFT JOIN (${countsOf(2)}) r USING (group_id) LEFT JOIN (${countsOf(0)}) b USING (group_id)
   ORDER BY g.name`;
 
@@ -204,11 +204,12 @@ async function loadTogether(query: RunStatement, partitions: readonly number[]):
     ]),
   );
   const byGroup = new Map<string, LoadedPartition>();
-  for (const { partition, nodeGroup, waiting, ready, nextDueAt, ...limits } of groups.rows) {
+  for (const { partition, nodeGroup, waiting, ready, nextDueAt, held, hasKeys, keyLimits, ...limits } of groups.rows) {
     const into = loaded.get(partition) as LoadedPartition;
     byGroup.set(nodeGroup, into);
-    into.nextDueAt = timeOf(nextDueAt);
-    into.groups.push({ nodeGroup, waiting, ready, limits: limitsOf(limits) });
+    into.nextDueAt = nextDueAt ?? undefined;
+    const keys = { held, limits: keyLimitsOf(keyLimits ?? undefined) };
+    into.groups.push({ nodeGroup, waiting, ready, limits: limitsOf(limits), ...(hasKeys && { keys }) });
   }
   for (const row of executing) byGroup.get(row.nodeGroup)?.executing.push(row);
   for (const row of guarded) byGroup.get(row.nodeGroup)?.schedules.guarded.push(row);

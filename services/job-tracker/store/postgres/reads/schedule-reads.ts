@@ -1,3 +1,4 @@
+import { heldByKeyUntil } from '../../key-store.js';
 import {
   type GuardedRun,
   heldUntil,
@@ -199,7 +200,7 @@ async function guardedRuns(query: RunStatement, text: string, values: unknown[])
   const { rows } = await query<GuardedData>(text, values);
   return rows.map(({ state, ...row }) => ({
     ...row,
-    phase: state !== 1 ? 'active' : row.dueAt === heldUntil ? 'held' : 'waiting',
+    phase: state !== 1 || row.dueAt === heldByKeyUntil ? 'active' : row.dueAt === heldUntil ? 'held' : 'waiting',
   }));
 }
 

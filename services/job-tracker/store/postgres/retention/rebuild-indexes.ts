@@ -20,7 +20,7 @@ interface QueueIndex {
 const indexesSql = `SELECT format('lts.%I', c.relname) AS name, pg_relation_size(c.oid) AS bytes, greatest(c.reltuples, 0)::bigint AS entries,
     NOT i.indisvalid AND c.relname ~ '_cc(new|old)[0-9]*$' AS "isLeftover"
   FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid
-  WHERE i.indrelid IN ('lts.live'::regclass, 'lts.feedback'::regclass) AND current_setting('server_version_num')::int >= 140004
+  WHERE i.indrelid IN ('lts.live'::regclass, 'lts.feedback'::regclass, 'lts.limit_key'::regclass) AND current_setting('server_version_num')::int >= 140004
     AND NOT EXISTS (SELECT 1 FROM pg_stat_progress_create_index WHERE datname = current_database())
   ORDER BY "isLeftover" DESC`;
 

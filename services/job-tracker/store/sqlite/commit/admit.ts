@@ -61,6 +61,7 @@ export function factsOfAdmit(w: WriterState, t: Admit): Facts {
     priority: t.priority,
     dueAt: t.dueAt,
     clientId: t.needFeedback ? w.names.client(t.submitNodeGroup) : 0,
+    limitKey: t.policy.limitKey,
   };
 }
 

@@ -7,13 +7,15 @@ import { cancel } from './cancel.js';
 import { endRuns } from './end-runs.js';
 import { enroll } from './enroll.js';
 import { fire } from './fire.js';
+import { hurry } from './hurry.js';
+import { limitKey, storeNotedKeys } from './key-turns.js';
 import { finish, late, promote, reassign, start } from './run-transitions.js';
 import { refused } from '../../common/refused.js';
 import type { Limit, LimitOutcome } from '../../group-limits.js';
 import { heldUntil, type Release, type ReleaseOutcome } from '../../schedule-store.js';
 import { kindOf } from '../sqlite-errors.js';
 import { StoreFailure } from '../store-failure.js';
-import { factsOf, newlyReady, noCounts, type WriterState } from './writer-state.js';
+import { enqueueFreed, factsOf, noCounts, type WriterState } from './writer-state.js';
 
 /** Applies the batch in the open transaction and returns one outcome each, in order. */
 export function applyBatch(w: WriterState, batch: CommitBatch): Outcome[] {
@@ -30,7 +32,7 @@ export function applyBatch(w: WriterState, batch: CommitBatch): Outcome[] {
     hadConflict ||= isBulk && applied === undefined;
     outcomes.push(...(applied ?? some.map((t) => apply(w, t))));
   }
-  keepCounters(w);
+  conclude(w);
   return outcomes;
 }
 
@@ -41,7 +43,7 @@ export function applyBatch(w: WriterState, batch: CommitBatch): Outcome[] {
 export function applyOneByOne(w: WriterState, batch: CommitBatch): Outcome[] {
   prepare(w, batch);
   const outcomes = batch.transitions.map((t) => applyAlone(w, t));
-  keepCounters(w);
+  conclude(w);
   return outcomes;
 }
 
@@ -68,9 +70,11 @@ function prepare(w: WriterState, batch: CommitBatch): void {
   const counters = w.sql.counters.get();
   if (counters === undefined) throw new Error('the store has no counters');
   Object.assign(w, counters);
+  w.notedKeys.clear();
 }
 
-function keepCounters(w: WriterState): void {
+function conclude(w: WriterState): void {
+  storeNotedKeys(w);
   w.sql.setCounters.run(w.lastSeq, w.lastOwed);
 }
 
@@ -131,6 +135,10 @@ function apply(w: WriterState, t: Transition): Outcome {
       return endRuns(w, t);
     case 'release':
       return release(w, t);
+    case 'limitKey':
+      return limitKey(w, t);
+    case 'hurry':
+      return hurry(w, t);
   }
 }
 
@@ -151,6 +159,5 @@ function release(w: WriterState, t: Release): ReleaseOutcome {
   const moved = { ...facts, dueAt };
   w.facts.set(t.seq, moved);
   w.sql.setCurrent.run(t.seq, dueAt, null, facts.groupId, facts.taskId);
-  w.sql.addReady.run(facts.groupId, facts.priority, dueAt, t.seq, 0, 0, 0);
-  return { kind: 'release', ready: newlyReady(w, t.seq, moved, noCounts) };
+  return { kind: 'release', ready: undefined, ...enqueueFreed(w, t.seq, moved, dueAt, noCounts) };
 }

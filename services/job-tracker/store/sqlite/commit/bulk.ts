@@ -4,9 +4,10 @@ import { policyText } from '../../common/policy-text.js';
 import { factsOfAdmit, isForgottenJob } from './admit.js';
 import { recordEnd } from './ended-row.js';
 import type { Facts } from './facts-cache.js';
+import { startInKey } from './key-turns.js';
 import { scheduleOf } from './live-schedules.js';
 import { oweResult } from './run-transitions.js';
-import { factsOf, type WriterState } from './writer-state.js';
+import { factsOf, noteKey, type WriterState } from './writer-state.js';
 
 /*
  * Applies admits, starts or ends that follow each other with one statement per table, because a call into SQLite costs
@@ -30,7 +31,7 @@ export function bulkLength(transitions: readonly Transition[], from: number): nu
 
 function isUsual(t: Transition): boolean {
   if (t.kind === 'finish') return 'state' in t.next && t.end.outcome !== 'LOST' && !t.end.truncated;
-  return t.kind === 'admit' || t.kind === 'start';
+  return t.kind === 'admit' ? t.policy.limitKey === undefined : t.kind === 'start';
 }
 
 /** Applies transitions that `bulkLength` has counted. Returns undefined if none of them was applied. */
@@ -83,14 +84,17 @@ function admitAll(w: WriterState, admits: readonly Admit[]): Outcome[] | undefin
 function startAll(w: WriterState, starts: readonly Start[]): Outcome[] | undefined {
   const attempts: number[] = [];
   const keys: number[] = [];
+  const keyed: [Facts, at: number][] = [];
   for (const t of starts) {
     const facts = factsOf(w, t.seq, t.partition);
     if (facts === undefined) return undefined;
     const { groupId, priority, dueAt } = facts;
     attempts.push(groupId, priority, dueAt, t.seq, t.attempt, t.fence, w.names.worker(t.worker, t.at), t.at);
     keys.push(groupId, priority, dueAt, t.seq);
+    if (facts.limitKey !== undefined) keyed.push([facts, t.at]);
   }
   if (!w.bulk.execute.changesAll(attempts) || !w.bulk.removeReady.changesAll(keys)) return undefined;
+  for (const [facts, at] of keyed) startInKey(w, facts, at);
   return starts.map((t) => ({ kind: 'start', started: true, job: t.wantJob ? w.sql.job.get(t.seq) : undefined }));
 }
 
@@ -115,6 +119,7 @@ function endAll(w: WriterState, ends: readonly Finish[]): Outcome[] | undefined 
   return ends.map(({ seq, at }, index) => {
     const facts = known[index] as Facts;
     recordEnd(w, seq, at);
+    noteKey(w, facts);
     w.facts.delete(seq);
     const owedTo = oweResult(w, seq, facts, facts.clientId === 0 ? null : w.lastOwed + 1);
     return { kind: 'finish', applied: true, owedTo };

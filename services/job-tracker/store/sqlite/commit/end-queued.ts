@@ -1,5 +1,6 @@
 import type { FinalState } from '../../instance-state.js';
 import type { EndedQueued } from '../../queue-rows.js';
+import type { QueuedPlacement } from '../../transitions.js';
 import { stateCodes } from '../../common/codes.js';
 import { endWaiting } from './ended-row.js';
 import type { Facts } from './facts-cache.js';
@@ -22,7 +23,7 @@ export function endCurrent(
   { seq, dueAt }: Pick<TaskRow, 'seq' | 'dueAt'>,
   facts: Facts,
   end: QueuedEnd,
-): EndedQueued<'ready' | 'waiting'> {
+): EndedQueued<QueuedPlacement> {
   const where = { ...facts, dueAt };
   const counts = countsOf(w, seq, where);
   return record(w, seq, facts, leaveQueue(w, seq, where), counts, end);

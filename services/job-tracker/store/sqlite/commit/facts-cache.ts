@@ -8,6 +8,7 @@ export interface Facts {
   dueAt: number;
   /** The JobClient group that gets the result. 0 means none. */
   clientId: number;
+  limitKey?: string | undefined;
 }
 
 /**

@@ -1,11 +1,12 @@
 import { type Fire, type FireOutcome, type FireRun, heldUntil, type PassedTime } from '../../schedule-store.js';
 import { stateCodes } from '../../common/codes.js';
+import { policyOf } from '../../common/policy-text.js';
 import { endWaiting } from './ended-row.js';
 import type { Facts } from './facts-cache.js';
 import { isForgotten } from './known-ids.js';
 import { endSchedule } from './live-schedules.js';
 import type { LiveSchedule } from './schedule-sql.js';
-import { noCounts, type WriterState } from './writer-state.js';
+import { enqueue, noCounts, type WriterState } from './writer-state.js';
 
 type Made = FireOutcome['runs'][number];
 
@@ -14,6 +15,7 @@ interface Given {
   live: LiveSchedule;
   priority: number;
   clientId: number;
+  policy: string | null;
 }
 
 /**
@@ -42,7 +44,7 @@ function applies({ partition, version, from }: Fire, live: LiveSchedule): boolea
   return from === undefined || live.nextAt === from;
 }
 
-function makeRun(w: WriterState, t: Fire, run: FireRun, { live, priority, clientId }: Given): Made {
+function makeRun(w: WriterState, t: Fire, run: FireRun, { live, priority, clientId, policy }: Given): Made {
   const { groupId, part: partition } = live;
   const seq = ++w.lastSeq;
   w.schedules.addRun.run(seq, run.id, run.taskKey, run.scheduledAt, t.at, run.job ?? null, live.seq);
@@ -53,6 +55,7 @@ function makeRun(w: WriterState, t: Fire, run: FireRun, { live, priority, client
     priority,
     dueAt: run.held ? heldUntil : run.scheduledAt,
     clientId,
+    limitKey: policyOf(policy).limitKey,
   };
   w.facts.set(seq, facts);
   w.schedules.addLive.run(groupId, run.taskKey, seq, facts.dueAt);
@@ -60,14 +63,7 @@ function makeRun(w: WriterState, t: Fire, run: FireRun, { live, priority, client
 }
 
 function place(w: WriterState, t: Fire, { held, start }: FireRun, seq: number, facts: Facts): Made['placement'] {
-  if (held) {
-    w.sql.addWaiting.run(facts.partition, heldUntil, seq, facts.groupId, 0, 0, 0);
-    return 'waiting';
-  }
-  if (start === undefined) {
-    w.sql.addReady.run(facts.groupId, facts.priority, facts.dueAt, seq, 0, 0, 0);
-    return 'ready';
-  }
+  if (held || start === undefined) return enqueue(w, seq, facts, heldUntil - 1, noCounts);
   w.sql.addExecuting.run(seq, start.fence, w.names.worker(start.worker, t.at), t.at);
   return 'started';
 }

@@ -1,11 +1,15 @@
+import { heldByKeyUntil } from '../../key-store.js';
+import type { QueuedPlacement } from '../../transitions.js';
 import type { Facts } from './facts-cache.js';
 import type { Counts } from './writer-sql.js';
-import { noCounts, type WriterState } from './writer-state.js';
+import { noCounts, noteKey, type WriterState } from './writer-state.js';
 
 /** Removes a current instance from its queue, unless it runs, and returns which queue it was. */
-export function leaveQueue(w: WriterState, seq: number, where: Facts): 'ready' | 'waiting' {
+export function leaveQueue(w: WriterState, seq: number, where: Facts): QueuedPlacement {
+  noteKey(w, where);
   if (w.sql.removeReady.run(where.groupId, where.priority, where.dueAt, seq).changes > 0) return 'ready';
-  if (w.sql.removeWaiting.run(where.partition, where.dueAt, seq).changes > 0) return 'waiting';
+  if (w.sql.removeWaiting.run(where.partition, where.dueAt, seq).changes > 0)
+    return where.dueAt === heldByKeyUntil ? 'heldByKey' : 'waiting';
   throw new Error(`instance ${seq} is current but in no queue`);
 }
 

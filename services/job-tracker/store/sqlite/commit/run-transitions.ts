@@ -16,13 +16,16 @@ import { isManual, isRunKey, taskIdOf } from '../../task-key.js';
 import { outcomeCodes, stateCodes } from '../../common/codes.js';
 import { recordEnd } from './ended-row.js';
 import type { Facts } from './facts-cache.js';
+import { giveTurns, heldRun, startInKey } from './key-turns.js';
 import {
   advanceTask,
   enqueue,
+  enqueueFreed,
   type Freed,
   factsOf,
   freshFactsOf,
   newlyReady,
+  noteKey,
   type WriterState,
 } from './writer-state.js';
 
@@ -43,6 +46,7 @@ function startFrom(w: WriterState, t: Start, facts: Facts | undefined): boolean 
   if (w.sql.execute.run(t.fence, worker, t.at, groupId, priority, dueAt, t.seq, t.attempt - 1).changes === 0)
     return false;
   w.sql.removeReady.run(groupId, priority, dueAt, t.seq);
+  startInKey(w, facts, t.at);
   return true;
 }
 
@@ -79,6 +83,7 @@ function end(w: WriterState, t: Finish, facts: Facts, state: keyof typeof stateC
   if (ended.changes === 0) return { kind: 'finish', applied: false };
   recordEnd(w, t.seq, t.at);
   w.sql.removeExecuting.run(t.seq);
+  noteKey(w, facts);
   const freed = advanceTask(w, facts.groupId, facts.taskId, t.partition, t.at);
   w.facts.delete(t.seq);
   return outcomeOf(freed, oweResult(w, t.seq, facts, owed));
@@ -134,24 +139,23 @@ function runAgain(w: WriterState, t: Finish, facts: Facts, next: NextAttempt): F
   const moved: Facts = { ...facts, dueAt: next.dueAt };
   w.facts.set(t.seq, moved);
   const counts = { attempts: t.attempt, retryTimes: next.retryTimes, lostTimes: next.lostTimes };
-  if (enqueue(w, t.seq, moved, t.at, counts) === 'waiting')
-    return { kind: 'finish', applied: true, waitingUntil: next.dueAt };
-  return { kind: 'finish', applied: true, ready: newlyReady(w, t.seq, moved, counts) };
+  return outcomeOf(enqueueFreed(w, t.seq, moved, t.at, counts), undefined);
 }
 
-/** Step 2: makes waiting rows ready that are due. */
+/** Step 2: makes waiting rows ready that are due, and gives keys their turns. */
 export function promote(w: WriterState, t: Promote): PromoteOutcome {
-  const ready: PromoteOutcome['ready'] = [];
+  const outcome: PromoteOutcome = { kind: 'promote', ready: [], nextDueAt: undefined };
   for (const row of w.sql.dueRows.all(t.partition, Math.min(t.now, heldUntil - 1), t.limit)) {
     const known = factsOf(w, row.seq, t.partition);
     if (known === undefined) throw new Error(`instance ${row.seq} waits but is not stored`);
     const facts: Facts = known.dueAt === row.dueAt ? known : { ...known, dueAt: row.dueAt };
     w.facts.set(row.seq, facts);
     w.sql.removeWaiting.run(t.partition, row.dueAt, row.seq);
-    w.sql.addReady.run(row.groupId, facts.priority, row.dueAt, row.seq, row.attempts, row.retryTimes, row.lostTimes);
-    ready.push(newlyReady(w, row.seq, facts, row));
+    if (enqueue(w, row.seq, facts, t.now, row) === 'ready') outcome.ready.push(newlyReady(w, row.seq, facts, row));
+    else (outcome.held ??= []).push(heldRun(w, row.seq, row.groupId, false));
   }
-  return { kind: 'promote', ready, nextDueAt: w.sql.nextDue.get(t.partition) };
+  giveTurns(w, t, outcome);
+  return { ...outcome, nextDueAt: w.sql.nextDue.get({ partition: t.partition }) ?? undefined };
 }
 
 /** Stores the first late result beside the record of its attempt. */

@@ -28,7 +28,7 @@ export interface ScheduleSql extends Record<RunName, Statement<unknown[]>> {
   bySched: Statement<[number], LiveSchedule>;
   byTask: Statement<[number, string], LiveSchedule>;
   /** Members of the submission that the runs share. */
-  given: Statement<[number], { priority: number; clientId: number }>;
+  given: Statement<[number], { priority: number; clientId: number; policy: string | null }>;
   createdAt: Statement<[number], number>;
   /** Runs by key, from one key (inclusive) to another (exclusive). */
   runs: Statement<[number, string, string, number], LiveRun>;
@@ -72,7 +72,7 @@ export function prepareScheduleSql(db: Database): ScheduleSql {
       .pluck(),
     bySched: db.prepare(`${liveSelect} WHERE sched = ?`),
     byTask: db.prepare(`${liveSelect} WHERE group_id = ? AND task_id = ?`),
-    given: db.prepare('SELECT priority, coalesce(client_id, 0) AS clientId FROM instance WHERE seq = ?'),
+    given: db.prepare('SELECT priority, coalesce(client_id, 0) AS clientId, policy FROM instance WHERE seq = ?'),
     add: run(
       `INSERT INTO schedule (sched, seq, part, group_id, task_id, submit_id, version, active, next_at, fires, updated_at, plan)
        VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, 0, ?, ?)`,

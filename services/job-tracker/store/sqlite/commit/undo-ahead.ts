@@ -53,6 +53,7 @@ const dueAtOnce = [
   `UPDATE ready SET due_at = @now WHERE group_id IN ${groups} AND due_at > @now`,
   `UPDATE instance SET due_at = @now WHERE due_at > @now AND due_at <= created_at
      AND seq IN (SELECT next_seq FROM task INDEXED BY task_blocked WHERE group_id IN ${groups} AND next_seq IS NOT NULL)`,
+  `UPDATE limit_key SET wake_at = 0 WHERE part = @partition AND wake_at > @now AND wake_at < ${heldUntil}`,
   'UPDATE feedback SET next_at = @now WHERE next_at > @now AND @partition >= 0',
   `UPDATE executing SET assigned_at = @now WHERE assigned_at > @now
      AND seq IN (SELECT x.seq FROM executing x CROSS JOIN instance i ON i.seq = x.seq WHERE i.group_id IN ${groups})`,

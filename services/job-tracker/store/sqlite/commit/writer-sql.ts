@@ -29,13 +29,14 @@ export function prepareWriterSql(db: Database): WriterSql {
       "SELECT seq, group_id AS groupId, client_id AS clientId FROM instance WHERE id = unhex(?, '-')",
     ),
     answered: run('UPDATE instance SET answer = ?, related_id = ? WHERE seq = ?'),
+    setPriority: run('UPDATE instance SET priority = ? WHERE seq = ?'),
     removeInstance: run('DELETE FROM instance WHERE seq = ?'),
     idOf: db.prepare<[number], Buffer>('SELECT id FROM instance WHERE seq = ?').pluck(),
     scheduledAt: db.prepare<[number], number>('SELECT due_at FROM instance WHERE seq = ?').pluck(),
     job: db.prepare<[number], Buffer>('SELECT job FROM instance WHERE seq = ?').pluck(),
     facts: db.prepare<[number], FactsRow>(
       `SELECT g.part AS partition, i.group_id AS groupId, i.task_id AS taskId, i.priority, coalesce(i.client_id, 0) AS clientId,
-              coalesce(t.due_at, i.due_at) AS dueAt
+              i.policy, coalesce(t.due_at, i.due_at) AS dueAt
        FROM instance i JOIN node_group g USING (group_id)
        LEFT JOIN task t ON t.group_id = i.group_id AND t.task_id = i.task_id AND t.seq = i.seq
        WHERE i.seq = ?`,
@@ -49,7 +50,9 @@ export function prepareWriterSql(db: Database): WriterSql {
       'SELECT seq, due_at AS dueAt, next_seq AS nextSeq FROM task WHERE group_id = ? AND task_id = ?',
     ),
     setNext: run('UPDATE task SET next_seq = ? WHERE group_id = ? AND task_id = ?'),
-    setCurrent: run('UPDATE task SET seq = ?, due_at = ?, next_seq = ? WHERE group_id = ? AND task_id = ?'),
+    setCurrent: run(
+      'UPDATE task SET seq = ?, due_at = ?, next_seq = ?, limit_key = NULL WHERE group_id = ? AND task_id = ?',
+    ),
     endTask: run('DELETE FROM task WHERE group_id = ? AND task_id = ? AND next_seq IS NULL'),
 
     addReady: run(
@@ -72,8 +75,9 @@ export function prepareWriterSql(db: Database): WriterSql {
        FROM waiting WHERE part = ? AND due_at <= ? ORDER BY due_at, seq LIMIT ?`,
     ),
     nextDue: db
-      .prepare<[number], number>(
-        `SELECT due_at FROM waiting WHERE part = ? AND due_at < ${heldUntil} ORDER BY due_at LIMIT 1`,
+      .prepare<[{ partition: number }], number | null>(
+        `SELECT min(at) FROM (SELECT min(due_at) AS at FROM waiting WHERE part = @partition AND due_at < ${heldUntil}
+         UNION ALL SELECT min(wake_at) FROM limit_key WHERE part = @partition AND wake_at < ${heldUntil})`,
       )
       .pluck(),
 
@@ -143,7 +147,7 @@ export interface WriterSql extends Record<RunName, Statement<unknown[]>> {
   readyCounts: Statement<[number, number, number, number], Counts>;
   waitingCounts: Statement<[number, number, number], Counts>;
   dueRows: Statement<[number, number, number], DueRow>;
-  nextDue: Statement<[number], number>;
+  nextDue: Statement<[{ partition: number }], number | null>;
   executing: Statement<[number], { attempt: number }>;
   endedState: Statement<[number], number>;
   knowsAttempt: Statement<[{ seq: number; attempt: number }], number>;
@@ -155,6 +159,7 @@ type RunName =
   | 'setCounters'
   | 'addInstance'
   | 'answered'
+  | 'setPriority'
   | 'removeInstance'
   | 'addTask'
   | 'setNext'
@@ -202,6 +207,7 @@ interface FactsRow {
   priority: number;
   clientId: number;
   dueAt: number;
+  policy: string | null;
 }
 
 interface RunData {

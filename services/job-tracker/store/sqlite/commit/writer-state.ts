@@ -3,6 +3,10 @@ import type { NewlyReady } from '../../queue-rows.js';
 import { idFromBytes } from '../../../../../shared/ids.js';
 import type { BulkSql } from './bulk-sql.js';
 import type { Facts, FactsCache } from './facts-cache.js';
+import { keyPhases } from '../../common/key-limit-columns.js';
+import { heldByKeyUntil } from '../../key-store.js';
+import type { QueuedPlacement } from '../../transitions.js';
+import type { KeySql, NotedKey } from './key-sql.js';
 import type { LateEnds } from '../search/late-ends.js';
 import type { Names } from './names.js';
 import { policyOf } from '../../common/policy-text.js';
@@ -17,6 +21,9 @@ export interface WriterState {
   names: Names;
   facts: FactsCache;
   schedules: ScheduleSql;
+  keys: KeySql;
+  /** Keys that need a turn, in this transaction. */
+  notedKeys: Map<string, NotedKey>;
   /** Groups that may have live schedules; others have none. */
   scheduled: Set<number>;
   /** The last arrival number. Read again in every transaction, like lastOwed. */
@@ -38,8 +45,18 @@ export interface WriterState {
 export function factsOf(w: WriterState, seq: number, partition: number): Facts | undefined {
   let facts = w.facts.get(seq);
   if (facts === undefined) {
-    facts = w.sql.facts.get(seq);
-    if (facts === undefined) return undefined;
+    const row = w.sql.facts.get(seq);
+    if (row === undefined) return undefined;
+    const { groupId, taskId, priority, dueAt, clientId } = row;
+    facts = {
+      partition: row.partition,
+      groupId,
+      taskId,
+      priority,
+      dueAt,
+      clientId,
+      limitKey: policyOf(row.policy).limitKey,
+    };
     w.facts.set(seq, facts);
   }
   return facts.partition === partition ? facts : undefined;
@@ -51,16 +68,38 @@ export function freshFactsOf(w: WriterState, seq: number, partition: number): Fa
   return factsOf(w, seq, partition);
 }
 
-/** Puts the current instance of a task into its queue: ready when it is due, waiting otherwise. */
-export function enqueue(w: WriterState, seq: number, facts: Facts, now: number, counts: Counts): 'ready' | 'waiting' {
-  const { groupId, priority, dueAt, partition } = facts;
+/** Puts the current instance of a task into its queue: waiting until it is due, then ready or held by its key. */
+export function enqueue(w: WriterState, seq: number, facts: Facts, now: number, counts: Counts): QueuedPlacement {
+  const placement = facts.dueAt > now ? 'waiting' : facts.limitKey === undefined ? 'ready' : 'heldByKey';
+  putInQueue(w, seq, facts, placement, counts);
+  return placement;
+}
+
+/** Puts the current instance of a task into this queue, and into the index of keys. */
+export function putInQueue(w: WriterState, seq: number, facts: Facts, queue: QueuedPlacement, counts: Counts): void {
+  const { groupId, priority, partition, limitKey } = facts;
   const { attempts, retryTimes, lostTimes } = counts;
-  if (dueAt <= now) {
-    w.sql.addReady.run(groupId, priority, dueAt, seq, attempts, retryTimes, lostTimes);
-    return 'ready';
-  }
-  w.sql.addWaiting.run(partition, dueAt, seq, groupId, attempts, retryTimes, lostTimes);
-  return 'waiting';
+  const dueAt = queue === 'heldByKey' ? heldByKeyUntil : facts.dueAt;
+  if (queue === 'ready') w.sql.addReady.run(groupId, priority, dueAt, seq, attempts, retryTimes, lostTimes);
+  else w.sql.addWaiting.run(partition, dueAt, seq, groupId, attempts, retryTimes, lostTimes);
+  if (limitKey === undefined) return;
+  const phase = queue === 'ready' ? queue : queue === 'heldByKey' ? 'held' : attempts > 0 ? 'retrying' : 'notDue';
+  w.keys.place.run(limitKey, keyPhases[phase], priority, dueAt, groupId, facts.taskId);
+  w.facts.set(seq, { ...facts, dueAt });
+  if (phase !== 'notDue') noteKey(w, facts);
+}
+
+/** Notes the key of a run for a turn, if it has one. */
+export function noteKey(w: WriterState, run: Pick<Facts, 'partition' | 'groupId' | 'limitKey'>): void {
+  const { partition, groupId, limitKey: key } = run;
+  if (key !== undefined) w.notedKeys.set(`${groupId}:${key}`, { partition, groupId, key });
+}
+
+/** Enqueues a run like `enqueue`, and returns what its owner must know of it. */
+export function enqueueFreed(w: WriterState, seq: number, facts: Facts, now: number, counts: Counts): Freed {
+  const placement = enqueue(w, seq, facts, now, counts);
+  if (placement === 'ready') return { ready: newlyReady(w, seq, facts, counts) };
+  return { waitingUntil: placement === 'waiting' ? facts.dueAt : heldByKeyUntil };
 }
 
 /** The counts of an instance without attempts. */
@@ -86,7 +125,7 @@ export function newlyReady(w: WriterState, seq: number, facts: Facts, counts: Co
   };
 }
 
-/** The instance that becomes current when the one before it has ended. */
+/** An instance that has entered a queue, such as when the one before it has ended. */
 export interface Freed {
   ready?: NewlyReady | undefined;
   waitingUntil?: number | undefined;
@@ -100,6 +139,5 @@ export function advanceTask(w: WriterState, groupId: number, taskId: string, par
   const facts = freshFactsOf(w, next, partition);
   if (facts === undefined) throw new Error(`instance ${next} is next of its task but not stored`);
   w.sql.setCurrent.run(next, facts.dueAt, null, groupId, taskId);
-  if (enqueue(w, next, facts, now, noCounts) === 'waiting') return { waitingUntil: facts.dueAt };
-  return { ready: newlyReady(w, next, facts, noCounts) };
+  return enqueueFreed(w, next, facts, now, noCounts);
 }

@@ -12,6 +12,7 @@ import type {
 import { outcomeOf, stateCodes, stateOf } from '../../common/codes.js';
 import { policyOf } from '../../common/policy-text.js';
 import { isOpen, page, pageByTask } from '../../page.js';
+import { dueOf } from '../../key-store.js';
 import { namesOf } from '../../task-key.js';
 import { ChosenGroups } from './chosen-groups.js';
 import { answers } from '../commit/known-ids.js';
@@ -276,6 +277,7 @@ function instanceRow(data: InstanceData | undefined): InstanceRow | undefined {
     ...row,
     id: idFromBytes(row.id),
     ...namesOf(row.taskId, row.scheduledAt),
+    ...dueOf(row.dueAt, row.scheduledAt),
     state: stateOf(row.state),
     blocked: row.blocked === 1,
     titled: policyOf(policy).titled,

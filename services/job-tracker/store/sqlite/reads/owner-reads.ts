@@ -12,6 +12,8 @@ import {
 import type { LoadedPartition } from '../../queue-store.js';
 import { compareReady, startOfOrder } from '../../ready-key.js';
 import { taskIdOf } from '../../task-key.js';
+import { keyLimitsOf } from '../../common/key-limit-columns.js';
+import { allKeys, heldByKeyUntil } from '../../key-store.js';
 import { policyOf } from '../../common/policy-text.js';
 import { demandSql } from './demand-sql.js';
 import { OwnerScheduleReads } from './owner-schedule-reads.js';
@@ -46,6 +48,9 @@ interface GroupData extends LimitColumns {
   name: string;
 }
 
+/** Kinds of rows that a new owner counts by group. `keyed` only says which groups use keys. */
+type Counted = 'ready' | 'waiting' | 'blocked' | 'heldByKey' | 'keyed';
+
 type LimitColumns = { [name in keyof Required<GroupLimits>]: number | null };
 
 const readySelect = `SELECT r.seq, i.id, i.type, r.priority, r.due_at AS dueAt, i.due_at AS scheduledAt, r.attempts, r.retry_times AS retryTimes, r.lost_times AS lostTimes,
@@ -66,7 +71,7 @@ export class OwnerReads {
   readonly #countReady: Statement<[number, number], number>;
   readonly #countBlocked: Statement<[number, number], number>;
   readonly #part: Statement<[number], number>;
-  readonly #counts: Record<'ready' | 'waiting' | 'blocked', Statement<[number], { groupId: number; rows: number }>>;
+  readonly #counts: Record<Counted, Statement<[number], { groupId: number; rows: number }>>;
   readonly #groups: Statement<[number], GroupData>;
 
   constructor(w: WriterState) {
@@ -112,6 +117,13 @@ export class OwnerReads {
         'SELECT group_id AS groupId, count(*) AS rows FROM ready WHERE group_id IN (SELECT group_id FROM node_group WHERE part = ?) GROUP BY group_id',
       ),
       waiting: db.prepare('SELECT group_id AS groupId, count(*) AS rows FROM waiting WHERE part = ? GROUP BY group_id'),
+      heldByKey: db.prepare(
+        `SELECT group_id AS groupId, count(*) AS rows FROM waiting WHERE part = ? AND due_at = ${heldByKeyUntil} GROUP BY group_id`,
+      ),
+      keyed: db.prepare(
+        `SELECT group_id AS groupId, 1 AS rows FROM node_group g WHERE part = ? AND (EXISTS (SELECT 1 FROM limit_key WHERE group_id = g.group_id)
+           OR EXISTS (SELECT 1 FROM task INDEXED BY task_key WHERE group_id = g.group_id AND limit_key IS NOT NULL))`,
+      ),
       blocked: db.prepare(
         'SELECT group_id AS groupId, count(*) AS rows FROM task INDEXED BY task_blocked WHERE next_seq IS NOT NULL AND group_id IN (SELECT group_id FROM node_group WHERE part = ?) GROUP BY group_id',
       ),
@@ -172,18 +184,22 @@ export class OwnerReads {
   }
 
   nextDue(partition: number): number | undefined {
-    return this.#w.sql.nextDue.get(partition);
+    return this.#w.sql.nextDue.get({ partition }) ?? undefined;
   }
 
   load(partition: number): LoadedPartition {
-    const count = (what: 'ready' | 'waiting' | 'blocked') =>
+    const count = (what: Counted): Map<number, number> =>
       new Map(this.#counts[what].all(partition).map((row) => [row.groupId, row.rows]));
     const [ready, waiting, blocked] = [count('ready'), count('waiting'), count('blocked')];
+    const [held, keyed] = [count('heldByKey'), count('keyed')];
     const groups = this.#groups.all(partition).map(({ groupId, name, ...limits }) => ({
       nodeGroup: name,
       waiting: (waiting.get(groupId) ?? 0) + (blocked.get(groupId) ?? 0),
       ready: ready.get(groupId) ?? 0,
       limits: limitsOf(limits),
+      ...(keyed.has(groupId) && {
+        keys: { held: held.get(groupId) ?? 0, limits: keyLimitsOf(this.#w.keys.stored.get(groupId, allKeys)) },
+      }),
     }));
     return {
       groups,

@@ -8,6 +8,7 @@ import {
   type ScheduleKey,
   type ScheduleRow,
 } from '../../schedule-store.js';
+import { heldByKeyUntil } from '../../key-store.js';
 import { leftBy } from '../../common/codes.js';
 import { unguardedRunKeys } from '../../task-key.js';
 import { smallJobBytes } from '../../queue-rows.js';
@@ -89,6 +90,6 @@ export class OwnerScheduleReads {
 }
 
 function guardedRun({ id, queued, ...run }: GuardedData): GuardedRun {
-  const phase = queued === 0 ? 'active' : run.dueAt === heldUntil ? 'held' : 'waiting';
+  const phase = queued === 0 || run.dueAt === heldByKeyUntil ? 'active' : run.dueAt === heldUntil ? 'held' : 'waiting';
   return { ...run, id: idFromBytes(id), phase };
 }

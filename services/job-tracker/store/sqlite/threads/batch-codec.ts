@@ -35,6 +35,8 @@ const kinds = [
   'alter',
   'release',
   'endRuns',
+  'limitKey',
+  'hurry',
 ] as const;
 const kindCodes = Object.fromEntries(kinds.map((kind, code) => [kind, code])) as Record<Transition['kind'], number>;
 
@@ -104,6 +106,12 @@ export class BatchPacker {
         break;
       case 'promote':
         this.numbers.push(t.now, t.limit);
+        this.optional(t.releaseAt);
+        break;
+      case 'limitKey':
+      case 'hurry':
+        // These are rare, so they need no columns.
+        this.#strings.push(JSON.stringify(t));
         break;
       case 'late':
         this.#strings.push(t.id, t.message);
@@ -244,7 +252,10 @@ export class BatchReader {
         };
       }
       case 'promote':
-        return { kind, partition, now: this.number(), limit: this.number() };
+        return { kind, partition, now: this.number(), limit: this.number(), releaseAt: this.optional() };
+      case 'limitKey':
+      case 'hurry':
+        return JSON.parse(this.text()) as Transition;
       case 'late': {
         const [id, message, attempt] = [this.text(), this.text(), this.number()];
         const outcome = outcomeOf(this.number()) ?? 'EXCEPTION';

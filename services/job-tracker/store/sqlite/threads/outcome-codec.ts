@@ -16,7 +16,7 @@ export interface PackedOutcomes {
 
 type FirePlacement = Exclude<Placement, 'blocked'>;
 
-const placements: readonly Placement[] = ['started', 'ready', 'waiting', 'blocked'];
+const placements: readonly Placement[] = ['started', 'ready', 'waiting', 'blocked', 'heldByKey'];
 const other = 0;
 const admitted = 1;
 const begun = 2;
@@ -97,7 +97,6 @@ export function unpackOutcomes(packed: PackedOutcomes): Outcome[] {
 function rowsWithJob(outcome: Outcome): { job?: Buffer | undefined }[] {
   if (outcome.kind === 'promote') return outcome.ready;
   if (outcome.kind === 'reassign') return [outcome];
-  const ready: NewlyReady | undefined =
-    outcome.kind === 'finish' || outcome.kind === 'cancel' || outcome.kind === 'release' ? outcome.ready : undefined;
+  const ready: NewlyReady | undefined = 'ready' in outcome ? outcome.ready : undefined;
   return ready === undefined ? [] : [ready];
 }

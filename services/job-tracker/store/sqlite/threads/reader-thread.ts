@@ -5,6 +5,7 @@ import { catalogReads } from '../catalog.js';
 import { openForReading, usedBytes } from '../database.js';
 import { FeedbackReads } from '../reads/feedback-reads.js';
 import { InstanceReads } from '../reads/instance-reads.js';
+import { KeyReads } from '../reads/key-reads.js';
 import { ScheduleReads } from '../reads/schedule-reads.js';
 import { QueueReads } from '../reads/queue-reads.js';
 import { answer, servedBy } from './serve-calls.js';
@@ -18,6 +19,7 @@ const served = {
   ...methodsOf(new InstanceReads(db)),
   ...methodsOf(new FeedbackReads(db)),
   ...methodsOf(new QueueReads(db)),
+  ...methodsOf(new KeyReads(db)),
   ...methodsOf(new ScheduleReads(db)),
   ...bindAll(db, { listAudit, listRevocations, readCounts, listReleases, size: usedBytes }),
   ...bindAll(db, catalogReads),

@@ -11,6 +11,7 @@ import { Expiry } from '../retention/expiry.js';
 import { FactsCache } from '../commit/facts-cache.js';
 import { FaultPlan, type StoreFault } from '../faults.js';
 import { readScheduledGroups } from '../commit/live-schedules.js';
+import { prepareKeySql } from '../commit/key-sql.js';
 import { LockWait } from '../lock-wait.js';
 import { Names } from '../commit/names.js';
 import { OwnerReads } from '../reads/owner-reads.js';
@@ -214,6 +215,8 @@ export class Writer {
       purgedSeq: 0,
       nextBlock: 0,
       indexing: undefined,
+      keys: prepareKeySql(db),
+      notedKeys: new Map(),
       late: new LateEnds(),
       knownSince: 0,
     };

@@ -5,12 +5,12 @@ CREATE OR REPLACE FUNCTION lts.admit_beside(
 DECLARE
   v_admit record;
   v_state smallint;
+  v_due_at bigint;
   v_mine record;
   v_old lts.live;
   v_schedule lts.schedule;
 BEGIN
   SELECT * INTO v_admit FROM lts.admit_row(p_admits, p_row);
-  v_state := CASE WHEN v_admit.due_at > v_admit.created_at THEN 1 WHEN v_admit.fence >= 0 THEN 3 ELSE 2 END;
   SELECT * INTO v_schedule FROM lts.schedule WHERE id = p_id;
   IF FOUND THEN
     DELETE FROM lts.instance WHERE id = p_id;
@@ -18,13 +18,16 @@ BEGIN
       job => CASE WHEN v_schedule.job <> substring(p_jobs FROM v_admit.job_offset FOR v_admit.job_length) THEN v_schedule.job END);
     RETURN;
   END IF;
-  SELECT seq, answer, related_id, client_id, priority, CASE WHEN job <> substring(p_jobs FROM v_admit.job_offset FOR v_admit.job_length) THEN job END AS other, type
+  SELECT seq, answer, related_id, client_id, priority, CASE WHEN job <> substring(p_jobs FROM v_admit.job_offset FOR v_admit.job_length) THEN job END AS other, type,
+    lts.key_of(policy) AS limit_key
   INTO STRICT v_mine FROM lts.instance WHERE id = p_id;
   IF v_mine.seq <> p_seq THEN
     RETURN NEXT lts.outcome(lts.outcome_kind('repeated'), v_admit.ord, ARRAY[v_mine.answer], v_mine.related_id, job => v_mine.other);
     RETURN;
   END IF;
 
+  v_state := CASE WHEN v_admit.due_at > v_admit.created_at OR v_mine.limit_key IS NOT NULL THEN 1 WHEN v_admit.fence >= 0 THEN 3 ELSE 2 END;
+  v_due_at := CASE WHEN v_admit.due_at <= v_admit.created_at AND v_mine.limit_key IS NOT NULL THEN lts.held_by_key() ELSE v_admit.due_at END;
   SELECT * INTO v_schedule FROM lts.schedule WHERE group_id = p_group AND task_id = p_task;
   SELECT * INTO v_old FROM lts.live WHERE group_id = p_group AND task_id = p_task AND state = 0;
   IF NOT FOUND THEN
@@ -32,8 +35,11 @@ BEGIN
   END IF;
   IF v_schedule.sched IS NULL AND (v_old.seq IS NULL OR v_old.state >= 3) THEN
     -- The task is free, or its current instance runs and nothing waits behind it yet.
-    v_state := CASE WHEN v_old.seq IS NULL THEN v_state ELSE 0 END;
-    RETURN NEXT lts.outcome(lts.outcome_kind('admittedBeside'), v_admit.ord, ARRAY[p_seq, v_state]);
+    IF v_old.seq IS NOT NULL THEN
+      v_state := 0;
+      v_due_at := v_admit.due_at;
+    END IF;
+    RETURN NEXT lts.outcome(lts.outcome_kind('admittedBeside'), v_admit.ord, ARRAY[p_seq, lts.placement(v_state, v_due_at)]);
   ELSIF v_schedule.sched IS NOT NULL OR v_admit.flags & 4 = 0 OR (v_admit.flags & 8 <> 0 AND p_id < v_old.id) THEN
     -- Only an id that the client made can be sent again. It is stored in an ended row that is not an instance.
     IF v_admit.flags & 1 = 0 THEN
@@ -49,10 +55,18 @@ BEGIN
     DELETE FROM lts.live WHERE seq = v_old.seq;
     INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, message)
     VALUES (v_old.seq, v_admit.created_at, v_old.id, 8, v_old.attempts, v_old.retry_times, v_old.lost_times, 'replaced by ' || p_id);
-    v_state := CASE WHEN v_old.state = 0 THEN 0 ELSE v_state END;
-    RETURN NEXT lts.outcome(lts.outcome_kind('replaced'), v_admit.ord, ARRAY[p_seq, v_state, v_old.seq, v_old.state], v_old.id);
+    IF v_old.state = 0 THEN
+      v_state := 0;
+      v_due_at := v_admit.due_at;
+    ELSIF v_old.limit_key IS NOT NULL THEN
+      PERFORM lts.note_keys(ARRAY[lts.key_note(p_part, p_group, v_old.limit_key)]);
+    END IF;
+    RETURN NEXT lts.outcome(lts.outcome_kind('replaced'), v_admit.ord, ARRAY[p_seq, lts.placement(v_state, v_due_at), v_old.seq, lts.placement(v_old.state, v_old.due_at)], v_old.id);
   END IF;
-  INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type)
-  VALUES (p_seq, v_admit.due_at, p_id, p_part, p_group, v_mine.priority, v_mine.client_id, v_state, CASE WHEN v_state = 3 THEN 1 ELSE 0 END, 0, 0,
-    CASE WHEN v_state = 3 THEN p_worker END, CASE WHEN v_state = 3 THEN v_admit.fence END, CASE WHEN v_state = 3 THEN v_admit.created_at END, p_task, v_mine.type);
+  INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type, limit_key)
+  VALUES (p_seq, v_due_at, p_id, p_part, p_group, v_mine.priority, v_mine.client_id, v_state, CASE WHEN v_state = 3 THEN 1 ELSE 0 END, 0, 0,
+    CASE WHEN v_state = 3 THEN p_worker END, CASE WHEN v_state = 3 THEN v_admit.fence END, CASE WHEN v_state = 3 THEN v_admit.created_at END, p_task, v_mine.type, v_mine.limit_key);
+  IF v_due_at = lts.held_by_key() THEN
+    PERFORM lts.note_keys(ARRAY[lts.key_note(p_part, p_group, v_mine.limit_key)]);
+  END IF;
 END $$;

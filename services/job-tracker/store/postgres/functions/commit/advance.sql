@@ -21,7 +21,7 @@ BEGIN
     RETURN;
   END IF;
   RETURN QUERY SELECT (lts.outcome(lts.outcome_kind('waiting'), v_ords[k], ARRAY[v_dues[k]])).* FROM generate_subscripts(v_ords, 1) k WHERE v_states[k] = 1;
-  RETURN QUERY SELECT * FROM lts.ready_rows(
+  RETURN QUERY SELECT * FROM lts.hold_keyed(
     ARRAY(SELECT v_ords[k] FROM generate_subscripts(v_ords, 1) k WHERE v_states[k] = 2),
     ARRAY(SELECT v_seqs[k] FROM generate_subscripts(v_ords, 1) k WHERE v_states[k] = 2));
 END $$;

@@ -21,7 +21,8 @@ BEGIN
           p_task => v_text, p_at => t.first_number, p_owed => t.owed, p_most => t.second_number::int, p_halted => v_more = 'halted');
       END IF;
     WHEN 'promote' THEN
-      RETURN QUERY SELECT * FROM lts.promote(t.ord, t.part, p_now => t.first_number, p_limit => t.second_number::int);
+      RETURN QUERY SELECT * FROM lts.promote(t.ord, t.part, p_now => t.first_number, p_limit => t.second_number::int,
+        p_release_at => coalesce(nullif(v_text, '')::bigint, t.first_number));
     WHEN 'late' THEN
       -- Trackers of 0.1.0 name no group.
       IF t.group_index = 0 OR EXISTS (SELECT 1 FROM lts.instance WHERE id = v_text::uuid AND group_id = t.group_id) THEN
@@ -48,5 +49,9 @@ BEGIN
       -- p_by: 1 suspend, 2 delete, 3 cancel.
       RETURN QUERY SELECT * FROM lts.end_left(t.ord, t.part, t.group_id,
         p_task => v_text, p_by => t.second_number::int, p_at => t.first_number, p_most => v_more::int);
+    WHEN 'limitKey' THEN
+      PERFORM lts.set_key_limits(t.part, t.group_id, p_key => v_text, p_limits => v_more::json);
+    WHEN 'hurry' THEN
+      RETURN QUERY SELECT * FROM lts.hurry(t.ord, t.part, t.group_id, p_id => v_text::uuid, p_at => t.first_number);
   END CASE;
 END $$;

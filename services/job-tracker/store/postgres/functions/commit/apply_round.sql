@@ -37,13 +37,13 @@ BEGIN
           p_tasks[p_admit + k], p_texts[a.type_index], p_texts[a.policy_index], substring(p_jobs FROM a.job_offset FOR a.job_length)
         FROM generate_subscripts(v_seqs, 1) k, lts.admit_row(p_admits, p_admit + k) a
         ON CONFLICT (id) DO NOTHING
-        RETURNING seq, due_at, created_at, id, group_id, priority, client_id, task_id, type
+        RETURNING seq, due_at, created_at, id, group_id, priority, client_id, task_id, type, lts.key_of(policy) AS limit_key
       ), placed AS (
-        INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type)
-        SELECT seq, due_at, id, p_group_parts[group_index], group_id, priority, client_id,
-          CASE WHEN due_at > created_at THEN 1 WHEN fence < 0 THEN 2 ELSE 3 END,
+        INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type, limit_key)
+        SELECT seq, CASE WHEN due_at > created_at OR limit_key IS NULL THEN due_at ELSE lts.held_by_key() END, id, p_group_parts[group_index], group_id, priority, client_id,
+          CASE WHEN due_at > created_at OR limit_key IS NOT NULL THEN 1 WHEN fence < 0 THEN 2 ELSE 3 END,
           CASE WHEN starts THEN 1 ELSE 0 END, 0, 0,
-          CASE WHEN starts THEN p_worker_ids[worker_index] END, CASE WHEN starts THEN fence END, CASE WHEN starts THEN created_at END, task_id, type
+          CASE WHEN starts THEN p_worker_ids[worker_index] END, CASE WHEN starts THEN fence END, CASE WHEN starts THEN created_at END, task_id, type, limit_key
         FROM (
           SELECT t.*, a.group_index, a.worker_index, a.fence, t.due_at <= t.created_at AND a.fence >= 0 AS starts
           FROM (SELECT *, CASE WHEN v_dense THEN seq - v_first + 1 ELSE array_position(v_seqs, seq) END::int AS k FROM taken OFFSET 0) t,
@@ -65,6 +65,11 @@ BEGIN
     END IF;
     IF v_placed IS NOT NULL THEN
       RETURN NEXT lts.outcome(lts.outcome_kind('admitted'), 0, v_ords || v_placed);
+      IF strpos(array_to_string(p_texts, ''), '{"limitKey":"') > 0 THEN
+        PERFORM lts.note_keys(ARRAY(
+          SELECT lts.key_note(p_group_parts[a.group_index], p_group_ids[a.group_index], lts.key_of(p_texts[a.policy_index]))
+          FROM generate_series(1, p_admit_count) k, lts.admit_row(p_admits, p_admit + k) a WHERE a.due_at <= a.created_at AND k <> ALL (v_beside)));
+      END IF;
     END IF;
   END IF;
 

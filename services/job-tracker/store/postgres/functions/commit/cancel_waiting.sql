@@ -4,6 +4,9 @@ DECLARE
   v_owed CONSTANT bigint := CASE WHEN p_live.client_id IS NOT NULL THEN p_owed END;
 BEGIN
   DELETE FROM lts.live WHERE seq = p_live.seq;
+  IF p_live.limit_key IS NOT NULL AND p_live.state > 0 THEN
+    PERFORM lts.note_keys(ARRAY[lts.key_note(p_live.part, p_live.group_id, p_live.limit_key)]);
+  END IF;
   INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, owed, message)
   VALUES (p_live.seq, p_at, p_live.id, CASE p_state WHEN 0 THEN 7 ELSE p_state END, p_live.attempts, p_live.retry_times, p_live.lost_times, v_owed,
     CASE WHEN p_state > 0 THEN p_message WHEN p_live.attempts = 0 THEN 'cancelled before it ran' ELSE 'cancelled before its retry' END);
@@ -11,5 +14,5 @@ BEGIN
     INSERT INTO lts.feedback (owed, next_at, id, client_id, part, deliveries, dead, last_error)
     VALUES (v_owed, 0, p_live.id, p_live.client_id, p_live.part, 0, false, '');
   END IF;
-  RETURN lts.outcome(lts.outcome_kind('cancelled'), p_ord, ARRAY[p_live.seq, p_live.state, p_live.attempts], p_live.id, (SELECT name FROM lts.client_group WHERE client_id = p_live.client_id));
+  RETURN lts.outcome(lts.outcome_kind('cancelled'), p_ord, ARRAY[p_live.seq, lts.placement(p_live.state, p_live.due_at), p_live.attempts], p_live.id, (SELECT name FROM lts.client_group WHERE client_id = p_live.client_id));
 END $$;

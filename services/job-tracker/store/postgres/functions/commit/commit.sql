@@ -60,5 +60,10 @@ BEGIN
     END IF;
     v_at := v_at + 3;
   END LOOP;
+  IF current_setting('lts.noted_keys', true) <> '' THEN
+    -- No promote has served these keys.
+    INSERT INTO lts.limit_key (group_id, name, part, wake_at) SELECT group_id, name, part, 0 FROM lts.noted_keys()
+    ON CONFLICT (group_id, name) DO UPDATE SET wake_at = 0;
+  END IF;
   RETURN;
 END $$;

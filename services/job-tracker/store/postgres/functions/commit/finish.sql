@@ -7,12 +7,13 @@ DECLARE
   v_groups int[];
   v_tasks text[];
   v_ats bigint[];
+  v_notes text[];
   v_any_blocked CONSTANT boolean := EXISTS (SELECT 1 FROM lts.live WHERE state = 0);
 BEGIN
   WITH gone AS (
     SELECT k, e.ord, e.outcome, e.truncated, e.started_at, e.ended_at, e.final_state, l.*
     FROM unnest(p_rows) k, lts.end_row(p_ends, k) e, LATERAL (
-      SELECT ctid AS at, seq, id, part, group_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, client_id, task_id
+      SELECT ctid AS at, seq, id, part, group_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, client_id, task_id, limit_key
       FROM lts.live WHERE seq = e.seq OFFSET 0) l
     WHERE e.final_state > 0 AND l.state >= 3 AND l.attempts = e.attempt AND l.part = e.part
   ), deleted AS (
@@ -29,8 +30,12 @@ BEGIN
     SELECT p_owed + 2 * ord, 0, id, client_id, part, 0, false, '' FROM gone WHERE client_id IS NOT NULL
   )
   SELECT array_agg(ord), array_agg(coalesce(client_id, 0)), array_agg(group_id) FILTER (WHERE v_any_blocked),
-    array_agg(task_id) FILTER (WHERE v_any_blocked), array_agg(ended_at) FILTER (WHERE v_any_blocked)
-  INTO v_ords, v_clients, v_groups, v_tasks, v_ats FROM gone;
+    array_agg(task_id) FILTER (WHERE v_any_blocked), array_agg(ended_at) FILTER (WHERE v_any_blocked),
+    array_agg(lts.key_note(part, group_id, limit_key)) FILTER (WHERE limit_key IS NOT NULL)
+  INTO v_ords, v_clients, v_groups, v_tasks, v_ats, v_notes FROM gone;
+  IF v_notes IS NOT NULL THEN
+    PERFORM lts.note_keys(v_notes);
+  END IF;
   IF v_ords IS NOT NULL THEN
     RETURN NEXT lts.outcome(lts.outcome_kind('ended'), 0, v_ords || v_clients);
     IF 0 < ANY (v_clients) THEN

@@ -7,6 +7,7 @@ DECLARE
   v_dues bigint[];
   v_ready boolean[];
   v_over bigint[];
+  v_notes text[];
 BEGIN
   WITH found AS (
     SELECT k, e.ord, l.ctid AS at,
@@ -20,14 +21,19 @@ BEGIN
     UPDATE lts.live l SET due_at = e.due_at, retry_times = e.retry_times, lost_times = e.lost_times,
       state = CASE WHEN e.due_at <= e.ended_at THEN 2 ELSE 1 END
     FROM found f, lts.end_row(p_ends, f.k) e WHERE l.ctid = f.at AND NOT f.is_last
-    RETURNING f.k, e.ord, e.outcome, e.truncated, e.started_at, e.ended_at, l.seq, l.id, l.due_at, l.state, l.attempts, l.worker_id, l.fence, l.assigned_at
+    RETURNING f.k, e.ord, e.outcome, e.truncated, e.started_at, e.ended_at, l.seq, l.id, l.due_at, l.state, l.attempts, l.worker_id, l.fence, l.assigned_at,
+      l.part, l.group_id, l.limit_key
   ), kept AS (
     INSERT INTO lts.attempt (id, attempt, outcome, truncated, worker_id, fence, assigned_at, started_at, ended_at, message)
     SELECT id, attempts, outcome, truncated, worker_id, fence, assigned_at, started_at, ended_at, coalesce(p_messages[k], '')
     FROM moved
   )
-  SELECT array_agg(ord), array_agg(seq), array_agg(due_at), array_agg(state = 2), (SELECT array_agg(ord) FROM found WHERE is_last)
-  INTO v_ords, v_seqs, v_dues, v_ready, v_over FROM moved;
+  SELECT array_agg(ord), array_agg(seq), array_agg(due_at), array_agg(state = 2), (SELECT array_agg(ord) FROM found WHERE is_last),
+    array_agg(lts.key_note(part, group_id, limit_key)) FILTER (WHERE limit_key IS NOT NULL)
+  INTO v_ords, v_seqs, v_dues, v_ready, v_over, v_notes FROM moved;
+  IF v_notes IS NOT NULL THEN
+    PERFORM lts.note_keys(v_notes);
+  END IF;
   IF v_over IS NOT NULL THEN
     RETURN NEXT lts.outcome(lts.outcome_kind('scheduleStopped'), 0, v_over);
   END IF;
@@ -37,7 +43,7 @@ BEGIN
   RETURN NEXT lts.outcome(lts.outcome_kind('ended'), 0, v_ords || array_fill(0::bigint, ARRAY[cardinality(v_ords)]));
   RETURN QUERY SELECT (lts.outcome(lts.outcome_kind('waiting'), v_ords[k], ARRAY[v_dues[k]])).* FROM generate_subscripts(v_ords, 1) k WHERE NOT v_ready[k];
   IF true = ANY (v_ready) THEN
-    RETURN QUERY SELECT * FROM lts.ready_rows(
+    RETURN QUERY SELECT * FROM lts.hold_keyed(
       ARRAY(SELECT v_ords[k]::int FROM generate_subscripts(v_ords, 1) k WHERE v_ready[k]),
       ARRAY(SELECT v_seqs[k] FROM generate_subscripts(v_ords, 1) k WHERE v_ready[k]));
   END IF;

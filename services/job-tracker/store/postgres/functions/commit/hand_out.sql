@@ -4,6 +4,8 @@ DECLARE
   v_ords bigint[];
   v_wanting bigint[];
   v_ids uuid[];
+  v_notes text[];
+  v_ats bigint[];
 BEGIN
   WITH found AS (
     SELECT k, l.ctid AS at, l.state FROM unnest(p_rows) k, lts.hand_row(p_hands, k) h,
@@ -13,9 +15,14 @@ BEGIN
     UPDATE lts.live l SET attempts = h.attempt, worker_id = p_workers[h.worker_index], assigned_at = h.assigned_at,
       state = CASE WHEN f.state = 2 THEN 3 ELSE f.state END, fence = CASE WHEN f.state = 2 THEN h.fence ELSE l.fence END
     FROM found f, lts.hand_row(p_hands, f.k) h WHERE l.ctid = f.at
-    RETURNING h.ord, h.flags & 1 AS wants, l.id
+    RETURNING h.ord, h.flags & 1 AS wants, l.id, l.assigned_at, l.part, l.group_id, CASE WHEN f.state = 2 THEN l.limit_key END AS started_key
   )
-  SELECT array_agg(ord), array_agg(ord) FILTER (WHERE wants = 1), array_agg(id) FILTER (WHERE wants = 1) INTO v_ords, v_wanting, v_ids FROM moved;
+  SELECT array_agg(ord), array_agg(ord) FILTER (WHERE wants = 1), array_agg(id) FILTER (WHERE wants = 1),
+    array_agg(lts.key_note(part, group_id, started_key)) FILTER (WHERE started_key IS NOT NULL), array_agg(assigned_at) FILTER (WHERE started_key IS NOT NULL)
+  INTO v_ords, v_wanting, v_ids, v_notes, v_ats FROM moved;
+  IF v_notes IS NOT NULL THEN
+    PERFORM lts.start_in_keys(v_notes, v_ats);
+  END IF;
   IF v_ords IS NULL THEN
     RETURN;
   END IF;

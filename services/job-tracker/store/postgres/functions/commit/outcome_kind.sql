@@ -8,7 +8,7 @@ CREATE OR REPLACE FUNCTION lts.outcome_kind(p_name text) RETURNS int LANGUAGE sq
     'clientName', -- ord: a client id; name
     'job', -- job
     'ready', -- numbers: seq, priority, due_at, attempts, retry_times, lost_times, scheduled time
-    'waiting', -- numbers: due_at
+    'waiting', -- numbers: due_at; of a run that its key holds also seq and whether it was ready, with id and name (its group)
     'admittedBeside', -- numbers: seq, placement
     'replaced', -- numbers: seq, placement, seq and placement of the replaced run
     'duplicate', -- id: the existing run or schedule
@@ -27,6 +27,7 @@ CREATE OR REPLACE FUNCTION lts.outcome_kind(p_name text) RETURNS int LANGUAGE sq
     'scheduleCancelled', -- id
     'runsLeft',
     'tooManyRuns', -- nothing was cancelled
-    'owesFire' -- not enrolled, because the schedule to replace has a due time
+    'owesFire', -- not enrolled, because the schedule to replace has a due time
+    'hurried' -- numbers: seq, the placement that it has left
   ], p_name)
 $$;

@@ -8,6 +8,7 @@ BEGIN
   UPDATE lts.live SET due_at = p_now WHERE part = p_part AND state = 2 AND due_at > p_now;
   UPDATE lts.live l SET due_at = p_now FROM lts.instance i WHERE l.part = p_part AND l.state = 0 AND l.due_at > p_now AND i.id = l.id AND i.due_at <= i.created_at;
   UPDATE lts.live SET assigned_at = p_now WHERE part = p_part AND state >= 3 AND assigned_at > p_now;
+  UPDATE lts.limit_key SET wake_at = 0 WHERE part = p_part AND wake_at > p_now AND wake_at < lts.end_of_time();
   UPDATE lts.feedback SET next_at = p_now WHERE part = p_part AND next_at > p_now;
   UPDATE lts.schedule_next n SET next_at = p_now, moved_at = p_now, 
     ran = coalesce(lts.new_series(n.ran, s.created_at, n.last_at, p_now || ':' || p_now || '-?'), p_now || ':' || p_now || '-?'),

@@ -7,6 +7,7 @@ DECLARE
   v_over bigint[];
   v_over_at bigint[];
   v_runs bigint[];
+  v_notes text[];
 BEGIN
   IF p_most > 1001 THEN
     RAISE EXCEPTION 'a fire brings % times, at most 1001 are possible', p_most USING ERRCODE = '22023';
@@ -27,7 +28,8 @@ BEGIN
     -- Numbers the arrivals in the order of the batch.
     SELECT nextval('lts.seq') AS seq, q.* FROM (
       SELECT f.ord, f.at, f.part, f.group_id, f.priority, f.client_id, f.type, f.policy, CASE WHEN t.state < 5 THEN coalesce(decode(t.job, 'base64'), f.job) ELSE '' END AS job,
-        t.id, t.key, t.time, t.state, v_worker_ids[t.worker] AS worker_id, t.fence, t.message
+        t.id, t.key, t.time, t.state, v_worker_ids[t.worker] AS worker_id, t.fence, t.message,
+        lts.key_of(f.policy) AS limit_key, t.state = 2 AND lts.key_of(f.policy) IS NOT NULL AS is_held
       FROM found f, ROWS FROM (json_to_recordset(f.times)
         AS (id uuid, key text, "time" bigint, state int, worker int, fence bigint, job text, message text)) WITH ORDINALITY t
       WHERE NOT f.again ORDER BY f.ord, t.ordinality OFFSET 0
@@ -36,9 +38,10 @@ BEGIN
     INSERT INTO lts.instance (seq, created_at, due_at, id, group_id, priority, client_id, answer, task_id, type, policy, job)
     SELECT seq, at, time, id, group_id, priority, CASE WHEN state < 5 THEN client_id END, 0, key, type, policy, job FROM due
   ), placed AS (
-    INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type)
-    SELECT seq, CASE WHEN state = 1 THEN lts.end_of_time() ELSE time END, id, part, group_id, priority, client_id, state, CASE WHEN state = 3 THEN 1 ELSE 0 END, 0, 0,
-      worker_id, fence, CASE WHEN state = 3 THEN at END, key, type
+    INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type, limit_key)
+    SELECT seq, CASE WHEN state = 1 THEN lts.end_of_time() WHEN is_held THEN lts.held_by_key() ELSE time END, id, part, group_id, priority, client_id,
+      CASE WHEN is_held THEN 1 ELSE state END, CASE WHEN state = 3 THEN 1 ELSE 0 END, 0, 0,
+      worker_id, fence, CASE WHEN state = 3 THEN at END, key, type, limit_key
     FROM due WHERE state < 5
   ), passed AS (
     INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, message) SELECT seq, at, id, state, 0, 0, 0, message FROM due WHERE state > 5
@@ -50,8 +53,12 @@ BEGIN
   )
   SELECT array_agg(f.ord) FILTER (WHERE NOT f.again), array_agg(f.ord) FILTER (WHERE f.again),
     array_agg(f.sched) FILTER (WHERE f."over" AND f.was IS NOT NULL), array_agg(f.at) FILTER (WHERE f."over" AND f.was IS NOT NULL),
-    (SELECT array_agg(d.ord::bigint) || array_agg(d.seq) || array_agg(d.state::bigint) FROM due d WHERE d.state < 5)
-  INTO v_fired, v_again, v_over, v_over_at, v_runs FROM found f;
+    (SELECT array_agg(d.ord::bigint) || array_agg(d.seq) || array_agg(CASE WHEN d.is_held THEN 4 ELSE d.state END::bigint) FROM due d WHERE d.state < 5),
+    (SELECT array_agg(lts.key_note(d.part, d.group_id, d.limit_key)) FROM due d WHERE d.is_held)
+  INTO v_fired, v_again, v_over, v_over_at, v_runs, v_notes FROM found f;
+  IF v_notes IS NOT NULL THEN
+    PERFORM lts.note_keys(v_notes);
+  END IF;
   IF v_fired IS NOT NULL THEN
     RETURN NEXT lts.outcome(lts.outcome_kind('fired'), 0, v_fired);
     RETURN NEXT lts.outcome(lts.outcome_kind('runsMade'), 0, v_runs);

@@ -4,6 +4,6 @@ BEGIN
   UPDATE lts.live SET state = 2, due_at = (SELECT i.due_at FROM lts.instance i WHERE i.id = live.id)
   WHERE seq = p_seq AND part = p_part AND state + 0 = 1 AND due_at = lts.end_of_time();
   IF FOUND THEN
-    RETURN QUERY SELECT * FROM lts.ready_rows(ARRAY[p_ord::int], ARRAY[p_seq]);
+    RETURN QUERY SELECT * FROM lts.hold_keyed(ARRAY[p_ord::int], ARRAY[p_seq]);
   END IF;
 END $$;

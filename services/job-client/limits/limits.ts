@@ -1,0 +1,106 @@
+import type { GroupLimits__Output } from '../../../shared/grpc/generated/lts/v1/GroupLimits.js';
+import type { KeyLimits__Output } from '../../../shared/grpc/generated/lts/v1/KeyLimits.js';
+import type { ListKeysRequest } from '../../../shared/grpc/generated/lts/v1/ListKeysRequest.js';
+import type { ListKeysResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListKeysResponse.js';
+import { type FieldCheck, flag, type Values } from '../../../shared/job/field-checks.js';
+import { groupCheck, limitKeyCheck, taskIdCheck } from '../../../shared/job/job-names.js';
+import { groupLimitChecks, keyLimitChecks, noLimit, requireKeyLimits } from '../../../shared/job/limit-fields.js';
+import { type CallDeps, callOwner } from '../discover/call-owner.js';
+import { checkRequest } from '../jobs/check-requests.js';
+
+/** Changes to the limits of a group. An omitted field keeps its value, and null removes the limit. */
+export interface GroupLimitChange {
+  node_group: string;
+  /** Maximum number of simultaneous attempts, over all workers. */
+  max_running?: number | null | undefined;
+  /** Maximum number of attempts that start per second. */
+  starts_per_second?: number | null | undefined;
+  /** Maximum number of jobs that wait or are ready. */
+  backlog?: number | null | undefined;
+  /** Maximum number of simultaneous attempts for each key. */
+  key_max_running?: number | null | undefined;
+  /** Maximum number of attempts that start per second for each key. */
+  key_starts_per_second?: number | null | undefined;
+  /** Runs the jobs of each key one after the other. */
+  key_in_order?: boolean | undefined;
+  /** Starts no job of the group. */
+  paused?: boolean | undefined;
+}
+
+/** Changes to the own limits of a key. An omitted field keeps its value, and null returns to that of the group. */
+export interface KeyLimitChange {
+  node_group: string;
+  limit_key: string;
+  /** Maximum number of simultaneous attempts. */
+  max_running?: number | null | undefined;
+  /** Maximum number of attempts that start per second. */
+  starts_per_second?: number | null | undefined;
+  /** Runs the jobs one after the other. */
+  in_order?: boolean | undefined;
+  /** Starts no job of the key. */
+  paused?: boolean | undefined;
+  /** Removes its own limits first. A pause stays. */
+  clear?: boolean | undefined;
+}
+
+/** Selects keys of a group: see ListKeysRequest in admin_service.proto. */
+export interface KeyFilter extends ListKeysRequest {
+  node_group: string;
+}
+
+const filterChecks: Record<keyof ListKeysRequest, FieldCheck> = {
+  node_group: groupCheck,
+  limit_key: limitKeyCheck,
+  own_limits_only: flag,
+  page_token: limitKeyCheck,
+};
+
+/**
+ * Sets and reads the limits of groups and keys. Changes need the role `operate`. All methods throw LtsError:
+ * INVALID_ARGUMENT, NOT_PERMITTED, NO_TRACKER.
+ */
+export class Limits {
+  readonly #deps: CallDeps;
+  readonly #timeoutMs: number;
+  readonly #requireOpen: () => void;
+
+  constructor(deps: CallDeps, timeoutMs: number, requireOpen: () => void) {
+    this.#deps = deps;
+    this.#timeoutMs = timeoutMs;
+    this.#requireOpen = requireOpen;
+  }
+
+  /** Changes limits of a group, and returns all of them. */
+  async setGroup(change: GroupLimitChange): Promise<GroupLimits__Output> {
+    this.#requireOpen();
+    const { node_group: group, ...limits } = checkChange(change, groupLimitChecks, {});
+    const request = { node_group: group as string, limits };
+    const answer = await callOwner(this.#deps, 'AdminService/SetGroupLimits', request, this.#timeoutMs);
+    requireKeyLimits(limits, answer.limits);
+    return answer.limits ?? {};
+  }
+
+  /** Changes the own limits of a key, and returns all of them. */
+  async setKey(change: KeyLimitChange): Promise<KeyLimits__Output> {
+    this.#requireOpen();
+    const checked = checkChange(change, keyLimitChecks, { limit_key: taskIdCheck, clear: flag });
+    const { node_group: group, limit_key: key, clear, ...limits } = checked;
+    const request = { node_group: group as string, limit_key: key as string, clear: clear === true, limits };
+    return (await callOwner(this.#deps, 'AdminService/SetKeyLimits', request, this.#timeoutMs)).limits ?? {};
+  }
+
+  /** Lists keys of a group with their jobs and limits, those that hold most jobs first. */
+  async listKeys(filter: KeyFilter): Promise<ListKeysResponse__Output> {
+    this.#requireOpen();
+    return callOwner(this.#deps, 'AdminService/ListKeys', checkRequest(filter, filterChecks), this.#timeoutMs);
+  }
+}
+
+/** Checks a change, and writes the removal of a number as the contract does. */
+function checkChange(change: object, limits: Record<string, FieldCheck>, more: Record<string, FieldCheck>): Values {
+  const checked = checkRequest(change, { node_group: groupCheck, ...more, ...limits });
+  groupCheck(checked['node_group'], 'node_group');
+  for (const [name, check] of Object.entries(limits))
+    if (check !== flag && (change as Values)[name] === null) checked[name] = noLimit;
+  return checked;
+}

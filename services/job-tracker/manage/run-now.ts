@@ -1,0 +1,49 @@
+import type { StartCheck } from '../../../shared/access/job-rights.js';
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import type { RunNowRequest__Output } from '../../../shared/grpc/generated/lts/v1/RunNowRequest.js';
+import type { RunNowResponse } from '../../../shared/grpc/generated/lts/v1/RunNowResponse.js';
+import { groupCheck } from '../../../shared/job/job-names.js';
+import type { Ownership } from '../lead/ownership.js';
+import type { CommitPipeline } from '../queue/commit-pipeline.js';
+import type { FollowCommits } from '../queue/follow-commits.js';
+import { type ExplainDeps, explainTarget } from '../status/explain/explain-instance.js';
+import { isFinal } from '../store/instance-state.js';
+import { isChangePart, requireRun } from './change-workflow.js';
+
+export interface RunNowDeps extends ExplainDeps {
+  ownership: Ownership;
+  pipeline: CommitPipeline;
+  follow: FollowCommits;
+}
+
+/** Moves a waiting run to the front of its group, and says why it still waits. */
+export async function runNow(
+  deps: RunNowDeps,
+  { instance_id: id, node_group: nodeGroup }: RunNowRequest__Output,
+  checkStart: StartCheck | undefined,
+): Promise<RunNowResponse> {
+  const { ownership, groups, pipeline, follow, clock } = deps;
+  groupCheck(nodeGroup, 'node_group');
+  const row = await requireRun(deps, nodeGroup, id);
+  if (isFinal(row.state))
+    throw new LtsError('NOT_CHANGEABLE', `run ${id} has ended; run it again with lts job retry ${id}`);
+  if (isChangePart(row))
+    throw new LtsError(
+      'NOT_CHANGEABLE',
+      `run ${id} records a hold or a decision of workflow ${row.parent}; change that`,
+    );
+  checkStart?.(decodeJob(row.job ?? Buffer.alloc(0)));
+  const partition = ownership.require(nodeGroup);
+  const changed = await new Promise<boolean>((resolve, reject) => {
+    pipeline.add({ kind: 'hurry', partition, nodeGroup, id, at: clock.now() }, (outcome, error) => {
+      if (error !== undefined) return reject(error);
+      follow.hurried(groups.group(nodeGroup, partition), id, outcome);
+      resolve(outcome.left !== undefined);
+    });
+  });
+  // A free worker has got the run by then.
+  await pipeline.barrier();
+  const explained = await explainTarget(deps, { instance_id: id, node_group: nodeGroup, task_id: '' });
+  return { changed, state: explained.state ?? 'INSTANCE_STATE_UNSPECIFIED', causes: explained.causes ?? [] };
+}

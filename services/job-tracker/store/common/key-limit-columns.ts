@@ -1,0 +1,42 @@
+import type { KeyLimits, KeyRow } from '../key-store.js';
+
+/** The limits of a key as both stores return them. SQLite has numbers for flags. */
+export interface KeyLimitColumns {
+  maxRunning: number | null;
+  startsPerSecond: number | null;
+  inOrder: number | boolean | null;
+  isPaused: number | boolean | null;
+}
+
+/** Selects `KeyLimitColumns` from the table `limit_key` under the name k. */
+export const keyLimitColumns =
+  'k.max_running AS "maxRunning", k.starts_per_second AS "startsPerSecond", k.in_order AS "inOrder", k.paused AS "isPaused"';
+
+/** Selects the rows of the table `limit_key` that have own limits. The partial indexes have the same condition. */
+export const hasOwnLimits =
+  '(max_running IS NOT NULL OR starts_per_second IS NOT NULL OR in_order IS NOT NULL OR paused IS NOT NULL)';
+
+/** The phases of a keyed run, in the order of their codes in the index of keys. */
+export const keyPhases = { notDue: 0, retrying: 1, held: 2, ready: 3, running: 4 } as const;
+
+export function keyLimitsOf(columns: KeyLimitColumns | undefined): KeyLimits {
+  const limits: KeyLimits = {};
+  if (columns === undefined) return limits;
+  if (columns.maxRunning !== null) limits.maxRunning = columns.maxRunning;
+  if (columns.startsPerSecond !== null) limits.startsPerSecond = columns.startsPerSecond;
+  if (columns.inOrder !== null) limits.inOrder = Boolean(columns.inOrder);
+  if (columns.isPaused !== null) limits.isPaused = Boolean(columns.isPaused);
+  return limits;
+}
+
+/** A key with its counts as both stores return it. */
+export interface KeyData<Id> extends KeyLimitColumns, Pick<KeyRow, 'key' | keyof typeof keyPhases> {
+  wakeAt: number | null;
+  holder: Id | null;
+}
+
+export function keyRowOf(data: KeyData<string>): KeyRow {
+  const { key, notDue, retrying, held, ready, running } = data;
+  const [wakeAt, holder] = [data.wakeAt ?? undefined, data.holder ?? undefined];
+  return { key, ownLimits: keyLimitsOf(data), notDue, retrying, held, ready, running, wakeAt, holder };
+}

@@ -1,0 +1,85 @@
+import { type KeyLimits, maxReadyPerKey, urgentPriority } from '../key-store.js';
+import type { ReadyKey } from '../queue-rows.js';
+import { heldUntil } from '../schedule-store.js';
+import type { QueuedPlacement } from '../transitions.js';
+
+/*
+ * The rules for the turn of a key. postgres/functions/keys/ has the same in SQL, and the store's suite compares both.
+ *
+ * The rate is a token bucket that holds the starts of one second, and at least one. It is stored as the time at which it
+ * is full again. A start spends a token, and a ready run reserves one.
+ */
+
+/** Tolerance for the rounding of fractions of milliseconds. */
+const roundingMs = 0.01;
+/** Minimum sleep of a key that has reached its rate, so that its starts are committed together. */
+const minSleepMs = 10;
+/** Maximum time for which a bucket stays below empty, such as after its rate was raised. */
+const maxDebtMs = 1_000;
+
+/** The stored facts of a key at its turn. */
+export interface KeyFacts {
+  limits: KeyLimits;
+  running: number;
+  /** Whether one of its runs waits for a retry. */
+  isRetrying: boolean;
+  /** Time at which its bucket is full. */
+  fullAt: number | undefined;
+}
+
+export interface TurnPlan {
+  /** Number of runs that may be ready. */
+  places: number;
+  fullAt: number | undefined;
+  /** Time of its next turn. `heldUntil` means at the next change of limits. */
+  wakeAt: number | undefined;
+}
+
+export function planTurn({ limits, running, isRetrying, fullAt: stored }: KeyFacts, now: number): TurnPlan {
+  const { maxRunning = Infinity, startsPerSecond: rate, inOrder, isPaused } = limits;
+  const isKept = inOrder === true && isRetrying;
+  const free = isPaused || isKept ? 0 : Math.max(0, Math.min(maxReadyPerKey, (inOrder ? 1 : maxRunning) - running));
+  const [burst, intervalMs] = [Math.max(1, rate ?? Infinity), 1_000 / (rate ?? Infinity)];
+  if (rate === undefined || stored === undefined || stored <= now)
+    return { places: Math.min(free, Math.floor(burst)), fullAt: undefined, wakeAt: isKept ? heldUntil : undefined };
+  const fullAt = Math.min(stored, now + burst * intervalMs + maxDebtMs);
+  const tokens = Math.max(0, Math.floor(burst - Math.max(0, fullAt - now - roundingMs) / intervalMs));
+  const nextTokenAt = fullAt - Math.max(0, burst - tokens - 1) * intervalMs;
+  return { places: Math.min(free, tokens), fullAt, wakeAt: Math.max(now + minSleepMs, Math.ceil(nextTokenAt)) };
+}
+
+/** Returns the time at which a bucket is full after a start. */
+export function afterStart(fullAt: number | undefined, at: number, startsPerSecond: number): number {
+  return Math.max(fullAt ?? at, at) + 1_000 / startsPerSecond;
+}
+
+/** Number of first held runs that a turn must look at: one more than can be added, since it may outrank a ready one. */
+export function heldToRead(places: number, ready: number): number {
+  return Math.min(places, Math.max(0, places - ready) + 1);
+}
+
+/** Chooses the held runs that become ready, and the ready runs that are held again. */
+export function chooseMoves<Run extends Omit<ReadyKey, 'dueAt'>>(
+  ready: readonly Run[],
+  held: readonly Run[],
+  places: number,
+  isPaused: boolean,
+): { released: Run[]; takenBack: Run[] } {
+  if (ready.length + held.length <= places) return { released: [...held], takenBack: [] };
+  const first = new Set([...ready, ...held].sort((a, b) => a.priority - b.priority || a.seq - b.seq).slice(0, places));
+  return {
+    released: held.filter((run) => first.has(run)),
+    takenBack: ready.filter((run) => !first.has(run) && (isPaused || run.priority !== urgentPriority)),
+  };
+}
+
+/** Returns where a hurried run goes, or undefined if it stays. `limits` are those of its key. */
+export function planHurry(
+  run: { placement: QueuedPlacement; priority: number; attempts: number },
+  { inOrder, isPaused }: KeyLimits,
+): { placement: 'ready' | 'heldByKey'; priority: number } | undefined {
+  const keepsOrder = inOrder === true && run.placement !== 'ready';
+  const placement = isPaused || keepsOrder ? 'heldByKey' : 'ready';
+  const priority = keepsOrder && run.attempts === 0 ? run.priority : urgentPriority;
+  return placement === run.placement && priority === run.priority ? undefined : { placement, priority };
+}

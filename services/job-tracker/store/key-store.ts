@@ -1,0 +1,130 @@
+import type { NewlyReady } from './queue-rows.js';
+import { heldUntil } from './schedule-store.js';
+import type { QueuedPlacement } from './transitions.js';
+
+/*
+ * Limits per key (`RunPolicy.limitKey`). A run that may not start is not ready: a keyed run that becomes due is held
+ * among the waiting rows, so the ready set and the dispatcher know nothing of keys, and the owner keeps nothing per key.
+ *
+ * Every transition that holds, starts or ends a keyed run, or changes limits, notes the key. The next `promote` of the
+ * partition gives each noted key a turn: `planTurn` says how many places it has, its first runs by (priority, arrival)
+ * among the ready and held ones become or stay ready, and its other ready ones are held again. Runs are counted in an
+ * index, so no counter can drift, and a turn can be repeated. Released runs join the back of the ready order, which
+ * makes keys take turns.
+ *
+ * The owner ends each commit of a group with keys by a `promote`. Keys that are still noted at the end of a commit are
+ * stored as due, like those that wait for their rate, and `nextDue` reports them. So a kill loses no turn.
+ */
+
+/** Due time of a run that is held by its key. */
+export const heldByKeyUntil = heldUntil + 1;
+
+/** Priority of a run that was hurried. Only a pause holds such a run again. */
+export const urgentPriority = -(2 ** 31);
+
+/** Maximum number of ready runs of one key, and so of its starts before that of another key. */
+export const maxReadyPerKey = 32;
+
+/** Maximum number of keys that one `promote` wakes for their time. It serves all noted ones besides. */
+export const maxWokenKeys = 256;
+
+/** Number of first ready rows of a group whose keys get a turn when the limits for all keys change. */
+export const maxTouchedRows = 10_000;
+
+/** The name under which the limits for all keys of a group are stored. */
+export const allKeys = '';
+
+/** Limits of a key. Undefined means those for all keys, or none. */
+export interface KeyLimits {
+  maxRunning?: number | undefined;
+  startsPerSecond?: number | undefined;
+  /** One run at a time, and a run that waits for its retry keeps the place. */
+  inOrder?: boolean | undefined;
+  isPaused?: boolean | undefined;
+}
+
+/** A change of the limits of a key. Null removes a limit, and omitted ones stay. */
+export type KeyLimitChange = { [name in keyof KeyLimits]?: NonNullable<KeyLimits[name]> | null };
+
+/** Replaces the limits of one key, or of `allKeys`. An unknown group is created. */
+export interface LimitKey {
+  kind: 'limitKey';
+  partition: number;
+  nodeGroup: string;
+  key: string;
+  limits: KeyLimits;
+}
+
+/**
+ * Makes a queued run due at once with `urgentPriority`, and ready unless its key is paused. In a key in order only a
+ * run that is ready or has begun gets that priority, and only a ready one is not held. A run that is blocked, held by
+ * its schedule, or would stay where it is does not change.
+ */
+export interface Hurry {
+  kind: 'hurry';
+  partition: number;
+  nodeGroup: string;
+  id: string;
+  at: number;
+}
+
+export interface HurryOutcome {
+  kind: 'hurry';
+  /** The place that the run has left. Missing if nothing changed. */
+  left?: { seq: number; placement: QueuedPlacement } | undefined;
+  /** The row that became ready. Missing if the run is held by its key. */
+  ready?: NewlyReady | undefined;
+}
+
+/** A run that a `promote` has held. */
+export interface HeldRun {
+  nodeGroup: string;
+  id: string;
+  seq: number;
+  wasReady: boolean;
+}
+
+/** A key with its live runs, each kind counted up to a maximum. */
+export interface KeyRow {
+  key: string;
+  ownLimits: KeyLimits;
+  /** Runs that wait for their first time, or for another run of their schedule. */
+  notDue: number;
+  /** Runs that wait for their retry. */
+  retrying: number;
+  held: number;
+  ready: number;
+  running: number;
+  /** Time of its next turn, if it waits for one. */
+  wakeAt: number | undefined;
+  /** Id of a run that has one of its places: a running one, else a ready one, else one that waits for its retry. */
+  holder: string | undefined;
+}
+
+/** Status reads of keys. They run beside the commits. */
+export interface KeyQueries {
+  /** Lists the names of keys after a name: those that have live runs, or those that have own limits. */
+  listKeys(nodeGroup: string, having: 'runs' | 'limits', after: string, limit: number): Promise<string[]>;
+  /** Returns a row for each of these keys, in their order. Empty if the group is unknown. */
+  findKeys(nodeGroup: string, keys: readonly string[], maxCounted: number): Promise<KeyRow[]>;
+}
+
+/** Whether any limit is set. */
+export function hasLimits(limits: KeyLimits): boolean {
+  return Object.values(limits).some((value) => value !== undefined);
+}
+
+/** Returns the limits in force for a key. */
+export function limitsInForce(own: KeyLimits, ofAll: KeyLimits): KeyLimits {
+  return {
+    maxRunning: own.maxRunning ?? ofAll.maxRunning,
+    startsPerSecond: own.startsPerSecond ?? ofAll.startsPerSecond,
+    inOrder: own.inOrder ?? ofAll.inOrder,
+    isPaused: own.isPaused,
+  };
+}
+
+/** Returns the members of an instance row that tell its due time. */
+export function dueOf(dueAt: number, firstDueAt: number): { dueAt: number; heldByKey?: true } {
+  return dueAt === heldByKeyUntil ? { dueAt: firstDueAt, heldByKey: true } : { dueAt };
+}

@@ -1,0 +1,46 @@
+import { hasOwnLimits, type KeyData, keyLimitColumns, keyPhases, keyRowOf } from '../../common/key-limit-columns.js';
+import type { KeyRow } from '../../key-store.js';
+import { ArrayText } from '../commit/array-text.js';
+import type { RunStatement } from '../connections/ordered-calls.js';
+
+const groupId = '(SELECT group_id FROM lts.node_group WHERE name = $1)';
+const keyAfter = (name: string): string =>
+  `(SELECT limit_key FROM lts.live WHERE group_id = ${groupId} AND limit_key > ${name} ORDER BY limit_key LIMIT 1)`;
+
+const namesTexts = {
+  // Skips through the index from one key to the next.
+  runs: `WITH RECURSIVE k (name, n) AS (
+    SELECT ${keyAfter('$2')}, 1 UNION ALL SELECT ${keyAfter('k.name')}, n + 1 FROM k WHERE k.name IS NOT NULL AND n < $3)
+    SELECT name FROM k WHERE name IS NOT NULL`,
+  limits: `SELECT name FROM lts.limit_key WHERE group_id = ${groupId} AND name > $2 AND ${hasOwnLimits} ORDER BY name LIMIT $3`,
+};
+
+const runsIn = (phase: string, limit: string): string => `FROM lts.key_runs(g.group_id, v.key, '${phase}', ${limit})`;
+const counts = Object.keys(keyPhases).map((phase) => `(SELECT count(*) ${runsIn(phase, '$3')}) AS "${phase}"`);
+const holders = ['running', 'ready', 'retrying'].map((phase) => `(SELECT id ${runsIn(phase, '1')})`);
+
+const rowsText = `SELECT v.key, ${keyLimitColumns}, k.wake_at AS "wakeAt", ${counts.join(', ')}, coalesce(${holders.join(', ')}) AS holder
+  FROM lts.node_group g CROSS JOIN unnest($2::text[]) WITH ORDINALITY v (key, n)
+    LEFT JOIN LATERAL (SELECT * FROM lts.limit_key WHERE group_id = g.group_id AND name = v.key OFFSET 0) k ON true
+  WHERE g.name = $1 ORDER BY v.n`;
+
+export async function listKeys(
+  query: RunStatement,
+  nodeGroup: string,
+  having: 'runs' | 'limits',
+  after: string,
+  limit: number,
+): Promise<string[]> {
+  const { rows } = await query<{ name: string }>(namesTexts[having], [nodeGroup, after, limit]);
+  return rows.map(({ name }) => name);
+}
+
+export async function findKeys(
+  query: RunStatement,
+  nodeGroup: string,
+  keys: readonly string[],
+  maxCounted: number,
+): Promise<KeyRow[]> {
+  const { rows } = await query<KeyData<string>>(rowsText, [nodeGroup, ArrayText.of(keys), maxCounted]);
+  return rows.map(keyRowOf);
+}

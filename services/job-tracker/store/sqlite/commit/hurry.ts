@@ -1,0 +1,35 @@
+import { planHurry } from '../../common/key-turn.js';
+import { heldByKeyUntil, type Hurry, type HurryOutcome } from '../../key-store.js';
+import { heldUntil } from '../../schedule-store.js';
+import { limitsOfKey } from './key-turns.js';
+import { countsOf, leaveQueue } from './queued.js';
+import { freshFactsOf, newlyReady, putInQueue, type WriterState } from './writer-state.js';
+
+/** Moves a queued run to the front. */
+export function hurry(w: WriterState, t: Hurry): HurryOutcome {
+  const unchanged: HurryOutcome = { kind: 'hurry' };
+  const seq = w.sql.seqById.get(t.id)?.seq ?? -1;
+  const facts = freshFactsOf(w, seq, t.partition);
+  if (facts === undefined || facts.groupId !== w.names.knownGroup(t.nodeGroup)) return unchanged;
+  const { groupId, taskId, limitKey, priority, dueAt } = facts;
+  const task = w.sql.task.get(groupId, taskId);
+  if (task?.seq !== seq || dueAt === heldUntil || w.sql.executing.get(seq) !== undefined) return unchanged;
+
+  const isReady = w.sql.readyCounts.get(groupId, priority, dueAt, seq) !== undefined;
+  const placement = isReady ? 'ready' : dueAt === heldByKeyUntil ? 'heldByKey' : 'waiting';
+  const counts = countsOf(w, seq, facts);
+  const limits = limitKey === undefined ? {} : limitsOfKey(w, groupId, w.keys.stored.get(groupId, limitKey));
+  const plan = planHurry({ placement, priority, attempts: counts.attempts }, limits);
+  if (plan === undefined) return unchanged;
+
+  leaveQueue(w, seq, facts);
+  const moved = { ...facts, priority: plan.priority, dueAt: t.at };
+  w.sql.setPriority.run(plan.priority, seq);
+  w.sql.setCurrent.run(seq, t.at, task.nextSeq, groupId, taskId);
+  w.facts.set(seq, moved);
+  putInQueue(w, seq, moved, plan.placement, counts);
+  const left = { seq, placement } as const;
+  return plan.placement === 'ready'
+    ? { ...unchanged, left, ready: newlyReady(w, seq, moved, counts) }
+    : { ...unchanged, left };
+}

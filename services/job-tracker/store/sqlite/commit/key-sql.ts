@@ -1,0 +1,75 @@
+import type { Database, Statement } from 'better-sqlite3';
+import { hasOwnLimits, type KeyLimitColumns, keyLimitColumns, keyPhases } from '../../common/key-limit-columns.js';
+import { maxTouchedRows, maxWokenKeys } from '../../key-store.js';
+
+/** A key in its group. */
+export interface NotedKey {
+  partition: number;
+  groupId: number;
+  key: string;
+}
+
+/** A row of the table `limit_key`. */
+export interface StoredKey extends KeyLimitColumns {
+  fullAt: number | null;
+  wakeAt: number | null;
+}
+
+/** A ready or held run of a key. */
+export interface KeyedRun {
+  priority: number;
+  seq: number;
+}
+
+/** The statements of keys, prepared once per connection. Values are positional, in the order of the text. */
+export interface KeySql extends Record<RunName, Statement<unknown[]>> {
+  stored: Statement<[number, string], StoredKey>;
+  due: Statement<[number, number], NotedKey>;
+  /** The first runs of a key in a phase. */
+  runs: Statement<[number, string, number, number], KeyedRun>;
+  count: Statement<[number, string, number], number>;
+}
+
+type RunName = 'place' | 'setRunning' | 'setTimes' | 'setLimits' | 'wake' | 'forget' | 'wakeWaiting' | 'wakeActive';
+
+const inPhase = 'FROM task INDEXED BY task_key WHERE group_id = ? AND limit_key = ? AND key_phase = ?';
+const wakeOnConflict = 'ON CONFLICT DO UPDATE SET wake_at = 0';
+
+export function prepareKeySql(db: Database): KeySql {
+  const run = (text: string): Statement<unknown[]> => db.prepare(text);
+  return {
+    stored: db.prepare(
+      `SELECT ${keyLimitColumns}, full_at AS fullAt, wake_at AS wakeAt FROM limit_key k WHERE group_id = ? AND name = ?`,
+    ),
+    due: db.prepare(
+      `SELECT part AS partition, group_id AS groupId, name AS key FROM limit_key
+       WHERE part = ? AND wake_at <= ? ORDER BY wake_at, group_id, name LIMIT ${maxWokenKeys}`,
+    ),
+    runs: db.prepare(`SELECT key_priority AS priority, seq ${inPhase} ORDER BY key_priority, seq LIMIT ? + 0`),
+    count: db.prepare<[number, string, number], number>(`SELECT count(*) ${inPhase}`).pluck(),
+
+    place: run(
+      'UPDATE task SET limit_key = ?, key_phase = ?, key_priority = ?, due_at = ? WHERE group_id = ? AND task_id = ?',
+    ),
+    setRunning: run(`UPDATE task SET key_phase = ${keyPhases.running} WHERE group_id = ? AND task_id = ?`),
+    setTimes: run(
+      `INSERT INTO limit_key (group_id, name, part, full_at, wake_at) VALUES (?, ?, ?, ?, ?)
+       ON CONFLICT DO UPDATE SET full_at = excluded.full_at, wake_at = excluded.wake_at`,
+    ),
+    setLimits: run(
+      `INSERT INTO limit_key (group_id, name, part, max_running, starts_per_second, in_order, paused) VALUES (?, ?, ?, ?, ?, ?, ?)
+       ON CONFLICT DO UPDATE SET max_running = excluded.max_running, starts_per_second = excluded.starts_per_second,
+         in_order = excluded.in_order, paused = excluded.paused`,
+    ),
+    wake: run(`INSERT INTO limit_key (group_id, name, part, wake_at) VALUES (?, ?, ?, 0) ${wakeOnConflict}`),
+    forget: run(`DELETE FROM limit_key WHERE group_id = ? AND name = ? AND NOT ${hasOwnLimits}`),
+    wakeWaiting: run('UPDATE limit_key SET wake_at = 0 WHERE group_id = ? AND wake_at > 0'),
+    wakeActive: run(
+      `INSERT INTO limit_key (group_id, name, part, wake_at) SELECT DISTINCT t.group_id, t.limit_key, @partition, 0
+       FROM (SELECT seq FROM executing UNION ALL
+         SELECT * FROM (SELECT seq FROM ready WHERE group_id = @groupId ORDER BY priority, due_at, seq LIMIT ${maxTouchedRows})) r
+       CROSS JOIN instance i ON i.seq = r.seq CROSS JOIN task t ON t.group_id = i.group_id AND t.task_id = i.task_id
+       WHERE i.group_id = @groupId AND t.limit_key IS NOT NULL ${wakeOnConflict}`,
+    ),
+  };
+}

@@ -1,0 +1,52 @@
+import type { Database, Statement } from 'better-sqlite3';
+import { idFromBytes } from '../../../../../shared/ids.js';
+import { hasOwnLimits, type KeyData, keyLimitColumns, keyPhases, keyRowOf } from '../../common/key-limit-columns.js';
+import type { KeyRow } from '../../key-store.js';
+
+type Page = [{ nodeGroup: string; after: string; limit: number }];
+
+const groupId = '(SELECT group_id FROM node_group WHERE name = @nodeGroup)';
+const ofKey = 'FROM task INDEXED BY task_key WHERE group_id = g.group_id AND limit_key = v.value';
+const counts = Object.entries(keyPhases).map(
+  ([name, code]) => `(SELECT count(*) FROM (SELECT 1 ${ofKey} AND key_phase = ${code} LIMIT @max)) AS ${name}`,
+);
+const holders = [keyPhases.running, keyPhases.ready, keyPhases.retrying].map(
+  (code) => `(SELECT seq ${ofKey} AND key_phase = ${code} ORDER BY key_priority, seq LIMIT 1)`,
+);
+const keyAfter = (name: string): string =>
+  `(SELECT limit_key FROM task INDEXED BY task_key WHERE group_id = ${groupId} AND limit_key > ${name} ORDER BY limit_key LIMIT 1)`;
+
+/** Status reads of keys. */
+export class KeyReads {
+  readonly #names: Record<'runs' | 'limits', Statement<Page, string>>;
+  readonly #rows: Statement<[{ nodeGroup: string; keys: string; max: number }], KeyData<Buffer>>;
+
+  constructor(db: Database) {
+    const names = (text: string): Statement<Page, string> => db.prepare<Page, string>(text).pluck();
+    this.#names = {
+      // Skips through the index from one key to the next.
+      runs: names(
+        `WITH RECURSIVE k (name) AS (SELECT ${keyAfter('@after')} UNION ALL SELECT ${keyAfter('k.name')} FROM k WHERE k.name IS NOT NULL LIMIT @limit)
+         SELECT name FROM k WHERE name IS NOT NULL`,
+      ),
+      limits: names(
+        `SELECT name FROM limit_key INDEXED BY limit_key_own WHERE group_id = ${groupId} AND name > @after AND ${hasOwnLimits} ORDER BY name LIMIT @limit`,
+      ),
+    };
+    this.#rows = db.prepare(
+      `SELECT v.value AS key, ${keyLimitColumns}, k.wake_at AS wakeAt, ${counts.join(', ')},
+         (SELECT id FROM instance WHERE seq = coalesce(${holders.join(', ')})) AS holder
+       FROM node_group g CROSS JOIN json_each(@keys) v LEFT JOIN limit_key k ON k.group_id = g.group_id AND k.name = v.value
+       WHERE g.name = @nodeGroup ORDER BY v.key`,
+    );
+  }
+
+  listKeys(nodeGroup: string, having: 'runs' | 'limits', after: string, limit: number): string[] {
+    return this.#names[having].all({ nodeGroup, after, limit });
+  }
+
+  findKeys(nodeGroup: string, keys: readonly string[], maxCounted: number): KeyRow[] {
+    const rows = this.#rows.all({ nodeGroup, keys: JSON.stringify(keys), max: maxCounted });
+    return rows.map((row) => keyRowOf({ ...row, holder: row.holder && idFromBytes(row.holder) }));
+  }
+}

@@ -1,0 +1,57 @@
+import { LtsError } from '../errors/lts-error.js';
+import type { GroupLimits } from '../grpc/generated/lts/v1/GroupLimits.js';
+import type { KeyLimits } from '../grpc/generated/lts/v1/KeyLimits.js';
+import { type FieldCheck, flag, refuse, whole } from './field-checks.js';
+
+/*
+ * The limits of groups and keys with their ranges, for the tracker, the library and the files of `lts apply`.
+ */
+
+/** The value that removes a numeric limit in a request. */
+export const noLimit = -1;
+
+/** Maximum starts per second of a group. */
+export const maxGroupRate = 1_000_000;
+/** Maximum starts per second of a key. */
+export const maxKeyRate = 10_000;
+export const minRate = 0.001;
+export const maxRunningLimit = 2 ** 31 - 1;
+
+/** Maximum number of runs that a list counts for a key. */
+export const maxCountedKeyRuns = 1_000;
+
+function rate(max: number): FieldCheck {
+  return (value, field) =>
+    typeof value === 'number' && value >= minRate && value <= max
+      ? value
+      : refuse(field, value, `use ${minRate} to ${max.toLocaleString('en')}; to stop all starts, set paused`);
+}
+
+type LimitChecks<Limits> = Record<Exclude<keyof Limits, `_${string}`>, FieldCheck>;
+
+export const keyLimitChecks: LimitChecks<KeyLimits> = {
+  max_running: whole(1, maxRunningLimit, ''),
+  starts_per_second: rate(maxKeyRate),
+  in_order: flag,
+  paused: flag,
+};
+
+export const groupLimitChecks: LimitChecks<GroupLimits> = {
+  max_running: whole(0, maxRunningLimit, ''),
+  starts_per_second: rate(maxGroupRate),
+  backlog: whole(0, Number.MAX_SAFE_INTEGER, ''),
+  key_max_running: keyLimitChecks.max_running,
+  key_starts_per_second: keyLimitChecks.starts_per_second,
+  key_in_order: flag,
+  paused: flag,
+};
+
+/** Throws OLDER_TRACKER if the tracker has ignored a limit for each key, as those before 0.20.0 do. */
+export function requireKeyLimits(sent: GroupLimits, stored: GroupLimits | null): void {
+  for (const [name, value] of Object.entries(sent))
+    if (name.startsWith('key_') && Number(value) > 0 && stored?.[name as keyof GroupLimits] === undefined)
+      throw new LtsError(
+        'OLDER_TRACKER',
+        `the JobTracker has ignored ${name}, and set the other limits; update all JobTrackers`,
+      );
+}

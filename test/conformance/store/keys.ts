@@ -1,0 +1,176 @@
+import { beforeEach, expect, it } from 'vitest';
+import { allKeys, heldByKeyUntil, type KeyLimits } from '../../../services/job-tracker/store/key-store.js';
+import type { Admit, PromoteOutcome, Transition } from '../../../services/job-tracker/store/transitions.js';
+import {
+  admit,
+  cancel,
+  defaultPolicy,
+  finish,
+  fireRun,
+  hurry,
+  limitKey,
+  OpenStore,
+  owner,
+  promote,
+  retry,
+  start,
+  type StoreFixture,
+  t0,
+} from './fixture.js';
+
+const keyed = (key: string, taskId: string, values: Partial<Admit> = {}): Admit =>
+  admit({ taskId, policy: { ...defaultPolicy, limitKey: key }, ...values });
+const many = (key: string, count: number): Admit[] => Array.from({ length: count }, (_, i) => keyed(key, `${key}${i}`));
+
+/** Limits per key, and hurried runs. */
+export function keys(fixture: () => StoreFixture): void {
+  let open: OpenStore;
+  beforeEach(async () => {
+    open = await OpenStore.of(fixture().connect());
+  });
+
+  /** Commits as an owner does, with a promote at the end. */
+  const turn = async (transitions: Transition[], now = t0): Promise<PromoteOutcome> =>
+    (await open.commit([...transitions, promote(now)])).at(-1) as PromoteOutcome;
+  const ready = async (): Promise<string[]> =>
+    (await open.store.readReady('group', undefined, 1_000)).map(({ taskId = '' }) => taskId);
+  const seqOf = async (taskId: string): Promise<number> =>
+    (await open.store.status.findInstance({ nodeGroup: 'group', taskId }))?.seq ?? -1;
+  const startAll = async (at: number): Promise<Transition[]> =>
+    (await open.store.readReady('group', undefined, 1_000)).map(({ seq, attempts }) =>
+      start(seq, { at, attempt: attempts + 1 }),
+    );
+  const limited = (limits: KeyLimits, jobs: Admit[]): Promise<PromoteOutcome> =>
+    turn([limitKey(allKeys, limits), ...jobs]);
+
+  it('lets a small key pass all but 32 jobs of a large one', async () => {
+    await turn(many('large', 100));
+    await turn([keyed('small', 'small')], t0 + 1);
+    await turn((await startAll(t0 + 2)).slice(0, 10), t0 + 2);
+    const order = await ready();
+    expect([order.length, order.indexOf('small')]).toEqual([33, 22]);
+    expect((await open.load(0)).groups).toMatchObject([{ waiting: 58, ready: 33, keys: { held: 58 } }]);
+  });
+
+  it('frees the place of a key on every way out', async () => {
+    const jobs = many('a', 6);
+    await limited({ maxRunning: 1 }, jobs);
+    expect(await ready()).toEqual(['a0']);
+    await turn([cancel({ id: jobs[0]?.id ?? '' })]);
+    expect(await ready()).toEqual(['a1']);
+    await turn([admit({ taskId: 'a1', replaceOnExist: true, dueAt: t0 + 500 })]);
+    expect(await ready()).toEqual(['a2']);
+    await turn(await startAll(t0));
+    expect(await ready()).toEqual([]);
+    await turn([retry(await seqOf('a2'), t0 + 1_000)]);
+    expect(await ready()).toEqual(['a3']);
+    await turn([...(await startAll(t0)), finish(await seqOf('a3'), { next: { state: 'LOST' } })]);
+    expect(await ready()).toEqual(['a4']);
+  });
+
+  it('keeps the place of a key in order for a retry, and has priorities go first', async () => {
+    await limited({ inOrder: true }, many('a', 2));
+    await turn([keyed('a', 'urgent', { priority: 1 })]);
+    expect(await ready()).toEqual(['urgent']);
+    await turn([...(await startAll(t0)), finish(await seqOf('urgent'))]);
+    await turn(await startAll(t0));
+    expect((await turn([retry(await seqOf('a0'), t0 + 1_000)])).nextDueAt).toBe(t0 + 1_000);
+    expect(await ready()).toEqual([]);
+    await turn([], t0 + 1_000);
+    expect(await ready()).toEqual(['a0']);
+  });
+
+  it('spends starts when they happen, and saves those of one second', async () => {
+    await limited({ startsPerSecond: 2 }, many('a', 5));
+    const later = t0 + 30_000;
+    expect((await turn([], later)).ready).toEqual([]);
+    expect(await ready()).toEqual(['a0', 'a1']);
+    expect(await turn(await startAll(later), later)).toMatchObject({ ready: [], nextDueAt: later + 500 });
+    expect((await turn([], later + 499)).ready).toEqual([]);
+    await turn([], later + 500);
+    expect(await ready()).toEqual(['a2']);
+  });
+
+  it('follows a rate that was raised within about a second, and keeps nothing of an idle key', async () => {
+    await limited({ startsPerSecond: 0.001 }, many('a', 2));
+    expect((await turn(await startAll(t0))).nextDueAt).toBe(t0 + 1_000_000);
+    expect((await turn([limitKey(allKeys, { startsPerSecond: 10 })])).nextDueAt).toBe(t0 + 1_100);
+    await turn([], t0 + 1_100);
+    await turn(await startAll(t0 + 1_100), t0 + 1_100);
+    expect((await turn([limitKey(allKeys, {})], t0 + 1_100)).nextDueAt).toBeUndefined();
+    await turn([finish(await seqOf('a0')), finish(await seqOf('a1'))], t0 + 1_100);
+    expect((await open.load(0)).groups).toEqual([{ nodeGroup: 'group', waiting: 0, ready: 0 }]);
+  });
+
+  it('takes ready runs back for a pause or a lower limit, and prefers the own limits of a key', async () => {
+    await turn([...many('a', 3), ...many('b', 3)]);
+    const { held } = await turn([limitKey('a', { isPaused: true }), limitKey(allKeys, { maxRunning: 1 })]);
+    expect([held?.length, await ready()]).toEqual([5, ['b0']]);
+    await turn([limitKey('a', { maxRunning: 2 })], t0 + 1);
+    expect(await ready()).toEqual(['b0', 'a0', 'a1']);
+    const { status } = open.store;
+    expect(await status.listKeys('group', 'limits', '', 10)).toEqual(['a']);
+    expect(await status.listKeys('group', 'runs', '', 10)).toEqual(['a', 'b']);
+    expect(await status.listKeys('group', 'runs', '', 1)).toEqual(['a']);
+    expect(await status.listKeys('group', 'runs', 'a', 10)).toEqual(['b']);
+    expect(await status.findKeys('group', ['b', 'a'], 1)).toMatchObject([
+      { key: 'b', held: 1, ready: 1, running: 0, ownLimits: {} },
+      { key: 'a', ownLimits: { maxRunning: 2 } },
+    ]);
+  });
+
+  it('leaves the turn of a key to the next owner if a commit has no promote', async () => {
+    const job = keyed('a', 'a0');
+    expect(await open.one(job)).toMatchObject({ placement: 'heldByKey' });
+    expect(await open.store.status.findInstance(job)).toMatchObject({ state: 'WAITING', heldByKey: true, dueAt: t0 });
+    open.held = await open.store.take([0], owner, t0);
+    expect((await open.load(0)).nextDueAt).toBeLessThanOrEqual(t0);
+    expect((await turn([])).ready).toMatchObject([{ id: job.id, policy: { limitKey: 'a' } }]);
+  });
+
+  it('serves only the keys of the partition of a promote', async () => {
+    await turn([keyed('a', 'a0', { partition: 1, nodeGroup: 'other' }), keyed('a', 'a0')]);
+    expect((await open.one(promote(t0, { partition: 1 }))).ready).toMatchObject([{ nodeGroup: 'other' }]);
+  });
+
+  it('wakes a key at once when the clock was set back', async () => {
+    await open.store.take([0], owner, t0 + 60_000).then((held) => (open.held = held));
+    await limited({ startsPerSecond: 1 }, many('a', 2));
+    await turn(await startAll(t0 + 60_000), t0 + 60_000);
+    open.held = await open.store.take([0], owner, t0);
+    expect((await turn([])).nextDueAt).toBe(t0 + 2_000);
+  });
+
+  it('loads a run of a schedule that its key holds as active', async () => {
+    const schedule = await open.enrolled({ policy: { ...defaultPolicy, limitKey: 'a' } });
+    await open.made(schedule, [fireRun(t0)]);
+    expect((await open.load(0)).schedules.guarded).toMatchObject([{ phase: 'active', dueAt: heldByKeyUntil }]);
+  });
+
+  it('hurries a run past its time, the queue and the limit of its key, once', async () => {
+    const [plain, second] = [admit({ taskId: 'plain', dueAt: t0 + 9_000 }), keyed('a', 'second')];
+    await limited({ maxRunning: 1 }, [admit({ priority: 1 }), keyed('a', 'first'), second, plain]);
+    await turn([start(await seqOf('first')), hurry(plain.id), hurry(second.id, { at: t0 + 6 })]);
+    expect(await ready()).toEqual(['plain', 'second', 'task']);
+    expect(await open.commit([hurry(plain.id), hurry(plain.id, { nodeGroup: 'other' })])).toEqual([
+      { kind: 'hurry' },
+      { kind: 'hurry' },
+    ]);
+    expect(await open.one(start(await seqOf('plain')))).toMatchObject({ started: true });
+  });
+
+  it('hurries no run past a pause or the order of its key', async () => {
+    const [inOrder, paused] = [keyed('a', 'second', { dueAt: t0 + 9_000 }), keyed('b', 'paused')];
+    await turn([
+      limitKey('a', { inOrder: true }),
+      limitKey('b', { isPaused: true }),
+      keyed('a', 'first'),
+      inOrder,
+      paused,
+    ]);
+    await turn([hurry(inOrder.id), hurry(paused.id)]);
+    expect(await ready()).toEqual(['first']);
+    await turn([...(await startAll(t0)), finish(await seqOf('first')), limitKey('b', {})]);
+    expect(await ready()).toEqual(['paused', 'second']);
+  });
+}

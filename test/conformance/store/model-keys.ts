@@ -1,0 +1,38 @@
+import fc from 'fast-check';
+import { allKeys, type KeyLimits } from '../../../services/job-tracker/store/key-store.js';
+import type { Outcome, Transition } from '../../../services/job-tracker/store/transitions.js';
+
+/** One random step that only matters with keys. */
+export type KeyStep = { do: 'limitKey'; key: string; limits: KeyLimits } | { do: 'hurry'; pick: number };
+
+export const modelKeys: readonly string[] = ['a', 'b c'];
+
+const limits = fc.record(
+  { maxRunning: fc.constantFrom(1, 2), startsPerSecond: fc.constantFrom(0.5, 1, 2.5, 70), inOrder: fc.boolean() },
+  { requiredKeys: [] },
+);
+
+export const keyStep: fc.Arbitrary<KeyStep> = fc.oneof(
+  fc.record({ do: fc.constant('limitKey' as const), key: fc.constant(allKeys), limits }),
+  fc.record({
+    do: fc.constant('limitKey' as const),
+    key: fc.constantFrom(...modelKeys),
+    limits: fc.oneof(limits, limits, fc.constant({ isPaused: true })),
+  }),
+  fc.record({ do: fc.constant('hurry' as const), pick: fc.nat({ max: 1_000 }) }),
+);
+
+/** Gives a job or schedule a key, and takes away the slots that an owner would not have reserved for it. */
+export function withKey(t: Transition, limitKey: string | undefined): Transition {
+  if (t.kind === 'fire') return { ...t, runs: t.runs.map((run) => ({ ...run, start: undefined })) };
+  if (t.kind === 'enroll') return { ...t, policy: { ...t.policy, limitKey: modelKeys[0] } };
+  return t.kind === 'admit' && limitKey ? { ...t, start: undefined, policy: { ...t.policy, limitKey } } : t;
+}
+
+/** Sorts the runs that keys have moved, since a store may serve its keys in any order. */
+export function inOneOrder(outcome: Outcome): Outcome {
+  if (outcome.kind !== 'promote') return outcome;
+  const place = ({ seq, policy }: (typeof outcome.ready)[number]): number => (policy.limitKey === undefined ? 0 : seq);
+  const ready = outcome.ready.toSorted((a, b) => place(a) - place(b));
+  return { ...outcome, ready, held: outcome.held?.toSorted((a, b) => a.seq - b.seq) };
+}

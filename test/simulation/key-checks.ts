@@ -1,0 +1,103 @@
+import { isStuck } from '../../services/job-tracker/recover/check-keys.js';
+import { allKeys, heldByKeyUntil, type KeyLimits } from '../../services/job-tracker/store/key-store.js';
+import type { Outcome, Transition } from '../../services/job-tracker/store/transitions.js';
+import { Random } from './random.js';
+import { runs } from './store/changes.js';
+import { keyRow } from './store/keys.js';
+import type { Row, Tables } from './store/rows.js';
+
+export const simKeys: readonly string[] = ['acme', 'small shop', 'c-17'];
+
+/** Returns the key and the `start_within` of a job. They follow from its id, so that they shift no other choice. */
+export function makeKeyFields(id: string): { limit_key: string; start_within: number } {
+  const random = new Random(Number.parseInt(id.slice(-7), 16));
+  return {
+    limit_key: random.chance(0.35) ? random.pick([simKeys[0] as string, ...simKeys]) : '',
+    start_within: random.chance(0.08) ? random.int(1, 5_000) : 0,
+  };
+}
+
+/** Compares each start with the limits of its key, as the transitions have set them. */
+export class KeyChecks {
+  readonly #violate: (message: string) => void;
+  /** Limits by group and key. */
+  readonly #limits = new Map<string, KeyLimits>();
+  /** Times of the starts since the last change of limits, by group and key. */
+  readonly #starts = new Map<string, number[]>();
+  /** Runs that were due when they were accepted. */
+  readonly #dueAtOnce = new Set<number>();
+  /** Runs that are ready under earlier limits. A change of one key takes them back within its commit. */
+  readonly #released = new Map<number, 'forAll' | 'forKey'>();
+  /** Runs that were hurried. */
+  readonly hurried = new Set<string>();
+  /** Number of starts that each rule has checked. */
+  readonly checked = { limit: 0, order: 0, rate: 0 };
+
+  constructor(violate: (message: string) => void) {
+    this.#violate = violate;
+  }
+
+  applied(t: Transition, outcome: Outcome, tables: Tables): void {
+    if (outcome.kind === 'admit' && 'placement' in outcome && outcome.placement === 'heldByKey')
+      this.#dueAtOnce.add(outcome.seq);
+    if (t.kind === 'hurry' && outcome.kind === 'hurry' && outcome.left !== undefined) this.hurried.add(t.id);
+    if (t.kind === 'start' && outcome.kind === 'start' && outcome.started)
+      this.#started(tables.rows.get(t.seq) as Row, t.at, tables);
+    if (t.kind !== 'limitKey') return;
+    this.#limits.set(`${t.nodeGroup} ${t.key}`, t.limits);
+    this.#starts.clear();
+    for (const { seq, nodeGroup } of tables.in('READY'))
+      if (nodeGroup === t.nodeGroup && this.#released.get(seq) !== 'forAll')
+        this.#released.set(seq, t.key === allKeys ? 'forAll' : 'forKey');
+  }
+
+  committed(tables: Tables): void {
+    for (const [seq, change] of this.#released) if (change === 'forKey') this.#released.delete(seq);
+    const held = [...tables.live.values()].filter(({ dueAt }) => dueAt === heldByKeyUntil);
+    for (const { nodeGroup, policy } of new Map(
+      held.map((row) => [`${row.nodeGroup} ${row.policy.limitKey}`, row]),
+    ).values())
+      if (isStuck(keyRow(tables, nodeGroup, policy.limitKey ?? '', 1)))
+        this.#violate(`key ${policy.limitKey} of ${nodeGroup} is stuck`);
+  }
+
+  #started(row: Row, at: number, tables: Tables): void {
+    const { id, nodeGroup, policy } = row;
+    if (policy.limitKey === undefined || this.#released.delete(row.seq)) return;
+    const name = `${nodeGroup} ${policy.limitKey}`;
+    const limits = { ...this.#limits.get(`${nodeGroup} ${allKeys}`), ...this.#limits.get(name) };
+    const others = [...tables.live.values()].filter(
+      (other) => other !== row && other.nodeGroup === nodeGroup && other.policy.limitKey === policy.limitKey,
+    );
+    if (limits.isPaused) this.#violate(`${id} started while key ${name} is paused`);
+    if (this.hurried.has(id)) return;
+    const max = limits.inOrder ? 1 : limits.maxRunning;
+    // A hurried run counts only from the next turn of its key.
+    const running = others.filter((other) => runs(other) && !this.hurried.has(other.id)).length + 1;
+    if (max !== undefined) this.checked.limit++;
+    if (running > (max ?? Infinity))
+      this.#violate(`${running} runs of key ${name} run with ${id}, its limit is ${max}`);
+    if (limits.inOrder) this.#checkOrder(row, others);
+    if (limits.startsPerSecond !== undefined) this.#checkRate(name, at, limits.startsPerSecond);
+  }
+
+  #checkOrder({ id, seq, priority }: Row, others: readonly Row[]): void {
+    this.checked.order++;
+    const earlier = others.find(
+      (other) => other.seq < seq && other.priority === priority && this.#dueAtOnce.has(other.seq),
+    );
+    if (earlier !== undefined) this.#violate(`${id} started before ${earlier.id} of its key in order had ended`);
+  }
+
+  #checkRate(name: string, at: number, perSecond: number): void {
+    this.checked.rate++;
+    const before = this.#starts.get(name) ?? [];
+    // A clock was set back.
+    const starts = at < (before.at(-1) ?? 0) ? [at] : [...before.slice(-50), at];
+    this.#starts.set(name, starts);
+    const isBurst = (from: number, i: number): boolean =>
+      starts.length - i > Math.max(1, perSecond) + (perSecond * (at - from + 1)) / 1_000;
+    if (starts.some(isBurst))
+      this.#violate(`key ${name} started runs at ${starts.join()}, its limit is ${perSecond} per second`);
+  }
+}

@@ -1,0 +1,161 @@
+import {
+  afterStart,
+  chooseMoves,
+  heldToRead,
+  planHurry,
+  planTurn,
+} from '../../../services/job-tracker/store/common/key-turn.js';
+import type { keyPhases } from '../../../services/job-tracker/store/common/key-limit-columns.js';
+import {
+  allKeys,
+  hasLimits,
+  heldByKeyUntil,
+  type Hurry,
+  type HurryOutcome,
+  type KeyLimits,
+  type KeyRow,
+  type LimitKey,
+  limitsInForce,
+  maxTouchedRows,
+  maxWokenKeys,
+} from '../../../services/job-tracker/store/key-store.js';
+import { compareReady } from '../../../services/job-tracker/store/ready-key.js';
+import { heldUntil } from '../../../services/job-tracker/store/schedule-store.js';
+import type { Promote, PromoteOutcome, QueuedPlacement } from '../../../services/job-tracker/store/transitions.js';
+import { noteKey, placementOf, runs } from './changes.js';
+import { newlyReady, type Row, type StoredKey, type Tables, taskKey } from './rows.js';
+
+/*
+ * Limits per key.
+ */
+
+type Phase = keyof typeof keyPhases;
+
+const nameOf = (nodeGroup: string, key: string): string => taskKey({ nodeGroup, taskId: key });
+
+/** Returns the row of a key, which is created if it is missing. */
+function storedKey(
+  tables: Tables,
+  { partition, nodeGroup, key }: Pick<StoredKey, 'partition' | 'nodeGroup' | 'key'>,
+): StoredKey {
+  const stored = tables.keys.get(nameOf(nodeGroup, key)) ?? { partition, nodeGroup, key, limits: {} };
+  tables.keys.set(nameOf(nodeGroup, key), stored);
+  return stored;
+}
+
+export function ownLimits(tables: Tables, nodeGroup: string, key: string): KeyLimits {
+  return tables.keys.get(nameOf(nodeGroup, key))?.limits ?? {};
+}
+
+/** Returns the limits in force for a key. */
+export function limitsOfKey(tables: Tables, nodeGroup: string, key: string): KeyLimits {
+  return limitsInForce(ownLimits(tables, nodeGroup, key), ownLimits(tables, nodeGroup, allKeys));
+}
+
+function phaseOf(row: Row): Phase {
+  if (runs(row)) return 'running';
+  if (row.state === 'READY') return 'ready';
+  return row.dueAt === heldByKeyUntil ? 'held' : row.attempts > 0 ? 'retrying' : 'notDue';
+}
+
+/** Returns the live runs of a key by phase, each by priority and arrival. */
+export function runsOfKey(tables: Tables, nodeGroup: string, key: string): Record<Phase, Row[]> {
+  const byPhase: Record<Phase, Row[]> = { notDue: [], retrying: [], held: [], ready: [], running: [] };
+  const rows = [...tables.live.values()].filter((row) => row.policy.limitKey === key && row.nodeGroup === nodeGroup);
+  for (const row of rows.sort((a, b) => a.priority - b.priority)) byPhase[phaseOf(row)].push(row);
+  return byPhase;
+}
+
+export function keyRow(tables: Tables, nodeGroup: string, key: string, max: number): KeyRow {
+  const { notDue, retrying, held, ready, running } = runsOfKey(tables, nodeGroup, key);
+  const count = (rows: readonly Row[]): number => Math.min(rows.length, max);
+  return {
+    key,
+    ownLimits: ownLimits(tables, nodeGroup, key),
+    notDue: count(notDue),
+    retrying: count(retrying),
+    held: count(held),
+    ready: count(ready),
+    running: count(running),
+    wakeAt: tables.keys.get(nameOf(nodeGroup, key))?.wakeAt,
+    holder: (running[0] ?? ready[0] ?? retrying[0])?.id,
+  };
+}
+
+export function startInKey(tables: Tables, row: Row, at: number): void {
+  const { limitKey: key } = row.policy;
+  noteKey(tables, row);
+  const rate = key && limitsOfKey(tables, row.nodeGroup, key).startsPerSecond;
+  if (!rate) return;
+  const stored = storedKey(tables, { ...row, key });
+  stored.fullAt = afterStart(stored.fullAt, at, rate);
+}
+
+export function limitKey(tables: Tables, t: LimitKey): { kind: 'limitKey' } {
+  const { partition, nodeGroup, key, limits } = t;
+  if (!tables.groups.has(nodeGroup)) tables.groups.set(nodeGroup, { partition, limits: undefined });
+  storedKey(tables, t).limits = Object.fromEntries(Object.entries(limits).filter(([, value]) => value !== undefined));
+  if (key !== allKeys) {
+    tables.notedKeys.set(nameOf(nodeGroup, key), t);
+    return { kind: 'limitKey' };
+  }
+  if (!hasLimits(limits)) tables.keys.delete(nameOf(nodeGroup, key));
+  for (const stored of tables.keys.values()) if (stored.nodeGroup === nodeGroup) stored.wakeAt &&= 0;
+  const ofGroup = (rows: Row[]): Row[] => rows.filter((row) => row.nodeGroup === nodeGroup);
+  const firstReady = ofGroup(tables.in('READY')).sort(compareReady).slice(0, maxTouchedRows);
+  for (const { policy } of [...ofGroup(tables.in('EXECUTING', 'CANCELLING')), ...firstReady])
+    if (policy.limitKey !== undefined) storedKey(tables, { ...t, key: policy.limitKey }).wakeAt = 0;
+  return { kind: 'limitKey' };
+}
+
+export function giveTurns(tables: Tables, t: Promote, outcome: PromoteOutcome): void {
+  const due = tables.waking(t.partition).filter(({ wakeAt = Infinity }) => wakeAt <= t.now);
+  for (const stored of due.slice(0, maxWokenKeys)) tables.notedKeys.set(nameOf(stored.nodeGroup, stored.key), stored);
+  for (const [name, noted] of tables.notedKeys) {
+    if (noted.partition !== t.partition) continue;
+    giveTurn(tables, t, storedKey(tables, noted), outcome);
+    tables.notedKeys.delete(name);
+  }
+}
+
+function giveTurn(tables: Tables, t: Promote, stored: StoredKey, outcome: PromoteOutcome): void {
+  const { nodeGroup, key } = stored;
+  const limits = limitsOfKey(tables, nodeGroup, key);
+  const { retrying, held, ready, running } = runsOfKey(tables, nodeGroup, key);
+  const facts = { limits, running: running.length, isRetrying: retrying.length > 0, fullAt: stored.fullAt };
+  const { places, ...times } = planTurn(facts, t.now);
+  Object.assign(stored, times);
+  if (times.wakeAt === undefined && !hasLimits(stored.limits)) tables.keys.delete(nameOf(nodeGroup, key));
+  const first = held.slice(0, heldToRead(places, ready.length));
+  const { released, takenBack } = chooseMoves(ready, first, places, limits.isPaused === true);
+  for (const row of takenBack) {
+    Object.assign(row, { state: 'WAITING', dueAt: heldByKeyUntil });
+    (outcome.held ??= []).push({ nodeGroup, id: row.id, seq: row.seq, wasReady: true });
+  }
+  for (const row of released)
+    outcome.ready.push(newlyReady(Object.assign(row, { state: 'READY', dueAt: t.releaseAt ?? t.now })));
+}
+
+/** Stores the keys that are still noted as due. */
+export function storeNotedKeys(tables: Tables): void {
+  for (const noted of tables.notedKeys.values()) storedKey(tables, noted).wakeAt = 0;
+  tables.notedKeys.clear();
+}
+
+export function hurry(tables: Tables, t: Hurry): HurryOutcome {
+  const row = tables.byId.get(t.id);
+  if (row?.partition !== t.partition || row.nodeGroup !== t.nodeGroup) return { kind: 'hurry' };
+  if ((row.state !== 'WAITING' && row.state !== 'READY') || row.dueAt === heldUntil) return { kind: 'hurry' };
+  const { limitKey: key } = row.policy;
+  const placement = placementOf(row) as QueuedPlacement;
+  const plan = planHurry({ ...row, placement }, key === undefined ? {} : limitsOfKey(tables, t.nodeGroup, key));
+  if (plan === undefined) return { kind: 'hurry' };
+  const isReady = plan.placement === 'ready';
+  Object.assign(row, {
+    priority: plan.priority,
+    state: isReady ? 'READY' : 'WAITING',
+    dueAt: isReady ? t.at : heldByKeyUntil,
+  });
+  noteKey(tables, row);
+  return { kind: 'hurry', left: { seq: row.seq, placement }, ...(isReady && { ready: newlyReady(row) }) };
+}
