@@ -7,7 +7,7 @@ export const usage = `npm run bench -- --scenario NAME [options]
                     backlog: how fast a worker drains a queue; workers: 500 workers of two slots;
                     imports: how long the libraries take to load;
                     throughput: all jobs as fast as they go; latency: one at a time, idle in between;
-                    groups: how long a free slot waits, with many groups and with one;
+                    groups: how long a free slot waits, with many groups and with one, and what limit keys cost;
                     failover: how long groups pause when an owner is killed or leaves, and when the store is away;
                     timers: many schedules; how late each fire is, while others are edited, then very many at once;
                     waiting: many one-shot jobs that wait for their time;
@@ -27,6 +27,9 @@ export const usage = `npm run bench -- --scenario NAME [options]
                     64 with --batch 1; throughput only)
   --rate N          jobs a second, steadily (default: as fast as they go; application only)
   --warm-up N       jobs that each system runs without a pause before it is measured (default 0; latency only)
+  --part NAME       only one part of groups: slots or keys (default both)
+  --keyed-jobs N    jobs per round and case in the part keys (default 50000; groups only)
+  --beside N        jobs of the blocked key, and number of other keys, in the part keys (default 1000000; groups only)
   --schedules N     schedules (default 1000000; timers only)
   --minutes N       how long fires, the full load or open pages are watched, such as 10 or 0.5 (default 1; timers, retention, console and rules)
   --payload N       bytes of payload per job (default 100; application 2048)
@@ -64,6 +67,8 @@ export type ScenarioName = (typeof scenarioNames)[number];
 export const storeNames = ['sqlite', 'postgres'] as const;
 export type StoreName = (typeof storeNames)[number];
 
+const groupsParts = ['slots', 'keys'] as const;
+
 export interface Options {
   scenario: ScenarioName;
   store: StoreName;
@@ -77,6 +82,11 @@ export interface Options {
   /** Bytes per job. */
   payload: number;
   rounds: number;
+  /** The part of the scenario `groups`. Undefined selects both. */
+  part: (typeof groupsParts)[number] | undefined;
+  keyedJobs: number;
+  /** Number of jobs that wait beside the keyed ones. */
+  beside: number;
   schedules: number;
   minutes: number;
   /** Jobs a second. Undefined means as fast as they go. */
@@ -102,6 +112,9 @@ const known = {
   'warm-up': text,
   payload: text,
   rounds: text,
+  part: text,
+  'keyed-jobs': text,
+  beside: text,
   schedules: text,
   minutes: text,
   rate: text,
@@ -144,11 +157,7 @@ export function readOptions(args: string[]): Options | undefined {
   if (values.help === true) return undefined;
   const scenario = oneOf('scenario', values.scenario, scenarioNames);
   const throughput = scenario === 'throughput';
-  refuseForeign(scenario, values, 'throughput', ['batch', 'in-flight']);
-  refuseForeign(scenario, values, 'latency', ['warm-up']);
-  refuseForeign(scenario, values, 'timers', ['schedules']);
-  if (!['retention', 'console', 'rules'].includes(scenario)) refuseForeign(scenario, values, 'timers', ['minutes']);
-  refuseForeign(scenario, values, 'application', ['rate']);
+  refuseForeignOptions(scenario, values);
   const compared = throughput || ['latency', 'application', 'backlog', 'workers'].includes(scenario);
   const peers = values.peers === true || values['all-peers'] === true;
   if (peers && !compared && scenario !== 'timers')
@@ -204,6 +213,9 @@ export function readOptions(args: string[]): Options | undefined {
       1,
       scenario === 'timers' || scenario === 'waiting' || scenario === 'growth' ? 1 : 100,
     ),
+    part: values.part === undefined ? undefined : oneOf('part', values.part, groupsParts),
+    keyedJobs: number('keyed-jobs', values['keyed-jobs'], 50_000, 1, 10_000_000),
+    beside: number('beside', values.beside, 1_000_000, 2_000, 4_000_000),
     schedules: number('schedules', values.schedules, 1_000_000, 1_000, 10_000_000),
     minutes: minutes(values.minutes),
     rate,
@@ -214,6 +226,15 @@ export function readOptions(args: string[]): Options | undefined {
     calendar: values.calendar ?? false,
     json: values.json ?? false,
   };
+}
+
+function refuseForeignOptions(scenario: ScenarioName, values: Partial<Record<keyof typeof known, unknown>>): void {
+  refuseForeign(scenario, values, 'throughput', ['batch', 'in-flight']);
+  refuseForeign(scenario, values, 'latency', ['warm-up']);
+  refuseForeign(scenario, values, 'groups', ['part', 'keyed-jobs', 'beside']);
+  refuseForeign(scenario, values, 'timers', ['schedules']);
+  if (!['retention', 'console', 'rules'].includes(scenario)) refuseForeign(scenario, values, 'timers', ['minutes']);
+  refuseForeign(scenario, values, 'application', ['rate']);
 }
 
 function refuseForeign<Name extends string>(

@@ -2,7 +2,17 @@ import { expect, test } from 'vitest';
 import { bench, lastLine, positive } from './run-bench.js';
 
 test('groups: a free slot is filled again, with many groups and with one', async () => {
-  const { code, stdout, stderr } = await bench(['--scenario', 'groups', '--groups', '8', '--jobs', '20000', '--json']);
+  const { code, stdout, stderr } = await bench([
+    '--scenario',
+    'groups',
+    '--part',
+    'slots',
+    '--groups',
+    '8',
+    '--jobs',
+    '20000',
+    '--json',
+  ]);
   expect({ code, stderr }).toMatchObject({ code: 0 });
   const measured = { jobs_per_s: positive, slot_wait_ms: { p50: positive, p99: positive } };
   expect(lastLine(stdout)).toMatchObject({
@@ -11,6 +21,25 @@ test('groups: a free slot is filled again, with many groups and with one', async
     many: measured,
     one: measured,
     p99_ratio: positive,
+  });
+});
+
+test('groups: keyed jobs run once beside a blocked key and beside many keys, and a small tenant gets its turn', async () => {
+  const sizes = ['--keyed-jobs', '3000', '--beside', '3000'];
+  const { code, stdout, stderr } = await bench(['--scenario', 'groups', '--part', 'keys', ...sizes, '--json']);
+  expect({ code, stderr }).toMatchObject({ code: 0 });
+  const measured = { jobs_per_s: positive, processor_us: positive, rss_mb: positive, lost: 0, duplicates: 0 };
+  expect(lastLine(stdout)).toMatchObject({
+    scenario: 'groups',
+    keys: {
+      beside: 3_000,
+      plain: measured,
+      many_keys: { ...measured, rate_ratio: positive },
+      one_key: { ...measured, rate_ratio: positive },
+      beside_blocked_key: { ...measured, cost_ratio: positive },
+      beside_other_keys: { ...measured, cost_ratio: positive },
+      starts_before_small_tenant: expect.toSatisfy((starts: number) => starts > 0 && starts <= 32),
+    },
   });
 });
 

@@ -3,15 +3,17 @@ import type { Contender } from '../contender.js';
 import { ProcessContender } from '../frame/process-contender.js';
 import { startMonitoredTrackers } from '../ours/monitored-trackers.js';
 import type { LtsSettings } from '../ours/settings.js';
-import { startTrackers, type TrackersOptions } from '../ours/servers.js';
+import { startTrackers, type Trackers, type TrackersOptions } from '../ours/servers.js';
 
 /** Number of slots over all groups. Fewer limit the rate, more do not raise it. */
 const workThreads = 4_000;
 
-interface LtsOptions extends TrackersOptions {
+interface LtsOptions extends TrackersOptions, Pick<LtsSettings, 'keys' | 'parked'> {
   groups: number;
   /** Whether the trackers are monitored as in production. */
   withMonitoring?: boolean;
+  /** Is called with the trackers once they run. */
+  onStart?: (trackers: Trackers) => void;
 }
 
 /** LTS: the trackers as users start them, and the client and the worker in processes of their own. */
@@ -21,8 +23,11 @@ export function lts(options: LtsOptions): Contender {
     fastestInFlight: 8,
     startServers: async () => {
       const start = options.withMonitoring === true ? startMonitoredTrackers : startTrackers;
-      const { addresses, folder, access, servers, postgres, stop } = await start(options);
-      const settings: LtsSettings = { trackers: addresses, folder, groups: options.groups, workThreads };
+      const trackers = await start(options);
+      options.onStart?.(trackers);
+      const { addresses, folder, access, servers, postgres, stop } = trackers;
+      const { groups, keys, parked } = options;
+      const settings: LtsSettings = { trackers: addresses, folder, groups, workThreads, keys, parked };
       const as = (name: string): LtsSettings =>
         access === undefined ? settings : { ...settings, access: join(access, name) };
       const pids = [...servers, ...(postgres === undefined ? [] : [postgres])].map(({ pid }) => pid);

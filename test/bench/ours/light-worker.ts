@@ -9,6 +9,9 @@ import { systemClock } from '../../../shared/time/clock.js';
 /** Time for which results and slots are collected before they are sent. */
 const gatherMs = 1;
 
+/** The code of all tasks. Its outcome is SUCCESS unless it returns another. */
+type Run = (instanceId: string) => Promise<TaskResult['outcome'] | void>;
+
 /**
  * A worker that uses the Work stream directly, without the library, so that hundreds of them fit into one process. It
  * stores nothing and does not reconnect.
@@ -16,7 +19,7 @@ const gatherMs = 1;
 export class LightWorker {
   readonly #incarnation = newId();
   readonly #call: ClientDuplexStream<WorkRequest, WorkResponse__Output>;
-  readonly #run: () => Promise<void>;
+  readonly #run: Run;
   readonly #slots: number;
   #granted = 0;
   #sequence = 0;
@@ -29,14 +32,7 @@ export class LightWorker {
    * @param run is called for every task
    * @param types that it runs; none: all
    */
-  constructor(
-    tracker: string,
-    nodeGroup: string,
-    slots: number,
-    run: () => Promise<void>,
-    types: string[] = [],
-    nodeId = nodeGroup,
-  ) {
+  constructor(tracker: string, nodeGroup: string, slots: number, run: Run, types: string[] = [], nodeId = nodeGroup) {
     this.#run = run;
     this.#slots = slots;
     const client = new contract.WorkerService(tracker, credentials.createInsecure(), {
@@ -81,13 +77,13 @@ export class LightWorker {
       this.#online();
     }
     for (const { instance_id, attempt } of frame.tasks?.tasks ?? []) {
-      void this.#run().then(() => {
+      void this.#run(instance_id).then((outcome) => {
         const at = systemClock.now();
         this.#results.push({
           instance_id,
           attempt,
           incarnation: this.#incarnation,
-          outcome: 'ATTEMPT_OUTCOME_SUCCESS',
+          outcome: outcome ?? 'ATTEMPT_OUTCOME_SUCCESS',
           started_at: at,
           ended_at: at,
         });

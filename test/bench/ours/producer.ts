@@ -1,11 +1,11 @@
 import { JobClient } from '../../../services/job-client/index.js';
 import { type BenchJob, serveProducer } from '../frame/producer.js';
-import { type LtsSettings, nodeGroupOf } from './settings.js';
+import { limitKeyOf, type LtsSettings, nodeGroupOf } from './settings.js';
 
 /** Only this outcome means that the job is durable in the store of the scheduler. */
 const accepted = 'SUBMIT_OUTCOME_ACCEPTED';
 
-serveProducer(async ({ trackers, groups, access }: LtsSettings, { application }, received) => {
+serveProducer(async ({ trackers, groups, keys, access }: LtsSettings, { application }, received) => {
   // Has no FailStore, so a job that the tracker refuses makes the benchmark fail. The queue to it may be long.
   const client = new JobClient({ trackers, submitTimeout: 60_000, nodeGroup: 'shop', ...(access && { access }) });
   const getsResults = application !== undefined;
@@ -13,7 +13,7 @@ serveProducer(async ({ trackers, groups, access }: LtsSettings, { application },
   return {
     getsResults,
     async submit(jobs) {
-      const [first, ...others] = jobs.map((job) => toJob(job, groups, getsResults));
+      const [first, ...others] = jobs.map((job) => toJob(job, groups, keys, getsResults));
       if (first === undefined) return;
       const results = others.length === 0 ? [await client.submit(first)] : await client.submitMany([first, ...others]);
       const refused = results.find(({ outcome }) => outcome !== accepted);
@@ -24,9 +24,10 @@ serveProducer(async ({ trackers, groups, access }: LtsSettings, { application },
   };
 });
 
-const toJob = ({ number, payload }: BenchJob, groups: number, needsResult: boolean) => ({
+const toJob = ({ number, payload }: BenchJob, groups: number, keys: number | undefined, needsResult: boolean) => ({
   task_id: String(number),
   node_group: nodeGroupOf(number, groups),
   payload,
+  ...(keys !== undefined && { limit_key: limitKeyOf(number, keys) }),
   ...(needsResult && { need_feedback: true }),
 });

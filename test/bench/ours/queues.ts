@@ -14,12 +14,16 @@ export class Queues {
   }
 
   /**
-   * Resolves when the queues are empty. A run leaves its queue with the commit of its result, whose ack is on its way
+   * Resolves when the queues are empty but for `parked` runs. A run leaves its queue with the commit of its result, whose ack is on its way
    * then.
    */
-  async empty(): Promise<void> {
-    while ((await this.#all()).some(({ waiting, ready, executing }) => waiting + ready + executing > 0))
-      await systemClock.sleep(1);
+  async empty(parked = 0): Promise<void> {
+    while ((await this.count('waiting', 'ready', 'executing')) > parked) await systemClock.sleep(1);
+  }
+
+  /** Counts the runs of all queues in these states. */
+  async count(...states: ('waiting' | 'ready' | 'executing')[]): Promise<number> {
+    return (await this.#all()).flatMap((queue) => states.map((state) => queue[state])).reduce((a, b) => a + b, 0);
   }
 
   close(): void {

@@ -10,7 +10,14 @@ export interface LtsSettings {
   groups: number;
   /** Number of simultaneous tasks over all groups. */
   workThreads: number;
+  /** Number of limit keys among which the jobs are spread. Undefined means jobs without a key. */
+  keys?: number | undefined;
+  /** Number of other jobs that stay in the queues. Default 0. */
+  parked?: number | undefined;
 }
+
+/** The limit key of a job. */
+export const limitKeyOf = (jobNumber: number, keys: number): string => `customer-${jobNumber % keys}`;
 
 /** The group that runs a job. */
 export const nodeGroupOf = (jobNumber: number, groups: number): string => `bench-${jobNumber % groups}`;

@@ -4,27 +4,29 @@ import { serveWorker } from '../frame/worker.js';
 import { Queues } from './queues.js';
 import { type LtsSettings, nodeGroupOf } from './settings.js';
 
-serveWorker(async ({ trackers, folder, groups, workThreads, access }: LtsSettings, { workers: shape }, task) => {
-  const queues = new Queues(trackers, access && join(dirname(access), 'admin'));
-  const workers = Array.from(
-    { length: shape?.perProcess ?? groups },
-    (_, number) =>
-      new TaskTracker({
-        trackers,
-        ...(access && { access }),
-        nodeGroup: nodeGroupOf(number, groups),
-        workThreads: shape?.slots ?? Math.ceil(workThreads / groups),
-        dataDir: join(folder, `worker-${process.pid}-${number}`),
-        runners: (context) => task(Number(context.job.taskId), (text) => context.log.info(text)),
-      }),
-  );
-  await Promise.all(workers.map((worker) => worker.start()));
-  await Promise.all(workers.map((worker) => worker.connected));
-  return {
-    flushed: () => queues.empty(),
-    async close() {
-      await Promise.all(workers.map((worker) => worker.drain()));
-      queues.close();
-    },
-  };
-});
+serveWorker(
+  async ({ trackers, folder, groups, workThreads, parked, access }: LtsSettings, { workers: shape }, task) => {
+    const queues = new Queues(trackers, access && join(dirname(access), 'admin'));
+    const workers = Array.from(
+      { length: shape?.perProcess ?? groups },
+      (_, number) =>
+        new TaskTracker({
+          trackers,
+          ...(access && { access }),
+          nodeGroup: nodeGroupOf(number, groups),
+          workThreads: shape?.slots ?? Math.ceil(workThreads / groups),
+          dataDir: join(folder, `worker-${process.pid}-${number}`),
+          runners: (context) => task(Number(context.job.taskId), (text) => context.log.info(text)),
+        }),
+    );
+    await Promise.all(workers.map((worker) => worker.start()));
+    await Promise.all(workers.map((worker) => worker.connected));
+    return {
+      flushed: () => queues.empty(parked),
+      async close() {
+        await Promise.all(workers.map((worker) => worker.drain()));
+        queues.close();
+      },
+    };
+  },
+);

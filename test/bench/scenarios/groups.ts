@@ -7,6 +7,7 @@ import type { BusyOrder, BusyRecord } from '../ours/busy-workers.js';
 import { startTrackers } from '../ours/servers.js';
 import type { LtsSettings } from '../ours/settings.js';
 import { type Report, roundMs, table } from '../report.js';
+import { keys } from './keys.js';
 import { decimals, ratio, whole } from './numbers.js';
 
 /** Number of slots over all groups, the same with many groups and with one. */
@@ -21,12 +22,24 @@ interface Measured {
   slotWaitMs: { p50: number; p99: number };
 }
 
+/** Measures free slots with many groups, then limit keys, or one of both. */
+export async function groups(options: Options): Promise<Report> {
+  const reports: Report[] = [];
+  if (options.part !== 'keys') reports.push(await freeSlots(options));
+  if (options.part !== 'slots') reports.push(await keys(options));
+  return {
+    text: reports.map(({ text }) => text).join('\n\n'),
+    json: reports.reduce((all, { json }) => ({ ...all, ...json }), { scenario: 'groups', store: options.store }),
+    fault: reports.find(({ fault }) => fault !== undefined)?.fault,
+  };
+}
+
 /**
  * Measures how long a free slot waits for its next job while thousands wait in every group. Compares many groups, with
  * one busy worker each, with one group that has the same number of slots and runs. The rate is half of what many groups
  * reach with empty runs.
  */
-export async function groups(options: Options): Promise<Report> {
+async function freeSlots(options: Options): Promise<Report> {
   const many: Measured[] = [];
   const alone: Measured[] = [];
   for (let round = 1; round <= options.rounds; round++) {
@@ -59,8 +72,6 @@ export async function groups(options: Options): Promise<Report> {
       `p99 with ${whole(options.groups)} groups is ${ratio(crowd.slotWaitMs.p99, single.slotWaitMs.p99)} that of one`,
     ].join('\n'),
     json: {
-      scenario: 'groups',
-      store: options.store,
       groups: options.groups,
       jobs_per_group: options.jobs,
       many: figures(crowd),
