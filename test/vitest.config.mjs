@@ -61,7 +61,7 @@ export default defineConfig({
       suite('unit', [`${unitFolders}/**/*.test.ts`], {
         root,
         exclude: ['**/*.{built,long}.test.ts', ...leftOut],
-        setupFiles: ['test/kit/declare-parts.ts'],
+        setupFiles: ['test/kit/declare-parts.ts', 'test/kit/seed-properties.ts'],
       }),
       suite('built', [`${unitFolders}/**/*.built.test.js`]),
       suite('conformance', ['test/{conformance,upgrade}/**/*.test.js']),

@@ -1,6 +1,7 @@
 import { CronExpressionParser } from 'cron-parser';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { lastYear } from './civil-date.js';
 import { cron, type CronSpec } from './cron.js';
 import { previewFires } from './preview.js';
 
@@ -61,7 +62,9 @@ describe('dialect NODE', () => {
         for (const distance of [1, 1, 3_600_000, 86_400_000, 86_400_000]) {
           const start = (theirs ?? from) + distance;
           theirs = at(start);
-          expect(fires(expression, start, 1, { zone }), `of ${expression}`).toEqual([theirs]);
+          const isInRange = new Date(theirs).getUTCFullYear() <= lastYear;
+          expect(fires(expression, start, 1, { zone }), `of ${expression}`).toEqual(isInRange ? [theirs] : []);
+          if (!isInRange) break;
         }
         compared++;
       }),

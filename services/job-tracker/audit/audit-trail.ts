@@ -17,7 +17,7 @@ import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { AuditRow, WithAudit } from '../store/audit-store.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import { toKeyLimits, toLimits } from '../status/limit-views.js';
+import { toKeyLimits, toLimits } from '../status/limits/limit-views.js';
 import type { WithStatus } from '../store/status-store.js';
 import type { UserStore } from '../store/user-store.js';
 import type { CatalogRequests } from '../catalog/catalog-requests.js';

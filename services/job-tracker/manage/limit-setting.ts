@@ -1,5 +1,5 @@
 import type { GroupLimits as GroupLimitsView } from '../../../shared/grpc/generated/lts/v1/GroupLimits.js';
-import { toLimits } from '../status/limit-views.js';
+import { toLimits } from '../status/limits/limit-views.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import type { Ownership } from '../lead/ownership.js';
 import { requireVersion } from '../lead/require-updated.js';

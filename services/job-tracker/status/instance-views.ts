@@ -14,7 +14,7 @@ import type { FeedbackRow, LogRow } from '../store/log-and-feedback-rows.js';
 import { heldUntil } from '../store/schedule-store.js';
 import type { AttemptRow, InstanceRow } from '../store/status-store.js';
 import { fitText } from './fit-texts.js';
-import { toLimits } from './limit-views.js';
+import { toLimits } from './limits/limit-views.js';
 
 /** Converts a stored instance to its message. Progress is only known to the owner's memory. */
 export function toInstance(row: InstanceRow, groups: OwnedGroups): Instance {

@@ -1,12 +1,12 @@
-import type { Key } from '../../../shared/grpc/generated/lts/v1/Key.js';
-import type { ListKeysRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListKeysRequest.js';
-import type { ListKeysResponse } from '../../../shared/grpc/generated/lts/v1/ListKeysResponse.js';
-import { groupCheck, limitKeyCheck } from '../../../shared/job/job-names.js';
-import { maxCountedKeyRuns } from '../../../shared/job/limit-fields.js';
-import type { Ownership } from '../lead/ownership.js';
-import type { OwnedGroups } from '../queue/owned-groups.js';
-import { type KeyLimits, type KeyRow, limitsInForce } from '../store/key-store.js';
-import type { WithStatus } from '../store/status-store.js';
+import type { Key } from '../../../../shared/grpc/generated/lts/v1/Key.js';
+import type { ListKeysRequest__Output } from '../../../../shared/grpc/generated/lts/v1/ListKeysRequest.js';
+import type { ListKeysResponse } from '../../../../shared/grpc/generated/lts/v1/ListKeysResponse.js';
+import { groupCheck, limitKeyCheck } from '../../../../shared/job/job-names.js';
+import { maxCountedKeyRuns } from '../../../../shared/job/limit-fields.js';
+import type { Ownership } from '../../lead/ownership.js';
+import type { OwnedGroups } from '../../queue/owned-groups.js';
+import { type KeyLimits, type KeyRow, limitsInForce } from '../../store/key-store.js';
+import type { WithStatus } from '../../store/status-store.js';
 import { toKeyLimits } from './limit-views.js';
 
 export interface KeyListDeps {
