@@ -1,5 +1,3 @@
-import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -8,10 +6,9 @@ import { systemClock } from '../../shared/time/clock.js';
 import { post } from '../bench/console/start-console.js';
 import { type NoticeReceiverFixture, startNoticeReceiver } from '../kit/channels/notice-receiver.js';
 import { eventually } from '../kit/eventually.js';
-import { listPages, openPage, startBrowser, type WatchedPage } from './browser.js';
+import { listPages, openPage, startBrowser } from './browser.js';
+import { faultsOf } from './page-faults.js';
 import { type SampleCluster, startEmptyCluster, startSampleCluster } from './sample-cluster.js';
-
-const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
 /** Where a picture of each page in each view is kept. */
 const pictures = join(packageRoot, 'dist/pictures');
@@ -114,20 +111,6 @@ afterAll(async () => {
   await browser.close();
   await Promise.all([cluster.stop(), empty.stop(), receiver.stop()]);
 });
-
-/** Waits until the page has its data, and returns what is wrong with it. */
-async function faultsOf({ page, complaints }: WatchedPage, url: string): Promise<unknown[]> {
-  await page.goto(url);
-  await page.locator('main h1, main h2').first().waitFor();
-  await eventually(async () => (await page.locator('.loading, .old').count()) === 0);
-  await page.evaluate(axe);
-  const found = await page.evaluate<{ id: string; nodes: string[] }[]>(
-    `axe.run(document, { runOnly: ['wcag2a', 'wcag2aa', 'wcag21aa', 'wcag22aa'] }).then(({ violations }) =>
-      violations.map(({ id, nodes }) => ({ id, nodes: nodes.slice(0, 3).map(({ html, failureSummary }) => html + failureSummary) })))`,
-  );
-  const tooWide = await page.evaluate<number>('document.documentElement.scrollWidth - innerWidth');
-  return [...found, ...(tooWide > 0 ? [`${tooWide} px too wide`] : []), ...complaints.splice(0)];
-}
 
 describe.each(['en', 'zh-CN'] as const)('in %s', (language) => {
   it.each([

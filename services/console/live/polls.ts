@@ -17,6 +17,7 @@ type Listener = (seen: Answer) => void;
 const defaultIntervalMs = 1_000;
 const slowIntervalsMs: Readonly<Record<string, number>> = {
   '/lts.v1.AdminService/GetCluster': 2_000,
+  '/lts.v1.AdminService/ListKeys': 2_000,
   '/lts.v1.AdminService/ListNodes': 2_000,
   '/lts.v1.AlertService/ListProblems': 2_000,
   '/lts.v1.AlertService/ListNotices': 5_000,

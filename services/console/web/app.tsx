@@ -9,6 +9,7 @@ import {
   WithAlerts,
   WithAudit,
   WithCalendars,
+  WithGroups,
   WithJobForms,
   WithNodes,
   WithReruns,
@@ -16,7 +17,6 @@ import {
 } from './components/on-demand.js';
 import { ConfirmHost } from './components/dialog.js';
 import { Failures } from './pages/failures.js';
-import { Groups } from './pages/groups.js';
 import { Home } from './pages/home.js';
 import { Login } from './pages/login.js';
 import { Run } from './pages/run.js';
@@ -61,7 +61,7 @@ function pageAt(path: string): { title: string; page: JSX.Element } {
         ? { title: t.pages.types, page: <Types /> }
         : { title: third.slice(1) || t.standardType, page: <Type key={key} group={second} type={third.slice(1)} /> };
     case 'groups':
-      return { title: t.pages.groups, page: <Groups /> };
+      return { title: t.pages.groups, page: <WithGroups>{({ Groups }) => <Groups />}</WithGroups> };
     case 'nodes':
       return { title: t.pages.nodes, page: <WithNodes>{({ Nodes }) => <Nodes />}</WithNodes> };
     case 'audit':

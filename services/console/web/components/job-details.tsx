@@ -30,6 +30,8 @@ export function policiesOf(job: Job): string[] {
     num(job.execution_timeout) > 0 ? t.policy.timeout(formatDuration(num(job.execution_timeout))) : t.policy.noTimeout,
     job.on_worker_loss === 'ON_WORKER_LOSS_FAIL' ? t.policy.atMostOnce : t.policy.atLeastOnce,
     ...(job.priority === undefined ? [] : [t.policy.priority(formatCount(job.priority as number))]),
+    ...(job.limit_key === undefined ? [] : [t.policy.limitKey(job.limit_key)]),
+    ...(num(job.start_within) > 0 ? [t.policy.startWithin(formatDuration(num(job.start_within)))] : []),
     ...(job.need_feedback === true ? [t.policy.feedback(job.submit_node_group ?? '')] : []),
     ...(Object.keys(nodeRules).length === 0 ? [] : [t.policy.placement]),
     ...(needs.length === 0 ? [] : [t.policy.needs(needs.join(', '))]),

@@ -29,3 +29,4 @@ export const WithAudit = onDemand(() => import('../pages/audit.js'));
 export const WithReruns = onDemand(() => import('../pages/rerun.js'));
 export const WithCalendars = onDemand(() => import('../catalog/calendars.js'));
 export const WithNodes = onDemand(() => import('../pages/nodes.js'));
+export const WithGroups = onDemand(() => import('../pages/groups.js'));

@@ -5,6 +5,7 @@ import { t } from '../texts/texts.js';
 import { ask } from './dialog.js';
 import { Names } from './names.js';
 import type { Notice } from './notice.js';
+import { reasonText } from './wait-causes.js';
 
 /** Cancels runs one after the other. */
 export async function cancelEach(runs: readonly Run[]): Promise<Notice> {
@@ -35,6 +36,15 @@ export function cancelRuns(runs: readonly Run[], done: () => void = () => undefi
       return notice;
     },
   });
+}
+
+/** Moves a waiting run to the front of its group, and names the causes for which it still waits. */
+export async function runNow(run: Run): Promise<Notice> {
+  const request = { instance_id: run.instance_id ?? '', node_group: run.job?.node_group ?? '' };
+  const { changed, causes = [] } = await call('JobService/RunNow', request);
+  const text = changed === true ? t.moved : t.notMoved;
+  if (causes.length === 0) return { text };
+  return { text: `${text} ${t.stillWaits(causes.map(({ reason = '' }) => reasonText(reason)))}`, isBad: true };
 }
 
 type Retried = NonNullable<Response<'JobService/RetryJobs'>['jobs']>[number];

@@ -17,6 +17,12 @@ export function isHeld({ limits }: Queue): boolean {
   return limits?.paused === true || limits?.max_running === 0;
 }
 
+/** Returns how long the oldest ready run of a group has waited. */
+export function waitOf(queue: Queue): number {
+  const since = num(queue.oldest_ready_at);
+  return since === 0 ? 0 : Math.max(0, now.value - since);
+}
+
 /** Returns why a run waits, as far as the state of its group tells. */
 export function whyGroupWaits(queue: Queue | undefined): string | undefined {
   if (queue === undefined) return undefined;

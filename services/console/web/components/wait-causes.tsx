@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { addressOf } from '../state/address.js';
-import { num } from '../state/calls.js';
+import { type Job, num } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
 import { Icon } from './icon.js';
@@ -19,14 +19,31 @@ const pagesByReason: Readonly<Record<string, string>> = {
   MAX_RUNNING: 'groups',
   PAUSED: 'groups',
   START_RATE: 'groups',
+  KEY_RUNNING: 'groups',
+  KEY_RATE: 'groups',
+  KEY_PAUSED: 'groups',
   SUSPENDED: 'schedules',
 };
 
 /** Wait reasons that resolve by themselves. */
-const transientReasons = ['NOT_DUE', 'RETRY_BACKOFF', 'PARTS', 'BEHIND_OTHERS', 'SAME_TASK_RUNNING'];
+const transientReasons = ['NOT_DUE', 'RETRY_BACKOFF', 'PARTS', 'BEHIND_OTHERS', 'SAME_TASK_RUNNING', 'KEY_TURN'];
+
+/** Returns the name of a wait reason in the language of the viewer. */
+export function reasonText(reason: string): string {
+  const name = reason.replace('WAIT_REASON_', '');
+  return t.reasons[name as keyof typeof t.reasons] ?? name;
+}
 
 /** Lists why a run does not start, the main cause first. */
-export function WaitCauses({ id, maxCauses = 5 }: { id: string; maxCauses?: number }): JSX.Element | null {
+export function WaitCauses({
+  id,
+  job,
+  maxCauses = 5,
+}: {
+  id: string;
+  job?: Job;
+  maxCauses?: number;
+}): JSX.Element | null {
   const causes = useWatch('AdminService/ExplainInstance', { instance_id: id }).data?.causes ?? [];
   if (causes.length === 0) return null;
   return (
@@ -34,11 +51,12 @@ export function WaitCauses({ id, maxCauses = 5 }: { id: string; maxCauses?: numb
       {causes.slice(0, maxCauses).map(({ reason = '', message = '', until }) => {
         const name = reason.replace('WAIT_REASON_', '');
         const place = pagesByReason[name];
+        const query = name.startsWith('KEY_') ? { keys: job?.node_group, key: job?.limit_key } : {};
         return (
           <li key={reason} class={transientReasons.includes(name) ? '' : 'warn'}>
             <Icon name={transientReasons.includes(name) ? 'waiting' : 'warning'} />
             <span>
-              <strong>{t.reasons[name as keyof typeof t.reasons] ?? name}</strong> {message}
+              <strong>{reasonText(reason)}</strong> {message}
               {num(until) > 0 && (
                 <>
                   {' '}
@@ -48,7 +66,7 @@ export function WaitCauses({ id, maxCauses = 5 }: { id: string; maxCauses?: numb
               {place !== undefined && (
                 <>
                   {' '}
-                  <a href={addressOf(place)}>{t.pages[place as 'nodes']}</a>
+                  <a href={addressOf(place, query)}>{t.pages[place as 'nodes']}</a>
                 </>
               )}
             </span>

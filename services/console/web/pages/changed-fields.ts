@@ -15,7 +15,7 @@ const technicalFields = new Set(['instance_id', 'version', 'fields', 'task_id', 
 /** Request fields whose subfields are shown one by one. */
 const nestedFields = ['job', 'limits'];
 const minTimestamp = 1e12;
-const durationFieldPattern = /timeout|interval|delay/;
+const durationFieldPattern = /timeout|interval|delay|within/;
 
 /** Parses a stored value. A value that was truncated on storage has no fields, only its raw form. */
 function parse(text: string): Fields {

@@ -1,30 +1,23 @@
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import { formatCount, formatDuration } from '../format.js';
 import { ActionButton, ask } from '../components/dialog.js';
-import { TextField } from '../components/field.js';
 import { FirstSteps } from '../components/first-steps.js';
 import { GroupCause } from '../components/group-cause.js';
 import { Loaded } from '../components/loaded.js';
 import { MissingTrackers } from '../components/missing.js';
-import { isHeld } from '../components/run-table.js';
+import { isHeld, waitOf } from '../components/run-table.js';
 import { type Column, Table } from '../components/table.js';
 import { RelativeTime, Time } from '../components/text.js';
 import { addressOf, runAddress } from '../state/address.js';
-import { call, CallError } from '../state/call.js';
+import { call } from '../state/call.js';
 import { num, type Queue } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
-import { now } from '../state/time.js';
 import { t } from '../texts/texts.js';
+import { GroupKeys, HeldByKeys, useKeys } from './group-keys.js';
+import { askGroupLimits } from './limit-dialogs.js';
 
 /** Time after which ready work counts as stuck. */
 const stuckMs = 10_000;
-
-/** Returns how long the oldest ready run of a group has waited. */
-export function waitOf(queue: Queue): number {
-  const since = num(queue.oldest_ready_at);
-  return since === 0 ? 0 : Math.max(0, now.value - since);
-}
 
 /** A count of runs that links to their list. */
 function RunCount({
@@ -105,7 +98,12 @@ const columns: () => Column<Queue>[] = () => [
   {
     name: 'message',
     title: t.cause,
-    cell: (queue) => (waitOf(queue) > stuckMs || isHeld(queue)) && <GroupCause queue={queue} />,
+    cell: (queue) => (
+      <>
+        {(waitOf(queue) > stuckMs || isHeld(queue)) && <GroupCause queue={queue} />}
+        <HeldByKeys queue={queue} />
+      </>
+    ),
   },
   { name: 'actions', title: '', cell: (queue) => <Buttons queue={queue} /> },
 ];
@@ -127,64 +125,17 @@ function Buttons({ queue }: { queue: Queue }): JSX.Element {
     });
   return (
     <div class="buttons">
-      <ActionButton method="AdminService/SetGroupLimits" group={name} class="small" onClick={() => askLimits(queue)}>
+      <ActionButton
+        method="AdminService/SetGroupLimits"
+        group={name}
+        class="small"
+        onClick={() => askGroupLimits(queue)}
+      >
         {t.limits}
       </ActionButton>
       <ActionButton method="AdminService/SetGroupLimits" group={name} class="small" onClick={toggle}>
         {wasHeld ? t.release : t.hold}
       </ActionButton>
-    </div>
-  );
-}
-
-type Limits = Record<'max_running' | 'starts_per_second' | 'backlog', string>;
-
-function askLimits({ node_group: name = '', limits = {} }: Queue): void {
-  const text = (value: number | string | undefined): string => (value === undefined ? '' : String(value));
-  const chosen: Limits = {
-    max_running: text(limits.max_running),
-    starts_per_second: text(limits.starts_per_second),
-    backlog: text(limits.backlog),
-  };
-  ask({
-    title: t.limitsTitle(name),
-    body: <LimitFields chosen={chosen} />,
-    button: t.save,
-    run: async () => {
-      const values = Object.entries(chosen).map(([key, value]) => [key, limitOf(value.trim())]);
-      await call('AdminService/SetGroupLimits', { node_group: name, limits: Object.fromEntries(values) });
-      return { text: t.saved };
-    },
-  });
-}
-
-/** Parses a limit. An empty field removes it. */
-function limitOf(text: string): number {
-  if (text !== '' && !/^\d+(\.\d+)?$/.test(text))
-    throw new CallError({ code: 'invalid_argument', reason: 'INVALID_ARGUMENT', message: t.noNumber(text) });
-  return text === '' ? -1 : Number(text);
-}
-
-function LimitFields({ chosen }: { chosen: Limits }): JSX.Element {
-  const [shown, show] = useState(chosen);
-  const field = (key: keyof Limits): JSX.Element => (
-    <TextField
-      name={key}
-      type="text"
-      label={t.limitNames[key]}
-      value={shown[key]}
-      hint={t.noLimit}
-      onChange={(value) => {
-        chosen[key] = value;
-        show({ ...chosen });
-      }}
-    />
-  );
-  return (
-    <div class="job-form">
-      {field('max_running')}
-      {field('starts_per_second')}
-      {field('backlog')}
     </div>
   );
 }
@@ -247,6 +198,8 @@ function UndeliveredResults(): JSX.Element | null {
 /** Page of the groups, with their queues, limits and wait causes. */
 export function Groups(): JSX.Element {
   const found = useWatch('AdminService/ListQueues', {});
+  // Watched before the causes of the groups, which may use up the watches of a page.
+  const keys = useKeys(found.data?.queues ?? []);
   return (
     <>
       <header class="page-head">
@@ -271,6 +224,7 @@ export function Groups(): JSX.Element {
           </>
         )}
       </Loaded>
+      {keys && <GroupKeys {...keys} />}
       <UndeliveredResults />
     </>
   );

@@ -7,13 +7,13 @@ import { History, useFailedLastHour } from '../components/history.js';
 import { Icon } from '../components/icon.js';
 import { openGlobalSearch } from '../components/global-search.js';
 import { Loaded } from '../components/loaded.js';
+import { waitOf } from '../components/run-table.js';
 import { stateOf, StateMark } from '../components/state.js';
 import { RelativeTime } from '../components/text.js';
 import { addressOf, runAddress } from '../state/address.js';
 import { type Cluster, type Node, num, type Queue, type Response, type Run } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
-import { waitOf } from './groups.js';
 import { FiresNext, maxShownRows, RunningNow } from './home-lists.js';
 
 const maxFailures = 100;

@@ -9,7 +9,7 @@ import { Log } from '../components/log.js';
 import { notify } from '../components/notice.js';
 import { JobDetails } from '../components/job-details.js';
 import { PayloadField } from '../components/payload.js';
-import { cancelRuns, runAgain } from '../components/run-actions.js';
+import { cancelRuns, runAgain, runNow } from '../components/run-actions.js';
 import { isLive, RunTable } from '../components/run-table.js';
 import { badStates, stateOf, StateMark } from '../components/state.js';
 import { RelativeTime, Block, CopyButton, Time } from '../components/text.js';
@@ -52,7 +52,7 @@ function RunDetails({ run }: { run: RunData }): JSX.Element {
       </header>
       <About job={job} />
       <Facts run={run} />
-      {isLive(run) && stateOf(run) !== 'EXECUTING' && <WaitCauses id={id} />}
+      {isLive(run) && stateOf(run) !== 'EXECUTING' && <WaitCauses id={id} job={job} />}
       {stateOf(run) === 'EXECUTING' && <Progress run={run} />}
       {isWorkflow && <WithWorkflows>{({ RunSteps }) => <RunSteps run={run} />}</WithWorkflows>}
       {!isWorkflow && !isLive(run) && (run.message ?? '') !== '' && (
@@ -140,17 +140,28 @@ function Progress({ run }: { run: RunData }): JSX.Element | null {
   );
 }
 
+const notifyFailure = (error: unknown): void => notify({ text: errorText(error), isBad: true });
+
 function Buttons({ run }: { run: RunData }): JSX.Element {
   if (isLive(run))
     return (
       <div class="buttons">
+        {['WAITING', 'READY'].includes(stateOf(run)) && (
+          <ActionButton
+            method="JobService/RunNow"
+            group={run.job?.node_group}
+            onClick={() => void runNow(run).then(notify, notifyFailure)}
+          >
+            {t.runNow}
+          </ActionButton>
+        )}
         <ActionButton method="JobService/CancelJob" group={run.job?.node_group} onClick={() => cancelRuns([run])}>
           {t.cancel}
         </ActionButton>
       </div>
     );
   const again = (change: Parameters<typeof runAgain>[1] = {}): void => {
-    runAgain(run, change).then(notify, (error: unknown) => notify({ text: errorText(error), isBad: true }));
+    runAgain(run, change).then(notify, notifyFailure);
   };
   const { sharding, workflow } = run.job ?? {};
   // A part that is retried on its own reuses no results.

@@ -22,6 +22,7 @@ export type Schedule = NonNullable<Response<'ScheduleService/GetSchedule'>['sche
 export type Attempt = NonNullable<Response<'AdminService/ListAttempts'>['attempts']>[number];
 export type LogLine = NonNullable<Response<'AdminService/ListLogs'>['lines']>[number];
 export type Queue = NonNullable<Response<'AdminService/ListQueues'>['queues']>[number];
+export type Key = NonNullable<Response<'AdminService/ListKeys'>['keys']>[number];
 export type Node = NonNullable<Response<'AdminService/ListNodes'>['nodes']>[number];
 export type Cause = NonNullable<Response<'StatisticsService/ListFailures'>['causes']>[number];
 export type TypeNumbers = NonNullable<Response<'StatisticsService/ListTypes'>['types']>[number];

@@ -16,6 +16,8 @@ export const enPolicies = {
     atLeastOnce: 'Runs again if its worker is lost',
     atMostOnce: 'Never runs again if its worker is lost',
     priority: (priority: string): string => `Has priority ${priority} (standard is 100, smaller runs first)`,
+    limitKey: (key: string): string => `Shares the limits and turns of the key ${key}`,
+    startWithin: (duration: string): string => `Fails without running unless it begins within ${duration}`,
     feedback: (group: string): string => `Sends its result to ${group}`,
     placement: 'Chooses its worker by a placement',
     needs: (amounts: string): string => `Needs ${amounts} on its worker`,

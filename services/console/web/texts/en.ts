@@ -167,6 +167,10 @@ export const en = {
     NODE_BUSY: 'The chosen worker is busy',
     RESOURCES_IN_USE: 'Its resources are in use',
     RESOURCES_CLAIMED: 'Resources are kept for an earlier job',
+    KEY_RUNNING: 'Its key has reached its limit',
+    KEY_RATE: 'Its key has reached its start rate',
+    KEY_TURN: 'Earlier jobs of its key come first',
+    KEY_PAUSED: 'Its key is paused',
     PARTS: 'Waits for its parts',
   },
 
@@ -236,6 +240,9 @@ export const en = {
   cancelHelp: 'What runs is asked to stop. What waits never starts.',
   cancelled: (count: number, ended: number): string =>
     `${counted(count, 'run')} cancelled.${ended === 0 ? '' : ` ${ended} had already ended.`}`,
+  moved: 'The run was moved ahead.',
+  notMoved: 'The run was not moved.',
+  stillWaits: (causes: readonly string[]): string => `It still waits: ${causes.join('. ')}.`,
   runAgain: 'Run again',
   againTitle: (count: number): string => `Run ${counted(count, 'job')} again?`,
   inGroups: (groups: readonly string[]): string =>

@@ -16,6 +16,8 @@ export const zhPolicies = {
     atLeastOnce: '执行节点丢失后会重新运行',
     atMostOnce: '执行节点丢失后不再运行',
     priority: (priority) => `优先级 ${priority}（默认 100，数字小者先运行）`,
+    limitKey: (key) => `与键 ${key} 的其他任务共享限制和轮次`,
+    startWithin: (duration) => `${duration}内未开始则不再运行，记为失败`,
     feedback: (group) => `结果发送给 ${group}`,
     placement: '按放置规则选择执行节点',
     needs: (amounts) => `需要执行节点的资源 ${amounts}`,

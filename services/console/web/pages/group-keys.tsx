@@ -1,0 +1,153 @@
+import type { JSX } from 'preact';
+import { maxCountedKeyRuns } from '../../../../shared/job/limit-fields.js';
+import { formatCount } from '../format.js';
+import { ActionButton, ask } from '../components/dialog.js';
+import { Loaded } from '../components/loaded.js';
+import { Field } from '../components/run-filters.js';
+import { type Column, Table } from '../components/table.js';
+import { addressOf, route, setQuery } from '../state/address.js';
+import { call } from '../state/call.js';
+import { type Key, num, type Queue, type Response } from '../state/calls.js';
+import { useWatch, type Watched } from '../state/live.js';
+import { keyTexts } from '../texts/key-texts.js';
+import { t } from '../texts/texts.js';
+import { askKeyLimits } from './limit-dialogs.js';
+
+const maxShownKeys = 20;
+
+/** The keys of the chosen group. */
+interface ShownKeys {
+  group: string;
+  /** All groups that have keys. */
+  groups: readonly string[];
+  found: Watched<Response<'AdminService/ListKeys'>>;
+}
+
+/** Watches the keys of the group in the URL, else of the first group that has any. Undefined if none has. */
+export function useKeys(queues: readonly Queue[]): ShownKeys | undefined {
+  const { query } = route.value;
+  const groups = queues.flatMap(({ node_group: name = '', has_keys: hasKeys }) => (hasKeys ? [name] : [])).sort();
+  const group = groups.find((name) => name === query.get('keys')) ?? groups[0];
+  const request = group === undefined ? undefined : { node_group: group, limit_key: query.get('key') ?? '' };
+  const found = useWatch('AdminService/ListKeys', request);
+  if (group === undefined) return undefined;
+  // The buttons of a former group's keys would change keys of this one.
+  return { group, groups, found: found.isOld ? { ...found, data: undefined } : found };
+}
+
+/** Number of jobs that the keys of a group hold, as a link to these keys. */
+export function HeldByKeys({ queue }: { queue: Queue }): JSX.Element | null {
+  const held = num(queue.held_by_key);
+  if (held === 0) return null;
+  return (
+    <a
+      href={addressOf('groups', { keys: queue.node_group })}
+      onClick={() => document.querySelector('#keys')?.scrollIntoView()}
+    >
+      {keyTexts().heldByKeys(formatCount(held))}
+    </a>
+  );
+}
+
+function KeyLimits({ limits = {}, own_limits: own = {} }: Key): JSX.Element {
+  const texts = keyTexts();
+  const described = {
+    max_running: limits.max_running && texts.maxRunning(formatCount(num(limits.max_running))),
+    starts_per_second: limits.starts_per_second && texts.rate(String(limits.starts_per_second)),
+    in_order: limits.in_order === undefined ? undefined : limits.in_order ? texts.inOrder : texts.anyOrder,
+  };
+  const parts = Object.entries(described).flatMap(([name, text]) =>
+    typeof text === 'string' ? [name in own ? texts.own(text) : text] : [],
+  );
+  return (
+    <>
+      {limits.paused && <strong class="warn">{texts.paused} </strong>}
+      {parts.join(' · ')}
+    </>
+  );
+}
+
+function KeyButtons({ group, of }: { group: string; of: Key }): JSX.Element {
+  const texts = keyTexts();
+  const [key, wasPaused] = [of.limit_key ?? '', of.limits?.paused === true];
+  const button = wasPaused ? texts.resume : texts.pause;
+  const toggle = (): void =>
+    ask({
+      title: wasPaused ? texts.resumeTitle(key) : texts.pauseTitle(key),
+      body: <p>{wasPaused ? texts.resumeHelp : texts.pauseHelp}</p>,
+      button,
+      run: async () => {
+        await call('AdminService/SetKeyLimits', { node_group: group, limit_key: key, limits: { paused: !wasPaused } });
+        return { text: wasPaused ? texts.isResumed(key) : texts.isPaused(key) };
+      },
+    });
+  const action = { method: 'AdminService/SetKeyLimits', group, class: 'small' } as const;
+  return (
+    <div class="buttons">
+      <ActionButton {...action} onClick={() => askKeyLimits(group, of)}>
+        {t.limits}
+      </ActionButton>
+      <ActionButton {...action} onClick={toggle}>
+        {button}
+      </ActionButton>
+    </div>
+  );
+}
+
+function columnsOf(group: string): Column<Key>[] {
+  const texts = keyTexts();
+  const count = (title: string, field: 'running' | 'ready' | 'held'): Column<Key> => ({
+    name: `number ${field}-jobs`,
+    title,
+    cell: (key) => `${formatCount(num(key[field]))}${num(key[field]) >= maxCountedKeyRuns ? '+' : ''}`,
+  });
+  return [
+    { name: 'task', title: texts.key, cell: (key) => key.limit_key },
+    count(t.states.EXECUTING, 'running'),
+    count(t.states.READY, 'ready'),
+    count(texts.held, 'held'),
+    { name: 'message', title: texts.limits, cell: (key) => <KeyLimits {...key} /> },
+    { name: 'actions', title: '', cell: (key) => <KeyButtons group={group} of={key} /> },
+  ];
+}
+
+/** The keys of one group that hold most jobs, or one key by its name. */
+export function GroupKeys({ group, groups, found }: ShownKeys): JSX.Element {
+  const texts = keyTexts();
+  return (
+    <section id="keys">
+      <h2>{texts.title(group)}</h2>
+      <div class="filters">
+        <form class="fields" onSubmit={(event) => event.preventDefault()}>
+          <label>
+            <span>{t.group}</span>
+            <select value={group} onChange={({ currentTarget }) => setQuery({ keys: currentTarget.value })}>
+              {groups.map((name) => (
+                <option key={name}>{name}</option>
+              ))}
+            </select>
+          </label>
+          <Field name="key" label={texts.exactKey} />
+        </form>
+      </div>
+      <Loaded watched={found}>
+        {({ keys = [], more }) =>
+          keys.length === 0 ? (
+            <p class="hint">{texts.none}</p>
+          ) : (
+            <>
+              <Table
+                label={texts.title(group)}
+                class="group-keys"
+                columns={columnsOf(group)}
+                rows={keys.slice(0, maxShownKeys)}
+                keyOf={({ limit_key: key = '' }) => key}
+              />
+              {(more === true || keys.length > maxShownKeys) && <p class="hint">{texts.more}</p>}
+            </>
+          )
+        }
+      </Loaded>
+    </section>
+  );
+}

@@ -1,0 +1,121 @@
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { requireKeyLimits } from '../../../../shared/job/limit-fields.js';
+import { ask } from '../components/dialog.js';
+import { TextField } from '../components/field.js';
+import { call, CallError } from '../state/call.js';
+import type { Key, Queue } from '../state/calls.js';
+import { keyTexts } from '../texts/key-texts.js';
+import { t } from '../texts/texts.js';
+
+/** The limits of a dialog as typed, by field. */
+type Typed = Record<string, string>;
+
+const textOf = (value: number | string | boolean | undefined): string => (value === undefined ? '' : String(value));
+
+/** Parses a limit. An empty field removes it. */
+function limitOf(typed = ''): number {
+  const text = typed.trim();
+  if (text !== '' && !/^\d+(\.\d+)?$/.test(text))
+    throw new CallError({ code: 'invalid_argument', reason: 'INVALID_ARGUMENT', message: t.noNumber(text) });
+  return text === '' ? -1 : Number(text);
+}
+
+/** Opens the dialog for the limits of a group, with those for each of its keys. */
+export function askGroupLimits({ node_group: name = '', limits = {} }: Queue): void {
+  const labels = { ...t.limitNames, ...keyTexts().limitNames };
+  const names = Object.keys(labels) as (keyof typeof labels)[];
+  const before: Typed = Object.fromEntries(names.map((field) => [field, textOf(limits[field])]));
+  const typed = { ...before };
+  const wasInOrder = limits.key_in_order === true;
+  let inOrder = wasInOrder;
+  ask({
+    title: t.limitsTitle(name),
+    body: (
+      <div class="job-form">
+        <LimitFields labels={labels} typed={typed} hint={t.noLimit} />
+        <label class="check">
+          <input
+            type="checkbox"
+            name="key_in_order"
+            defaultChecked={wasInOrder}
+            onChange={({ currentTarget }) => (inOrder = currentTarget.checked)}
+          />
+          <span>{keyTexts().eachInOrder}</span>
+        </label>
+      </div>
+    ),
+    button: t.save,
+    run: async () => {
+      // Limits for each key are refused while an older tracker is registered, so only changed ones are sent.
+      const sent = names.filter((field) => field in t.limitNames || typed[field] !== before[field]);
+      const change = {
+        ...Object.fromEntries(sent.map((field) => [field, limitOf(typed[field])])),
+        ...(inOrder === wasInOrder ? {} : { key_in_order: inOrder }),
+      };
+      const stored = await call('AdminService/SetGroupLimits', { node_group: name, limits: change });
+      requireKeyLimits(change, (stored.limits ?? {}) as typeof change);
+      return { text: t.saved };
+    },
+  });
+}
+
+/** Opens the dialog for the own limits of a key. */
+export function askKeyLimits(group: string, { limit_key: key = '', own_limits: own = {} }: Key): void {
+  const texts = keyTexts();
+  const labels = { max_running: t.limitNames.max_running, starts_per_second: t.limitNames.starts_per_second };
+  const typed: Typed = { max_running: textOf(own.max_running), starts_per_second: textOf(own.starts_per_second) };
+  let order = textOf(own.in_order);
+  const orders = { '': texts.asEachKey, true: texts.inOrder, false: texts.anyOrder };
+  ask({
+    title: t.limitsTitle(key),
+    body: (
+      <div class="job-form">
+        <LimitFields labels={labels} typed={typed} hint={texts.emptyLimit} />
+        <label>
+          <span>{texts.order}</span>
+          <select name="in_order" onChange={({ currentTarget }) => (order = currentTarget.value)}>
+            {Object.entries(orders).map(([value, text]) => (
+              <option key={value} value={value} selected={value === order}>
+                {text}
+              </option>
+            ))}
+          </select>
+        </label>
+      </div>
+    ),
+    button: t.save,
+    run: async () => {
+      const limits = {
+        ...Object.fromEntries(Object.entries(typed).map(([field, text]) => [field, limitOf(text)])),
+        ...(order === '' ? {} : { in_order: order === 'true' }),
+      };
+      // Only `clear` removes an own order.
+      const clear = order === '' && own.in_order !== undefined;
+      await call('AdminService/SetKeyLimits', { node_group: group, limit_key: key, limits, clear });
+      return { text: t.saved };
+    },
+  });
+}
+
+/** Text fields that write what is typed into `typed`. */
+function LimitFields({ labels, typed, hint }: { labels: Typed; typed: Typed; hint: string }): JSX.Element {
+  const [shown, show] = useState(typed);
+  return (
+    <>
+      {Object.entries(labels).map(([name, label]) => (
+        <TextField
+          key={name}
+          name={name}
+          label={label}
+          value={shown[name] ?? ''}
+          hint={hint}
+          onChange={(value) => {
+            typed[name] = value;
+            show({ ...typed });
+          }}
+        />
+      ))}
+    </>
+  );
+}

@@ -1,0 +1,35 @@
+import type { enKeys } from './en-keys.js';
+
+/** Simplified Chinese texts of limit keys. */
+export const zhKeys = {
+  title: (group) => `${group} 的键`,
+  key: '键',
+  exactKey: '只看此键',
+  held: '受限',
+  heldByKeys: (count) => `${count} 个因键受限`,
+  limits: '限制',
+  none: '目前没有带任务或单独限制的键。',
+  more: '该分组还有更多键，其中有些可能积压更多任务。输入键名即可查看。',
+  paused: '已暂停',
+  maxRunning: (count) => `同时 ${count} 个`,
+  rate: (rate) => `每秒 ${rate} 个`,
+  inOrder: '逐个按序运行',
+  anyOrder: '不限顺序',
+  own: (limit) => `${limit}（单独设置）`,
+  pause: '暂停',
+  pauseTitle: (key) => `暂停 ${key}？`,
+  pauseHelp: '恢复之前，该键不会启动任何任务。运行中的会继续，新任务仍会接收。',
+  isPaused: (key) => `${key} 已暂停。`,
+  resume: '恢复',
+  resumeTitle: (key) => `恢复 ${key}？`,
+  resumeHelp: '该键的任务将在其限制内继续启动。',
+  isResumed: (key) => `${key} 已恢复运行。`,
+  limitNames: {
+    key_max_running: '每个键同时运行的任务数',
+    key_starts_per_second: '每个键每秒启动的任务数',
+  },
+  eachInOrder: '每个键的任务逐个按序运行',
+  order: '顺序',
+  asEachKey: '沿用分组对每个键的设置',
+  emptyLimit: '留空表示沿用分组对每个键的限制',
+} satisfies typeof enKeys;
