@@ -29,6 +29,7 @@ const effective: Partial<Record<MethodName, object>> = {
   'ScheduleService/ForecastSchedules': { time_from: nextFire },
   'AdminService/ListInstances': { with_jobs: true, with_parts: true },
   'AdminService/SetGroupLimits': { limits: { max_running: 1_000 } },
+  'AdminService/SetKeyLimits': { limit_key: 'customer', limits: { max_running: 1_000 } },
   'AdminService/DrainNode': { node_id: `${marker}-node` },
 };
 

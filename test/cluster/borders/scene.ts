@@ -166,6 +166,11 @@ export class Scene {
     for (const task of tasks) runs.push(await this.submit(foreign, task, { type: 'echo', ...yearly, ...data }));
     await this.admin('ScheduleService/SuspendSchedule', { node_group: foreign, task_id: name('suspended') });
     await this.admin('AdminService/SetGroupLimits', { node_group: foreign, limits: { max_running: 50 } });
+    await this.admin('AdminService/SetKeyLimits', {
+      node_group: foreign,
+      limit_key: name('key'),
+      limits: { max_running: 5 },
+    });
     return { tasks: [...tasks, name('failed')], runs };
   }
 
@@ -204,6 +209,7 @@ export class Scene {
       ...(await this.admin('ScheduleService/ListSchedules', { node_group: group, with_jobs: true })),
       results: (await this.admin('AdminService/ListFeedback', { submit_node_group: group })).entries,
       limits: queues.find((queue) => queue.node_group === group)?.limits,
+      keys: (await this.admin('AdminService/ListKeys', { node_group: group })).keys,
       nodes: nodes.flatMap((node) => (node.node_group === group ? [[node.node_id, node.state]] : [])),
     });
     return { [foreign]: await stateOf(foreign), [linked]: await stateOf(linked) };

@@ -2,6 +2,7 @@ import { status } from '@grpc/grpc-js';
 import { newId } from '../../../shared/ids.js';
 import { refused, type RequestCase, type RequestRpc, taken } from './request-case.js';
 import { alertRpcs } from './alert-cases.js';
+import { keyRpcs } from './key-cases.js';
 import { statisticsRpcs } from './statistics-cases.js';
 
 /** Node id of a worker that is connected during the tests. */
@@ -13,6 +14,8 @@ export const yearly = { task_id: 'yearly', node_group: 'hostile', cron_expressio
 const job = { task_id: 'valid', node_group: 'hostile' };
 const yearlyName = { task_id: 'yearly', node_group: 'hostile' };
 const unknownId = newId();
+/** A run that waits, in a group whose runs no other case cancels. */
+const hurried = { instance_id: newId(), node_group: 'hurried' };
 const future = 'ffffffff-ffff-7000-8000-000000000000';
 /** The end of the year 9999. */
 const lastTime = 253_402_300_799_999;
@@ -67,6 +70,8 @@ const jobCases: RequestCase[] = [
     { retry_policy: { law: 'RETRY_LAW_LIST', delays: Array.from({ length: 101 }, () => 1) } },
     /retry_policy\.delays/,
   ),
+  badJob('a limit_key of 129 characters', { limit_key: 'k'.repeat(129) }, /limit_key is/),
+  badJob('a start_within of more than a year', { start_within: 367 * 86_400_000 }, /start_within is/),
   badJob('an execution_timeout of more than a year', { execution_timeout: 367 * 86_400_000 }, /execution_timeout is/),
   badJob('max_lost 0', { max_lost: 0 }, /max_lost is 0/),
   badJob('feedback for nobody', { need_feedback: true }, /submit_node_group/),
@@ -312,6 +317,16 @@ export const requestRpcs: Record<string, RequestRpc> = {
       }),
     ],
   },
+  'JobService/RunNow': {
+    type: 'RunNowRequest',
+    valid: () => hurried,
+    needs: { ...hurried, task_id: 'waits' },
+    cases: [
+      refused('nothing', {}, /node_group is ""/),
+      refused('an instance_id that is none', { instance_id: 'x', node_group: 'hostile' }, /instance_id is "x"/),
+      missing('an unknown instance', { instance_id: unknownId, node_group: 'hostile' }),
+    ],
+  },
   'ScheduleService/GetSchedule': {
     type: 'GetScheduleRequest',
     valid: () => yearlyName,
@@ -471,6 +486,7 @@ export const requestRpcs: Record<string, RequestRpc> = {
   },
   ...statisticsRpcs,
   ...alertRpcs,
+  ...keyRpcs,
   'AdminService/GetInstance': {
     type: 'GetInstanceRequest',
     valid: target,
@@ -561,6 +577,11 @@ export const requestRpcs: Record<string, RequestRpc> = {
         'a rate that is no number',
         { node_group: 'limited', limits: { starts_per_second: Number.NaN } },
         /limits\.starts_per_second is NaN/,
+      ),
+      refused(
+        'a key_max_running of 0',
+        { node_group: 'limited', limits: { key_max_running: 0 } },
+        /limits\.key_max_running is 0/,
       ),
       taken('all at their ends', {
         node_group: 'limited',
