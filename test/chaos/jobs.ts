@@ -1,4 +1,5 @@
 import type { NewJob } from '../../services/job-client/index.js';
+import { keyedGroupsOf, limitedKeys, orderedKey } from './keys.js';
 import type { Random } from './random.js';
 
 /** A job of the load, and when it is cancelled. */
@@ -6,6 +7,11 @@ export interface PlannedJob {
   job: Pick<NewJob, 'node_group' | 'type'> & Partial<NewJob>;
   /** Time from the ack to the cancel. */
   cancelAfterMs?: number;
+}
+
+interface Kind {
+  weight: number;
+  job: PlannedJob;
 }
 
 /**
@@ -17,7 +23,7 @@ export function nextJob(random: Random, groups: readonly string[], trueNow: numb
   const need_feedback = random.next() < 0.8;
   const base = { node_group, need_feedback };
   const slow = { ...base, type: 'slow', payload: `${random.whole(50, 1_000)}` };
-  const kinds: { weight: number; job: PlannedJob }[] = [
+  const kinds: Kind[] = [
     { weight: 64, job: { job: { ...base, type: 'quick' } } },
     { weight: 8, job: { job: slow } },
     {
@@ -58,5 +64,20 @@ export function nextJob(random: Random, groups: readonly string[], trueNow: numb
       },
     },
   ];
-  return random.weighted(kinds).job;
+  return random.weighted([...kinds, ...keyedKinds(random, groups, need_feedback)]).job;
+}
+
+/** Jobs with keys. They go to few groups, so that they meet their limits. */
+function keyedKinds(random: Random, groups: readonly string[], need_feedback: boolean): Kind[] {
+  const base = { node_group: random.pick(keyedGroupsOf(groups)), need_feedback };
+  const slow = { ...base, type: 'slow', payload: `${random.whole(300, 900)}` };
+  const retried = { ...base, type: 'fail', payload: '1', max_retry_times: 1, retry_policy: { delay: 500 } };
+  return [
+    { limit_key: random.pick(limitedKeys), weight: 4 },
+    { limit_key: orderedKey, weight: 1 },
+  ].flatMap(({ limit_key, weight }) => [
+    { weight: 0.7 * weight, job: { job: { ...slow, limit_key } } },
+    { weight: 0.2 * weight, job: { job: { ...retried, limit_key } } },
+    { weight: 0.1 * weight, job: { job: { ...slow, limit_key }, cancelAfterMs: random.whole(0, 1_000) } },
+  ]);
 }

@@ -10,6 +10,7 @@ import { eventually } from '../kit/eventually.js';
 import { CommitOrder } from './commit-order.js';
 import { FaultRunner } from './fault-runner.js';
 import { hostMs } from './host-clock.js';
+import { checkKeys } from './keys.js';
 import { planFaults } from './plan.js';
 import { recordResent } from './record-resent.js';
 import { makeReport, type Report } from './report.js';
@@ -100,18 +101,21 @@ export class ChaosRun {
     await systemClock.sleep(sessionMs + graceMs);
     for (const client of this.#topology.clients) client.signal('SIGUSR2');
     await this.#settle();
+    const keyViolations = await this.#checkKeys();
     this.#usage.conclude(this.#topology.history);
     await this.#commits?.read();
     this.#commits?.conclude(this.#topology.history);
     recordResent(join(this.#options.folder, 'logs'), this.#topology.history);
     this.#over = true;
+    const { violations, history } = await this.#check();
     return makeReport({
       options: this.#options,
       faults: this.#faults.happened,
       died: this.#died,
       notes: this.#topology.notes,
       peakMb: this.#usage.peakMb,
-      ...(await this.#check()),
+      violations: [...violations, ...keyViolations],
+      history,
     });
   }
 
@@ -180,6 +184,14 @@ export class ChaosRun {
       [...zookeepers.values()].map(({ connect }) => connect).join(','),
       this.#topology.trackers.filter((tracker) => tracker.alive).length,
     );
+  }
+
+  async #checkKeys(): Promise<string[]> {
+    const [admin] = await this.#owners();
+    if (admin === undefined) throw new Error('no tracker owns a partition');
+    const { violations, summary } = await checkKeys(admin, this.#topology.groups);
+    this.#options.say(summary);
+    return violations;
   }
 
   /** Trackers that own partitions. Only these answer. */

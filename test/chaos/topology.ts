@@ -7,6 +7,7 @@ import { SmallDisk } from '../kit/small-disk.js';
 import { ZooKeeperServer } from '../kit/zookeeper.js';
 import { clocksCanBeSet } from '../kit/wall-clock.js';
 import { wallOffsetMs } from './host-clock.js';
+import { limitKeys } from './keys.js';
 import { Link } from './link.js';
 import type { Targets } from './plan.js';
 import { Program } from './program.js';
@@ -134,6 +135,7 @@ export class Topology {
     const trackers: string[] = [];
     for (const name of trackerNames) trackers.push(await this.#tracker(name));
     await Promise.all(this.trackers.map((tracker) => tracker.start()));
+    await limitKeys(trackers, groups);
     await this.#workersAndClients(trackers);
   }
 

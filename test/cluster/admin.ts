@@ -4,6 +4,7 @@ import { contract } from '../../shared/grpc/contract.js';
 import type { Attempt__Output } from '../../shared/grpc/generated/lts/v1/Attempt.js';
 import type { GetClusterResponse__Output } from '../../shared/grpc/generated/lts/v1/GetClusterResponse.js';
 import type { Instance__Output } from '../../shared/grpc/generated/lts/v1/Instance.js';
+import type { ListInstancesRequest } from '../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
 import type { ListInstancesResponse__Output } from '../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
 import type { Node__Output } from '../../shared/grpc/generated/lts/v1/Node.js';
 import type { OwedFeedback__Output } from '../../shared/grpc/generated/lts/v1/OwedFeedback.js';
@@ -46,12 +47,12 @@ export class Admin {
     return instance;
   }
 
-  /** All instances, newest first. */
-  async instances(): Promise<Instance__Output[]> {
+  /** All instances that match, newest first. */
+  async instances(filter: ListInstancesRequest = {}): Promise<Instance__Output[]> {
     const all: Instance__Output[] = [];
     let token = '';
     do {
-      const request = { page_size: 1_000, page_token: token };
+      const request = { ...filter, page_size: 1_000, page_token: token };
       const page = await ask<ListInstancesResponse__Output>(
         (done) => this.#client.listInstances(request, this.#soon(), done),
         'ListInstances',
