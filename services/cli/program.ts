@@ -117,6 +117,7 @@ function addOptions(
     const option = new Option(flags, `${setting.description}${hasDefault ? ` (default ${setting.default})` : ''}`);
     if (setting.isList) option.argParser<string[]>((value, before) => [...(before ?? []), value]);
     subcommand.addOption(option);
+    if (setting.isNegatable) subcommand.option(setting.flag.replace('--', '--no-'), `Turns ${setting.flag} off.`);
   }
 }
 

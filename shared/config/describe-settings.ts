@@ -14,6 +14,7 @@ export interface SettingDescription {
   required: boolean;
   description: string;
   isSwitch: boolean;
+  isNegatable: boolean;
   isList: boolean;
 }
 
@@ -37,6 +38,7 @@ export function describeSettings(settings: AnySettings): SettingDescription[] {
     required: field.required ?? false,
     description: field.description,
     isSwitch: field.schema.isSwitch ?? false,
+    isNegatable: field.schema.isNegatable ?? false,
     isList: field.schema.isList ?? false,
   }));
 }

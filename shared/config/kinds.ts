@@ -16,6 +16,8 @@ export interface SettingKind<T> {
   secret?: boolean;
   /** Whether the flag takes no value. */
   isSwitch?: boolean;
+  /** Whether the switch has a second flag for false, which begins with --no-. */
+  isNegatable?: boolean;
   /** Finds the first invalid entry of a list, with the expected form. */
   firstInvalidEntry?(raw: unknown): { entry: unknown; form: string } | undefined;
   /** Whether the flag may be given several times. */
@@ -132,6 +134,11 @@ export function bool(): SettingKind<boolean> {
   const read = (value: string): boolean | undefined =>
     value === 'true' || value === '1' ? true : value === 'false' || value === '0' ? false : undefined;
   return { ...fromText('true|false', 'true or false', read, String), isSwitch: true };
+}
+
+/** A switch for a stored value: --x sets it, --no-x resets it, and without either it stays. */
+export function negatable(): SettingKind<boolean> {
+  return { ...bool(), isNegatable: true };
 }
 
 /** A whole number. */

@@ -82,9 +82,11 @@ describe.each(storesFor('sqlite'))('keys on %s', (store) => {
     await limits.setKey({ ...name, limit_key: '007', max_running: 5, in_order: false });
     const file = join(suite.folder, 'limits.yaml');
     writeFileSync(file, await suite.lts('export', '--group', 'files'));
-    await limits.setGroup({ ...name, key_starts_per_second: null, key_in_order: false, key_max_running: 1 });
+    await limits.setGroup({ ...name, key_starts_per_second: null, key_max_running: 1 });
+    expect(await suite.lts('queue', 'limit', 'files', '--no-key-in-order')).not.toContain('order');
     await suite.lts('key', 'limit', 'files', '007', '--clear', '--starts-per-second', '3');
     await limits.setKey({ ...name, limit_key: 'extra', max_running: 1, paused: true });
+    expect(await suite.lts('key', 'limit', 'files', 'extra', '--no-in-order')).toContain('not in order');
     await suite.lts('apply', file);
     expect(await suite.lts('queue', 'list', '--group', 'files')).toMatch(/ 0 +starts\/s per key 0.5, keys in order$/m);
     expect(await own()).toEqual([

@@ -29,7 +29,8 @@ function settingRow(setting: SettingDescription): string[] {
   const limit = limitOf(setting);
   const meaning = limit === '' ? setting.description : setting.description.replace(/\.(?= |$)/, ` (${limit}).`);
   const standard = setting.required ? 'required' : (setting.default ?? '') === '' ? '' : `\`${setting.default}\``;
-  return [`\`${setting.flag}${setting.isSwitch ? '' : ` <${setting.word}>`}\``, standard, meaning];
+  const negation = setting.isNegatable ? `, \`${setting.flag.replace('--', '--no-')}\`` : '';
+  return [`\`${setting.flag}${setting.isSwitch ? '' : ` <${setting.word}>`}\`${negation}`, standard, meaning];
 }
 
 function settingsTable(settings: AnySettings): string {

@@ -1,4 +1,4 @@
-import { bool, decimal, int, orNone, text } from '../../../../shared/config/kinds.js';
+import { bool, decimal, int, negatable, orNone, text } from '../../../../shared/config/kinds.js';
 import { maxGroupRate, maxKeyRate, maxRunningLimit, minRate } from '../../../../shared/job/limit-fields.js';
 import { group } from '../../options/common-options.js';
 
@@ -25,13 +25,13 @@ export const queueLimitOptions = {
     schema: keyRate,
     description: 'Maximum number of attempts that start per second for each key.',
   },
-  keyInOrder: { schema: bool(), description: 'Runs the jobs of each key one after the other.' },
+  keyInOrder: { schema: negatable(), description: 'Runs the jobs of each key one after the other.' },
 } as const;
 
 export const keyLimitOptions = {
   maxRunning: { schema: keyRunning, description: 'Maximum number of attempts at the same time.' },
   startsPerSecond: { schema: keyRate, description: 'Maximum number of attempts that start per second.' },
-  inOrder: { schema: bool(), description: 'Runs the jobs one after the other.' },
+  inOrder: { schema: negatable(), description: 'Runs the jobs one after the other.' },
   clear: { schema: bool(), default: false, description: 'Removes all own limits first. A pause stays.' },
 } as const;
 
