@@ -153,6 +153,31 @@ it('fails a run that has not begun within its time, but not the retry of one tha
   expect([rows[0]?.message, begun?.attempts]).toEqual([`not started: its start_within ended at ${deadline}`, 2]);
 });
 
+it.each([
+  ['DISCARD_LATER', 'without a worker', { paused: true }],
+  ['DISCARD_LATER', 'in its key', { paused: false }],
+  ['SERIAL', 'without a worker', { paused: true }],
+] as const)('does not discard a time by %s for runs that became too late %s', async (strategy, _where, { paused }) => {
+  const cluster = await start({ isPaused: paused });
+  const pauseKey = (isPaused: boolean): Promise<unknown> =>
+    cluster.answer(cluster.ownerOf(0).parts.limits.setKey(group, 'a', { isPaused }));
+  await pauseKey(!paused);
+  const times = { repeat_interval: minute, repeat_count: -1, start_within: 30_000 };
+  await cluster.submit({
+    ...times,
+    task_id: 'sync',
+    limit_key: 'a',
+    blocking_policy: { strategy: `BLOCKING_STRATEGY_${strategy}` },
+  });
+  await cluster.pass(2 * minute + 10_000);
+  await pauseKey(false);
+  await limit(cluster, { isPaused: false });
+  await cluster.pass(5_000);
+  const runs = [...cluster.world.db.tables.rows.values()];
+  expect(statesOf(runs)).toEqual(['FAILED', 'FAILED', 'SUCCEEDED']);
+  expect(runs[0]?.message).toMatch(/^not started: its start_within ended/);
+});
+
 it('counts the time in a FailStore, and since a trigger time in the past', async () => {
   const cluster = await start({});
   const hourAgo = Math.floor(cluster.world.storeWall.now()) - 60 * minute;

@@ -35,6 +35,7 @@ const minRateWaitMs = 10;
  * reserved before that, so a worker never gets more tasks than it has slots.
  */
 export class Dispatcher {
+  readonly lateRuns: LateRuns;
   readonly #groups: OwnedGroups;
   readonly #workers: WorkerDirectory;
   readonly #pipeline: CommitPipeline;
@@ -42,7 +43,6 @@ export class Dispatcher {
   readonly #store: Pick<QueueStore, 'readReady' | 'seekReady' | 'readDemands'>;
   readonly #clock: Clock;
   readonly #runParts: PartChecks;
-  readonly #lateRuns: LateRuns;
   readonly #resting = new Set<string>();
   /** Large groups whose slots have changed in this turn of the event loop. */
   readonly #changed = new Set<GroupQueue>();
@@ -65,7 +65,7 @@ export class Dispatcher {
     this.#store = store;
     this.#clock = clock;
     this.#runParts = runParts;
-    this.#lateRuns = new LateRuns({ pipeline, follow, store, clock });
+    this.lateRuns = new LateRuns({ pipeline, follow, store, clock });
   }
 
   /** Sets the listener that gets the slots which the ready rows of a group with held admits have left. */
@@ -127,7 +127,7 @@ export class Dispatcher {
 
   /** Whether the row may have passed its `start_within`. It comes back if it has not. */
   #endIfLate(group: GroupQueue, row: ReadyRow): boolean {
-    const ending = this.#lateRuns.take(group, row);
+    const ending = this.lateRuns.take(group, row);
     ending?.then(
       (inTime) => inTime && this.#rest(group, inTime, (wake) => wake()),
       () => this.#rest(group, row, (wake) => this.#clock.after(restMs, wake, { unref: true })),

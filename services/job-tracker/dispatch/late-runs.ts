@@ -1,3 +1,4 @@
+import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import { timeOfId } from '../../../shared/ids.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
@@ -7,7 +8,11 @@ import type { ReadyRow, RunPolicy } from '../store/queue-rows.js';
 import type { WithStatus } from '../store/status-store.js';
 
 /** The members of a run that decide whether it is too late to begin. A new run has neither retries nor losses. */
-type TimedRun = Pick<ReadyRow, 'policy' | 'scheduledAt'> & Partial<Pick<ReadyRow, 'retryTimes' | 'lostTimes'>>;
+interface TimedRun extends Pick<ReadyRow, 'scheduledAt'>, Partial<Pick<ReadyRow, 'retryTimes' | 'lostTimes'>> {
+  policy: Pick<RunPolicy, 'startWithinMs'>;
+}
+
+type GroupName = Pick<GroupQueue, 'name' | 'partition'>;
 
 /** Whether a run has passed its `start_within`, and may not have begun. */
 export function isTooLate(run: TimedRun, clock: Pick<Clock, 'now'>): boolean {
@@ -25,7 +30,7 @@ export interface LateRunDeps {
   clock: Pick<Clock, 'now'>;
 }
 
-/** Ends ready runs that have not begun within their `start_within`. */
+/** Ends runs that have not begun within their `start_within`. */
 export class LateRuns {
   readonly #deps: LateRunDeps;
   /** Policies that have the limit which really applies. */
@@ -43,25 +48,42 @@ export class LateRuns {
     return isTooLate(row, this.#deps.clock) ? this.#end(group, row) : undefined;
   }
 
-  async #end({ name: nodeGroup, partition }: GroupQueue, row: ReadyRow): Promise<ReadyRow | undefined> {
-    const { pipeline, follow, clock } = this.#deps;
-    const startWithinMs = this.#corrected.has(row.policy) ? row.policy.startWithinMs : await this.#limitOf(row);
+  /** Ends a stored run of a schedule if it is too late, although its turn has not come. Rejects if the store fails. */
+  async endIfLate(group: GroupName, id: string): Promise<void> {
+    const { store, clock } = this.#deps;
+    const stored = await store.status.findInstance({ id });
+    const startWithinMs = stored?.job && readGivenFields(stored.job).start_within;
+    if (stored === undefined || !startWithinMs) return;
+    const run = { ...stored, policy: { startWithinMs: await this.#limitOf(stored, startWithinMs) } };
+    if (isTooLate(run, clock)) await this.#fail(group, run);
+  }
+
+  async #end(group: GroupName, row: ReadyRow): Promise<ReadyRow | undefined> {
+    const { startWithinMs: given = 0 } = row.policy;
+    const startWithinMs = this.#corrected.has(row.policy) ? given : await this.#limitOf(row, given);
     const corrected = { ...row, policy: { ...row.policy, startWithinMs } };
     this.#corrected.add(corrected.policy);
-    if (!isTooLate(corrected, clock)) return corrected;
-    const message = `not started: its start_within ended at ${new Date(deadlineOf(corrected)).toISOString()}`;
+    return isTooLate(corrected, this.#deps.clock) ? this.#fail(group, corrected) : corrected;
+  }
+
+  #fail({ name: nodeGroup, partition }: GroupName, run: TimedRun & Pick<ReadyRow, 'id' | 'type'>): Promise<undefined> {
+    const { pipeline, follow, clock } = this.#deps;
+    const message = `not started: its start_within ended at ${new Date(deadlineOf(run)).toISOString()}`;
     const as = { state: 'FAILED', message } as const;
     return new Promise((resolve, reject) => {
-      pipeline.add({ kind: 'cancel', partition, nodeGroup, id: row.id, at: clock.now(), as }, (outcome, error) => {
+      pipeline.add({ kind: 'cancel', partition, nodeGroup, id: run.id, at: clock.now(), as }, (outcome, error) => {
         if (error !== undefined) return reject(error);
-        follow.cancelled(nodeGroup, outcome, '', row.type);
+        follow.cancelled(nodeGroup, outcome, '', run.type);
         resolve(undefined);
       });
     });
   }
 
   /** Returns the limit that really applies: none after an attempt that began, and for a manual run one from its creation. */
-  async #limitOf({ id, attempts, scheduledAt, policy: { startWithinMs = 0 } }: ReadyRow): Promise<number | undefined> {
+  async #limitOf(
+    { id, attempts, scheduledAt }: Pick<ReadyRow, 'id' | 'attempts' | 'scheduledAt'>,
+    startWithinMs: number,
+  ): Promise<number | undefined> {
     const { status } = this.#deps.store;
     if (attempts > 0 && (await status.listAttempts(id)).some(({ startedAt }) => startedAt > 0)) return undefined;
     const createdAfterMs = timeOfId(id) - scheduledAt;

@@ -1,4 +1,5 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
+import { timeOfId } from '../../../shared/ids.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { Histogram } from '../../../shared/metrics/histogram.js';
@@ -10,13 +11,14 @@ import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { GroupQueue, OwnedGroups, OwnedPartition } from '../queue/owned-groups.js';
 import type { Fire, FireOutcome, FireRun, ScheduleRow } from '../store/schedule-store.js';
+import { isManual, timeOf } from '../store/task-key.js';
 import type { Cancel } from '../store/transitions.js';
 import type { GivesWay } from './blocking.js';
 import type { Calendars } from './calendars.js';
 import { decideFire, type DueSchedule, type FireDecision, isGuardedPlan } from './decide-fire.js';
 import type { FiringRow } from './fire-window.js';
 import type { UnguardedRuns } from './unguarded-runs.js';
-import type { GuardedRuns } from './guarded-runs.js';
+import type { GuardedRuns, OwnedRun } from './guarded-runs.js';
 import type { PlanCache } from './plan-cache.js';
 
 /** Called once, with the outcome or the error. */
@@ -85,12 +87,12 @@ export class Firing {
    * for uncommitted runs of the task, manually or of a replaced schedule, so that no time is discarded for a run that
    * may never live. Returns the number of runs and passed times that are being committed, or 0 if it is not known yet.
    */
-  fire(owned: OwnedPartition, row: FiringRow, fired: Advanced, counted = false): number {
+  fire(owned: OwnedPartition, row: FiringRow, fired: Advanced, counted = false, isSwept = false): number {
     const now = this.#clock.now();
     const { plan, timetable: candidates } = this.#plans.of(row);
-    const again = (): unknown =>
+    const again = (swept = isSwept): unknown =>
       this.#groups.partitions.get(owned.partition) === owned
-        ? this.fire(owned, row, fired)
+        ? this.fire(owned, row, fired, false, swept)
         : fired(undefined, undefined, undefined);
     const reading = plan.calendar && this.#calendars.pendingRead();
     if (reading !== undefined) {
@@ -99,13 +101,18 @@ export class Firing {
     }
     if (!counted && isGuardedPlan(plan) && this.#unguarded.mayExist(row)) {
       this.#unguarded.count(owned, row, (isOwned) =>
-        isOwned ? this.fire(owned, row, fired, true) : fired(undefined, undefined, undefined),
+        isOwned ? this.fire(owned, row, fired, true, isSwept) : fired(undefined, undefined, undefined),
       );
       return 0;
     }
     const live = this.#guarded.find(row.nodeGroup, row.taskId)?.runs ?? [];
     if (live.some(({ seq }) => seq === undefined)) {
       this.#waiting.push(again);
+      return 0;
+    }
+    const sweep = isSwept ? undefined : this.#endLateRuns(owned, row, live);
+    if (sweep !== undefined) {
+      void sweep.then(() => again(true)).catch((error: unknown) => fired(undefined, undefined, toLtsError(error)));
       return 0;
     }
     const timetable = plan.calendar ? this.#calendars.firingTimetable(row, plan, candidates, now) : candidates;
@@ -127,6 +134,23 @@ export class Firing {
       decideFire(due, now, () => this.#newId(now)),
       now,
       fired,
+    );
+  }
+
+  /** Ends the runs that have passed their `start_within`, so that no time is discarded for a run that will never start. */
+  #endLateRuns(
+    { partition }: OwnedPartition,
+    { nodeGroup, policy }: FiringRow,
+    live: readonly OwnedRun[],
+  ): Promise<unknown> | undefined {
+    if (policy.startWithinMs === undefined) return undefined;
+    const suspects = live.filter(({ id, taskKey, phase }) => {
+      const scheduledAt = isManual(taskKey) ? timeOfId(id) : timeOf(taskKey);
+      return phase !== 'waiting' && !this.#groups.executions.has(id) && isTooLate({ policy, scheduledAt }, this.#clock);
+    });
+    if (suspects.length === 0) return undefined;
+    return Promise.all(
+      suspects.map(({ id }) => this.#dispatcher.lateRuns.endIfLate({ name: nodeGroup, partition }, id)),
     );
   }
 
