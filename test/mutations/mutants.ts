@@ -253,7 +253,7 @@ export const mutants: readonly Mutant[] = [
     file: `dist/${tracker}/store/common/key-turn.js`,
     from,
     to,
-    proof: simulated('seeds-', 'keeps every promise'),
+    proof: simulated('seeds-1', 'keeps every promise'),
   })),
   {
     guard: 'keys: a commit of a group with keys ends with their turns',

@@ -29,9 +29,7 @@ export class KeyChecks {
   /** Runs that are ready under earlier limits. A change of one key takes them back within its commit. */
   readonly #released = new Map<number, 'forAll' | 'forKey'>();
   /** Runs that were hurried. */
-  readonly hurried = new Set<string>();
-  /** Number of starts that each rule has checked. */
-  readonly checked = { limit: 0, order: 0, rate: 0 };
+  readonly #hurried = new Set<string>();
 
   constructor(violate: (message: string) => void) {
     this.#violate = violate;
@@ -40,7 +38,7 @@ export class KeyChecks {
   applied(t: Transition, outcome: Outcome, tables: Tables): void {
     if (outcome.kind === 'admit' && 'placement' in outcome && outcome.placement === 'heldByKey')
       this.#dueAtOnce.add(outcome.seq);
-    if (t.kind === 'hurry' && outcome.kind === 'hurry' && outcome.left !== undefined) this.hurried.add(t.id);
+    if (t.kind === 'hurry' && outcome.kind === 'hurry' && outcome.left !== undefined) this.#hurried.add(t.id);
     if (t.kind === 'start' && outcome.kind === 'start' && outcome.started)
       this.#started(tables.rows.get(t.seq) as Row, t.at, tables);
     if (t.kind !== 'limitKey') return;
@@ -70,11 +68,10 @@ export class KeyChecks {
       (other) => other !== row && other.nodeGroup === nodeGroup && other.policy.limitKey === policy.limitKey,
     );
     if (limits.isPaused) this.#violate(`${id} started while key ${name} is paused`);
-    if (this.hurried.has(id)) return;
+    if (this.#hurried.has(id)) return;
     const max = limits.inOrder ? 1 : limits.maxRunning;
     // A hurried run counts only from the next turn of its key.
-    const running = others.filter((other) => runs(other) && !this.hurried.has(other.id)).length + 1;
-    if (max !== undefined) this.checked.limit++;
+    const running = others.filter((other) => runs(other) && !this.#hurried.has(other.id)).length + 1;
     if (running > (max ?? Infinity))
       this.#violate(`${running} runs of key ${name} run with ${id}, its limit is ${max}`);
     if (limits.inOrder) this.#checkOrder(row, others);
@@ -82,7 +79,6 @@ export class KeyChecks {
   }
 
   #checkOrder({ id, seq, priority }: Row, others: readonly Row[]): void {
-    this.checked.order++;
     const earlier = others.find(
       (other) => other.seq < seq && other.priority === priority && this.#dueAtOnce.has(other.seq),
     );
@@ -90,7 +86,6 @@ export class KeyChecks {
   }
 
   #checkRate(name: string, at: number, perSecond: number): void {
-    this.checked.rate++;
     const before = this.#starts.get(name) ?? [];
     // A clock was set back.
     const starts = at < (before.at(-1) ?? 0) ? [at] : [...before.slice(-50), at];

@@ -61,6 +61,7 @@ function applyAlone(w: WriterState, t: Transition): Outcome {
     Object.assign(w, { lastSeq, lastOwed });
     w.names.clear();
     w.facts.clear();
+    w.limitsOfAllKeys.clear();
     return refused(t, error);
   }
 }
@@ -71,6 +72,7 @@ function prepare(w: WriterState, batch: CommitBatch): void {
   if (counters === undefined) throw new Error('the store has no counters');
   Object.assign(w, counters);
   w.notedKeys.clear();
+  w.limitsOfAllKeys.clear();
 }
 
 function conclude(w: WriterState): void {

@@ -7,7 +7,7 @@ import type { Facts } from './facts-cache.js';
 import { startInKey } from './key-turns.js';
 import { scheduleOf } from './live-schedules.js';
 import { oweResult } from './run-transitions.js';
-import { factsOf, noteKey, type WriterState } from './writer-state.js';
+import { dueIn, factsOf, indexInKey, noteKey, queueOf, type WriterState } from './writer-state.js';
 
 /*
  * Applies admits, starts or ends that follow each other with one statement per table, because a call into SQLite costs
@@ -31,7 +31,7 @@ export function bulkLength(transitions: readonly Transition[], from: number): nu
 
 function isUsual(t: Transition): boolean {
   if (t.kind === 'finish') return 'state' in t.next && t.end.outcome !== 'LOST' && !t.end.truncated;
-  return t.kind === 'admit' ? t.policy.limitKey === undefined : t.kind === 'start';
+  return t.kind === 'admit' || t.kind === 'start';
 }
 
 /** Applies transitions that `bulkLength` has counted. Returns undefined if none of them was applied. */
@@ -64,8 +64,9 @@ function admitAll(w: WriterState, admits: readonly Admit[]): Outcome[] | undefin
     const seq = w.lastSeq + known.push(facts);
     const policy = policyText(t.policy) || null;
     instances.push(seq, t.id, groupId, taskId, t.type, priority, dueAt, t.createdAt, clientId || null, policy, t.job);
-    const placement: Placement = dueAt > t.createdAt ? 'waiting' : t.start === undefined ? 'ready' : 'started';
-    if (placement === 'waiting') waiting.push(t.partition, dueAt, seq, groupId);
+    const queue = queueOf(facts, t.createdAt);
+    const placement: Placement = queue === 'ready' && t.start !== undefined ? 'started' : queue;
+    if (queue !== 'ready') waiting.push(t.partition, dueIn(queue, facts), seq, groupId);
     else if (t.start === undefined) ready.push(groupId, priority, dueAt, seq, t.type);
     else executing.push(seq, t.start.fence, w.names.worker(t.start.worker, t.createdAt), t.createdAt);
     outcomes.push({ kind: 'admit', result: 'accepted', seq, placement });
@@ -77,7 +78,10 @@ function admitAll(w: WriterState, admits: readonly Admit[]): Outcome[] | undefin
     w.bulk.addReady.changesAll(ready) &&
     w.bulk.addWaiting.changesAll(waiting);
   if (!isStored) return undefined;
-  for (const facts of known) w.facts.set(++w.lastSeq, facts);
+  known.forEach((facts, index) => {
+    w.facts.set(++w.lastSeq, facts);
+    indexInKey(w, w.lastSeq, facts, queueOf(facts, (admits[index] as Admit).createdAt), 0);
+  });
   return outcomes;
 }
 

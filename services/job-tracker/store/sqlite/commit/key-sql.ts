@@ -21,18 +21,29 @@ export interface KeyedRun {
   seq: number;
 }
 
+/** The facts of a key for its turn. Flags are 0 or 1, and the last two are the maxima of its ready runs. */
+export type KeyFactsRow = [
+  isStored: number,
+  running: number,
+  isRetrying: number,
+  ready: number,
+  maxPriority: number,
+  maxSeq: number,
+];
+
 /** The statements of keys, prepared once per connection. Values are positional, in the order of the text. */
 export interface KeySql extends Record<RunName, Statement<unknown[]>> {
   stored: Statement<[number, string], StoredKey>;
   due: Statement<[number, number], NotedKey>;
   /** The first runs of a key in a phase. */
-  runs: Statement<[number, string, number, number], KeyedRun>;
-  count: Statement<[number, string, number], number>;
+  runs: Statement<[number, string, number, number], [priority: number, seq: number]>;
+  facts: Statement<[NotedKey], KeyFactsRow>;
 }
 
 type RunName = 'place' | 'setRunning' | 'setTimes' | 'setLimits' | 'wake' | 'forget' | 'wakeWaiting' | 'wakeActive';
 
-const inPhase = 'FROM task INDEXED BY task_key WHERE group_id = ? AND limit_key = ? AND key_phase = ?';
+const inPhase = (phase: keyof typeof keyPhases): string =>
+  `FROM task INDEXED BY task_key WHERE group_id = @groupId AND limit_key = @key AND key_phase = ${keyPhases[phase]}`;
 const wakeOnConflict = 'ON CONFLICT DO UPDATE SET wake_at = 0';
 
 export function prepareKeySql(db: Database): KeySql {
@@ -45,8 +56,18 @@ export function prepareKeySql(db: Database): KeySql {
       `SELECT part AS partition, group_id AS groupId, name AS key FROM limit_key
        WHERE part = ? AND wake_at <= ? ORDER BY wake_at, group_id, name LIMIT ${maxWokenKeys}`,
     ),
-    runs: db.prepare(`SELECT key_priority AS priority, seq ${inPhase} ORDER BY key_priority, seq LIMIT ? + 0`),
-    count: db.prepare<[number, string, number], number>(`SELECT count(*) ${inPhase}`).pluck(),
+    runs: db
+      .prepare<[number, string, number, number], [number, number]>(
+        `SELECT key_priority, seq FROM task INDEXED BY task_key WHERE group_id = ? AND limit_key = ? AND key_phase = ?
+         ORDER BY key_priority, seq LIMIT ? + 0`,
+      )
+      .raw(),
+    facts: db
+      .prepare<[NotedKey], KeyFactsRow>(
+        `SELECT EXISTS (SELECT 1 FROM limit_key WHERE group_id = @groupId AND name = @key), (SELECT count(*) ${inPhase('running')}),
+           EXISTS (SELECT 1 ${inPhase('retrying')}), count(*), max(key_priority), max(seq) ${inPhase('ready')}`,
+      )
+      .raw(),
 
     place: run(
       'UPDATE task SET limit_key = ?, key_phase = ?, key_priority = ?, due_at = ? WHERE group_id = ? AND task_id = ?',

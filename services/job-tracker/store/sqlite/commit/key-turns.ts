@@ -8,17 +8,19 @@ import {
   limitsInForce,
   type HeldRun,
 } from '../../key-store.js';
+import type { NewlyReady } from '../../queue-rows.js';
 import type { Promote, PromoteOutcome } from '../../transitions.js';
 import type { Facts } from './facts-cache.js';
-import type { NotedKey, StoredKey } from './key-sql.js';
+import type { KeyedRun, KeyFactsRow, NotedKey, StoredKey } from './key-sql.js';
 import { storedId } from './known-ids.js';
 import { countsOf, leaveQueue } from './queued.js';
-import type { Counts } from './writer-sql.js';
-import { freshFactsOf, newlyReady, noteKey, putInQueue, type WriterState } from './writer-state.js';
+import { factsOf, freshFactsOf, newlyReady, noteKey, putInQueue, type WriterState } from './writer-state.js';
 
 /** Returns the limits in force for a key. */
 export function limitsOfKey(w: WriterState, groupId: number, own: StoredKey | undefined): KeyLimits {
-  return limitsInForce(keyLimitsOf(own), keyLimitsOf(w.keys.stored.get(groupId, allKeys)));
+  const ofAll = w.limitsOfAllKeys.get(groupId) ?? keyLimitsOf(w.keys.stored.get(groupId, allKeys));
+  w.limitsOfAllKeys.set(groupId, ofAll);
+  return own === undefined ? ofAll : limitsInForce(keyLimitsOf(own), ofAll);
 }
 
 /** Records the start of a run in its key, if it has one. */
@@ -41,6 +43,7 @@ export function limitKey(w: WriterState, { nodeGroup, partition, key, limits }: 
   const flags = [inOrder, isPaused].map((flag) => (flag === undefined ? null : Number(flag)));
   w.keys.setLimits.run(groupId, key, partition, maxRunning, startsPerSecond, ...flags);
   if (key === allKeys) {
+    w.limitsOfAllKeys.clear();
     w.keys.forget.run(groupId, key);
     w.keys.wakeWaiting.run(groupId);
     w.keys.wakeActive.run({ groupId, partition });
@@ -57,39 +60,50 @@ export function giveTurns(w: WriterState, t: Promote, outcome: PromoteOutcome): 
   for (const [name] of served) w.notedKeys.delete(name);
 }
 
-function giveTurn(w: WriterState, t: Promote, { groupId, key, partition }: NotedKey, outcome: PromoteOutcome): void {
-  const stored = w.keys.stored.get(groupId, key);
+function giveTurn(w: WriterState, t: Promote, noted: NotedKey, outcome: PromoteOutcome): void {
+  const { groupId, key, partition } = noted;
+  const [isStored, running, isRetrying, ready, maxPriority, maxSeq] = w.keys.facts.get(noted) as KeyFactsRow;
+  const stored = isStored ? w.keys.stored.get(groupId, key) : undefined;
   const limits = limitsOfKey(w, groupId, stored);
-  const isLimited = limits.inOrder === true || limits.maxRunning !== undefined;
-  const running = isLimited ? (w.keys.count.get(groupId, key, keyPhases.running) ?? 0) : 0;
-  const isRetrying = limits.inOrder === true && w.keys.runs.get(groupId, key, keyPhases.retrying, 1) !== undefined;
-  const { places, fullAt, wakeAt } = planTurn(
-    { limits, running, isRetrying, fullAt: stored?.fullAt ?? undefined },
-    t.now,
-  );
+  const facts = { limits, running, isRetrying: isRetrying === 1, fullAt: stored?.fullAt ?? undefined };
+  const { places, fullAt, wakeAt } = planTurn(facts, t.now);
   const isIdle = wakeAt === undefined && (stored === undefined || w.keys.forget.run(groupId, key).changes > 0);
   if (!isIdle) w.keys.setTimes.run(groupId, key, partition, fullAt ?? null, wakeAt ?? null);
 
-  const ready = w.keys.runs.all(groupId, key, keyPhases.ready, -1);
-  const held = places === 0 ? [] : w.keys.runs.all(groupId, key, keyPhases.held, heldToRead(places, ready.length));
-  const { released, takenBack } = chooseMoves(ready, held, places, limits.isPaused === true);
+  const runs = (phase: number, limit: number): KeyedRun[] =>
+    limit === 0 ? [] : w.keys.runs.all(groupId, key, phase, limit).map(([priority, seq]) => ({ priority, seq }));
+  const held = runs(keyPhases.held, heldToRead(places, ready));
+  const [first] = held;
+  // Mostly no ready run has to give way, and then they need not be read.
+  const mayOutrank = ready > 0 && first !== undefined && (first.priority - maxPriority || first.seq - maxSeq) < 0;
+  const { released, takenBack } =
+    ready <= places && !mayOutrank
+      ? { released: held.slice(0, places - ready), takenBack: [] }
+      : chooseMoves(runs(keyPhases.ready, ready), held, places, limits.isPaused === true);
   for (const { seq } of takenBack) {
-    move(w, seq, partition, heldByKeyUntil);
+    takeBack(w, seq, partition);
     (outcome.held ??= []).push(heldRun(w, seq, groupId, true));
   }
-  for (const { seq } of released)
-    outcome.ready.push(newlyReady(w, seq, ...move(w, seq, partition, t.releaseAt ?? t.now)));
+  for (const { seq } of released) outcome.ready.push(release(w, seq, partition, t.releaseAt ?? t.now));
 }
 
-/** Moves a queued run among the held ones, or among the ready ones with this due time. */
-function move(w: WriterState, seq: number, partition: number, dueAt: number): [Facts, Counts] {
+/** Makes a held run ready with this due time. */
+function release(w: WriterState, seq: number, partition: number, dueAt: number): NewlyReady {
+  const [facts, counts] = [factsOf(w, seq, partition), w.sql.waitingCounts.get(partition, heldByKeyUntil, seq)];
+  if (facts === undefined || counts === undefined) throw new Error(`instance ${seq} is held by its key but not stored`);
+  w.sql.removeWaiting.run(partition, heldByKeyUntil, seq);
+  const moved = { ...facts, dueAt };
+  putInQueue(w, seq, moved, 'ready', counts);
+  return newlyReady(w, seq, moved, counts);
+}
+
+/** Holds a ready run again. */
+function takeBack(w: WriterState, seq: number, partition: number): void {
   const facts = freshFactsOf(w, seq, partition);
-  if (facts === undefined) throw new Error(`instance ${seq} has a key but is not stored`);
+  if (facts === undefined) throw new Error(`instance ${seq} is ready but not stored`);
   const counts = countsOf(w, seq, facts);
   leaveQueue(w, seq, facts);
-  const moved = { ...facts, dueAt };
-  putInQueue(w, seq, moved, dueAt === heldByKeyUntil ? 'heldByKey' : 'ready', counts);
-  return [moved, counts];
+  putInQueue(w, seq, facts, 'heldByKey', counts);
 }
 
 export function heldRun(w: WriterState, seq: number, groupId: number, wasReady: boolean): HeldRun {

@@ -4,7 +4,7 @@ import { idFromBytes } from '../../../../../shared/ids.js';
 import type { BulkSql } from './bulk-sql.js';
 import type { Facts, FactsCache } from './facts-cache.js';
 import { keyPhases } from '../../common/key-limit-columns.js';
-import { heldByKeyUntil } from '../../key-store.js';
+import { heldByKeyUntil, type KeyLimits } from '../../key-store.js';
 import type { QueuedPlacement } from '../../transitions.js';
 import type { KeySql, NotedKey } from './key-sql.js';
 import type { LateEnds } from '../search/late-ends.js';
@@ -24,6 +24,8 @@ export interface WriterState {
   keys: KeySql;
   /** Keys that need a turn, in this transaction. */
   notedKeys: Map<string, NotedKey>;
+  /** Limits for all keys by group, as far as this transaction has read them. */
+  limitsOfAllKeys: Map<number, KeyLimits>;
   /** Groups that may have live schedules; others have none. */
   scheduled: Set<number>;
   /** The last arrival number. Read again in every transaction, like lastOwed. */
@@ -70,23 +72,40 @@ export function freshFactsOf(w: WriterState, seq: number, partition: number): Fa
 
 /** Puts the current instance of a task into its queue: waiting until it is due, then ready or held by its key. */
 export function enqueue(w: WriterState, seq: number, facts: Facts, now: number, counts: Counts): QueuedPlacement {
-  const placement = facts.dueAt > now ? 'waiting' : facts.limitKey === undefined ? 'ready' : 'heldByKey';
+  const placement = queueOf(facts, now);
   putInQueue(w, seq, facts, placement, counts);
   return placement;
 }
 
 /** Puts the current instance of a task into this queue, and into the index of keys. */
 export function putInQueue(w: WriterState, seq: number, facts: Facts, queue: QueuedPlacement, counts: Counts): void {
-  const { groupId, priority, partition, limitKey } = facts;
+  const { groupId, priority, partition } = facts;
   const { attempts, retryTimes, lostTimes } = counts;
-  const dueAt = queue === 'heldByKey' ? heldByKeyUntil : facts.dueAt;
+  const dueAt = dueIn(queue, facts);
   if (queue === 'ready') w.sql.addReady.run(groupId, priority, dueAt, seq, attempts, retryTimes, lostTimes);
   else w.sql.addWaiting.run(partition, dueAt, seq, groupId, attempts, retryTimes, lostTimes);
+  indexInKey(w, seq, facts, queue, attempts);
+}
+
+/** Puts a queued run into the index of keys, if it has a key. */
+export function indexInKey(w: WriterState, seq: number, facts: Facts, queue: QueuedPlacement, attempts: number): void {
+  const { groupId, priority, limitKey } = facts;
   if (limitKey === undefined) return;
+  const dueAt = dueIn(queue, facts);
   const phase = queue === 'ready' ? queue : queue === 'heldByKey' ? 'held' : attempts > 0 ? 'retrying' : 'notDue';
   w.keys.place.run(limitKey, keyPhases[phase], priority, dueAt, groupId, facts.taskId);
   w.facts.set(seq, { ...facts, dueAt });
   if (phase !== 'notDue') noteKey(w, facts);
+}
+
+/** Returns the due time that a run has in this queue. */
+export function dueIn(queue: QueuedPlacement, { dueAt }: Facts): number {
+  return queue === 'heldByKey' ? heldByKeyUntil : dueAt;
+}
+
+/** Returns the queue of a current instance. */
+export function queueOf({ dueAt, limitKey }: Facts, now: number): QueuedPlacement {
+  return dueAt > now ? 'waiting' : limitKey === undefined ? 'ready' : 'heldByKey';
 }
 
 /** Notes the key of a run for a turn, if it has one. */
@@ -99,7 +118,7 @@ export function noteKey(w: WriterState, run: Pick<Facts, 'partition' | 'groupId'
 export function enqueueFreed(w: WriterState, seq: number, facts: Facts, now: number, counts: Counts): Freed {
   const placement = enqueue(w, seq, facts, now, counts);
   if (placement === 'ready') return { ready: newlyReady(w, seq, facts, counts) };
-  return { waitingUntil: placement === 'waiting' ? facts.dueAt : heldByKeyUntil };
+  return { waitingUntil: dueIn(placement, facts) };
 }
 
 /** The counts of an instance without attempts. */

@@ -217,6 +217,7 @@ export class Writer {
       indexing: undefined,
       keys: prepareKeySql(db),
       notedKeys: new Map(),
+      limitsOfAllKeys: new Map(),
       late: new LateEnds(),
       knownSince: 0,
     };
