@@ -7,6 +7,7 @@ import { checkWork } from './check-work.js';
 import { checkFields, type FieldCheck, refuse, refuseSeconds, type Values } from './field-checks.js';
 import { fieldsWhere, jobFieldRows } from './job-fields.js';
 import { groupCheck, taskIdCheck } from './job-names.js';
+import { urgentPriority } from './limit-fields.js';
 
 const fields: Record<string, FieldCheck> = Object.fromEntries(
   jobFieldRows.flatMap(([name, { writer, check }]) => (writer === 'scheduler' ? [] : [[name, check]])),
@@ -83,6 +84,12 @@ function checkConsistency(job: Job | Job__Output): void {
       'name the JobClient group that receives the result',
     );
   if (job.suspended && !isSchedule(job)) refuse('suspended', true, 'only schedules can be suspended');
+  if (job.limit_key && job.priority === urgentPriority)
+    refuse(
+      'priority',
+      job.priority,
+      'with a limit_key it is reserved for run-now, which passes limits; give a larger one',
+    );
   checkWork(job);
   checkPart(job);
   checkFollowers(job);

@@ -103,6 +103,7 @@ describe.each(storesFor('sqlite'))('keys on %s', (store) => {
   it.each([
     [{ limit_key: 'a"b' }, 'limit_key is "a\\"b"; give 1 to 128'],
     [{ limit_key: 'x'.repeat(129) }, 'limit_key is'],
+    [{ limit_key: 'a', priority: -(2 ** 31) }, 'priority is -2147483648; with a limit_key it is reserved'],
     [{ start_within: -1 }, 'start_within is -1'],
     [
       { workflow: { steps: [{ name: 'a', job: { limit_key: 'a' } as object }] } },

@@ -19,9 +19,6 @@ import type { QueuedPlacement } from './transitions.js';
 /** Due time of a run that is held by its key. */
 export const heldByKeyUntil = heldUntil + 1;
 
-/** Priority of a run that was hurried. Only a pause holds such a run again. */
-export const urgentPriority = -(2 ** 31);
-
 /** Maximum number of ready runs of one key, and so of its starts before that of another key. */
 export const maxReadyPerKey = 32;
 

@@ -1,4 +1,5 @@
-import { type KeyLimits, maxReadyPerKey, urgentPriority } from '../key-store.js';
+import { urgentPriority } from '../../../../shared/job/limit-fields.js';
+import { type KeyLimits, maxReadyPerKey } from '../key-store.js';
 import type { ReadyKey } from '../queue-rows.js';
 import { heldUntil } from '../schedule-store.js';
 import type { QueuedPlacement } from '../transitions.js';
