@@ -17,7 +17,7 @@ export const maxKeyRate = 10_000;
 export const minRate = 0.001;
 export const maxRunningLimit = 2 ** 31 - 1;
 
-/** Priority of a run that was hurried. Only a pause holds such a run again. */
+/** Priority of a run that was hurried. Only a pause or the order of its key holds such a run again. */
 export const urgentPriority = -(2 ** 31);
 
 /** Maximum number of runs that a list counts for a key. */

@@ -159,6 +159,21 @@ export function keys(fixture: () => StoreFixture): void {
     expect(await open.one(start(await seqOf('plain')))).toMatchObject({ started: true });
   });
 
+  it('keeps one run of a key in order ready when two retries are hurried', async () => {
+    const jobs = many('a', 2);
+    await turn(jobs);
+    await turn(await startAll(t0));
+    await turn([
+      retry(await seqOf('a0'), t0),
+      retry(await seqOf('a1'), t0),
+      limitKey('a', { inOrder: true, isPaused: true }),
+    ]);
+    await turn([limitKey('a', { inOrder: true }), hurry(jobs[1]?.id ?? '')]);
+    expect(await ready()).toEqual(['a1']);
+    await turn([hurry(jobs[0]?.id ?? '')]);
+    expect(await ready()).toEqual(['a0']);
+  });
+
   it('hurries no run past a pause or the order of its key', async () => {
     const [inOrder, paused] = [keyed('a', 'second', { dueAt: t0 + 9_000 }), keyed('b', 'paused')];
     await turn([

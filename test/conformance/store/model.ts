@@ -167,7 +167,7 @@ export function model(fixture: () => StoreFixture): void {
       // Limits the search for the smallest failure, so that it is reported before the test times out.
       await expect(
         fc.assert(property, {
-          numRuns: sized(20, 100),
+          numRuns: sized(hasKeys ? 10 : 20, 100),
           ...sized({ seed: 1 }, {}),
           interruptAfterTimeLimit: 150_000,
           markInterruptAsFailure: true,

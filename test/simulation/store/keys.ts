@@ -127,7 +127,7 @@ function giveTurn(tables: Tables, t: Promote, stored: StoredKey, outcome: Promot
   Object.assign(stored, times);
   if (times.wakeAt === undefined && !hasLimits(stored.limits)) tables.keys.delete(nameOf(nodeGroup, key));
   const first = held.slice(0, heldToRead(places, ready.length));
-  const { released, takenBack } = chooseMoves(ready, first, places, limits.isPaused === true);
+  const { released, takenBack } = chooseMoves(ready, first, places, limits);
   for (const row of takenBack) {
     Object.assign(row, { state: 'WAITING', dueAt: heldByKeyUntil });
     (outcome.held ??= []).push({ nodeGroup, id: row.id, seq: row.seq, wasReady: true });

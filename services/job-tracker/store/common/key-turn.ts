@@ -64,13 +64,13 @@ export function chooseMoves<Run extends Omit<ReadyKey, 'dueAt'>>(
   ready: readonly Run[],
   held: readonly Run[],
   places: number,
-  isPaused: boolean,
+  { isPaused, inOrder }: KeyLimits,
 ): { released: Run[]; takenBack: Run[] } {
   if (ready.length + held.length <= places) return { released: [...held], takenBack: [] };
   const first = new Set([...ready, ...held].sort((a, b) => a.priority - b.priority || a.seq - b.seq).slice(0, places));
   return {
     released: held.filter((run) => first.has(run)),
-    takenBack: ready.filter((run) => !first.has(run) && (isPaused || run.priority !== urgentPriority)),
+    takenBack: ready.filter((run) => !first.has(run) && (isPaused || inOrder || run.priority !== urgentPriority)),
   };
 }
 

@@ -79,7 +79,7 @@ function giveTurn(w: WriterState, t: Promote, noted: NotedKey, outcome: PromoteO
   const { released, takenBack } =
     ready <= places && !mayOutrank
       ? { released: held.slice(0, places - ready), takenBack: [] }
-      : chooseMoves(runs(keyPhases.ready, ready), held, places, limits.isPaused === true);
+      : chooseMoves(runs(keyPhases.ready, ready), held, places, limits);
   for (const { seq } of takenBack) {
     takeBack(w, seq, partition);
     (outcome.held ??= []).push(heldRun(w, seq, groupId, true));

@@ -9,7 +9,7 @@ BEGIN
     SELECT group_id, name FROM lts.noted_keys() WHERE part = p_part
     UNION (SELECT group_id, name FROM lts.limit_key WHERE part = p_part AND wake_at <= p_now ORDER BY wake_at, group_id, name LIMIT 256)
   ), facts AS MATERIALIZED (
-    SELECT s.group_id, s.name, k.at, k.has_own, k.paused, k.full_at AS old_full_at, k.wake_at AS old_wake_at,
+    SELECT s.group_id, s.name, k.at, k.has_own, k.paused, k.in_order, k.full_at AS old_full_at, k.wake_at AS old_wake_at,
       k.in_order AND EXISTS (SELECT FROM lts.key_runs(s.group_id, s.name, 'retrying', 1)) AS is_kept,
       CASE WHEN k.in_order OR k.max_running IS NOT NULL THEN
         CASE WHEN k.in_order THEN 1 ELSE k.max_running END - (SELECT count(*) FROM lts.key_runs(s.group_id, s.name, 'running', NULL)) END AS free,
@@ -28,7 +28,7 @@ BEGIN
     WHERE (wake_at IS NOT NULL OR has_own) AND (full_at, wake_at) IS DISTINCT FROM (old_full_at, old_wake_at)
     ON CONFLICT (group_id, name) DO UPDATE SET full_at = excluded.full_at, wake_at = excluded.wake_at
   ), looked AS MATERIALIZED (
-    SELECT p.group_id, p.name, p.places, p.paused, r.ready, h.held, h.ats, h.first_priority, r.last_priority, h.first_seq, r.last_seq
+    SELECT p.group_id, p.name, p.places, p.paused OR p.in_order AS holds_urgent, r.ready, h.held, h.ats, h.first_priority, r.last_priority, h.first_seq, r.last_seq
     FROM planned p,
       LATERAL (SELECT count(*) AS ready, max(priority) AS last_priority, max(seq) AS last_seq FROM lts.key_runs(p.group_id, p.name, 'ready', NULL)) r,
       LATERAL (SELECT count(*) AS held, array_agg(at) AS ats, min(priority) AS first_priority, min(seq) AS first_seq
@@ -42,7 +42,7 @@ BEGIN
       SELECT *, row_number() OVER (ORDER BY priority, seq) <= s.places AS is_first FROM (
         SELECT *, true AS is_ready FROM lts.key_runs(s.group_id, s.name, 'ready', NULL)
         UNION ALL SELECT *, false FROM lts.key_runs(s.group_id, s.name, 'held', s.held)) c) r
-    WHERE NOT s.is_plain AND CASE WHEN r.is_ready THEN NOT r.is_first AND (s.paused OR r.priority > -2147483648) ELSE r.is_first END
+    WHERE NOT s.is_plain AND CASE WHEN r.is_ready THEN NOT r.is_first AND (s.holds_urgent OR r.priority > -2147483648) ELSE r.is_first END
   ), moved AS (
     UPDATE lts.live l SET state = CASE WHEN m.is_ready THEN 1 ELSE 2 END, due_at = CASE WHEN m.is_ready THEN lts.held_by_key() ELSE p_release_at END
     FROM moves m WHERE l.ctid = m.at RETURNING l.seq, l.id, l.group_id, m.is_ready
