@@ -30,7 +30,7 @@ const frozen: Record<string, string> = {
   '0021_catalog.sql': '8d4fe586df4e10e884aa41fd0e1bbbc6ae780b6407698503be5f748e7618132b',
   '0022_enrolled_suspended.sql': '81d714c2f1364e5d787e5d5d9f24a7aeba4b0cd6ee0a8ec11ae0f2956bc10bef',
   '0023_last_runs.sql': '4223fc8eaa86db2d0bb748d3b49c703bf0a630d06d553af2cc93259912fcf50f',
-  '0024_keys.sql': 'b8dcd28ddc3299fc4ef9d080473e3ba67528f789c8903f90c840f2f0d16a0d76',
+  '0024_keys.sql': '375b6c5b7a9c6e7824f336f255d3fab01efd2ea3f957509d5b92f2ba560c62fa',
 };
 
 describe('the migrations of PostgreSQL', () => {

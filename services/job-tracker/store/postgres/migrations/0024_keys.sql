@@ -28,3 +28,6 @@ CREATE TABLE lts.limit_key (
 CREATE INDEX limit_key_wake ON lts.limit_key (part, wake_at, group_id, name) WHERE wake_at IS NOT NULL;
 CREATE INDEX limit_key_own ON lts.limit_key (group_id, name)
   WHERE (max_running IS NOT NULL OR starts_per_second IS NOT NULL OR in_order IS NOT NULL OR paused IS NOT NULL);
+
+-- It gets a further argument. Only lts.apply_alone calls it, which is replaced in the same transaction.
+DROP FUNCTION IF EXISTS lts.promote(bigint, int, bigint, int);
