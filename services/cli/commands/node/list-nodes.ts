@@ -13,6 +13,7 @@ export const listNodes: ClientHandler<ValuesOf<typeof listOptions>> = async ({ o
   // Programs count the nodes of this list.
   const withGone = options.gone ?? !(output.isJson || output.isCsv);
   const { nodes, missing } = await target.call('AdminService/ListNodes', { with_gone: withGone });
+  const hasOffers = nodes.some(({ resources }) => resources.length > 0);
   output.data(nodes, () => ({
     head: [
       'kind',
@@ -32,7 +33,7 @@ export const listNodes: ClientHandler<ValuesOf<typeof listOptions>> = async ({ o
       'tags',
       'release',
       'load',
-      'resources',
+      ...(hasOffers ? ['resources'] : []),
     ],
     rows: nodes.map((node) => [
       shortName(node.kind, 'NODE_KIND'),
@@ -52,7 +53,7 @@ export const listNodes: ClientHandler<ValuesOf<typeof listOptions>> = async ({ o
       node.tags.join(', '),
       node.release,
       node.load === 0 ? '' : node.load.toFixed(2),
-      node.resources.map(({ name, used, offered }) => `${name} ${used}/${offered}`).join(', '),
+      ...(hasOffers ? [node.resources.map(({ name, used, offered }) => `${name} ${used}/${offered}`).join(', ')] : []),
     ]),
   }));
   for (const { node_id: id, clock_offset: offset = 0 } of nodes) {
