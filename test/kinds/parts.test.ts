@@ -39,7 +39,8 @@ describe.each(storesFor('sqlite'))('on %s,', (store) => {
       await suite.stopWorkers('r1');
       witness.on('restart');
       await suite.startWorker('r1', { nodeGroup: 'restart' });
-      expect(await suite.ended(id)).toMatchObject({ state: 'INSTANCE_STATE_SUCCEEDED', attempt: 2 });
+      const run = await suite.ended(id);
+      expect(run, await suite.lts('job', 'get', id)).toMatchObject({ state: 'INSTANCE_STATE_SUCCEEDED', attempt: 2 });
       expect(witness.units('restart').filter((unit) => unit === 'before')).toHaveLength(1);
     });
   });
