@@ -51,6 +51,7 @@ import type { NewJob } from './submit/new-job.js';
 import { fromValues } from './submit/pending-job.js';
 import { refusedValue, ResultList } from './submit/submitter.js';
 import { withSendSpan } from './submit/send-span.js';
+import { Workflows } from './workflows/workflows.js';
 
 /** Options of a JobClient. Set `trackers`, `registry`, both, or `gateway`. */
 export interface JobClientOptions {
@@ -136,6 +137,8 @@ export class JobClient {
   readonly schedules: Schedules;
   /** Sets the limits of groups and keys. */
   readonly limits: Limits;
+  /** Lists the steps of workflow runs, and changes running ones. */
+  readonly workflows: Workflows;
   readonly #deps: ClientDeps;
   readonly #nodeGroup: string;
   readonly #namespace: string;
@@ -201,6 +204,7 @@ export class JobClient {
     this.#waiter = new EndWaiter(this.#deps);
     this.schedules = new Schedules(this.#deps, timeoutMs, () => this.#requireOpen());
     this.limits = new Limits(this.#deps, timeoutMs, () => this.#requireOpen());
+    this.workflows = new Workflows(this.#deps, () => this.#requireOpen());
   }
 
   /**

@@ -5,7 +5,11 @@ import { maxInputBytes } from './step-inputs.js';
 const maxSteps = 1_000;
 const maxConditions = 10;
 const stepNameForm = /^[A-Za-z0-9._-]{1,64}$/;
-const stepName = matching(stepNameForm, 'give the name of a step: 1 to 64 of the characters A-Z a-z 0-9 . _ -', false);
+export const stepNameCheck = matching(
+  stepNameForm,
+  'give the name of a step: 1 to 64 of the characters A-Z a-z 0-9 . _ -',
+  false,
+);
 const optionalName = matching(stepNameForm, 'give the name of a step', true);
 
 const conditionFields = message({ path: text(1_024), equals: comparedValue, above: number, below: number });
@@ -25,12 +29,12 @@ function condition(value: unknown, field: string): unknown {
 }
 
 const edge = message({
-  step: stepName,
+  step: stepNameCheck,
   when: oneOf(['SUCCESS', 'FAILURE', 'ALWAYS'], 'EDGE_WHEN_'),
   conditions: listOf(condition, maxConditions),
 });
 
-const stepNames = listOf(stepName, maxSteps);
+const stepNames = listOf(stepNameCheck, maxSteps);
 
 export const rerunCheck = message({ from_steps: stepNames, succeeded_steps: stepNames, skipped_steps: stepNames });
 
@@ -39,7 +43,7 @@ export function workflowCheck(job: FieldCheck): FieldCheck {
   return message({
     steps: listOf(
       message({
-        name: stepName,
+        name: stepNameCheck,
         job,
         // A bare name is a step that must have succeeded.
         after: namesOrList(
@@ -62,7 +66,7 @@ export function inputsCheck(value: unknown, field: string): unknown {
     return refuse(field, value, 'give an object with texts as values');
   let bytes = 0;
   for (const [name, result] of Object.entries(value)) {
-    stepName(name, `a name in ${field}`);
+    stepNameCheck(name, `a name in ${field}`);
     if (typeof result !== 'string') refuse(`${field}.${name}`, result, 'give a text');
     else bytes += Buffer.byteLength(result);
   }

@@ -76,6 +76,29 @@ describe.each(storesFor('sqlite'))('a workflow on %s', (store) => {
     expect(witness.units(task)).toEqual(units);
   });
 
+  it('is changed by the library as by the command, and both list the same steps', async () => {
+    failing('library', 'a', 'b', 'c');
+    const steps = [step('a'), step('b'), step('c'), step('d', { after: ['a', 'b'] }), step('e', { after: 'c' })];
+    const id = await suite.submit('library', { workflow: { steps, on_failure: 'HOLD' } });
+    const { workflows } = suite.client;
+    const run = { instance_id: id };
+    const states = async (): Promise<string> => (await workflows.steps(run)).map(({ state }) => state).join();
+    await explains(id, 'somebody has to decide');
+    witness.on('library');
+    await workflows.hold({ task_id: 'library', node_group: group }, { until: new Date(Date.now() + 3_600_000) });
+    await workflows.retryStep(run, 'a');
+    await workflows.succeedStep(run, 'b');
+    await workflows.skipStep(run, 'c');
+    await eventually(async () => (await states()) === 'SUCCEEDED,MARKED SUCCEEDED,SKIPPED,READY,SKIPPED');
+    await expect(workflows.skipStep(run, 'z')).rejects.toThrow('the workflow has no such step');
+    await expect(workflows.hold(run, { until: 1_800_000_000 })).rejects.toThrow('seconds');
+    await workflows.release(run);
+    expect(stateOf(await suite.ended(id))).toBe('SUCCEEDED');
+    const printed = JSON.parse(await suite.lts('job', 'get', id, '--output', 'json')) as { steps: object[] };
+    expect(await workflows.steps(run)).toMatchObject(printed.steps);
+    await expect(workflows.retryStep(run, 'c')).rejects.toMatchObject({ reason: 'NOT_CHANGEABLE' });
+  });
+
   it('cannot be changed before its time, and says so', async () => {
     const id = await suite.submit('later', { workflow: { steps: [step('a')] }, trigger_time: Date.now() + 3_600_000 });
     expect(await suite.lts('step', 'skip', id, 'a')).toContain(

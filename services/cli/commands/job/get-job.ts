@@ -3,20 +3,20 @@ import type { Attempt__Output } from '../../../../shared/grpc/generated/lts/v1/A
 import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
 import { traceIdOf, traceOfJob } from '../../../../shared/trace/trace-context.js';
 import { roughDuration } from '../../../../shared/time/duration.js';
+import { type ListedStep, listSteps } from '../../../../shared/workflow/list-steps.js';
 import type { ClientHandler } from '../../command.js';
 import type { selectorOptions } from '../../options/common-options.js';
 import { describeWork } from '../../output/describe-work.js';
 import { firstParts } from './first-parts.js';
 import { instanceName, readAttempts, readInstance, stateOf } from '../../runs/instances.js';
 import { formatRows } from '../../output/columns.js';
-import { formatSteps, type ShownStep, stepsOf } from './workflow-steps.js';
 import { formatParams, formatRecord, formatTime, shortName } from '../../output/output.js';
 
 /** lts job get: shows one run with its job and its attempts. */
 export const getJob: ClientHandler<ValuesOf<typeof selectorOptions>> = async ({ args, options, target, output }) => {
   const instance = await readInstance(target, instanceName(args[0], options));
   const attempts = await readAttempts(target, instance.instance_id);
-  const steps = await stepsOf(target, instance);
+  const steps = await listSteps((request) => target.call('AdminService/ListInstances', request), instance);
   const hasParts = steps.length === 0 && !output.isJson;
   const parts = hasParts ? await firstParts(target, instance.instance_id) : undefined;
   output.data({ instance, attempts, ...(steps.length > 0 && { steps: steps.map(withoutDepth) }) }, () =>
@@ -31,7 +31,21 @@ export const getJob: ClientHandler<ValuesOf<typeof selectorOptions>> = async ({ 
   return 'ok';
 };
 
-function withoutDepth({ depth: _depth, ...step }: ShownStep): Omit<ShownStep, 'depth'> {
+/** Formats the steps as a tree. A step with several predecessors appears under the last of them. */
+function formatSteps(steps: readonly ListedStep[]): string {
+  return formatRows({
+    head: ['step', 'after', 'state', 'run', 'message'],
+    rows: steps.map(({ name, state, instance_id: id, message, after, depth }) => [
+      `${'  '.repeat(depth)}${name}`,
+      after.join(', '),
+      state,
+      id,
+      message,
+    ]),
+  });
+}
+
+function withoutDepth({ depth: _depth, ...step }: ListedStep): Omit<ListedStep, 'depth'> {
   return step;
 }
 

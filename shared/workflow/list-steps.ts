@@ -1,37 +1,43 @@
-import type { Edge__Output } from '../../../../shared/grpc/generated/lts/v1/Edge.js';
-import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
-import type { Step__Output } from '../../../../shared/grpc/generated/lts/v1/Step.js';
-import { readSteps } from '../../../../shared/workflow/changed-steps.js';
-import { planSteps, type StepState } from '../../../../shared/workflow/plan-steps.js';
-import { proxiedStep } from '../../../../shared/workflow/step-elsewhere.js';
-import { formatRows } from '../../output/columns.js';
-import { hasEnded, stateOf } from '../../runs/instances.js';
-import type { Target } from '../../target.js';
+import type { Edge__Output } from '../grpc/generated/lts/v1/Edge.js';
+import type { Instance__Output } from '../grpc/generated/lts/v1/Instance.js';
+import type { ListInstancesRequest } from '../grpc/generated/lts/v1/ListInstancesRequest.js';
+import type { ListInstancesResponse__Output } from '../grpc/generated/lts/v1/ListInstancesResponse.js';
+import type { Step__Output } from '../grpc/generated/lts/v1/Step.js';
+import { readSteps } from './changed-steps.js';
+import { planSteps, type StepState } from './plan-steps.js';
+import { proxiedStep } from './step-elsewhere.js';
 
 const pageSize = 1_000;
 
-/** A step as the command shows it. */
-export interface ShownStep {
+/** A step of a workflow run. */
+export interface ListedStep {
   name: string;
+  /**
+   * State of the step's run, such as EXECUTING or FAILED. Without a run: WAITING, READY, SKIPPED, DISABLED, MARKED
+   * SUCCEEDED, or FAILED if it cannot get its input.
+   */
   state: string;
-  /** Id of the step's run. Empty if it has not begun. */
+  /** Id of the step's newest run. Empty if it has not begun. */
   instance_id: string;
+  /** Result or error of the step. */
   message: string;
-  /** Preceding steps, each with the awaited outcome unless that is success. */
+  /** Preceding steps for display, each with the awaited outcome unless that is success. */
   after: string[];
   /** Length of the longest path from a first step. */
   depth: number;
 }
 
-/** Reads the steps of a workflow run, in topological order. */
-export async function stepsOf(target: Target, run: Instance__Output): Promise<ShownStep[]> {
-  const { workflow, rerun } = run.job ?? {};
+/** Reads the steps of a workflow run, in topological order. Any other run has none. */
+export async function listSteps(
+  list: (request: ListInstancesRequest) => Promise<ListInstancesResponse__Output>,
+  run: Instance__Output,
+): Promise<ListedStep[]> {
+  const { workflow, rerun, node_group: group = '' } = run.job ?? {};
   if (!workflow) return [];
   const all: Instance__Output[] = [];
   let token = '';
   do {
-    const request = { parent: run.instance_id, page_size: pageSize, page_token: token };
-    const page = await target.call('AdminService/ListInstances', request);
+    const page = await list({ node_group: group, parent: run.instance_id, page_size: pageSize, page_token: token });
     all.push(...page.instances);
     token = page.next_page_token;
   } while (token !== '');
@@ -47,7 +53,7 @@ export async function stepsOf(target: Target, run: Instance__Output): Promise<Sh
     const part = proxiedStep(run.job ?? {}) === undefined ? parts.get(name) : run;
     return {
       name,
-      state: part === undefined ? plannedStateName(state, step, hasEnded(run)) : stateOf(part),
+      state: part?.state.replace('INSTANCE_STATE_', '') ?? plannedStateName(state, step, run.ended_at > 0),
       instance_id: part?.instance_id ?? '',
       message: part?.message ?? ends.get(name)?.result ?? '',
       after: step.after.map(
@@ -55,20 +61,6 @@ export async function stepsOf(target: Target, run: Instance__Output): Promise<Sh
       ),
       depth,
     };
-  });
-}
-
-/** Formats the steps as a tree. A step with several predecessors appears under the last of them. */
-export function formatSteps(steps: readonly ShownStep[]): string {
-  return formatRows({
-    head: ['step', 'after', 'state', 'run', 'message'],
-    rows: steps.map(({ name, state, instance_id: id, message, after, depth }) => [
-      `${'  '.repeat(depth)}${name}`,
-      after.join(', '),
-      state,
-      id,
-      message,
-    ]),
   });
 }
 

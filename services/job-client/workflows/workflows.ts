@@ -1,0 +1,79 @@
+import type { ChangeWorkflowRequest } from '../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.js';
+import type { WorkflowChange } from '../../../shared/grpc/generated/lts/v1/WorkflowChange.js';
+import { requestTime } from '../../../shared/job/field-checks.js';
+import { type ListedStep, listSteps } from '../../../shared/workflow/list-steps.js';
+import { stepNameCheck } from '../../../shared/workflow/workflow-fields.js';
+import { type CallDeps, callOwner } from '../discover/call-owner.js';
+import { checkJobName, checkRequest, type JobName } from '../jobs/check-requests.js';
+import { readInstance } from '../jobs/wait-for-end.js';
+
+/** Timeout of one call. The tracker reads all steps of the run for it. */
+const callTimeoutMs = 10_000;
+
+/** Options of `workflows.hold`. */
+export interface HoldOptions {
+  /** Time at which the run goes on by itself: milliseconds since 1970 UTC, or a Date. Default: only after `release`. */
+  until?: number | Date | undefined;
+}
+
+/**
+ * Reads the steps of workflow runs, and changes runs that have begun and not ended. Changes need the role `operate`. To
+ * run steps of an ended run again, use `retry` of the client with `from_steps`. All methods throw LtsError:
+ * INVALID_ARGUMENT, INSTANCE_NOT_FOUND, NOT_CHANGEABLE, NOT_PERMITTED, NO_TRACKER.
+ */
+export class Workflows {
+  readonly #deps: CallDeps;
+  readonly #requireOpen: () => void;
+
+  constructor(deps: CallDeps, requireOpen: () => void) {
+    this.#deps = deps;
+    this.#requireOpen = requireOpen;
+  }
+
+  /** Returns all steps of a run, each after those that it follows. A run that is no workflow has none. */
+  async steps(run: JobName): Promise<ListedStep[]> {
+    this.#requireOpen();
+    return listSteps(
+      (request) => callOwner(this.#deps, 'AdminService/ListInstances', request, callTimeoutMs),
+      await readInstance(this.#deps, checkJobName(run)),
+    );
+  }
+
+  /** Keeps further steps from starting. Running steps continue. */
+  async hold(run: JobName, options: HoldOptions = {}): Promise<void> {
+    const checked: ChangeWorkflowRequest = checkRequest(options, { until: requestTime });
+    return this.#change(run, { ...checked, change: 'WORKFLOW_CHANGE_HOLD' });
+  }
+
+  /** Lets the steps of a held run begin again. */
+  release(run: JobName): Promise<void> {
+    return this.#change(run, { change: 'WORKFLOW_CHANGE_RELEASE' });
+  }
+
+  /** Runs a failed step again, and revokes an earlier decision about it. */
+  retryStep(run: JobName, step: string): Promise<void> {
+    return this.#changeStep(run, 'WORKFLOW_CHANGE_RUN_STEP', step);
+  }
+
+  /** Marks a step that has failed or not begun as succeeded, without a result. */
+  succeedStep(run: JobName, step: string): Promise<void> {
+    return this.#changeStep(run, 'WORKFLOW_CHANGE_STEP_SUCCEEDED', step);
+  }
+
+  /** Skips a step that has failed or not begun, and the steps that need its success. */
+  skipStep(run: JobName, step: string): Promise<void> {
+    return this.#changeStep(run, 'WORKFLOW_CHANGE_SKIP_STEP', step);
+  }
+
+  async #changeStep(run: JobName, change: WorkflowChange, step: string): Promise<void> {
+    stepNameCheck(step, 'step');
+    return this.#change(run, { change, step });
+  }
+
+  async #change(run: JobName, change: ChangeWorkflowRequest): Promise<void> {
+    this.#requireOpen();
+    const { instance_id: id, job } = await readInstance(this.#deps, { ...checkJobName(run), without_payload: true });
+    const request = { ...change, instance_id: id, node_group: job?.node_group ?? '' };
+    await callOwner(this.#deps, 'JobService/ChangeWorkflow', request, callTimeoutMs);
+  }
+}
