@@ -241,9 +241,9 @@ function commitListener(deps: TrackerDeps): CommitListener {
   return {
     ready: (group, row) => deps.dispatcher.place(group, row),
     dispatch: (group) => deps.dispatcher.dispatch(group),
-    sendTask: (execution, reservation, job) => {
+    sendTask: (execution, reservation, job, state) => {
       if (deps.delivery.hasReceivers) execution.resultTask = resultTaskOf(job);
-      deps.dispatcher.sendTask(execution, reservation, job);
+      deps.dispatcher.sendTask(execution, reservation, job, state);
     },
     cancelling: (execution) => {
       directory.cancel(execution);
@@ -266,7 +266,7 @@ function commitListener(deps: TrackerDeps): CommitListener {
         if (stopping === undefined) guarded.ended(id);
         else void stopping.then(() => guarded.ended(id));
       },
-      waiting: (id) => guarded.waiting(id),
+      waiting: (id, sleeps) => guarded.waiting(id, sleeps),
       active: (id) => guarded.active(id),
     },
     counter: deps.counter,

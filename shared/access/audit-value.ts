@@ -5,7 +5,7 @@ import { mapFields } from '../job/given-fields.js';
 export const maxAuditValueCharacters = 16_000;
 
 /**
- * The content of a message as JSON without secrets: payloads by their size, parameters and headers by their names, no
+ * The content of a message as JSON without secrets: payloads and signals by their size, parameters and headers by their names, no
  * passwords. Fields without a value are left out.
  */
 export function auditValue(message: object): string {
@@ -19,7 +19,8 @@ function redactedValue(message: object): object {
   return Object.fromEntries(
     Object.entries(message).flatMap(([name, value]: [string, unknown]) => {
       const isSecret = name.endsWith('password') && value !== '';
-      const shown = isSecret ? 'hidden' : mapFields.has(name) ? Object.keys(value ?? {}) : show(value);
+      const content = name === 'value' && typeof value === 'string' ? new TextEncoder().encode(value) : value;
+      const shown = isSecret ? 'hidden' : mapFields.has(name) ? Object.keys(value ?? {}) : show(content);
       // `_name` says that an optional field is given, though it may be 0.
       return name.startsWith('_') || (isEmptyValue(shown) && !(`_${name}` in message)) ? [] : [[name, shown]];
     }),

@@ -220,6 +220,7 @@ it('shows payloads only to those who may inspect jobs, also when a gateway passe
       job: { node_group: 'billing', payload: Buffer.alloc(0), ext_params: {} },
       job_incomplete: true,
       message: 'done',
+      run_state: null,
     },
   };
   for (const roles of [['read'], ['read', 'inspect:etl-*']])

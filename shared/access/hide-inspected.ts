@@ -24,7 +24,7 @@ const hiders: Readonly<Record<string, Hider<Message>>> = {
   Job: hider<Job__Output>({ group: (job) => job.node_group, hidden: withoutInspected }),
   Instance: hider<Instance__Output>({
     group: ({ job }) => job?.node_group,
-    hidden: ({ message }) => ({ message: withoutOutput(message), job_incomplete: true }),
+    hidden: ({ message }) => ({ message: withoutOutput(message), job_incomplete: true, run_state: null }),
   }),
   Schedule: hider<Schedule__Output>({
     group: ({ job }) => job?.node_group,

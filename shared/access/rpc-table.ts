@@ -61,6 +61,14 @@ const rows: RpcRows = {
   'JobService/RetryJobs': { ...changeRunsRow, scope: ofRun, target: ['instance_id', 'task_id'], dryRun: 'dry_run' },
   'JobService/ChangeWorkflow': { ...changeRunsRow, scope: ofRun, target: ['instance_id'] },
   'JobService/RunNow': { ...operateRow, scope: ofRun, target: ['instance_id'] },
+  // The owner refuses a run of another group.
+  'JobService/SaveCheckpoint': { roles: ['work'], scope: groupScope, effect: 'upkeep', route: 'owner' },
+  'JobService/SignalJob': {
+    ...operateRow,
+    roles: ['submit', 'operate'],
+    scope: ofRun,
+    target: ['instance_id', 'task_id'],
+  },
 
   'ScheduleService/GetSchedule': { ...readRow, roles: senderRoles, scope: groupScope },
   'ScheduleService/ListSchedules': {

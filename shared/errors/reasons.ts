@@ -89,6 +89,10 @@ export const reasons = {
     code: status.FAILED_PRECONDITION,
     action: 'The attempt that adds the part has ended, or is told to stop: end it. Its successor adds the part again.',
   },
+  ATTEMPT_OVER: {
+    code: status.FAILED_PRECONDITION,
+    action: 'The attempt that saves has ended, and another one may run: stop it.',
+  },
   TOO_MANY_PARTS: {
     code: status.FAILED_PRECONDITION,
     action: 'Let the job add fewer and larger parts, or raise `--max-parts` of the JobTrackers.',

@@ -10,6 +10,7 @@ export const builtInTypes = {
   web_call: 'lts.web-call',
   grpc_call: 'lts.grpc-call',
   workflow: 'lts.workflow',
+  wait: 'lts.wait',
 } as const;
 
 export type BuiltInField = keyof typeof builtInTypes;
@@ -21,7 +22,7 @@ const tokenForm = /^[A-Za-z0-9!#$%&'*+.^_`|~-]+$/;
 const statusForm = /^[1-5]\d\d(-[1-5]\d\d)?( *, *[1-5]\d\d(-[1-5]\d\d)?)*$/;
 
 /** The checks of the fields of built-in jobs, each member by itself. */
-export const builtInFields: Record<Exclude<BuiltInField, 'workflow'>, FieldCheck> = {
+export const builtInFields: Record<Exclude<BuiltInField, 'workflow' | 'wait'>, FieldCheck> = {
   script: message({
     program: text(1_024),
     text: (value, field) =>
@@ -63,7 +64,8 @@ export function withBuiltInType(job: Job): void {
 /** Refuses members that are missing, contradict each other or have no effect. */
 export function checkBuiltIn(job: Job | Job__Output): void {
   // Fast path: this runs for every job, and few are built-in.
-  if (!job.script && !job.web_call && !job.grpc_call && !job.workflow) return refuseBareType(job.type ?? '');
+  if (!job.script && !job.web_call && !job.grpc_call && !job.workflow && !job.wait)
+    return refuseBareType(job.type ?? '');
   const [name = 'script', other] = builtInFieldNames.filter((each) => job[each]);
   if (other !== undefined) refuse(other, job[other], `the job has ${name}, too; give only one of them`);
   if (job.type !== builtInTypes[name])

@@ -37,6 +37,8 @@ import {
   taskIdCheck,
 } from './job-names.js';
 import type { JobField, JobFieldName, JobFields } from './job-field.js';
+import { runStateSince } from './run-state.js';
+import { waitCheck } from './wait.js';
 import { shardCheck, shardingCheck } from './sharding.js';
 import { validTraceParent, validTraceState } from '../trace/trace-context.js';
 
@@ -195,6 +197,14 @@ export const jobFields: JobFields = {
     hide: (call) => ({ ...call, ...(call.url && { url: call.url.replace(/([?#]).+/s, `$1${hiddenValue}`) }) }),
   },
   grpc_call: { ...contentField, check: builtInFields.grpc_call, form: 'message' },
+  wait: {
+    ...contentField,
+    check: waitCheck,
+    form: 'message',
+    inShards: false,
+    since: runStateSince,
+    capability: 'wait',
+  },
   // The result of a failed script has its last output.
   inputs: { ...schedulerField, kind: 'content', check: inputsCheck, form: 'json', inShards: true, hide: () => ({}) },
   rerun: { ...schedulerField, writer: 'operator', check: rerunCheck, form: 'message' },
@@ -238,6 +248,8 @@ function stepJobCheck(value: unknown, field: string): unknown {
     if (typeof inSteps === 'object' && !isEmptyValue(given)) refuse(`${field}.${name}`, given, inSteps.refused);
     if (typeof inSteps === 'string' && given !== '') checked[name] = check?.(given, `${field}.${name}`);
   }
+  if (checked.wait && checked.node_group)
+    refuse(`${field}.node_group`, checked.node_group, 'a step waits in the group of its workflow; leave it out');
   withBuiltInType(checked as Job);
   checkWork(checked as Job);
   return checked;

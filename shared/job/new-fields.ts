@@ -53,6 +53,20 @@ export interface NewEdge {
   conditions?: (Pick<Condition, 'path' | 'above' | 'below'> & { equals?: string | number | boolean })[];
 }
 
+/** A wait for a time, a signal or an approval: see Wait in job.proto. */
+export interface NewWait {
+  /** Milliseconds until the deadline. Required for a pause. Default and maximum: 366 days. */
+  timeout?: number;
+  /** Name of the signal that ends the wait. Its value is the result. */
+  signal?: string;
+  /** Waits until a person approves or rejects it. */
+  approval?: boolean;
+  /** Question for that person. */
+  text?: string;
+  /** Succeeds at the deadline instead of failing. */
+  succeed_on_timeout?: boolean;
+}
+
 /** The fields that steps and parts share. */
 export interface CommonFields extends Pick<
   Job,
@@ -87,6 +101,7 @@ export interface NewStepJob extends CommonFields {
   node_group?: string;
   sharding?: NewSharding | null;
   workflow?: NewWorkflow | null;
+  wait?: NewWait | null;
 }
 
 /** A step of a workflow: see Step in job.proto. */

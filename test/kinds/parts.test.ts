@@ -40,7 +40,10 @@ describe.each(storesFor('sqlite'))('on %s,', (store) => {
       witness.on('restart');
       await suite.startWorker('r1', { nodeGroup: 'restart' });
       const run = await suite.ended(id);
-      expect(run, await suite.lts('job', 'get', id)).toMatchObject({ state: 'INSTANCE_STATE_SUCCEEDED', attempt: 2 });
+      // The text of the command shows each attempt if there are more.
+      expect({ ...run, shown: await suite.lts('job', 'get', id) }).toEqual(
+        expect.objectContaining({ state: 'INSTANCE_STATE_SUCCEEDED', attempt: 2 }),
+      );
       expect(witness.units('restart').filter((unit) => unit === 'before')).toHaveLength(1);
     });
   });

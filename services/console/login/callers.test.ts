@@ -20,8 +20,9 @@ describe('the limits of a caller', () => {
   });
 
   it('are none for administrators, and where no token is needed', () => {
-    const changes = Object.keys(limitsOf(callerWith('administer'))).filter((name) => !name.includes('WorkerService'));
-    expect(changes).toEqual([]);
+    // Only workers make these calls.
+    const ofWorkers = ['JobService/SaveCheckpoint', 'WorkerService/Work'];
+    expect(Object.keys(limitsOf(callerWith('administer'))).filter((name) => !ofWorkers.includes(name))).toEqual([]);
     expect(limitsOf({ name: '', token: undefined, rights: undefined, key: '' })).toEqual({});
   });
 });

@@ -4,6 +4,7 @@ import type {
   NewPlacement,
   NewRetryPolicy,
   NewSharding,
+  NewWait,
   NewWorkflow,
   OrUndefined,
 } from '../../../shared/job/new-fields.js';
@@ -92,6 +93,7 @@ type ConvenienceTimeField =
   | 'placement'
   | 'sharding'
   | 'workflow'
+  | 'wait'
   | 'data_period'
   | 'start_time'
   | 'end_time';
@@ -128,6 +130,8 @@ interface JobMembers extends Omit<Job, ConvenienceField | ConvenienceTimeField>,
   sharding?: NewSharding | null;
   /** Steps to run instead of a runner. */
   workflow?: NewWorkflow | null;
+  /** Waits for a time, a signal or an approval. Mostly a step of a workflow. */
+  wait?: NewWait | null;
   /** The period whose data a run processes, such as `{ unit: 'MONTH' }` for the month before. */
   data_period?: NewDataPeriod | null;
   /** Earliest fire time of the schedule: milliseconds since 1970 UTC, or a Date. */

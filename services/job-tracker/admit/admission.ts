@@ -3,6 +3,7 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { refuseSchedulerFields } from '../../../shared/job/check-job.js';
 import { isSchedule } from '../../../shared/job/check-schedule.js';
+import { waitMsOf } from '../../../shared/job/wait.js';
 import { readJob } from '../../../shared/job/read-job.js';
 import { refuseUnknown, unknownField } from '../../../shared/job/unknown-field.js';
 import type { Clock } from '../../../shared/time/clock.js';
@@ -24,6 +25,7 @@ import type { Calendars } from '../schedule/calendars.js';
 import { checkCalendar } from './check-calendar.js';
 import { checkIdTime } from './check-id.js';
 import type { DiskGuard } from '../queue/disk-guard.js';
+import { earlySignal } from './early-signals.js';
 import type { Enrollment } from './enrollment.js';
 import { refuseCircle } from './follower-circle.js';
 import { HeldAdmits } from './held-admits.js';
@@ -62,6 +64,8 @@ export class Admission {
   readonly #newId: (now: number) => string;
   readonly #view: Pick<ClusterView, 'older'>;
   readonly #runParts: PartTracking;
+  /** Admissions of parts that wait for a signal, from their search for an early one to their reply. */
+  readonly #admittingWaits = new Set<Promise<void>>();
   readonly held: HeldAdmits;
 
   constructor(deps: {
@@ -140,7 +144,7 @@ export class Admission {
         checkIdTime(id, now, this.#retentionMs());
         const partition = this.#ownership.require(job.node_group);
         const admit = toAdmit(job, id, bytes, partition, now, false);
-        const retried: Admit = { ...admit, dueAt, clientId: false, replaceOnExist: false };
+        const retried: Admit = { ...admit, dueAt: dueAt + waitMsOf(job), clientId: false, replaceOnExist: false };
         const group = this.#groups.group(job.node_group, partition);
         if (this.#backlog.room(group) > 0) this.#store(group, retried, resolve);
         else throw this.#backlog.refusal(group);
@@ -177,7 +181,8 @@ export class Admission {
       if (id !== '') checkIdTime(id, now, this.#retentionMs(), fromFailStore);
       const partition = this.#ownership.require(job.node_group);
       requireUpdated(job, this.#view.older);
-      if (job.parent?.repeats) return void this.#admitRepeated(job, bytes, settle);
+      if (job.parent && job.wait?.signal) return this.#admitWait(job, bytes, settle);
+      if (job.parent?.repeats) return void this.#admitKnownPart(job, bytes, settle);
       if (job.parent) return this.#admitPart(toPart(job, bytes, partition, now, this.#groups), now, settle);
       refuseSchedulerFields(job);
       if (id === '') id = this.#newId(now);
@@ -230,10 +235,28 @@ export class Admission {
     void this.#admitKnown(group, part, refusalOf, settle);
   }
 
-  /** Admits a part of a run that repeats another one, with the result that it had there. */
-  async #admitRepeated(job: Job__Output, bytes: Buffer, settle: (result: SubmitResult) => void): Promise<void> {
+  /** Resolves when the parts that may have missed a signal which is stored now are stored too, or refused. */
+  async waitsAdmitted(): Promise<void> {
+    await Promise.all(this.#admittingWaits);
+  }
+
+  #admitWait(job: Job__Output, bytes: Buffer, settle: (result: SubmitResult) => void): void {
+    const admitting = new Promise<SubmitResult>((resolve) => void this.#admitKnownPart(job, bytes, resolve)).then(
+      (result) => {
+        this.#admittingWaits.delete(admitting);
+        settle(result);
+      },
+    );
+    this.#admittingWaits.add(admitting);
+  }
+
+  /** Admits a part with the result that it had in the run that its run repeats, or with its early signal. */
+  async #admitKnownPart(job: Job__Output, bytes: Buffer, settle: (result: SubmitResult) => void): Promise<void> {
     try {
-      const result = await this.#knownResults.of(job);
+      const group = this.#groups.groups.get(job.node_group);
+      const earlier = job.parent?.repeats ? await this.#knownResults.of(job) : undefined;
+      const result = earlier ?? (await earlySignal(this.#instances, job));
+      if (group !== undefined && !this.#isOpen(group)) throw this.#ownership.notOwner(group.name);
       // The group may have moved meanwhile, and the attempt may be over.
       const now = this.#clock.now();
       const partition = this.#ownership.require(job.node_group);

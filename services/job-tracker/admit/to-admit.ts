@@ -1,5 +1,6 @@
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { timeOfId } from '../../../shared/ids.js';
+import { waitMsOf } from '../../../shared/job/wait.js';
 import type { Admit } from '../store/transitions.js';
 import { policyOf } from './run-policy.js';
 
@@ -21,7 +22,7 @@ export function toAdmit(
     taskId: job.task_id,
     type: job.type === '' ? 'default' : job.type,
     priority: job.priority ?? 100,
-    dueAt: Math.max(job.trigger_time, now),
+    dueAt: Math.max(job.trigger_time, now) + waitMsOf(job),
     createdAt: now,
     needFeedback: job.need_feedback,
     submitNodeGroup: job.submit_node_group,

@@ -17,7 +17,7 @@ const lastPriority = 2 ** 31 - 1;
  * Converts a part to the transition that stores it. Throws PARENT_OVER unless the attempt that adds it is the current
  * one.
  *
- * @param knownResult result that the part had in the run that its run repeats
+ * @param knownResult result that the part had in the run that its run repeats, or the signal that it waits for
  */
 export function toPart(
   job: Job__Output,
@@ -39,6 +39,7 @@ export function toPart(
   if (!job.workflow) admit.policy.rootTime ??= adder.policy.rootTime ?? adder.scheduledAt;
   return {
     ...admit,
+    ...(job.wait && knownResult !== undefined && { dueAt: now }),
     clientId: true,
     taskId: partKey(runId, job.task_id),
     priority: job.priority ?? priorityOf(adder, isStep),

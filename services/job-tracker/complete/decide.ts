@@ -1,3 +1,4 @@
+import { maxSleepMs } from '../../../shared/job/run-state.js';
 import type { AttemptOutcome } from '../store/instance-state.js';
 import type { RunPolicy } from '../store/queue-rows.js';
 import type { Finish } from '../store/transitions.js';
@@ -14,7 +15,7 @@ export interface FinishedRun {
 
 /** Further facts about the end of an attempt. */
 export interface EndHints {
-  /** LATER: when the runner wants the retry. 0 or unset: the job's retry policy decides. */
+  /** LATER: when the runner wants the retry. 0 or unset: the job's retry policy decides. SLEEPS: its end. */
   retryAt?: number;
   /** INTERRUPTED: the attempt has certainly not begun. */
   neverBegan?: boolean;
@@ -33,10 +34,10 @@ const maxRetryDelayMs = 366 * 86_400_000;
  * Decides what becomes of an instance when an attempt ends.
  * - An instance that is being cancelled ends SUCCEEDED or FAILED if the runner reports SUCCESS or FAILED, otherwise
  *   CANCELLED.
- * - LATER and EXCEPTION use up a retry. A loss counts against max_lost. An interrupted attempt uses up nothing.
+ * - LATER and EXCEPTION use up a retry. A loss counts against max_lost. An interruption or a sleep uses up nothing.
  * - A job that must not run twice ends LOST unless the attempt has certainly not begun.
  * - An instance whose schedule has stopped gets no further attempt: LATER and EXCEPTION end it FAILED, a loss LOST, an
- *   interruption CANCELLED. But a suspension lets a run that only coordinates continue after a loss or an interruption.
+ *   interruption or a sleep CANCELLED. But a suspension lets a run that only coordinates continue after a loss or an interruption.
  */
 export function decide(run: FinishedRun, outcome: AttemptOutcome, hints: EndHints, now: number): Finish['next'] {
   const { policy, retryTimes, lostTimes } = run;
@@ -55,6 +56,9 @@ export function decide(run: FinishedRun, outcome: AttemptOutcome, hints: EndHint
           : now + retryDelay(policy.retry, retryTimes + 1, run.id);
       return { dueAt: Math.max(wished, now), retryTimes: retryTimes + 1, lostTimes };
     }
+    case 'SLEEPS':
+      if (hints.scheduleStopped) return { state: 'CANCELLED' };
+      return { dueAt: Math.max(retryAt || now + maxSleepMs, now), retryTimes, lostTimes };
     case 'LOST':
       if (policy.failOnLoss || lostTimes + 1 >= policy.maxLost || hints.scheduleStopped) return { state: 'LOST' };
       return { dueAt: now, retryTimes, lostTimes: lostTimes + 1, ...goesOn };

@@ -6,6 +6,8 @@ import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import type { AttemptEnd } from '../store/transitions.js';
 import { decide, type EndHints } from './decide.js';
 import type { Followers } from './followers.js';
+import { refuseSleep } from './refuse-sleep.js';
+import type { ClusterView } from '../lead/cluster-view.js';
 import type { RunParts } from './run-parts.js';
 
 /** Called once the end is stored (applied), was not the current attempt's (not applied), or could not be stored. */
@@ -26,6 +28,7 @@ interface SettlementDeps {
   runParts: Pick<RunParts, 'onlyCoordinates' | 'cancelBeforeEnd'>;
   groups: Pick<OwnedGroups, 'executions' | 'runningParts'>;
   clock: Pick<Clock, 'now'>;
+  view: Pick<ClusterView, 'older'>;
 }
 
 /**
@@ -41,8 +44,10 @@ export class AttemptSettlement {
 
   /** Ends the attempt. The caller has made sure that it is the current one and that nothing else is ending it. */
   finish(execution: Execution, end: AttemptEnd, hints: SettleHints, settled: Settled): void {
-    const { pipeline, follow, runParts, clock } = this.#deps;
+    const { pipeline, follow, runParts, clock, view } = this.#deps;
     const at = hints.endedAt ?? clock.now();
+    const refusal = end.outcome === 'SLEEPS' && refuseSleep(execution.attempt, (hints.retryAt ?? 0) - at, view.older);
+    if (refusal) return this.finish(execution, { ...end, ...refusal }, { ...hints, retryAt: 0 }, settled);
     const isOwnEnd = end.outcome === 'SUCCESS' || end.outcome === 'FAILED';
     const onlyCoordinates = !isOwnEnd && runParts.onlyCoordinates(execution, hints.neverBegan === true);
     const next = decide(execution, end.outcome, onlyCoordinates ? { ...hints, onlyCoordinates } : hints, at);

@@ -19,7 +19,7 @@ import type { AttemptSettlement } from './settle-attempt.js';
 
 /** Outcomes that a worker may report. LOST is not among them, and an unknown outcome counts as an exception. */
 const outcomes: ReadonlyMap<unknown, AttemptOutcome> = new Map(
-  (['SUCCESS', 'FAILED', 'LATER', 'EXCEPTION', 'CANCELLED', 'INTERRUPTED'] as const).map((outcome) => [
+  (['SUCCESS', 'FAILED', 'LATER', 'EXCEPTION', 'CANCELLED', 'INTERRUPTED', 'SLEEPS'] as const).map((outcome) => [
     `ATTEMPT_OUTCOME_${outcome}`,
     outcome,
   ]),

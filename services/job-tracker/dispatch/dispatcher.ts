@@ -6,6 +6,7 @@ import { busyOf, type Execution, type GroupQueue, type OwnedGroups } from '../qu
 import { type Demanding, readDemand } from '../store/placement-rule.js';
 import type { ReadyRow, RunPolicy } from '../store/queue-rows.js';
 import type { QueueStore } from '../store/queue-store.js';
+import type { RunState } from '../store/run-state-store.js';
 import { justBefore } from '../store/ready-key.js';
 import { shiftClaiming, wantedDemands } from './claiming-rows.js';
 import type { GroupWorkers } from './group-workers.js';
@@ -270,7 +271,7 @@ export class Dispatcher {
           return this.#rest(group, row, (wake) => this.#clock.after(restMs, wake, { unref: true }));
         if (!started) return this.dispatch(group);
         if (outcome.job !== undefined) estimateLargeJob(group, outcome.job.length);
-        this.#follow.started(group, row, at, reservation, job ?? (outcome.job as Buffer));
+        this.#follow.started(group, row, at, reservation, job ?? (outcome.job as Buffer), outcome.runState);
       },
       job === undefined ? group.largeJobBytes : undefined,
       group.name,
@@ -278,12 +279,12 @@ export class Dispatcher {
   }
 
   /** Sends the task of a stored attempt. */
-  sendTask(execution: Execution, { worker, session }: Reservation, job: Buffer): void {
-    if (!session.closed && worker.session === session) this.#send(session, execution, job);
+  sendTask(execution: Execution, { worker, session }: Reservation, job: Buffer, state?: RunState): void {
+    if (!session.closed && worker.session === session) this.#send(session, execution, job, state);
     else this.#workers.notSent(worker, execution);
   }
 
-  #send(session: WorkerSession, execution: Execution, job: Buffer): void {
+  #send(session: WorkerSession, execution: Execution, job: Buffer, state: RunState | undefined): void {
     execution.onWorker = true;
     session.task({
       instance_id: execution.id,
@@ -295,6 +296,7 @@ export class Dispatcher {
       fencing_token: execution.fence,
       retry_times: execution.retryTimes,
       ...(execution.attempt > 1 && this.#runParts.hasParts(execution.id) && { has_parts: true }),
+      ...(state && { run_state: state }),
     });
     this.#workers.touched(session);
   }
@@ -325,7 +327,7 @@ export class Dispatcher {
           const { applied, job } = outcome ?? { applied: false, job: undefined };
           if (error !== undefined) this.#workers.ofGroup(worker.group).sendAgain(worker, execution);
           else if (applied && job !== undefined && worker.session === session && !execution.cancelling)
-            this.#send(session, execution, job);
+            this.#send(session, execution, job, outcome.runState);
           else if (applied) this.#workers.notSent(worker, execution);
         },
         bytes,

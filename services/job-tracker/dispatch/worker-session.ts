@@ -165,7 +165,7 @@ export class WorkerSession {
 
   task(task: RawTask): void {
     this.sent++;
-    this.#hold(task.job.length + taskBytes);
+    this.#hold(sizeOf(task));
     this.#tasks.push(task);
   }
 
@@ -306,12 +306,15 @@ export class WorkerSession {
   #takeTasks(): RawTask[] {
     let bytes = 0;
     let count = 0;
-    while (count < this.#tasks.length && bytes < frameBytes)
-      bytes += (this.#tasks[count++] as RawTask).job.length + taskBytes;
+    while (count < this.#tasks.length && bytes < frameBytes) bytes += sizeOf(this.#tasks[count++] as RawTask);
     this.#heldBytes -= bytes;
     if (count < this.#tasks.length) return this.#tasks.splice(0, count);
     const all = this.#tasks;
     this.#tasks = [];
     return all;
   }
+}
+
+function sizeOf({ job, run_state: state }: RawTask): number {
+  return job.length + taskBytes + (state ? Buffer.byteLength(JSON.stringify(state)) : 0);
 }

@@ -5,7 +5,7 @@ import type { Reason } from '../../../shared/errors/reasons.js';
 import type { ChangeWorkflowRequest__Output } from '../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.js';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
-import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { isId } from '../../../shared/ids.js';
 import { groupForm } from '../../../shared/job/job-names.js';
 import {
@@ -23,6 +23,8 @@ import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { Ownership } from '../lead/ownership.js';
 import { isFinal } from '../store/instance-state.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
+import { decideApproval } from './decide-approval.js';
+import { jobOf, type RunStateDeps } from './run-state.js';
 import type { Cancellation } from './cancellation.js';
 import { type StepPart, storedSteps } from '../status/stored-steps.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
@@ -45,11 +47,16 @@ const lastValidTime = 253_402_300_799_999;
  * Changes a live run of a workflow. Each change is stored as a part of the run, so the worker that runs the workflow,
  * or its successor, reads it with the steps.
  */
-export async function changeWorkflow(deps: ChangeDeps, request: ChangeWorkflowRequest__Output): Promise<void> {
+export async function changeWorkflow(
+  deps: ChangeDeps & RunStateDeps,
+  request: ChangeWorkflowRequest__Output,
+  caller: string,
+): Promise<void> {
   check(request);
   const { instance_id: id, node_group: group } = request;
   const row = await requireRun(deps, group, id);
-  const job = decodeJob(row.job ?? Buffer.alloc(0));
+  if (isDecision(request.change)) return decideApproval(deps, row, request, caller);
+  const job = jobOf(row);
   if (!job.workflow) throw new LtsError('INVALID_ARGUMENT', `run ${id} is no workflow; it has no steps`);
   // A hold starts nothing.
   if (request.change !== 'WORKFLOW_CHANGE_HOLD') deps.checkStart?.({ workflow: job.workflow });
@@ -110,8 +117,7 @@ export function isChangePart({ parent, taskId, dueAt }: InstanceRow): boolean {
 export async function requireNoRelease({ store, checkStart }: ChangeDeps, id: string): Promise<void> {
   const row = checkStart !== undefined && isId(id) ? await store.status.findInstance({ id }) : undefined;
   if (row?.parent === undefined || !isHoldPart(row.taskId)) return;
-  const { job = Buffer.alloc(0) } = (await store.status.findInstance({ id: row.parent })) ?? {};
-  checkStart?.({ workflow: decodeJob(job).workflow });
+  checkStart?.({ workflow: jobOf(await store.status.findInstance({ id: row.parent })).workflow });
 }
 
 /** Returns the parts that run a step again, or revoke a decision about it. None if that was done before. */
@@ -126,8 +132,8 @@ async function partsToRun(
   const isDecided = rerun.succeeded_steps.includes(step) || rerun.skipped_steps.includes(step);
   const undone = isDecided ? [waiting(decisionPart(step, 'undecided', decisions), lastValidTime)] : [];
   if (part !== undefined && hasFailed(part)) {
-    const { job } = (await store.status.findInstance({ id: part.id })) ?? {};
-    return [...undone, { ...decodeJob(job ?? Buffer.alloc(0)), task_id: repeatPart(step, count), repeats: part.id }];
+    const job = jobOf(await store.status.findInstance({ id: part.id }));
+    return [...undone, { ...job, task_id: repeatPart(step, count), repeats: part.id }];
   }
   if (part === undefined ? isDecided || decisions > 0 : part.ended_at === 0 && count > 1) return undone;
   const error = part === undefined ? planSteps(workflow, begun, rerun).ends.get(step)?.result : undefined;
@@ -180,8 +186,19 @@ async function add({ admission }: ChangeDeps, run: Execution, job: Job): Promise
   throw new LtsError(reason as Reason, message, { owner });
 }
 
+function isDecision(change: ChangeWorkflowRequest__Output['change']): boolean {
+  return change === 'WORKFLOW_CHANGE_APPROVE' || change === 'WORKFLOW_CHANGE_REJECT';
+}
+
 /** Validates a request. Throws INVALID_ARGUMENT. */
-function check({ instance_id: id, node_group: group, change, step, until }: ChangeWorkflowRequest__Output): void {
+function check({
+  instance_id: id,
+  node_group: group,
+  change,
+  step,
+  until,
+  comment,
+}: ChangeWorkflowRequest__Output): void {
   const refuse = (message: string): never => {
     throw new LtsError('INVALID_ARGUMENT', message);
   };
@@ -192,5 +209,6 @@ function check({ instance_id: id, node_group: group, change, step, until }: Chan
     refuse('change is missing, or newer than this tracker; name what to do');
   if (isOfRun && step !== '') refuse(`step is ${quoted(step)}; the change is for the whole run, so leave it out`);
   if (until !== 0 && change !== 'WORKFLOW_CHANGE_HOLD') refuse(`until is ${until}; it belongs to HOLD alone`);
+  if (comment !== '' && !isDecision(change)) refuse('comment belongs to APPROVE and REJECT alone');
   if (until < 0 || until > lastValidTime) refuse(`until is ${until}; use milliseconds since 1970`);
 }

@@ -1,6 +1,6 @@
 import type { StartCheck } from '../../../shared/access/job-rights.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
-import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import { awaitedSignal } from '../../../shared/job/wait.js';
 import type { RunNowRequest__Output } from '../../../shared/grpc/generated/lts/v1/RunNowRequest.js';
 import type { RunNowResponse } from '../../../shared/grpc/generated/lts/v1/RunNowResponse.js';
 import { groupCheck } from '../../../shared/job/job-names.js';
@@ -9,6 +9,8 @@ import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import { type ExplainDeps, explainTarget } from '../status/explain/explain-instance.js';
 import { isFinal } from '../store/instance-state.js';
+import { waitText } from '../status/explain/explain-sleep.js';
+import { jobOf } from './run-state.js';
 import { isChangePart, requireRun } from './change-workflow.js';
 
 export interface RunNowDeps extends ExplainDeps {
@@ -33,7 +35,11 @@ export async function runNow(
       'NOT_CHANGEABLE',
       `run ${id} records a hold or a decision of workflow ${row.parent}; change that`,
     );
-  checkStart?.(decodeJob(row.job ?? Buffer.alloc(0)));
+  const job = jobOf(row);
+  // It would end as if its deadline had passed.
+  if (job.wait && awaitedSignal(job.wait) !== undefined)
+    throw new LtsError('NOT_CHANGEABLE', `run ${id} ${waitText(id, job.wait)}`);
+  checkStart?.(job);
   const partition = ownership.require(nodeGroup);
   const changed = await new Promise<boolean>((resolve, reject) => {
     pipeline.add({ kind: 'hurry', partition, nodeGroup, id, at: clock.now() }, (outcome, error) => {

@@ -5,6 +5,7 @@ import type { FinalState } from '../store/instance-state.js';
 import type { Execution, GroupQueue, OwnedGroups } from './owned-groups.js';
 import { heldByKeyUntil, type HurryOutcome } from '../store/key-store.js';
 import { type ExecutingRow, type NewlyReady, type ReadyRow, smallJobBytes } from '../store/queue-rows.js';
+import type { RunState } from '../store/run-state-store.js';
 import type {
   Admit,
   AdmitOutcome,
@@ -28,7 +29,7 @@ export interface CommitListener {
   /** Called when ready rows, slots or limits of the group have changed. */
   dispatch(group: GroupQueue): void;
   /** Called when an attempt is stored and its task can be sent. */
-  sendTask(execution: Execution, reservation: Reservation, job: Buffer): void;
+  sendTask(execution: Execution, reservation: Reservation, job: Buffer, state?: RunState): void;
   /** Called when a running attempt was cancelled and its worker must stop it. */
   cancelling(execution: Execution): void;
   /** Called when an instance was cancelled between two attempts. */
@@ -44,7 +45,7 @@ export interface CommitListener {
   /** Called when a result is owed to the JobClient group, with the attempt if that has ended the run. */
   resultOwed(submitNodeGroup: string, execution?: Execution, finish?: Pick<Finish, 'next' | 'at' | 'end'>): void;
   /** Callbacks for the phases of a run. They matter only for schedules that limit their runs. */
-  runs: { ended(id: string): void; waiting(id: string): void; active(id: string): void };
+  runs: { ended(id: string): void; waiting(id: string, sleeps: boolean): void; active(id: string): void };
   /** The counter for the statistics. */
   counter: Pick<RunCounter, 'count' | 'started' | 'ended'>;
 }
@@ -117,9 +118,9 @@ export class FollowCommits {
   }
 
   /** Follows the start of a ready instance on a worker. */
-  started(group: GroupQueue, row: ReadyRow, at: number, reservation: Reservation, job: Buffer): void {
+  started(group: GroupQueue, row: ReadyRow, at: number, reservation: Reservation, job: Buffer, state?: RunState): void {
     group.readyCount--;
-    this.#execute(group.partition, reservation, job, {
+    this.#execute(group.partition, reservation, job, state, {
       seq: row.seq,
       id: row.id,
       nodeGroup: group.name,
@@ -152,10 +153,12 @@ export class FollowCommits {
         ? endNames[next.state as keyof typeof endNames]
         : 'cancelled';
     const isPart = execution.policy.parent !== undefined;
-    this.#listener.counter.ended(group.name, execution.type, how, at - execution.assignedAt, isPart);
+    const sleeps = runsAgain && end.outcome === 'SLEEPS';
+    if (!sleeps) this.#listener.counter.ended(group.name, execution.type, how, at - execution.assignedAt, isPart);
     if (!runsAgain && execution.policy.step) this.#listener.stepEnded(execution, next.state, end.message);
     if (!runsAgain) this.#listener.runs.ended(execution.id);
-    else if ((outcome.waitingUntil ?? heldByKeyUntil) !== heldByKeyUntil) this.#listener.runs.waiting(execution.id);
+    else if ((outcome.waitingUntil ?? heldByKeyUntil) !== heldByKeyUntil)
+      this.#listener.runs.waiting(execution.id, sleeps);
     if (outcome.waitingUntil !== undefined) {
       if (runsAgain) group.waiting++;
       this.waits(group, outcome.waitingUntil);
@@ -240,6 +243,11 @@ export class FollowCommits {
     this.#enter(row);
   }
 
+  /** Follows a waiting run that a signal has made due. */
+  woke(partition: number, at: number): void {
+    this.#listener.waitsUntil(partition, at);
+  }
+
   /** Follows a run that was moved to the front. */
   hurried(group: GroupQueue, id: string, { left, ready }: HurryOutcome): void {
     if (left === undefined) return;
@@ -281,7 +289,7 @@ export class FollowCommits {
   }
 
   #startNew(made: NewInstance, seq: number, reservation: Reservation, job: Buffer): void {
-    this.#execute(made.partition, reservation, job, {
+    this.#execute(made.partition, reservation, job, undefined, {
       seq,
       id: made.id,
       nodeGroup: made.nodeGroup,
@@ -300,7 +308,13 @@ export class FollowCommits {
     });
   }
 
-  #execute(partition: number, reservation: Reservation, job: Buffer, row: Omit<ExecutingRow, 'taskId'>): void {
+  #execute(
+    partition: number,
+    reservation: Reservation,
+    job: Buffer,
+    state: RunState | undefined,
+    row: Omit<ExecutingRow, 'taskId'>,
+  ): void {
     // The partition was handed over meanwhile. Its next owner, which may be this tracker, loads the attempt from the
     // store.
     if (!this.#groups.isOf(partition, row.fence)) return;
@@ -310,6 +324,6 @@ export class FollowCommits {
     const waitedMs = row.attempt === 1 ? row.assignedAt - Math.max(dueAt, timeOfId(row.id)) : undefined;
     this.#listener.counter.started(row.nodeGroup, row.type, waitedMs);
     reservation.worker.executions.add(execution);
-    this.#listener.sendTask(execution, reservation, job);
+    this.#listener.sendTask(execution, reservation, job, state);
   }
 }

@@ -1,5 +1,5 @@
 import type { UntypedHandleCall } from '@grpc/grpc-js';
-import { startCheckOf } from '../../../shared/access/passed-caller.js';
+import { originOf, startCheckOf } from '../../../shared/access/passed-caller.js';
 import { submittedSchedules } from '../../../shared/access/schedule-submits.js';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import type { SubmitStreams } from '../../../shared/grpc/submit-streams.js';
@@ -11,11 +11,13 @@ import { cancelMany, type CancelManyDeps } from '../manage/cancel-many.js';
 import { type ChangeDeps, changeWorkflow, requireNoRelease } from '../manage/change-workflow.js';
 import { retryMany, type RetryDeps } from '../manage/retry-many.js';
 import { runNow, type RunNowDeps } from '../manage/run-now.js';
+import { type RunStateDeps, saveCheckpoint, signalJob } from '../manage/run-state.js';
 import { toInstance } from '../status/instance-views.js';
 
 export type JobDeps = RetryDeps &
   CancelManyDeps &
   ChangeDeps &
+  RunStateDeps &
   RunNowDeps & {
     admission: Admission;
     submitStreams: SubmitStreams;
@@ -43,9 +45,13 @@ export function jobService(handlers: Handlers, deps: JobDeps): Record<string, Un
       return { instances: rows.map((row) => toInstance(row, groups)), next_page_token: nextToken };
     },
     ChangeWorkflow: async (request, call) => {
-      await changeWorkflow({ ...deps, checkStart: startCheckOf(call) }, request);
+      await changeWorkflow({ ...deps, checkStart: startCheckOf(call) }, request, originOf(call).caller);
       return {};
     },
+    SaveCheckpoint: (request) => saveCheckpoint(deps, request).then(() => ({})),
+    SignalJob: async (request, call) => ({
+      instance_id: await signalJob({ ...deps, checkStart: startCheckOf(call) }, request),
+    }),
     RunNow: (request, call) => runNow(deps, request, startCheckOf(call)),
     RetryJobs: async (request, call) => {
       const at = deps.clock.now();

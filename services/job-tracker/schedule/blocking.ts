@@ -55,7 +55,7 @@ export function applyBlockingPolicy(
         };
       return {
         does: 'discard',
-        message: `run ${first.id} ${first.phase === 'active' && !first.begun ? 'still waits for a worker' : 'is still active'}`,
+        message: `run ${first.id} ${stateText(first)}`,
       };
     }
     case 'COVER_EARLY':
@@ -83,4 +83,9 @@ export function coveredBy(run: NamedRun): string {
 /** Names a run for messages. */
 export function nameOf({ id, scheduledAt }: NamedRun): string {
   return `${id} of ${new Date(scheduledAt).toISOString()}`;
+}
+
+function stateText({ phase, begun }: LiveRun): string {
+  if (phase === 'asleep') return 'still sleeps';
+  return phase === 'active' && !begun ? 'still waits for a worker' : 'is still active';
 }

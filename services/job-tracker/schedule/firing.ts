@@ -146,7 +146,8 @@ export class Firing {
     if (policy.startWithinMs === undefined) return undefined;
     const suspects = live.filter(({ id, taskKey, phase }) => {
       const scheduledAt = isManual(taskKey) ? timeOfId(id) : timeOf(taskKey);
-      return phase !== 'waiting' && !this.#groups.executions.has(id) && isTooLate({ policy, scheduledAt }, this.#clock);
+      const hasBegun = phase === 'waiting' || phase === 'asleep' || this.#groups.executions.has(id);
+      return !hasBegun && isTooLate({ policy, scheduledAt }, this.#clock);
     });
     if (suspects.length === 0) return undefined;
     return Promise.all(

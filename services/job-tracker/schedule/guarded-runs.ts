@@ -139,9 +139,9 @@ export class GuardedRuns {
     this.#ended(task);
   }
 
-  /** Marks a run as waiting for its retry. */
-  waiting(id: string): void {
-    this.#setPhase(id, 'waiting');
+  /** Marks a run as waiting for its retry, or as asleep. */
+  waiting(id: string, sleeps = false): void {
+    this.#setPhase(id, sleeps ? 'asleep' : 'waiting');
   }
 
   /** Marks a run as ready or on a worker. */

@@ -33,7 +33,7 @@ export async function getInstance(deps: FindDeps, request: GetInstanceRequest__O
   if (request.without_payload && instance.job) {
     instance.job = { ...instance.job, payload: Buffer.alloc(0) };
     instance.job_incomplete = true;
-  }
+  } else if (row.runState !== undefined) instance.run_state = row.runState;
   return { instance: { ...instance, retried_as: retry?.id ?? '' } };
 }
 

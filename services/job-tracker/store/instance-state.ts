@@ -19,7 +19,15 @@ export type InstanceState = (typeof runStates)[number];
 export type FinalState = (typeof finalStates)[number];
 
 /** Outcome of an attempt, named like the contract's AttemptOutcome without its prefix. */
-export type AttemptOutcome = 'SUCCESS' | 'FAILED' | 'LATER' | 'EXCEPTION' | 'CANCELLED' | 'LOST' | 'INTERRUPTED';
+export type AttemptOutcome =
+  | 'SUCCESS'
+  | 'FAILED'
+  | 'LATER'
+  | 'EXCEPTION'
+  | 'CANCELLED'
+  | 'LOST'
+  | 'INTERRUPTED'
+  | 'SLEEPS';
 
 const nextStates: Record<InstanceState, readonly InstanceState[]> = {
   WAITING: ['READY', 'CANCELLED', 'REPLACED', 'FAILED', 'DISCARDED'],

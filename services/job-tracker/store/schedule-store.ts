@@ -53,10 +53,10 @@ export interface GuardedRun {
   nodeGroup: string;
   taskKey: TaskKey;
   /**
-   * held: waits for the end of another run (`heldUntil`). waiting: waits for its retry until dueAt. active: held by its
-   * key, ready or on a worker.
+   * held: waits for the end of another run (`heldUntil`). waiting: waits for its retry until dueAt. asleep: sleeps
+   * until dueAt. active: held by its key, ready or on a worker.
    */
-  phase: 'held' | 'waiting' | 'active';
+  phase: 'held' | 'waiting' | 'asleep' | 'active';
   dueAt: number;
 }
 

@@ -3,6 +3,7 @@ import type { AttemptOutcome, InstanceState } from './instance-state.js';
 import type { KeyQueries } from './key-store.js';
 import type { FeedbackRow, LogRow } from './log-and-feedback-rows.js';
 import type { ReadyKey } from './queue-rows.js';
+import type { RunState } from './run-state-store.js';
 import type { ScheduleQueries } from './schedule-store.js';
 
 /** Reads for status calls. They run beside the commits on their own snapshot and never delay them. */
@@ -131,6 +132,10 @@ export interface InstanceRow {
   message: string;
   /** The job's bytes. Lists do not contain them. */
   job: Buffer | undefined;
+  /** Checkpoint and signals of a live run. Only `findInstance` returns them. */
+  runState?: RunState | undefined;
+  /** Whether it has gone to sleep and not started since. Only `findInstance` returns this. */
+  isAsleep?: true | undefined;
 }
 
 /** An attempt as stored. */

@@ -2,6 +2,7 @@ import type { Limit, LimitOutcome } from './group-limits.js';
 import type { AttemptOutcome, FinalState } from './instance-state.js';
 import type { HeldRun, Hurry, HurryOutcome, LimitKey } from './key-store.js';
 import type { EndedQueued, NewlyReady, RunPolicy, WorkerIdentity } from './queue-rows.js';
+import type { RunState, Save, SaveOutcome, Signal, SignalOutcome } from './run-state-store.js';
 import type {
   Alter,
   AlterOutcome,
@@ -32,7 +33,9 @@ export type Transition =
   | EndRuns
   | Release
   | LimitKey
-  | Hurry;
+  | Hurry
+  | Save
+  | Signal;
 
 /** Step 1: accepts a job. */
 export interface Admit {
@@ -82,7 +85,7 @@ export interface Finish {
   end: AttemptEnd;
   /**
    * Ends the instance (an outcome LOST counts as one more loss), or lets it run again at `dueAt`: at once if that is
-   * now or earlier. An instance that is being cancelled does not run again. Then nothing is applied.
+   * now or earlier, or if it sleeps and has an unseen signal. An instance that is being cancelled does not run again. Then nothing is applied.
    */
   next: { state: FinalState } | NextAttempt;
   at: number;
@@ -173,6 +176,8 @@ export interface Outcomes {
   release: ReleaseOutcome;
   limitKey: { kind: 'limitKey' };
   hurry: HurryOutcome;
+  save: SaveOutcome;
+  signal: SignalOutcome;
 }
 
 export type OutcomeOf<T extends Transition> = Outcomes[T['kind']];
@@ -219,6 +224,7 @@ export interface StartOutcome {
   /** False if the instance is not ready any more because it was cancelled or replaced. */
   started: boolean;
   job?: Buffer | undefined;
+  runState?: RunState | undefined;
 }
 
 export interface FinishOutcome {
@@ -239,6 +245,7 @@ export interface ReassignOutcome {
   kind: 'reassign';
   applied: boolean;
   job?: Buffer | undefined;
+  runState?: RunState | undefined;
 }
 
 export interface CancelOutcome {

@@ -9,6 +9,7 @@ import type { TraceContext } from '../../../shared/trace/trace-context.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 import { RunParts } from '../parts/run-parts.js';
 import type { Outbox } from '../report/outbox.js';
+import { Checkpoints } from './checkpoints.js';
 import type { Run } from './run.js';
 import { RunLog } from './run-log.js';
 import type { Period, RunnerContext, RunnerJob, RunnerLog, Shard } from './runner.js';
@@ -116,6 +117,28 @@ export class JobContext implements RunnerContext {
 
   get waitForParts(): RunnerContext['waitForParts'] {
     return () => this.parts.wait();
+  }
+
+  get checkpoint(): unknown {
+    const text = this.#run.facts.state?.checkpoint;
+    return text ? JSON.parse(text) : undefined;
+  }
+
+  get signals(): Readonly<Record<string, string>> {
+    // Without a prototype, a name such as "constructor" is no signal.
+    return Object.assign(Object.create(null) as Record<string, string>, this.#run.facts.state?.signals);
+  }
+
+  get save(): RunnerContext['save'] {
+    return (value) => {
+      const [run, { calls }] = [this.#run, this.#deps];
+      if (calls === undefined)
+        throw new LtsError('UNSUPPORTED', 'a runner with thread: true cannot save a checkpoint; leave thread out');
+      const attempt = { instance_id: this.instanceId, node_group: run.job.nodeGroup, fencing_token: this.fencingToken };
+      run.checkpoints ??= new Checkpoints(attempt, calls);
+      if (run.endedAt !== 0 || run.aborted === 'lost') run.checkpoints.close();
+      return run.checkpoints.save(value);
+    };
   }
 
   /** Calls to the owner, for the worker's own runners. */

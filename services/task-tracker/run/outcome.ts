@@ -3,7 +3,7 @@ import { parseDuration } from '../../../shared/time/duration.js';
 import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
 import { shareClass } from './share-class.js';
 
-/** Time of a retry: a Date, milliseconds from now, or a duration such as "30s". */
+/** Time of a retry, or end of a sleep: a Date, milliseconds from now, or a duration such as "30s". */
 export type RetryWhen = Date | number | string;
 
 /** Error that a runner throws to end the job as FAILED, without a retry. */
@@ -59,6 +59,14 @@ export class Outcome {
   static later(when?: RetryWhen, message = 'asked to run again later'): Outcome {
     return new Outcome('ATTEMPT_OUTCOME_LATER', message, when === undefined ? 0 : timeOf(when));
   }
+
+  /**
+   * Ends the attempt without using a retry. The run begins again from the top at `until`, at most 366 days from now, or
+   * earlier when it gets a signal that this attempt did not have. Default: only a signal, or that maximum.
+   */
+  static sleep(until?: RetryWhen, message = 'asked to sleep'): Outcome {
+    return new Outcome('ATTEMPT_OUTCOME_SLEEPS', message, until === undefined ? 0 : Math.max(timeOf(until), 1));
+  }
 }
 
 shareClass(DoNotRetry, 'DoNotRetry');
@@ -80,7 +88,7 @@ function timeOf(when: RetryWhen): number {
       : systemClock.now() + (typeof when === 'number' ? when : (parseDuration(when) ?? Number.NaN));
   if (!Number.isFinite(at) || at < 0 || at > Number.MAX_SAFE_INTEGER)
     throw new RangeError(
-      `${String(when)} is not a time for a retry; give a Date, milliseconds from now, or a duration such as "30s"`,
+      `${String(when)} is not a time for a retry or a sleep; give a Date, milliseconds from now, or a duration such as "30s"`,
     );
   return Math.trunc(at);
 }

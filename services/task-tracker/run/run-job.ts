@@ -1,4 +1,3 @@
-import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import type { Mastership } from '../../../shared/master/master-lease.js';
 import { truncationOf } from '../../../shared/text/truncated.js';
 import type { Clock } from '../../../shared/time/clock.js';
@@ -7,7 +6,7 @@ import type { OwnerCalls } from '../parts/owner-calls.js';
 import { runShards } from '../shards/run-shards.js';
 import type { Outbox } from '../report/outbox.js';
 import { JobContext } from './job-context.js';
-import type { Perform, RunnerTable } from './runner-table.js';
+import { ownRunners, type Perform, type RunnerTable } from './runner-table.js';
 import type { Run } from './run.js';
 import { settleReturned, settleThrown } from './settle.js';
 import { endAttemptSpan, startAttemptSpan } from './attempt-span.js';
@@ -85,7 +84,7 @@ function findRunner(run: Run, { runners }: RunJobDeps): Perform | undefined {
   const perform = runners.find(run.job.type);
   if (perform !== undefined) return perform;
   const type = run.job.type === '' ? 'default' : run.job.type;
-  const own = runners.types.filter((each) => each !== builtInTypes.workflow);
+  const own = runners.types.filter((each) => !Object.hasOwn(ownRunners, each));
   const types = own.length === 0 ? 'only what its runner does' : own.join(', ');
   settleThrown(run, `no runner for type ${type}; this worker has: ${types}`);
   return undefined;
@@ -119,7 +118,21 @@ function performLater(run: Run, returned: PromiseLike<unknown>, deps: RunJobDeps
   );
 }
 
-function report(run: Run, { clock, outbox, onEnd }: RunJobDeps): void {
+/** Reports the end, after the saves that the runner has not awaited. The next attempt must get their value. */
+function report(run: Run, deps: RunJobDeps): void {
+  const { checkpoints } = run;
+  if (checkpoints === undefined) return reportNow(run, deps);
+  const goesOn = run.outcome !== 'ATTEMPT_OUTCOME_SUCCESS' && run.outcome !== 'ATTEMPT_OUTCOME_FAILED';
+  const onFailed = (error: unknown): void => {
+    if (run.outcome === 'ATTEMPT_OUTCOME_SLEEPS') settleThrown(run, error);
+  };
+  void (goesOn ? checkpoints.last.catch(onFailed) : Promise.resolve()).then(() => {
+    checkpoints.close();
+    reportNow(run, deps);
+  });
+}
+
+function reportNow(run: Run, { clock, outbox, onEnd }: RunJobDeps): void {
   run.endedAt = clock.now();
   run.log?.close();
   endAttemptSpan(run);

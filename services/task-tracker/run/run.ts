@@ -1,4 +1,6 @@
 import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
+import type { RunState__Output } from '../../../shared/grpc/generated/lts/v1/RunState.js';
+import type { Checkpoints } from './checkpoints.js';
 import type { Span } from '../../../shared/trace/open-telemetry.js';
 import { linkState, type TraceContext, traceOfJob } from '../../../shared/trace/trace-context.js';
 import type { EndDetails } from '../report/ended-batch.js';
@@ -20,6 +22,8 @@ export interface TaskFacts {
   retryTimes: number;
   /** Whether an earlier attempt has added parts. */
   hasParts?: boolean;
+  /** Checkpoint and signals, if the run has any. */
+  state?: RunState__Output | undefined;
   /** In a runner's own thread: the trace context that the attempt has on the main thread. */
   trace?: TraceContext | undefined;
 }
@@ -44,6 +48,8 @@ export class Run {
   retryAt = 0;
   /** The parts that the run has added or waits for. */
   parts: RunParts | undefined;
+  /** The saves of the attempt, created lazily. */
+  checkpoints: Checkpoints | undefined;
   /** The span of the attempt, if the worker makes spans. */
   span: Span | undefined;
 
@@ -93,6 +99,8 @@ export class Run {
   }
 
   abort(why: AbortReason): void {
+    // A run may save where it was while its worker shuts down. Without a tracker it cannot.
+    if (why === 'lost') this.checkpoints?.close(new RunAborted(why));
     if (this.aborted !== undefined) return;
     this.aborted = why;
     this.#controller?.abort(new RunAborted(why));

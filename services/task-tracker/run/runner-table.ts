@@ -1,6 +1,7 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import { runWorkflow } from '../workflow/run-workflow.js';
+import { endWait } from './end-wait.js';
 import type { JobContext } from './job-context.js';
 import type { Run } from './run.js';
 import type { Runner, RunnerContext, Runners, RunnerWithOptions, ShardSteps } from './runner.js';
@@ -18,8 +19,11 @@ export interface RunnerTable {
   steps(type: string): ShardSteps;
 }
 
-/** Runner of workflows, which every worker has. */
-const workflow: Perform = (context, { job }) => runWorkflow(context as JobContext, job.fields);
+/** The runners that every worker has, by type. */
+export const ownRunners: Readonly<Record<string, Perform>> = {
+  [builtInTypes.workflow]: (context, { job }) => runWorkflow(context as JobContext, job.fields),
+  [builtInTypes.wait]: ({ signals }, { job }) => endWait(job.fields, signals),
+};
 
 /** Empty runners of an agent, the only worker that may have none. */
 export const onlyWorkflows: Runners = Object.freeze({});
@@ -45,7 +49,7 @@ export function makeRunnerTable(
   if (typeof runners === 'function')
     return {
       types: [],
-      find: (type) => (type === builtInTypes.workflow ? workflow : reservedTypes.has(type) ? builtIn[type] : runners),
+      find: (type) => (reservedTypes.has(type) ? (ownRunners[type] ?? builtIn[type]) : runners),
       steps: () => ({}),
     };
   const problems: string[] = [];
@@ -60,7 +64,7 @@ export function makeRunnerTable(
   if (table.size > maxTypes)
     problems.push(`there are ${table.size} types, at most ${maxTypes} are allowed; use one function for all types`);
   if (problems.length > 0) throw new LtsError('CONFIG_INVALID', `runners: ${problems.join('; ')}`);
-  table.set(builtInTypes.workflow, workflow);
+  for (const [type, run] of Object.entries(ownRunners)) table.set(type, run);
   const nameOf = (type: string): string => (type === '' ? 'default' : type);
   return {
     types: [...table.keys()],

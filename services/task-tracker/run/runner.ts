@@ -153,6 +153,15 @@ export interface RunnerContext {
    * succeed.
    */
   readonly waitForParts: () => Promise<EndedParts>;
+  /** The last value that an earlier attempt of this run has saved. Undefined if there is none. */
+  readonly checkpoint: unknown;
+  /**
+   * Saves a JSON value of at most 64 KiB for later attempts of this run, and resolves when it is durable. Rejects with
+   * ATTEMPT_OVER if the run has gone to another attempt. Not available with `thread: true`.
+   */
+  readonly save: (value: unknown) => Promise<void>;
+  /** Values of the signals that the run had when this attempt began, by name. See `Outcome.sleep`. */
+  readonly signals: Readonly<Record<string, string | undefined>>;
   /** Namespace of the worker, such as "test". Empty if it has none. */
   readonly namespace: string;
   /** Current master of the group. With `thread: true`, the master when the attempt started. */

@@ -1,3 +1,4 @@
+import type { RunState__Output } from '../../../shared/grpc/generated/lts/v1/RunState.js';
 import type { RawTask } from './work-session.js';
 import type { TaskFacts } from '../run/run.js';
 
@@ -21,6 +22,8 @@ export interface TaskBatch {
   numbers: Float64Array;
   /** The concatenated bytes of the jobs. */
   jobs: Uint8Array;
+  /** Checkpoints and signals by handle. Missing if no task has any. */
+  states?: Map<number, RunState__Output>;
 }
 
 const numbersPerRow = 7;
@@ -30,6 +33,7 @@ export class TaskBatchWriter {
   readonly #tasks: RawTask[] = [];
   readonly #handles: number[] = [];
   #jobBytes = 0;
+  #states: TaskBatch['states'];
 
   get count(): number {
     return this.#tasks.length;
@@ -39,6 +43,7 @@ export class TaskBatchWriter {
     this.#tasks.push(task);
     this.#handles.push(handle);
     this.#jobBytes += task.job.length;
+    if (task.run_state) (this.#states ??= new Map()).set(handle, task.run_state);
   }
 
   /** Finishes the batch. Its two buffers belong to it alone and can be transferred. */
@@ -60,7 +65,13 @@ export class TaskBatchWriter {
       numbers[at++] = task.has_parts ? 1 : 0;
       numbers[at++] = end;
     }
-    return { count: tasks.length, ids: tasks.map((task) => task.instance_id).join(idSeparator), numbers, jobs };
+    return {
+      count: tasks.length,
+      ids: tasks.map((task) => task.instance_id).join(idSeparator),
+      numbers,
+      jobs,
+      ...(this.#states && { states: this.#states }),
+    };
   }
 }
 
@@ -72,7 +83,7 @@ export function readTasks(batch: TaskBatch, take: (facts: TaskFacts, job: Buffer
   let at = 0;
   let from = 0;
   for (let i = 0; i < batch.count; i++) {
-    const facts = {
+    const facts: TaskFacts = {
       handle: numbers[at++] as number,
       instanceId: ids[i] as string,
       attempt: numbers[at++] as number,
@@ -81,6 +92,7 @@ export function readTasks(batch: TaskBatch, take: (facts: TaskFacts, job: Buffer
       retryTimes: numbers[at++] as number,
       hasParts: numbers[at++] === 1,
     };
+    if (batch.states !== undefined) facts.state = batch.states.get(facts.handle);
     const to = numbers[at++] as number;
     take(facts, jobs.subarray(from, to));
     from = to;

@@ -137,6 +137,7 @@ function readSubmitResult(r: WireReader): SubmitResult__Output {
 }
 
 function writeTask(w: WireWriter, task: Task): void {
+  if (task.run_state) return w.giveUp();
   w.text(1, task.instance_id);
   w.int32(2, task.attempt);
   w.int32(3, task.partition);
@@ -159,6 +160,7 @@ function readTask(r: WireReader): Record<keyof Task, unknown> {
     fencing_token: r.int64(7),
     retry_times: r.int32(8),
     has_parts: r.bool(9),
+    run_state: null,
   };
 }
 
@@ -171,6 +173,7 @@ const attemptOutcomes = [
   'ATTEMPT_OUTCOME_CANCELLED',
   'ATTEMPT_OUTCOME_LOST',
   'ATTEMPT_OUTCOME_INTERRUPTED',
+  'ATTEMPT_OUTCOME_SLEEPS',
 ] as const;
 
 function writeTaskResult(w: WireWriter, result: TaskResult): void {

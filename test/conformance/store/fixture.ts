@@ -1,5 +1,6 @@
 import { newId } from '../../../shared/ids.js';
 import type { GroupLimits, Limit } from '../../../services/job-tracker/store/group-limits.js';
+import type { Save, Signal } from '../../../services/job-tracker/store/run-state-store.js';
 import type { Hurry, KeyLimits, LimitKey } from '../../../services/job-tracker/store/key-store.js';
 import type { RunPolicy, WorkerIdentity } from '../../../services/job-tracker/store/queue-rows.js';
 import type {
@@ -135,6 +136,21 @@ export function limitKey(key: string, limits: KeyLimits, values: Partial<LimitKe
 
 export function hurry(id: string, values: Partial<Hurry> = {}): Hurry {
   return { kind: 'hurry', partition: 0, nodeGroup: 'group', id, at: t0 + 5, ...values };
+}
+
+/** Saves a checkpoint of the attempt with the fence 1. */
+export function save(id: string, sequence: number, value: string, values: Partial<Save> = {}): Save {
+  return { kind: 'save', partition: 0, nodeGroup: 'group', id, fence: 1, sequence, value, ...values };
+}
+
+export function signal(id: string, name: string, value: string, values: Partial<Signal> = {}): Signal {
+  return { kind: 'signal', partition: 0, nodeGroup: 'group', id, name, value, endsWait: false, at: t0 + 5, ...values };
+}
+
+/** Ends an attempt with SLEEPS. */
+export function sleep(seq: number, dueAt: number, values: Partial<Finish> = {}): Finish {
+  const end = { outcome: 'SLEEPS', message: '', truncated: false, startedAt: t0 + 2 } as const;
+  return finish(seq, { end, next: { dueAt, retryTimes: 0, lostTimes: 0 }, ...values });
 }
 
 /** An enroll of a schedule: of task "task", first at t0 + 1,000, unless `values` differ. */

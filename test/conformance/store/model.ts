@@ -27,6 +27,7 @@ import {
 } from './fixture.js';
 import { bound, type ScheduleStep, scheduleStep, scheduleTransition } from './model-schedules.js';
 import { inOneOrder, type KeyStep, keyStep, modelKeys, withKey } from './model-keys.js';
+import { type StateStep, stateStep, stateTransition } from './model-states.js';
 import { MemoryDatabase } from '../../simulation/store/memory-database.js';
 import { MemoryStore } from '../../simulation/store/memory-store.js';
 import { sized } from '../../kit/sized.js';
@@ -57,6 +58,7 @@ type Step =
   | { do: 'release'; pick: number }
   | ScheduleStep
   | KeyStep
+  | StateStep
   | { do: 'promote'; limit: number }
   | { do: 'limit'; limits: GroupLimits };
 
@@ -117,6 +119,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
   { weight: 2, arbitrary: fc.record({ do: fc.constant('release' as const), pick }) },
   { weight: 9, arbitrary: scheduleStep },
+  { weight: 3, arbitrary: stateStep },
   { weight: 2, arbitrary: fc.record({ do: fc.constant('promote' as const), limit: fc.constantFrom(1, 100) }) },
   {
     weight: 1,
@@ -139,6 +142,7 @@ const stepWithKeys: fc.Arbitrary<Step> = fc.oneof(
   { weight: 4, arbitrary: step.filter((each) => ['admit', 'start', 'finish'].includes(each.do)) },
   { weight: 2, arbitrary: fc.constant({ do: 'promote', limit: 100 } as const) },
   { weight: 1, arbitrary: keyStep },
+  { weight: 2, arbitrary: stateStep },
 );
 
 /** Applies random transitions to two stores: the tested one, and the one in memory that the simulation uses. */
@@ -293,6 +297,13 @@ interface View {
   [what: string]: unknown;
 }
 
+const neededStates: Partial<Record<Step['do'], string>> = {
+  start: 'READY',
+  finish: 'EXECUTING',
+  save: 'EXECUTING',
+  sleep: 'EXECUTING',
+};
+
 const byTask = (a: { taskId: string }, b: { taskId: string }): number =>
   Number(a.taskId > b.taskId) - Number(a.taskId < b.taskId);
 
@@ -384,9 +395,7 @@ class Comparison {
     // Chooses a live instance every other time, since most end soon.
     const known = this.#view.instances.filter(({ endedAt }) => each.pick % 2 === 0 || endedAt === 0);
     // Keys hold most runs, so a start or an end would rarely find one that it applies to.
-    const fitting = known.filter(
-      ({ state }) => this.#hasKeys && state === { start: 'READY', finish: 'EXECUTING' }[each.do as string],
-    );
+    const fitting = known.filter(({ state }) => this.#hasKeys && state === neededStates[each.do]);
     const among = fitting.length > 0 ? fitting : known;
     const chosen = among[Math.floor(each.pick / 2) % Math.max(among.length, 1)];
     if (chosen === undefined) return undefined;
@@ -421,6 +430,10 @@ class Comparison {
         } as const;
         return finish(seq, { attempt: attempt + wrong, end, next, at });
       }
+      case 'save':
+      case 'signal':
+      case 'sleep':
+        return stateTransition(each, chosen, at);
       case 'hurry':
         return hurry(id, { nodeGroup: this.#group, at });
       case 'release':

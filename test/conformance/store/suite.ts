@@ -10,6 +10,7 @@ import { cancelling } from './cancelling.js';
 import { demands } from './demands.js';
 import { failures } from './failures.js';
 import { fires } from './fires.js';
+import { runStates } from './run-states.js';
 import { keys } from './keys.js';
 import { leftRuns } from './left.js';
 import { limits } from './limits.js';
@@ -80,6 +81,9 @@ export function queueStoreConformance(name: string, make: MakeFixture): void {
     });
     describe('limits', () => {
       limits(current);
+    });
+    describe('checkpoints, signals and sleep', () => {
+      runStates(current);
     });
     describe('keys', () => {
       keys(current);

@@ -49,7 +49,7 @@ export function noteKey(tables: Tables, { partition, nodeGroup, policy: { limitK
 export function end(tables: Tables, row: Row, state: FinalState, at: number, message: string): string | undefined {
   if (row.state !== 'BLOCKED') noteKey(tables, row);
   if (row.dueAt === heldByKeyUntil) row.dueAt = row.scheduledAt;
-  Object.assign(row, { state, endedAt: at, message, worker: { nodeId: '', incarnation: '' } });
+  Object.assign(row, { state, endedAt: at, message, kept: undefined, worker: { nodeId: '', incarnation: '' } });
   tables.live.delete(row.seq);
   if (row.owes === undefined || state === 'REPLACED') return undefined;
   const { id, taskId, nodeGroup, owes, outcome, attempts, key, scheduledAt } = row;
@@ -98,7 +98,10 @@ export function cancelIdle<P extends Placement>(
   const placement = placementOf(row) as P;
   const { state, message } = as ?? {
     state: 'CANCELLED',
-    message: row.attempts === 0 ? 'cancelled before it ran' : 'cancelled before its retry',
+    message:
+      row.attempts === 0
+        ? 'cancelled before it ran'
+        : `cancelled ${row.kept?.isAsleep ? 'while it slept' : 'before its retry'}`,
   };
   const owedTo = end(tables, row, state, at, message);
   return {

@@ -1,3 +1,4 @@
+import { runPhaseOf } from '../../../services/job-tracker/store/common/run-phase.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
 import { demandOf } from '../../../services/job-tracker/store/placement-rule.js';
@@ -23,7 +24,6 @@ import type {
 } from '../../../services/job-tracker/store/queue-store.js';
 import {
   type GuardedRun,
-  heldUntil,
   type PastSchedule,
   type ScheduleKey,
   type ScheduleQueries,
@@ -457,8 +457,8 @@ export class MemoryDatabase {
   }
 }
 
-function guardedRun({ seq, id, nodeGroup, key, state, dueAt }: Row): GuardedRun {
-  const phase = state !== 'WAITING' || dueAt === heldByKeyUntil ? 'active' : dueAt === heldUntil ? 'held' : 'waiting';
+function guardedRun({ seq, id, nodeGroup, key, state, dueAt, kept }: Row): GuardedRun {
+  const phase = runPhaseOf(state === 'WAITING', dueAt, kept?.isAsleep === true);
   return { seq, id, nodeGroup, taskKey: key, phase, dueAt };
 }
 

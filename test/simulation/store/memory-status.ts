@@ -1,3 +1,4 @@
+import { keptStateOf } from './run-states.js';
 import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
 import type { InstanceState } from '../../../services/job-tracker/store/instance-state.js';
 import type { FeedbackRow, LogRow } from '../../../services/job-tracker/store/log-and-feedback-rows.js';
@@ -43,7 +44,12 @@ export class MemoryStatus implements StatusStore {
   findInstance(target: InstanceTarget): Promise<InstanceRow | undefined> {
     return this.#run('findInstance', (db) => {
       const row = db.tables.byId.get(('id' in target ? target.id : db.newestOf(target)) ?? '');
-      return row === undefined || row.state === 'IGNORED' ? undefined : instanceRow(row, row.job);
+      if (row === undefined || row.state === 'IGNORED') return undefined;
+      return {
+        ...instanceRow(row, row.job),
+        ...keptStateOf(row),
+        ...(row.kept?.isAsleep && { isAsleep: true as const }),
+      };
     });
   }
 

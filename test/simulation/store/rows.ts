@@ -61,6 +61,16 @@ export interface Row extends Answered {
   readonly records: AttemptRow[];
   message: string;
   outcome: AttemptOutcome | undefined;
+  /** The state of a live run. */
+  kept?: KeptState | undefined;
+}
+
+export interface KeptState {
+  checkpoint?: string;
+  signals?: Record<string, string>;
+  lastSave?: number;
+  hasUnseen?: boolean;
+  isAsleep?: boolean;
 }
 
 /** A live schedule with all its stored data. */

@@ -23,6 +23,7 @@ import { advance, cancelIdle, end, enqueue, enqueueFreed, keep, placementOf, run
 import { areTooMany, endRuns } from './end-runs.js';
 import { giveTurns, hurry, limitKey, startInKey } from './keys.js';
 import { attemptOf, newlyReady, type Row, type Tables, taskKey } from './rows.js';
+import { save, signal, keptStateOf } from './run-states.js';
 import { alter, cancelSchedule, enroll, fire, release } from './schedule-transitions.js';
 
 /** Applies one change in the simplest possible way. */
@@ -62,6 +63,10 @@ export function applyTransition(tables: Tables, t: Transition): Outcome {
       return limitKey(tables, t);
     case 'hurry':
       return hurry(tables, t);
+    case 'save':
+      return save(tables, t);
+    case 'signal':
+      return signal(tables, t);
   }
 }
 
@@ -173,14 +178,15 @@ function start(tables: Tables, t: Start): StartOutcome {
   if (row?.state !== 'READY' || row.attempts !== t.attempt - 1) return { kind: 'start', started: false };
   Object.assign(row, { state: 'EXECUTING', attempts: t.attempt, fence: t.fence, worker: t.worker, assignedAt: t.at });
   startInKey(tables, row, t.at);
-  return { kind: 'start', started: true, job: t.wantJob ? row.job : undefined };
+  row.kept &&= { ...row.kept, lastSave: 0, hasUnseen: false, isAsleep: false };
+  return { kind: 'start', started: true, job: t.wantJob ? row.job : undefined, ...keptStateOf(row) };
 }
 
 function reassign(tables: Tables, t: Reassign): ReassignOutcome {
   const row = tables.of(t.partition, t.seq);
   if (row === undefined || !runs(row) || row.attempts !== t.attempt) return { kind: 'reassign', applied: false };
   Object.assign(row, { worker: t.worker, assignedAt: t.at });
-  return { kind: 'reassign', applied: true, job: row.job };
+  return { kind: 'reassign', applied: true, job: row.job, ...keptStateOf(row) };
 }
 
 function finish(tables: Tables, t: Finish): FinishOutcome {
@@ -196,6 +202,8 @@ function finish(tables: Tables, t: Finish): FinishOutcome {
   if ('dueAt' in t.next) {
     const { dueAt, retryTimes, lostTimes } = t.next;
     Object.assign(row, { dueAt, retryTimes, lostTimes });
+    if (outcome === 'SLEEPS') row.kept = { ...row.kept, isAsleep: true };
+    if (outcome === 'SLEEPS' && row.kept?.hasUnseen) row.dueAt = t.at;
     return { kind: 'finish', applied: true, ...enqueueFreed(tables, row, t.at) };
   }
   if (outcome === 'LOST') row.lostTimes++;

@@ -11,6 +11,7 @@ import type { PlacementRule } from '../../store/placement-rule.js';
 import type { ReadyRow } from '../../store/queue-rows.js';
 import { heldUntil } from '../../store/schedule-store.js';
 import type { InstanceRow } from '../../store/status-store.js';
+import { explainSleep } from './explain-sleep.js';
 import { explainPlacement } from './explain-placement.js';
 
 /** The facts about an instance at one moment. */
@@ -156,6 +157,8 @@ function whyWaiting(instance: InstanceRow, unheldRuns: readonly string[], now: n
       reason: 'WAIT_REASON_SAME_TASK_RUNNING',
       message: `an earlier run of task ${instance.taskId} has not ended`,
     };
+  const sleep = explainSleep(instance, now);
+  if (sleep !== undefined) return sleep;
   const inMs = Math.max(instance.dueAt - now, 0);
   if (instance.attempts > 0) {
     return {

@@ -32,6 +32,7 @@ export const outcomeCodes: Record<AttemptOutcome, number> = {
   CANCELLED: 5,
   LOST: 6,
   INTERRUPTED: 7,
+  SLEEPS: 8,
 };
 
 /** Stored numbers of the log levels. They equal those of the contract's LogLevel. */

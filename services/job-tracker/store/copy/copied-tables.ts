@@ -179,14 +179,20 @@ export const copiedTables: readonly CopiedTable[] = [
       ['task_id', 'text'],
       ['job_type', 'text'],
       ['limit_key', 'text', 'lts.key_of(limit_key)'],
+      ['is_asleep', 'int', 'nullif(is_asleep, 0) = 1'],
+      ['has_unseen', 'int', 'nullif(has_unseen, 0) = 1'],
+      ['last_save', 'bigint'],
+      ['signals', 'text', 'signals::jsonb'],
+      ['checkpoint', 'text'],
     ],
     select: `SELECT i.seq, CASE WHEN i.seq = t.seq THEN t.due_at ELSE i.due_at END, uuid(i.id), part_of(g.name), i.group_id, i.priority, i.client_id,
         CASE WHEN i.seq <> t.seq THEN 0 WHEN r.seq IS NOT NULL THEN 2 ELSE 1 END,
         coalesce(r.attempts, w.attempts, 0), coalesce(r.retry_times, w.retry_times, 0), coalesce(r.lost_times, w.lost_times, 0),
-        a.worker_id, a.fence, a.assigned_at, i.task_id, i.type, i.policy
+        a.worker_id, a.fence, a.assigned_at, i.task_id, i.type, i.policy, s.is_asleep, s.has_unseen, s.last_save, s.signals, s.checkpoint
       FROM task t JOIN instance i ON i.seq IN (t.seq, t.next_seq) ${ofGroup}
       LEFT JOIN ready r ON r.group_id = t.group_id AND r.priority = i.priority AND r.due_at = t.due_at AND r.seq = i.seq
       LEFT JOIN waiting w ON w.part = g.part AND w.due_at = t.due_at AND w.seq = i.seq
+      LEFT JOIN run_state s ON s.seq = i.seq
       LEFT JOIN attempt a ON a.seq = i.seq AND a.attempt = (SELECT max(attempt) FROM attempt WHERE seq = i.seq)`,
   },
   {

@@ -28,6 +28,7 @@ const frozen: Record<string, string> = {
   '0018_catalog.sql': '80cb3dfe4a71f233dd271b879547b3b768651ba6d06e554de19b55f6db3d71aa',
   '0019_last_runs.sql': '1f83bd99a52fd28f6764f30dfe71fc85fb83933d75bf946ef724fbd37f0487f5',
   '0020_keys.sql': 'bf861928d076bc0594f5cc43f94ac5cf302d049d1cc2bab361c7bb3397ea4a82',
+  '0021_run_state.sql': '50a04029ce959db3ea957a02d810396c4737446094c17790b42a1328617e831e',
 };
 
 describe('the migrations', () => {

@@ -1,5 +1,6 @@
 import type { WorkerIdentity } from '../../queue-rows.js';
 import type { CommitBatch } from '../../queue-store.js';
+import type { Save, Signal } from '../../run-state-store.js';
 import { type Alter, type EndRuns, type Enroll, type Fire, heldUntil, type Release } from '../../schedule-store.js';
 import type { Transition } from '../../transitions.js';
 import { leftCodes, outcomeCodes, stateCodes } from '../../common/codes.js';
@@ -37,6 +38,8 @@ export const aloneCodes = {
   endRuns: 10,
   limitKey: 11,
   hurry: 12,
+  save: 13,
+  signal: 14,
 } as const;
 const changeCodes: Record<Alter['change'], number> = { suspend: 1, resume: 2, next: 3, delete: 4 };
 
@@ -124,6 +127,9 @@ export class BatchPacker {
       }
       case 'hurry':
         return this.#single(ord, aloneCodes.hurry, t.partition, this.#group(t.nodeGroup, -1), t.at, 0, t.id, '');
+      case 'save':
+      case 'signal':
+        return this.#addOfState(t, ord);
       case 'late':
         return this.#single(
           ord,
@@ -149,6 +155,12 @@ export class BatchPacker {
       default:
         return this.#addOfSchedule(t, ord);
     }
+  }
+
+  #addOfState(t: Save | Signal, ord: number): void {
+    const place = [ord, aloneCodes[t.kind], t.partition, this.#group(t.nodeGroup, -1)] as const;
+    if (t.kind === 'save') this.#single(...place, t.fence, t.sequence, t.id, t.value);
+    else this.#single(...place, t.at, Number(t.endsWait), `${t.id} ${t.name}`, t.value);
   }
 
   #addOfSchedule(t: Enroll | Fire | Alter | EndRuns | Release, ord: number): void {

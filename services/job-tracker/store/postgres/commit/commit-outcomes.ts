@@ -21,6 +21,8 @@ import type {
   Transition,
 } from '../../transitions.js';
 import { policyOf } from '../../common/policy-text.js';
+import { runStateOf } from '../../common/run-state-columns.js';
+import { signalResults } from '../../run-state-store.js';
 import { sameJob } from '../../common/same-job.js';
 
 /** A row that `lts.commit` returns. `what` is the code of its kind. */
@@ -64,6 +66,9 @@ export const outcomeKinds = [
   'tooManyRuns',
   'owesFire',
   'hurried',
+  'runState',
+  'saved',
+  'signalled',
 ] as const;
 
 const kindOf = ({ what }: OutcomeRow): (typeof outcomeKinds)[number] | undefined => outcomeKinds[what - 1];
@@ -176,6 +181,24 @@ class Outcomes {
         return;
       case 'lateKnown':
         return this.#put(row.ord, { kind: 'late', known: true });
+      default:
+        return this.#addOfState(row, numbers, id);
+    }
+  }
+
+  #addOfState(row: OutcomeRow, numbers: readonly number[], id: string): void {
+    const { ord, name } = row;
+    switch (kindOf(row)) {
+      case 'runState':
+        return this.#change(ord, runStateOf({ checkpoint: name, signals: row.policy }));
+      case 'saved':
+        return this.#put(ord, { kind: 'save', isCurrent: true });
+      case 'signalled':
+        return this.#put(ord, {
+          kind: 'signal',
+          result: signalResults[numbers[0] ?? 0] ?? 'refused',
+          ...(name !== null && { value: name }),
+        });
       default:
         return this.#addOfSchedule(row, numbers, id);
     }
@@ -310,6 +333,10 @@ function nothing(t: Transition): Outcome | undefined {
     case 'limitKey':
     case 'hurry':
       return { kind: t.kind };
+    case 'save':
+      return { kind: 'save', isCurrent: false };
+    case 'signal':
+      return { kind: 'signal', result: 'refused' };
     case 'fire':
       return { kind: 'fire', applied: false, again: false, runs: [] };
     case 'alter':

@@ -12,6 +12,7 @@ import { dueOf } from '../../key-store.js';
 import { namesOf } from '../../task-key.js';
 import { outcomeOf, stateCodes, stateOf } from '../../common/codes.js';
 import { policyOf } from '../../common/policy-text.js';
+import { type RunStateColumns, runStateOf } from '../../common/run-state-columns.js';
 import { isOpen, page, pageByTask } from '../../page.js';
 import { codesOf, findRuns } from '../search/find-runs.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
@@ -24,8 +25,10 @@ const [minBatchRows, maxBatchRows] = [100, 2_000];
 /** Maximum number of steps without a match before the caller has to continue the search. */
 const maxSteps = 8;
 
-interface InstanceData extends Omit<InstanceRow, 'state' | 'blocked' | 'worker' | 'message' | 'job'> {
+interface InstanceData
+  extends Omit<InstanceRow, 'state' | 'blocked' | 'worker' | 'message' | 'job' | 'isAsleep'>, RunStateColumns {
   state: number;
+  isAsleep?: boolean | null;
   policy: string | null;
   worker: string | null;
   message: string | null;
@@ -57,7 +60,8 @@ const joins = `JOIN lts.node_group g USING (group_id)
 /** Rows with a higher answer are not instances, but ids of ignored duplicates and of ended schedules. */
 const isInstance = 'i.answer < 2';
 
-const oneSelect = `SELECT ${columns}, i.job FROM lts.instance i ${joins} WHERE ${isInstance} AND i.id =`;
+const oneSelect = `SELECT ${columns}, i.job, l.is_asleep AS "isAsleep", l.signals::text, l.checkpoint
+  FROM lts.instance i ${joins} WHERE ${isInstance} AND i.id =`;
 
 /** Whether an instance belongs to a task: by the name of the task, or as a run of its schedule. */
 const ofTask = (key: string, task: string): string =>
@@ -244,7 +248,7 @@ function pageOf(found: readonly InstanceData[], limit: number, next: number | un
   return { rows: rows.map(instanceRow), nextBefore: full ? rows.at(-1)?.seq : next };
 }
 
-function instanceRow({ state, policy, ...row }: InstanceData): InstanceRow {
+function instanceRow({ state, policy, isAsleep, checkpoint, signals, ...row }: InstanceData): InstanceRow {
   return {
     ...row,
     ...namesOf(row.taskId, row.scheduledAt),
@@ -255,5 +259,7 @@ function instanceRow({ state, policy, ...row }: InstanceData): InstanceRow {
     worker: row.worker ?? '',
     message: row.message ?? '',
     job: row.job ?? undefined,
+    ...runStateOf({ checkpoint, signals }),
+    ...(isAsleep ? { isAsleep } : undefined),
   };
 }

@@ -1,4 +1,4 @@
-import { heldByKeyUntil } from '../../key-store.js';
+import { runPhaseOf } from '../../common/run-phase.js';
 import {
   type GuardedRun,
   heldUntil,
@@ -31,7 +31,7 @@ interface ScheduleData extends Omit<ScheduleRow, 'policy' | 'state' | 'nextAt' |
   job: Buffer | null;
 }
 
-type GuardedData = Omit<GuardedRun, 'phase'> & { state: number };
+type GuardedData = Omit<GuardedRun, 'phase'> & { state: number; asleep: boolean | null };
 
 const stateNames = { 1: 'ACTIVE', 2: 'SUSPENDED' } as const;
 const stateCodes = { ACTIVE: 1, SUSPENDED: 2 } as const;
@@ -73,7 +73,7 @@ const nextText = `SELECT ${columns}, NULL::bytea AS job
     ORDER BY f.next_at, f.sched LIMIT $4) n, ${scheduleOf}, ${groupOf}
   ORDER BY n.next_at, n.sched`;
 
-const guardedText = `SELECT l.seq, l.id, g.name AS "nodeGroup", l.task_id AS "taskKey", l.state, l.due_at AS "dueAt"
+const guardedText = `SELECT l.seq, l.id, g.name AS "nodeGroup", l.task_id AS "taskKey", l.state, l.is_asleep AS asleep, l.due_at AS "dueAt"
   FROM lts.node_group g, LATERAL (SELECT * FROM lts.live WHERE group_id = g.group_id AND task_id >= '#' AND task_id < '$' AND state > 0 OFFSET 0) l
   WHERE g.part = ANY ($1::int[]) ORDER BY l.seq`;
 
@@ -101,7 +101,7 @@ interface PastData {
   answeredAt: number | null;
 }
 
-const freeText = `SELECT l.seq, l.id, $1::text AS "nodeGroup", l.task_id AS "taskKey", l.state, l.due_at AS "dueAt"
+const freeText = `SELECT l.seq, l.id, $1::text AS "nodeGroup", l.task_id AS "taskKey", l.state, l.is_asleep AS asleep, l.due_at AS "dueAt"
   FROM (SELECT * FROM lts.live WHERE group_id = (SELECT group_id FROM lts.node_group WHERE name = $1::text) AND task_id >= $2 AND task_id < $3 AND state > 0
     ORDER BY group_id, task_id LIMIT $4) l`;
 
@@ -198,9 +198,9 @@ export function readUnguardedRuns(
 
 async function guardedRuns(query: RunStatement, text: string, values: unknown[]): Promise<GuardedRun[]> {
   const { rows } = await query<GuardedData>(text, values);
-  return rows.map(({ state, ...row }) => ({
+  return rows.map(({ state, asleep, ...row }) => ({
     ...row,
-    phase: state !== 1 || row.dueAt === heldByKeyUntil ? 'active' : row.dueAt === heldUntil ? 'held' : 'waiting',
+    phase: runPhaseOf(state === 1, row.dueAt, asleep === true),
   }));
 }
 

@@ -6,6 +6,7 @@ import { recordEnd } from './ended-row.js';
 import type { Facts } from './facts-cache.js';
 import { startInKey } from './key-turns.js';
 import { scheduleOf } from './live-schedules.js';
+import { stateAtStart } from './run-states.js';
 import { oweResult } from './run-transitions.js';
 import { dueIn, factsOf, indexInKey, noteKey, queueOf, type WriterState } from './writer-state.js';
 
@@ -99,7 +100,12 @@ function startAll(w: WriterState, starts: readonly Start[]): Outcome[] | undefin
   }
   if (!w.bulk.execute.changesAll(attempts) || !w.bulk.removeReady.changesAll(keys)) return undefined;
   for (const [facts, at] of keyed) startInKey(w, facts, at);
-  return starts.map((t) => ({ kind: 'start', started: true, job: t.wantJob ? w.sql.job.get(t.seq) : undefined }));
+  return starts.map((t) => ({
+    kind: 'start',
+    started: true,
+    job: t.wantJob ? w.sql.job.get(t.seq) : undefined,
+    ...stateAtStart(w, t.seq),
+  }));
 }
 
 function endAll(w: WriterState, ends: readonly Finish[]): Outcome[] | undefined {

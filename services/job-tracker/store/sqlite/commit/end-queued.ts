@@ -44,7 +44,7 @@ function record<P>(
   end: QueuedEnd,
 ): EndedQueued<P> {
   const owed = facts.clientId === 0 ? null : w.lastOwed + 1;
-  const message = end.message ?? (counts.attempts === 0 ? 'cancelled before it ran' : 'cancelled before its retry');
+  const message = end.message ?? cancelText(w, seq, counts);
   endWaiting(w, seq, { ...counts, state: stateCodes[end.state], at: end.at, message, owed });
   const owedTo = oweResult(w, seq, facts, owed);
   w.facts.delete(seq);
@@ -55,4 +55,9 @@ function record<P>(
     ...(counts.attempts === 0 ? {} : { attempts: counts.attempts }),
     ...(owedTo === undefined ? {} : { owedTo }),
   };
+}
+
+function cancelText(w: WriterState, seq: number, { attempts }: Counts): string {
+  if (attempts === 0) return 'cancelled before it ran';
+  return w.states.stored.get(seq)?.isAsleep ? 'cancelled while it slept' : 'cancelled before its retry';
 }

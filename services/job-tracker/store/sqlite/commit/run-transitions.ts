@@ -17,6 +17,8 @@ import { outcomeCodes, stateCodes } from '../../common/codes.js';
 import { recordEnd } from './ended-row.js';
 import type { Facts } from './facts-cache.js';
 import { giveTurns, heldRun, startInKey } from './key-turns.js';
+import { runStateOf } from '../../common/run-state-columns.js';
+import { fallAsleep, stateAtStart } from './run-states.js';
 import {
   advanceTask,
   enqueue,
@@ -36,7 +38,12 @@ export function start(w: WriterState, t: Start): StartOutcome {
     (cached?.partition === t.partition && startFrom(w, t, cached)) ||
     startFrom(w, t, freshFactsOf(w, t.seq, t.partition));
   if (!started) return { kind: 'start', started: false };
-  return { kind: 'start', started: true, ...(t.wantJob ? { job: w.sql.job.get(t.seq) } : {}) };
+  return {
+    kind: 'start',
+    started: true,
+    ...(t.wantJob ? { job: w.sql.job.get(t.seq) } : {}),
+    ...stateAtStart(w, t.seq),
+  };
 }
 
 function startFrom(w: WriterState, t: Start, facts: Facts | undefined): boolean {
@@ -54,7 +61,8 @@ function startFrom(w: WriterState, t: Start, facts: Facts | undefined): boolean 
 export function reassign(w: WriterState, t: Reassign): ReassignOutcome {
   if (factsOf(w, t.seq, t.partition) === undefined) return { kind: 'reassign', applied: false };
   const applied = w.sql.reassign.run(w.names.worker(t.worker, t.at), t.at, t.seq, t.attempt).changes > 0;
-  return applied ? { kind: 'reassign', applied, job: w.sql.job.get(t.seq) } : { kind: 'reassign', applied };
+  if (!applied) return { kind: 'reassign', applied };
+  return { kind: 'reassign', applied, job: w.sql.job.get(t.seq), ...runStateOf(w.states.stored.get(t.seq)) };
 }
 
 /** Step 5, complete: stores the record of the attempt, then the end or the retry of the instance. */
@@ -135,8 +143,9 @@ function runAgain(w: WriterState, t: Finish, facts: Facts, next: NextAttempt): F
   w.sql.removeExecuting.run(t.seq);
   const task = w.sql.task.get(facts.groupId, facts.taskId);
   if (task?.seq !== t.seq) throw new Error(`instance ${t.seq} executes but is not current of its task`);
-  w.sql.setCurrent.run(t.seq, next.dueAt, task.nextSeq, facts.groupId, facts.taskId);
-  const moved: Facts = { ...facts, dueAt: next.dueAt };
+  const dueAt = outcome === 'SLEEPS' && fallAsleep(w, t.seq) ? t.at : next.dueAt;
+  w.sql.setCurrent.run(t.seq, dueAt, task.nextSeq, facts.groupId, facts.taskId);
+  const moved: Facts = { ...facts, dueAt };
   w.facts.set(t.seq, moved);
   const counts = { attempts: t.attempt, retryTimes: next.retryTimes, lostTimes: next.lostTimes };
   return outcomeOf(enqueueFreed(w, t.seq, moved, t.at, counts), undefined);

@@ -14,7 +14,7 @@ export function prepareWriterSql(db: Database): WriterSql {
     epoch: db.prepare<[number], number>('SELECT epoch FROM ownership WHERE part = ?').pluck(),
     counters: db.prepare<[], Counters>(
       `SELECT last_seq AS lastSeq, last_owed AS lastOwed, purged_seq AS purgedSeq, known_since AS knownSince,
-         next_block AS nextBlock FROM counter`,
+         next_block AS nextBlock, EXISTS (SELECT 1 FROM run_state) AS hasStates FROM counter`,
     ),
     setCounters: run('UPDATE counter SET last_seq = ?, last_owed = ?'),
 
@@ -190,6 +190,7 @@ interface Counters {
   purgedSeq: number;
   nextBlock: number;
   knownSince: number;
+  hasStates: number;
 }
 
 interface InstanceById {

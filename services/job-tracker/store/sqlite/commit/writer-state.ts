@@ -10,6 +10,7 @@ import type { KeySql, NotedKey } from './key-sql.js';
 import type { LateEnds } from '../search/late-ends.js';
 import type { Names } from './names.js';
 import { policyOf } from '../../common/policy-text.js';
+import type { RunStateSql } from './run-state-sql.js';
 import type { ScheduleSql } from './schedule-sql.js';
 import type { Counts, WriterSql } from './writer-sql.js';
 
@@ -22,6 +23,9 @@ export interface WriterState {
   facts: FactsCache;
   schedules: ScheduleSql;
   keys: KeySql;
+  states: RunStateSql;
+  /** 0 if no run has a state, so that starts and ends need not look for one. Read again in every transaction. */
+  hasStates: number;
   /** Keys that need a turn, in this transaction. */
   notedKeys: Map<string, NotedKey>;
   /** Limits for all keys by group, as far as this transaction has read them. */

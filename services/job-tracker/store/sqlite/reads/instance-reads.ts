@@ -11,6 +11,7 @@ import type {
 } from '../../status-store.js';
 import { outcomeOf, stateCodes, stateOf } from '../../common/codes.js';
 import { policyOf } from '../../common/policy-text.js';
+import { type RunStateColumns, runStateOf } from '../../common/run-state-columns.js';
 import { isOpen, page, pageByTask } from '../../page.js';
 import { dueOf } from '../../key-store.js';
 import { namesOf } from '../../task-key.js';
@@ -25,8 +26,10 @@ const scanRows = 5_000;
 /** Maximum number of instances that a search requests at once. It requests more and more while few of them match. */
 const maxBatchRows = 2_000;
 
-interface InstanceData extends Omit<InstanceRow, 'id' | 'state' | 'blocked' | 'worker' | 'message' | 'job'> {
+interface InstanceData
+  extends Omit<InstanceRow, 'id' | 'state' | 'blocked' | 'worker' | 'message' | 'job' | 'isAsleep'>, RunStateColumns {
   id: Buffer;
+  isAsleep?: number | null;
   state: number;
   blocked: number;
   policy: string | null;
@@ -64,6 +67,9 @@ const joins = `JOIN node_group g ON g.group_id = i.group_id
 
 /** Rows with a higher answer are ignored duplicates and schedules, not instances. */
 const isInstance = `i.answer < ${answers.duplicate}`;
+
+const oneSelect = `SELECT ${columns}, i.job, s.is_asleep AS isAsleep, s.signals, s.checkpoint
+  FROM instance i ${joins} LEFT JOIN run_state s ON s.seq = i.seq`;
 
 const allSelect = `SELECT ${columns}, NULL AS job FROM instance i ${joins} WHERE i.seq >= ? AND i.seq < ? AND ${isInstance} ORDER BY i.seq DESC LIMIT ?`;
 
@@ -122,10 +128,8 @@ export class InstanceReads {
   readonly #live: Statement<[{ nodeGroup: string; after: string; limit: number }], InstanceData & { taskKey: string }>;
 
   constructor(db: Database) {
-    this.#byId = db.prepare(
-      `SELECT ${columns}, i.job FROM instance i ${joins} WHERE i.id = unhex(?, '-') AND ${isInstance}`,
-    );
-    this.#bySeq = db.prepare(`SELECT ${columns}, i.job FROM instance i ${joins} WHERE i.seq = ?`);
+    this.#byId = db.prepare(`${oneSelect} WHERE i.id = unhex(?, '-') AND ${isInstance}`);
+    this.#bySeq = db.prepare(`${oneSelect} WHERE i.seq = ?`);
     const live = (where: string) =>
       `SELECT coalesce(next_seq, seq) AS live FROM node_group JOIN task USING (group_id) WHERE name = @nodeGroup AND ${where}`;
     const runs = (mark: string) =>
@@ -272,7 +276,7 @@ function instanceRow(row: InstanceData): InstanceRow;
 function instanceRow(row: InstanceData | undefined): InstanceRow | undefined;
 function instanceRow(data: InstanceData | undefined): InstanceRow | undefined {
   if (data === undefined) return undefined;
-  const { policy, ...row } = data;
+  const { policy, isAsleep, checkpoint, signals, ...row } = data;
   return {
     ...row,
     id: idFromBytes(row.id),
@@ -284,5 +288,7 @@ function instanceRow(data: InstanceData | undefined): InstanceRow | undefined {
     worker: row.worker ?? '',
     message: row.message ?? '',
     job: row.job ?? undefined,
+    ...runStateOf({ checkpoint, signals }),
+    ...(isAsleep ? { isAsleep: true } : undefined),
   };
 }

@@ -2,13 +2,12 @@ import type { Statement } from 'better-sqlite3';
 import { idFromBytes } from '../../../../../shared/ids.js';
 import {
   type GuardedRun,
-  heldUntil,
   type LeftRuns,
   type LoadedSchedules,
   type ScheduleKey,
   type ScheduleRow,
 } from '../../schedule-store.js';
-import { heldByKeyUntil } from '../../key-store.js';
+import { runPhaseOf } from '../../common/run-phase.js';
 import { leftBy } from '../../common/codes.js';
 import { unguardedRunKeys } from '../../task-key.js';
 import { smallJobBytes } from '../../queue-rows.js';
@@ -22,7 +21,10 @@ interface GuardedData {
   taskKey: string;
   dueAt: number;
   queued: number;
+  asleep: number | null;
 }
+
+const phaseColumns = 'w.seq IS NOT NULL AS queued, (SELECT is_asleep FROM run_state WHERE seq = t.seq) AS asleep';
 
 const select = `SELECT ${scheduleColumns}, CASE WHEN length(i.job) <= ${smallJobBytes} THEN i.job END AS job
   FROM schedule s CROSS JOIN node_group g ON g.group_id = s.group_id ${scheduleJoins}`;
@@ -47,13 +49,13 @@ export class OwnerScheduleReads {
     this.#ofTask = db.prepare(`${select} WHERE s.group_id = ? AND s.task_id = ?`);
     // Keys of guarded runs lie between # and $: see task-key.ts.
     this.#guarded = db.prepare(
-      `SELECT t.seq, i.id, g.name AS nodeGroup, t.task_id AS taskKey, t.due_at AS dueAt, w.seq IS NOT NULL AS queued
+      `SELECT t.seq, i.id, g.name AS nodeGroup, t.task_id AS taskKey, t.due_at AS dueAt, ${phaseColumns}
        FROM node_group g CROSS JOIN task t ON t.group_id = g.group_id CROSS JOIN instance i ON i.seq = t.seq
        LEFT JOIN waiting w ON w.part = g.part AND w.due_at = t.due_at AND w.seq = t.seq
        WHERE g.part = ? AND t.task_id >= '#' AND t.task_id < '$' ORDER BY t.seq`,
     );
     this.#free = db.prepare(
-      `SELECT t.seq, i.id, g.name AS nodeGroup, t.task_id AS taskKey, t.due_at AS dueAt, w.seq IS NOT NULL AS queued
+      `SELECT t.seq, i.id, g.name AS nodeGroup, t.task_id AS taskKey, t.due_at AS dueAt, ${phaseColumns}
        FROM task t CROSS JOIN node_group g ON g.group_id = t.group_id CROSS JOIN instance i ON i.seq = t.seq
        LEFT JOIN waiting w ON w.part = g.part AND w.due_at = t.due_at AND w.seq = t.seq
        WHERE t.group_id = ? AND t.task_id >= ? AND t.task_id < ? ORDER BY t.task_id LIMIT ?`,
@@ -89,7 +91,6 @@ export class OwnerScheduleReads {
   }
 }
 
-function guardedRun({ id, queued, ...run }: GuardedData): GuardedRun {
-  const phase = queued === 0 || run.dueAt === heldByKeyUntil ? 'active' : run.dueAt === heldUntil ? 'held' : 'waiting';
-  return { ...run, id: idFromBytes(id), phase };
+function guardedRun({ id, queued, asleep, ...run }: GuardedData): GuardedRun {
+  return { ...run, id: idFromBytes(id), phase: runPhaseOf(queued === 1, run.dueAt, asleep === 1) };
 }

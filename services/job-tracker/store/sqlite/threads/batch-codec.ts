@@ -37,6 +37,8 @@ const kinds = [
   'endRuns',
   'limitKey',
   'hurry',
+  'save',
+  'signal',
 ] as const;
 const kindCodes = Object.fromEntries(kinds.map((kind, code) => [kind, code])) as Record<Transition['kind'], number>;
 
@@ -110,6 +112,8 @@ export class BatchPacker {
         break;
       case 'limitKey':
       case 'hurry':
+      case 'save':
+      case 'signal':
         // These are rare, so they need no columns.
         this.#strings.push(JSON.stringify(t));
         break;
@@ -208,6 +212,10 @@ export class BatchReader {
     return { nodeId: this.name(), incarnation: this.name() };
   }
 
+  #attempt(): { seq: number; attempt: number } {
+    return { seq: this.number(), attempt: this.number() };
+  }
+
   transition(): Transition {
     const kind = kinds[this.number()] as Transition['kind'];
     const partition = this.number();
@@ -218,8 +226,7 @@ export class BatchReader {
         return {
           kind,
           partition,
-          seq: this.number(),
-          attempt: this.number(),
+          ...this.#attempt(),
           fence: this.number(),
           worker: this.#worker(),
           at: this.number(),
@@ -228,14 +235,7 @@ export class BatchReader {
       case 'finish':
         return this.#finish(partition);
       case 'reassign':
-        return {
-          kind,
-          partition,
-          seq: this.number(),
-          attempt: this.number(),
-          worker: this.#worker(),
-          at: this.number(),
-        };
+        return { kind, partition, ...this.#attempt(), worker: this.#worker(), at: this.number() };
       case 'cancel': {
         const [text, nodeGroup, by, at] = [this.text(), this.name(), this.number(), this.number()];
         const as = this.number();
@@ -255,6 +255,8 @@ export class BatchReader {
         return { kind, partition, now: this.number(), limit: this.number(), releaseAt: this.optional() };
       case 'limitKey':
       case 'hurry':
+      case 'save':
+      case 'signal':
         return JSON.parse(this.text()) as Transition;
       case 'late': {
         const [id, message, attempt] = [this.text(), this.text(), this.number()];

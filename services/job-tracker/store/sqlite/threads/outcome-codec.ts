@@ -32,7 +32,7 @@ export function packOutcomes(outcomes: readonly Outcome[]): PackedOutcomes {
   for (const outcome of outcomes) {
     if (outcome.kind === 'admit' && outcome.result === 'accepted') {
       numbers.push(admitted, outcome.seq, placements.indexOf(outcome.placement));
-    } else if (outcome.kind === 'start') {
+    } else if (outcome.kind === 'start' && outcome.runState === undefined) {
       numbers.push(begun, outcome.started ? 1 : 0, jobs.add(outcome.job));
     } else if (
       outcome.kind === 'finish' &&
@@ -96,7 +96,7 @@ export function unpackOutcomes(packed: PackedOutcomes): Outcome[] {
 /** Returns the parts of an outcome that may contain a job's bytes. */
 function rowsWithJob(outcome: Outcome): { job?: Buffer | undefined }[] {
   if (outcome.kind === 'promote') return outcome.ready;
-  if (outcome.kind === 'reassign') return [outcome];
+  if (outcome.kind === 'reassign' || outcome.kind === 'start') return [outcome];
   const ready: NewlyReady | undefined = 'ready' in outcome ? outcome.ready : undefined;
   return ready === undefined ? [] : [ready];
 }

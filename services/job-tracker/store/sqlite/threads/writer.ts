@@ -11,6 +11,7 @@ import { Expiry } from '../retention/expiry.js';
 import { FactsCache } from '../commit/facts-cache.js';
 import { FaultPlan, type StoreFault } from '../faults.js';
 import { readScheduledGroups } from '../commit/live-schedules.js';
+import { prepareRunStateSql } from '../commit/run-state-sql.js';
 import { prepareKeySql } from '../commit/key-sql.js';
 import { LockWait } from '../lock-wait.js';
 import { Names } from '../commit/names.js';
@@ -216,6 +217,8 @@ export class Writer {
       nextBlock: 0,
       indexing: undefined,
       keys: prepareKeySql(db),
+      states: prepareRunStateSql(db),
+      hasStates: 1,
       notedKeys: new Map(),
       limitsOfAllKeys: new Map(),
       late: new LateEnds(),

@@ -53,5 +53,11 @@ BEGIN
       PERFORM lts.set_key_limits(t.part, t.group_id, p_key => v_text, p_limits => v_more::json);
     WHEN 'hurry' THEN
       RETURN QUERY SELECT * FROM lts.hurry(t.ord, t.part, t.group_id, p_id => v_text::uuid, p_at => t.first_number);
+    WHEN 'save' THEN
+      RETURN QUERY SELECT * FROM lts.save(t.ord, t.part, t.group_id, p_id => v_text::uuid, p_fence => t.first_number, p_sequence => t.second_number, p_value => v_more);
+    WHEN 'signal' THEN
+      -- v_text: the id and the name, with a space between them.
+      RETURN QUERY SELECT * FROM lts.signal(t.ord, t.part, t.group_id,
+        p_id => left(v_text, 36)::uuid, p_name => substr(v_text, 38), p_value => v_more, p_ends_wait => t.second_number = 1, p_at => t.first_number);
   END CASE;
 END $$;

@@ -9,7 +9,8 @@ BEGIN
   END IF;
   INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, owed, message)
   VALUES (p_live.seq, p_at, p_live.id, CASE p_state WHEN 0 THEN 7 ELSE p_state END, p_live.attempts, p_live.retry_times, p_live.lost_times, v_owed,
-    CASE WHEN p_state > 0 THEN p_message WHEN p_live.attempts = 0 THEN 'cancelled before it ran' ELSE 'cancelled before its retry' END);
+    CASE WHEN p_state > 0 THEN p_message WHEN p_live.attempts = 0 THEN 'cancelled before it ran'
+      WHEN p_live.is_asleep THEN 'cancelled while it slept' ELSE 'cancelled before its retry' END);
   IF v_owed IS NOT NULL THEN
     INSERT INTO lts.feedback (owed, next_at, id, client_id, part, deliveries, dead, last_error)
     VALUES (v_owed, 0, p_live.id, p_live.client_id, p_live.part, 0, false, '');

@@ -28,6 +28,9 @@ CREATE OR REPLACE FUNCTION lts.outcome_kind(p_name text) RETURNS int LANGUAGE sq
     'runsLeft',
     'tooManyRuns', -- nothing was cancelled
     'owesFire', -- not enrolled, because the schedule to replace has a due time
-    'hurried' -- numbers: seq, the placement that it has left
+    'hurried', -- numbers: seq, the placement that it has left
+    'runState', -- name: the checkpoint; policy: the signals
+    'saved',
+    'signalled' -- numbers: the result; name: the known value
   ], p_name)
 $$;

@@ -1,0 +1,28 @@
+import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.js';
+import type { Wait } from '../../../../shared/grpc/generated/lts/v1/Wait.js';
+import type { WaitCause } from '../../../../shared/grpc/generated/lts/v1/WaitCause.js';
+import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
+import { roughDuration } from '../../../../shared/time/duration.js';
+import type { InstanceRow } from '../../store/status-store.js';
+
+/** Explains a waiting run that sleeps or is a wait. Undefined for other runs. */
+export function explainSleep(
+  { id, type, job, isAsleep, dueAt: until }: InstanceRow,
+  now: number,
+): WaitCause | undefined {
+  const left = roughDuration(Math.max(until - now, 0));
+  if (isAsleep)
+    return { reason: 'WAIT_REASON_SLEEPS', message: `it sleeps for another ${left}, or until a signal comes`, until };
+  const wait = type === builtInTypes.wait && job ? readGivenFields(job).wait : undefined;
+  if (!wait) return undefined;
+  const reason = wait.approval ? 'WAIT_REASON_APPROVAL' : 'WAIT_REASON_SLEEPS';
+  if (!wait.approval && !wait.signal) return { reason, message: `it pauses for another ${left}`, until };
+  return { reason, message: `for at most another ${left}, it ${waitText(id, wait)}`, until };
+}
+
+/** Says what a wait for a signal or an approval needs, with the command. */
+export function waitText(id: string, { approval, signal }: Wait): string {
+  return approval
+    ? `waits for an approval: lts step approve (or reject) ${id}`
+    : `waits for the signal ${signal}: lts job signal ${id} ${signal}`;
+}

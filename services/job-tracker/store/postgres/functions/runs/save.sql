@@ -1,0 +1,15 @@
+-- Stores the checkpoint of the current attempt.
+CREATE OR REPLACE FUNCTION lts.save(p_ord bigint, p_part int, p_group int, p_id uuid, p_fence bigint, p_sequence bigint, p_value text)
+RETURNS SETOF lts.outcome LANGUAGE plpgsql AS $$
+DECLARE
+  v_run record;
+BEGIN
+  SELECT seq, part, group_id, state, fence, last_save INTO v_run FROM lts.live WHERE seq = (SELECT seq FROM lts.instance WHERE id = p_id);
+  IF NOT FOUND OR v_run.part <> p_part OR v_run.group_id IS DISTINCT FROM p_group OR v_run.state < 3 OR v_run.fence <> p_fence THEN
+    RETURN;
+  END IF;
+  IF p_sequence > coalesce(v_run.last_save, 0) THEN
+    UPDATE lts.live SET last_save = p_sequence, checkpoint = nullif(p_value, '') WHERE seq = v_run.seq;
+  END IF;
+  RETURN NEXT lts.outcome(lts.outcome_kind('saved'), p_ord, NULL);
+END $$;

@@ -1,0 +1,58 @@
+/*
+ * The state of a run: its checkpoint and its signals. It lives as long as the run, and `start` and `reassign` return it.
+ *
+ * A run sleeps as a waiting row whose last attempt ended with SLEEPS. A signal makes such a row due, and the next
+ * `promote` makes it ready like any other. A signal that comes after the start of an attempt is unseen, and an unseen
+ * signal makes the sleep of that attempt end at once. Only `start` marks signals as seen: the worker of a reassigned
+ * attempt may have its first task after all. So no signal is slept through, and a runner must bear a needless wake.
+ */
+
+export interface RunState {
+  /** Empty means none. */
+  checkpoint: string;
+  signals: Record<string, string>;
+}
+
+/** Stores a checkpoint, if the attempt with this fence is the current one and has not saved with this number or a higher one. */
+export interface Save {
+  kind: 'save';
+  partition: number;
+  nodeGroup: string;
+  id: string;
+  fence: number;
+  sequence: number;
+  value: string;
+}
+
+export interface SaveOutcome {
+  kind: 'save';
+  /** False if the attempt is not the current one. */
+  isCurrent: boolean;
+}
+
+/** Stores a signal in the current instance of a task, and makes it due if it sleeps. */
+export interface Signal {
+  kind: 'signal';
+  partition: number;
+  nodeGroup: string;
+  id: string;
+  name: string;
+  value: string;
+  /** Whether the run is a wait for this signal. It then takes it only before it is due, and becomes due. */
+  endsWait: boolean;
+  at: number;
+}
+
+/** The results of a signal. functions/runs/signal.sql returns their positions. */
+export const signalResults = ['refused', 'stored', 'woke', 'known', 'full'] as const;
+
+export interface SignalOutcome {
+  kind: 'signal';
+  /**
+   * `refused`: the run is unknown, blocked or has ended, or its wait is over. `woke`: stored, and the run is due now.
+   * `known`: it has this name already. `full`: it would have too many signals, or too large ones.
+   */
+  result: (typeof signalResults)[number];
+  /** `known`: the stored value. */
+  value?: string | undefined;
+}

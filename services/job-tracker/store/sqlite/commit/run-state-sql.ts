@@ -1,0 +1,35 @@
+import type { Database, Statement } from 'better-sqlite3';
+import type { RunStateColumns } from '../../common/run-state-columns.js';
+
+/** The statements for checkpoints, signals and sleep. */
+export interface RunStateSql {
+  stored: Statement<[seq: number], RunStateColumns & { isAsleep: number }>;
+  begin: Statement<[seq: number]>;
+  hasFence: Statement<[seq: number, fence: number]>;
+  save: Statement<[seq: number, sequence: number, checkpoint: string]>;
+  signal: Statement<[seq: number, signals: string]>;
+  /** Returns whether the run has an unseen signal. */
+  sleep: Statement<[seq: number], number>;
+  remove: Statement<[seq: number]>;
+}
+
+export function prepareRunStateSql(db: Database): RunStateSql {
+  return {
+    stored: db.prepare('SELECT is_asleep AS isAsleep, signals, checkpoint FROM run_state WHERE seq = ?'),
+    begin: db.prepare('UPDATE run_state SET is_asleep = 0, has_unseen = 0, last_save = 0 WHERE seq = ?'),
+    hasFence: db.prepare('SELECT 1 FROM executing WHERE seq = ? AND fence = ?'),
+    save: db.prepare(
+      `INSERT INTO run_state (seq, last_save, checkpoint) VALUES (?, ?, ?)
+       ON CONFLICT DO UPDATE SET last_save = excluded.last_save, checkpoint = excluded.checkpoint WHERE last_save < excluded.last_save`,
+    ),
+    signal: db.prepare(
+      'INSERT INTO run_state (seq, has_unseen, signals) VALUES (?, 1, ?) ON CONFLICT DO UPDATE SET has_unseen = 1, signals = excluded.signals',
+    ),
+    sleep: db
+      .prepare<[number], number>(
+        'INSERT INTO run_state (seq, is_asleep) VALUES (?, 1) ON CONFLICT DO UPDATE SET is_asleep = 1 RETURNING has_unseen',
+      )
+      .pluck(),
+    remove: db.prepare('DELETE FROM run_state WHERE seq = ?'),
+  };
+}

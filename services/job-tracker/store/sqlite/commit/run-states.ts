@@ -1,0 +1,55 @@
+import { runStateOf, signalRefusal } from '../../common/run-state-columns.js';
+import type { RunState, Save, SaveOutcome, Signal, SignalOutcome } from '../../run-state-store.js';
+import { heldUntil } from '../../schedule-store.js';
+import { leaveQueue } from './queued.js';
+import { factsOf, freshFactsOf, putInQueue, type WriterState } from './writer-state.js';
+
+/** Stores the checkpoint of the current attempt. */
+export function save(w: WriterState, t: Save): SaveOutcome {
+  const seq = seqOf(w, t);
+  if (seq === undefined || w.states.hasFence.get(seq, t.fence) === undefined) return { kind: 'save', isCurrent: false };
+  w.states.save.run(seq, t.sequence, t.value);
+  w.hasStates = 1;
+  return { kind: 'save', isCurrent: true };
+}
+
+/** Stores a signal, and makes a run due that waits for it. */
+export function signal(w: WriterState, t: Signal): SignalOutcome {
+  const seq = seqOf(w, t) ?? -1;
+  const facts = freshFactsOf(w, seq, t.partition);
+  const task = facts && w.sql.task.get(facts.groupId, facts.taskId);
+  if (facts === undefined || task?.seq !== seq) return { kind: 'signal', result: 'refused' };
+  const stored = w.states.stored.get(seq);
+  const signals = runStateOf(stored).runState?.signals ?? {};
+  const { dueAt } = facts;
+  const notDue = dueAt > t.at && dueAt < heldUntil ? w.sql.waitingCounts.get(t.partition, dueAt, seq) : undefined;
+  const refusal = signalRefusal(t, signals, notDue !== undefined);
+  if (refusal !== undefined) return refusal;
+  w.states.signal.run(seq, JSON.stringify({ ...signals, [t.name]: t.value }));
+  w.hasStates = 1;
+  if (notDue === undefined || !(t.endsWait || stored?.isAsleep)) return { kind: 'signal', result: 'stored' };
+
+  leaveQueue(w, seq, facts);
+  const moved = { ...facts, dueAt: t.at };
+  w.sql.setCurrent.run(seq, t.at, task.nextSeq, facts.groupId, facts.taskId);
+  w.facts.set(seq, moved);
+  putInQueue(w, seq, moved, 'waiting', notDue);
+  return { kind: 'signal', result: 'woke' };
+}
+
+/** Returns the state for an attempt that starts, which thereby sees all signals. */
+export function stateAtStart(w: WriterState, seq: number): { runState?: RunState } | undefined {
+  return w.hasStates && w.states.begin.run(seq).changes > 0 ? runStateOf(w.states.stored.get(seq)) : undefined;
+}
+
+/** Marks a run as asleep, and returns whether it has an unseen signal. */
+export function fallAsleep(w: WriterState, seq: number): boolean {
+  w.hasStates = 1;
+  return w.states.sleep.get(seq) === 1;
+}
+
+function seqOf(w: WriterState, { id, nodeGroup, partition }: Save | Signal): number | undefined {
+  const found = w.sql.seqById.get(id);
+  const isOwn = found !== undefined && found.groupId === w.names.knownGroup(nodeGroup);
+  return isOwn && factsOf(w, found.seq, partition) !== undefined ? found.seq : undefined;
+}

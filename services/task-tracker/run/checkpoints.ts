@@ -1,0 +1,65 @@
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import type { SaveCheckpointRequest } from '../../../shared/grpc/generated/lts/v1/SaveCheckpointRequest.js';
+import { checkStateValue } from '../../../shared/job/run-state.js';
+import type { OwnerCalls } from '../parts/owner-calls.js';
+
+type AttemptName = Pick<SaveCheckpointRequest, 'instance_id' | 'node_group' | 'fencing_token'>;
+
+/** Saves the checkpoints of one attempt. One call is in flight, and of the values that wait for it the newest is sent. */
+export class Checkpoints {
+  readonly #attempt: AttemptName;
+  readonly #calls: Pick<OwnerCalls, 'call'>;
+  readonly #closed = new AbortController();
+  #sequence = 0;
+  #value = '';
+  /** The newest call, and whether it has not been sent yet. */
+  #last: Promise<void> = Promise.resolve();
+  #isQueued = false;
+
+  constructor(attempt: AttemptName, calls: Pick<OwnerCalls, 'call'>) {
+    this.#attempt = attempt;
+    this.#calls = calls;
+  }
+
+  /** Resolves when this value or a newer one is stored. Throws for a value that is too large or no JSON. */
+  save(value: unknown): Promise<void> {
+    const text = value === undefined ? '' : JSON.stringify(value, refuseLossy);
+    checkStateValue(text, 'the checkpoint');
+    this.#value = text;
+    if (this.#isQueued) return this.#last;
+    this.#isQueued = true;
+    const send = (): Promise<void> => this.#send();
+    this.#last = this.#last.then(send, send);
+    // A runner need not await its saves.
+    this.#last.catch(() => undefined);
+    return this.#last;
+  }
+
+  /** Settles like the last save. */
+  get last(): Promise<void> {
+    return this.#last;
+  }
+
+  /** Gives up all saves that are not stored yet, and refuses further ones. */
+  close(reason: Error = new LtsError('ATTEMPT_OVER', 'the attempt that saves has ended')): void {
+    this.#closed.abort(reason);
+  }
+
+  async #send(): Promise<void> {
+    this.#isQueued = false;
+    const request = { ...this.#attempt, sequence: ++this.#sequence, value: this.#value };
+    await this.#calls.call(this.#closed.signal, 'JobService/SaveCheckpoint', request);
+  }
+}
+
+/** Refuses values that JSON would silently turn into others, from which the next attempt would go on wrongly. */
+function refuseLossy(name: string, value: unknown): unknown {
+  const isLossy =
+    value instanceof Map ||
+    value instanceof Set ||
+    ['function', 'symbol', 'bigint'].includes(typeof value) ||
+    (typeof value === 'number' && !Number.isFinite(value));
+  if (!isLossy) return value;
+  const kind = typeof value === 'number' ? String(value) : `a ${(value as object).constructor.name}`;
+  throw new LtsError('INVALID_ARGUMENT', `the checkpoint has ${kind}${name && ` in ${name}`}; give plain JSON values`);
+}

@@ -1,0 +1,49 @@
+import { type FieldCheck, matching, refuse } from './field-checks.js';
+
+/** First release whose trackers know checkpoints, sleep, signals and waits. */
+export const runStateSince = '0.20.0';
+
+/** Maximum size of a checkpoint, and of the values of a run's signals together. */
+export const maxStateBytes = 64 * 1024;
+
+/** Maximum number of signals of a run. */
+export const maxSignals = 16;
+
+/** Maximum duration of a sleep or a wait. */
+export const maxSleepMs = 366 * 86_400_000;
+
+/** The signal that holds the decision about an approval. No caller can use its name. */
+export const decisionSignal = '@decision';
+
+/** The decision about an approval. Its JSON is the value of the signal, and the result of the run. */
+export interface Decision {
+  decision: 'approved' | 'rejected';
+  /** Name in the caller's token. Empty if the servers require no tokens. */
+  by: string;
+  /** Time in ISO 8601. */
+  at: string;
+  comment: string;
+}
+
+/** Returns the decision in the result of an approval. Undefined if nobody has decided. */
+export function readDecision(result: string): Decision | undefined {
+  try {
+    return result.startsWith('{"decision":') ? (JSON.parse(result) as Decision) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Makes the check of a signal's name. */
+export function signalNameCheck(isOptional: boolean): FieldCheck {
+  const rule = 'give a letter or digit, and up to 63 more of A-Z a-z 0-9 . _ -';
+  return matching(/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/, rule, isOptional);
+}
+
+/** Checks a checkpoint or the value of a signal, without showing it. Throws INVALID_ARGUMENT. */
+export function checkStateValue(value: string, field: string): void {
+  const bytes = Buffer.byteLength(value);
+  if (bytes > maxStateBytes)
+    refuse(field, `${bytes} bytes long`, 'at most 64 KiB; store large data elsewhere, and give where it is');
+  if (value.includes('\0')) refuse(field, 'a text with NUL', 'encode it, such as in JSON or base64');
+}

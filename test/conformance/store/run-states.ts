@@ -1,0 +1,156 @@
+import { beforeEach, expect, it } from 'vitest';
+import { allKeys } from '../../../services/job-tracker/store/key-store.js';
+import type { InstanceRow } from '../../../services/job-tracker/store/status-store.js';
+import type { Transition } from '../../../services/job-tracker/store/transitions.js';
+import { newId } from '../../../shared/ids.js';
+import { maxSignals, maxStateBytes } from '../../../shared/job/run-state.js';
+import {
+  admit,
+  cancel,
+  defaultPolicy,
+  finish,
+  fire,
+  fireRun,
+  limitKey,
+  OpenStore,
+  otherWorker,
+  promote,
+  retry,
+  save,
+  signal,
+  sleep,
+  start,
+  type StoreFixture,
+  t0,
+  worker,
+} from './fixture.js';
+
+const later = t0 + 60_000;
+
+/** Checkpoints, signals and sleep. */
+export function runStates(fixture: () => StoreFixture): void {
+  let open: OpenStore;
+  let id: string;
+  beforeEach(async () => {
+    open = await OpenStore.of(fixture().connect());
+    id = newId();
+  });
+
+  const row = (of = id): Promise<InstanceRow | undefined> => open.store.status.findInstance({ id: of });
+  const results = async (...transitions: Transition[]): Promise<unknown[]> =>
+    (await open.commit(transitions)).map((outcome) => ('result' in outcome ? outcome.result : outcome.kind));
+
+  it('gives the newest checkpoint to the next attempt, and takes none from an earlier one', async () => {
+    const seq = await open.running({ id });
+    const text = `"\\{,}' NULL 日本語 🙂\n`;
+    const saved = await open.commit([
+      save(id, 2, text),
+      save(id, 1, 'overtaken'),
+      save(id, 3, 'x', { nodeGroup: 'b' }),
+    ]);
+    expect(saved).toMatchObject([{ isCurrent: true }, { isCurrent: true }, { isCurrent: false }]);
+    expect(await open.commit([retry(seq, t0), save(id, 9, 'between')])).toMatchObject([{}, { isCurrent: false }]);
+    const runState = { checkpoint: text, signals: {} };
+    expect(await open.one(start(seq, { attempt: 2, fence: 2 }))).toMatchObject({ runState });
+    const reassign = { kind: 'reassign', partition: 0, seq, attempt: 2, worker: otherWorker, at: t0 } as const;
+    expect(await open.commit([save(id, 9, 'stale'), reassign])).toMatchObject([{ isCurrent: false }, { runState }]);
+    await open.one(save(id, 1, 'second', { fence: 2 }));
+    expect((await row())?.runState?.checkpoint).toBe('second');
+  });
+
+  it('gives the state to each of many attempts that start together', async () => {
+    const jobs = Array.from({ length: 10 }, (_, i) => admit({ taskId: `t${i}` }));
+    await open.commit([...jobs, ...jobs.slice(5).map((job) => signal(job.id, 'n', job.taskId))]);
+    const ready = await open.store.readReady('group', undefined, 10);
+    const started = await open.commit(ready.map(({ seq }) => start(seq, { wantJob: true })));
+    expect(started.map((each) => each.kind === 'start' && [each.runState?.signals.n, each.job])).toEqual(
+      jobs.map(({ taskId, job }, i) => [i < 5 ? undefined : taskId, job]),
+    );
+  });
+
+  it.each<[string, (seq: number) => Transition[]]>([
+    ['its result', (seq) => [finish(seq)]],
+    ['a cancel', (seq) => [sleep(seq, later), cancel({ id })]],
+    ['a replacement', (seq) => [sleep(seq, later), admit({ replaceOnExist: true })]],
+  ])('forgets the state of a run that ends by %s', async (_, end) => {
+    const seq = await open.running({ id });
+    await open.commit([save(id, 1, 'kept'), signal(id, 'a', ''), ...end(seq), admit()]);
+    expect(await row()).not.toHaveProperty('runState');
+    expect(await results(signal(id, 'b', ''))).toEqual(['refused']);
+    const [next] = await open.store.readReady('group', undefined, 1);
+    expect(await open.one(start(next?.seq ?? -1))).toEqual({ kind: 'start', started: true });
+  });
+
+  it('wakes a sleeper by a signal, but not a run that waits for its time or its retry', async () => {
+    const [retrying, delayed] = [newId(), newId()];
+    const seqs = [await open.running({ id }), await open.running({ id: retrying, taskId: 'retrying' })] as const;
+    await open.commit([
+      sleep(seqs[0], later),
+      retry(seqs[1], later),
+      admit({ id: delayed, taskId: 'd', dueAt: later }),
+    ]);
+    expect(await row()).toMatchObject({ state: 'WAITING', isAsleep: true, dueAt: later });
+    const signals = [id, retrying, delayed].map((each) => signal(each, 'paid', '7'));
+    expect(await results(...signals)).toEqual(['woke', 'stored', 'stored']);
+    expect(await open.store.nextDue(0)).toBe(t0 + 5);
+    expect(await open.one(promote(t0 + 5))).toMatchObject({ ready: [{ id, attempts: 1 }], nextDueAt: later });
+  });
+
+  it('ends a sleep at once if a signal came after the start of its attempt, even before a reassign', async () => {
+    const seq = await open.running({ id });
+    await open.commit([signal(id, 'a', '1'), { kind: 'reassign', partition: 0, seq, attempt: 1, worker, at: t0 }]);
+    expect(await open.one(sleep(seq, later))).toMatchObject({ ready: { id } });
+    expect(await open.one(start(seq, { attempt: 2 }))).toMatchObject({ runState: { signals: { a: '1' } } });
+    expect(await results(signal(id, 'a', '1'))).toEqual(['known']);
+    expect(await open.one(sleep(seq, later, { attempt: 2 }))).toMatchObject({ waitingUntil: later });
+    await open.one(cancel({ id }));
+    expect((await row())?.message).toBe('cancelled while it slept');
+  });
+
+  it('keeps the first value of a name, and refuses signals beyond the limits', async () => {
+    const other = newId();
+    await open.commit([admit({ id }), admit({ id: other, taskId: 'other' })]);
+    const many = Array.from({ length: maxSignals + 1 }, (_, i) => signal(id, `s${i}`, `${i}`));
+    expect((await results(...many)).slice(-2)).toEqual(['stored', 'full']);
+    expect(await open.one(signal(id, 's3', 'new'))).toEqual({ kind: 'signal', result: 'known', value: '3' });
+    const half = 'é'.repeat(maxStateBytes / 4);
+    const large = [signal(other, 'constructor', half), signal(other, 'b', `${half}x`), signal(other, 'b', half)];
+    expect(await results(...large)).toEqual(['stored', 'full', 'stored']);
+  });
+
+  it('takes the signal of a wait only before its deadline, and none for a blocked run', async () => {
+    const blocked = newId();
+    await open.running({ taskId: 'busy' });
+    await open.commit([admit({ id, dueAt: later }), admit({ id: blocked, taskId: 'busy' })]);
+    const at = (time: number): Transition => signal(id, 'ok', '', { endsWait: true, at: time });
+    expect(await results(at(later), signal(blocked, 'a', ''), at(later - 1), at(later))).toEqual([
+      'refused',
+      'refused',
+      'woke',
+      'known',
+    ]);
+  });
+
+  it.each([
+    [{ maxRunning: 1 }, ['second']],
+    [{ inOrder: true }, []],
+  ])('lets a sleeper free its key with %o, unless that is in order', async (limits, whileAsleep) => {
+    const policy = { ...defaultPolicy, limitKey: 'k' };
+    const ready = async (...transitions: Transition[]): Promise<unknown[]> => {
+      await open.commit([...transitions, promote(t0 + 5)]);
+      return (await open.store.readReady('group', undefined, 9)).map(({ taskId }) => taskId);
+    };
+    await ready(limitKey(allKeys, limits), admit({ id, policy }), admit({ taskId: 'second', policy }));
+    const seq = (await row())?.seq ?? -1;
+    expect(await ready(start(seq), sleep(seq, later))).toEqual(whileAsleep);
+    expect(await ready(signal(id, 'go', ''))).toEqual(['task']);
+  });
+
+  it('tells a new owner that a run of a schedule sleeps', async () => {
+    const schedule = await open.enrolled();
+    const run = fireRun(t0 + 1_000, { start: { worker, fence: 1 } });
+    const { runs } = await open.one(fire(schedule, { runs: [run] }));
+    await open.one(sleep(runs[0]?.seq ?? -1, later));
+    expect((await open.load(0)).schedules.guarded).toMatchObject([{ id: run.id, phase: 'asleep' }]);
+  });
+}
