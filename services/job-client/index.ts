@@ -23,7 +23,15 @@ export type { GroupLimitChange, KeyFilter, KeyLimitChange } from './limits/limit
 export { JobFailed, type RunOptions } from './jobs/run-job.js';
 export type { JobResult, ResultHandler, ResultSubscription } from './results/result-receiver.js';
 export type { NewPreview, NewTrigger, ScheduleChange, ScheduleFilter } from './schedules/schedules.js';
-export type { NewEdge, NewSharding, NewStep, NewStepJob, NewWait, NewWorkflow } from '../../shared/job/new-fields.js';
+export type {
+  NewEdge,
+  NewForEach,
+  NewSharding,
+  NewStep,
+  NewStepJob,
+  NewWait,
+  NewWorkflow,
+} from '../../shared/job/new-fields.js';
 export type { ListedStep } from '../../shared/workflow/list-steps.js';
 export type { HoldOptions } from './workflows/workflows.js';
 export type {

@@ -18,7 +18,7 @@ import { Followers } from './complete/followers.js';
 import { RunParts } from './complete/run-parts.js';
 import { LogIntake } from './complete/take-logs.js';
 import { ResultIntake } from './complete/take-results.js';
-import { announceChange, announceStep } from './dispatch/announce-step.js';
+import { addsShardsInTurns, announceChange, announceStep } from './dispatch/announce-step.js';
 import { Dispatcher } from './dispatch/dispatcher.js';
 import { LimitSetting } from './manage/limit-setting.js';
 import { WorkerDirectory } from './dispatch/worker-directory.js';
@@ -255,7 +255,8 @@ function commitListener(deps: TrackerDeps): CommitListener {
     attemptEnded: (execution) => {
       directory.ended(execution);
       const { parent, step } = execution.policy;
-      if (parent !== undefined && !step && !groups.runningParts.has(parent)) wake(parent);
+      if (parent === undefined || step) return;
+      if (!groups.runningParts.has(parent) || addsShardsInTurns(groups.executions.get(parent))) wake(parent);
     },
     waitsUntil: (partition, at) => deps.dueTimer.dueAt(partition, at),
     resultOwed: (group, execution, finish) =>

@@ -58,15 +58,15 @@ export interface JobField<Value> {
    * it then demand the tag `lts.can:NAME`, which only workers that know the field have.
    */
   capability?: string;
-  /** Members of the value that came with a later release than the field, by name. */
+  /** Members of the value that came with a later release than the field, by path. A path passes through lists. */
   laterMembers?: Readonly<Record<string, LaterMember>>;
 }
 
-/** A member of a field that only the JobTracker heeds. */
+/** A member of a field that older JobTrackers and workers would drop. */
 export interface LaterMember {
   /** First release whose JobTrackers know the member. */
   since: string;
-  /** The capability of a worker that copies the member into shards or steps. An older one would drop it. */
+  /** The capability of the worker that splits the job into shards, or runs its workflow. */
   capability: string;
 }
 

@@ -87,6 +87,9 @@ const timetableField = {
 /** A field that ties a job to other runs. */
 const schedulerField = { ...rootField, writer: 'attempt', inSteps: { refused: 'only the scheduler sets it' } } as const;
 
+/** A member that decides which steps or shards begin, and when. */
+export const flowMember = { since: '0.20.0', capability: 'flow' } as const;
+
 /** The fields of a job, in the order in which files have them. `job-field.ts` explains the columns. */
 export const jobFields: JobFields = {
   task_id: {
@@ -167,7 +170,14 @@ export const jobFields: JobFields = {
     since: '0.7.0',
     laterMembers: { resources: { since: '0.20.0', capability: 'resources' } },
   },
-  sharding: { ...contentField, check: shardingCheck, form: 'message', inShards: false, since: '0.7.0' },
+  sharding: {
+    ...contentField,
+    check: shardingCheck,
+    form: 'message',
+    inShards: false,
+    since: '0.7.0',
+    laterMembers: { max_parallel: flowMember },
+  },
   shard: { ...schedulerField, kind: 'content', check: shardCheck, form: 'message' },
   parent: {
     ...schedulerField,
@@ -210,7 +220,14 @@ export const jobFields: JobFields = {
   rerun: { ...schedulerField, writer: 'operator', check: rerunCheck, form: 'message' },
   followers: { ...rootField, check: listOf(taskIdCheck, 10), form: 'json', since: '0.10.0' },
   follows_all: { ...rootField, check: listOf(taskIdCheck, 100), form: 'json' },
-  workflow: { ...contentField, check: workflowCheck(stepJobCheck), form: 'json', inShards: false, since: '0.10.0' },
+  workflow: {
+    ...contentField,
+    check: workflowCheck(stepJobCheck),
+    form: 'json',
+    inShards: false,
+    since: '0.10.0',
+    laterMembers: { max_parallel: flowMember, 'steps.for_each': flowMember, 'steps.on_any_failure': flowMember },
+  },
 };
 
 /** The rows with their names, for code that treats all fields alike. */

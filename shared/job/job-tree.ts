@@ -82,9 +82,16 @@ export function withoutInspected<T extends AnyJob>(job: T): T {
 function setMembers(job: AnyJob): (LaterMember & { name: string })[] {
   return setFields(job, rowsWithMembers).flatMap(({ name, row, value }) =>
     Object.entries(row.laterMembers ?? {})
-      .filter(([member]) => !isEmptyValue((value as Record<string, unknown>)[member]))
+      .filter(([member]) => hasMember(value, member.split('.')))
       .map(([member, later]) => ({ ...later, name: `${name}.${member}` })),
   );
+}
+
+function hasMember(value: unknown, path: readonly string[]): boolean {
+  const [name, ...rest] = path;
+  if (name === undefined || isEmptyValue(value)) return !isEmptyValue(value);
+  if (Array.isArray(value)) return value.some((each) => hasMember(each, path));
+  return hasMember((value as Record<string, unknown>)[name], rest);
 }
 
 const laterMembers = rowsWithMembers.flatMap(([, row]) => Object.values(row.laterMembers ?? {}));
@@ -100,7 +107,8 @@ export function versionedFields(job: AnyJob): { name: string; since: string }[] 
   return [...fields, ...setMembers(job)];
 }
 
-const tagOf = ({ capability }: { capability?: string }): string => `lts.can:${capability}`;
+/** The tag of the workers that have the capability of a field or member. */
+export const tagOf = ({ capability }: { capability?: string }): string => `lts.can:${capability}`;
 
 /** The tags by which a worker of this release announces the fields that it knows. */
 export const capabilityTags: readonly string[] = [

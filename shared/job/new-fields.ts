@@ -104,6 +104,16 @@ export interface NewStepJob extends CommonFields {
   wait?: NewWait | null;
 }
 
+/** The list for whose items a step runs: see ForEach in job.proto. */
+export interface NewForEach {
+  /** The step in `after` whose result is the list or contains it. At most 1,000 items. */
+  step: string;
+  /** Path of the list in the result, such as `report.files`. Default: the whole result. */
+  path?: string;
+  /** Maximum number of items that have begun and not ended. Default: no limit. */
+  max_parallel?: number;
+}
+
 /** A step of a workflow: see Step in job.proto. */
 export interface NewStep {
   /** Name of the step, unique in the workflow. */
@@ -119,6 +129,10 @@ export interface NewStep {
   disabled?: boolean;
   /** The step in `after` whose result becomes the payload. */
   input?: string;
+  /** Runs the job once for each item of a list, with the item as payload. The result is the list of their results. */
+  for_each?: NewForEach | null;
+  /** Runs the step only if the run fails, after all others, with their errors as inputs. The run still fails. */
+  on_any_failure?: boolean;
 }
 
 /** A graph of dependent steps. */
@@ -126,4 +140,6 @@ export interface NewWorkflow {
   steps: OrUndefined<NewStep>[];
   /** Action after an unhandled failure of a step. Default GO_ON. */
   on_failure?: EnumName<'FAILURE_ACTION', 'GO_ON' | 'STOP' | 'HOLD'>;
+  /** Maximum number of steps that have begun and not ended. Default: no limit. */
+  max_parallel?: number;
 }

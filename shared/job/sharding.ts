@@ -12,6 +12,7 @@ export const shardingCheck = message({
   disabled: listOf(whole(0, maxShards - 1, ''), maxShards),
   broadcast: flag,
   allocation: oneOf(['AVERAGE', 'ODD_EVEN', 'ROTATED', 'CONTIGUOUS', 'BALANCED'], 'SHARD_ALLOCATION_'),
+  max_parallel: whole(0, maxShards, ''),
 });
 
 export const shardCheck = message({ index: whole(0, maxShards - 1, ''), count: whole(1, maxShards, ''), parameter });
@@ -29,7 +30,7 @@ export function checkSharding({ sharding, parent, placement }: Job | Job__Output
   if (parent && !parent.step) refuse('sharding', sharding, 'a part cannot have shards');
   const isAllocated = (sharding.allocation ?? anyWorker) !== anyWorker;
   if (sharding.broadcast && (count > 0 || disabled.length > 0 || isAllocated))
-    refuse('sharding.broadcast', true, 'leave the other fields of sharding out');
+    refuse('sharding.broadcast', true, 'leave the other fields of sharding out, except max_parallel');
   const mayPrefer = sharding.allocation === 'SHARD_ALLOCATION_BALANCED' && placement?.only_nodes !== true;
   if (isAllocated && !mayPrefer && (placement?.nodes ?? []).length > 0)
     refuse(

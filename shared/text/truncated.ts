@@ -16,8 +16,14 @@ export function sizedMark(bytes: number): string {
   return ` (of ${bytes} bytes)${cutMark}`;
 }
 
+/** The size that a truncated result had, if its mark names it. */
+export function originalBytes(result: string): number | undefined {
+  const bytes = /\(of (\d+) bytes\)$/.exec(result.slice(-64, -cutMark.length))?.[1];
+  return bytes === undefined ? undefined : Number(bytes);
+}
+
 /** Describes the original size of a truncated result, as text to follow its name. */
 export function truncationOf(result: string): string {
-  const bytes = /\(of (\d+) bytes\)$/.exec(result.slice(-64, -cutMark.length))?.[1];
+  const bytes = originalBytes(result);
   return bytes === undefined ? 'was truncated at 64 KiB' : `has ${bytes} bytes and was truncated at 64 KiB`;
 }

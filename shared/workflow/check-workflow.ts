@@ -30,7 +30,11 @@ export function checkWorkflow(job: Job | Job__Output): void {
     edges += step.after?.length ?? 0;
   }
   if (edges > maxEdges) refuse('workflow.steps', `${edges} entries in after`, 'at most 10,000 in all');
-  for (const step of steps) checkEdges(step, names);
+  for (const step of steps) {
+    checkEdges(step, names);
+    checkForEach(step, steps.length === 1 && !isEmptyValue(job.payload));
+  }
+  checkFailureSteps(steps);
   const { circle } = orderSteps(steps);
   if (circle !== undefined)
     throw new LtsError('INVALID_ARGUMENT', `workflow.steps: these steps wait for each other: ${circle.join(' → ')}`);
@@ -46,16 +50,50 @@ function refuseJob(name: string): never {
   );
 }
 
-function checkEdges({ name = '', after = [], input = '', any }: Step, names: ReadonlySet<string>): void {
+function checkEdges(
+  { name = '', after = [], input = '', any, for_each: each }: Step,
+  names: ReadonlySet<string>,
+): void {
   const before = new Set<string>();
   for (const { step = '' } of after) {
     if (!names.has(step)) refuse(`after of step ${name}`, step, `there is no such step; there are ${some(names)}`);
     if (before.has(step)) refuse(`after of step ${name}`, step, 'name each step once');
     before.add(step);
   }
-  if (input !== '' && !before.has(input)) refuse(`input of step ${name}`, input, 'name one of the steps in after');
-  if (input !== '' && any && before.size > 1)
-    refuse(`input of step ${name}`, input, 'with any, that step may not have ended yet');
+  for (const [field, source] of Object.entries({ input, 'for_each.step': each?.step ?? '' })) {
+    if (source === '') continue;
+    if (!before.has(source)) refuse(`${field} of step ${name}`, source, 'name one of the steps in after');
+    if (any && before.size > 1)
+      refuse(`${field} of step ${name}`, source, 'with any, that step may not have ended yet');
+  }
+}
+
+/** @param mayBeItemRun whether the workflow has only this step, and a payload */
+function checkForEach({ name = '', job, input, for_each: each }: Step, mayBeItemRun: boolean): void {
+  if (!each) return;
+  const isItemRun = mayBeItemRun && each.count !== undefined;
+  if (!each.step && !isItemRun) refuse(`for_each.step of step ${name}`, each.step, 'name one of the steps in after');
+  if (each.step && each.count !== undefined)
+    refuse(`for_each.count of step ${name}`, each.count, 'only the scheduler sets it');
+  if (input || !isEmptyValue(job?.payload))
+    refuse(`for_each of step ${name}`, each.step, 'each item is the payload; leave input and payload out');
+}
+
+/** Refuses edges from and to steps for any failure, and a workflow that has no other steps. */
+function checkFailureSteps(steps: readonly Step[]): void {
+  const names = new Set(steps.flatMap(({ name = '', on_any_failure: isSet }) => (isSet ? [name] : [])));
+  if (names.size === steps.length) refuse('workflow.steps', some(names), 'give a step without on_any_failure');
+  for (const { name = '', after = [] } of steps)
+    for (const { step = '' } of after) {
+      if (names.has(name))
+        refuse(`after of step ${name}`, step, 'with on_any_failure it follows all steps; leave it out');
+      if (names.has(step))
+        refuse(
+          `after of step ${name}`,
+          step,
+          'no step can follow one with on_any_failure; make that a nested workflow',
+        );
+    }
 }
 
 function some(names: ReadonlySet<string>): string {

@@ -6,6 +6,7 @@ import type { Step__Output } from '../grpc/generated/lts/v1/Step.js';
 import { readSteps } from './changed-steps.js';
 import { planSteps, type StepState } from './plan-steps.js';
 import { proxiedStep } from './step-elsewhere.js';
+import { withItemSteps } from './step-items.js';
 
 const pageSize = 1_000;
 
@@ -27,13 +28,14 @@ export interface ListedStep {
   depth: number;
 }
 
-/** Reads the steps of a workflow run, in topological order. Any other run has none. */
+/** Reads the steps of a workflow run, in topological order. Those of an item run are its items. Any other run has none. */
 export async function listSteps(
   list: (request: ListInstancesRequest) => Promise<ListInstancesResponse__Output>,
   run: Instance__Output,
 ): Promise<ListedStep[]> {
-  const { workflow, rerun, node_group: group = '' } = run.job ?? {};
-  if (!workflow) return [];
+  if (!run.job?.workflow) return [];
+  const { rerun, node_group: group } = run.job;
+  const workflow = withItemSteps(run.job.workflow);
   const all: Instance__Output[] = [];
   let token = '';
   do {
@@ -56,9 +58,7 @@ export async function listSteps(
       state: part?.state.replace('INSTANCE_STATE_', '') ?? plannedStateName(state, step, run.ended_at > 0),
       instance_id: part?.instance_id ?? '',
       message: part?.message ?? ends.get(name)?.result ?? '',
-      after: step.after.map(
-        (edge, i) => `${step.any && i === 0 && step.after.length > 1 ? 'any of ' : ''}${edgeText(edge)}`,
-      ),
+      after: afterTexts(step),
       depth,
     };
   });
@@ -67,6 +67,14 @@ export async function listSteps(
 function plannedStateName(state: StepState, { disabled }: Step__Output, isOver: boolean): string {
   if (state === 'ASSUMED') return disabled ? 'DISABLED' : 'MARKED SUCCEEDED';
   return isOver && state !== 'FAILED' ? 'SKIPPED' : state;
+}
+
+function afterTexts({ after, any, for_each: each, on_any_failure: onAnyFailure }: Step__Output): string[] {
+  if (onAnyFailure) return ['any failure'];
+  return after.map((edge, i) => {
+    const first = any && i === 0 && after.length > 1 ? 'any of ' : '';
+    return `${first}${edge.step === each?.step ? 'each item of ' : ''}${edgeText(edge)}`;
+  });
 }
 
 function edgeText({ step, when, conditions }: Edge__Output): string {

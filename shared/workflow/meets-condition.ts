@@ -22,21 +22,27 @@ export function meetsCondition({ path, equals, above, below }: Condition, result
 
 /** The text, number, true or false at a place in a result that may be JSON. */
 function valueAt(result: string, path: string): Value | undefined {
-  const whole = path === '' ? { text: result, isNumber: false } : undefined;
+  const value = jsonAt(result, path);
+  if (value instanceof ExactNumber) return { text: value.text, isNumber: true };
+  if (typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean')
+    return { text: String(value), isNumber: typeof value === 'number' };
+  return path === '' ? { text: result, isNumber: false } : undefined;
+}
+
+/** The value at a path of a result, with exact numbers. Undefined if there is none, or the result is no JSON. */
+export function jsonAt(result: string, path: string): unknown {
   let value: unknown;
   try {
     value = parseExactly(result);
   } catch {
-    return whole;
+    return undefined;
   }
   for (const name of path === '' ? [] : path.split('.')) {
     if (typeof value !== 'object' || value === null || value instanceof ExactNumber || !Object.hasOwn(value, name))
       return undefined;
     value = (value as Record<string, unknown>)[name];
   }
-  if (value instanceof ExactNumber) return { text: value.text, isNumber: true };
-  if (typeof value !== 'string' && typeof value !== 'number' && typeof value !== 'boolean') return whole;
-  return { text: String(value), isNumber: typeof value === 'number' };
+  return value;
 }
 
 /** The number sign × 0.digits × 10^exponent. The digits neither begin nor end with 0. */

@@ -3,7 +3,7 @@ import type { Step } from '../grpc/generated/lts/v1/Step.js';
 /** The steps in topological order, or the names of steps that form a cycle. */
 export type StepOrder = { steps: Step[]; circle?: undefined } | { steps?: undefined; circle: string[] };
 
-/** Orders steps whose names are unique. Edges to unknown steps do not count. */
+/** Orders steps whose names are unique. Edges to unknown steps do not count. Steps for any failure come last. */
 export function orderSteps(steps: readonly Step[]): StepOrder {
   const byName = new Map(steps.map((step) => [nameOf(step), step]));
   const followers = new Map<string, Step[]>();
@@ -25,7 +25,8 @@ export function orderSteps(steps: readonly Step[]): StepOrder {
       open.set(follower, left);
       if (left === 0) ordered.push(follower);
     }
-  if (ordered.length === steps.length) return { steps: ordered };
+  if (ordered.length === steps.length)
+    return { steps: ordered.toSorted((a, b) => Number(a.on_any_failure === true) - Number(b.on_any_failure === true)) };
   const isOpen = (name: string): boolean => (open.get(byName.get(name) as Step) ?? 0) > 0;
   // Every open step follows an open one, so walking back ends in a cycle.
   const path = [nameOf(steps.find((step) => isOpen(nameOf(step))) as Step)];

@@ -100,6 +100,17 @@ export function planSteps(
   return isStopped ? new Planner(begun, rerun, true).plan(steps) : plan;
 }
 
+/** The steps that can begin: those for which `max_parallel` has room, and those that it holds back. */
+export function nextSteps(
+  { steps = [], max_parallel: maxParallel }: Workflow,
+  { states, ends }: StepPlan,
+): { next: Step[]; queued: Step[] } {
+  const ready = steps.filter(({ name = '' }) => states.get(name) === 'READY' && !ends.has(name));
+  const running = [...ends.values()].filter(({ end }) => end === undefined).length;
+  const room = maxParallel ? Math.max(maxParallel - running, 0) : ready.length;
+  return { next: ready.slice(0, room), queued: ready.slice(room) };
+}
+
 /** The cause of the steps that STOP leaves out. No step handles it. */
 const stopFailure: Failures = 1n;
 
@@ -121,7 +132,12 @@ class Planner {
   }
 
   plan(steps: readonly Step[]): StepPlan {
-    for (const step of inOrder(steps)) this.#planned.set(step.name ?? '', this.#planStep(step));
+    let afterFailure: StepState | undefined;
+    for (const step of inOrder(steps)) {
+      // Steps for any failure come last, and do not wait for each other.
+      if (step.on_any_failure === true) afterFailure ??= this.#stateAfterFailure();
+      this.#planned.set(step.name ?? '', this.#planStep(step, afterFailure));
+    }
     const planned = [...this.#planned];
     return {
       states: new Map(planned.map(([name, { state }]) => [name, state])),
@@ -131,7 +147,14 @@ class Planner {
     };
   }
 
-  #planStep(step: Step): PlannedStep {
+  /** The state that all other steps give a step for any failure. */
+  #stateAfterFailure(): StepState {
+    const others = [...this.#planned.values()];
+    if (others.some(({ state }) => isOpen(state))) return 'WAITING';
+    return others.some(({ failure }) => (failure & ~this.#handled) !== 0n) ? 'READY' : 'SKIPPED';
+  }
+
+  #planStep(step: Step, afterFailure: StepState | undefined): PlannedStep {
     const name = step.name ?? '';
     const isDecided = this.#assumed.has(name) || this.#skipped.has(name);
     if (isDecided && this.#ends.get(name)?.end === 'FAILED') this.#ends.delete(name);
@@ -141,7 +164,7 @@ class Planner {
     const awaits = isLeftOut && !this.#ends.has(name) ? 0n : joined.awaits;
     const handles = awaits | joined.inherits;
     const own = this.#ends.get(name);
-    const planned = own === undefined ? this.#stateOf(step, joined, handles) : (own.end ?? 'READY');
+    const planned = own === undefined ? this.#stateOf(step, joined, handles, afterFailure) : (own.end ?? 'READY');
     const state = planned === 'STOPPED' ? 'SKIPPED' : planned;
     const hasNoJob = state === 'FAILED' && own === undefined;
     if (state !== 'SKIPPED' && !hasNoJob) this.#handled |= awaits;
@@ -157,9 +180,14 @@ class Planner {
   }
 
   /** The state of a step without a job. Records the error of one that fails. */
-  #stateOf(step: Step, joined: JoinedEdges, handles: Failures): StepState | 'STOPPED' {
+  #stateOf(
+    step: Step,
+    joined: JoinedEdges,
+    handles: Failures,
+    afterFailure: StepState | undefined,
+  ): StepState | 'STOPPED' {
     const { name = '', after = [] } = step;
-    const state = stateBy(joined, handles, step.any === true);
+    const state = afterFailure ?? stateBy(joined, handles, step.any === true);
     if (state === 'WAITING' || state === 'SKIPPED') return state;
     if (this.#skipped.has(name)) return 'SKIPPED';
     if (this.#assumed.has(name) || (step.disabled === true && state === 'READY')) return 'ASSUMED';
@@ -168,7 +196,8 @@ class Planner {
       state === 'FAILED'
         ? truncatedError('its condition', before, this.#ends.get(before)?.result ?? '')
         : inputError(step, this.#ends);
-    if (error === undefined) return this.#isStopped && !joined.followsAnyEnd ? 'STOPPED' : 'READY';
+    const passesStop = joined.followsAnyEnd || afterFailure !== undefined;
+    if (error === undefined) return this.#isStopped && !passesStop ? 'STOPPED' : 'READY';
     this.#ends.set(name, { end: 'FAILED', result: error });
     return 'FAILED';
   }

@@ -12,10 +12,10 @@ export function proxyOf(name: string, job: Job): Job {
   return { type: 'lts.workflow', workflow: { steps: [{ name, job }] } };
 }
 
-/** The only step of a workflow, if its job runs in another group. */
+/** The only step of a workflow, if its job runs in another group. An item run has none. */
 export function onlyStepElsewhere({ workflow, node_group: group }: Job): Step | undefined {
   const [step, more] = workflow?.steps ?? [];
-  return more === undefined && (step?.job?.node_group || group) !== group ? step : undefined;
+  return more === undefined && !step?.for_each && (step?.job?.node_group || group) !== group ? step : undefined;
 }
 
 /** The step that a proxy stands for. Undefined for any other job. */

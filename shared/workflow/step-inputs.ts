@@ -1,6 +1,8 @@
+import type { ForEach } from '../grpc/generated/lts/v1/ForEach.js';
 import type { Step } from '../grpc/generated/lts/v1/Step.js';
 import { isTruncated, truncationOf } from '../text/truncated.js';
 import type { BegunStep } from './plan-steps.js';
+import { listAt, maxItems } from './step-items.js';
 
 /** Maximum size of the results that one step gets. */
 export const maxInputBytes = 1024 * 1024;
@@ -22,12 +24,26 @@ export function inputError(step: Step, begun: ReadonlyMap<string, BegunStep>): s
   const { input = '' } = step;
   const payload = begun.get(input)?.result ?? '';
   if (isTruncated(payload)) return truncatedError('its input', input, payload);
+  const noItems = step.for_each ? itemsError(step.for_each, begun) : undefined;
+  if (noItems !== undefined) return noItems;
   const results = Object.values(inputsOf(step, begun));
   // A character of a string has at most three bytes.
   if (results.reduce((sum, { length }) => sum + 3 * length, 0) <= maxInputBytes) return undefined;
   const bytes = new TextEncoder().encode(results.join('')).length;
   if (bytes <= maxInputBytes) return undefined;
   return `the results of the ${results.length} steps before it have ${bytes} bytes, at most 1 MiB is allowed; ${advice}`;
+}
+
+/** The error of a step that cannot get its items. A missing list is not an empty one: work would be left undone. */
+function itemsError({ step = '', path = '' }: ForEach, begun: ReadonlyMap<string, BegunStep>): string | undefined {
+  const { end, result = '' } = begun.get(step) ?? {};
+  if (end !== 'SUCCEEDED')
+    return `its for_each needs the result of ${step}, which ${end === 'FAILED' ? 'has failed' : 'did not run'}`;
+  if (isTruncated(result)) return truncatedError('its for_each', step, result);
+  const count = listAt(result, path)?.length;
+  const place = `${path === '' ? '' : `${path} in `}the result of ${step}`;
+  if (count === undefined) return `its for_each needs a JSON list, and ${place} is none`;
+  return count > maxItems ? `${place} has ${count} items, at most 1,000 are allowed; return batches` : undefined;
 }
 
 /** The error of a step that needs all of a truncated result. */

@@ -1,6 +1,7 @@
 import type { Condition } from '../grpc/generated/lts/v1/Condition.js';
-import { type FieldCheck, flag, matching, listOf, message, oneOf, refuse, text } from '../job/field-checks.js';
+import { type FieldCheck, flag, matching, listOf, message, oneOf, refuse, text, whole } from '../job/field-checks.js';
 import { maxInputBytes } from './step-inputs.js';
+import { maxItems } from './step-items.js';
 
 const maxSteps = 1_000;
 const maxConditions = 10;
@@ -34,6 +35,13 @@ const edge = message({
   conditions: listOf(condition, maxConditions),
 });
 
+const forEach = message({
+  step: optionalName,
+  path: text(1_024),
+  max_parallel: whole(0, maxItems, ''),
+  count: whole(0, maxItems, ''),
+});
+
 const stepNames = listOf(stepNameCheck, maxSteps);
 
 export const rerunCheck = message({ from_steps: stepNames, succeeded_steps: stepNames, skipped_steps: stepNames });
@@ -54,10 +62,13 @@ export function workflowCheck(job: FieldCheck): FieldCheck {
         optional: flag,
         disabled: flag,
         input: optionalName,
+        for_each: forEach,
+        on_any_failure: flag,
       }),
       maxSteps,
     ),
     on_failure: oneOf(['GO_ON', 'STOP', 'HOLD'], 'FAILURE_ACTION_'),
+    max_parallel: whole(0, maxSteps, ''),
   });
 }
 

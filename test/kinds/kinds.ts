@@ -86,4 +86,39 @@ export const kinds: readonly Kind[] = [
     units: ['0', 'a', '1'],
     decides: true,
   },
+  {
+    name: 'shards with max_parallel',
+    work: () => ({ ...work, sharding: { count: 2, max_parallel: 1 } }),
+    reducing: { type: 'shard-reduce' },
+    units: ['0', '1'],
+    decides: true,
+  },
+  {
+    name: 'steps with max_parallel and a step for any failure',
+    work: () => ({
+      workflow: {
+        max_parallel: 1,
+        steps: [
+          { name: 'a', job: work },
+          { name: 'b', job: work, after: 'a' },
+          { name: 'alarm', job: { type: 'nothing' }, on_any_failure: true },
+        ],
+      },
+    }),
+    units: ['a', 'b'],
+    decides: true,
+  },
+  {
+    name: 'step for each item',
+    work: () => ({
+      workflow: {
+        steps: [
+          { name: 'list', job: { type: 'echo', payload: '["x","y"]' } },
+          { name: 'each', job: work, after: 'list', for_each: { step: 'list', max_parallel: 1 } },
+        ],
+      },
+    }),
+    units: ['0', '1'],
+    decides: true,
+  },
 ];

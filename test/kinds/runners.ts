@@ -88,5 +88,6 @@ export const runners: Runners = {
     await addParts(job.json<(string | null)[]>().map((name) => ({ type: 'nothing', name: name ?? undefined })));
     return namesOf(await waitForParts());
   },
+  echo: ({ job }) => job.text(),
   nothing: () => undefined,
 };

@@ -43,14 +43,15 @@ export function workflowRules(): WorkflowRule[] {
 }
 
 function stepOf(text: string): Step {
-  const [, name, after, optional, disabled] =
-    /^(\w+)(?: after ([^,]+))?(, optional)?(, disabled)?(?:,? fails)?$/.exec(text) ?? unknown(text);
+  const [, name, onAnyFailure, after, optional, disabled] =
+    /^(\w+)( on any failure)?(?: after ([^,]+))?(, optional)?(, disabled)?(?:,? fails)?$/.exec(text) ?? unknown(text);
   return {
     name: name ?? '',
     after: after?.split(/ and | or /).map(edgeOf) ?? [],
     any: after?.includes(' or ') === true,
     optional: optional !== undefined,
     disabled: disabled !== undefined,
+    on_any_failure: onAnyFailure !== undefined,
   };
 }
 

@@ -2,6 +2,7 @@ import { isTransient, type OwnerCalls } from '../../services/task-tracker/parts/
 import type { StepNews } from '../../services/task-tracker/parts/step-news.js';
 import { fromGrpcError } from '../../shared/errors/grpc-status.js';
 import type { LtsError } from '../../shared/errors/lts-error.js';
+import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import type { SubmitJobsResponse__Output } from '../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';
 import type { UnaryName } from '../../shared/grpc/methods.js';
 import { unaryMethod } from './network/methods.js';
@@ -61,8 +62,23 @@ export function ownerCalls(around: Surroundings): OwnerCalls {
   return { clock, call, news, elsewhere, close: () => Promise.resolve() } as unknown as OwnerCalls;
 }
 
+/** Checks the limit of the run to which this part was just added. */
+function checkMaxParallel({ db: { tables }, history }: World, partId: string): void {
+  const run = tables.byId.get(tables.byId.get(partId)?.policy.parent ?? '');
+  if (run === undefined) return;
+  const { sharding, workflow } = decodeJob(run.job);
+  const items = workflow?.steps.find(({ for_each: each }) => each?.step === '')?.for_each;
+  const limit = (sharding ?? items ?? workflow)?.max_parallel ?? 0;
+  if (limit === 0) return;
+  const live = [...tables.rows.values()].filter(({ policy, endedAt }) => policy.parent === run.id && endedAt === 0);
+  if (live.length > limit)
+    history.violate(0, `run ${run.id} has ${live.length} live parts, with max_parallel ${limit}`);
+}
+
 /** An accepted part is a promise like any accepted job. */
-function recordParts({ history }: World, { results }: SubmitJobsResponse__Output): void {
+function recordParts(world: World, { results }: SubmitJobsResponse__Output): void {
+  const { history } = world;
+  checkMaxParallel(world, results[0]?.instance_id ?? '');
   for (const { instance_id: id, outcome } of results)
     if (outcome === 'SUBMIT_OUTCOME_ACCEPTED')
       history.answered(id, outcome, { atMostOnce: false, needFeedback: false });

@@ -171,7 +171,8 @@ export class SimRunner {
       startedAt,
       endedAt,
       outcome: `ATTEMPT_OUTCOME_${outcome}`,
-      message: outcome,
+      // Steps with `for_each` need a list.
+      message: outcome === 'SUCCESS' && row?.policy.step && row.type === 'mail' ? '[0,1,2]' : outcome,
       truncated: false,
       retryAt: outcome === 'LATER' && plan.retryInMs > 1_000 ? endedAt + plan.retryInMs : 0,
     });

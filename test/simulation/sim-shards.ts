@@ -10,11 +10,17 @@ import { ownerCalls, type Surroundings } from './sim-calls.js';
 export function makeSharding(id: string, hasNodes: boolean): Sharding | undefined {
   const random = new Random(Number.parseInt(id.slice(-8), 16) + 2);
   if (!random.chance(0.05)) return undefined;
-  if (random.chance(0.3)) return { broadcast: true };
+  const limit = { max_parallel: random.pick([0, 0, 1, 2]) };
+  if (random.chance(0.3)) return { broadcast: true, ...limit };
   const count = random.int(0, 4);
   const disabled = count > 1 && random.chance(0.3) ? [0] : [];
   const allocation = hasNodes ? undefined : random.pick([undefined, undefined, 'AVERAGE', 'BALANCED'] as const);
-  return { count, disabled, ...(allocation === undefined ? {} : { allocation: `SHARD_ALLOCATION_${allocation}` }) };
+  return {
+    count,
+    disabled,
+    ...limit,
+    ...(allocation === undefined ? {} : { allocation: `SHARD_ALLOCATION_${allocation}` }),
+  };
 }
 
 /** Runs the shards of a job with the code of the worker library. Resolves with whether all succeeded. */

@@ -7,6 +7,7 @@ import type { Workflow } from '../../shared/grpc/generated/lts/v1/Workflow.js';
 import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { type BegunStep, planSteps } from '../../shared/workflow/plan-steps.js';
 import { proxiedStep } from '../../shared/workflow/step-elsewhere.js';
+import { withItemSteps } from '../../shared/workflow/step-items.js';
 import type { RunPlan } from './jobs.js';
 import { Random } from './random.js';
 import { ownerCalls, type Surroundings } from './sim-calls.js';
@@ -20,6 +21,7 @@ export function makeWorkflow(id: string, nodeGroup: string, deep = true): Workfl
   if (deep && !random.chance(0.05)) return undefined;
   const steps = Array.from({ length: random.int(1, 5) }, (_, i): Step => {
     const before = Array.from({ length: i }, (_each, at) => at).filter(() => random.chance(0.4));
+    const hasItems = before.length === 1 && random.chance(0.5);
     return {
       name: `step-${i}`,
       job: jobOfStep(random, id, nodeGroup, deep),
@@ -27,9 +29,12 @@ export function makeWorkflow(id: string, nodeGroup: string, deep = true): Workfl
       any: random.chance(0.2),
       optional: random.chance(0.2),
       disabled: random.chance(0.1),
+      for_each: hasItems ? { step: `step-${before[0]}`, max_parallel: random.int(0, 2) } : null,
     };
   });
-  return { steps };
+  if (random.chance(0.3))
+    steps.push({ name: 'alarm', job: jobOfStep(random, id, nodeGroup, deep), on_any_failure: true });
+  return { steps, max_parallel: random.pick([0, 0, 1, 2]) };
 }
 
 function jobOfStep(random: Random, id: string, nodeGroup: string, deep: boolean): NonNullable<Step['job']> {
@@ -74,8 +79,9 @@ export async function runSimulated(
 export function* wrongWorkflows({ rows }: Tables): Generator<string> {
   for (const { id, type, state, job, message } of rows.values()) {
     if (message.startsWith('not started: its start_within')) continue;
-    const { workflow, rerun } = type === 'lts.workflow' ? decodeJob(job) : {};
-    if (!workflow || proxiedStep(decodeJob(job)) !== undefined) continue;
+    const { workflow: given, rerun } = type === 'lts.workflow' ? decodeJob(job) : {};
+    if (!given || proxiedStep(decodeJob(job)) !== undefined) continue;
+    const workflow = withItemSteps(given);
     const begun = new Map<string, BegunStep>();
     for (const row of rows.values())
       if (row.policy.parent === id)

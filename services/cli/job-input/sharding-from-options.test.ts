@@ -2,7 +2,13 @@ import { expect, it } from 'vitest';
 import { shardingFromOptions } from './sharding-from-options.js';
 
 const shardsOf = (...shards: string[]): unknown =>
-  shardingFromOptions({ shards, disabledShards: undefined, allocation: undefined, broadcast: undefined });
+  shardingFromOptions({
+    shards,
+    disabledShards: undefined,
+    allocation: undefined,
+    broadcast: undefined,
+    maxParallel: undefined,
+  });
 
 it('reads shards as people write them', () => {
   expect(shardsOf('8')).toEqual({ count: 8 });

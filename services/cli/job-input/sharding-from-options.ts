@@ -10,17 +10,20 @@ export function shardingFromOptions({
   disabledShards,
   allocation,
   broadcast,
+  maxParallel,
 }: ValuesOf<typeof shardingOptions>): Sharding | undefined {
   const others = disabledShards !== undefined || allocation !== undefined;
+  const limit = maxParallel === undefined ? {} : { max_parallel: maxParallel };
   if (broadcast === true) {
-    if (shards === undefined && !others) return { broadcast };
+    if (shards === undefined && !others) return { broadcast, ...limit };
     throw new UsageError('give --broadcast or --shards, not both: with --broadcast, each worker has one shard');
   }
   if (shards === undefined) {
+    if (maxParallel !== undefined) throw new UsageError('--max-parallel needs --shards or --broadcast');
     if (!others) return undefined;
     throw new UsageError('--disabled-shards and --allocation need --shards, with all shards of the job');
   }
-  const sharding: Sharding = {};
+  const sharding: Sharding = { ...limit };
   const parameters: string[] = [];
   if (shards.length === 0) throw new UsageError('--shards is empty; give a number, parameters, or auto');
   for (const entry of shards) {

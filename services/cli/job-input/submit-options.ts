@@ -175,6 +175,10 @@ export const shardingOptions = {
     schema: choice(['average', 'odd-even', 'rotated', 'contiguous', 'balanced']),
     description: 'Decides which worker runs which shard. Default: the next free worker runs the next shard.',
   },
+  maxParallel: {
+    schema: int({ min: 1, max: 1_000 }),
+    description: 'Maximum number of shards at a time, also of a broadcast. The others are added as these end.',
+  },
   broadcast: {
     schema: bool(),
     description: 'Runs the job once on every worker that may run it. The parameter of each shard is the node id.',

@@ -1,4 +1,5 @@
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import { forEachOfRun } from '../../../shared/workflow/step-items.js';
 
 /** Describes a built-in job in one line. Empty for other jobs. */
 export function describeWork({ script, web_call: webCall, grpc_call: grpcCall, workflow }: Job__Output): string {
@@ -6,7 +7,13 @@ export function describeWork({ script, web_call: webCall, grpc_call: grpcCall, w
     const words = [script.program, ...(script.text === '' ? [] : ['(script)']), ...script.arguments];
     return words.map((word) => (/^[\w./:@=+,()-]+$/.test(word) ? word : JSON.stringify(word))).join(' ');
   }
-  if (workflow) return `${workflow.steps.length} steps: ${workflow.steps.map(({ name }) => name).join(', ')}`;
+  if (workflow) {
+    const each = forEachOfRun(workflow);
+    const names = workflow.steps.map(({ name }) => name).join(', ');
+    const { max_parallel: limit } = each ?? workflow;
+    const steps = each ? `${names} for each of ${each.count} items` : `${workflow.steps.length} steps: ${names}`;
+    return limit ? `${steps}; at most ${limit} at a time` : steps;
+  }
   if (webCall) return `${webCall.method} ${webCall.url}`.trim();
   return grpcCall ? `${grpcCall.address} ${grpcCall.method}` : '';
 }

@@ -1,3 +1,5 @@
+import { flowMember } from '../../../shared/job/job-fields.js';
+import { tagOf } from '../../../shared/job/job-tree.js';
 import type { FinalState } from '../store/instance-state.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import type { WorkerDirectory } from './worker-directory.js';
@@ -26,6 +28,13 @@ export function announceChange(directory: Pick<WorkerDirectory, 'find' | 'touche
   if (run === undefined || session === undefined) return;
   session.partsChanged(run.id);
   directory.touched(session);
+}
+
+const flowTag = tagOf(flowMember);
+
+/** Whether a run with shards adds them as others end, so that it must hear of each end. Only then does it demand the tag. */
+export function addsShardsInTurns(run: Execution | undefined): boolean {
+  return run?.policy.placement?.tags?.includes(flowTag) === true;
 }
 
 /** Returns the session of a run's worker, if that runs workflows. Other workers do not know these reports. */

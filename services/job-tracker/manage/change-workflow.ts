@@ -17,6 +17,7 @@ import {
 } from '../../../shared/workflow/changed-steps.js';
 import { planSteps } from '../../../shared/workflow/plan-steps.js';
 import { proxiedStep } from '../../../shared/workflow/step-elsewhere.js';
+import { withItemSteps } from '../../../shared/workflow/step-items.js';
 import type { Admission } from '../admit/admission.js';
 import { announceChange } from '../dispatch/announce-step.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
@@ -82,11 +83,12 @@ export async function changeWorkflow(
   else if (request.change === 'WORKFLOW_CHANGE_HOLD') {
     if (!steps.isHeld) await add(deps, run, waiting(holdPart(steps.holds.length), request.until || lastValidTime));
   } else {
-    if (!job.workflow.steps.some(({ name }) => name === request.step))
+    const workflow = withItemSteps(job.workflow);
+    if (!workflow.steps.some(({ name }) => name === request.step))
       throw new LtsError('INVALID_ARGUMENT', `step is ${quoted(request.step)}; the workflow has no such step`);
     const added =
       request.change === 'WORKFLOW_CHANGE_RUN_STEP'
-        ? await partsToRun(deps, job.workflow, request.step, steps)
+        ? await partsToRun(deps, workflow, request.step, steps)
         : partsToDecide(request, steps);
     for (const part of added) await add(deps, run, part);
   }

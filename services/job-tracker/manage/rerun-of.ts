@@ -3,6 +3,7 @@ import { quoted } from '../../../shared/errors/quoted.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Rerun__Output } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import type { RetryJobsRequest__Output } from '../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
+import { withItemSteps } from '../../../shared/workflow/step-items.js';
 
 type Chosen = Pick<RetryJobsRequest__Output, 'from_steps' | 'succeeded_steps' | 'skipped_steps'>;
 
@@ -28,7 +29,7 @@ export function rerunOf(
 ): Rerun__Output | null {
   if (choosesSteps(chosen) && !workflow)
     throw new LtsError('INVALID_ARGUMENT', 'the job is no workflow; it has no steps');
-  const names = new Set(workflow?.steps.map(({ name }) => name));
+  const names = new Set(workflow && withItemSteps(workflow).steps.map(({ name }) => name));
   const named = new Set<string>();
   for (const field of ['from_steps', 'succeeded_steps', 'skipped_steps'] as const)
     for (const name of chosen[field]) {

@@ -31,9 +31,9 @@ const maxCallsInFlight = 2;
 /** Results on one page. The tracker starts no job while it encodes a page. */
 const resultsPerPage = 100;
 /** Maximum pause between two listings of the unfinished parts, while they need polling. */
-const busyPauseMs = 1_000;
+export const busyPauseMs = 1_000;
 
-const live: InstanceState[] = [
+export const liveStates: InstanceState[] = [
   'INSTANCE_STATE_WAITING',
   'INSTANCE_STATE_READY',
   'INSTANCE_STATE_EXECUTING',
@@ -209,7 +209,7 @@ export class RunParts {
     const { clock } = this.#calls;
     const watch = new NewsWatch(this.#calls, this.#owner);
     try {
-      for (const beganAt = clock.monotonic(); await this.#hasAny(live);) {
+      for (const beganAt = clock.monotonic(); await this.#hasAny(liveStates);) {
         const listedAt = clock.monotonic();
         await watch.next((await poll?.()) === true ? busyPauseMs : undefined);
         // With one slot each end is reported. The pause delays the last one by at most a twentieth of the elapsed time.

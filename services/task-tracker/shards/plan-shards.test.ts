@@ -10,6 +10,7 @@ const sharding: Sharding__Output = {
   disabled: [],
   broadcast: false,
   allocation: 'SHARD_ALLOCATION_UNSPECIFIED',
+  max_parallel: 0,
 };
 
 const job = (more: Partial<Sharding__Output>): Parameters<typeof planShards>[0] => ({
@@ -66,6 +67,14 @@ describe('planShards for a run that repeats another one', () => {
       [1, 'b'],
     ]);
     expect(planShards(job({}), among(['a', 'c', 'd'], [], earlier))).toHaveLength(2);
+  });
+
+  it('reaches the workers for which a cancelled broadcast had no shard yet', () => {
+    const again = planShards(
+      job({ broadcast: true }),
+      among(['a', 'b', 'c'], [], [{ index: 0, count: 3, parameter: 'a' }]),
+    );
+    expect(again.map(({ node }) => node)).toEqual(['a', 'b', 'c']);
   });
 });
 

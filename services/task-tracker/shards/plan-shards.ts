@@ -48,14 +48,14 @@ export function planShards(
   const missing = Array.from({ length: count }, (_, index) => index).filter(
     (index) => !disabled.includes(index) && !known.some((shard) => shard.index === index),
   );
-  if (broadcast && earlier.length > 0)
-    return earlier.filter(({ index }) => missing.includes(index)).map((shard) => ({ ...shard, node: shard.parameter }));
   if (broadcast) {
-    // Workers that have joined since get no shard.
-    const free = nodes.filter((node) => !known.some(({ parameter }) => parameter === node));
-    return missing
-      .slice(0, free.length)
-      .map((index, at) => ({ index, count, parameter: free[at] ?? '', node: free[at] }));
+    // The count stays, so workers that have joined since get only shards that were never added.
+    const taken = new Set([...known, ...earlier].map(({ parameter }) => parameter));
+    const free = nodes.filter((node) => !taken.has(node));
+    return missing.flatMap((index) => {
+      const node = earlier.find((shard) => shard.index === index)?.parameter ?? free.shift();
+      return node === undefined ? [] : [{ index, count, parameter: node, node }];
+    });
   }
   const preferred = workers.filter(({ nodeId }) => placement?.nodes.includes(nodeId));
   const allocated =

@@ -9,6 +9,7 @@ import { Outcome } from '../run/outcome.js';
 import type { NewPart, RunnerContext, Shard, ShardSteps } from '../run/runner.js';
 import { earlierRuns } from '../parts/find-instance.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
+import { addInTurns } from './add-shards.js';
 import { dependsOnNodes, namedNodes, planShards, type PlannedShard } from './plan-shards.js';
 import type { RunParts, WaitHooks } from '../parts/run-parts.js';
 
@@ -36,9 +37,15 @@ export async function runShards(context: ShardedContext, job: Job__Output, steps
     earlier: needsWorkers ? earlier : [],
     last: isBalanced ? await parts.previousNodes(workers) : new Map(),
   });
-  await parts.add(added.map((shard) => partOf(job, shard)));
   const shards = [...known, ...added];
   const hooks: ShardHooks = sharding.broadcast ? await broadcastHooks(context, job, shards, runId) : {};
+  const newParts = added.map((shard) => partOf(job, shard));
+  const { max_parallel: maxParallel } = sharding;
+  if (maxParallel === 0) await parts.add(newParts);
+  else {
+    const names = new Set(shards.map(({ index }) => String(index)));
+    await addInTurns(context, { added: newParts, names, maxParallel }, hooks.poll);
+  }
   const ended = await parts.wait(hooks);
   if (steps.after !== undefined && shards.length > 0) return steps.after(context, ended);
   return resultOf(parts, shards, hooks);
@@ -152,8 +159,10 @@ async function resultOf(
     else failed.unshift(`${name}${parameter === '' ? '' : ` (${parameter})`}: ${line.slice(0, maxErrorCharacters)}`);
   }
   const count = shards.length - absent.length;
-  const workers = `${absent.length} ${absent.length === 1 ? 'worker' : 'workers'}`;
-  const left = absent.length === 0 ? '' : `; ${workers} had left: ${firstOf(absent).join(', ')}`;
+  // A broadcast that another attempt or run has completed does not know the names of the workers that got no shard.
+  const gone = absent.length + (isSkipped === undefined ? 0 : (shards[0]?.count ?? 0) - shards.length);
+  const names = absent.length === 0 ? '' : `: ${firstOf(absent).join(', ')}`;
+  const left = gone === 0 ? '' : `; ${gone} ${gone === 1 ? 'worker' : 'workers'} had left${names}`;
   if (count === 0) return Outcome.failed(`no connected worker may run the job${left}`);
   if (failed.length === 0) return Outcome.success(`${count} of ${count} shards succeeded${left}`);
   return Outcome.failed([`${failed.length} of ${count} shards failed${left}`, ...firstOf(failed)].join('\n'));

@@ -7,7 +7,8 @@ import type { RootRun } from '../../../shared/grpc/generated/lts/v1/RootRun.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import { namedBy } from '../../../shared/job/job-tree.js';
 import { begunStep, readSteps } from '../../../shared/workflow/changed-steps.js';
-import { type BegunStep, planSteps, type StepPlan } from '../../../shared/workflow/plan-steps.js';
+import { type BegunStep, nextSteps, planSteps, type StepPlan } from '../../../shared/workflow/plan-steps.js';
+import { forEachOfRun, itemText, listAt, withItemSteps } from '../../../shared/workflow/step-items.js';
 import type { FixedPeriod } from '../../../shared/calendar/data-period.js';
 import { earlierRuns } from '../parts/find-instance.js';
 import { NewsWatch } from '../parts/news-watch.js';
@@ -18,7 +19,7 @@ import type { RunnerContext } from '../run/runner.js';
 import { jobOfStep } from './step-job.js';
 import { runElsewhere, stepToPassOn } from './run-elsewhere.js';
 import { type EarlierSteps, takenOver, withSteps } from './steps-again.js';
-import { resultOf } from './workflow-result.js';
+import { resultOf, resultOfItems } from './workflow-result.js';
 
 /** The context of a runner, extended for workflows. */
 export interface WorkflowContext extends RunnerContext {
@@ -74,9 +75,14 @@ function submittedTo({ workflow }: Job, own: string): string[] {
 async function runSteps(context: WorkflowContext, job: Job__Output): Promise<unknown> {
   const elsewhere = await stepToPassOn(context, job);
   if (elsewhere !== undefined) return runElsewhere(context, job, elsewhere);
-  const steps = new WorkflowSteps(context, job);
+  const each = forEachOfRun(job.workflow ?? {});
+  const items = each && listAt(Buffer.from(job.payload).toString())?.map(itemText);
+  // An item run can be retried by itself, with another payload.
+  if (items?.length !== each?.count) return Outcome.failed(`its payload is no JSON list of ${each?.count} items`);
+  const steps = new WorkflowSteps(context, { ...job, workflow: job.workflow && withItemSteps(job.workflow) }, items);
   try {
-    return resultOf(await steps.run(), job);
+    const plan = await steps.run();
+    return items === undefined ? resultOf(plan, job) : resultOfItems(plan);
   } finally {
     steps.close();
   }
@@ -86,6 +92,8 @@ class WorkflowSteps {
   readonly #begun = new Map<string, BegunStep>();
   readonly #context: WorkflowContext;
   readonly #job: Job__Output;
+  /** The payloads of the steps, if this is an item run. */
+  readonly #items: readonly string[] | undefined;
   /** Step names by run id. */
   readonly #names = new Map<string, string>();
   /** Reported ends, by run id of the step. A report can arrive before the answer that names the run. */
@@ -96,8 +104,9 @@ class WorkflowSteps {
   #isHeld = false;
   #mustPoll: boolean;
 
-  constructor(context: WorkflowContext, job: Job__Output) {
+  constructor(context: WorkflowContext, job: Job__Output, items: readonly string[] | undefined) {
     this.#context = context;
+    this.#items = items;
     this.#job = job;
     this.#decided = job.rerun ?? {};
     this.#mustPoll = context.attempt > 1;
@@ -117,13 +126,12 @@ class WorkflowSteps {
    */
   async run(): Promise<StepPlan> {
     const workflow: Workflow = this.#job.workflow ?? {};
-    const steps: readonly Step[] = workflow.steps ?? [];
     const earlier = await this.#earlierSteps();
     for (;;) {
       if (this.#mustPoll) await this.#poll();
       this.#takeEnds();
       const plan = planSteps(workflow, this.#begun, this.#decided);
-      const next = steps.filter(({ name = '' }) => plan.states.get(name) === 'READY' && !this.#begun.has(name));
+      const { next } = nextSteps(workflow, plan);
       const waitsForUser = workflow.on_failure === 'FAILURE_ACTION_HOLD' && plan.failures.length > 0;
       if (next.length > 0 && !this.#isHeld) await this.#begin(next, plan, earlier);
       else if (plan.over && !waitsForUser) return plan;
@@ -131,11 +139,14 @@ class WorkflowSteps {
     }
   }
 
-  async #begin(next: readonly Step[], { ends }: StepPlan, earlier: EarlierSteps): Promise<void> {
+  async #begin(next: readonly Step[], plan: StepPlan, earlier: EarlierSteps): Promise<void> {
     const { workflow, rerun } = this.#job;
-    const kept = takenOver(workflow?.steps ?? [], earlier, rerun?.from_steps ?? [], ends.keys());
+    const kept = takenOver(workflow?.steps ?? [], earlier, rerun?.from_steps ?? [], plan.ends.keys());
     const ids = await this.#context.parts.addSteps(
-      next.map((step) => ({ job: jobOfStep(this.#job, step, ends), ...kept(step.name ?? '') })),
+      next.map((step) => ({
+        job: jobOfStep(this.#job, step, plan, this.#items?.[Number(step.name)]),
+        ...kept(step.name ?? ''),
+      })),
     );
     for (const [name, id] of ids) {
       this.#names.set(id, name);
@@ -153,7 +164,7 @@ class WorkflowSteps {
     const done = [...this.#begun.values()].filter(({ end }) => end !== undefined).length;
     const all = this.#job.workflow?.steps.length ?? 1;
     const held = this.#isHeld ? '; held' : '';
-    this.#context.progress(done / all, `${done} of ${all} steps have ended${held}`);
+    this.#context.progress(done / all, `${done} of ${all} ${this.#items ? 'items' : 'steps'} have ended${held}`);
   }
 
   /** Reads all steps that have begun, and the decisions of users. */

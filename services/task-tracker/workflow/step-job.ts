@@ -1,30 +1,68 @@
 import { isEmptyValue } from '../../../shared/grpc/empty-value.js';
 import type { Job, Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
+import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { fieldsWhere } from '../../../shared/job/job-fields.js';
-import type { BegunStep } from '../../../shared/workflow/plan-steps.js';
+import { capText } from '../../../shared/text/cap-text.js';
+import { stringifyExactly } from '../../../shared/text/exact-json.js';
+import type { StepPlan } from '../../../shared/workflow/plan-steps.js';
 import { proxyOf } from '../../../shared/workflow/step-elsewhere.js';
-import { inputsOf } from '../../../shared/workflow/step-inputs.js';
+import { inputsOf, maxInputBytes } from '../../../shared/workflow/step-inputs.js';
+import { listAt } from '../../../shared/workflow/step-items.js';
 
 /** Maps whose entries a step inherits from its workflow. */
 const mergedFields = fieldsWhere(({ inSteps }) => inSteps === 'merged');
 
-/** The job that a step adds to the run of its workflow. */
-export function jobOfStep(run: Job__Output, step: Step, begun: ReadonlyMap<string, BegunStep>): Job {
+/**
+ * The job that a step adds to the run of its workflow.
+ *
+ * @param item the payload of a step of an item run
+ */
+export function jobOfStep(run: Job__Output, step: Step, plan: StepPlan, item: string | undefined): Job {
   const name = step.name ?? '';
-  const job = withDataOf(run, step, begun.get(step.input ?? ''));
-  // The first steps of an inner workflow follow the steps before that workflow.
-  const inputs = step.after?.length ? inputsOf(step, begun) : run.inputs;
+  const job = step.for_each
+    ? itemRunOf(run, step, plan)
+    : withDataOf(run, step, item ?? plan.ends.get(step.input ?? '')?.result);
+  const inputs = inputsOfStep(run, step, plan);
   const isElsewhere = (job.node_group || run.node_group) !== run.node_group;
   return { ...(isElsewhere ? proxyOf(name, job) : job), task_id: name, node_group: run.node_group, inputs };
 }
 
+function inputsOfStep(run: Job__Output, step: Step, { ends, failures }: StepPlan): Record<string, string> {
+  if (step.on_any_failure) {
+    // However many steps have failed, this one must run.
+    const maxBytes = Math.floor(maxInputBytes / failures.length);
+    return Object.fromEntries(failures.map((name) => [name, capText(ends.get(name)?.result ?? '', maxBytes).text]));
+  }
+  // The first steps of an inner workflow follow the steps before that workflow.
+  if (!step.after?.length) return run.inputs;
+  // Each item would store the whole list.
+  return Object.fromEntries(Object.entries(inputsOf(step, ends)).filter(([name]) => name !== step.for_each?.step));
+}
+
+/** The inner workflow that runs the items of a step. */
+function itemRunOf(
+  run: Job__Output,
+  { name = '', job = null, optional, for_each: each }: Step,
+  { ends }: StepPlan,
+): Job {
+  const items = listAt(ends.get(each?.step ?? '')?.result ?? '', each?.path) ?? [];
+  const hasHandler = run.workflow?.steps.some(({ after }) =>
+    after.some(({ step, when }) => step === name && when === 'EDGE_WHEN_FAILURE'),
+  );
+  const stops = run.workflow?.on_failure === 'FAILURE_ACTION_STOP' && !optional && !hasHandler;
+  const step: Step = { name, job, for_each: { count: items.length, max_parallel: each?.max_parallel ?? 0 } };
+  const workflow: Workflow = { steps: [step], ...(stops && { on_failure: 'FAILURE_ACTION_STOP' }) };
+  const payload = Buffer.from(stringifyExactly(items));
+  return withDataOf(run, { job: { type: 'lts.workflow', workflow, payload } }, undefined);
+}
+
 /** Returns the job of a step with its workflow's parameters and its payload. */
-export function withDataOf(run: Job__Output, step: Step, input: BegunStep | undefined): Job {
+export function withDataOf(run: Job__Output, step: Step, input: string | undefined): Job {
   const job = withoutDefaults(step.job ?? {});
   const needsRunner = !job.script && !job.web_call && !job.grpc_call;
   const own = job.payload?.length ? job.payload : undefined;
-  const payload = input === undefined ? (own ?? (needsRunner ? run.payload : undefined)) : Buffer.from(input.result);
+  const payload = input === undefined ? (own ?? (needsRunner ? run.payload : undefined)) : Buffer.from(input);
   return {
     ...job,
     ...Object.fromEntries(mergedFields.map((name) => [name, { ...(run[name] as object), ...(job[name] as object) }])),

@@ -58,7 +58,10 @@ export function takenOver(
   if (earlier.size === 0) return () => nothingTakenOver;
   const failed = [...earlier].filter(([, part]) => !hasSucceeded(part)).map(([name]) => name);
   const again = withFollowers(steps, [...fromSteps, ...failed, ...[...begun].filter((name) => !earlier.has(name))]);
-  const followers = steps.filter(({ after = [] }) => after.some(({ step = '' }) => again.has(step)));
+  // A step for any failure belongs to the failure of its own run.
+  const followers = steps.filter(
+    ({ after = [], on_any_failure: onAnyFailure }) => onAnyFailure || after.some(({ step = '' }) => again.has(step)),
+  );
   const whole = new Set([...fromSteps, ...followers.map(({ name }) => name)]);
   return (name) => {
     const before = earlier.get(name);

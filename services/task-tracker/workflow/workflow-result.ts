@@ -1,4 +1,7 @@
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import { capText, maxTextBytes } from '../../../shared/text/cap-text.js';
+import { isTruncated, originalBytes, sizedMark } from '../../../shared/text/truncated.js';
+import { jsonAt } from '../../../shared/workflow/meets-condition.js';
 import type { StepPlan } from '../../../shared/workflow/plan-steps.js';
 import { firstOf, maxErrorCharacters } from '../report/first-of.js';
 import { Outcome } from '../run/outcome.js';
@@ -7,20 +10,45 @@ import { Outcome } from '../run/outcome.js';
  * Returns the result of a workflow whose steps have ended: that of its last step, if there is only one. Otherwise the
  * number of steps, or the errors of those that failed it.
  */
-export function resultOf({ states, ends, failures }: StepPlan, { workflow }: Pick<Job__Output, 'workflow'>): Outcome {
+export function resultOf(plan: StepPlan, { workflow }: Pick<Job__Output, 'workflow'>): Outcome {
+  const { states, ends } = plan;
   const steps = workflow?.steps ?? [];
-  if (failures.length > 0) {
-    const named = failures.map((name) => {
-      const [first = '', ...further] = (ends.get(name)?.result ?? '').split('\n');
-      // The first line of a failed workflow or sharded job has only counts, so add the second.
-      const line = /^\d+ of \d+ (steps|shards) failed/.test(first) ? [first, further[0]].join('; ') : first;
-      return `${name}: ${line.slice(0, maxErrorCharacters)}`;
-    });
-    return Outcome.failed([`${failures.length} of ${steps.length} steps failed`, ...firstOf(named)].join('\n'));
-  }
+  if (plan.failures.length > 0) return failureOf(plan, 'steps');
   const followed = new Set(steps.flatMap(({ after }) => after.map(({ step }) => step)));
-  const last = steps.filter(({ name }) => !followed.has(name) && states.get(name) === 'SUCCEEDED');
+  const last = steps.filter(
+    ({ name, on_any_failure: onAnyFailure }) =>
+      !onAnyFailure && !followed.has(name) && states.get(name) === 'SUCCEEDED',
+  );
   if (last.length === 1) return Outcome.success(ends.get(last[0]?.name ?? '')?.result);
   const count = [...states.values()].filter((state) => state === 'SUCCEEDED').length;
   return Outcome.success(`${count} of ${steps.length} steps succeeded`);
+}
+
+/**
+ * Returns the result of an item run: the JSON list of the results, in the order of the items. A result that is no JSON is
+ * a string there, and an item that a user has skipped or marked as succeeded is null.
+ */
+export function resultOfItems(plan: StepPlan): Outcome {
+  if (plan.failures.length > 0) return failureOf(plan, 'items');
+  const results = Array.from(plan.states.keys(), (name) => plan.ends.get(name)?.result ?? 'null');
+  const list = `[${results.map((each) => (jsonAt(each, '') === undefined ? JSON.stringify(each) : each.trim())).join()}]`;
+  const cut = results.filter(isTruncated);
+  if (cut.length === 0) return Outcome.success(list);
+  // A list with a truncated result is truncated itself.
+  const lostBytes = cut.reduce(
+    (sum, each) => sum + Math.max((originalBytes(each) ?? 0) - Buffer.byteLength(each), 0),
+    0,
+  );
+  const mark = sizedMark(Buffer.byteLength(list) + lostBytes);
+  return Outcome.success(capText(list + mark, maxTextBytes, mark).text);
+}
+
+function failureOf({ states, ends, failures }: StepPlan, noun: 'steps' | 'items'): Outcome {
+  const named = failures.map((name) => {
+    const [first = '', ...further] = (ends.get(name)?.result ?? '').split('\n');
+    // The first line of a failed workflow or sharded job has only counts, so add the second.
+    const line = /^\d+ of \d+ (steps|shards|items) failed/.test(first) ? [first, further[0]].join('; ') : first;
+    return `${name}: ${line.slice(0, maxErrorCharacters)}`;
+  });
+  return Outcome.failed([`${failures.length} of ${states.size} ${noun} failed`, ...firstOf(named)].join('\n'));
 }

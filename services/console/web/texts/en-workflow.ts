@@ -18,6 +18,9 @@ export const enWorkflow = {
     after: (parts: readonly string[]): string => `after ${all.format(parts)}`,
     afterAny: (parts: readonly string[]): string => `after ${any.format(parts)}`,
     any: 'after any',
+    afterAnyFailure: 'if the run fails',
+    forEach: 'for each item',
+    maxParallel: (count: number): string => `At most ${number.format(count)} at a time.`,
     optional: 'optional',
     disabled: 'disabled',
     notAll: 'The results of the steps are too long to show all of them here.',
@@ -69,6 +72,8 @@ export const enWorkflow = {
     isAny: 'One of them is enough',
     isOptional: 'The workflow goes on if it fails',
     isDisabled: 'Does not run, and counts as succeeded',
+    isOnAnyFailure: 'Runs only if the run fails, after all other steps',
+    itemPayload: 'It runs for each item of a list, which is its payload.',
     workflowPayload: 'For all steps without a payload of their own',
     onFailure: 'After a failure',
     failureActions: {

@@ -18,6 +18,9 @@ export const zhWorkflow = {
     after: (parts) => `在 ${all.format(parts)} 之后`,
     afterAny: (parts) => `在 ${any.format(parts)} 之后`,
     any: '任一之后',
+    afterAnyFailure: '运行失败时',
+    forEach: '逐项运行',
+    maxParallel: (count) => `最多同时运行 ${number.format(count)} 个。`,
     optional: '可选',
     disabled: '已停用',
     notAll: '步骤的结果过长，此处无法全部显示。',
@@ -66,6 +69,8 @@ export const zhWorkflow = {
     isAny: '满足其中一个即可',
     isOptional: '失败后工作流仍继续',
     isDisabled: '不运行，视为成功',
+    isOnAnyFailure: '仅在运行失败时，于其他所有步骤之后运行',
+    itemPayload: '对列表中的每一项各运行一次，该项即为其数据。',
     workflowPayload: '供没有自己数据的步骤使用',
     onFailure: '失败之后',
     failureActions: {

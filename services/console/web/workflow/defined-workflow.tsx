@@ -5,15 +5,17 @@ import type { Job } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 import { definedSteps, type ShownStep } from './shown-steps.js';
 import { StepDetails } from './step-details.js';
-import { Steps } from './steps-view.js';
+import { StepLimit, Steps } from './steps-view.js';
 
 /** Shows the steps of a workflow definition, without a run. */
 export function DefinedWorkflow({ job }: { job: Job }): JSX.Element {
   const [opened, open] = useState<ShownStep | undefined>(undefined);
+  const workflow = (job.workflow as Workflow | undefined) ?? {};
   return (
     <section>
       <h2>{t.workflow.steps}</h2>
-      <Steps steps={definedSteps((job.workflow as Workflow | undefined) ?? {})} open={open} />
+      <StepLimit workflow={workflow} />
+      <Steps steps={definedSteps(workflow)} open={open} />
       {opened && <StepDetails shown={opened} group={job.node_group ?? ''} close={() => open(undefined)} />}
     </section>
   );

@@ -31,6 +31,14 @@ describe('what runs if a run of a workflow is run again', () => {
     expect(stepsOfRetry(workflow, begun, { from_steps: ['count'] }, {})).toEqual(['count', 'pay', 'send', 'report']);
   });
 
+  it('includes a step for each item of a list that is still to come, and no step for any failure', () => {
+    const each = { ...step('each', { step: 'pay' }), for_each: { step: 'pay' } };
+    const steps = [step('pay'), each, { name: 'undo', on_any_failure: true }];
+    expect(stepsOfRetry({ steps }, begun, {}, {})).toEqual(['pay', 'each']);
+    // A step that is marked as succeeded has no list.
+    expect(stepsOfRetry({ steps }, begun, { succeeded_steps: ['pay'] }, {})).toEqual(['undo']);
+  });
+
   it('follows what a person decides about a step', () => {
     expect(stepsOfRetry(workflow, begun, { succeeded_steps: ['pay'] }, {})).toEqual(['send', 'report']);
     expect(stepsOfRetry(workflow, begun, { skipped_steps: ['pay'] }, {})).toEqual(['report']);

@@ -11,7 +11,9 @@ type Begun = ReadonlyMap<string, BegunStep>;
  */
 export function stepsOfRetry(workflow: Workflow, begun: Begun, asked: Rerun, before: Rerun): string[] {
   const failed = [...begun].filter(([, { end }]) => end !== 'SUCCEEDED').map(([name]) => name);
-  const again = withFollowers(workflow.steps ?? [], [...(asked.from_steps ?? []), ...failed]);
+  const { steps = [] } = workflow;
+  const afterFailure = steps.flatMap(({ name = '', on_any_failure: isSet }) => (isSet ? [name] : []));
+  const again = withFollowers(steps, [...(asked.from_steps ?? []), ...failed, ...afterFailure]);
   return stepsThatRun(workflow, new Map([...begun].filter(([name]) => !again.has(name))), decisions(asked, before));
 }
 
@@ -20,8 +22,7 @@ export function remainingSteps(workflow: Workflow, begun: Begun, asked: Rerun, b
   const named = new Set(Object.values(asked).flat());
   const ended = [...begun].filter(([name, { end }]) => end !== undefined && !named.has(name));
   const going = [...begun].flatMap(([name, { end }]) => (end === undefined ? [name] : []));
-  const { succeeded, skipped } = decisions(asked, before);
-  return stepsThatRun(workflow, new Map(ended), { succeeded: [...succeeded, ...going], skipped });
+  return stepsThatRun(workflow, new Map(ended), decisions(asked, before), going);
 }
 
 interface Decisions {
@@ -39,12 +40,22 @@ function decisions(asked: Rerun, before: Rerun): Decisions {
   };
 }
 
-function stepsThatRun(workflow: Workflow, kept: Begun, { succeeded, skipped }: Decisions): string[] {
+/** @param going the steps that run now */
+function stepsThatRun(
+  workflow: Workflow,
+  kept: Begun,
+  { succeeded, skipped }: Decisions,
+  going: readonly string[] = [],
+): string[] {
   const running: string[] = [];
   for (;;) {
     // Steps that count as succeeded meet every condition, since their future results are unknown.
-    const decided = { succeeded_steps: [...succeeded, ...running], skipped_steps: skipped };
-    const { states } = planSteps(workflow, kept, decided);
+    const decided = { succeeded_steps: [...succeeded, ...going, ...running], skipped_steps: skipped };
+    // A step that is still to run is assumed to return its list.
+    const steps = (workflow.steps ?? []).map((step) =>
+      [...going, ...running].includes(step.for_each?.step ?? '') ? { ...step, for_each: null } : step,
+    );
+    const { states } = planSteps({ ...workflow, steps }, kept, decided);
     const next = [...states].flatMap(([name, state]) => (state === 'READY' && !kept.has(name) ? [name] : []));
     if (next.length === 0) return running;
     running.push(...next);

@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { onlyStepElsewhere } from '../../../../shared/workflow/step-elsewhere.js';
+import { withItemSteps } from '../../../../shared/workflow/step-items.js';
 import { ActionButton, errorText } from '../components/dialog.js';
 import { Icon } from '../components/icon.js';
 import { Loaded } from '../components/loaded.js';
@@ -17,7 +18,7 @@ import { t } from '../texts/texts.js';
 import { confirmStepAction, changeWorkflow, methodFor, type StepChoice } from './step-actions.js';
 import { knownSteps, type KnownSteps, runningSteps, type ShownStep } from './shown-steps.js';
 import { StepDetails } from './step-details.js';
-import { Steps } from './steps-view.js';
+import { StepLimit, Steps } from './steps-view.js';
 
 /** Maximum pages of parts. Long results can fill a page before its row limit. */
 const maxPartPages = 4;
@@ -48,7 +49,7 @@ function useKnownSteps(run: Run): { watched: Watched<unknown>; known: KnownSteps
 /** Shows the failed steps with their actions, then all steps of the run with their states. */
 export function RunSteps({ run }: { run: Run }): JSX.Element {
   const { watched, known, isComplete } = useKnownSteps(run);
-  const workflow = (run.job?.workflow as Workflow | undefined) ?? {};
+  const workflow = withItemSteps((run.job?.workflow as Workflow | undefined) ?? {});
   const { steps, failed } = runningSteps(workflow, known, isLive(run));
   const { message = '' } = run;
   // Hide the run's message if it only repeats the beginnings of these errors.
@@ -77,6 +78,7 @@ export function RunSteps({ run }: { run: Run }): JSX.Element {
           <section>
             <h2>{t.workflow.steps}</h2>
             <Tally run={run} known={known} />
+            <StepLimit workflow={workflow} />
             {!isComplete && <p class="hint">{t.workflow.notAll}</p>}
             <AllSteps run={run} steps={steps} known={known} decide={decide} />
           </section>

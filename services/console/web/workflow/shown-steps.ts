@@ -100,10 +100,14 @@ export function edgeLabel(edge: Edge): string {
  * Describes the predecessors of a step. Empty if it begins at once. `nameOf` returns the current name of a renamed
  * step.
  */
-export function waitsFor({ after = [], any }: Step, nameOf = (name: string): string => name): string {
-  if (after.length === 0) return '';
+export function waitsFor(
+  { after = [], any, for_each: each, on_any_failure: onAnyFailure }: Step,
+  nameOf = (name: string): string => name,
+): string {
+  if (after.length === 0) return onAnyFailure === true ? t.workflow.afterAnyFailure : '';
   const parts = after.slice(0, maxListedPredecessors).map((edge) => {
-    const [name, words] = [nameOf(edge.step ?? ''), edgeLabel(edge)];
+    const name = nameOf(edge.step ?? '');
+    const words = [edgeLabel(edge), each?.step === edge.step ? t.workflow.forEach : ''].filter(Boolean).join(', ');
     return words === '' ? name : `${name} (${words})`;
   });
   if (after.length > maxListedPredecessors) parts.push(t.workflow.more(after.length - maxListedPredecessors));

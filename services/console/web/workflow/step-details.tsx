@@ -20,7 +20,7 @@ export function StepDetails(props: { shown: ShownStep; group: string; close: () 
       <dl class="facts">
         <Fact name={t.type}>{(job.type ?? '') || t.standardType}</Fact>
         <Fact name={t.group}>{job.node_group}</Fact>
-        {(step.after?.length ?? 0) > 0 && <Fact name={t.workflow.begins}>{waitsFor(step)}</Fact>}
+        {waitsFor(step) !== '' && <Fact name={t.workflow.begins}>{waitsFor(step)}</Fact>}
       </dl>
       <JobDetails job={job} />
       <div class="buttons" ref={foot}>

@@ -39,6 +39,16 @@ const before = draftOf(job as never);
 const edited = (steps: Draft['steps']): unknown => changesOf(before, { ...before, steps }).job.workflow;
 
 describe('an edit of a workflow', () => {
+  it('keeps for_each with the step that it names', () => {
+    const each = { name: 'each', after: [{ step: 'list' }], for_each: { step: 'list', max_parallel: 2 } };
+    const steps = [
+      { name: 'find', step: { name: 'list' } },
+      { name: 'each', step: each },
+    ];
+    expect(edited(steps)).toMatchObject({ steps: [{}, { for_each: { step: 'find', max_parallel: 2 } }] });
+    expect(withoutStep(steps, 'list')).toEqual([{ name: 'each', step: { name: 'each', after: [] } }]);
+  });
+
   it('changes nothing that was not touched', () => {
     expect(changesOf(before, { ...before })).toEqual({ job: {}, fields: [] });
     expect(jobOf(before).workflow).toEqual(job.workflow);

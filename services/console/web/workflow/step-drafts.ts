@@ -28,6 +28,7 @@ export function namedSteps(drafts: readonly StepDraft[]): Step[] {
     name: name.trim(),
     ...(after === undefined ? {} : { after: after.map((edge) => ({ ...edge, step: nameOf(edge.step) })) }),
     ...(input ? { input: nameOf(input) } : {}),
+    ...(step.for_each ? { for_each: { ...step.for_each, step: nameOf(step.for_each.step) } } : {}),
   }));
 }
 
@@ -50,13 +51,14 @@ export function withoutStep(drafts: readonly StepDraft[], removed: string): Step
 }
 
 /** Removes the edge from `before` to this step. */
-export function withoutEdge({ input, ...step }: Step, before: string): Step {
+export function withoutEdge({ input, for_each: each, ...step }: Step, before: string): Step {
   const after = step.after?.filter((edge) => edge.step !== before);
   return {
     ...step,
     ...(after === undefined ? {} : { after }),
-    // Drop the input too, because that result no longer exists when the step begins.
+    // Drop the input and the items too, because that result no longer exists when the step begins.
     ...(input === undefined || input === before ? {} : { input }),
+    ...(!each || each.step === before ? {} : { for_each: each }),
   };
 }
 

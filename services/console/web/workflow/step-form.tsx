@@ -63,10 +63,15 @@ export function StepForm(props: StepFormProps): JSX.Element {
 
 function Flags({ draft, change }: StepFormProps): JSX.Element {
   const { step } = draft;
-  const texts = { any: t.workflow.isAny, optional: t.workflow.isOptional, disabled: t.workflow.isDisabled };
+  const texts = {
+    any: t.workflow.isAny,
+    optional: t.workflow.isOptional,
+    disabled: t.workflow.isDisabled,
+    on_any_failure: t.workflow.isOnAnyFailure,
+  };
   return (
     <div class="wide">
-      {(['any', 'optional', 'disabled'] as const).map((field) => (
+      {(['any', 'optional', 'disabled', 'on_any_failure'] as const).map((field) => (
         <label key={field} class="check">
           <input
             type="checkbox"
@@ -137,6 +142,7 @@ function PredecessorFields({ draft, steps, change }: StepFormProps): JSX.Element
 /** Field for the payload of a step: a text, or the result of a predecessor. */
 function StepPayload({ draft, steps, change }: StepFormProps): JSX.Element {
   const { step } = draft;
+  if (step.for_each) return <p class="hint wide">{t.workflow.itemPayload}</p>;
   const text = textOfBytes(fromBase64(String(step.job?.payload ?? '')));
   const before = new Set(step.after?.map((edge) => edge.step));
   const chooseInput = (input: string): void => {

@@ -1,6 +1,7 @@
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import type { Edge } from '../../../../shared/grpc/generated/lts/v1/Edge.js';
+import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { shortened, escapeInvisible } from '../format.js';
 import { Icon } from '../components/icon.js';
 import { badStates, stateIcons, type StateName } from '../components/state.js';
@@ -63,6 +64,11 @@ export function Steps(props: StepsProps): JSX.Element {
       )}
     </>
   );
+}
+
+/** Names the `max_parallel` of a workflow, if it has one. */
+export function StepLimit({ workflow: { max_parallel: limit } }: { workflow: Workflow }): JSX.Element | null {
+  return limit ? <p class="hint">{t.workflow.maxParallel(limit)}</p> : null;
 }
 
 function Drawing(props: StepsProps): JSX.Element {
@@ -135,11 +141,7 @@ function StepItem(props: StepsProps & { shown: ShownStep; place?: { x: number; y
           inlineSize: `${boxSize.width}px`,
           blockSize: `${boxSize.height}px`,
         };
-  const tags = [
-    ...(place !== undefined && step.any === true && (step.after?.length ?? 0) > 1 ? [t.workflow.any] : []),
-    ...(step.optional === true ? [t.workflow.optional] : []),
-    ...(step.disabled === true ? [t.workflow.disabled] : []),
-  ];
+  const tags = tagsOf(step, place !== undefined);
   const content = (
     <>
       <span class="step-name" title={escapeInvisible(name)}>
@@ -180,6 +182,17 @@ function StepItem(props: StepsProps & { shown: ShownStep; place?: { x: number; y
       {action?.(shown)}
     </li>
   );
+}
+
+/** The labels of a step. A list has those about its beginning in another text. */
+function tagsOf(step: ShownStep['step'], isDrawn: boolean): string[] {
+  return [
+    ...(isDrawn && step.any === true && (step.after?.length ?? 0) > 1 ? [t.workflow.any] : []),
+    ...(isDrawn && step.on_any_failure === true ? [t.workflow.afterAnyFailure] : []),
+    ...(step.for_each ? [t.workflow.forEach] : []),
+    ...(step.optional === true ? [t.workflow.optional] : []),
+    ...(step.disabled === true ? [t.workflow.disabled] : []),
+  ];
 }
 
 /** The state of a step as icon, word and colour. */

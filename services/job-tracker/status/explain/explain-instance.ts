@@ -18,7 +18,7 @@ import type { Scheduler } from '../../schedule/scheduler.js';
 import type { Calendars } from '../../schedule/calendars.js';
 import { explainCalendar } from './explain-calendar.js';
 import { explainKey } from './explain-key.js';
-import { explainParts } from './explain-parts.js';
+import { explainParts, explainShardLimit } from './explain-parts.js';
 import { explainWorkflow } from './explain-workflow.js';
 import { explain, holdingLimit, maxCountedJobs } from './explain.js';
 import {
@@ -73,6 +73,7 @@ export async function explainTarget(deps: ExplainDeps, request: Target): Promise
     : [
         ...(answer.causes ?? []),
         ...(await explainParts(store, instance, job.sharding ? 'shard' : 'part', explainPart)),
+        ...explainShardLimit(job),
       ];
   return causes.length === 0 ? answer : { ...answer, causes };
 }

@@ -1,4 +1,5 @@
 import type { ExplainInstanceResponse } from '../../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import type { WaitCause } from '../../../../shared/grpc/generated/lts/v1/WaitCause.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';
 import { partKey } from '../../store/task-key.js';
@@ -29,4 +30,11 @@ export async function explainParts(
     causes.push(...own.map((each) => ({ ...each, message: `${noun} ${first.taskId}${more}: ${each.message}` })));
   }
   return causes;
+}
+
+/** Explains why a run may have fewer shards than its job. */
+export function explainShardLimit({ sharding }: Job__Output): WaitCause[] {
+  if (!sharding?.max_parallel) return [];
+  const message = `max_parallel is ${sharding.max_parallel}, so further shards are added as others end`;
+  return [{ reason: 'WAIT_REASON_PARTS', message }];
 }

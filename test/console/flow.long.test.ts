@@ -1,0 +1,45 @@
+/** Steps for each item and for any failure, and limits, in the page of a workflow run. */
+import type { Browser } from 'playwright-core';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { TaskTracker } from '../../services/task-tracker/index.js';
+import { eventually } from '../kit/eventually.js';
+import { openPage, startBrowser } from './browser.js';
+import { type SampleCluster, startEmptyCluster } from './sample-cluster.js';
+
+let browser: Browser;
+let cluster: SampleCluster;
+let worker: TaskTracker;
+
+beforeAll(async () => {
+  [browser, cluster] = await Promise.all([startBrowser(), startEmptyCluster()]);
+  const runners = { echo: ({ job }: { job: { text(): string } }): string => job.text() };
+  worker = new TaskTracker({ trackers: [cluster.suite.trackerAddress], nodeGroup: 'etl', runners });
+  await worker.start();
+});
+
+afterAll(async () => {
+  await browser.close();
+  await worker.drain(0);
+  await cluster.stop();
+});
+
+it('shows the items of a step, also those that its limit holds back, and a step for any failure', async () => {
+  const steps = [
+    { name: 'alarm', job: { type: 'echo' }, on_any_failure: true },
+    { name: 'list', job: { type: 'echo', payload: '[1,2,3]' } },
+    { name: 'each', job: { type: 'lacking' }, after: 'list', for_each: { step: 'list', max_parallel: 2 } },
+  ];
+  const run = { task_id: 'load', node_group: 'etl' };
+  const { instance_id: id } = await cluster.client.submit({ ...run, workflow: { steps } });
+  const { page } = await openPage(browser);
+  const shows = (...texts: RegExp[]): Promise<unknown> =>
+    eventually(async () => {
+      const shown = await page.locator('.steps li').allTextContents();
+      return shown.length === texts.length && texts.every((text, at) => text.test(shown[at] ?? ''));
+    });
+  await page.goto(`${cluster.url}runs/${id}`);
+  await shows(/^listSucceeded/, /^each.*for each item/, /^alarmWaiting.*if the run fails/);
+  await page.locator('.steps a', { hasText: 'each' }).click();
+  await shows(/^0Ready/, /^1Ready/, /^2Waiting/);
+  expect(await page.getByText('At most 2 at a time.').count()).toBe(1);
+});
