@@ -10,6 +10,8 @@ export interface ProblemKind {
   byRule?: true;
   /** Set if the problem counts ends of runs. It is told even if it is over before its notice, and again when it grows. */
   countsEnds?: true;
+  /** Set if each run is a problem of its own, also among the runs of one task. */
+  perRun?: true;
   /** Kinds that follow from this one in the same group, and are left out beside it. */
   mutes?: readonly string[];
 }
@@ -55,6 +57,7 @@ export const problemKinds = {
   SCHEDULE_OVERDUE: critical(2 * minuteMs),
   SCHEDULE_FAILING: warning(0),
   WORKFLOW_HELD: warning(0),
+  APPROVAL_WAITS: { severity: 'info', alarmAfterMs: 0, perRun: true },
   RESULTS_STUCK: warning(10 * minuteMs),
   FAILURE_RATE: warning(0),
   RUNS_LOST: warning(0),

@@ -92,6 +92,16 @@ const headlines: Record<ProblemKindName, readonly [Headline, Headline]> = {
   ],
   SCHEDULE_FAILING: [(w) => `The last runs of ${w.jobs} have all failed`, (w) => `${w.jobs} 最近的运行连续失败`],
   WORKFLOW_HELD: [(w) => `A workflow of ${w.jobs} waits for a person`, (w) => `${w.jobs} 的工作流在等待人工处理`],
+  APPROVAL_WAITS: [
+    (w) =>
+      w.subject === ''
+        ? `${counted(w.count, 'further approval waits', 'further approvals wait')} in ${w.jobs}`
+        : `${w.values['step'] ? `Step ${w.values['step']}` : 'A run'} of ${w.jobs} waits for an approval`,
+    (w) =>
+      w.subject === ''
+        ? `${w.jobs} 另有 ${w.count} 项在等待审批`
+        : `${w.jobs} ${w.values['step'] ? `的步骤 ${w.values['step']} ` : ''}在等待审批`,
+  ],
   RESULTS_STUCK: [
     (w) => `${counted(w.count, 'result')} for group ${w.group} cannot be delivered`,
     (w) => `分组 ${w.group} 有 ${w.count} 个结果无法送达`,
@@ -149,6 +159,8 @@ export function pageOf({ kind, node_group: group, subject, count, values, instan
   if (kind === 'CHANNEL_FAILING') return 'alerts';
   if (kind === 'CALENDAR_ENDS') return page('calendars', { name: subject });
   if (kind === 'NOT_SUCCEEDED') return runs('');
+  if (kind === 'APPROVAL_WAITS' && id === '')
+    return page('runs', { group, type: 'lts.wait', state: 'waiting', parts: '1' });
   if (id === '' && values['of'] === undefined) return page('nodes', { group });
   if (id !== '' && count <= 1) return `runs/${id}`;
   return runs({ SUCCEEDED: 'succeeded', STARTS_LATE: 'ready', RUNS_LONG: 'running' }[kind] ?? 'failed');

@@ -19,6 +19,8 @@ const words = {
     since: 'Since',
     lasted: 'Lasted',
     cause: 'Cause',
+    question: 'Question',
+    deadline: 'Deadline',
     lastSuccess: 'Last success',
     run: 'Run',
     end: 'End',
@@ -33,6 +35,8 @@ const words = {
     since: '开始时间',
     lasted: '持续时间',
     cause: '原因',
+    question: '审批事项',
+    deadline: '截止时间',
     lastSuccess: '上次成功',
     run: '运行',
     end: '结束原因',
@@ -63,10 +67,12 @@ function toNoticeItem({ problem, told }: Item, language: Language, consoleUrl: s
   const t = words[language];
   const prefix = solvedAt === 0 ? '' : told?.isSolved === false ? t.solved : t.over;
   const by = values['solved_by'] as 'success' | 'quiet' | undefined;
+  const isApproval = kind === 'APPROVAL_WAITS';
   const facts = [
     [t.since, formatInstant(since, '')],
     [t.lasted, solvedAt > since && by !== 'quiet' ? roughDuration(solvedAt - since) : ''],
-    [t.cause, cause],
+    [isApproval ? t.question : t.cause, cause],
+    [t.deadline, isApproval && solvedAt === 0 ? (values['deadline'] ?? '') : ''],
     [t.lastSuccess, values['last_success'] ?? ''],
     [t.end, solvedAt > 0 && by !== undefined ? t[by] : ''],
     [t.run, problem.instance_id],

@@ -82,11 +82,15 @@ export class LiveRuns {
     return [...found.values()];
   }
 
-  /** Finds the workflows that wait for a person. Until one is read, its problem of the round before stands. */
-  async heldWorkflows(before: readonly Problem[]): Promise<Finding[]> {
+  /**
+   * Finds the workflows that wait for a person. Until one is read, its problem of the round before stands.
+   *
+   * @param approving workflows that wait for an approval. Thousands of them would delay the reads of the others
+   */
+  async heldWorkflows(before: readonly Problem[], approving: ReadonlySet<string | undefined>): Promise<Finding[]> {
     const { groups, clock } = this.#deps;
     const idle = [...groups.executions.values()].filter(
-      ({ id, policy }) => policy.placement?.workflows === true && !groups.runningParts.has(id),
+      ({ id, policy }) => policy.placement?.workflows === true && !groups.runningParts.has(id) && !approving.has(id),
     );
     const readAt = (execution: Execution): number => this.#workflows.get(execution)?.readAt ?? -Infinity;
     const due = idle.filter((each) => each.waitsForParts && clock.monotonic() - readAt(each) >= workflowReadMs);

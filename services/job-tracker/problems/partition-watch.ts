@@ -1,4 +1,5 @@
 import type { Catalog } from '../catalog/catalog.js';
+import { type ApprovalDeps, Approvals } from './approvals.js';
 import { calendarFindings } from './calendar-problems.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { Worker } from '../dispatch/worker.js';
@@ -14,6 +15,7 @@ import { overdueFindings, rateFindings, resultFindings, type StoreProblemDeps } 
 import { warningFindings } from './tracker-problems.js';
 
 export type PartitionWatchDeps = LiveRunDeps &
+  ApprovalDeps &
   StoreProblemDeps & {
     catalog: Catalog;
     directory: WorkerDirectory;
@@ -31,6 +33,7 @@ const departureKeptMs = 86_400_000;
 export class PartitionWatch {
   readonly #deps: PartitionWatchDeps;
   readonly #liveRuns: LiveRuns;
+  readonly #approvals: Approvals;
   /** The streams that have ended since the last stored round, by incarnation. */
   readonly #departures = new Map<string, Departure>();
   readonly #takenAt = new Map<number, { at: number; monotonic: number }>();
@@ -38,6 +41,7 @@ export class PartitionWatch {
   constructor(deps: PartitionWatchDeps) {
     this.#deps = deps;
     this.#liveRuns = new LiveRuns(deps);
+    this.#approvals = new Approvals(deps);
   }
 
   adopted(partition: number): void {
@@ -109,7 +113,8 @@ export class PartitionWatch {
     return [
       ...(await this.#liveRuns.startsLate(rulesOf(catalog, 'STARTS_LATE'))),
       ...(await this.#liveRuns.runsLong(rulesOf(catalog, 'RUNS_LONG'))),
-      ...(await this.#liveRuns.heldWorkflows(before)),
+      ...(await this.#approvals.find(before)),
+      ...(await this.#liveRuns.heldWorkflows(before, this.#approvals.workflows())),
     ];
   }
 

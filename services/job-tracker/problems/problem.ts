@@ -31,8 +31,16 @@ const maxCauseCharacters = 200;
 export const maxAheadMs = 60_000;
 
 /** Returns the identity of a problem. */
-export function keyOf({ kind, node_group = '', subject = '', values, rule = '' }: Partial<Problem>): string {
-  return JSON.stringify([kind, node_group, values?.['of'] ?? '', subject, rule]);
+export function keyOf(problem: Partial<Problem>): string {
+  const { kind = '', node_group = '', subject = '', values, rule = '', instance_id: id = '' } = problem;
+  return JSON.stringify([
+    kind,
+    node_group,
+    values?.['of'] ?? '',
+    subject,
+    rule,
+    ...(problemKind(kind).perRun ? [id] : []),
+  ]);
 }
 
 /** Completes a finding. `before` is the same problem in the round before. */
@@ -66,13 +74,13 @@ export function worstFirst(a: Problem, b: Problem): number {
 
 /** Returns the beginning of a run's message. It leaves the cluster in notices, so it has no output of scripts or calls. */
 export function causeIn({ state, message }: Pick<InstanceRow, 'state' | 'message'>): string {
-  const characters = Array.from(
-    withoutOutput(message)
-      .slice(0, 2 * maxCauseCharacters + 2)
-      .trim(),
-  );
-  const text = characters.slice(0, maxCauseCharacters).join('') + (characters.length > maxCauseCharacters ? '…' : '');
-  return text || (state === 'SUCCEEDED' ? '' : `the run ended as ${state}`);
+  return toCause(withoutOutput(message)) || (state === 'SUCCEEDED' ? '' : `the run ended as ${state}`);
+}
+
+/** Cuts a text to the length of a cause. */
+export function toCause(text: string): string {
+  const characters = Array.from(text.slice(0, 2 * maxCauseCharacters + 2).trim());
+  return characters.slice(0, maxCauseCharacters).join('') + (characters.length > maxCauseCharacters ? '…' : '');
 }
 
 /** The jobs that a problem is about. */

@@ -1,3 +1,4 @@
+import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import { timeOfId } from '../../../shared/ids.js';
 import type { Reservation } from '../dispatch/reservation.js';
 import type { RunCounter } from '../statistics/run-counter.js';
@@ -95,6 +96,7 @@ export class FollowCommits {
     if (instance.policy.limitKey !== undefined) this.#usesKeys(group);
     if (placement !== 'ready') {
       group.waiting++;
+      if (instance.type === builtInTypes.wait) group.waitArrivals++;
       if (placement === 'heldByKey') group.heldByKey++;
       return;
     }

@@ -17,6 +17,8 @@ export interface GroupQueue {
   readonly gate: StartGate;
   /** Number of stored rows that wait for their time, their retry, their key or another run of their task. */
   waiting: number;
+  /** Grows whenever the group may have got a run of the type lts.wait, also when it is loaded. */
+  waitArrivals: number;
   /** Number of waiting rows that are held by their keys. */
   heldByKey: number;
   /** Limits for each key of the group. Undefined until the group uses keys. */
@@ -142,6 +144,7 @@ export class OwnedGroups {
     for (const { nodeGroup, waiting, ready, limits, keys } of loaded.groups) {
       const group = this.#make(nodeGroup, held.partition, ready === 0);
       group.waiting = waiting;
+      group.waitArrivals = waiting;
       group.readyCount = ready;
       group.heldByKey = keys?.held ?? 0;
       group.keyLimits = keys?.limits;
@@ -305,6 +308,7 @@ export class OwnedGroups {
       ready: new ReadySet(capacity, complete, this.#few?.further),
       gate: new StartGate(),
       waiting: 0,
+      waitArrivals: 0,
       heldByKey: 0,
       keyLimits: undefined,
       readyCount: 0,
