@@ -1,4 +1,7 @@
+import { LtsError } from '../errors/lts-error.js';
 import { type FieldCheck, matching, refuse } from './field-checks.js';
+
+export { type Decision, decisionSignal, readDecision } from '../workflow/decision.js';
 
 /** First release whose trackers know checkpoints, sleep, signals and waits. */
 export const runStateSince = '0.20.0';
@@ -12,28 +15,6 @@ export const maxSignals = 16;
 /** Maximum duration of a sleep or a wait. */
 export const maxSleepMs = 366 * 86_400_000;
 
-/** The signal that holds the decision about an approval. No caller can use its name. */
-export const decisionSignal = '@decision';
-
-/** The decision about an approval. Its JSON is the value of the signal, and the result of the run. */
-export interface Decision {
-  decision: 'approved' | 'rejected';
-  /** Name in the caller's token. Empty if the servers require no tokens. */
-  by: string;
-  /** Time in ISO 8601. */
-  at: string;
-  comment: string;
-}
-
-/** Returns the decision in the result of an approval. Undefined if nobody has decided. */
-export function readDecision(result: string): Decision | undefined {
-  try {
-    return result.startsWith('{"decision":') ? (JSON.parse(result) as Decision) : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
 /** Makes the check of a signal's name. */
 export function signalNameCheck(isOptional: boolean): FieldCheck {
   const rule = 'give a letter or digit, and up to 63 more of A-Z a-z 0-9 . _ -';
@@ -46,4 +27,22 @@ export function checkStateValue(value: string, field: string): void {
   if (bytes > maxStateBytes)
     refuse(field, `${bytes} bytes long`, 'at most 64 KiB; store large data elsewhere, and give where it is');
   if (value.includes('\0')) refuse(field, 'a text with NUL', 'encode it, such as in JSON or base64');
+}
+
+/**
+ * Returns a checkpoint or the value of a signal as JSON, and undefined as ''. Throws INVALID_ARGUMENT for values that JSON
+ * would silently turn into others, from which the run would go on wrongly.
+ */
+export function stateJson(state: unknown, field: string): string {
+  const refuseLossy = (name: string, value: unknown): unknown => {
+    const isLossy =
+      value instanceof Map ||
+      value instanceof Set ||
+      ['function', 'symbol', 'bigint'].includes(typeof value) ||
+      (typeof value === 'number' && !Number.isFinite(value));
+    if (!isLossy) return value;
+    const kind = typeof value === 'number' ? String(value) : `a ${(value as object).constructor.name}`;
+    throw new LtsError('INVALID_ARGUMENT', `${field} has ${kind}${name && ` in ${name}`}; give plain JSON values`);
+  };
+  return state === undefined ? '' : JSON.stringify(state, refuseLossy);
 }

@@ -13,13 +13,13 @@ import {
   WithJobForms,
   WithNodes,
   WithReruns,
+  WithRun,
   WithSettings,
 } from './components/on-demand.js';
 import { ConfirmHost } from './components/dialog.js';
 import { Failures } from './pages/failures.js';
 import { Home } from './pages/home.js';
 import { Login } from './pages/login.js';
-import { Run } from './pages/run.js';
 import { Runs } from './pages/runs.js';
 import { Schedule } from './pages/schedule.js';
 import { Schedules } from './pages/schedules.js';
@@ -40,7 +40,7 @@ function pageAt(path: string): { title: string; page: JSX.Element } {
     case 'runs':
       return second === ''
         ? { title: t.pages.runs, page: <Runs /> }
-        : { title: t.run, page: <Run key={key} id={second.trim().toLowerCase()} /> };
+        : { title: t.run, page: <WithRun>{({ Run }) => <Run key={key} id={second.trim().toLowerCase()} />}</WithRun> };
     case 'schedules':
       if (third === '') return { title: t.pages.schedules, page: <Schedules /> };
       return {

@@ -1,6 +1,6 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { SaveCheckpointRequest } from '../../../shared/grpc/generated/lts/v1/SaveCheckpointRequest.js';
-import { checkStateValue } from '../../../shared/job/run-state.js';
+import { checkStateValue, stateJson } from '../../../shared/job/run-state.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 
 type AttemptName = Pick<SaveCheckpointRequest, 'instance_id' | 'node_group' | 'fencing_token'>;
@@ -23,7 +23,7 @@ export class Checkpoints {
 
   /** Resolves when this value or a newer one is stored. Throws for a value that is too large or no JSON. */
   save(value: unknown): Promise<void> {
-    const text = value === undefined ? '' : JSON.stringify(value, refuseLossy);
+    const text = stateJson(value, 'the checkpoint');
     checkStateValue(text, 'the checkpoint');
     this.#value = text;
     if (this.#isQueued) return this.#last;
@@ -50,16 +50,4 @@ export class Checkpoints {
     const request = { ...this.#attempt, sequence: ++this.#sequence, value: this.#value };
     await this.#calls.call(this.#closed.signal, 'JobService/SaveCheckpoint', request);
   }
-}
-
-/** Refuses values that JSON would silently turn into others, from which the next attempt would go on wrongly. */
-function refuseLossy(name: string, value: unknown): unknown {
-  const isLossy =
-    value instanceof Map ||
-    value instanceof Set ||
-    ['function', 'symbol', 'bigint'].includes(typeof value) ||
-    (typeof value === 'number' && !Number.isFinite(value));
-  if (!isLossy) return value;
-  const kind = typeof value === 'number' ? String(value) : `a ${(value as object).constructor.name}`;
-  throw new LtsError('INVALID_ARGUMENT', `the checkpoint has ${kind}${name && ` in ${name}`}; give plain JSON values`);
 }

@@ -123,6 +123,6 @@ export function Problems(props: {
   );
 }
 
-function keyOf({ kind, node_group: group, subject, values, rule }: Problem): string {
-  return JSON.stringify([kind, group, subject, values?.['of'], rule]);
+function keyOf({ kind, node_group: group, subject, values, rule, instance_id: id }: Problem): string {
+  return JSON.stringify([kind, group, subject, values?.['of'], rule, kind === 'APPROVAL_WAITS' && id]);
 }

@@ -47,6 +47,7 @@ const outcomes: Record<string, StateName> = {
   FAILED: 'FAILED',
   EXCEPTION: 'FAILED',
   LATER: 'WAITING',
+  SLEEPS: 'WAITING',
   CANCELLED: 'CANCELLED',
   LOST: 'LOST',
   INTERRUPTED: 'REPLACED',

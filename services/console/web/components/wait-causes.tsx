@@ -26,7 +26,15 @@ const pagesByReason: Readonly<Record<string, string>> = {
 };
 
 /** Wait reasons that resolve by themselves. */
-const transientReasons = ['NOT_DUE', 'RETRY_BACKOFF', 'PARTS', 'BEHIND_OTHERS', 'SAME_TASK_RUNNING', 'KEY_TURN'];
+const transientReasons = [
+  'NOT_DUE',
+  'RETRY_BACKOFF',
+  'PARTS',
+  'BEHIND_OTHERS',
+  'SAME_TASK_RUNNING',
+  'KEY_TURN',
+  'SLEEPS',
+];
 
 /** Returns the name of a wait reason in the language of the viewer. */
 export function reasonText(reason: string): string {

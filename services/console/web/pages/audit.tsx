@@ -100,7 +100,9 @@ function addressOfChanged({ method = '', target = '', node_group: group = '' }: 
   if (method.endsWith('Schedule') || method === 'SubmitJob')
     return method === 'DeleteSchedule' ? undefined : scheduleAddress(group, target);
   const isId = /^[0-9a-f]{8}-[0-9a-f-]{27}$/.test(target);
-  return isId && ['CancelJob', 'RetryJobs', 'RunNow'].includes(method) ? runAddress(target) : undefined;
+  return isId && ['CancelJob', 'RetryJobs', 'RunNow', 'SignalJob', 'ChangeWorkflow'].includes(method)
+    ? runAddress(target)
+    : undefined;
 }
 
 function Change({ entry }: { entry: Entry }): JSX.Element {

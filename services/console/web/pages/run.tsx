@@ -23,6 +23,7 @@ import { useWatch } from '../state/live.js';
 import { fromBase64, textOfBytes, toBase64 } from '../payload.js';
 import { denialReason } from '../state/session.js';
 import { t } from '../texts/texts.js';
+import { decisionOf, RunState, WaitCard } from '../workflow/waits.js';
 
 /** Page of one run: wait causes, attempts, log and actions. */
 export function Run({ id }: { id: string }): JSX.Element {
@@ -40,6 +41,8 @@ function RunDetails({ run }: { run: RunData }): JSX.Element {
     document.title = `${job.task_id} · LTS`;
   }, [job.task_id]);
   const isWorkflow = job.workflow !== undefined;
+  // Its card says all that the wait reason would.
+  const isAsking = job.wait?.approval === true && stateOf(run) === 'WAITING';
   const mayHaveParts = !isWorkflow && (job.sharding !== undefined || num(run.attempt) > 0);
   return (
     <>
@@ -52,10 +55,11 @@ function RunDetails({ run }: { run: RunData }): JSX.Element {
       </header>
       <About job={job} />
       <Facts run={run} />
-      {isLive(run) && stateOf(run) !== 'EXECUTING' && <WaitCauses id={id} job={job} />}
+      {job.wait && <WaitCard run={run} wait={job.wait} />}
+      {isLive(run) && stateOf(run) !== 'EXECUTING' && !isAsking && <WaitCauses id={id} job={job} />}
       {stateOf(run) === 'EXECUTING' && <Progress run={run} />}
       {isWorkflow && <WithWorkflows>{({ RunSteps }) => <RunSteps run={run} />}</WithWorkflows>}
-      {!isWorkflow && !isLive(run) && (run.message ?? '') !== '' && (
+      {!isWorkflow && !isLive(run) && (run.message ?? '') !== '' && !decisionOf(run, job.wait) && (
         <div class={badStates.includes(stateOf(run)) ? 'result bad' : 'result'}>
           <Block text={run.message ?? ''} />
         </div>
@@ -63,6 +67,7 @@ function RunDetails({ run }: { run: RunData }): JSX.Element {
       <Loaded watched={attempts}>
         {({ attempts: list = [] }) => (list.length === 0 ? null : <Timeline run={run} attempts={list} />)}
       </Loaded>
+      <RunState run={run} />
       {mayHaveParts && <Parts id={id} sharding={job.sharding} />}
       {num(run.attempt) > 0 && denialReason('AdminService/ListLogs', job.node_group) === undefined && (
         <Log key={id} id={id} attempts={num(run.attempt)} isLive={isLive(run)} />
@@ -143,10 +148,13 @@ function Progress({ run }: { run: RunData }): JSX.Element | null {
 const notifyFailure = (error: unknown): void => notify({ text: errorText(error), isBad: true });
 
 function Buttons({ run }: { run: RunData }): JSX.Element {
+  const { approval, signal } = run.job?.wait ?? {};
+  // Only its signal or decision ends such a wait early.
+  const mayHurry = stateOf(run) === 'READY' || (stateOf(run) === 'WAITING' && !approval && !signal);
   if (isLive(run))
     return (
       <div class="buttons">
-        {['WAITING', 'READY'].includes(stateOf(run)) && (
+        {mayHurry && (
           <ActionButton
             method="JobService/RunNow"
             group={run.job?.node_group}

@@ -38,6 +38,8 @@ export const enAudit = {
     CancelJobs: words('Cancel many jobs', 'cancelled', 'cancel', jobs),
     RetryJobs: words('Run again', 'ran again', 'run again', jobs),
     RunNow: words('Run a job now', 'moved', 'move', (what) => `${jobs(what)} ahead`),
+    SignalJob: words('Send a signal', 'signalled', 'signal', jobs),
+    ChangeWorkflow: words('Approve, reject or change a step', 'decided about', 'decide about', jobs),
     SubmitJob: words('Make a schedule', 'made', 'make', schedule),
     UpdateSchedule: words('Change a schedule', 'changed', 'change', schedule),
     SuspendSchedule: words('Suspend a schedule', 'suspended', 'suspend', schedule),

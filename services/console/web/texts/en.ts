@@ -59,6 +59,7 @@ export const en = {
     CANCELLED: 'Cancelled',
     LOST: 'Worker lost',
     INTERRUPTED: 'Worker shut down',
+    SLEEPS: 'Went to sleep',
   },
   scheduleStates: { ACTIVE: 'Active', SUSPENDED: 'Suspended', OVER: 'Over', DELETED: 'Deleted' },
   nodeStates: {
@@ -167,6 +168,8 @@ export const en = {
     NODE_BUSY: 'The chosen worker is busy',
     RESOURCES_IN_USE: 'Its resources are in use',
     RESOURCES_CLAIMED: 'Resources are kept for an earlier job',
+    SLEEPS: 'Waits for a time or a signal',
+    APPROVAL: 'Waits for an approval',
     KEY_RUNNING: 'Its key has reached its limit',
     KEY_RATE: 'Its key has reached its start rate',
     KEY_TURN: 'Earlier jobs of its key come first',

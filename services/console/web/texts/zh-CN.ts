@@ -64,6 +64,7 @@ export const zhCN = {
     CANCELLED: '已取消',
     LOST: '执行节点丢失',
     INTERRUPTED: '执行节点关闭',
+    SLEEPS: '进入休眠',
   },
   scheduleStates: { ACTIVE: '启用', SUSPENDED: '已暂停', OVER: '已结束', DELETED: '已删除' },
   nodeStates: {
@@ -171,6 +172,8 @@ export const zhCN = {
     NODE_BUSY: '选定的执行节点在忙',
     RESOURCES_IN_USE: '所需资源正被占用',
     RESOURCES_CLAIMED: '资源已为排在前面的任务预留',
+    SLEEPS: '等待指定时间或信号',
+    APPROVAL: '等待审批',
     KEY_RUNNING: '所属键已达并发上限',
     KEY_RATE: '所属键已达启动速率上限',
     KEY_TURN: '同一键下更早的任务优先',

@@ -21,6 +21,8 @@ export const zhAudit = {
     CancelJobs: words('批量取消任务', '取消', jobs),
     RetryJobs: words('重新运行', '重新运行', jobs),
     RunNow: words('立即运行任务', '提前', jobs),
+    SignalJob: words('发送信号', '发送', (what) => `信号给${jobs(what)}`),
+    ChangeWorkflow: words('审批或处理步骤', '处理', jobs),
     SubmitJob: words('新建定时计划', '新建', schedule),
     UpdateSchedule: words('修改定时计划', '修改', schedule),
     SuspendSchedule: words('暂停定时计划', '暂停', schedule),

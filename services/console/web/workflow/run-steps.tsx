@@ -19,11 +19,14 @@ import { confirmStepAction, changeWorkflow, methodFor, type StepChoice } from '.
 import { knownSteps, type KnownSteps, runningSteps, type ShownStep } from './shown-steps.js';
 import { StepDetails } from './step-details.js';
 import { StepLimit, Steps } from './steps-view.js';
+import { decisionOf, WaitCard, waitOf } from './waits.js';
 
 /** Maximum pages of parts. Long results can fill a page before its row limit. */
 const maxPartPages = 4;
 /** Maximum failures shown in full. Further ones appear only in the drawing. */
 const maxShownFailures = 5;
+/** Maximum waits shown in full. Further ones have their cards on the pages of their runs. */
+const maxShownWaits = 10;
 
 /** Watches the parts of a workflow run and derives the states of its steps. */
 function useKnownSteps(run: Run): { watched: Watched<unknown>; known: KnownSteps; isComplete: boolean } {
@@ -71,6 +74,7 @@ export function RunSteps({ run }: { run: Run }): JSX.Element {
           {isLive(run) && failed.length > 0 && workflow.on_failure === 'FAILURE_ACTION_HOLD' && (
             <p class="warn">{t.workflow.waitsForDecision}</p>
           )}
+          <Waits steps={steps} />
           {failed.slice(0, maxShownFailures).map((each) => (
             <Failure key={each.name} shown={each} run={run} decide={decide} />
           ))}
@@ -85,6 +89,27 @@ export function RunSteps({ run }: { run: Run }): JSX.Element {
         </>
       )}
     </Loaded>
+  );
+}
+
+/** Shows the steps that wait, and the approvals that are over. Open approvals come first. */
+function Waits({ steps }: { steps: readonly ShownStep[] }): JSX.Element {
+  const waits = steps.flatMap((shown) => {
+    const { name, run, state } = shown;
+    const wait = waitOf(shown);
+    const rank = state === 'WAITING' ? Number(!wait?.approval) : 2;
+    return run && wait && (state === 'WAITING' || wait.approval) ? [{ name, run, wait, rank }] : [];
+  });
+  return (
+    <>
+      {waits
+        .toSorted((a, b) => a.rank - b.rank)
+        .slice(0, maxShownWaits)
+        .map(({ name, run, wait }) => (
+          <WaitCard key={name} run={run} wait={wait} step={name} />
+        ))}
+      {waits.length > maxShownWaits && <p class="hint">{t.andMore(waits.length - maxShownWaits)}</p>}
+    </>
   );
 }
 
@@ -163,7 +188,7 @@ function Failure({ shown, run, decide }: DecideProps & { shown: ShownStep }): JS
         <StateMark run={failed} />{' '}
         {failed.instance_id === undefined ? name : <a href={runAddress(failed.instance_id)}>{name}</a>}
       </h2>
-      {(failed.message ?? '') !== '' && <Block text={failed.message ?? ''} />}
+      {(failed.message ?? '') !== '' && !decisionOf(failed, waitOf(shown)) && <Block text={failed.message ?? ''} />}
       {decide && (
         <div class="buttons">
           {(['fromHere', 'assume', 'passOver'] as const).map((choice) => (

@@ -6,6 +6,7 @@ import { JobDetails } from '../components/job-details.js';
 import type { Job } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 import { type ShownStep, waitsFor } from './shown-steps.js';
+import { waitTitle } from './waits.js';
 
 /** Dialog with the job of a step that has no run yet. */
 export function StepDetails(props: { shown: ShownStep; group: string; close: () => void }): JSX.Element {
@@ -22,6 +23,12 @@ export function StepDetails(props: { shown: ShownStep; group: string; close: () 
         <Fact name={t.group}>{job.node_group}</Fact>
         {waitsFor(step) !== '' && <Fact name={t.workflow.begins}>{waitsFor(step)}</Fact>}
       </dl>
+      {job.wait && (
+        <section class="wait">
+          <h2>{waitTitle(job.wait)}</h2>
+          {job.wait.text && <p class="question">{job.wait.text}</p>}
+        </section>
+      )}
       <JobDetails job={job} />
       <div class="buttons" ref={foot}>
         <button type="button" onClick={() => foot.current?.closest('dialog')?.close()}>

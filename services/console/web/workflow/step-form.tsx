@@ -22,7 +22,7 @@ export function StepForm(props: StepFormProps): JSX.Element {
   const { name, step } = draft;
   const { job = {} } = step;
   const isHidden = hasHiddenValues(step);
-  const isBuiltIn = Boolean(job?.script ?? job?.web_call ?? job?.grpc_call ?? job?.workflow);
+  const isBuiltIn = Boolean(job?.script ?? job?.web_call ?? job?.grpc_call ?? job?.workflow ?? job?.wait);
   return (
     <fieldset class="step-form">
       <legend>{t.workflow.step}</legend>
@@ -40,6 +40,7 @@ export function StepForm(props: StepFormProps): JSX.Element {
         label={t.group}
         value={job?.node_group ?? ''}
         list={groups}
+        isDisabled={Boolean(job?.wait)}
         hint={t.workflow.groupHelp}
         onChange={(group) => change({ ...draft, step: withJob(step, { node_group: group }) })}
       />

@@ -11,6 +11,7 @@ import { num } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 import { boxSize, layOut, type Line } from './layout.js';
 import { edgeLabel, type ShownStep, type StepState, waitsFor } from './shown-steps.js';
+import { decisionText, waitOf } from './waits.js';
 
 /** Maximum size of a drawing. Larger workflows are shown as a list, because so many edges are unreadable. */
 const maxDrawingSize = { steps: 150, lines: 500 };
@@ -155,7 +156,7 @@ function StepItem(props: StepsProps & { shown: ShownStep; place?: { x: number; y
         )}{' '}
         {run !== undefined && (
           <span class="soft">
-            <Elapsed from={Math.max(num(run.due_at), num(run.created_at))} to={num(run.ended_at)} />
+            <Elapsed from={Math.max(waitOf(shown) ? 0 : num(run.due_at), num(run.created_at))} to={num(run.ended_at)} />
           </span>
         )}
       </span>
@@ -178,7 +179,7 @@ function StepItem(props: StepsProps & { shown: ShownStep; place?: { x: number; y
       )}
       {tags.length > 0 && <span class="tags">{t.and(tags)}</span>}
       <span class="waits-for">{waitsFor(step, props.nameOf)}</span>
-      {isBad && <span class="step-error">{shortened(run?.message ?? '')}</span>}
+      {isBad && <span class="step-error">{shortened(decisionText(shown) ?? run?.message ?? '')}</span>}
       {action?.(shown)}
     </li>
   );

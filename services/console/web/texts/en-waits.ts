@@ -1,0 +1,21 @@
+/** English texts of waits, checkpoints and signals. They are loaded with the page of a run. */
+export const enWaits = {
+  asks: 'Waits for an approval',
+  asked: 'Approval',
+  awaitsSignal: (name: string): string => `Waits for the signal ${name}`,
+  pauses: 'Pauses',
+  deadline: 'Deadline:',
+  until: 'Until',
+  thenSucceeds: 'Then it counts as succeeded.',
+  thenFails: 'Then it fails.',
+  approve: 'Approve',
+  reject: 'Reject',
+  approveTitle: (name: string): string => `Approve ${name}?`,
+  rejectTitle: (name: string): string => `Reject ${name}?`,
+  comment: 'Comment',
+  isFinal: 'The decision cannot be changed. It is recorded with the comment.',
+  approved: (by: string): string => (by === '' ? 'Approved' : `Approved by ${by}`),
+  rejected: (by: string): string => (by === '' ? 'Rejected' : `Rejected by ${by}`),
+  checkpoint: 'Checkpoint',
+  signals: 'Signals',
+};
