@@ -33,7 +33,7 @@ export type {
   NewWorkflow,
 } from '../../shared/job/new-fields.js';
 export type { ListedStep } from '../../shared/workflow/list-steps.js';
-export type { HoldOptions } from './workflows/workflows.js';
+export type { DecisionOptions, HoldOptions } from './workflows/workflows.js';
 export type {
   CronReading,
   NewBlockingPolicy,

@@ -3,9 +3,7 @@ import { watchFolder } from '../../shared/access/access-warnings.js';
 import { randomBytes } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { hostname } from 'node:os';
-import { formatAddress, parseAddress } from '../../shared/config/address.js';
 import { unknownOptions } from '../../shared/config/unknown-options.js';
-import { ClusterWatcher } from '../../shared/discovery/cluster-watcher.js';
 import { stepTimeoutMs } from '../../shared/access/rpc-table.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { requireAccepted } from '../../shared/grpc/submit-refusal.js';
@@ -36,11 +34,12 @@ import {
   type JobRetry,
 } from './jobs/check-requests.js';
 import { runJob, type RunOptions } from './jobs/run-job.js';
+import { signalJob } from './jobs/signal-job.js';
 import { EndWaiter, readInstance } from './jobs/wait-for-end.js';
 import { Limits } from './limits/limits.js';
 import { clientMetrics } from './metrics.js';
 import { type ClientDeps, wireClient } from './wire-client.js';
-import { gatewayRouter, type Router } from './discover/router.js';
+import { toRouter } from './discover/to-router.js';
 import { type ResultHandler, ResultReceiver, type ResultSubscription } from './results/result-receiver.js';
 import { groupForm } from '../../shared/job/job-names.js';
 import { type OpenTelemetryApi, Tracer, tracingProblems } from '../../shared/trace/open-telemetry.js';
@@ -137,7 +136,7 @@ export class JobClient {
   readonly schedules: Schedules;
   /** Sets the limits of groups and keys. */
   readonly limits: Limits;
-  /** Lists the steps of workflow runs, and changes running ones. */
+  /** Lists the steps of workflow runs, changes running ones, and decides about approvals. */
   readonly workflows: Workflows;
   readonly #deps: ClientDeps;
   readonly #nodeGroup: string;
@@ -291,7 +290,10 @@ export class JobClient {
     return clientMetrics(this.#deps);
   }
 
-  /** Returns a run with its job, by `instance_id` or as the newest run of a task. Throws INSTANCE_NOT_FOUND. */
+  /**
+   * Returns a run with its job, by `instance_id` or as the newest run of a task. `run_state` has the checkpoint and the
+   * signals of a live run, for callers who may see payloads. Throws INSTANCE_NOT_FOUND.
+   */
   async get(name: JobName): Promise<Instance> {
     this.#requireOpen();
     return readInstance(this.#deps, checkJobName(name));
@@ -329,6 +331,16 @@ export class JobClient {
       { instance_id, node_group: job?.node_group ?? '' },
       searchTimeoutMs,
     );
+  }
+
+  /**
+   * Stores a signal in a live run, and resolves with the id of the run. It wakes a sleeping run, and ends the steps that
+   * wait for it, now or later. A value that is no string goes as JSON. The first value of a name stays. Throws
+   * INSTANCE_NOT_FOUND, INVALID_ARGUMENT, or NOT_CHANGEABLE if the run has ended or has another value of that name.
+   */
+  async signal(run: JobName, name: string, value?: unknown): Promise<string> {
+    this.#requireOpen();
+    return signalJob(this.#deps, run, name, value);
   }
 
   /**
@@ -415,29 +427,4 @@ export class JobClient {
 function defaultNodeId(nodeGroup: string, isStable: boolean): string {
   const name = `${hostname()}-${nodeGroup === '' ? 'client' : nodeGroup}`;
   return isStable ? name.slice(0, 128) : `${name.slice(0, 119)}-${randomBytes(4).toString('hex')}`;
-}
-
-function toRouter({ trackers = [], registry, gateway, access }: JobClientOptions, log: Logger): Router {
-  if (gateway !== undefined) return gatewayRouter(checkedAddress('gateway', gateway));
-  if (trackers.length === 0 && registry === undefined)
-    throw new LtsError(
-      'INVALID_ARGUMENT',
-      'neither trackers nor registry nor gateway is given; name one, such as trackers: ["127.0.0.1:7401"]',
-    );
-  return new ClusterWatcher({
-    trackers: trackers.map((address) => checkedAddress('trackers', address)),
-    log,
-    access,
-    ...(registry === undefined ? {} : { registry }),
-  });
-}
-
-function checkedAddress(name: string, text: string): string {
-  const address = typeof text === 'string' ? parseAddress(text) : undefined;
-  if (address === undefined)
-    throw new LtsError(
-      'INVALID_ARGUMENT',
-      `${name} has ${JSON.stringify(text)}; give host:port, such as 127.0.0.1:7401`,
-    );
-  return formatAddress(address);
 }

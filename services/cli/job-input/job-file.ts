@@ -53,7 +53,7 @@ export async function* batchesOf(path: string): AsyncGenerator<Batch> {
     const size =
       1_024 +
       ((job.payload as Uint8Array | undefined) ?? []).length +
-      JSON.stringify([job.ext_params, job.script, job.web_call, job.grpc_call]).length;
+      JSON.stringify([job.ext_params, job.script, job.web_call, job.grpc_call, job.wait]).length;
     if (batch.jobs.length === maxBatchJobs || (batch.jobs.length > 0 && bytes + size > maxBatchBytes)) {
       yield batch;
       batch = { jobs: [], place: '' };

@@ -55,6 +55,7 @@ async function waitForOne(
       last = `it is ${stateOf(instance)}; see: lts job explain ${id}`;
       if (instance.state === 'INSTANCE_STATE_WAITING' || instance.state === 'INSTANCE_STATE_READY')
         await reporter.poll(id, instance.job?.node_group ?? '', instance.attempt);
+      else if (instance.job?.workflow) await reporter.pollSteps(id);
     } catch (error) {
       // Other errors are transient: the gateway has not forwarded the job yet, or the owner is changing.
       if (

@@ -7,6 +7,9 @@ import type { Target } from '../target.js';
 const firstReportDelayMs = 2_000;
 const reportIntervalMs = 5_000;
 
+/** Reasons of runs that wait on purpose. */
+const intendedReasons: readonly string[] = ['WAIT_REASON_SLEEPS', 'WAIT_REASON_APPROVAL'];
+
 /** Message for a job that the gateway has stored and no tracker knows yet. */
 export const storedMessage = 'the gateway keeps it on its disk and sends it as soon as a tracker answers';
 
@@ -39,13 +42,11 @@ export class WaitReporter {
     try {
       const name = { instance_id: id, task_id: '', node_group: '' };
       const { causes } = await this.#target.call('AdminService/ExplainInstance', name);
-      for (const { reason, message } of causes)
-        this.#report(
-          attempts === 0 ? `${id} has not begun` : `${id} waits for its next attempt`,
-          group,
-          shortName(reason, 'WAIT_REASON'),
-          message,
-        );
+      const what = attempts === 0 ? `${id} has not begun` : `${id} waits for its next attempt`;
+      for (const { reason, message } of causes) {
+        const [subject, scope] = intendedReasons.includes(reason) ? [`${id} waits`, id] : [what, group];
+        this.#report(subject, scope, shortName(reason, 'WAIT_REASON'), message);
+      }
     } catch (error) {
       if (isNotForwardedYet(error) && this.#stored.has(id))
         this.#report(`${id} has not begun`, group, 'STORED_LOCALLY', storedMessage);
@@ -55,8 +56,23 @@ export class WaitReporter {
     this.#nextAt = this.#clock.monotonic() + reportIntervalMs;
   }
 
-  #report(what: string, group: string, reason: string, message: string): void {
-    const key = `${reason} ${group}`;
+  /** Like `poll`, for a workflow that runs. Reports each of its steps that sleeps or waits for a signal or a person. */
+  async pollSteps(id: string): Promise<void> {
+    if (this.#clock.monotonic() < this.#nextAt) return;
+    const name = { instance_id: id, task_id: '', node_group: '' };
+    const answer = await this.#target.call('AdminService/ExplainInstance', name).catch(() => undefined);
+    for (const { reason, message } of answer?.causes ?? []) {
+      // The message begins with the names of the steps, and its rest changes with the time that is left.
+      const steps = /^(step \S+: )*/.exec(message)?.[0];
+      if (intendedReasons.includes(reason))
+        this.#report(`${id} waits`, `${id} ${steps}`, shortName(reason, 'WAIT_REASON'), message);
+    }
+    this.#nextAt = this.#clock.monotonic() + reportIntervalMs;
+  }
+
+  /** Prints a reason once in each scope. */
+  #report(what: string, scope: string, reason: string, message: string): void {
+    const key = `${reason} ${scope}`;
     if (this.#reported.has(key)) return;
     this.#reported.add(key);
     this.#output.message(`${what}: ${reason}: ${message}`);

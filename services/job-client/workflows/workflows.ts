@@ -1,6 +1,6 @@
 import type { ChangeWorkflowRequest } from '../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.js';
 import type { WorkflowChange } from '../../../shared/grpc/generated/lts/v1/WorkflowChange.js';
-import { requestTime } from '../../../shared/job/field-checks.js';
+import { requestTime, text } from '../../../shared/job/field-checks.js';
 import { type ListedStep, listSteps } from '../../../shared/workflow/list-steps.js';
 import { stepNameCheck } from '../../../shared/workflow/workflow-fields.js';
 import { type CallDeps, callOwner } from '../discover/call-owner.js';
@@ -14,6 +14,14 @@ const callTimeoutMs = 10_000;
 export interface HoldOptions {
   /** Time at which the run goes on by itself: milliseconds since 1970 UTC, or a Date. Default: only after `release`. */
   until?: number | Date | undefined;
+}
+
+/** Options of `workflows.approve` and `workflows.reject`. */
+export interface DecisionOptions {
+  /** Name of the step that waits for the approval. Leave it out if the named run is the one that waits. */
+  step?: string | undefined;
+  /** Reason for the decision, for the result and the audit. Maximum 4,000 characters. */
+  comment?: string | undefined;
 }
 
 /**
@@ -63,6 +71,21 @@ export class Workflows {
   /** Skips a step that has failed or not begun, and the steps that need its success. */
   skipStep(run: JobName, step: string): Promise<void> {
     return this.#changeStep(run, 'WORKFLOW_CHANGE_SKIP_STEP', step);
+  }
+
+  /** Lets a wait for an approval succeed. The first decision stays, and none is accepted after the deadline. */
+  approve(run: JobName, options: DecisionOptions = {}): Promise<void> {
+    return this.#decide(run, 'WORKFLOW_CHANGE_APPROVE', options);
+  }
+
+  /** Lets a wait for an approval fail. The first decision stays, and none is accepted after the deadline. */
+  reject(run: JobName, options: DecisionOptions = {}): Promise<void> {
+    return this.#decide(run, 'WORKFLOW_CHANGE_REJECT', options);
+  }
+
+  async #decide(run: JobName, change: WorkflowChange, options: DecisionOptions): Promise<void> {
+    const checked: ChangeWorkflowRequest = checkRequest(options, { step: stepNameCheck, comment: text(4_000) });
+    return this.#change(run, { ...checked, change });
   }
 
   async #changeStep(run: JobName, change: WorkflowChange, step: string): Promise<void> {

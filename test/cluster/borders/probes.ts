@@ -23,6 +23,8 @@ const effective: Partial<Record<MethodName, object>> = {
   'JobService/CancelJobs': { states: ['INSTANCE_STATE_WAITING'] },
   'JobService/RetryJobs': { payload: Buffer.from('chosen') },
   'JobService/ChangeWorkflow': { change: 'WORKFLOW_CHANGE_STEP_SUCCEEDED', step: 'first' },
+  'JobService/SignalJob': { name: 'paid', value: 'chosen' },
+  'JobService/SaveCheckpoint': { fencing_token: 1, sequence: 1, value: 'chosen' },
   'ScheduleService/UpdateSchedule': { job: { ext_params: { day: 'chosen' } } },
   'ScheduleService/BackfillSchedule': { time_from: Date.now() - 370 * 86_400_000 },
   'ScheduleService/ListSchedules': { with_jobs: true },

@@ -20,7 +20,9 @@ export const listProblems: ClientHandler<ValuesOf<typeof problemOptions>> = asyn
       .join(' ')
       .trim(),
     problem.message,
-    problem.cause,
+    problem.kind === 'APPROVAL_WAITS' && problem.instance_id !== ''
+      ? `${problem.cause} (lts step approve ${problem.instance_id})`.trim()
+      : problem.cause,
   ]);
   const head = ['severity', 'kind', 'group', 'since', 'state', 'problem', 'cause'];
   output.data(problems, () => (rows.length === 0 && !output.isCsv ? '' : { head, rows }));

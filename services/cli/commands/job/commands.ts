@@ -1,7 +1,7 @@
 import { type ArgumentSpec, command, type CommandSet } from '../../command.js';
 import { submitOptions } from '../../job-input/submit-options.js';
 import { selectorOptions } from '../../options/common-options.js';
-import { cancelOptions, listJobsOptions, logsOptions, retryOptions } from './options.js';
+import { cancelOptions, listJobsOptions, logsOptions, retryOptions, signalOptions } from './options.js';
 
 const instanceId: ArgumentSpec = {
   name: 'instance-id',
@@ -12,7 +12,7 @@ const instanceId: ArgumentSpec = {
 /** `lts job`: commands on single jobs and their runs. */
 export const jobCommands: CommandSet = {
   nouns: {
-    job: 'Jobs: submit, get, list, cancel, retry, run-now, logs, explain.',
+    job: 'Jobs: submit, get, list, cancel, retry, run-now, signal, logs, explain.',
   },
   commands: [
     command({
@@ -81,6 +81,19 @@ export const jobCommands: CommandSet = {
       examples: ['lts job run-now --task-id report --group demo'],
       exits: ['notFound'],
       handler: async () => (await import('./run-now.js')).runNow,
+    }),
+    command({
+      path: ['job', 'signal'],
+      description:
+        'Sends a signal to a live job. It wakes a sleeping job, and ends the steps that wait for it, now or later.',
+      arguments: [instanceId, { name: 'name', required: false, description: 'Name of the signal. Required.' }],
+      options: signalOptions,
+      examples: [
+        'lts job signal 01a22c97-41e6-7000-9f81-ecd9429bf152 paid',
+        'lts job signal --task-id order-7 --group shop paid --value \'{"amount":120}\'',
+      ],
+      exits: ['notFound'],
+      handler: async () => (await import('./signal-job.js')).signalJob,
     }),
     command({
       path: ['job', 'logs'],

@@ -7,6 +7,7 @@ import { type ListedStep, listSteps } from '../../../../shared/workflow/list-ste
 import type { ClientHandler } from '../../command.js';
 import type { selectorOptions } from '../../options/common-options.js';
 import { describeWork } from '../../output/describe-work.js';
+import { decisionText, describeWaitingSteps, stateEntries, waitEntries, waitsOfSteps } from './describe-waits.js';
 import { firstParts } from './first-parts.js';
 import { instanceName, readAttempts, readInstance, stateOf } from '../../runs/instances.js';
 import { formatRows } from '../../output/columns.js';
@@ -19,11 +20,13 @@ export const getJob: ClientHandler<ValuesOf<typeof selectorOptions>> = async ({ 
   const steps = await listSteps((request) => target.call('AdminService/ListInstances', request), instance);
   const hasParts = steps.length === 0 && !output.isJson;
   const parts = hasParts ? await firstParts(target, instance.instance_id) : undefined;
+  const waits = output.isJson ? [] : await describeWaitingSteps(target, instance, steps);
   output.data({ instance, attempts, ...(steps.length > 0 && { steps: steps.map(withoutDepth) }) }, () =>
     [
       describe(instance),
       attempts.length === 0 ? undefined : formatRows(attemptRows(attempts)),
-      steps.length === 0 ? parts : formatSteps(steps),
+      steps.length === 0 ? parts : formatSteps(steps, instance),
+      ...waits,
     ]
       .filter((section) => section !== undefined)
       .join('\n\n'),
@@ -32,7 +35,8 @@ export const getJob: ClientHandler<ValuesOf<typeof selectorOptions>> = async ({ 
 };
 
 /** Formats the steps as a tree. A step with several predecessors appears under the last of them. */
-function formatSteps(steps: readonly ListedStep[]): string {
+function formatSteps(steps: readonly ListedStep[], run: Instance__Output): string {
+  const waits = waitsOfSteps(run);
   return formatRows({
     head: ['step', 'after', 'state', 'run', 'message'],
     rows: steps.map(({ name, state, instance_id: id, message, after, depth }) => [
@@ -40,7 +44,7 @@ function formatSteps(steps: readonly ListedStep[]): string {
       after.join(', '),
       state,
       id,
-      message,
+      (waits.get(name)?.approval ? decisionText(message) : undefined) ?? message,
     ]),
   });
 }
@@ -63,7 +67,9 @@ function describe(instance: Instance__Output): string {
     ['type', job?.type ?? ''],
     ['does', job === null ? '' : describeWork(job)],
     ['state', stateOf(instance)],
-    ['message', instance.message],
+    ['message', job?.wait?.approval && decisionText(instance.message) ? '' : instance.message],
+    ...waitEntries(instance),
+    ...stateEntries(instance),
     ['priority', job?.priority ?? 100],
     ['key', job?.limit_key ?? ''],
     ['start within', job?.start_within ? roughDuration(job.start_within) : ''],

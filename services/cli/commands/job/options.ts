@@ -99,3 +99,8 @@ export const logsOptions = {
   follow: { schema: bool(), default: false, description: 'Prints new lines until the job has ended.' },
   last: { schema: int({ min: 1, max: 100_000 }), description: 'Begins with the last lines: this many.' },
 } as const;
+
+export const signalOptions = {
+  ...selectorOptions,
+  value: { schema: verbatim({ max: 65_536 }), description: 'Value of the signal, such as JSON. At most 64 KiB.' },
+} as const;

@@ -7,7 +7,7 @@ import type { ExitName } from '../../exit-codes.js';
 import { readInstance } from '../../runs/instances.js';
 import { shortName } from '../../output/output.js';
 import { parseTime } from '../../options/parse-time.js';
-import type { holdOptions } from './options.js';
+import type { decisionOptions, holdOptions } from './options.js';
 
 /** lts workflow hold: keeps further steps from starting. */
 export const holdWorkflow: ClientHandler<ValuesOf<typeof holdOptions>> = (call) => {
@@ -19,6 +19,11 @@ export const holdWorkflow: ClientHandler<ValuesOf<typeof holdOptions>> = (call) 
 /** Returns the handler of `lts workflow release` or an `lts step` command. */
 export function changeWorkflow(what: WorkflowChange): ClientHandler<object> {
   return (call) => change(call, { change: what, step: call.args[1] ?? '' });
+}
+
+/** Returns the handler of `lts step approve` or `lts step reject`. */
+export function decideApproval(what: WorkflowChange): ClientHandler<ValuesOf<typeof decisionOptions>> {
+  return (call) => change(call, { change: what, step: call.args[1] ?? '', comment: call.options.comment ?? '' });
 }
 
 async function change(

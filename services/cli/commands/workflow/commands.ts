@@ -1,6 +1,6 @@
 import type { WorkflowChange } from '../../../../shared/grpc/generated/lts/v1/WorkflowChange.js';
 import { type ArgumentSpec, command, type CommandSet } from '../../command.js';
-import { holdOptions } from './options.js';
+import { decisionOptions, holdOptions } from './options.js';
 
 const run: ArgumentSpec = { name: 'instance-id', description: 'Id of the run of the workflow.', required: true };
 const step: ArgumentSpec = { name: 'step', description: 'Name of the step.', required: true };
@@ -16,11 +16,16 @@ const stepVerbs: readonly (readonly [word: string, change: WorkflowChange, descr
   ],
 ];
 
+const decisionVerbs: typeof stepVerbs = [
+  ['approve', 'WORKFLOW_CHANGE_APPROVE', 'Lets a step that waits for an approval succeed. The first decision stays.'],
+  ['reject', 'WORKFLOW_CHANGE_REJECT', 'Lets a step that waits for an approval fail. The first decision stays.'],
+];
+
 /** `lts workflow` and `lts step`: commands that change a running workflow. */
 export const workflowCommands: CommandSet = {
   nouns: {
     workflow: 'Running workflows: hold, release.',
-    step: 'Steps of running workflows: retry, succeed, skip.',
+    step: 'Steps of running workflows: retry, succeed, skip, approve, reject.',
   },
   commands: [
     command({
@@ -50,6 +55,20 @@ export const workflowCommands: CommandSet = {
         examples: [`lts step ${word} ${id} check`],
         exits: ['notFound'],
         handler: async () => (await import('./change-workflow.js')).changeWorkflow(change),
+      }),
+    ),
+    ...decisionVerbs.map(([word, change, description]) =>
+      command({
+        path: ['step', word],
+        description,
+        arguments: [
+          { ...run, description: 'Id of the run of the workflow, or of the run that waits.' },
+          { ...step, required: false, description: 'Name of the step, if the id is that of the workflow.' },
+        ],
+        options: decisionOptions,
+        examples: [`lts step ${word} ${id} check --comment "as agreed with Ada"`],
+        exits: ['notFound'],
+        handler: async () => (await import('./change-workflow.js')).decideApproval(change),
       }),
     ),
   ],

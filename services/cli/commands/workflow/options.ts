@@ -1,8 +1,12 @@
-import { text } from '../../../../shared/config/kinds.js';
+import { text, verbatim } from '../../../../shared/config/kinds.js';
 
 export const holdOptions = {
   until: {
     schema: text({ word: 'time' }),
     description: 'Time at which the run goes on by itself: 2026-12-31T23:00:00Z, +2h, or milliseconds since 1970.',
   },
+} as const;
+
+export const decisionOptions = {
+  comment: { schema: verbatim({ max: 4_000 }), description: 'Reason for the decision, for the result and the audit.' },
 } as const;

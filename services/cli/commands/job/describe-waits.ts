@@ -1,0 +1,71 @@
+import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
+import type { Wait__Output } from '../../../../shared/grpc/generated/lts/v1/Wait.js';
+import { decisionSignal, readDecision } from '../../../../shared/job/run-state.js';
+import type { ListedStep } from '../../../../shared/workflow/list-steps.js';
+import { withItemSteps } from '../../../../shared/workflow/step-items.js';
+import { describeWait } from '../../output/describe-work.js';
+import { formatRecord, formatTime } from '../../output/output.js';
+import { readInstance } from '../../runs/instances.js';
+import type { Target } from '../../target.js';
+
+type Entry = [name: string, value: string];
+
+/** Maximum number of waiting steps that are described in full. */
+const maxDescribedSteps = 10;
+
+const oneLine = (text: string): string => text.replaceAll(/\s+/g, ' ').trim();
+
+/** Words the decision in the result of an approval. Undefined if nobody has decided. */
+export function decisionText(result: string): string | undefined {
+  const { decision, by, at, comment } = readDecision(result) ?? {};
+  return decision && `${decision}${by ? ` by ${by}` : ''} at ${at}${comment ? `: ${oneLine(comment)}` : ''}`;
+}
+
+/** Returns the question, deadline and decision of a wait, and the command that ends it. Other runs have none. */
+export function waitEntries({ instance_id: id, job, state, due_at, message, run_state }: Instance__Output): Entry[] {
+  if (!job?.wait) return [];
+  const { approval, signal, text } = job.wait;
+  const decision = approval ? decisionText(run_state?.signals[decisionSignal] ?? message) : undefined;
+  const waits = state === 'INSTANCE_STATE_WAITING' && decision === undefined;
+  const command = approval ? `lts step approve (or reject) ${id}` : signal && `lts job signal ${id} ${signal}`;
+  return [
+    ['question', oneLine(text)],
+    ['deadline', waits ? formatTime(due_at) : ''],
+    ['end it with', waits ? command : ''],
+    ['decision', decision ?? ''],
+  ];
+}
+
+/** Returns the checkpoint and the signals of a live run. */
+export function stateEntries({ run_state: state }: Instance__Output): Entry[] {
+  const signals = Object.entries(state?.signals ?? {}).filter(([name]) => name !== decisionSignal);
+  return [
+    ['checkpoint', state?.checkpoint ?? ''],
+    ...signals.map(([name, value]): Entry => [`signal ${name}`, oneLine(value) || '(no value)']),
+  ];
+}
+
+/** Returns the waits of a workflow by the names of their steps. */
+export function waitsOfSteps({ job }: Instance__Output): Map<string, Wait__Output> {
+  const steps = job?.workflow ? withItemSteps(job.workflow).steps : [];
+  return new Map(steps.flatMap((step) => (step.job?.wait ? [[step.name, step.job.wait]] : [])));
+}
+
+/** Describes the steps of a workflow that are waits and have not ended, one record each. */
+export async function describeWaitingSteps(
+  target: Target,
+  instance: Instance__Output,
+  steps: readonly ListedStep[],
+): Promise<string[]> {
+  const waits = waitsOfSteps(instance);
+  const waiting = steps.filter(({ name, state, instance_id: id }) => waits.has(name) && state === 'WAITING' && id);
+  const records = waiting.slice(0, maxDescribedSteps).map(async ({ name, instance_id }) => {
+    const run = await readInstance(target, { instance_id, task_id: '', node_group: instance.job?.node_group ?? '' });
+    return formatRecord([
+      ['step', name],
+      ['does', run.job?.wait ? describeWait(run.job.wait) : ''],
+      ...waitEntries(run),
+    ]);
+  });
+  return Promise.all(records);
+}

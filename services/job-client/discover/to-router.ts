@@ -1,0 +1,39 @@
+import { formatAddress, parseAddress } from '../../../shared/config/address.js';
+import { ClusterWatcher } from '../../../shared/discovery/cluster-watcher.js';
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import type { Logger } from '../../../shared/log/logger.js';
+import type { Registry } from '../../../shared/registry/registry.js';
+import { gatewayRouter, type Router } from './router.js';
+
+interface RouterOptions {
+  trackers?: readonly string[] | undefined;
+  registry?: Pick<Registry, 'watchMembers'> | undefined;
+  gateway?: string | undefined;
+  access?: string | undefined;
+}
+
+/** Makes the router for the options of a client. Throws INVALID_ARGUMENT. */
+export function toRouter({ trackers = [], registry, gateway, access }: RouterOptions, log: Logger): Router {
+  if (gateway !== undefined) return gatewayRouter(checkedAddress('gateway', gateway));
+  if (trackers.length === 0 && registry === undefined)
+    throw new LtsError(
+      'INVALID_ARGUMENT',
+      'neither trackers nor registry nor gateway is given; name one, such as trackers: ["127.0.0.1:7401"]',
+    );
+  return new ClusterWatcher({
+    trackers: trackers.map((address) => checkedAddress('trackers', address)),
+    log,
+    access,
+    ...(registry === undefined ? {} : { registry }),
+  });
+}
+
+function checkedAddress(name: string, text: string): string {
+  const address = typeof text === 'string' ? parseAddress(text) : undefined;
+  if (address === undefined)
+    throw new LtsError(
+      'INVALID_ARGUMENT',
+      `${name} has ${JSON.stringify(text)}; give host:port, such as 127.0.0.1:7401`,
+    );
+  return formatAddress(address);
+}

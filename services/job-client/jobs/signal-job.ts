@@ -1,0 +1,19 @@
+import { checkStateValue, signalNameCheck, stateJson } from '../../../shared/job/run-state.js';
+import { type CallDeps, callOwner } from '../discover/call-owner.js';
+import { checkJobName, type JobName } from './check-requests.js';
+import { readInstance } from './wait-for-end.js';
+
+/** Timeout of the call. The tracker reads the live steps of a workflow for it. */
+const callTimeoutMs = 10_000;
+
+/** Sends a signal to a run, and returns the id of the run. */
+export async function signalJob(deps: CallDeps, run: JobName, name: string, given: unknown): Promise<string> {
+  const target = checkJobName(run);
+  signalNameCheck(false)(name, 'name');
+  const value = typeof given === 'string' ? given : stateJson(given, 'value');
+  checkStateValue(value, 'value');
+  // Requests are routed by group.
+  const group = target.node_group || (await readInstance(deps, { ...target, without_payload: true })).job?.node_group;
+  const request = { ...target, node_group: group ?? '', name, value };
+  return (await callOwner(deps, 'JobService/SignalJob', request, callTimeoutMs)).instance_id;
+}
