@@ -3,6 +3,7 @@ import { quoted } from '../../../shared/errors/quoted.js';
 import type { ChangeWorkflowRequest__Output } from '../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.js';
 import { text } from '../../../shared/job/field-checks.js';
 import { type Decision, decisionSignal, readDecision } from '../../../shared/job/run-state.js';
+import { withItemSteps } from '../../../shared/workflow/step-items.js';
 import { storedSteps } from '../status/stored-steps.js';
 import type { InstanceRow } from '../store/status-store.js';
 import { jobOf, type RunStateDeps, storeSignal } from './run-state.js';
@@ -46,7 +47,7 @@ function lateText(row: InstanceRow | undefined): string {
 
 async function runOfStep({ store }: RunStateDeps, run: InstanceRow, step: string): Promise<InstanceRow> {
   const { workflow, rerun } = jobOf(run);
-  if (!workflow?.steps.some(({ name }) => name === step))
+  if (!workflow || !withItemSteps(workflow).steps.some(({ name }) => name === step))
     throw new LtsError('INVALID_ARGUMENT', `step is ${quoted(step)}; run ${run.id} has no such step`);
   const { part } = (await storedSteps(store, run, rerun)).newest.get(step) ?? {};
   const row = part && (await store.status.findInstance({ id: part.id }));

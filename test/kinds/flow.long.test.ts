@@ -131,6 +131,12 @@ describe.each(storesFor('sqlite'))('on %s,', (store) => {
       expect(witness.units('items')).toHaveLength(7);
     });
 
+    it('can wait for each item', async () => {
+      const pause = { wait: { timeout: 1, succeed_on_timeout: true } };
+      const run = await suite.run('pauses', flow([list('[1,2]'), each('list', { job: pause })]));
+      expect([stateOf(run), (JSON.parse(run.message) as unknown[]).length]).toEqual(['SUCCEEDED', 2]);
+    });
+
     it('lets a user skip an item, and begins no further one after a failure with STOP', async () => {
       holding('skip');
       const id = await suite.submit('skip', flow([list('[1,2,3]'), each('list', inPairs)]));
