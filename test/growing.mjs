@@ -26,6 +26,7 @@ export const growing = [
   'test/simulation/crash-points',
   'test/simulation/replay',
   'test/simulation/set-back',
+  'test/simulation/signals',
   'test/upgrade/features',
   'test/upgrade/stores',
 ];

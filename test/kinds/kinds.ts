@@ -65,6 +65,20 @@ export const kinds: readonly Kind[] = [
   { name: 'parts', work: () => ({ type: 'map' }), reducing: { type: 'map-reduce' }, units: ['a', 'b'], decides: true },
   { name: 'stream', work: () => ({ type: 'stream' }), units: ['a', 'b'], decides: false },
   { name: 'workflow', work: () => afterA('b', work), units: ['a', 'b'], decides: true },
+  { name: 'runner that has slept', work: () => ({ type: 'sleeper', payload: '1' }), ...alone },
+  {
+    name: 'step after a wait',
+    work: () => ({
+      workflow: {
+        steps: [
+          { name: 'pause', job: { wait: { timeout: 1 } } },
+          { name: 'a', job: work, after: 'pause' },
+        ],
+      },
+    }),
+    units: ['a'],
+    decides: true,
+  },
   {
     name: 'inner workflow',
     work: () =>

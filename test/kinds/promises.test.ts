@@ -265,7 +265,8 @@ describe.each(storesFor('sqlite'))('every kind of job, on %s,', (store) => {
 describe('the table of promises', () => {
   it('has a kind for each built-in type', () => {
     const witness = Object.assign(new Witness(), { url: 'http://127.0.0.1:1', grpcAddress: '127.0.0.1:1' });
-    const types = kinds.map(({ work }) => checkJob({ task_id: 't', node_group: 'g', ...work('t', witness) }).type);
+    const jobs = kinds.map(({ work }) => checkJob({ task_id: 't', node_group: 'g', ...work('t', witness) }));
+    const types = jobs.flatMap(({ type, workflow }) => [type, ...(workflow?.steps ?? []).map(({ job }) => job?.type)]);
     expect(types).toEqual(expect.arrayContaining(Object.values(builtInTypes)));
   });
 

@@ -1,6 +1,7 @@
 import {
   type EndedParts,
   type NewPart,
+  Outcome,
   type RunnerContext,
   type Runners,
   stream,
@@ -89,5 +90,25 @@ export const runners: Runners = {
     return namesOf(await waitForParts());
   },
   echo: ({ job }) => job.text(),
+  /** Works in the attempt after its sleep, whose length is the payload. */
+  sleeper: async (context) => {
+    if (context.checkpoint === 'slept') return work(context, 'a');
+    // The end of the attempt waits for the save.
+    void context.save('slept');
+    return Outcome.sleep(Number(context.job.text()));
+  },
+  /** Saves its count of units after each one, and when it is asked to stop. */
+  counter: async (context) => {
+    for (let done = Number(context.checkpoint ?? 0); done < 3; done++)
+      await work(context, String(done)).catch(async (error: unknown) => {
+        await context.save(done);
+        throw error;
+      });
+  },
+  'await-paid': ({ signals }) => signals['paid'] ?? Outcome.sleep(),
+  'save-payload': ({ job, save }) => save(job.text()),
+  'save-in-thread': { run: ({ save }) => save(1), thread: true },
+  'sleep-until': ({ job }) => Outcome.sleep(new Date(job.text())),
+  'sleep-before': { before: ({ attempt }) => (attempt === 1 ? Outcome.sleep(0) : undefined), run: ({ attempt }) => attempt },
   nothing: () => undefined,
 };

@@ -223,7 +223,7 @@ export class History {
 
   /** Checks promise 7: the stored outcome of an attempt is that of its own run. */
   #checkOutcome(id: string, attempt: number, outcome: AttemptOutcome | undefined): void {
-    if (outcome !== 'SUCCESS' && outcome !== 'FAILED' && outcome !== 'LATER') return;
+    if (outcome !== 'SUCCESS' && outcome !== 'FAILED' && outcome !== 'LATER' && outcome !== 'SLEEPS') return;
     const said = this.#outcomes.get(`${id}/${attempt}`) ?? 'nothing';
     if (said !== outcome) this.violate(7, `attempt ${attempt} of ${id} is stored as ${outcome}, its run said ${said}`);
   }

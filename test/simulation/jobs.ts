@@ -13,6 +13,8 @@ export interface RunPlan {
   durationMs: number;
   outcome: Exclude<AttemptOutcome, 'LOST' | 'CANCELLED' | 'INTERRUPTED'>;
   retryInMs: number;
+  /** Default: the outcome. */
+  message?: string;
   /** Whether it continues when it is asked to stop. */
   stubborn: boolean;
 }
@@ -29,6 +31,8 @@ export interface SimJob {
   plans: readonly RunPlan[];
   /** Set if it adds no parts, whatever its id. */
   hasNoParts?: true;
+  /** A signal without which each attempt goes to sleep. */
+  awaits?: string;
 }
 
 /** Fields of a job whose work is in its steps. */
@@ -88,5 +92,10 @@ export function makeJob(
     retryInMs: random.int(0, 3_000),
     stubborn: random.chance(0.35),
   }));
-  return { id, taskId, nodeGroup, bytes, atMostOnce, needFeedback, plans };
+  return { id, taskId, nodeGroup, bytes, atMostOnce, needFeedback, plans: atMostOnce ? plans : plans.map(withSleeps) };
+}
+
+/** Turns half of the requested retries into sleeps. */
+export function withSleeps(plan: RunPlan): RunPlan {
+  return plan.outcome === 'LATER' && plan.retryInMs % 2 === 0 ? { ...plan, outcome: 'SLEEPS' } : plan;
 }

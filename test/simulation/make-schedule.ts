@@ -1,5 +1,5 @@
 import { decodeJob, encodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import type { RunPlan } from './jobs.js';
+import { type RunPlan, withSleeps } from './jobs.js';
 import { makeKeyFields } from './key-checks.js';
 import { makeNeeds } from './placements.js';
 import type { Random } from './random.js';
@@ -89,7 +89,7 @@ export function makeSchedule(
     outcome: random.pick(['SUCCESS', 'SUCCESS', 'SUCCESS', 'FAILED', 'LATER', 'EXCEPTION'] as const),
     retryInMs: random.int(0, 3_000),
     stubborn: random.chance(0.35),
-  }));
+  })).map((plan) => (atMostOnce ? plan : withSleeps(plan)));
   return {
     id,
     taskId,

@@ -1,6 +1,7 @@
 import type { LimitChange } from '../../services/job-tracker/store/group-limits.js';
 import { allKeys, hasLimits, type KeyLimitChange } from '../../services/job-tracker/store/key-store.js';
 import { runNow } from '../../services/job-tracker/manage/run-now.js';
+import { signalJob } from '../../services/job-tracker/manage/run-state.js';
 import { simKeys } from './key-checks.js';
 import type { Random } from './random.js';
 import type { SimTracker } from './sim-tracker.js';
@@ -13,7 +14,7 @@ const againMs = 1_000;
 /** Time after the last request in which it may still take effect, and must then be undone, too. */
 const lateMs = 10_000;
 
-/** Operators who change the cluster while it works: they set limits, hurry runs and drain trackers. */
+/** Operators who change the cluster while it works: they set limits, hurry runs, send signals and drain trackers. */
 export class Operators {
   readonly #world: World;
   readonly #random: Random;
@@ -49,6 +50,7 @@ export class Operators {
     scheduler.after(inMs, 'operator', () => {
       this.#random.pick([() => this.#limits(), () => this.#limits(), () => this.#drains(), () => this.#undrains()])();
       this.#keys();
+      this.#signals();
       this.#next();
     });
   }
@@ -79,6 +81,16 @@ export class Operators {
       this.#askOne(tracker, `run ${run.id} now`, ({ parts }) =>
         runNow(parts, { instance_id: run.id, node_group: run.nodeGroup }, undefined),
       );
+  }
+
+  /** Sends a signal to the first runs that sleep or are on a worker. */
+  #signals(): void {
+    const live = this.#world.db.tables.in('WAITING', 'EXECUTING');
+    for (const { id, nodeGroup } of live.filter(({ attempts }) => attempts > 0).slice(0, 3))
+      for (const tracker of this.#world.runningTrackers)
+        this.#askOne(tracker, `signal to ${id}`, ({ parts }) =>
+          signalJob(parts, { instance_id: id, task_id: '', node_group: nodeGroup, name: 'go', value: '' }),
+        );
   }
 
   #limitKey(nodeGroup: string, key: string, change: KeyLimitChange): void {

@@ -7,6 +7,8 @@ import type { NodeClock } from './node-clock.js';
 import type { RunPlan } from './jobs.js';
 import type { Job__Output } from '../../shared/grpc/generated/lts/v1/Job.js';
 import { StepNews } from '../../services/task-tracker/parts/step-news.js';
+import { endWait } from '../../services/task-tracker/run/end-wait.js';
+import { Outcome } from '../../services/task-tracker/run/outcome.js';
 import { runSharded } from './sim-shards.js';
 import { planOfStep, runSimulated } from './sim-workflows.js';
 import { addParts, haveEnded, partCount } from './sim-parts.js';
@@ -92,6 +94,7 @@ export class SimRunner {
         ? schedule?.plans[(Math.trunc(facts.scheduledTime / 100) + attempt) % schedule.plans.length]
         : undefined;
     const plan =
+      this.#planBySignals(facts, job) ??
       this.#world.jobs.get(instanceId)?.plans[attempt - 1] ??
       ofRun ??
       (job.parent?.step ? planOfStep(instanceId) : later);
@@ -114,6 +117,19 @@ export class SimRunner {
     addParts(this.#world, this.#process, this.#ownerOf, facts, job, parts);
     this.#send({ kind: 'waits', handle });
     this.#waitForParts(handle, run, parts);
+  }
+
+  /** Returns the plan of a wait, or of a job that sleeps until a signal. */
+  #planBySignals({ instanceId, state }: TaskFacts, job: Job__Output): RunPlan | undefined {
+    const signals = state?.signals ?? {};
+    if (job.wait) {
+      const { outcome, message } = job.known_result === undefined ? endWait(job, signals) : Outcome.success(job.known_result);
+      return { ...later, outcome: outcome === 'ATTEMPT_OUTCOME_SUCCESS' ? 'SUCCESS' : 'FAILED', message };
+    }
+    const name = this.#world.jobs.get(instanceId)?.awaits;
+    if (name === undefined) return undefined;
+    const message = signals[name];
+    return { ...later, durationMs: 20, ...(message === undefined ? { outcome: 'SLEEPS', retryInMs: 3_600_000 } : { message }) };
   }
 
   /** Runs the shards or the steps of a job. */
@@ -172,9 +188,9 @@ export class SimRunner {
       endedAt,
       outcome: `ATTEMPT_OUTCOME_${outcome}`,
       // Steps with `for_each` need a list.
-      message: outcome === 'SUCCESS' && row?.policy.step && row.type === 'mail' ? '[0,1,2]' : outcome,
+      message: plan.message ?? (outcome === 'SUCCESS' && row?.policy.step && row.type === 'mail' ? '[0,1,2]' : outcome),
       truncated: false,
-      retryAt: outcome === 'LATER' && plan.retryInMs > 1_000 ? endedAt + plan.retryInMs : 0,
+      retryAt: outcome === 'SLEEPS' || (outcome === 'LATER' && plan.retryInMs > 1_000) ? endedAt + plan.retryInMs : 0,
     });
     const line = { handle, at: endedAt, level: 'LOG_LEVEL_INFO' as const, text: 'done', truncated: false };
     this.#send({

@@ -9,7 +9,7 @@ import type { TrackerDeps } from '../../services/job-tracker/wire-tracker.js';
 import { createHandlers } from '../../shared/grpc/handlers.js';
 import { idGenerator } from '../../shared/ids.js';
 import type { ServerEnd } from './network/ends.js';
-import { methods } from './network/methods.js';
+import { methods, unaryMethod } from './network/methods.js';
 import type { Serve } from './network/network.js';
 import { NodeClock, type WallClock } from './node-clock.js';
 import { Process } from './scheduler.js';
@@ -144,6 +144,8 @@ export class SimTracker {
       [methods.submitJobs.path, { unary: jobs['SubmitJobs'] as never }],
       [methods.submitStream.path, { duplex: jobs['SubmitStream'] as never }],
       [methods.cancelJob.path, { unary: jobs['CancelJob'] as never }],
+      [unaryMethod('JobService/SignalJob').path, { unary: jobs['SignalJob'] as never }],
+      [unaryMethod('JobService/ChangeWorkflow').path, { unary: jobs['ChangeWorkflow'] as never }],
       [methods.getInstance.path, { unary: admin['GetInstance'] as never }],
       [methods.listInstances.path, { unary: admin['ListInstances'] as never }],
       [methods.listNodes.path, { unary: admin['ListNodes'] as never }],
