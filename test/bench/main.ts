@@ -20,6 +20,7 @@ import { rules } from './scenarios/rules.js';
 import { subtasks } from './scenarios/subtasks.js';
 import { throughput } from './scenarios/throughput.js';
 import { timers } from './scenarios/timers.js';
+import { sleepers } from './scenarios/sleepers.js';
 import { waiting } from './scenarios/waiting.js';
 import { workflows } from './scenarios/workflows.js';
 
@@ -30,6 +31,7 @@ const scenarios: Record<ScenarioName, (options: Options) => Promise<Report>> = {
   failover,
   timers,
   waiting,
+  sleepers,
   growth,
   retention,
   subtasks,

@@ -11,6 +11,7 @@ export const usage = `npm run bench -- --scenario NAME [options]
                     failover: how long groups pause when an owner is killed or leaves, and when the store is away;
                     timers: many schedules; how late each fire is, while others are edited, then very many at once;
                     waiting: many one-shot jobs that wait for their time;
+                    sleepers: what runs cost that sleep, and a tenth as many workflows that wait for an approval;
                     growth: what each operation costs with a history, and with one ten times as long (--jobs);
                     subtasks: a run with very many parts against as many plain jobs, and how soon shards begin;
                     workflows: how soon a step begins after the one before, against the submit of a plain job;
@@ -21,7 +22,7 @@ export const usage = `npm run bench -- --scenario NAME [options]
   --store NAME      the store behind our trackers: sqlite (default) or postgres
   --trackers N      trackers that share the groups, with a ZooKeeper (default 1; more need --store postgres)
   --groups N        node groups among which the jobs are spread (default 1; groups 200)
-  --jobs N          jobs per round (default 100000; application 15000, or 8 s of --rate; workers 20000; latency 500; groups: per group, 10000; waiting and subtasks 1000000; workflows 1000; growth and console 10000000)
+  --jobs N          jobs per round (default 100000; application 15000, or 8 s of --rate; workers 20000; latency 500; groups: per group, 10000; waiting and subtasks 1000000; workflows 1000; sleepers 100000; growth and console 10000000)
   --batch N         jobs per submit call (default 100; throughput only)
   --in-flight N     submit calls in flight (default: for each system those with which it is fastest, as the table shows,
                     64 with --batch 1; throughput only)
@@ -31,7 +32,7 @@ export const usage = `npm run bench -- --scenario NAME [options]
   --keyed-jobs N    jobs per round and case in the part keys (default 50000; groups only)
   --beside N        jobs of the blocked key, and number of other keys, in the part keys (default 1000000; groups only)
   --schedules N     schedules (default 1000000; timers only)
-  --minutes N       how long fires, the full load or open pages are watched, such as 10 or 0.5 (default 1; timers, retention, console and rules)
+  --minutes N       how long fires, the full load or open pages are watched, such as 10 or 0.5 (default 1; timers, retention, console, rules and sleepers)
   --payload N       bytes of payload per job (default 100; application 2048)
   --rounds N        rounds; medians are shown (default 3; groups, failover and retention 1; growth, timers and waiting have one)
   --peers           the same work on graphile-worker, tuned, and on BullMQ, synced, alternating round by round
@@ -50,6 +51,7 @@ export const scenarioNames = [
   'failover',
   'timers',
   'waiting',
+  'sleepers',
   'growth',
   'retention',
   'subtasks',
@@ -134,6 +136,7 @@ const usualJobs = {
   failover: 5_000,
   timers: 0,
   waiting: 1_000_000,
+  sleepers: 100_000,
   growth: 10_000_000,
   retention: 0,
   subtasks: 1_000_000,
@@ -184,7 +187,7 @@ export function readOptions(args: string[]): Options | undefined {
   if (store === 'sqlite' && trackers > 1 && scenario !== 'failover')
     throw new BadArguments(`--trackers ${trackers} needs --store postgres: one SQLite file has one owner`);
   if (
-    ['groups', 'timers', 'waiting', 'growth', 'retention', 'subtasks', 'console', 'rules'].includes(scenario) &&
+    ['groups', 'timers', 'waiting', 'growth', 'retention', 'subtasks', 'console', 'rules', 'sleepers'].includes(scenario) &&
     trackers > 1
   )
     throw new BadArguments(`--scenario ${scenario} measures one tracker`);
@@ -233,7 +236,7 @@ function refuseForeignOptions(scenario: ScenarioName, values: Partial<Record<key
   refuseForeign(scenario, values, 'latency', ['warm-up']);
   refuseForeign(scenario, values, 'groups', ['part', 'keyed-jobs', 'beside']);
   refuseForeign(scenario, values, 'timers', ['schedules']);
-  if (!['retention', 'console', 'rules'].includes(scenario)) refuseForeign(scenario, values, 'timers', ['minutes']);
+  if (!['retention', 'console', 'rules', 'sleepers'].includes(scenario)) refuseForeign(scenario, values, 'timers', ['minutes']);
   refuseForeign(scenario, values, 'application', ['rate']);
 }
 

@@ -91,6 +91,13 @@ test('workflows: how soon the next step begins', async () => {
   expect(lastLine(stdout)).toMatchObject({ runs: 3, plain_ms: times, step_ms: times, elsewhere_ms: times });
 });
 
+test('sleepers: what waiting costs, and that all workflows outlive their worker', async () => {
+  const { code, stdout, stderr } = await bench(['--scenario', 'sleepers', '--jobs', '200', '--minutes', '0.02', '--json']);
+  expect({ code, stderr }).toMatchObject({ code: 0 });
+  const cost = { worker_mb: positive, free_slots: positive };
+  expect(lastLine(stdout)).toMatchObject({ workflows: 20, succeeded: 20, costs: [cost, cost, cost, cost] });
+});
+
 test('subtasks: parts of a run against as many plain jobs, and how soon jobs begin', async () => {
   const { code, stdout, stderr } = await bench(['--scenario', 'subtasks', '--jobs', '5000', '--rounds', '1', '--json']);
   expect({ code, stderr }).toMatchObject({ code: 0 });

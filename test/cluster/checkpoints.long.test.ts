@@ -74,11 +74,11 @@ it.each(['sqlite', 'postgres'] as const)(
     /** The frozen worker wakes after its successor has saved, and goes on with its old count. */
     const freezeWorker = async (): Promise<void> => {
       const [frozen, attempts] = [worker, only('begins').length];
-      frozen.kill('SIGSTOP');
+      frozen.pause();
       worker = await startWorker();
       const successor = await eventually(() => only('begins')[attempts]);
       await eventually(() => only('acked').some(({ attempt }) => attempt === successor.attempt));
-      frozen.kill('SIGCONT');
+      frozen.resume();
       await eventually(() => only('refused').some(({ attempt }) => attempt === successor.attempt - 1));
       frozen.kill();
       await killWorker();

@@ -1,4 +1,4 @@
-import type { RunnerContext } from '../../../services/task-tracker/index.js';
+import { Outcome, type RunnerContext } from '../../../services/task-tracker/index.js';
 import { machineNow } from '../frame/machine-clock.js';
 
 /** The result of a step: its end time, and how long each step so far has waited for the end of the one before. */
@@ -15,5 +15,6 @@ export const runners = {
     const waits = before === undefined ? [] : [...before.waits, began - before.ended];
     return { waits, ended: machineNow() };
   },
+  sleeper: (): Outcome => Outcome.sleep(),
   plain: ({ job }: RunnerContext): number => machineNow() - Number(job.text()),
 };

@@ -1,14 +1,12 @@
-import { join } from 'node:path';
 import { JobClient } from '../../../services/job-client/index.js';
 import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
-import { packageRoot } from '../../../shared/package-root.js';
 import { systemClock } from '../../../shared/time/clock.js';
-import { OwnServer, serverFolder } from '../../kit/own-server.js';
 import { storeParent } from '../frame/disk.js';
 import { machineNow } from '../frame/machine-clock.js';
 import { percentile } from '../frame/statistics.js';
 import type { Options } from '../options.js';
 import type { StepTimes } from '../ours/step-runners.js';
+import { startStepWorker } from '../ours/step-worker.js';
 import { startTrackers } from '../ours/servers.js';
 import { type Report, table } from '../report.js';
 import { decimals, ratio } from './numbers.js';
@@ -26,7 +24,7 @@ const betweenMs = 5;
  */
 export async function workflows(options: Options): Promise<Report> {
   const trackers = await startTrackers({ parent: storeParent(), store: options.store, trackers: options.trackers });
-  const workers = [group, group, elsewhere].map((each, number) => startWorker(trackers.addresses, each, number));
+  const workers = [group, group, elsewhere].map((each, number) => startStepWorker(trackers.addresses, each, number));
   const client = new JobClient({ trackers: trackers.addresses });
   const plain: number[] = [];
   const here: number[] = [];
@@ -88,21 +86,4 @@ function chain(isElsewhere: (step: number) => boolean): Step[] {
     job: { type: 'step', ...(isElsewhere(step) ? { node_group: elsewhere } : {}) },
     after: step === 0 ? [] : [{ step: `step-${step - 1}` }],
   }));
-}
-
-function startWorker(trackers: readonly string[], nodeGroup: string, number: number): OwnServer {
-  const nodeId = `worker-${number}`;
-  const folder = serverFolder(`lts-${nodeId}`, storeParent());
-  const runners = join(packageRoot, 'dist/test/bench/ours/step-runners.js');
-  return new OwnServer({
-    name: nodeId,
-    command: process.execPath,
-    args: [
-      join(packageRoot, 'dist/services/cli/main.js'),
-      ...['task-tracker', '--group', nodeGroup, '--node-id', nodeId, '--trackers', trackers.join()],
-      ...['--runners', runners, '--data-dir', join(folder, 'data')],
-    ],
-    folder,
-    stopSignal: 'SIGTERM',
-  });
 }
