@@ -17,6 +17,7 @@ export const growing = [
   'test/kinds/promises',
   'test/kinds/secrets',
   'test/kinds/titles',
+  'test/kinds/waiting',
   'test/kinds/workflows',
   'test/rules/docs.built',
   'test/schedules/results.built',

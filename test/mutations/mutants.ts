@@ -295,7 +295,7 @@ export const mutants: readonly Mutant[] = [
     file: `dist/${tracker}/manage/run-state.js`,
     from: 'await deps.admission.waitsAdmitted();',
     to: '',
-    proof: simulated('signals', 'to a workflow ends its waits'),
+    proof: simulated('signals', 'has just looked for it in vain'),
   },
   {
     guard: 'waiting: no decision is accepted after the deadline',

@@ -135,6 +135,26 @@ describe('a signal', () => {
     expect(new Set(wereEarly)).toEqual(new Set([true, false]));
   });
 
+  it('reaches a step whose admission has just looked for it in vain', async () => {
+    const scene = new Scene(2);
+    await scene.world.scheduler.runUntil(3_000);
+    let signalled: Promise<unknown> | undefined;
+    for (const { parts } of scene.world.runningTrackers) {
+      const { status } = parts.store;
+      const find = status.findInstance.bind(status);
+      // The first read is that of the admission. Its answer comes after the signal is stored.
+      status.findInstance = async (target) => {
+        const row = await find(target);
+        if (signalled !== undefined || row === undefined) return row;
+        signalled = scene.signal(row.id);
+        await scene.sleep(300);
+        return row;
+      };
+    }
+    const [id = ''] = await scene.play(1, () => scene.submit({ workflow: { steps: [{ name: 'w', job: waitForPaid }] } }));
+    expect([await signalled, scene.row(partIdOf(id, 'w'))?.message]).toEqual([{ instance_id: id }, id]);
+  });
+
   const stored = (['signal', 'finish', 'admit', 'promote', 'start'] as const).flatMap((kind): Point[] => [
     `before ${kind} is stored`,
     `after ${kind} is stored`,
