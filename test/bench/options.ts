@@ -187,7 +187,9 @@ export function readOptions(args: string[]): Options | undefined {
   if (store === 'sqlite' && trackers > 1 && scenario !== 'failover')
     throw new BadArguments(`--trackers ${trackers} needs --store postgres: one SQLite file has one owner`);
   if (
-    ['groups', 'timers', 'waiting', 'growth', 'retention', 'subtasks', 'console', 'rules', 'sleepers'].includes(scenario) &&
+    ['groups', 'timers', 'waiting', 'growth', 'retention', 'subtasks', 'console', 'rules', 'sleepers'].includes(
+      scenario,
+    ) &&
     trackers > 1
   )
     throw new BadArguments(`--scenario ${scenario} measures one tracker`);
@@ -236,7 +238,8 @@ function refuseForeignOptions(scenario: ScenarioName, values: Partial<Record<key
   refuseForeign(scenario, values, 'latency', ['warm-up']);
   refuseForeign(scenario, values, 'groups', ['part', 'keyed-jobs', 'beside']);
   refuseForeign(scenario, values, 'timers', ['schedules']);
-  if (!['retention', 'console', 'rules', 'sleepers'].includes(scenario)) refuseForeign(scenario, values, 'timers', ['minutes']);
+  if (!['retention', 'console', 'rules', 'sleepers'].includes(scenario))
+    refuseForeign(scenario, values, 'timers', ['minutes']);
   refuseForeign(scenario, values, 'application', ['rate']);
 }
 

@@ -92,7 +92,15 @@ test('workflows: how soon the next step begins', async () => {
 });
 
 test('sleepers: what waiting costs, and that all workflows outlive their worker', async () => {
-  const { code, stdout, stderr } = await bench(['--scenario', 'sleepers', '--jobs', '200', '--minutes', '0.02', '--json']);
+  const { code, stdout, stderr } = await bench([
+    '--scenario',
+    'sleepers',
+    '--jobs',
+    '200',
+    '--minutes',
+    '0.02',
+    '--json',
+  ]);
   expect({ code, stderr }).toMatchObject({ code: 0 });
   const cost = { worker_mb: positive, free_slots: positive };
   expect(lastLine(stdout)).toMatchObject({ workflows: 20, succeeded: 20, costs: [cost, cost, cost, cost] });

@@ -100,13 +100,17 @@ it.each(['sqlite', 'postgres'] as const)(
     const wrong = only('begins').flatMap((begin) => {
       const earlier = (what: string): Note[] => only(what).filter(({ attempt }) => attempt < begin.attempt);
       // This includes answers that came after the attempt began: a stale attempt must get none.
-      const last = earlier('acked').toSorted((a, b) => a.attempt - b.attempt || a.count - b.count).at(-1);
+      const last = earlier('acked')
+        .toSorted((a, b) => a.attempt - b.attempt || a.count - b.count)
+        .at(-1);
       const isLost = last !== undefined && (begin.by < last.attempt || begin.count < last.count);
       const wasSaved = earlier('calls').some(({ attempt, count }) => attempt === begin.by && count === begin.count);
       return isLost || (begin.count > 0 && !wasSaved) ? [{ begin, last }] : [];
     });
     expect(wrong).toEqual([]);
     expect(Math.max(...only('acked').map(({ count }) => count))).toBe(saves);
-    process.stdout.write(`${store}: ${caused} faults, ${only('begins').length} attempts, ${only('calls').length} saves\n`);
+    process.stdout.write(
+      `${store}: ${caused} faults, ${only('begins').length} attempts, ${only('calls').length} saves\n`,
+    );
   },
 );

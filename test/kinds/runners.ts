@@ -99,9 +99,9 @@ export const runners: Runners = {
   },
   /** Saves its count of units after each one, and when it is asked to stop. */
   counter: async (context) => {
-    for (let done = Number(context.checkpoint ?? 0); done < 3; done++)
-      await work(context, String(done)).catch(async (error: unknown) => {
-        await context.save(done);
+    for (let unit = Number(context.checkpoint ?? 0); unit < 3; unit++)
+      await work(context, String(unit)).catch(async (error: unknown) => {
+        await context.save(unit);
         throw error;
       });
   },
@@ -109,6 +109,9 @@ export const runners: Runners = {
   'save-payload': ({ job, save }) => save(job.text()),
   'save-in-thread': { run: ({ save }) => save(1), thread: true },
   'sleep-until': ({ job }) => Outcome.sleep(new Date(job.text())),
-  'sleep-before': { before: ({ attempt }) => (attempt === 1 ? Outcome.sleep(0) : undefined), run: ({ attempt }) => attempt },
+  'sleep-before': {
+    before: ({ attempt }) => (attempt === 1 ? Outcome.sleep(0) : undefined),
+    run: ({ attempt }) => attempt,
+  },
   nothing: () => undefined,
 };

@@ -94,7 +94,7 @@ describe.each(storesFor('sqlite'))('on %s,', (store) => {
       await suite.client.schedules.suspend(name);
       await suite.stopWorkers('w1', 'w2');
       expect(await waits(id, 'ok')).toMatchObject({ due_at: step.created_at + 366 * 86_400_000 });
-      await suite.client.workflows.approve(named(id), 'ok', { comment: 'without a worker' });
+      await suite.client.workflows.approve(named(id), { step: 'ok', comment: 'without a worker' });
       for (const nodeId of ['w1', 'w2']) await suite.startWorker(nodeId);
       expect(JSON.parse((await suite.ended(id)).message)).toMatchObject({ comment: 'without a worker' });
     });
@@ -118,12 +118,12 @@ describe.each(storesFor('sqlite'))('on %s,', (store) => {
       const step = named((await waits(id, 'ok')).instance_id);
       await expect(suite.client.runNow(step)).rejects.toMatchObject({ reason: 'NOT_CHANGEABLE' });
       await expect(suite.client.signal(step, 'decision')).rejects.toMatchObject({ reason: 'NOT_CHANGEABLE' });
-      await suite.client.workflows.reject(named(id), 'ok');
+      await suite.client.workflows.reject(named(id), { step: 'ok' });
       const second = await suite.startRetry(await suite.ended(id));
       await waits(second, 'ok');
       expect(witness.units('twice')).toEqual([]);
       witness.on('twice', (visit) => visit.fail());
-      await suite.client.workflows.approve(named(second), 'ok');
+      await suite.client.workflows.approve(named(second), { step: 'ok' });
       const failed = await suite.ended(second);
       witness.on('twice');
       // The approval stays when only a later step runs again.
@@ -134,8 +134,13 @@ describe.each(storesFor('sqlite'))('on %s,', (store) => {
       const id = await suite.submit('called-off', stepsOf(approval));
       const step = await waits(id, 'ok');
       await suite.client.cancel(named(id));
-      expect([await suite.ended(id), await suite.ended(step.instance_id)].map(stateOf)).toEqual(['CANCELLED', 'CANCELLED']);
-      await expect(suite.client.workflows.approve(named(id), 'ok')).rejects.toThrow('step ok has ended CANCELLED');
+      expect([await suite.ended(id), await suite.ended(step.instance_id)].map(stateOf)).toEqual([
+        'CANCELLED',
+        'CANCELLED',
+      ]);
+      await expect(suite.client.workflows.approve(named(id), { step: 'ok' })).rejects.toThrow(
+        'step ok has ended CANCELLED',
+      );
     });
 
     it('as a job of its own waits again when it runs again', async () => {

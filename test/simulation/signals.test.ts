@@ -1,3 +1,4 @@
+import { deepStrictEqual } from 'node:assert';
 import { describe, expect, it } from 'vitest';
 import { partIdOf } from '../../services/job-tracker/store/part-id.js';
 import { StepNews } from '../../services/task-tracker/parts/step-news.js';
@@ -56,7 +57,13 @@ class Scene {
 
   /** Resolves with the comment if the decision is accepted, else with the reason of its refusal. */
   decide(id: string, change: 'APPROVE' | 'REJECT', comment: string): Promise<string> {
-    const request = { instance_id: id, node_group: nodeGroup, change: `WORKFLOW_CHANGE_${change}`, step: 'ok', comment } as const;
+    const request = {
+      instance_id: id,
+      node_group: nodeGroup,
+      change: `WORKFLOW_CHANGE_${change}`,
+      step: 'ok',
+      comment,
+    } as const;
     return this.#calls.call(never, 'JobService/ChangeWorkflow', request).then(() => comment, reasonOf);
   }
 
@@ -78,7 +85,7 @@ class Scene {
     while (scheduler.now < until && (results.length < count || db.tables.live.size > 0))
       await scheduler.runUntil(scheduler.now + 1_000);
     history.check(db.tables, true);
-    expect([history.violations, results.length]).toEqual([[], count]);
+    deepStrictEqual([history.violations, results.length], [[], count]);
     return results;
   }
 }
@@ -151,7 +158,9 @@ describe('a signal', () => {
         return row;
       };
     }
-    const [id = ''] = await scene.play(1, () => scene.submit({ workflow: { steps: [{ name: 'w', job: waitForPaid }] } }));
+    const [id = ''] = await scene.play(1, () =>
+      scene.submit({ workflow: { steps: [{ name: 'w', job: waitForPaid }] } }),
+    );
     expect([await signalled, scene.row(partIdOf(id, 'w'))?.message]).toEqual([{ instance_id: id }, id]);
   });
 
@@ -207,12 +216,15 @@ describe('two people who decide at once', () => {
     expect(new Set(told)).toEqual(new Set(agreeing));
   });
 
-  it.each(['before signal is stored', 'after signal is stored'] as const)('also if the owner dies %s', async (point) => {
-    const scene = new Scene(2);
-    await scene.world.scheduler.runUntil(3_000);
-    const hit = crashAt(scene.world, point, 1, 'owner');
-    const [told] = await scene.play(1, (index) => decideTogether(scene, index, 100));
-    expect([hit(), agreeing.indexOf(told ?? '') === 2]).toEqual([1, point === 'before signal is stored']);
-    expect(agreeing).toContain(told);
-  });
+  it.each(['before signal is stored', 'after signal is stored'] as const)(
+    'also if the owner dies %s',
+    async (point) => {
+      const scene = new Scene(2);
+      await scene.world.scheduler.runUntil(3_000);
+      const hit = crashAt(scene.world, point, 1, 'owner');
+      const [told] = await scene.play(1, (index) => decideTogether(scene, index, 100));
+      expect([hit(), agreeing.indexOf(told ?? '') === 2]).toEqual([1, point === 'before signal is stored']);
+      expect(agreeing).toContain(told);
+    },
+  );
 });

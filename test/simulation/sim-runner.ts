@@ -123,13 +123,18 @@ export class SimRunner {
   #planBySignals({ instanceId, state }: TaskFacts, job: Job__Output): RunPlan | undefined {
     const signals = state?.signals ?? {};
     if (job.wait) {
-      const { outcome, message } = job.known_result === undefined ? endWait(job, signals) : Outcome.success(job.known_result);
+      const { outcome, message } =
+        job.known_result === undefined ? endWait(job, signals) : Outcome.success(job.known_result);
       return { ...later, outcome: outcome === 'ATTEMPT_OUTCOME_SUCCESS' ? 'SUCCESS' : 'FAILED', message };
     }
     const name = this.#world.jobs.get(instanceId)?.awaits;
     if (name === undefined) return undefined;
     const message = signals[name];
-    return { ...later, durationMs: 20, ...(message === undefined ? { outcome: 'SLEEPS', retryInMs: 3_600_000 } : { message }) };
+    return {
+      ...later,
+      durationMs: 20,
+      ...(message === undefined ? { outcome: 'SLEEPS', retryInMs: 3_600_000 } : { message }),
+    };
   }
 
   /** Runs the shards or the steps of a job. */

@@ -26,7 +26,8 @@ export async function runShards(context: ShardedContext, job: Job__Output, steps
   const { runId, shards: earlier } = await earlierShards(context, job, limit);
   const takesOver = earlier.some(({ count }) => needsWorkers || count === shardCount(sharding));
   // Shards that have run do not run again, so a second `before` would undo their work.
-  if (stored.length === 0 && !takesOver) await steps.before?.(context);
+  const prepared = stored.length === 0 && !takesOver ? await steps.before?.(context) : undefined;
+  if (prepared instanceof Outcome && prepared.outcome !== 'ATTEMPT_OUTCOME_SUCCESS') return prepared;
   // Shards of an earlier attempt stay as they are, even if there are other workers now.
   const known = needsWorkers ? stored : [];
   const workers = needsWorkers ? await parts.fittingWorkers() : [];

@@ -133,7 +133,7 @@ class Stage {
   /** Approves the workflows, and counts those that succeed. */
   async approve(ids: readonly string[]): Promise<number> {
     const runs = ids.map((id) => ({ instance_id: id, node_group: group }));
-    await inBatches(runs, (run) => this.#client.workflows.approve(run, 'ok'), 50);
+    await inBatches(runs, (run) => this.#client.workflows.approve(run, { step: 'ok' }), 50);
     await this.until(({ ready, executing }) => ready + executing === 0);
     const ended = await inBatches(runs, (run) => this.#client.get(run), 50);
     return ended.filter(({ state }) => state === 'INSTANCE_STATE_SUCCEEDED').length;
