@@ -61,8 +61,8 @@ const rows: RpcRows = {
   'JobService/RetryJobs': { ...changeRunsRow, scope: ofRun, target: ['instance_id', 'task_id'], dryRun: 'dry_run' },
   'JobService/ChangeWorkflow': { ...changeRunsRow, scope: ofRun, target: ['instance_id'] },
   'JobService/RunNow': { ...operateRow, scope: ofRun, target: ['instance_id'] },
-  // The owner refuses a run of another group.
-  'JobService/SaveCheckpoint': { roles: ['work'], scope: groupScope, effect: 'upkeep', route: 'owner' },
+  // The owner refuses a run of another group. A gateway cannot pass it on: its own token has no role work.
+  'JobService/SaveCheckpoint': { roles: ['work'], scope: groupScope, effect: 'upkeep', route: 'tracker' },
   'JobService/SignalJob': {
     ...operateRow,
     roles: ['submit', 'operate'],

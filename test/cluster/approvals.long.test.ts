@@ -1,13 +1,16 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { credentials, Metadata } from '@grpc/grpc-js';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { type Instance, JobClient, type NewJob } from '../../services/job-client/index.js';
 import { type RunningStandalone, startStandalone } from '../../services/standalone/app.js';
 import { standaloneSettings } from '../../services/standalone/config.js';
 import { Outcome, type Runners, TaskTracker } from '../../services/task-tracker/index.js';
 import { loadSettings } from '../../shared/config/load-settings.js';
+import { fromGrpcError } from '../../shared/errors/grpc-status.js';
+import { contract } from '../../shared/grpc/contract.js';
 import { silentLogger } from '../../shared/log/logger.js';
 import { eventually } from '../kit/eventually.js';
 import { type Ended, lts } from '../kit/lts.js';
@@ -24,6 +27,7 @@ const people = {
   viewer: `read:${group}`,
   runner: `work:${group}`,
   stranger: 'operate:other',
+  outsider: 'work:other',
 };
 type Person = keyof typeof people | 'admin';
 let suite: RunningStandalone;
@@ -208,6 +212,30 @@ describe.each(['gateway', 'tracker'] as const)('at the %s', (node) => {
     });
     expect(await ended(id)).toMatchObject({ message: '120', run_state: null });
     expect((await run('hook', 'job', 'signal', id, 'late')).err).toContain('has ended SUCCEEDED; it takes no signal');
+  });
+
+  it('only a worker of the group reaches a checkpoint, and only at the tracker', async () => {
+    const id = await submit('saved', { type: 'order' });
+    await until(id, (each) => each.attempt === 1 && each.state === 'INSTANCE_STATE_WAITING');
+    const authority = credentials.createSsl(readFileSync(join(access, 'admin/ca.crt')));
+    const address = node === 'gateway' ? suite.address : suite.trackerAddress;
+    const jobs = new contract.JobService(address, authority, {
+      'grpc.ssl_target_name_override': 'server.lts.internal',
+    });
+    onTestFinished(() => jobs.close());
+    const refusal = (person: Person, nodeGroup: string): Promise<string> => {
+      const metadata = new Metadata();
+      metadata.set('authorization', `Bearer ${readFileSync(join(access, person, 'token'), 'utf8').trim()}`);
+      const request = { instance_id: id, node_group: nodeGroup, fencing_token: 1, sequence: 1, value: '0' };
+      return new Promise((resolve) =>
+        jobs.saveCheckpoint(request, metadata, (error) => resolve(fromGrpcError(error).reason)),
+      );
+    };
+    for (const person of ['ada', 'hook', 'admin', 'outsider'] as const)
+      expect([person, await refusal(person, group)]).toEqual([person, 'NOT_PERMITTED']);
+    const reason = node === 'gateway' ? 'UNSUPPORTED' : 'ATTEMPT_OVER';
+    expect([await refusal('runner', group), await refusal('outsider', 'other')]).toEqual([reason, reason]);
+    expect((await ada.get({ instance_id: id })).run_state?.checkpoint).toBe('{"page":7}');
   });
 
   it('--wait says what the steps of a workflow wait for', async () => {

@@ -2,6 +2,7 @@ import type { ChangeWorkflowRequest } from '../../../shared/grpc/generated/lts/v
 import type { WorkflowChange } from '../../../shared/grpc/generated/lts/v1/WorkflowChange.js';
 import { requestTime, text } from '../../../shared/job/field-checks.js';
 import { type ListedStep, listSteps } from '../../../shared/workflow/list-steps.js';
+import { throwChangeError } from '../../../shared/workflow/older-tracker.js';
 import { stepNameCheck } from '../../../shared/workflow/workflow-fields.js';
 import { type CallDeps, callOwner } from '../discover/call-owner.js';
 import { checkJobName, checkRequest, type JobName } from '../jobs/check-requests.js';
@@ -27,7 +28,7 @@ export interface DecisionOptions {
 /**
  * Reads the steps of workflow runs, and changes runs that have begun and not ended. Changes need the role `operate`. To
  * run steps of an ended run again, use `retry` of the client with `from_steps`. All methods throw LtsError:
- * INVALID_ARGUMENT, INSTANCE_NOT_FOUND, NOT_CHANGEABLE, NOT_PERMITTED, NO_TRACKER.
+ * INVALID_ARGUMENT, INSTANCE_NOT_FOUND, NOT_CHANGEABLE, NOT_PERMITTED, NO_TRACKER, OLDER_TRACKER.
  */
 export class Workflows {
   readonly #deps: CallDeps;
@@ -97,6 +98,6 @@ export class Workflows {
     this.#requireOpen();
     const { instance_id: id, job } = await readInstance(this.#deps, { ...checkJobName(run), without_payload: true });
     const request = { ...change, instance_id: id, node_group: job?.node_group ?? '' };
-    await callOwner(this.#deps, 'JobService/ChangeWorkflow', request, callTimeoutMs);
+    await callOwner(this.#deps, 'JobService/ChangeWorkflow', request, callTimeoutMs).catch(throwChangeError);
   }
 }

@@ -3,6 +3,7 @@ import { newId } from '../../../shared/ids.js';
 import { refused, type RequestCase, type RequestRpc, taken } from './request-case.js';
 import { alertRpcs } from './alert-cases.js';
 import { keyRpcs } from './key-cases.js';
+import { runStateRpcs } from './run-state-cases.js';
 import { statisticsRpcs } from './statistics-cases.js';
 
 /** Node id of a worker that is connected during the tests. */
@@ -487,6 +488,7 @@ export const requestRpcs: Record<string, RequestRpc> = {
   ...statisticsRpcs,
   ...alertRpcs,
   ...keyRpcs,
+  ...runStateRpcs,
   'AdminService/GetInstance': {
     type: 'GetInstanceRequest',
     valid: target,

@@ -1,5 +1,6 @@
 import { status } from '@grpc/grpc-js';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { rpcAt } from '../../../shared/access/rpc-table.js';
 import { reasons } from '../../../shared/errors/reasons.js';
 import type { ExplainInstanceResponse__Output } from '../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
 import type { ListInstancesResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
@@ -70,6 +71,10 @@ const tell = (caller: Caller, rpc: string, bytes: Buffer): Promise<Told<object>>
 const ofLaterRelease = (reason: string | undefined): status[] =>
   reason === 'OLDER_TRACKER' ? [status.UNAVAILABLE] : [];
 
+/** A well-formed save is of no attempt that runs. */
+const ofStaleAttempt = (reason: string | undefined): status[] =>
+  reason === 'ATTEMPT_OVER' ? [status.FAILED_PRECONDITION] : [];
+
 /**
  * Checks that the outcome is an answer or a refusal with a reason, but never an internal error, a timeout or an endless
  * text.
@@ -80,14 +85,22 @@ function expectOrderly(name: string, told: Told<object>): void {
   expect({ name, code, reason }).toEqual({
     name,
     // ABORTED is possible when a schedule has another version than the given one.
-    code: expect.toBeOneOf([status.INVALID_ARGUMENT, status.NOT_FOUND, status.ABORTED, ...ofLaterRelease(reason)]),
+    code: expect.toBeOneOf([
+      status.INVALID_ARGUMENT,
+      status.NOT_FOUND,
+      status.ABORTED,
+      ...ofLaterRelease(reason),
+      ...ofStaleAttempt(reason),
+    ]),
     reason: expect.toBeOneOf(Object.keys(reasons)),
   });
   expect({ name, tooLong: details.length > 1_100 }).toEqual({ name, tooLong: false });
 }
 
+const isOnlyAtTracker = (rpc: string): boolean => rpcAt(`/lts.v1.${rpc}`)?.route === 'tracker';
+
 const isPassedOn = (kind: keyof typeof served, rpc: string): boolean =>
-  kind === 'tracker' && served.gateway.includes(rpc.split('/')[0] as string);
+  kind === 'tracker' && served.gateway.includes(rpc.split('/')[0] as string) && !isOnlyAtTracker(rpc);
 
 it('there is a case for every RPC of the contract', () => {
   // UserService needs tokens: test/simulation/users.test.ts has its cases.
@@ -100,7 +113,9 @@ it('there is a case for every RPC of the contract', () => {
 });
 
 describe.each(Object.keys(served) as (keyof typeof served)[])('the %s', (kind) => {
-  const here = Object.entries(requestRpcs).filter(([name]) => served[kind].includes(name.split('/')[0] as string));
+  const here = Object.entries(requestRpcs).filter(
+    ([name]) => served[kind].includes(name.split('/')[0] as string) && (kind === 'tracker' || !isOnlyAtTracker(name)),
+  );
 
   describe.each(here)('%s', (rpc: string, { type, valid, code: expected = status.OK, cases, needs }: RequestRpc) => {
     // Joins just before, since a test that computes for seconds on a busy machine misses the keepalive.

@@ -2,6 +2,7 @@ import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { ChangeWorkflowRequest } from '../../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.js';
 import type { WorkflowChange } from '../../../../shared/grpc/generated/lts/v1/WorkflowChange.js';
 import { systemClock } from '../../../../shared/time/clock.js';
+import { throwChangeError } from '../../../../shared/workflow/older-tracker.js';
 import type { ClientCall, ClientHandler } from '../../command.js';
 import type { ExitName } from '../../exit-codes.js';
 import { readInstance } from '../../runs/instances.js';
@@ -33,7 +34,7 @@ async function change(
   // Requests are routed by group.
   const { job } = await readInstance(target, { instance_id: id, task_id: '', node_group: '' });
   const whole = { ...request, instance_id: id, node_group: job?.node_group ?? '' };
-  await target.call('JobService/ChangeWorkflow', whole);
+  await target.call('JobService/ChangeWorkflow', whole).catch(throwChangeError);
   const outcome = shortName(String(request.change), 'WORKFLOW_CHANGE');
   output.data({ instance_id: id, change: request.change, step: request.step ?? '' }, () => ({
     head: ['instance id', 'step', 'change'],

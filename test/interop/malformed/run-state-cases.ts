@@ -1,0 +1,41 @@
+import { status } from '@grpc/grpc-js';
+import { newId } from '../../../shared/ids.js';
+import { refused, type RequestRpc } from './request-case.js';
+
+const run = { instance_id: newId(), node_group: 'hostile' };
+const save = { ...run, fencing_token: 1, sequence: 1, value: '{}' };
+const signal = { ...run, name: 'paid', value: '1' };
+const tooLarge = '€'.repeat(21_846);
+
+/** The cases of the RPCs for checkpoints and signals. Their run does not exist. */
+export const runStateRpcs: Record<string, RequestRpc> = {
+  'JobService/SaveCheckpoint': {
+    type: 'SaveCheckpointRequest',
+    valid: () => save,
+    code: status.FAILED_PRECONDITION,
+    cases: [
+      refused('nothing', {}, /node_group is ""/),
+      refused('an instance_id that is none', { ...save, instance_id: 'x' }, /instance_id is "x"/),
+      refused('no fencing_token', { ...save, fencing_token: 0 }, /fencing_token is 0/),
+      refused('no sequence', { ...save, sequence: 0 }, /sequence is 0/),
+      refused('a value of 64 KiB and two bytes', { ...save, value: tooLarge }, /value is "?65538 bytes long/),
+      refused('a value with NUL', { ...save, value: 'a\0b' }, /value is "?a text with NUL/),
+      { name: 'an unknown instance', request: save, code: status.FAILED_PRECONDITION, reason: 'ATTEMPT_OVER' },
+    ],
+  },
+  'JobService/SignalJob': {
+    type: 'SignalJobRequest',
+    valid: () => signal,
+    code: status.NOT_FOUND,
+    cases: [
+      refused('nothing', {}, /node_group is ""/),
+      refused('no run', { ...signal, instance_id: '' }, /task_id is ""/),
+      refused('no name', { ...signal, name: '' }, /name is ""/),
+      refused('the name of decisions', { ...signal, name: '@decision' }, /name is "@decision"/),
+      refused('a name of 65 characters', { ...signal, name: 'n'.repeat(65) }, /name is/),
+      refused('a value of 64 KiB and two bytes', { ...signal, value: tooLarge }, /value is "?65538 bytes long/),
+      refused('a value with NUL', { ...signal, value: 'a\0b' }, /value is "?a text with NUL/),
+      { name: 'an unknown instance', request: signal, code: status.NOT_FOUND, reason: 'INSTANCE_NOT_FOUND' },
+    ],
+  },
+};
