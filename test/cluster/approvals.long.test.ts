@@ -155,6 +155,19 @@ describe.each(['gateway', 'tracker'] as const)('at the %s', (node) => {
     await eventually(async () => !(await listed()).includes(step), { what: 'the end of the problem' });
   });
 
+  it('the problem of an item names the steps around it, and its run takes the decision', async () => {
+    const each = { name: 'each', after: 'list', for_each: { step: 'list' }, job: { wait: { approval: true } } };
+    const id = await submit('items', {
+      workflow: { steps: [{ name: 'list', job: { type: 'echo', payload: '["a"]' } }, each] },
+    });
+    const form = new RegExp(`Step each/0 of task items-${node} .* \\(lts step approve (\\S+)\\)`);
+    const item = await eventually(async () => form.exec((await run('viewer', 'problem', 'list')).out)?.[1], {
+      what: 'the problem',
+    });
+    await run('ada', 'step', 'approve', item);
+    expect((await ended(id)).state).toBe('INSTANCE_STATE_SUCCEEDED');
+  });
+
   it('the library rejects the run that waits, and approves by task and step', async () => {
     const [no, yes] = [await submit('no', { workflow: payout }), await submit('yes', { workflow: payout })];
     const [step] = [await firstStep(no), await firstStep(yes)];

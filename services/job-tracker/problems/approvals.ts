@@ -168,10 +168,13 @@ export class Approvals {
     const run = await store.status.findInstance({ id });
     if (run?.state !== 'WAITING' || run.job === undefined) return void waiting.delete(id);
     let root = run;
-    while (root.parent !== undefined)
+    const steps: string[] = [];
+    while (root.parent !== undefined) {
+      steps.unshift(root.taskId);
       root = (await store.status.findInstance({ id: root.parent })) ?? { ...root, parent: undefined };
+    }
     const { values, ...subject } = subjectOf(root, true);
-    const step = run.parent === undefined ? {} : { step: run.taskId };
+    const step = steps.length === 0 ? {} : { step: steps.join('/') };
     listed.set(id, {
       kind,
       ...subject,
