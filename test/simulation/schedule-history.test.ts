@@ -117,3 +117,25 @@ it('counts a row that summarises missed times for the first of them', () => {
     expect(schedule.violations).toEqual(earlier === 60 ? [] : [expect.stringContaining('sums up 59 times')]);
   }
 });
+
+it('allows a summary of missed times to begin at a time that was discarded before the clock was set back', () => {
+  const violationsWith = (firstMinute: number, earlier: number): string[] => {
+    const schedule = new PlayedSchedule(t0 - 1, t0);
+    schedule.fires(t0, t0, t0 + minute, [t0]);
+    for (const time of [t0 + minute, t0 + 2 * minute])
+      schedule.fires(time, time, time + minute, [], [{ scheduledAt: time }]);
+    schedule.setBack(t0 - hour);
+    schedule.fires(t0 - hour, t0 - hour, t0 - hour + minute, [t0 - hour]);
+    const message = `missed; and ${earlier} earlier times from ${new Date(t0 + firstMinute * minute).toISOString()} on`;
+    const summary = { scheduledAt: t0 + hour, state: 'MISSED', message } as const;
+    const now = t0 + hour + minute;
+    schedule.fires(now, t0 - hour + minute, now + minute, [now], [summary]);
+    return schedule.violations;
+  };
+  // The minutes 1 and 2 were discarded, and minute 3 is the first without a row.
+  expect(violationsWith(1, 59)).toEqual([]);
+  expect(violationsWith(2, 58)).toEqual([]);
+  expect(violationsWith(3, 57)).toEqual([]);
+  expect(violationsWith(4, 56)).toEqual([expect.stringContaining('they are 57')]);
+  expect(violationsWith(1, 57)).toEqual([expect.stringContaining('they are 59')]);
+});

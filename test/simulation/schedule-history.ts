@@ -285,7 +285,7 @@ export class ScheduleHistory {
     if (track.nextAt !== from) this.#violate(2, `${id} fired from ${at(from)}, its next time was ${track.nextAt}`);
     for (const each of answered) {
       const older = summedUp(each);
-      skipDiscarded(each.scheduledAt);
+      skipDiscarded(beginOf(each));
       if (older !== undefined) {
         if (track.isSetBack) expected = older.from;
         const counted = Math.ceil((each.scheduledAt - expected) / periodMs);
