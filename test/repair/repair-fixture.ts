@@ -10,6 +10,7 @@ import { type Logger, silentLogger } from '../../shared/log/logger.js';
 import { version } from '../../shared/package-root.js';
 import { LocalRegistry } from '../../shared/registry/registries/local.js';
 import { systemClock } from '../../shared/time/clock.js';
+import { reusedThreads } from '../conformance/store/sqlite/reused-threads.js';
 import { eventually } from '../kit/eventually.js';
 import { VirtualClock } from '../kit/virtual-clock.js';
 import type { Worker } from '../../services/job-tracker/dispatch/worker.js';
@@ -127,7 +128,7 @@ export class RepairFixture {
 
   private constructor() {
     const file = join(this.folder, 'queue.db');
-    this.store = createSqliteStore({ file, cluster: 'c', partitions: 1 });
+    this.store = createSqliteStore({ file, cluster: 'c', partitions: 1, ...reusedThreads });
     const note = (event: string, fields: object = {}): void =>
       void this.lines.push([event, fields as Record<string, unknown>]);
     const log: Logger = { ...silentLogger, warn: note, error: note };

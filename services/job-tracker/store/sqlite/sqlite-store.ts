@@ -38,7 +38,7 @@ import { unpackOutcomes } from './threads/outcome-codec.js';
 import type { StoreFault } from './faults.js';
 import { jobsOf, type PackedRows } from './threads/packed-jobs.js';
 import type { ReaderCalls } from './threads/reader-thread.js';
-import { StoreThread, ThreadFailure } from './threads/store-thread.js';
+import { type StartThread, StoreThread, ThreadFailure } from './threads/store-thread.js';
 import type { WriterCalls } from './threads/writer-thread.js';
 import type { WriterNotice, WriterOptions } from './threads/writer.js';
 
@@ -57,6 +57,8 @@ export interface SqliteStoreOptions {
   closeTimeoutMs?: number;
   /** Faults for tests. */
   faults?: readonly StoreFault[];
+  /** Source of threads for tests. Default: a new Worker. */
+  startThread?: StartThread;
 }
 
 /** Creates the store with its two threads, one for writing and one for reading. */
@@ -235,6 +237,7 @@ class SqliteStore implements QueueStore {
     return new StoreThread({
       entry: new URL(entry, import.meta.url),
       data,
+      start: this.#options.startThread,
       clock: this.#clock,
       deadlineMs,
       onNotice: (notice: WriterNotice) => (this.#notice = notice),

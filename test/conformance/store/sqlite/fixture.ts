@@ -7,6 +7,7 @@ import {
   type SqliteStoreOptions,
 } from '../../../../services/job-tracker/store/sqlite/sqlite-store.js';
 import type { StoreFixture } from '../fixture.js';
+import { reusedThreads } from './reused-threads.js';
 
 /** A folder of its own with one database file. */
 export class SqliteFixture implements StoreFixture {
@@ -20,7 +21,16 @@ export class SqliteFixture implements StoreFixture {
   }
 
   connect(options: Partial<SqliteStoreOptions> = {}): QueueStore {
-    const store = createSqliteStore({ file: this.file, cluster: 'test', partitions: 4, lockWaitMs: 5_000, ...options });
+    // A fault may stall or end the thread.
+    const threads = options.faults === undefined ? reusedThreads : {};
+    const store = createSqliteStore({
+      file: this.file,
+      cluster: 'test',
+      partitions: 4,
+      lockWaitMs: 5_000,
+      ...threads,
+      ...options,
+    });
     this.#stores.push(store);
     return store;
   }

@@ -1,3 +1,4 @@
+import type { EventEmitter } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { LtsError, messageOf } from '../../../../../shared/errors/lts-error.js';
 import type { Clock, Timer } from '../../../../../shared/time/clock.js';
@@ -15,6 +16,12 @@ export type ThreadMessage<N> =
   | { call: number; value: unknown }
   | { call: number; failure: FailureMessage }
   | { notice: N };
+
+/** Starts a thread with this entry and this `workerData`. Returns the parts of a Worker that a store uses. */
+export type StartThread = (
+  entry: URL,
+  data: unknown,
+) => EventEmitter & { postMessage(message: CallMessage, transfer: ArrayBuffer[]): void; terminate(): Promise<unknown> };
 
 interface Pending {
   resolve(value: unknown): void;
@@ -40,7 +47,7 @@ export type Served = Record<string, (...args: never[]) => unknown>;
  * of open calls is unknown: they reject with STORE_FAILED and rolledBack false.
  */
 export class StoreThread<S extends Served, N> {
-  readonly #worker: Worker;
+  readonly #worker: ReturnType<StartThread>;
   readonly #clock: Clock;
   readonly #deadlineMs: number;
   readonly #pending = new Map<number, Pending>();
@@ -51,6 +58,7 @@ export class StoreThread<S extends Served, N> {
   constructor(options: {
     entry: URL;
     data: unknown;
+    start: StartThread | undefined;
     clock: Clock;
     deadlineMs: number;
     onNotice: (notice: N) => void;
@@ -58,7 +66,8 @@ export class StoreThread<S extends Served, N> {
   }) {
     this.#clock = options.clock;
     this.#deadlineMs = options.deadlineMs;
-    this.#worker = new Worker(options.entry, { workerData: options.data });
+    this.#worker =
+      options.start?.(options.entry, options.data) ?? new Worker(options.entry, { workerData: options.data });
     this.#worker.on('message', (message: ThreadMessage<N>) =>
       'notice' in message ? options.onNotice(message.notice) : this.#settle(message),
     );
