@@ -1,9 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, describe, expect, it } from 'vitest';
-import { cleanUp, folder } from '../../test/kit/worker.js';
+import { afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { cleanUp, folder, keepStreamThread } from '../../test/kit/worker.js';
 import { type Runners, TaskTracker, type TaskTrackerOptions } from './index.js';
 
+beforeAll(keepStreamThread);
 afterEach(cleanUp);
 
 const options: TaskTrackerOptions = { trackers: ['127.0.0.1:1'], nodeGroup: 'g', runners: () => undefined };

@@ -1,13 +1,14 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { openFailStore } from '../../shared/failstore/fail-store.js';
 import { newId } from '../../shared/ids.js';
 import { silentLogger } from '../../shared/log/logger.js';
 import { eventually } from '../../test/kit/eventually.js';
 import { type FakeTrackerForWorkers, taskOf } from '../../test/kit/fake-tracker-for-workers.js';
-import { cleanUp, fakeTracker, folder, gate, startWorker } from '../../test/kit/worker.js';
+import { cleanUp, fakeTracker, folder, gate, keepStreamThread, startWorker } from '../../test/kit/worker.js';
 
+beforeAll(keepStreamThread);
 afterEach(cleanUp);
 
 /** Restarts the tracker on its port, as a new process would be. */

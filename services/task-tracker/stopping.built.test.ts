@@ -2,15 +2,16 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { toGrpcStatus } from '../../shared/errors/grpc-status.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { eventually } from '../../test/kit/eventually.js';
 import { taskOf } from '../../test/kit/fake-tracker-for-workers.js';
-import { cleanUp, fakeTracker, folder, gate, startWorker } from '../../test/kit/worker.js';
+import { cleanUp, fakeTracker, folder, gate, keepStreamThread, startWorker } from '../../test/kit/worker.js';
 import { RunAborted, type RunnerContext } from './index.js';
 
+beforeAll(keepStreamThread);
 afterEach(cleanUp);
 
 /** Runs until it is aborted, then throws the reason. */

@@ -1,10 +1,11 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { silentLogger } from '../../shared/log/logger.js';
 import { eventually } from '../../test/kit/eventually.js';
 import { taskOf } from '../../test/kit/fake-tracker-for-workers.js';
-import { cleanUp, fakeTracker, gate, startWorker } from '../../test/kit/worker.js';
+import { cleanUp, fakeTracker, gate, keepStreamThread, startWorker } from '../../test/kit/worker.js';
 import { DoNotRetry, Outcome, RetryLater, type RunnerContext, type Runners } from './index.js';
 
+beforeAll(keepStreamThread);
 afterEach(cleanUp);
 
 describe('a worker', () => {

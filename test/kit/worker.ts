@@ -14,11 +14,28 @@ const trackers: FakeTrackerForWorkers[] = [];
 const workers: TaskTracker[] = [];
 const folders: string[] = [];
 
+/** Takes everything that was started so far, and returns the function that stops it. */
+function takeStarted(): () => Promise<void> {
+  const started = { workers: workers.splice(0), trackers: trackers.splice(0), folders: folders.splice(0) };
+  return async () => {
+    await Promise.all(started.workers.map((worker) => worker.drain(0)));
+    for (const tracker of started.trackers) tracker.stop();
+    for (const path of started.folders) rmSync(path, { recursive: true, force: true });
+  };
+}
+
 /** Stops everything that the test has started. For afterEach. */
-export async function cleanUp(): Promise<void> {
-  await Promise.all(workers.splice(0).map((worker) => worker.drain(0)));
-  for (const tracker of trackers.splice(0)) tracker.stop();
-  for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true });
+export function cleanUp(): Promise<void> {
+  return takeStarted()();
+}
+
+/**
+ * Keeps the stream thread between the tests of a file by an idle worker, since it would end with the last one and load
+ * its code again. For beforeAll.
+ */
+export async function keepStreamThread(): Promise<() => Promise<void>> {
+  await startWorker(await fakeTracker(), { idle: () => undefined });
+  return takeStarted();
 }
 
 /** Starts a fake tracker. */
