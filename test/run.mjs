@@ -43,6 +43,7 @@ function asFilter(arg) {
 const [first, ...others] = process.argv.slice(2);
 const unit = first === '--unit';
 const args = (unit ? others : process.argv.slice(2)).map(asFilter);
+const isLong = args.some((arg, at) => arg === '--project' && args[at + 1] === 'long');
 
 /** Parts of the paths of the chosen files. A word after an option without `=` is the value of that option. */
 const filters = args.filter(
@@ -59,7 +60,7 @@ function needsBuild() {
 
 /** Returns the parts of the paths of the files that the configuration may leave out. Long tests are never left out. */
 function chosenPaths() {
-  if (args.some((arg, at) => arg === '--project' && args[at + 1] === 'long')) return [];
+  if (isLong) return [];
   if (filters.length > 0) return filters;
   return unit ? ['services/', 'shared/'] : [''];
 }
@@ -70,6 +71,8 @@ const usual = unit ? ['--project', 'unit', '--project', 'built'] : ['--project',
 const projects = args.includes('--project') ? [] : usual;
 const folder = unit ? undefined : memoryFolder();
 run('node_modules/vitest/vitest.mjs', ['run', '--config', 'test/vitest.config.mjs', ...projects, ...args], {
+  // With this variable, each start of Node.js parses all root certificates. Only long tests call other hosts.
+  ...(isLong ? {} : { NODE_EXTRA_CA_CERTS: undefined }),
   TEST_FILTERS: JSON.stringify(chosenPaths()),
   ...(folder === undefined ? {} : { TMPDIR: folder }),
 });

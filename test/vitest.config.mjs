@@ -38,6 +38,9 @@ const patient = { testTimeout: 300_000, hookTimeout: 300_000 };
 /** No file leaves anything behind that another one would notice, and to load everything anew for each takes a quarter of the time. */
 const shared = { isolate: false };
 
+/** Node loads the compiled code itself. Vitest would transform each module once more, and slow down each use of an import. */
+const native = { server: { deps: { external: [/\/dist\/.*(?<!\.test)\.js$/] } } };
+
 const suite = (name, include, options = {}) => ({
   test: {
     name,
@@ -47,6 +50,7 @@ const suite = (name, include, options = {}) => ({
     setupFiles: ['test/kit/declare-parts.js'],
     ...patient,
     ...shared,
+    ...native,
     ...options,
   },
 });
@@ -71,6 +75,8 @@ export default defineConfig({
       // Only with `npm run test:long`.
       suite('long', ['test/**/*.long.test.js', ...growing.map((name) => `${name}.test.js`)], {
         exclude: [],
+        // `vi.resetModules` reaches only modules that vitest has loaded.
+        server: {},
         setupFiles: [],
         testTimeout: 1_800_000,
         fileParallelism: false,
