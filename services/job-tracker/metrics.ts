@@ -2,7 +2,7 @@ import { Scrape } from '../../shared/metrics/scrape.js';
 import { isGood, type Registry } from '../../shared/registry/registry.js';
 import type { Admission } from './admit/admission.js';
 import type { WorkerDirectory } from './dispatch/worker-directory.js';
-import type { Worker } from './dispatch/worker.js';
+import { freeSlotsOf, type Worker } from './dispatch/worker.js';
 import type { CommitPipeline } from './queue/commit-pipeline.js';
 import { oldestReadyAt } from './queue/oldest-ready.js';
 import { busyOf, type OwnedGroups } from './queue/owned-groups.js';
@@ -187,14 +187,6 @@ export class TrackerMetrics {
     }
     this.#nextReadAt = clock.monotonic() + storeReadIntervalMs;
   }
-}
-
-/** Attempts that only wait for their parts need no slot. */
-function freeSlotsOf({ session, available, info, executions }: Worker): number {
-  if (session === undefined || !available) return 0;
-  let busy = session.givenUp;
-  for (const { waitsForParts } of executions) if (!waitsForParts) busy++;
-  return Math.max(0, info.workThreads - busy);
 }
 
 function ageOf(at: number | undefined, now: number): number {

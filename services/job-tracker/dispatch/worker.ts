@@ -144,3 +144,11 @@ export class Worker {
     return this.types.size === 0 || this.types.has(type);
   }
 }
+
+/** Counts the free slots of a worker. Attempts that only wait for their parts need none. */
+export function freeSlotsOf({ session, available, info, executions }: Worker): number {
+  if (session === undefined || !available) return 0;
+  let busy = session.givenUp;
+  for (const { waitsForParts } of executions) if (!waitsForParts) busy++;
+  return Math.max(0, info.workThreads - busy);
+}

@@ -6,6 +6,7 @@ import type { Queue } from '../../../shared/grpc/generated/lts/v1/Queue.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { withoutSecrets } from '../../../shared/job/built-in-jobs.js';
 import { isTruncated } from '../../../shared/text/truncated.js';
+import { freeSlotsOf } from '../dispatch/worker.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { AttemptOutcome } from '../store/instance-state.js';
 import { oldestReadyAt } from '../queue/oldest-ready.js';
@@ -98,9 +99,7 @@ export function toQueue(
     executing: group?.executing ?? 0,
     oldest_ready_at: (group && oldestReadyAt(group)) ?? 0,
     workers: workers.length,
-    free_slots: workers
-      .filter((worker) => !worker.drained)
-      .reduce((sum, worker) => sum + Math.max(worker.info.workThreads - worker.executions.size, 0), 0),
+    free_slots: workers.reduce((sum, worker) => sum + freeSlotsOf(worker), 0),
     feedback: feedback?.owed ?? 0,
     feedback_dead: feedback?.dead ?? 0,
     feedback_unclaimed_since: unclaimedSince,

@@ -33,7 +33,7 @@ export class NewsWatch {
    * Waits for a report that has come since the last call. Resolves with false when it is time to poll instead; these pauses
    * grow. Rejects with the reason of the signal.
    */
-  async next(maxPauseMs: number = maxPollPauseMs): Promise<boolean> {
+  async next(maxPauseMs: number = maxPollPauseMs, minPauseMs = 0): Promise<boolean> {
     const signal = this.#signal;
     if (!this.#hasNews && !signal.aborted)
       await new Promise<void>((resolve) => {
@@ -42,7 +42,7 @@ export class NewsWatch {
           signal.removeEventListener('abort', wake);
           resolve();
         };
-        const timer = this.#clock.after(Math.min(this.#pauseMs, maxPauseMs), wake);
+        const timer = this.#clock.after(Math.max(Math.min(this.#pauseMs, maxPauseMs), minPauseMs), wake);
         signal.addEventListener('abort', wake);
         this.#wake = wake;
       });

@@ -11,6 +11,11 @@ export class StepNews {
   /** Listeners by id of the waiting run. */
   readonly #listeners = new Map<string, Set<Listener>>();
 
+  /** Number of runs that wait for reports. */
+  get size(): number {
+    return this.#listeners.size;
+  }
+
   /** Calls the listener at each end, until the returned function is called. */
   listen(runId: string, listener: Listener): () => void {
     const listeners = this.#listeners.get(runId) ?? new Set();

@@ -1,4 +1,4 @@
-import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
+import { readGivenFields, withGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { isSchedule } from '../../../shared/job/check-schedule.js';
 import { readText } from '../../../shared/text/read-text.js';
@@ -13,7 +13,8 @@ export class DecodedJob implements RunnerJob {
 
   /** Decodes the job. Throws if the bytes are not a valid one. */
   constructor(bytes: Uint8Array) {
-    this.#job = readGivenFields(bytes);
+    const job = readGivenFields(bytes);
+    this.#job = job.workflow ? withGivenFields(job) : job;
   }
 
   get taskId(): string {

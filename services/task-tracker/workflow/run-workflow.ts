@@ -21,6 +21,9 @@ import { runElsewhere, stepToPassOn } from './run-elsewhere.js';
 import { type EarlierSteps, takenOver, withSteps } from './steps-again.js';
 import { resultOf, resultOfItems } from './workflow-result.js';
 
+/** Pause between polls for each run that waits on this worker, so that its workflows poll ten times a second together. */
+const pollPausePerRunMs = 100;
+
 /** The context of a runner, extended for workflows. */
 export interface WorkflowContext extends RunnerContext {
   readonly parts: RunParts;
@@ -79,7 +82,11 @@ async function runSteps(context: WorkflowContext, job: Job__Output): Promise<unk
   const items = each && listAt(Buffer.from(job.payload).toString())?.map(itemText);
   // An item run can be retried by itself, with another payload.
   if (items?.length !== each?.count) return Outcome.failed(`its payload is no JSON list of ${each?.count} items`);
-  const steps = new WorkflowSteps(context, { ...job, workflow: job.workflow && withItemSteps(job.workflow) }, items);
+  // The job inherits its empty fields, so a copy would lack them.
+  const withItems = Object.assign(Object.create(job) as Job__Output, {
+    workflow: job.workflow && withItemSteps(job.workflow),
+  });
+  const steps = new WorkflowSteps(context, withItems, items);
   try {
     const plan = await steps.run();
     return items === undefined ? resultOf(plan, job) : resultOfItems(plan);
@@ -135,7 +142,8 @@ class WorkflowSteps {
       const waitsForUser = workflow.on_failure === 'FAILURE_ACTION_HOLD' && plan.failures.length > 0;
       if (next.length > 0 && !this.#isHeld) await this.#begin(next, plan, earlier);
       else if (plan.over && !waitsForUser) return plan;
-      else if (!(await this.#watch.next())) this.#mustPoll = true;
+      else if (!(await this.#watch.next(undefined, this.#context.calls.news.size * pollPausePerRunMs)))
+        this.#mustPoll = true;
     }
   }
 

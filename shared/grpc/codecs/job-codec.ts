@@ -1,5 +1,6 @@
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import type protobuf from 'protobufjs';
 import { packageRoot } from '../../package-root.js';
 import { afterNumber, readNumber, writeNumber } from './wire.js';
@@ -79,6 +80,19 @@ export function readSlowly(bytes: Uint8Array): Job__Output {
   if (messageFields.some((part) => Object.hasOwn(message, part)))
     return type.toObject(message, allFieldOptions) as Job__Output;
   return Object.assign(Object.create(blank) as Job__Output, type.toObject(message, givenFieldOptions));
+}
+
+/**
+ * Returns a decoded job in the form of `readGivenFields`, and its steps likewise. It then takes a tenth of the memory,
+ * which matters for a workflow that waits for days.
+ */
+export function withGivenFields(job: Job__Output): Job__Output {
+  const { blank } = jobType();
+  for (const step of job.workflow?.steps ?? []) step.job &&= withGivenFields(step.job);
+  const given = Object.entries(job).filter(
+    ([name, value]) => !isDeepStrictEqual(value, blank[name as keyof Job__Output]),
+  );
+  return Object.assign(Object.create(blank) as Job__Output, Object.fromEntries(given));
 }
 
 /** Field 17, length-delimited, 36 bytes: appending a field to a message sets it. */

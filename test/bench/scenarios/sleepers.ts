@@ -22,7 +22,7 @@ const approval: Partial<NewJob> = {
   workflow: {
     steps: [
       { name: 'ok', job: { wait: { approval: true, text: 'Pay out?' } } },
-      { name: 'pay', job: { type: 'step' }, after: 'ok' },
+      { name: 'pay', job: { type: 'plain' }, after: 'ok' },
     ],
   },
 };
