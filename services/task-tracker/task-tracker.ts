@@ -216,6 +216,7 @@ export class TaskTracker {
         return this.#started.resolve();
       case 'connected':
         this.#calls.address = message.tracker;
+        this.#calls.holdsWaits = message.holdsWaits;
         this.#metrics.connected = true;
         return this.#connected.resolve();
       case 'disconnected':

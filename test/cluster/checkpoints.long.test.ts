@@ -14,7 +14,7 @@ const runners = `
 import { appendFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 const note = (...words) => appendFileSync(process.env.NOTES, words.join(' ') + '\\n');
-export default {
+export const runners = {
   count: async ({ attempt, checkpoint = { count: 0, by: 0 }, save }) => {
     note('begins', attempt, checkpoint.count, checkpoint.by);
     for (let count = checkpoint.count + 1; count <= ${saves}; count++) {

@@ -111,7 +111,13 @@ export class WorkerSession {
 
   welcome(trackerId: string, graceMs: number, pingIntervalMs: number): void {
     this.#now({
-      welcome: { tracker_id: trackerId, grace: graceMs, ping_interval: pingIntervalMs, grants_in_results: true },
+      welcome: {
+        tracker_id: trackerId,
+        grace: graceMs,
+        ping_interval: pingIntervalMs,
+        grants_in_results: true,
+        holds_waits: true,
+      },
     });
   }
 

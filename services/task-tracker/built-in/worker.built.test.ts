@@ -15,7 +15,7 @@ const script = { program: 'sh', text: 'echo hello; while :; do sleep 1000; done'
 it('a worker announces scripts that its lists allow, logs them live and ends them after a cancel', async () => {
   const tracker = await fakeTracker();
   await startWorker(tracker, { mine: () => undefined }, { allow: { programs: ['sh'] } });
-  expect(tracker.session.hello?.types).toEqual(['mine', 'lts.script', 'lts.workflow']);
+  expect(tracker.session.hello?.types).toEqual(['mine', 'lts.script', 'lts.workflow', 'lts.wait']);
   const task = taskOf({ type: 'lts.script', script });
   tracker.session.tasks([task]);
   await eventually(() => tracker.session.lines.length > 0);
@@ -33,13 +33,23 @@ it('a worker with one function for all types does not give it a script', () => {
   expect([table.find('lts.script'), table.find('other'), table.find('')]).toEqual([run, mine, mine]);
 });
 
-it('an agent without lists runs workflows, and nothing else', async () => {
+it('an agent without lists runs workflows and waits, and nothing else', async () => {
   const tracker = await fakeTracker();
   const flags = { group: 'g', trackers: tracker.address, dataDir: folder() };
   const agent = await startAgent(loadSettings(agentSettings, { flags, env: {}, file: null }).values, {
     log: silentLogger,
   });
-  expect(await eventually(() => tracker.session.hello?.types)).toEqual(['lts.workflow']);
+  expect(await eventually(() => tracker.session.hello?.types)).toEqual(['lts.workflow', 'lts.wait']);
   await agent.drain();
   expect(() => makeRunnerTable({}, undefined)).toThrow('there is no runner');
+});
+
+it('a pause fails if its tracker does not know waits, and so has sent it at once', async () => {
+  const tracker = await fakeTracker();
+  await startWorker(tracker, () => undefined);
+  tracker.session.tasks([taskOf({ type: 'lts.wait', wait: { timeout: 3_600_000 } })]);
+  await eventually(() => tracker.results.length === 1);
+  expect(tracker.results).toMatchObject([
+    { outcome: 'ATTEMPT_OUTCOME_FAILED', message: expect.stringContaining('has not waited') },
+  ]);
 });

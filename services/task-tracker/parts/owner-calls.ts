@@ -44,6 +44,8 @@ export class OwnerCalls {
   readonly clock: Clock;
   /** Reports that the owner pushes. */
   readonly news = new StepNews();
+  /** Whether the tracker of the work stream holds back waits until their signal or deadline. */
+  holdsWaits = false;
   #address: string;
   /** Address of the work stream. The owner is found again from there when the one in use is lost. */
   readonly #home: { address: string };

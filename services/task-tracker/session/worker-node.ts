@@ -251,7 +251,7 @@ export class WorkerNode implements SessionHost {
     this.results.setHome(session);
     this.lines.setHome(session);
     this.link.established();
-    this.#deps.post({ kind: 'connected', tracker: session.address });
+    this.#deps.post({ kind: 'connected', tracker: session.address, holdsWaits: session.holdsWaits });
   }
 
   onTasks(session: WorkSession, tasks: readonly RawTask[]): void {
