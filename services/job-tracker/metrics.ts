@@ -2,7 +2,7 @@ import { Scrape } from '../../shared/metrics/scrape.js';
 import { isGood, type Registry } from '../../shared/registry/registry.js';
 import type { Admission } from './admit/admission.js';
 import type { WorkerDirectory } from './dispatch/worker-directory.js';
-import { freeSlotsOf, type Worker } from './dispatch/worker.js';
+import { freeSlotsOf } from './dispatch/worker.js';
 import type { CommitPipeline } from './queue/commit-pipeline.js';
 import { oldestReadyAt } from './queue/oldest-ready.js';
 import { busyOf, type OwnedGroups } from './queue/owned-groups.js';
