@@ -10,7 +10,13 @@ import { UsageError } from './usage-error.js';
 
 /** Runs `lts` with these words. Calls `end` when the command has ended, but not for running services. */
 export async function runCommand(words: readonly string[], end: (code: number) => void): Promise<void> {
-  const program = createProgram({ version, clientCommands, nouns, services: serviceCommands, storeCommands }, end);
+  // To build the options of all commands takes longer than most commands. The first word rules out the other nouns.
+  const named = clientCommands.filter(({ path }) => path[0] === words[0]);
+  const needed = named.length > 0 || serviceCommands.some(({ name }) => name === words[0]) ? named : clientCommands;
+  const program = createProgram(
+    { version, clientCommands: needed, nouns, services: serviceCommands, storeCommands },
+    end,
+  );
   try {
     await program.parseAsync(words, { from: 'user' });
   } catch (error) {
