@@ -1,5 +1,6 @@
 /** Tests that `npm run test:long` also runs in their larger size: see kit/sized.ts. */
 export const growing = [
+  'services/cli/commands/definitions/read-definitions',
   'services/cli/commands/service/serve.built',
   'test/cluster/access',
   'test/cluster/borders',

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { sized } from '../../../../test/kit/sized.js';
 import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import { readDefinitions } from './read-definitions.js';
 
@@ -78,6 +79,8 @@ describe('a file of definitions', () => {
     expect(read?.workflow?.steps).toHaveLength(1_000);
   });
 
+  /** The shorter it is, the more values the reader visits before it reaches the limit. */
+  const word = 'a'.repeat(sized(1_000, 1));
   const doubling = (use: (alias: string) => string): string =>
     Array.from({ length: 60 }, (_, level) => `x-${level + 1}: &a${level + 1} ${use(`*a${level}`)}`).join('\n');
 
@@ -96,11 +99,11 @@ describe('a file of definitions', () => {
       ':2: the file has more than 500 lists and objects',
     ],
     [
-      `x-0: &a0 text\n${doubling((alias) => `[${alias}, ${alias}]`)}\n${job('payload_json: *a60')}`,
+      `x-0: &a0 ${word}\n${doubling((alias) => `[${alias}, ${alias}]`)}\n${job('payload_json: *a60')}`,
       /:\d+: with its aliases written out, the file has more than 64 MiB/,
     ],
     [
-      `x-0: &a0 {a: 1}\n${doubling((alias) => `{<<: [${alias}, ${alias}]}`)}\n${job('ext_params: *a60')}`,
+      `x-0: &a0 {${word}: 1}\n${doubling((alias) => `{<<: [${alias}, ${alias}]}`)}\n${job('ext_params: *a60')}`,
       /:\d+: with its aliases/,
     ],
   ])('is refused with line and cause (%#)', (text, cause) => {
