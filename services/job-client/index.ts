@@ -24,6 +24,7 @@ export { JobFailed, type RunOptions } from './jobs/run-job.js';
 export type { JobResult, ResultHandler, ResultSubscription } from './results/result-receiver.js';
 export type { NewPreview, NewTrigger, ScheduleChange, ScheduleFilter } from './schedules/schedules.js';
 export type {
+  Duration,
   NewEdge,
   NewForEach,
   NewSharding,
@@ -39,8 +40,9 @@ export type {
   NewBlockingPolicy,
   NewCalendarUse,
   NewDataPeriod,
+  JobInput,
   NewJob,
   NewMisfirePolicy,
   NewPlacement,
   NewRetryPolicy,
-} from './submit/new-job.js';
+} from '../../shared/job/new-job.js';

@@ -10,7 +10,7 @@ import { eventually } from '../../test/kit/eventually.js';
 import { lastingPort } from '../../test/kit/ports.js';
 import { FakeTrackerForClients } from '../../test/kit/fake-tracker-for-clients.js';
 import { JobClient, type JobClientOptions } from './job-client.js';
-import type { NewJob } from './submit/new-job.js';
+import type { NewJob } from '../../shared/job/new-job.js';
 
 const trackers: FakeTrackerForClients[] = [];
 const clients: JobClient[] = [];

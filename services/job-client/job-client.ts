@@ -46,7 +46,7 @@ import { type OpenTelemetryApi, Tracer, tracingProblems } from '../../shared/tra
 import type { TraceContext } from '../../shared/trace/trace-context.js';
 import { inNamespace, namespaceProblems } from '../../shared/namespace/names.js';
 import { Schedules } from './schedules/schedules.js';
-import type { NewJob } from './submit/new-job.js';
+import type { JobInput } from '../../shared/job/new-job.js';
 import { fromValues } from './submit/pending-job.js';
 import { refusedValue, ResultList } from './submit/submitter.js';
 import { withSendSpan } from './submit/send-span.js';
@@ -211,12 +211,12 @@ export class JobClient {
    * Throws LtsError otherwise. If its `mayBeStored` is true, the outcome is unknown and the job may run: send it again
    * with `instance_id: error.instanceId`.
    */
-  submit(job: NewJob): Promise<SubmittedJob> {
+  submit(job: JobInput): Promise<SubmittedJob> {
     if (this.#tracer === undefined) return this.#submit(job);
     return withSendSpan(this.#tracer, [job], (trace) => this.#submit(job, trace));
   }
 
-  async #submit(job: NewJob, trace?: TraceContext): Promise<SubmittedJob> {
+  async #submit(job: JobInput, trace?: TraceContext): Promise<SubmittedJob> {
     this.#requireOpen();
     const list = new ResultList(1, this.#deps.submitter.outcomes);
     const pending = fromValues(job, this.#nodeGroup, list, 0, trace, this.#namespace);
@@ -231,14 +231,14 @@ export class JobClient {
    * unconfirmed job has the outcome REJECTED and a reason. With `may_be_stored` it may run anyway: send it again with
    * its `instance_id`. Applies backpressure while too many jobs are in flight.
    */
-  async submitMany(jobs: readonly NewJob[]): Promise<SubmittedJob[]> {
+  async submitMany(jobs: readonly JobInput[]): Promise<SubmittedJob[]> {
     this.#requireOpen();
     if (!Array.isArray(jobs)) throw new LtsError('INVALID_ARGUMENT', 'jobs is no array; give one, such as [...jobs]');
     if (this.#tracer === undefined) return this.#submitMany(jobs);
     return withSendSpan(this.#tracer, jobs, (trace) => this.#submitMany(jobs, trace));
   }
 
-  async #submitMany(jobs: readonly NewJob[], trace?: TraceContext): Promise<SubmittedJob[]> {
+  async #submitMany(jobs: readonly JobInput[], trace?: TraceContext): Promise<SubmittedJob[]> {
     const list = new ResultList(jobs.length, this.#deps.submitter.outcomes);
     const { submitter } = this.#deps;
     for (let index = 0; index < jobs.length; index++) {
@@ -273,11 +273,11 @@ export class JobClient {
    * result, and the job has no payload. Rejects with JobFailed on any other end, with DUPLICATE_IGNORED if another job
    * of the task is waiting, and with the errors of `submit`. A timeout or abort ends the wait, not the job.
    */
-  async run(job: NewJob, options: RunOptions = {}): Promise<Instance> {
+  async run(job: JobInput, options: RunOptions = {}): Promise<Instance> {
     this.#requireOpen();
     const { clock } = this.#deps;
     const deps = {
-      submit: (it: NewJob) => this.submit(it),
+      submit: (it: JobInput) => this.submit(it),
       waiter: this.#waiter,
       clock,
       closed: this.#closing.signal,

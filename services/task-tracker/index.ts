@@ -4,6 +4,7 @@ export type { TaskTrackerOptions } from './options.js';
 export {
   type EndedParts,
   type NewPart,
+  type PartInput,
   type PartResult,
   RunAborted,
   type Runner,
@@ -15,7 +16,8 @@ export {
   type Period,
   type Shard,
 } from './run/runner.js';
-export { DoNotRetry, Outcome, RetryLater, type RetryWhen } from './run/outcome.js';
+export { DoNotRetry, Outcome, Postpone, RetryLater, type RetryWhen } from './run/outcome.js';
+export { type AroundHook, type Hooks, withHooks } from './run/hooks.js';
 export { stream } from './streams/stream.js';
 export type { Fetched, FetchRequest, StreamKey, StreamOptions } from './streams/stream-options.js';
 export type { CronStreamWindow, DailyStreamWindow, StreamWindow } from './streams/windows.js';

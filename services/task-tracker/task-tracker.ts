@@ -15,6 +15,7 @@ import { builtInRunners } from './built-in/built-in-runners.js';
 import { readConnections } from '../../shared/calls/connections.js';
 import { Outbox } from './report/outbox.js';
 import { loadRunners, loadTracing, runnersUrl } from './run/load-runners.js';
+import { startHooks } from './run/hooks.js';
 import { RunnerPool } from './run/runner-pool.js';
 import { makeRunnerTable } from './run/runner-table.js';
 import type { Runners } from './run/runner.js';
@@ -50,6 +51,9 @@ export class TaskTracker {
   #thread: StreamThread | undefined;
   #pool: RunnerPool | undefined;
   #threads: ThreadRunners | undefined;
+  /** Resolves with the function that stops the hooks of the runners. */
+  #hooks: Promise<() => Promise<void>> | undefined;
+  readonly #onStopError = (error: unknown): void => this.#log.warn('hook.failed', { error });
   #nodeId = '';
   #mastership: Mastership = { master: false, nodeId: '', token: 0 };
   readonly #calls: OwnerCalls;
@@ -110,7 +114,8 @@ export class TaskTracker {
 
   /**
    * Starts the worker. Resolves when the runners and the FailStore are ready, even if no tracker is reachable yet.
-   * Errors: CONFIG_INVALID (runners and files), STORE_FAILED and other FailStore errors, CANCELLED after drain().
+   * Errors: CONFIG_INVALID (runners and files), STORE_FAILED and other FailStore errors, CANCELLED after drain(), and
+   * that of a `start` hook.
    */
   async start(): Promise<void> {
     if (this.#begun) throw new LtsError('INVALID_ARGUMENT', 'the worker was already started once; make a new one');
@@ -133,9 +138,12 @@ export class TaskTracker {
     const outbox = new Outbox((message) => this.#thread?.post(message), systemClock);
     const mastership = (): Mastership => this.#mastership;
     const threads =
-      url === undefined ? undefined : new ThreadRunners({ url, outbox, clock: systemClock, mastership, namespace });
+      url === undefined
+        ? undefined
+        : new ThreadRunners({ url, outbox, clock: systemClock, mastership, namespace, onStopError: this.#onStopError });
+    const runners = url === undefined ? (given as Runners) : await loadRunners(url);
     const table = makeRunnerTable(
-      url === undefined ? (given as Runners) : await loadRunners(url),
+      runners,
       threads && ((type) => threads.perform(type)),
       builtInRunners(allow, {
         secrets,
@@ -144,8 +152,7 @@ export class TaskTracker {
       }),
     );
     const api = tracing ?? (url === undefined ? undefined : await loadTracing(url));
-    if (this.#draining !== undefined)
-      throw new LtsError('CANCELLED', 'the worker was shut down before it started; make a new one');
+    await this.#startHooks(runners);
     this.#threads = threads;
     this.#accessWatch = watchFolder(settings.access, this.#log, systemClock);
     this.#pool = new RunnerPool({
@@ -165,6 +172,14 @@ export class TaskTracker {
       { take: (message) => this.#take(message), died: (error) => this.#died(error) },
     );
     await this.#started.promise;
+  }
+
+  /** Throws CANCELLED if the worker is shut down before the hooks have started. */
+  async #startHooks(runners: Runners): Promise<void> {
+    if (this.#draining === undefined) this.#hooks = startHooks(runners, this.#onStopError);
+    await this.#hooks;
+    if (this.#draining !== undefined)
+      throw new LtsError('CANCELLED', 'the worker was shut down before it started; make a new one');
   }
 
   /** Starts the worker, runs until SIGTERM or SIGINT, drains, and resolves. Rejects like start() and `closed`. */
@@ -276,6 +291,10 @@ export class TaskTracker {
     await this.#thread?.end();
     this.#metrics.connected = false;
     await this.#threads?.close();
+    await this.#hooks?.then(
+      (stop) => stop(),
+      () => undefined,
+    );
     await this.#pool?.flushSpans();
   }
 }

@@ -34,7 +34,7 @@ const refused: [name: string, job: unknown, ...words: string[]][] = [
   ['a field of Object.prototype', { ...minimalJob, toString: 1 }, 'toString', 'no such field'],
   ['a long type', { ...minimalJob, type: 'x'.repeat(129) }, 'type'],
   ['a NUL in type', { ...minimalJob, type: 'a\0' }, 'type', 'NUL'],
-  ['an object as payload', { ...minimalJob, payload: { a: 1 } }, 'payload is an object', 'JSON.stringify'],
+  ['an object as payload', { ...minimalJob, payload: { a: 1 } }, 'payload is an object', 'payload_json'],
   ['a large payload', { ...minimalJob, payload: Buffer.alloc(1024 * 1024 + 1) }, 'payload', '1048577 bytes'],
   ['a large text as payload', { ...minimalJob, payload: 'ä'.repeat(600_000) }, 'payload', '1200000 bytes'],
   ['only no nodes', { ...minimalJob, placement: { only_nodes: true } }, 'placement.only_nodes', 'name them'],

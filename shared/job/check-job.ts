@@ -4,7 +4,7 @@ import { withBuiltInType } from './built-in-jobs.js';
 import { checkHeaders } from './check-headers.js';
 import { isSchedule } from './check-schedule.js';
 import { checkWork } from './check-work.js';
-import { checkFields, type FieldCheck, refuse, refuseSeconds, type Values } from './field-checks.js';
+import { checkFields, type FieldCheck, refuse, refuseSeconds, type Values, withJsonPayload } from './field-checks.js';
 import { fieldsWhere, jobFieldRows } from './job-fields.js';
 import { groupCheck, taskIdCheck } from './job-names.js';
 import { urgentPriority } from './limit-fields.js';
@@ -21,7 +21,7 @@ const timeFields = fieldsWhere(({ form }) => form === 'time');
 export function checkJobFields(values: unknown): Job {
   if (typeof values !== 'object' || values === null || Array.isArray(values))
     return refuse('the job', values, 'give an object');
-  const checked = checkFields(values as Values, fields, '', suggestedFields) as Job;
+  const checked = checkFields(withJsonPayload(values as Values, ''), fields, '', suggestedFields) as Job;
   refuseTimesInSeconds(checked);
   checkHeaders(checked);
   return checked;
@@ -34,7 +34,7 @@ export function checkJobFields(values: unknown): Job {
  */
 export function checkJob(job: unknown, submitNodeGroup = ''): Job {
   if (typeof job !== 'object' || job === null || Array.isArray(job)) return refuse('the job', job, 'give an object');
-  const checked = checkFields(job as Values, fields, '', suggestedFields) as Job;
+  const checked = checkFields(withJsonPayload(job as Values, ''), fields, '', suggestedFields) as Job;
   if (checked.task_id === undefined) refuse('task_id', undefined, 'it is required');
   if (checked.node_group === undefined) refuse('node_group', undefined, 'it is required');
   refuseTimesInSeconds(checked);

@@ -1,5 +1,7 @@
 import { didYouMean } from '../config/nearest-name.js';
 import { LtsError } from '../errors/lts-error.js';
+import { plainJson } from '../text/plain-json.js';
+import { parseDuration } from '../time/duration.js';
 
 /*
  * Protobuf coerces silently ("5" becomes 5, 1.5 becomes 1, an unknown field vanishes): values are checked before they
@@ -38,7 +40,13 @@ export function whole(min: number, max: number, unit: string): FieldCheck {
   };
 }
 
-export const milliseconds = whole(0, maxDurationMs, ' (milliseconds)');
+const wholeMilliseconds = whole(0, maxDurationMs, ' (milliseconds), or a duration such as "30s", "2h" or "7d"');
+
+/** Checks a duration, and returns it in milliseconds. */
+export function milliseconds(value: unknown, field: string): unknown {
+  const parsed = typeof value === 'string' ? parseDuration(value) : undefined;
+  return parsed !== undefined && parsed <= maxDurationMs ? parsed : wholeMilliseconds(value, field);
+}
 
 export function fraction(value: unknown, field: string): unknown {
   return typeof value === 'number' && value >= 0 && value <= 1
@@ -65,10 +73,20 @@ export function shortText(value: unknown, field: string): unknown {
 export function payload(value: unknown, field: string): unknown {
   const bytes = typeof value === 'string' ? Buffer.from(value, 'utf8') : value;
   if (!(bytes instanceof Uint8Array))
-    return refuse(field, value, 'give a Uint8Array, a Buffer or a text; make JSON with JSON.stringify');
+    return refuse(field, value, 'give a Uint8Array, a Buffer or a text, or use payload_json');
   if (bytes.length > maxPayloadBytes)
     refuse(field, `${bytes.length} bytes long`, 'at most 1 MiB; store it elsewhere and submit where it lies');
   return bytes;
+}
+
+/** Returns the fields of a job with its `payload_json` as the payload. */
+export function withJsonPayload(values: Values, prefix: string): Values {
+  if (values['payload_json'] === undefined) return values;
+  const { payload_json: json, ...fields } = values;
+  if ((fields['payload'] ?? undefined) !== undefined)
+    refuse(`${prefix}payload`, fields['payload'], 'the job has payload_json; give only one');
+  const text = plainJson(json, `${prefix}payload_json`);
+  return { ...fields, payload: text, content_type: fields['content_type'] || 'application/json' };
 }
 
 export function params(value: unknown, field: string): unknown {
@@ -135,8 +153,7 @@ export function oneOf(names: readonly string[], prefix: string): FieldCheck {
 
 export function delays(value: unknown, field: string): unknown {
   if (!Array.isArray(value) || value.length > 100) return refuse(field, value, 'give a list of at most 100 delays');
-  value.forEach((delay, index) => milliseconds(delay, `${field}[${index}]`));
-  return value;
+  return value.map((delay, index) => milliseconds(delay, `${field}[${index}]`));
 }
 
 /** Field names of other tools, with their equivalent in a job. */

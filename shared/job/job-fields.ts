@@ -25,6 +25,7 @@ import {
   time,
   type Values,
   whole,
+  withJsonPayload,
 } from './field-checks.js';
 import { hiddenValue } from './hidden-value.js';
 import {
@@ -258,7 +259,7 @@ function stepJobCheck(value: unknown, field: string): unknown {
   if (field.split('.workflow').length > maxWorkflowDepth)
     refuse('workflow', value, `at most ${maxWorkflowDepth} workflows can be in each other`);
   const checked: Values = {};
-  for (const [name, given] of Object.entries(value)) {
+  for (const [name, given] of Object.entries(withJsonPayload(value as Values, `${field}.`))) {
     if (given === null || given === undefined) continue;
     const { check, inSteps = { refused: 'there is no such field' } } = jobFieldNamed(name) ?? {};
     // A decoded job has all fields.

@@ -10,6 +10,42 @@ import type { Sharding } from '../grpc/generated/lts/v1/Sharding.js';
 /** `T`, with optional members that also accept undefined. */
 export type OrUndefined<T> = { [K in keyof T]: Record<never, never> extends Pick<T, K> ? T[K] | undefined : T[K] };
 
+/** A duration: milliseconds, or a number with one of the units ms, s, m, h and d, such as "30s". */
+export type Duration = number | string;
+
+/** Names of the members of jobs that are durations, at any depth. */
+type DurationName =
+  | 'execution_timeout'
+  | 'start_within'
+  | 'repeat_interval'
+  | 'delay'
+  | 'max_delay'
+  | 'threshold'
+  | 'window'
+  | 'timeout'
+  | 'connect_timeout'
+  | 'response_timeout';
+
+/** `T` with durations also as text, and with `payload_json` beside each `payload`. */
+export type AsInput<T> = T extends string | number | boolean | Uint8Array | Date | null | undefined
+  ? T
+  : T extends readonly (infer Entry)[]
+    ? AsInput<Entry>[]
+    : string extends keyof T
+      ? T
+      : {
+          [K in keyof T]: K extends DurationName
+            ? T[K] | Duration
+            : K extends 'delays'
+              ? T[K] | Duration[]
+              : AsInput<T[K]>;
+        } & ('payload' extends keyof T ? JsonPayload : unknown);
+
+export interface JsonPayload {
+  /** Data for the runner as a JSON value, in place of `payload`. The runner reads it with `job.json()`. */
+  payload_json?: unknown;
+}
+
 /** An enum value of the contract, with or without its prefix. */
 export type EnumName<Prefix extends string, Name extends string> = Name | `${Prefix}_${Name | 'UNSPECIFIED'}`;
 

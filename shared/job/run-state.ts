@@ -1,4 +1,3 @@
-import { LtsError } from '../errors/lts-error.js';
 import { type FieldCheck, matching, refuse } from './field-checks.js';
 
 export { type Decision, decisionSignal, readDecision } from '../workflow/decision.js';
@@ -27,22 +26,4 @@ export function checkStateValue(value: string, field: string): void {
   if (bytes > maxStateBytes)
     refuse(field, `${bytes} bytes long`, 'at most 64 KiB; store large data elsewhere, and give where it is');
   if (value.includes('\0')) refuse(field, 'a text with NUL', 'encode it, such as in JSON or base64');
-}
-
-/**
- * Returns a checkpoint or the value of a signal as JSON, and undefined as ''. Throws INVALID_ARGUMENT for values that JSON
- * would silently turn into others, from which the run would go on wrongly.
- */
-export function stateJson(state: unknown, field: string): string {
-  const refuseLossy = (name: string, value: unknown): unknown => {
-    const isLossy =
-      value instanceof Map ||
-      value instanceof Set ||
-      ['function', 'symbol', 'bigint'].includes(typeof value) ||
-      (typeof value === 'number' && !Number.isFinite(value));
-    if (!isLossy) return value;
-    const kind = typeof value === 'number' ? String(value) : `a ${(value as object).constructor.name}`;
-    throw new LtsError('INVALID_ARGUMENT', `${field} has ${kind}${name && ` in ${name}`}; give plain JSON values`);
-  };
-  return state === undefined ? '' : JSON.stringify(state, refuseLossy);
 }

@@ -8,6 +8,7 @@ export const events = {
   'process.draining': 'The service is shutting down, after a signal or a command.',
   'process.stopped': 'The service has shut down.',
   'process.failed': 'The service cannot continue; it exits non-zero.',
+  'hook.failed': 'The `stop` hook of the runners has failed or not ended within 10 s.',
   'self.failed': 'The service cannot answer `lts node check --self`; it continues to work.',
   'rpc.failed': 'A handler failed unexpectedly; the caller received the correlation id.',
   'access.plain_text':

@@ -9,6 +9,7 @@ const introductions: Record<string, string> = {
   client:
     'It submits jobs, manages schedules and receives results. [Getting started](../guides/getting-started.md) has examples.',
   worker: 'It runs jobs. [Workers](../guides/workers.md) has examples.',
+  'job-type': 'It defines a job once for producers and workers. [Typed jobs](../guides/typed-jobs.md) has examples.',
 };
 
 const namedTypes = SymbolFlags.Class | SymbolFlags.Interface | SymbolFlags.TypeAlias;

@@ -18,7 +18,7 @@ import {
   whole,
 } from '../../../shared/job/field-checks.js';
 import { finalStates, runStates } from '../../../shared/job/run-states.js';
-import type { EnumName } from '../submit/new-job.js';
+import type { EnumName } from '../../../shared/job/new-job.js';
 
 type FinalName = (typeof finalStates)[number];
 type StateName = (typeof runStates)[number];

@@ -3,7 +3,7 @@ import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Ins
 import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { isSchedule } from '../../../shared/job/check-schedule.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { NewJob } from '../submit/new-job.js';
+import type { JobInput } from '../../../shared/job/new-job.js';
 import { type EndWaiter, unlessAborted } from './wait-for-end.js';
 
 /** Options of `run`. */
@@ -32,7 +32,7 @@ export class JobFailed extends Error {
 }
 
 export interface RunJobDeps {
-  submit(job: NewJob): Promise<SubmitResult__Output>;
+  submit(job: JobInput): Promise<SubmitResult__Output>;
   waiter: EndWaiter;
   clock: Clock;
   /** Aborted when the client is closed. */
@@ -40,7 +40,7 @@ export interface RunJobDeps {
 }
 
 /** Submits the job and waits for its end. */
-export async function runJob(deps: RunJobDeps, job: NewJob, options: RunOptions): Promise<Instance__Output> {
+export async function runJob(deps: RunJobDeps, job: JobInput, options: RunOptions): Promise<Instance__Output> {
   const { timeout, signal } = options;
   if (timeout !== undefined && !(timeout > 0))
     throw new LtsError('INVALID_ARGUMENT', `timeout is ${String(timeout)}; give milliseconds, or leave it out`);
@@ -73,7 +73,7 @@ export async function runJob(deps: RunJobDeps, job: NewJob, options: RunOptions)
   }
 }
 
-async function submitAndWait(deps: RunJobDeps, job: NewJob, signal: AbortSignal): Promise<Instance__Output> {
+async function submitAndWait(deps: RunJobDeps, job: JobInput, signal: AbortSignal): Promise<Instance__Output> {
   const { instance_id: id, outcome, existing_instance_id: existing } = await unlessAborted(deps.submit(job), signal);
   if (outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED')
     throw new LtsError(

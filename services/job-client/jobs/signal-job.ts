@@ -1,4 +1,5 @@
-import { checkStateValue, signalNameCheck, stateJson } from '../../../shared/job/run-state.js';
+import { checkStateValue, signalNameCheck } from '../../../shared/job/run-state.js';
+import { plainJson } from '../../../shared/text/plain-json.js';
 import { type CallDeps, callOwner } from '../discover/call-owner.js';
 import { checkJobName, type JobName } from './check-requests.js';
 import { readInstance } from './wait-for-end.js';
@@ -10,7 +11,7 @@ const callTimeoutMs = 10_000;
 export async function signalJob(deps: CallDeps, run: JobName, name: string, given: unknown): Promise<string> {
   const target = checkJobName(run);
   signalNameCheck(false)(name, 'name');
-  const value = typeof given === 'string' ? given : stateJson(given, 'value');
+  const value = typeof given === 'string' ? given : plainJson(given, 'value');
   checkStateValue(value, 'value');
   // Requests are routed by group.
   const group = target.node_group || (await readInstance(deps, { ...target, without_payload: true })).job?.node_group;

@@ -19,7 +19,7 @@ import {
   type ScheduleName,
 } from '../../../shared/job/check-schedule-request.js';
 import { type CallDeps, callOwner } from '../discover/call-owner.js';
-import type { CronReading, EnumName, NewJob } from '../submit/new-job.js';
+import type { CronReading, EnumName, JobInput } from '../../../shared/job/new-job.js';
 
 /** Filter and page of `schedules.list`. */
 export interface ScheduleFilter extends Omit<ListSchedulesRequest, 'state'> {
@@ -44,7 +44,7 @@ type Fixed = 'task_id' | 'node_group' | 'instance_id' | 'replace_on_exist' | 'su
  * Changes to a schedule, with the fields of NewJob. An omitted field keeps its value, and null restores its default.
  */
 export type ScheduleChange = ScheduleName & {
-  [K in Exclude<keyof NewJob, Fixed>]?: NewJob[K] | null;
+  [K in Exclude<keyof JobInput, Fixed>]?: JobInput[K] | null;
 } & {
   /** UUIDv7 of the change, which makes the call idempotent. Default: generated. */
   instance_id?: string;

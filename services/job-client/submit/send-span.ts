@@ -2,12 +2,12 @@ import { toLtsError } from '../../../shared/errors/lts-error.js';
 import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import type { Tracer } from '../../../shared/trace/open-telemetry.js';
 import type { TraceContext } from '../../../shared/trace/trace-context.js';
-import type { NewJob } from './new-job.js';
+import type { JobInput } from '../../../shared/job/new-job.js';
 
 /** Runs one submit call, of one job or of many, in a span `send GROUP`. The jobs are not checked yet. */
 export async function withSendSpan<T extends SubmitResult__Output | SubmitResult__Output[]>(
   tracer: Tracer,
-  jobs: readonly (NewJob | undefined)[],
+  jobs: readonly (JobInput | undefined)[],
   send: (trace: TraceContext | undefined) => Promise<T>,
 ): Promise<T> {
   const { node_group: group, task_id: taskId } = jobs[0] ?? {};

@@ -11,7 +11,7 @@ import { isTruncated, truncationOf } from '../../../shared/text/truncated.js';
 import { type TraceContext, traceFields } from '../../../shared/trace/trace-context.js';
 import type { FixedPeriod } from '../../../shared/calendar/data-period.js';
 import { Outcome } from '../run/outcome.js';
-import type { EndedParts, NewPart, PartResult } from '../run/runner.js';
+import type { EndedParts, PartInput, PartResult } from '../run/runner.js';
 import type { ShardWorker } from '../shards/balance-shards.js';
 import { NewsWatch } from './news-watch.js';
 import { oldestFirst, type ReadPage } from './oldest-first.js';
@@ -107,7 +107,7 @@ export class RunParts {
     this.#calls = calls;
   }
 
-  add(parts: Iterable<NewPart> | AsyncIterable<NewPart>): Promise<number> {
+  add(parts: Iterable<PartInput> | AsyncIterable<PartInput>): Promise<number> {
     this.#adds++;
     const onStored = (name: string, id: string): void => {
       const page = Number(name) / resultsPerPage;
@@ -237,7 +237,7 @@ export class RunParts {
     });
   }
 
-  #partOf({ name, ...part }: NewPart): Part {
+  #partOf({ name, ...part }: PartInput): Part {
     this.#added++;
     this.#hasNames ||= name !== undefined && !('shard' in part);
     const { instanceId, fencingToken, nodeGroup, taskId, isPart, repeats, root, period, trace } = this.#owner;

@@ -1,6 +1,7 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { SaveCheckpointRequest } from '../../../shared/grpc/generated/lts/v1/SaveCheckpointRequest.js';
-import { checkStateValue, stateJson } from '../../../shared/job/run-state.js';
+import { checkStateValue } from '../../../shared/job/run-state.js';
+import { plainJson } from '../../../shared/text/plain-json.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
 
 type AttemptName = Pick<SaveCheckpointRequest, 'instance_id' | 'node_group' | 'fencing_token'>;
@@ -23,7 +24,7 @@ export class Checkpoints {
 
   /** Resolves when this value or a newer one is stored. Throws for a value that is too large or no JSON. */
   save(value: unknown): Promise<void> {
-    const text = stateJson(value, 'the checkpoint');
+    const text = plainJson(value, 'the checkpoint');
     checkStateValue(text, 'the checkpoint');
     this.#value = text;
     if (this.#isQueued) return this.#last;

@@ -26,6 +26,18 @@ export class RetryLater extends Error {
   }
 }
 
+/** Error that a runner throws to run again at `when` without using a retry: `Outcome.sleep` for code deep in a call. */
+export class Postpone extends Error {
+  /** End of the sleep in milliseconds since 1970 UTC. */
+  readonly at: number;
+
+  constructor(when: RetryWhen, message = 'postponed', options?: { cause?: unknown }) {
+    super(message, options);
+    this.name = 'Postpone';
+    this.at = Math.max(timeOf(when), 1);
+  }
+}
+
 /**
  * Error for a task that has certainly not begun, and goes back to the queue without using a retry. Its worker must take
  * no further tasks, or it would get the same one again at once. So only services may throw it.
@@ -71,6 +83,7 @@ export class Outcome {
 
 shareClass(DoNotRetry, 'DoNotRetry');
 shareClass(RetryLater, 'RetryLater', (value) => value instanceof Error && value.name === 'RetryLater' && 'at' in value);
+shareClass(Postpone, 'Postpone', () => false);
 shareClass(Outcome, 'Outcome', (value) => {
   const { outcome, message, retryAt } = value as Partial<Record<keyof Outcome, unknown>>;
   return typeof retryAt === 'number' && typeof message === 'string' && String(outcome).startsWith('ATTEMPT_OUTCOME_');

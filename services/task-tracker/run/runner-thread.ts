@@ -3,6 +3,7 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { Tracer } from '../../../shared/trace/open-telemetry.js';
 import { Outbox } from '../report/outbox.js';
+import { startHooks } from './hooks.js';
 import { loadRunners, loadTracing } from './load-runners.js';
 import { runJob } from './run-job.js';
 import { makeRunnerTable, type RunnerTable } from './runner-table.js';
@@ -15,6 +16,7 @@ function serve(port: NonNullable<typeof parentPort>, runners: RunnerTable, trace
   let current: Run | undefined;
   port.on('message', (message: ToRunnerThread) => {
     if (message.kind === 'abort') return current?.abort(message.why);
+    if (message.kind === 'stop') return void stop();
     const run = new Run(message.facts, Buffer.from(message.job));
     current = run;
     const { mastership } = message;
@@ -35,9 +37,19 @@ function serve(port: NonNullable<typeof parentPort>, runners: RunnerTable, trace
 if (parentPort === null) throw new LtsError('INTERNAL', 'the runner thread is started by the worker only');
 const { url, namespace } = workerData as RunnerThreadSettings;
 // This is already the runner's own thread, so `thread: true` is ignored here.
-const runners = makeRunnerTable(withoutThreads(await loadRunners(url)), undefined);
+const loaded = await loadRunners(url);
+const runners = makeRunnerTable(withoutThreads(loaded), undefined);
 const api = await loadTracing(url);
+const stopErrors: unknown[] = [];
+const stopHooks = await startHooks(loaded, (error) => stopErrors.push(error));
 serve(parentPort, runners, api && new Tracer(api));
+
+/** Ends the thread after its `stop` hooks. The error of one becomes that of the thread. */
+async function stop(): Promise<void> {
+  await stopHooks();
+  if (stopErrors.length > 0) throw stopErrors[0];
+  process.exit();
+}
 
 function withoutThreads(given: Awaited<ReturnType<typeof loadRunners>>): typeof given {
   if (typeof given === 'function') return given;

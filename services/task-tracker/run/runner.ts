@@ -2,7 +2,7 @@ import type { Mastership } from '../../../shared/master/master-lease.js';
 import type { GrpcCall__Output } from '../../../shared/grpc/generated/lts/v1/GrpcCall.js';
 import type { Script__Output } from '../../../shared/grpc/generated/lts/v1/Script.js';
 import type { WebCall__Output } from '../../../shared/grpc/generated/lts/v1/WebCall.js';
-import type { CommonFields, OrUndefined } from '../../../shared/job/new-fields.js';
+import type { AsInput, CommonFields, OrUndefined } from '../../../shared/job/new-fields.js';
 import type { TraceContext } from '../../../shared/trace/trace-context.js';
 import type { AbortReason } from '../session/messages.js';
 import { shareClass } from './share-class.js';
@@ -64,6 +64,9 @@ interface PartMembers extends CommonFields {
 
 /** A part to add: a job in the same group, without the fields that it inherits from its run. */
 export type NewPart = OrUndefined<PartMembers>;
+
+/** A part as `addParts` takes it: it may have `payload_json`, and durations such as "30s". */
+export type PartInput = AsInput<NewPart>;
 
 /** Result of one part. */
 export interface PartResult {
@@ -146,7 +149,7 @@ export interface RunnerContext {
    * Adds parts: jobs in this group that run on any of its workers. Resolves with their number when they are stored. A
    * later attempt that adds them again reuses the existing ones. Not available with `thread: true`.
    */
-  readonly addParts: (parts: Iterable<NewPart> | AsyncIterable<NewPart>) => Promise<number>;
+  readonly addParts: (parts: Iterable<PartInput> | AsyncIterable<PartInput>) => Promise<number>;
   /**
    * Waits until all parts of the run have ended, including those that parts have added. The run occupies no slot
    * meanwhile. If a runner returns without waiting, its run still ends with the last part, and fails if a part did not
@@ -172,7 +175,7 @@ export interface RunnerContext {
 
 /**
  * A function that runs a job. Its return value is the result: nothing, a string, a JSON value or an Outcome. If it
- * throws, the job is retried by its policy; see also DoNotRetry and RetryLater.
+ * throws, the job is retried by its policy; see also DoNotRetry, RetryLater and Postpone.
  */
 export type Runner = (context: RunnerContext) => unknown;
 

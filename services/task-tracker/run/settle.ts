@@ -1,6 +1,6 @@
 import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
 import { capResult } from '../../../shared/text/cap-text.js';
-import { DoNotRetry, NotStarted, Outcome, RetryLater } from './outcome.js';
+import { DoNotRetry, NotStarted, Outcome, Postpone, RetryLater } from './outcome.js';
 import type { Run } from './run.js';
 import { RunAborted } from './runner.js';
 
@@ -22,6 +22,7 @@ export function settleThrown(run: Run, error: unknown): void {
   if (run.aborted === 'cancelled') return settle(run, 'ATTEMPT_OUTCOME_CANCELLED', messageOfError(error));
   if (error instanceof DoNotRetry) return settle(run, 'ATTEMPT_OUTCOME_FAILED', messageOfError(error));
   if (error instanceof RetryLater) return settle(run, 'ATTEMPT_OUTCOME_LATER', error.message, error.at);
+  if (error instanceof Postpone) return settle(run, 'ATTEMPT_OUTCOME_SLEEPS', error.message, error.at);
   if (error instanceof NotStarted) {
     run.abort('shutdown');
     run.startedAt = 0;

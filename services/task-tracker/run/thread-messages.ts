@@ -5,7 +5,9 @@ import type { TaskFacts } from './run.js';
 /** Messages to a runner's own thread. It answers through the Outbox. */
 export type ToRunnerThread =
   | { kind: 'run'; type: string; facts: TaskFacts; job: Uint8Array; mastership: Mastership }
-  | { kind: 'abort'; why: AbortReason };
+  | { kind: 'abort'; why: AbortReason }
+  /** Runs the `stop` hooks, and ends the thread. */
+  | { kind: 'stop' };
 
 /** Startup data of a runner's own thread. */
 export interface RunnerThreadSettings {

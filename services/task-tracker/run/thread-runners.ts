@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
 import type { Mastership } from '../../../shared/master/master-lease.js';
@@ -5,6 +6,8 @@ import type { Clock, Timer } from '../../../shared/time/clock.js';
 import { readEnded } from '../report/ended-batch.js';
 import type { Outbox } from '../report/outbox.js';
 import type { ToStream } from '../session/messages.js';
+import { withDeadline } from '../../../shared/time/deadline.js';
+import { stopHookTimeoutMs } from './hooks.js';
 import type { Perform } from './runner-table.js';
 import type { Run } from './run.js';
 import type { RunnerThreadSettings, ToRunnerThread } from './thread-messages.js';
@@ -19,6 +22,8 @@ export interface ThreadRunnersDeps {
   clock: Clock;
   mastership: () => Mastership;
   namespace?: string | undefined;
+  /** Called when a `stop` hook has failed in a thread. */
+  onStopError: (error: unknown) => void;
 }
 
 /**
@@ -59,7 +64,7 @@ export class ThreadRunners {
 
   async #end(thread: RunnerThread): Promise<void> {
     this.#forget(thread);
-    await thread.end();
+    await thread.stop();
   }
 
   #forget(thread: RunnerThread): void {
@@ -133,6 +138,16 @@ class RunnerThread {
       timer?.cancel();
       run.signal.removeEventListener('abort', onAbort);
     }
+  }
+
+  /** Ends the thread. An idle one runs its `stop` hooks first. */
+  async stop(): Promise<void> {
+    if (this.alive && this.#waiting === undefined) {
+      const exited = once(this.#worker, 'exit');
+      this.#post({ kind: 'stop' });
+      await withDeadline(exited, stopHookTimeoutMs, 'the stop hook').catch(this.#deps.onStopError);
+    }
+    await this.end();
   }
 
   async end(): Promise<void> {

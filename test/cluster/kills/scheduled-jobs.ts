@@ -1,4 +1,4 @@
-import type { NewJob } from '../../../services/job-client/submit/new-job.js';
+import type { NewJob } from '../../../shared/job/new-job.js';
 
 export const secondMs = 1_000;
 

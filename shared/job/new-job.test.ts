@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { checkJob } from '../../../shared/job/check-job.js';
-import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import { checkJob } from './check-job.js';
+import { decodeJob, encodeJob } from '../grpc/codecs/job-codec.js';
 import type { NewJob } from './new-job.js';
 
 const given: string | undefined = undefined;

@@ -1,5 +1,6 @@
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import type { Job } from '../grpc/generated/lts/v1/Job.js';
 import type {
+  AsInput,
   EnumName,
   NewPlacement,
   NewRetryPolicy,
@@ -7,9 +8,9 @@ import type {
   NewWait,
   NewWorkflow,
   OrUndefined,
-} from '../../../shared/job/new-fields.js';
+} from './new-fields.js';
 
-export type { EnumName, NewPlacement, NewRetryPolicy } from '../../../shared/job/new-fields.js';
+export type { EnumName, NewPlacement, NewRetryPolicy } from './new-fields.js';
 
 /** Policy for scheduled times at which no JobTracker could fire: see MisfirePolicy in job.proto. */
 export interface NewMisfirePolicy {
@@ -146,3 +147,6 @@ interface JobMembers extends Omit<Job, ConvenienceField | ConvenienceTimeField>,
  * `repeat_count` or `daily_window`, it is a schedule.
  */
 export type NewJob = OrUndefined<JobMembers>;
+
+/** A job as the methods of the client take it: a NewJob that may have `payload_json`, and durations such as "30s". */
+export type JobInput = AsInput<NewJob>;
