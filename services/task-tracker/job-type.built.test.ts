@@ -131,7 +131,10 @@ describe('a job without a type', () => {
       ...jsonJob('null'),
       start_within: 86_400_000,
       workflow: {
-        steps: [{ job: { wait: { timeout: 7_200_000 } } }, { job: { ...jsonJob('[1]'), retry_policy: { delays: [500, 7, 120_000] } } }],
+        steps: [
+          { job: { wait: { timeout: 7_200_000 } } },
+          { job: { ...jsonJob('[1]'), retry_policy: { delays: [500, 7, 120_000] } } },
+        ],
       },
     });
   });

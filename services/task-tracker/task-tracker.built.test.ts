@@ -17,7 +17,7 @@ describe('a worker', () => {
       node_id: 'n1',
       incarnation: worker.incarnation,
       node_group: 'g',
-      types: ['a', 'b', 'lts.workflow'],
+      types: ['a', 'b', 'lts.workflow', 'lts.wait'],
       work_threads: 4,
       pid: process.pid,
     });
