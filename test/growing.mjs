@@ -2,6 +2,8 @@
 export const growing = [
   'services/cli/commands/definitions/read-definitions',
   'services/cli/commands/service/serve.built',
+  'services/job-tracker/queue/further-rows',
+  'shared/grpc/codecs/hot-codecs',
   'test/cluster/access',
   'test/cluster/borders',
   'test/cluster/cancel-many',
@@ -26,6 +28,7 @@ export const growing = [
   'test/simulation/busy-paths',
   'test/simulation/calendars',
   'test/simulation/crash-points',
+  'test/simulation/crash-points-parts',
   'test/simulation/replay',
   'test/simulation/set-back',
   'test/simulation/signals',
