@@ -15,6 +15,13 @@ import { appendFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 const note = (...words) => appendFileSync(process.env.NOTES, words.join(' ') + '\\n');
 export const runners = {
+  'add-once': async ({ checkpoint, addParts, save }) => {
+    if (checkpoint === 'added') return 'nothing is left to add';
+    await addParts([{ type: 'fail' }]);
+    await save('added');
+    await new Promise(() => undefined);
+  },
+  fail: () => Promise.reject(new Error('out of order')),
   count: async ({ attempt, checkpoint = { count: 0, by: 0 }, save }) => {
     note('begins', attempt, checkpoint.count, checkpoint.by);
     for (let count = checkpoint.count + 1; count <= ${saves}; count++) {
@@ -112,5 +119,29 @@ it.each(['sqlite', 'postgres'] as const)(
     process.stdout.write(
       `${store}: ${caused} faults, ${only('begins').length} attempts, ${only('calls').length} saves\n`,
     );
+  },
+);
+
+it.each(['sqlite', 'postgres'] as const)(
+  'counts the parts from before its checkpoint after worker and tracker were killed, on %s',
+  async (store) => {
+    const started = (cluster = await Cluster.start({ store, graceMs: 1_000, trackers: 1 }));
+    const module = join(started.folder, 'runners.mjs');
+    writeFileSync(module, runners);
+    const worker = await started.startWorker('w0', { runners: module });
+    const jobs = (client = new JobClient({ trackers: started.addresses, submitTimeout: 120_000 }));
+    const { instance_id: id } = await jobs.submit({ task_id: 'map', node_group: group, type: 'add-once' });
+    const run = { instance_id: id, node_group: group };
+    await eventually(async () => (await jobs.get(run)).run_state?.checkpoint);
+    await eventually(async () => (await jobs.list({ parent: id, states: ['FAILED'] })).instances[0]);
+    worker.kill();
+    for (const tracker of started.trackers) await tracker.kill();
+    await Promise.all(started.trackers.map((tracker) => tracker.start()));
+    await started.startWorker('w1', { runners: module });
+    const ended = await eventually(async () => {
+      const found = await jobs.get(run);
+      return found.ended_at ? found : undefined;
+    });
+    expect([ended.state, ended.message]).toEqual(['INSTANCE_STATE_FAILED', '1 part did not succeed']);
   },
 );

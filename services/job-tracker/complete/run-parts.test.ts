@@ -31,7 +31,7 @@ function open(find = (): Promise<Partial<InstanceRow>> => Promise.resolve({ ende
     } as unknown as OwnedGroups,
     () => ending as unknown as EndingRuns,
     { cancelled: () => undefined } as unknown as FollowCommits,
-    { status: { findInstance: () => find() as Promise<InstanceRow> } },
+    { status: { findInstance: () => find() as Promise<InstanceRow>, listByIds: () => Promise.reject(new Error()) } },
     clock,
     2,
   );

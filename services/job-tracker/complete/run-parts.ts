@@ -6,6 +6,7 @@ import type { Execution, GroupQueue, OwnedGroups } from '../queue/owned-groups.j
 import { partPrefixOf, prefixOf } from '../store/part-id.js';
 import type { RunPolicy } from '../store/queue-rows.js';
 import type { Admit, Cancel } from '../store/transitions.js';
+import { hasParts } from '../queue/part-pages.js';
 import { ownsParts } from '../queue/running-parts.js';
 import { partsTask } from '../store/task-key.js';
 import type { EndingRuns } from '../schedule/ending-runs.js';
@@ -23,6 +24,8 @@ interface Run extends Place {
   parts: number;
   /** Whether an attempt has said that it only waits for its parts. */
   hasWaited: boolean;
+  /** Whether the store has parts of it from before the takeover. */
+  hasEarlierParts?: true;
 }
 
 /**
@@ -38,7 +41,7 @@ export class RunParts implements PartitionListener {
   readonly #groups: OwnedGroups;
   readonly #ending: () => EndingRuns;
   readonly #follow: FollowCommits;
-  readonly #store: WithStatus<'findInstance'>;
+  readonly #store: WithStatus<'findInstance' | 'listByIds'>;
   readonly #clock: Clock;
   readonly #maxParts: number;
   /** Live runs that have had parts since their partition was taken over. */
@@ -56,7 +59,7 @@ export class RunParts implements PartitionListener {
     groups: OwnedGroups,
     ending: () => EndingRuns,
     follow: FollowCommits,
-    store: WithStatus<'findInstance'>,
+    store: WithStatus<'findInstance' | 'listByIds'>,
     clock: Clock,
     maxParts: number,
   ) {
@@ -119,10 +122,26 @@ export class RunParts implements PartitionListener {
     return isCut && (attempt > 1 || !neverBegan);
   }
 
-  /** Whether a live run is known to have parts. After a takeover that shows only when one of them is on a worker. */
+  /** Whether a live run is known to have parts. After a takeover that needs one on a worker, or `findParts`. */
   hasParts(runId: string): boolean {
     const run = this.#runs.get(runId);
-    return run !== undefined && (run.parts > 0 || run.hasWaited || this.#groups.runningParts.has(runId));
+    if (run === undefined) return false;
+    return run.parts > 0 || run.hasWaited || run.hasEarlierParts === true || this.#groups.runningParts.has(runId);
+  }
+
+  /**
+   * Asks the store whether an earlier attempt has added parts, so that `hasParts` is exact. Undefined if there is no need.
+   * Resolves with false after a pause if the store has failed.
+   */
+  findParts(execution: Execution): Promise<boolean> | undefined {
+    const { id, partition, nodeGroup } = execution;
+    if (!ownsParts(execution) || this.hasParts(id)) return undefined;
+    const onRead = (isFound: boolean): boolean => {
+      if (isFound && this.#groups.executions.get(id) === execution)
+        this.#track(id, partition, nodeGroup).hasEarlierParts = true;
+      return true;
+    };
+    return hasParts(this.#store, execution).then(onRead, () => this.#clock.sleep(retryMs).then(() => false));
   }
 
   /** Returns the live run of which an instance may be a part. */

@@ -10,6 +10,7 @@ import { ruleOf } from '../store/placement-rule.js';
 import type { ReadyChoice, ReadyRow } from '../store/queue-rows.js';
 import type { CommitBatch, QueueStore } from '../store/queue-store.js';
 import type { Outcome } from '../store/transitions.js';
+import type { RunState } from '../store/run-state-store.js';
 import { Dispatcher } from './dispatcher.js';
 import { GroupWorkers } from './group-workers.js';
 import type { Reservation } from './reservation.js';
@@ -32,7 +33,7 @@ const row = (seq: number): ReadyRow => ({
   job: Buffer.alloc(0),
 });
 
-const noParts = { check: () => undefined, hasParts: () => false };
+const noParts = { check: () => undefined, hasParts: () => false, findParts: () => undefined };
 const job = { type: 'default', policy: {} };
 
 /** A dispatcher with one worker that always has free slots, on a store that accepts everything. */
@@ -405,14 +406,14 @@ describe('Dispatcher that sends again', () => {
   const job = Buffer.from('job');
 
   /** A worker that has lost an attempt, and a store that answers on request. */
-  function fixture() {
+  function fixture(runState?: RunState) {
     const clock = new VirtualClock();
     const groups = new OwnedGroups(1_000);
     const answers: (() => void)[] = [];
     const store = {
       commit: ({ transitions }: CommitBatch) =>
         new Promise<Outcome[]>((resolve) =>
-          answers.push(() => resolve(transitions.map(() => ({ kind: 'reassign', applied: true, job })))),
+          answers.push(() => resolve(transitions.map(() => ({ kind: 'reassign', applied: true, job, runState })))),
         ),
     } as unknown as QueueStore;
     const nothing = (): void => undefined;
@@ -464,9 +465,12 @@ describe('Dispatcher that sends again', () => {
     const directory = {
       ofGroup: () => workers,
       touched: nothing,
+      flush: nothing,
       notSent: () => (unsent.push(execution.id), workers.sendAgain(worker, execution)),
     } as unknown as WorkerDirectory;
-    const dispatcher = new Dispatcher(groups, directory, pipeline, followCommits(groups), store, clock, noParts);
+    const searches: ((isKnown: boolean) => void)[] = [];
+    const parts = { ...noParts, findParts: () => new Promise<boolean>((resolve) => searches.push(resolve)) };
+    const dispatcher = new Dispatcher(groups, directory, pipeline, followCommits(groups), store, clock, parts);
     groups.adopt(
       { partition: 0, epoch: 1 },
       {
@@ -476,12 +480,13 @@ describe('Dispatcher that sends again', () => {
         schedules: { guarded: [], resting: [], left: [] },
       },
     );
+    groups.executions.set(execution.id, execution);
     const dispatch = (): void => dispatcher.dispatch(groups.group('g', 0));
     const answer = async (): Promise<void> => {
       answers.shift()?.();
       await settle();
     };
-    return { workers, worker, execution, sent, unsent, session, dispatch, answer };
+    return { workers, worker, execution, sent, unsent, session, dispatch, answer, searches };
   }
 
   it('sends an attempt once, although the worker reconnects and reports it missing again during the commit', async () => {
@@ -506,4 +511,23 @@ describe('Dispatcher that sends again', () => {
     await answer();
     expect([sent, unsent]).toEqual([[], ['i1']]);
   });
+
+  it.each([
+    ['sends it', true, false, [['i1 by first'], []]],
+    ['puts it back if the store fails', false, false, [[], ['i1']]],
+    ['does not send it if it is cancelled meanwhile', true, true, [[], ['i1']]],
+  ])(
+    'searches for the parts of an attempt with a checkpoint, and then %s',
+    async (_, isKnown, cancelling, expected) => {
+      const { execution, sent, dispatch, answer, unsent, searches } = fixture({ checkpoint: '1', signals: {} });
+      dispatch();
+      await settle();
+      await answer();
+      expect(sent).toEqual([]);
+      execution.cancelling = cancelling;
+      searches[0]?.(isKnown);
+      await settle();
+      expect([sent, unsent]).toEqual(expected);
+    },
+  );
 });

@@ -20,6 +20,7 @@ import type { WorkerSession } from './worker-session.js';
 interface PartChecks {
   check(place: Pick<Execution, 'partition' | 'nodeGroup'>, policy: RunPolicy): Promise<void> | undefined;
   hasParts(runId: string): boolean;
+  findParts(execution: Execution): Promise<boolean> | undefined;
 }
 
 /** Pause of a group after the store refused a start. */
@@ -280,11 +281,29 @@ export class Dispatcher {
 
   /** Sends the task of a stored attempt. */
   sendTask(execution: Execution, { worker, session }: Reservation, job: Buffer, state?: RunState): void {
-    if (!session.closed && worker.session === session) this.#send(session, execution, job, state);
+    if (!session.closed && worker.session === session) this.#send(worker, execution, job, state);
     else this.#workers.notSent(worker, execution);
   }
 
-  #send(session: WorkerSession, execution: Execution, job: Buffer, state: RunState | undefined): void {
+  /** A runner that goes on from a checkpoint does not add its parts again, so its task must say whether there are any. */
+  #send(worker: Worker, execution: Execution, job: Buffer, state: RunState | undefined): void {
+    const session = worker.session as WorkerSession;
+    const found = state?.checkpoint ? this.#runParts.findParts(execution) : undefined;
+    if (found === undefined) return this.#write(session, execution, job, state);
+    execution.resending = true;
+    session.reserve(job.length);
+    void found.then((isKnown) => {
+      session.unreserve(job.length);
+      execution.resending = false;
+      if (this.#groups.executions.get(execution.id) !== execution || execution.finishing) return;
+      if (isKnown && !session.closed && worker.session === session && !execution.cancelling)
+        this.#write(session, execution, job, state);
+      else this.#workers.notSent(worker, execution);
+      this.#workers.flush();
+    });
+  }
+
+  #write(session: WorkerSession, execution: Execution, job: Buffer, state: RunState | undefined): void {
     execution.onWorker = true;
     session.task({
       instance_id: execution.id,
@@ -327,7 +346,7 @@ export class Dispatcher {
           const { applied, job } = outcome ?? { applied: false, job: undefined };
           if (error !== undefined) this.#workers.ofGroup(worker.group).sendAgain(worker, execution);
           else if (applied && job !== undefined && worker.session === session && !execution.cancelling)
-            this.#send(session, execution, job, outcome.runState);
+            this.#send(worker, execution, job, outcome.runState);
           else if (applied) this.#workers.notSent(worker, execution);
         },
         bytes,

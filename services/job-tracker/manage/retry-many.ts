@@ -18,7 +18,7 @@ import type { Clock } from '../../../shared/time/clock.js';
 import { withLinkedTrace } from '../../../shared/trace/job-bytes.js';
 import type { Ownership } from '../lead/ownership.js';
 import { isFinal, type FinalState } from '../store/instance-state.js';
-import { hasParts } from '../status/list-parts.js';
+import { hasParts } from '../queue/part-pages.js';
 import type { Searches } from '../status/searches.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { ScheduleControl, TriggerOrder } from './schedule-control.js';

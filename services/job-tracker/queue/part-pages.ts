@@ -18,3 +18,13 @@ export async function* partPages(
     end = nextBefore;
   }
 }
+
+/** Whether a run has a part in one of these states, or any. */
+export async function hasParts(
+  store: WithStatus<'listByIds'>,
+  run: Pick<InstanceRow, 'id' | 'nodeGroup'>,
+  states: readonly InstanceState[] = [],
+): Promise<boolean> {
+  for await (const rows of partPages(store, run, states, 1)) if (rows.length > 0) return true;
+  return false;
+}

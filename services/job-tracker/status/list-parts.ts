@@ -1,8 +1,6 @@
 import { isId } from '../../../shared/ids.js';
 import { liveStates } from '../../../shared/job/run-states.js';
 import { partIds } from '../store/part-id.js';
-import type { InstanceState } from '../store/instance-state.js';
-import { partPages } from '../queue/part-pages.js';
 import type { InstanceFilter, InstanceRow, WithStatus } from '../store/status-store.js';
 import { partKey } from '../store/task-key.js';
 
@@ -57,16 +55,6 @@ export async function listParts(
   )
     return undefined;
   return { rows, next: nextBefore, tokenOf: ({ id }) => id };
-}
-
-/** Whether a run has a part in one of these states. */
-export async function hasParts(
-  store: WithStatus<'listByIds'>,
-  run: Pick<InstanceRow, 'id' | 'nodeGroup'>,
-  states: readonly InstanceState[],
-): Promise<boolean> {
-  for await (const rows of partPages(store, run, states, 1)) if (rows.length > 0) return true;
-  return false;
 }
 
 function areLive(states: readonly string[]): boolean {

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { newId } from '../../../shared/ids.js';
 import { partIdOf } from '../store/part-id.js';
 import type { IdPage, IdRange, InstanceRow } from '../store/status-store.js';
-import { hasParts } from './list-parts.js';
+import { hasParts } from './part-pages.js';
 
 it('finds a failed part behind pages without any', async () => {
   const run = { id: newId(), nodeGroup: 'g' };
