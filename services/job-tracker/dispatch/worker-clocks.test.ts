@@ -41,6 +41,13 @@ describe('the time at which a worker wants another try', () => {
       now - hour + 500,
     ],
     ['a result without its end', 0, { retry_at: now + hour, ended_at: 0 }, now + hour],
+    ['a retry from a clock that is a little behind', -800, { retry_at: now, ended_at: now - 800 }, now],
+    [
+      'a sleep from a clock that is a little behind',
+      -800,
+      { retry_at: now, ended_at: now - 800, outcome: 'ATTEMPT_OUTCOME_SLEEPS' as const },
+      now + 800,
+    ],
     ['no wish', hour, { retry_at: 0, ended_at: now }, 0],
   ])('%s', (_, offsetMs, told, expected) => {
     expect(clocks.retryAt(worker(offsetMs), told)).toBe(expected);

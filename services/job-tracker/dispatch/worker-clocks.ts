@@ -1,3 +1,4 @@
+import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
 import type { Pong__Output } from '../../../shared/grpc/generated/lts/v1/Pong.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
@@ -8,6 +9,12 @@ import type { WorkerSession } from './worker-session.js';
 const clockWarningMs = 5_000;
 /** Smaller differences between clocks are not corrected. */
 const minCorrectionMs = 1_000;
+
+interface TimedResult {
+  retry_at: number;
+  ended_at: number;
+  outcome?: AttemptOutcome__Output;
+}
 
 /** The offsets between the workers' clocks and the store's clock. */
 export class WorkerClocks {
@@ -39,10 +46,12 @@ export class WorkerClocks {
    * run seems to have ended in the future, the worker's clock was set since the last ping, and the difference is
    * subtracted.
    */
-  retryAt(worker: Worker, { retry_at: wantedAt, ended_at: endedAt }: { retry_at: number; ended_at: number }): number {
+  retryAt(worker: Worker, { retry_at: wantedAt, ended_at: endedAt, outcome }: TimedResult): number {
     if (wantedAt <= 0) return 0;
     const offsetMs = worker.session?.clock.against(this.#clock) ?? 0;
-    const knownMs = Math.abs(offsetMs) > minCorrectionMs ? offsetMs : 0;
+    // A run that wakes before its deadline by its own clock would sleep and wake in a tight loop until then.
+    const wouldWakeEarly = outcome === 'ATTEMPT_OUTCOME_SLEEPS' && offsetMs < 0;
+    const knownMs = wouldWakeEarly || Math.abs(offsetMs) > minCorrectionMs ? offsetMs : 0;
     const aheadMs = endedAt - knownMs - this.#clock.now();
     return Math.max(wantedAt - knownMs - (aheadMs > minCorrectionMs ? aheadMs : 0), 1);
   }
