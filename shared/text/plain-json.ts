@@ -5,20 +5,24 @@ import { LtsError, messageOf } from '../errors/lts-error.js';
  * into others, such as a Map or NaN.
  */
 export function plainJson(root: unknown, field: string): string {
-  const refuseLossy = (name: string, value: unknown): unknown => {
-    const isLossy =
-      value instanceof Map ||
-      value instanceof Set ||
-      ['function', 'symbol', 'bigint'].includes(typeof value) ||
-      (typeof value === 'number' && !Number.isFinite(value));
-    if (!isLossy) return value;
-    const kind = typeof value === 'number' ? String(value) : `a ${(value as object).constructor.name}`;
+  function refuseLossy(this: Record<string, unknown>, name: string, value: unknown): unknown {
+    const kind = lossyKindOf(this[name], value);
+    if (kind === undefined) return value;
     throw new LtsError('INVALID_ARGUMENT', `${field} has ${kind}${name && ` in ${name}`}; give plain JSON values`);
-  };
+  }
   try {
     return root === undefined ? '' : JSON.stringify(root, refuseLossy);
   } catch (error) {
     if (error instanceof LtsError) throw error;
     throw new LtsError('INVALID_ARGUMENT', `${field} is no JSON: ${messageOf(error)}`, { cause: error });
   }
+}
+
+/** Names a value that JSON cannot represent. `value` is the given one after its `toJSON`. */
+function lossyKindOf(given: unknown, value: unknown): string | undefined {
+  if (given instanceof Date && value === null) return 'an invalid Date';
+  if (typeof value === 'number') return Number.isFinite(value) ? undefined : String(value);
+  if (value === undefined || typeof value === 'string' || typeof value === 'boolean') return undefined;
+  const type = Object.prototype.toString.call(value).slice('[object '.length, -1);
+  return ['Object', 'Array', 'Null'].includes(type) ? undefined : `${/^[AEIO]/.test(type) ? 'an' : 'a'} ${type}`;
 }
