@@ -2,7 +2,16 @@
 // records which sources were compiled.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -78,6 +87,7 @@ export function build() {
   ]) {
     if (spawnSync(process.execPath, args, { cwd: root, stdio: ['ignore', 2, 2] }).status !== 0) return false;
   }
+  copyFileSync(join(root, 'shared/on-demand.cjs'), join(root, 'dist/shared/on-demand.cjs'));
   removeOrphans();
   simplifyDeclarations();
   mkdirSync(dirname(stampFile), { recursive: true });

@@ -1,5 +1,6 @@
 // Generates from proto/ the TypeScript types, the descriptors that reflection serves, and the parsed contract that the
-// programs load. Does nothing when they are there and neither the contract nor the generators have changed.
+// programs load. That and the version are modules, so that bundles contain them. Does nothing when all are there and
+// neither the contract, the version nor the generators have changed.
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,10 +16,12 @@ const files = readdirSync(join(root, 'proto/lts/v1'))
   .filter((name) => name.endsWith('.proto'))
   .map((name) => `lts/v1/${name}`);
 const types = 'shared/grpc/generated';
-const descriptors = ['lts.binpb', 'health.binpb', 'lts.json'].map((name) => `dist/descriptors/${name}`);
+const descriptors = ['lts.binpb', 'health.binpb'].map((name) => `dist/descriptors/${name}`);
 const stampFile = join(root, types, '.made-from');
 
-const hash = createHash('sha256');
+const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+
+const hash = createHash('sha256').update(`${version}\n`);
 for (const path of ['package-lock.json', 'deploy/generate.mjs', ...files.map((name) => `proto/${name}`)])
   hash.update(`${path}\n`).update(readFileSync(join(root, path)));
 const stamp = hash.digest('hex');
@@ -49,7 +52,18 @@ run('proto-loader-gen-types', [
 ]);
 run('buf', ['build', 'proto', '-o', descriptors[0]]);
 run('buf', ['build', 'node_modules/grpc-health-check/proto', '-o', descriptors[1]]);
-const parsed = new protobuf.Root();
-parsed.resolvePath = (_origin, target) => join(root, 'proto', target);
-writeFileSync(join(root, descriptors[2]), JSON.stringify(parsed.loadSync(files, { keepCase: true })));
+
+/** Returns proto files and their imports in the JSON form of protobufjs. */
+function toJson(paths) {
+  const parsed = new protobuf.Root();
+  parsed.resolvePath = (_origin, target) => join(root, 'proto', target);
+  return JSON.stringify(parsed.loadSync(paths, { keepCase: true }));
+}
+
+for (const [file, name, text] of [
+  ['contract-json.ts', 'contractJson', toJson(files)],
+  ['job-json.ts', 'jobJson', toJson(['lts/v1/job.proto'])],
+  ['version.ts', 'version', version],
+])
+  writeFileSync(join(root, types, file), `export const ${name}: string = ${JSON.stringify(text)};\n`);
 writeFileSync(stampFile, stamp);

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -15,7 +15,3 @@ function findRoot(): string {
 
 /** The root folder of this package, with proto/ and package.json, also when installed from npm. */
 export const packageRoot = findRoot();
-
-/** The version of this package. */
-export const version = (JSON.parse(readFileSync(join(packageRoot, 'package.json'), 'utf8')) as { version: string })
-  .version;

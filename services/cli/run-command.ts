@@ -1,6 +1,6 @@
 import { CommanderError } from 'commander';
 import { messageOf } from '../../shared/errors/lts-error.js';
-import { version } from '../../shared/package-root.js';
+import { version } from '../../shared/version.js';
 import { clientCommands, nouns } from './commands/client-commands.js';
 import { exitCodes } from './exit-codes.js';
 import { createProgram } from './program.js';

@@ -10,7 +10,7 @@ import { endpointsOf } from '../../shared/failstore/folder-identity.js';
 import { createServer, serveAt, shutDown } from '../../shared/grpc/listen.js';
 import { newId } from '../../shared/ids.js';
 import type { Logger } from '../../shared/log/logger.js';
-import { version } from '../../shared/package-root.js';
+import { version } from '../../shared/version.js';
 import { ZooKeeperRegistry } from '../../shared/registry/registries/zookeeper/zookeeper-registry.js';
 import type { Registry } from '../../shared/registry/registry.js';
 import { openHealthSocket, type ProcessState } from '../../shared/health-socket/health-socket.js';

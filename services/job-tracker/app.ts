@@ -15,7 +15,7 @@ import type { Health } from '../../shared/grpc/health.js';
 import { createServer, requireFree, serveAt, shutDown } from '../../shared/grpc/listen.js';
 import { newId } from '../../shared/ids.js';
 import type { Logger } from '../../shared/log/logger.js';
-import { version } from '../../shared/package-root.js';
+import { version } from '../../shared/version.js';
 import { tzdataVersion } from '../../shared/schedule/tzdata.js';
 import { OneTimeEvent } from '../../shared/registry/one-time-event.js';
 import { LocalRegistry } from '../../shared/registry/registries/local.js';

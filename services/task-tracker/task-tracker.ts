@@ -4,7 +4,8 @@ import { LtsError } from '../../shared/errors/lts-error.js';
 import { newId } from '../../shared/ids.js';
 import { type Logger, loggerOf } from '../../shared/log/logger.js';
 import { type MasterListener, type Mastership, notifyListeners } from '../../shared/master/master-lease.js';
-import { version } from '../../shared/package-root.js';
+import { isBundled } from '../../shared/on-demand.cjs';
+import { version } from '../../shared/version.js';
 import { noSecrets, readSecrets } from '../../shared/secrets/secrets-file.js';
 import { systemClock, type Timer } from '../../shared/time/clock.js';
 import { withDeadline } from '../../shared/time/deadline.js';
@@ -114,11 +115,12 @@ export class TaskTracker {
 
   /**
    * Starts the worker. Resolves when the runners and the FailStore are ready, even if no tracker is reachable yet.
-   * Errors: CONFIG_INVALID (runners and files), STORE_FAILED and other FailStore errors, CANCELLED after drain(), and
-   * that of a `start` hook.
+   * Errors: CONFIG_INVALID (runners, files, a bundled library), STORE_FAILED and other FailStore errors, CANCELLED after
+   * drain(), and that of a `start` hook.
    */
   async start(): Promise<void> {
     if (this.#begun) throw new LtsError('INVALID_ARGUMENT', 'the worker was already started once; make a new one');
+    requireUnbundled();
     this.#begun = true;
     const {
       runners: given,
@@ -297,6 +299,15 @@ export class TaskTracker {
     );
     await this.#pool?.flushSpans();
   }
+}
+
+/** Throws CONFIG_INVALID in a bundle, which lacks the files that the threads of a worker start from. */
+function requireUnbundled(): void {
+  if (isBundled)
+    throw new LtsError(
+      'CONFIG_INVALID',
+      'the worker library cannot run from a bundle, because it starts threads from its own files; mark light-task-scheduler as external in the bundler, and install it beside the bundle',
+    );
 }
 
 /** Workers that drain on a signal. They share one listener, because Node.js warns of a leak when there are many. */

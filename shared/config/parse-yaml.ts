@@ -1,5 +1,5 @@
-import { createRequire } from 'node:module';
 import type yaml from 'yaml';
+import { loadYaml } from '../on-demand.cjs';
 
 /** The error for a text that is not valid YAML or exceeds a limit. */
 export class YamlRefusal extends Error {
@@ -29,7 +29,7 @@ export function parseYaml(
   options: YamlOptions,
 ): { documents: yaml.Document[]; lineAt: (offset: number) => number } {
   // Loaded on demand, because it takes a tenth of a command's start.
-  const { Composer, Lexer, LineCounter, Parser } = createRequire(import.meta.url)('yaml') as typeof yaml;
+  const { Composer, Lexer, LineCounter, Parser } = loadYaml();
   // A CR alone ends a line, too, which the parser does not know: a comment would swallow the rest.
   const text = given.replaceAll(/\r(?!\n)/g, '\n');
   const lines = new LineCounter();

@@ -1,9 +1,10 @@
 import { existsSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import Database from 'better-sqlite3';
+import type Database from 'better-sqlite3';
 import { recogniseFullDisk } from '../disk/why-full.js';
 import { LtsError, messageOf } from '../errors/lts-error.js';
 import type { Logger } from '../log/logger.js';
+import { sqlite } from './native-build.js';
 
 /** The application id "LTSF", which identifies FailStore files among SQLite files. */
 const applicationId = 0x4c545346;
@@ -31,7 +32,7 @@ const schema = `
 /** Whether the error means that the file itself is damaged. */
 export function isCorruptionError(error: unknown): boolean {
   return (
-    error instanceof Database.SqliteError && (error.code.startsWith('SQLITE_CORRUPT') || error.code === 'SQLITE_NOTADB')
+    error instanceof sqlite().SqliteError && (error.code.startsWith('SQLITE_CORRUPT') || error.code === 'SQLITE_NOTADB')
   );
 }
 
@@ -79,7 +80,8 @@ export function toStoreError(thrown: unknown, path: string): LtsError {
 }
 
 function openVerified(path: string): Database.Database {
-  const database = new Database(path, { timeout: 1_000 });
+  const Sqlite = sqlite();
+  const database = new Sqlite(path, { timeout: 1_000 });
   try {
     setPragmas(database, path);
     const id = database.pragma('application_id', { simple: true }) as number;
@@ -87,7 +89,7 @@ function openVerified(path: string): Database.Database {
     const tables = database.prepare('SELECT count(*) FROM sqlite_schema').pluck().get() as number;
     if (tables === 0) create(database);
     else if (id !== applicationId)
-      throw new Database.SqliteError(`not a FailStore (application_id ${id})`, 'SQLITE_NOTADB');
+      throw new Sqlite.SqliteError(`not a FailStore (application_id ${id})`, 'SQLITE_NOTADB');
     else if (version > formatVersion)
       throw new LtsError(
         'STORE_NEWER',
@@ -95,7 +97,7 @@ function openVerified(path: string): Database.Database {
       );
     else addOrigin(database);
     const check = database.pragma('quick_check(1)', { simple: true }) as string;
-    if (check !== 'ok') throw new Database.SqliteError(check, 'SQLITE_CORRUPT');
+    if (check !== 'ok') throw new Sqlite.SqliteError(check, 'SQLITE_CORRUPT');
     return database;
   } catch (error) {
     database.close();

@@ -1,16 +1,30 @@
-import Database from 'better-sqlite3';
+import type Database from 'better-sqlite3';
 import { LtsError, messageOf } from '../errors/lts-error.js';
+import { isBundled, loadSqlite } from '../on-demand.cjs';
+
+/** Loads better-sqlite3 on first use, because a client without a FailStore never needs it. Throws STORE_FAILED. */
+export function sqlite(): typeof Database {
+  try {
+    return loadSqlite();
+  } catch (error) {
+    throw loadFailure(error);
+  }
+}
 
 /** Rejects with STORE_FAILED where SQLite itself cannot be loaded, whatever file it is to open. */
-export function requireNativeBuild(open = (): { close(): unknown } => new Database(':memory:')): void {
+export function requireNativeBuild(open = (): { close(): unknown } => new (loadSqlite())(':memory:')): void {
   try {
     open().close();
   } catch (error) {
-    const { version, platform, arch } = process;
-    throw new LtsError(
-      'STORE_FAILED',
-      `better-sqlite3 has no native build for Node.js ${version} on ${platform}-${arch}, since its install script did not run or ran with another Node.js; run \`npm rebuild better-sqlite3\` where this package is installed (${messageOf(error).split('\n')[0]})`,
-      { cause: error },
-    );
+    throw loadFailure(error);
   }
+}
+
+function loadFailure(error: unknown): LtsError {
+  const { version, platform, arch } = process;
+  const runtime = `Node.js ${version} on ${platform}-${arch}`;
+  const problem = isBundled
+    ? `dataDir needs better-sqlite3, a native module that this bundle cannot load; mark better-sqlite3 as external in the bundler and install it beside the bundle, for ${runtime}, or omit dataDir`
+    : `better-sqlite3 has no native build for ${runtime}, since its install script did not run or ran with another Node.js; run \`npm rebuild better-sqlite3\` where this package is installed`;
+  return new LtsError('STORE_FAILED', `${problem} (${messageOf(error).split('\n')[0]})`, { cause: error });
 }

@@ -1,9 +1,9 @@
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import Database from 'better-sqlite3';
+import type Database from 'better-sqlite3';
 import { whyNotWritable } from '../disk/writable.js';
 import { LtsError, messageOf } from '../errors/lts-error.js';
-import { requireNativeBuild } from './native-build.js';
+import { requireNativeBuild, sqlite } from './native-build.js';
 
 /** The exclusive lock of a folder, held until it is released or this process ends. */
 export interface OwnerLock {
@@ -17,13 +17,14 @@ export interface OwnerLock {
  * even to read it: closing any descriptor of a file drops all POSIX locks that the process has on it.
  */
 export function takeOwnerLock(folder: string): OwnerLock | undefined {
+  const Sqlite = sqlite();
   const path = join(folder, 'owner.lock');
   let database: Database.Database | undefined;
   let before: string | undefined;
   try {
-    if (!existsSync(path)) new Database(path).close();
+    if (!existsSync(path)) new Sqlite(path).close();
     before = fileAt(path);
-    database = new Database(path, { timeout: 0, fileMustExist: true });
+    database = new Sqlite(path, { timeout: 0, fileMustExist: true });
     database.pragma('locking_mode = EXCLUSIVE');
     database.exec('BEGIN EXCLUSIVE');
     // The process that empties a folder deletes its lock file, and a lock on a deleted file excludes nobody. Only the
@@ -34,7 +35,7 @@ export function takeOwnerLock(folder: string): OwnerLock | undefined {
   } catch (error) {
     database?.close();
     if (!existsSync(folder) || (before !== undefined && !existsSync(path))) return undefined;
-    if (error instanceof Database.SqliteError && error.code.startsWith('SQLITE_BUSY')) return undefined;
+    if (error instanceof Sqlite.SqliteError && error.code.startsWith('SQLITE_BUSY')) return undefined;
     requireNativeBuild();
     requireWritable(folder);
     throw new LtsError(

@@ -1,12 +1,10 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { makeClientConstructor, type MethodDefinition, type ServiceDefinition } from '@grpc/grpc-js';
 import protobuf from 'protobufjs';
 import type { Type } from 'protobufjs';
 import { LtsError } from '../errors/lts-error.js';
 import { unknownField } from '../job/unknown-field.js';
-import { packageRoot } from '../package-root.js';
 import { type HotCodec, hotCodecs } from './codecs/hot-codecs.js';
+import { contractJson } from './generated/contract-json.js';
 import type { Contract, MethodName, ServiceName } from './methods.js';
 
 /** The same options as in deploy/generate.mjs, so that values have the generated types. */
@@ -27,8 +25,7 @@ const jobFields = [
 ] as const;
 
 /** The contract as deploy/generate.mjs has parsed it, which loads faster than the proto files. */
-const description = readFileSync(join(packageRoot, 'dist/descriptors/lts.json'), 'utf8');
-const parse = (): Description => JSON.parse(description) as Description;
+const parse = (): Description => JSON.parse(contractJson) as Description;
 const serviceNames = Object.entries(parse().nested.lts.nested.v1.nested).flatMap(([name, type]) =>
   type?.methods ? [name] : [],
 );

@@ -1,5 +1,5 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { version } from '../package-root.js';
+import { version } from '../version.js';
 import { tzdataVersion } from '../schedule/tzdata.js';
 import type { Clock, Timer } from '../time/clock.js';
 import { every } from '../time/every.js';

@@ -1,5 +1,5 @@
-import { createRequire } from 'node:module';
 import type * as cronParser from 'cron-parser';
+import { loadCronParser } from '../on-demand.cjs';
 import { type CronFields, daysAsBits, type DayTable, dayTable, type Refuse, weekdaysAsBits } from './cron-fields.js';
 import { type FieldParser, type FieldSpec, parseField, parseStep } from './field-parser.js';
 import { NumberSet } from './number-set.js';
@@ -45,7 +45,7 @@ function prepare(parser: FieldParser, text: string): string {
 
 /** Loads cron-parser on first use, because most programs never need it. */
 function readFields(expression: string, refuse: Refuse): cronParser.CronFieldCollection {
-  const { CronExpressionParser } = createRequire(import.meta.url)('cron-parser') as typeof cronParser;
+  const { CronExpressionParser } = loadCronParser();
   try {
     return CronExpressionParser.parse(expression, { tz: 'UTC', currentDate: 0 }).fields;
   } catch (error) {

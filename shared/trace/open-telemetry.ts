@@ -1,4 +1,4 @@
-import { version } from '../package-root.js';
+import { version } from '../version.js';
 import { type TraceContext, traceContextOf, traceIdOf } from './trace-context.js';
 
 /*

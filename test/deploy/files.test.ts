@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { Ajv } from 'ajv';
 import { validate as lintDockerfile } from 'dockerfile-utils';
 import { describe, expect, it } from 'vitest';
-import { packageRoot, version } from '../../shared/package-root.js';
+import { packageRoot } from '../../shared/package-root.js';
+import { version } from '../../shared/version.js';
 import {
   deployText,
   ltsServices,

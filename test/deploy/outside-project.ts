@@ -74,6 +74,19 @@ export function cloneInto(folder: string): void {
  * Starts the installed `lts standalone` with the runners of a project, runs its client, and returns the output of that.
  */
 export async function runMainJob(folder: string, runners: string, client: string): Promise<string> {
+  const installed = join(folder, 'node_modules/light-task-scheduler');
+  return withStandalone(folder, runners, installed, (gateway) =>
+    execFileSync(process.execPath, [client, gateway], { cwd: folder, encoding: 'utf8' }).trim(),
+  );
+}
+
+/** Runs `lts standalone` of the package at `root`, with the runners of a project, while `use` calls its gateway. */
+export async function withStandalone<T>(
+  folder: string,
+  runners: string,
+  root: string,
+  use: (gateway: string) => T,
+): Promise<T> {
   const data = mkdtempSync(join(folder, 'data-'));
   const server = new ServiceProcess(
     [
@@ -81,12 +94,11 @@ export async function runMainJob(folder: string, runners: string, client: string
       ...['--data-dir', data, '--runners', join(folder, runners)],
     ],
     {},
-    join(folder, 'node_modules/light-task-scheduler'),
+    root,
   );
   try {
     await server.says('Ctrl+C');
-    const gateway = /gateway \(applications\)\s+(\S+)/.exec(server.output)?.[1] ?? '';
-    return execFileSync(process.execPath, [client, gateway], { cwd: folder, encoding: 'utf8' }).trim();
+    return use(/gateway \(applications\)\s+(\S+)/.exec(server.output)?.[1] ?? '');
   } finally {
     await server.stop();
   }

@@ -7,7 +7,7 @@ import { StreamWriter } from '../../shared/grpc/stream-writer.js';
 import { newId } from '../../shared/ids.js';
 import { checkJob } from '../../shared/job/check-job.js';
 import { type Logger, silentLogger } from '../../shared/log/logger.js';
-import { version } from '../../shared/package-root.js';
+import { version } from '../../shared/version.js';
 import { LocalRegistry } from '../../shared/registry/registries/local.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { reusedThreads } from '../conformance/store/sqlite/reused-threads.js';

@@ -39,7 +39,7 @@ export function readModules(): Module[] {
 
 function filesIn(folder: string): string[] {
   return readdirSync(join(packageRoot, folder), { withFileTypes: true, recursive: true })
-    .filter((entry) => entry.isFile() && /\.tsx?$/.test(entry.name))
+    .filter((entry) => entry.isFile() && /\.(tsx?|cjs)$/.test(entry.name))
     .map((entry) => relative(packageRoot, join(entry.parentPath, entry.name)))
     .filter((path) => !path.startsWith('shared/grpc/generated/') && !path.endsWith('.d.ts'));
 }

@@ -17,7 +17,7 @@ import { sessionMs, SimRegistry } from './sim-registry.js';
 import { FaultyLane } from './store/faulty-lane.js';
 import { MemoryStore } from './store/memory-store.js';
 import type { World } from './world.js';
-import { version } from '../../shared/package-root.js';
+import { version } from '../../shared/version.js';
 
 /** One process of a JobTracker: the whole tracker with its adapters, on the ports of the simulation. */
 export class SimTracker {

@@ -1,8 +1,7 @@
-import { createRequire } from 'node:module';
-import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type protobuf from 'protobufjs';
-import { packageRoot } from '../../package-root.js';
+import { loadProtobuf } from '../../on-demand.cjs';
+import { jobJson } from '../generated/job-json.js';
 import { afterNumber, readNumber, writeNumber } from './wire.js';
 import { decodePlainJob, encodePlainJob } from './hot-codecs.js';
 import type { Job, Job__Output } from '../generated/lts/v1/Job.js';
@@ -30,9 +29,8 @@ let cachedJobType: JobType | undefined;
 /** Loads the type on first use. That takes a tenth of a second, and most commands and threads never need it. */
 function jobType(): JobType {
   if (cachedJobType !== undefined) return cachedJobType;
-  const { Root, Type } = createRequire(import.meta.url)('protobufjs') as typeof protobuf;
-  const root = new Root();
-  root.loadSync(join(packageRoot, 'proto/lts/v1/job.proto'), { keepCase: true });
+  const { Root, Type } = loadProtobuf();
+  const root = Root.fromJSON(JSON.parse(jobJson) as protobuf.INamespace).resolveAll();
   const type = root.lookupType('lts.v1.Job');
   const messageFields = type.fieldsArray
     .filter(({ resolvedType }) => resolvedType instanceof Type)

@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { packageRoot, version } from '../../../../shared/package-root.js';
+import { packageRoot } from '../../../../shared/package-root.js';
+import { version } from '../../../../shared/version.js';
 import type { Connection } from './connections/connection.js';
 
 /** The functions of one release, which run in the server. */

@@ -1,0 +1,12 @@
+import type Database from 'better-sqlite3';
+import type * as cronParser from 'cron-parser';
+import type protobuf from 'protobufjs';
+import type yaml from 'yaml';
+
+export function loadCronParser(): typeof cronParser;
+export function loadProtobuf(): typeof protobuf;
+export function loadSqlite(): typeof Database;
+export function loadYaml(): typeof yaml;
+
+/** Whether a bundler has copied this code out of the installed package. */
+export const isBundled: boolean;
