@@ -90,6 +90,24 @@ describe('calls over HTTP', () => {
     expect(await response.json()).toMatchObject({ message: expect.stringContaining('payload is not base64') });
   });
 
+  it('take JSON payloads with all digits, durations as text and short enum values, also in steps', async () => {
+    const step = '{"payload_json":"hi","contentType":"text/x","retryPolicy":{"delays":["2m",5,"7"]}}';
+    const fields = '"execution_timeout":"30s","on_worker_loss":"FAIL","ext_params":{"timeout":"1s"}';
+    const body = `{"job":{"payload_json":{"id":2064875200729235458},${fields},"workflow":{"steps":[{"job":${step}}]}}}`;
+    await routes().request('/lts.v1.JobService/SubmitJob', post(body));
+    const retries = { delays: [120_000, 5, 7] };
+    expect(asked.at(-1)?.request).toMatchObject({
+      job: {
+        payload: Buffer.from('{"id":2064875200729235458}'),
+        content_type: 'application/json',
+        execution_timeout: 30_000,
+        on_worker_loss: 'ON_WORKER_LOSS_FAIL',
+        ext_params: { timeout: '1s' },
+        workflow: { steps: [{ job: { payload: Buffer.from('"hi"'), content_type: 'text/x', retry_policy: retries } }] },
+      },
+    });
+  });
+
   it('take base64 with line breaks', async () => {
     await routes().request('/lts.v1.JobService/SubmitJob', post(JSON.stringify({ job: { payload: 'aGVs\nbG8=\n' } })));
     expect(asked.at(-1)?.request).toMatchObject({ job: { payload: Buffer.from('hello') } });
@@ -126,6 +144,8 @@ describe('calls over HTTP', () => {
 
   it.each([
     ['{"job":{"task":"t"}}', json, 'INVALID_ARGUMENT', 400],
+    ['{"job":{"payload":"aGk=","payload_json":1}}', json, 'INVALID_ARGUMENT', 400],
+    ['{"job":{"trigger_time":"30s"}}', json, 'INVALID_ARGUMENT', 400],
     ['{', json, 'INVALID_ARGUMENT', 400],
     ['{"a":'.repeat(50_000) + '1' + '}'.repeat(50_000), json, 'INVALID_ARGUMENT', 400],
     ['{}', { ...json, 'content-type': 'text/plain' }, 'INVALID_ARGUMENT', 400],

@@ -13,18 +13,20 @@ export type OrUndefined<T> = { [K in keyof T]: Record<never, never> extends Pick
 /** A duration: milliseconds, or a number with one of the units ms, s, m, h and d, such as "30s". */
 export type Duration = number | string;
 
-/** Names of the members of jobs that are durations, at any depth. */
-type DurationName =
-  | 'execution_timeout'
-  | 'start_within'
-  | 'repeat_interval'
-  | 'delay'
-  | 'max_delay'
-  | 'threshold'
-  | 'window'
-  | 'timeout'
-  | 'connect_timeout'
-  | 'response_timeout';
+/** Names of the members of jobs that are durations or lists of them, at any depth. */
+export const durationFields = [
+  'execution_timeout',
+  'start_within',
+  'repeat_interval',
+  'delay',
+  'delays',
+  'max_delay',
+  'threshold',
+  'window',
+  'timeout',
+  'connect_timeout',
+  'response_timeout',
+] as const;
 
 /** `T` with durations also as text, and with `payload_json` beside each `payload`. */
 export type AsInput<T> = T extends string | number | boolean | Uint8Array | Date | null | undefined
@@ -34,11 +36,9 @@ export type AsInput<T> = T extends string | number | boolean | Uint8Array | Date
     : string extends keyof T
       ? T
       : {
-          [K in keyof T]: K extends DurationName
-            ? T[K] | Duration
-            : K extends 'delays'
-              ? T[K] | Duration[]
-              : AsInput<T[K]>;
+          [K in keyof T]: K extends (typeof durationFields)[number]
+            ? T[K] | (K extends 'delays' ? Duration[] : Duration)
+            : AsInput<T[K]>;
         } & ('payload' extends keyof T ? JsonPayload : unknown);
 
 export interface JsonPayload {

@@ -4,6 +4,7 @@ import { isChange } from '../../../shared/access/rpc-row.js';
 import { rpcAt } from '../../../shared/access/rpc-table.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { maxMessageBytes } from '../../../shared/grpc/options.js';
+import { parseExactly } from '../../../shared/text/exact-json.js';
 import type { Sessions } from '../login/session.js';
 import type { Gateway } from './gateway.js';
 import { unaryMethods } from './methods.js';
@@ -71,7 +72,8 @@ function readTimeout(context: Context): number | undefined {
 
 function parseJson(text: string): unknown {
   try {
-    return JSON.parse(text === '' ? '{}' : text);
+    // The numbers of a payload keep all their digits.
+    return text.includes('payload_json') ? parseExactly(text) : JSON.parse(text === '' ? '{}' : text);
   } catch (error) {
     throw new LtsError('INVALID_ARGUMENT', 'the request is not JSON', { cause: error });
   }

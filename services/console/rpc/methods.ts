@@ -2,18 +2,17 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   createFileRegistry,
-  type DescMessage,
   type DescMethod,
   fromBinary,
   fromJson,
   type JsonValue,
-  ScalarType,
   toBinary,
   toJson,
 } from '@bufbuild/protobuf';
 import { FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
 import { LtsError, messageOf } from '../../../shared/errors/lts-error.js';
 import { packageRoot } from '../../../shared/package-root.js';
+import { canonicalJson } from './canonical-json.js';
 
 /**
  * Maximum nesting of a request; real ones have at most 5 levels. Deeper JSON is refused first, because decoding is
@@ -56,9 +55,9 @@ function toUnary(method: DescMethod): UnaryMethod {
     encode: (json) => {
       if (!isWithinDepth(json, maxRequestDepth))
         throw new LtsError('INVALID_ARGUMENT', 'the request is nested too deeply');
-      refuseTextAsBytes(method.input, json);
+      const canonical = canonicalJson(method.input, json);
       try {
-        return Buffer.from(toBinary(method.input, fromJson(method.input, json as JsonValue, { registry })));
+        return Buffer.from(toBinary(method.input, fromJson(method.input, canonical as JsonValue, { registry })));
       } catch (error) {
         throw new LtsError('INVALID_ARGUMENT', `the request is not valid: ${messageOf(error)}`, { cause: error });
       }
@@ -70,22 +69,4 @@ function toUnary(method: DescMethod): UnaryMethod {
 function isWithinDepth(value: unknown, levels: number): boolean {
   if (typeof value !== 'object' || value === null) return true;
   return levels > 0 && Object.values(value).every((inner) => isWithinDepth(inner, levels - 1));
-}
-
-/**
- * Refuses plain text in bytes fields. The decoder skips spaces, so it would accept "hello world" as base64. Line
- * breaks, which `base64` writes, are fine.
- */
-function refuseTextAsBytes(type: DescMessage, json: unknown): void {
-  if (typeof json !== 'object' || json === null) return;
-  const given = json as Record<string, unknown>;
-  for (const field of type.fields)
-    for (const value of [given[field.name] ?? given[field.jsonName] ?? []].flat()) {
-      if (field.message !== undefined) refuseTextAsBytes(field.message, value);
-      else if (field.scalar === ScalarType.BYTES && typeof value === 'string' && /[^\w+/=\r\n-]/.test(value))
-        throw new LtsError(
-          'INVALID_ARGUMENT',
-          `${field.name} is not base64; in JSON, "hello" is written as "aGVsbG8="`,
-        );
-    }
 }
