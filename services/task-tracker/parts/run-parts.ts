@@ -58,6 +58,8 @@ export interface PartsOwner {
   taskId: string;
   /** Whether the run is itself a part. The parts that it adds then belong to its parent. */
   isPart: boolean;
+  /** Whether the attempt goes on from a checkpoint, and earlier ones may have added parts. */
+  isResumed?: boolean;
   /** An earlier run whose succeeded parts do not run again. Empty if there is none. */
   repeats: string;
   /** The outermost run, which may be this one. */
@@ -238,6 +240,12 @@ export class RunParts {
   }
 
   #partOf({ name, ...part }: PartInput): Part {
+    // The numbers begin at 1 in each attempt, so the part would silently count as one that is added already.
+    if (name === undefined && this.#owner.isResumed)
+      throw new LtsError(
+        'INVALID_ARGUMENT',
+        'a part has no name; a run that goes on from a checkpoint must name its parts',
+      );
     this.#added++;
     this.#hasNames ||= name !== undefined && !('shard' in part);
     const { instanceId, fencingToken, nodeGroup, taskId, isPart, repeats, root, period, trace } = this.#owner;

@@ -162,7 +162,7 @@ export class JobContext implements RunnerContext {
     if (calls === undefined)
       throw new LtsError('UNSUPPORTED', 'a runner with thread: true cannot add parts; leave thread out');
     const run = this.#run;
-    const { handle, instanceId, fencingToken } = run.facts;
+    const { handle, instanceId, fencingToken, state, hasParts = false } = run.facts;
     const { nodeGroup, taskId, isPart, repeats } = run.job;
     const onWaiting = (): void => outbox.waits(handle);
     const { root, signal, log } = this;
@@ -173,6 +173,7 @@ export class JobContext implements RunnerContext {
         nodeGroup,
         taskId,
         isPart,
+        isResumed: Boolean(state?.checkpoint) && (hasParts || isPart),
         repeats,
         root,
         period: this.fixedPeriod,
