@@ -91,6 +91,7 @@ export const standaloneSettings = defineSettings(
       schema: path('file'),
       description: 'Module with the runners of that worker. Default: samples such as echo, sleep and fail.',
     },
+    watch: taskTrackerSettings.fields.watch,
     workThreads: {
       schema: int({ min: 1, max: 10_000 }),
       default: 8,

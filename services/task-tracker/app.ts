@@ -33,7 +33,7 @@ export interface RunningTaskTracker {
 }
 
 /** The settings of the service. Callers in code may also pass the runners themselves. */
-export type WorkerConfig = Omit<TaskTrackerConfig, 'runners'> & { runners: TaskTrackerOptions['runners'] };
+export type WorkerConfig = Omit<TaskTrackerConfig, 'runners' | 'watch'> & { runners: TaskTrackerOptions['runners'] };
 
 /**
  * Starts the worker service. It works as soon as it reaches a tracker. Throws CONFIG_INVALID and the errors of the

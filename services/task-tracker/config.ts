@@ -15,6 +15,12 @@ export const taskTrackerSettings = defineSettings(
       required: true,
       description: 'Module that exports the runners, one function per job type, as `runners` or as its default export.',
     },
+    watch: {
+      schema: bool(),
+      default: false,
+      description:
+        'For development: restarts when a file that the runners import changes. The default of --grace is then 1s.',
+    },
     trackers: {
       schema: list(address()),
       default: ['127.0.0.1:7401'],
@@ -99,7 +105,7 @@ export const taskTrackerSettings = defineSettings(
 /** Parsed settings of a worker. */
 export type TaskTrackerConfig = SettingsOf<typeof taskTrackerSettings>;
 
-const { runners: _runners, ...withoutRunners } = taskTrackerSettings.fields;
+const { runners: _runners, watch: _watch, ...withoutRunners } = taskTrackerSettings.fields;
 
 /** Settings of an agent: a worker without runners of the user. */
 export const agentSettings = defineSettings(

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { LtsError, messageOf } from '../../../shared/errors/lts-error.js';
@@ -31,15 +32,38 @@ function findRunners({ runners, default: all }: Exported): unknown {
   return isTable ? inner.runners : all;
 }
 
+const typeScriptAdvice =
+  'TypeScript needs `npm install tsx`, or Node.js 22.18 or newer, which has no enums and imports files as .ts';
+let hasTsx = false;
+
+/** Lets this thread import TypeScript through the application's tsx. Without it, Node.js may strip the types itself. */
+async function registerTsx(url: string): Promise<void> {
+  let loaders: string[];
+  try {
+    loaders = ['tsx/cjs/api', 'tsx/esm/api'].map((name) => createRequire(url).resolve(name));
+  } catch {
+    return;
+  }
+  // Only the ES modules of tsx find their hooks, and Node.js resolves only CommonJS from another module's place.
+  for (const path of loaders)
+    ((await import(pathToFileURL(path.replace(/\.cjs$/, '.mjs')).href)) as { register(): unknown }).register();
+  hasTsx = true;
+}
+
 /** Loads the runners that a module exports as `runners` or as its default. Throws CONFIG_INVALID. */
 export async function loadRunners(url: string): Promise<Runners> {
   if (url.startsWith('file:') && !existsSync(fileURLToPath(url)))
     throw new LtsError('CONFIG_INVALID', `runners: there is no such file: ${fileURLToPath(url)}`);
+  const isTypeScript = /^file:.*\.[cm]?tsx?$/.test(url);
   let module: Exported;
   try {
+    if (isTypeScript && !hasTsx) await registerTsx(url);
     module = (await import(url)) as Exported;
   } catch (error) {
-    throw new LtsError('CONFIG_INVALID', `runners: ${url} cannot be loaded: ${messageOf(error)}`, { cause: error });
+    const advice = isTypeScript && !hasTsx ? `. ${typeScriptAdvice}` : '';
+    throw new LtsError('CONFIG_INVALID', `runners: ${url} cannot be loaded: ${messageOf(error)}${advice}`, {
+      cause: error,
+    });
   }
   const runners = findRunners(module);
   if (runners === undefined || runners === null || (typeof runners !== 'object' && typeof runners !== 'function')) {

@@ -9,6 +9,7 @@ import { tzdataVersion } from '../../../../shared/schedule/tzdata.js';
 import { exitCodes } from '../../exit-codes.js';
 import { processSettings } from '../../options/process-settings.js';
 import type { RunningService, ServiceCommand } from './service-command.js';
+import { runWatched } from './watch.js';
 
 /** Parsed command line of a service. */
 export interface ServiceFlags {
@@ -33,7 +34,8 @@ export function loadServiceSettings(service: ServiceCommand, given: ServiceFlags
 
 /** Runs a service until a signal arrives, then drains it and exits the process. */
 export async function serve(service: ServiceCommand, given: ServiceFlags): Promise<void> {
-  const { values, foreign } = loadServiceSettings(service, given);
+  const { values, foreign, sources } = loadServiceSettings(service, given);
+  if ((values as { watch?: boolean }).watch) return runWatched(sources['grace'] !== 'default');
   const log = createLogger(service.name, (values as { logLevel: LogLevelName }).logLevel);
   if (service.hasAllServices && foreign.length > 0) log.warn('settings.ignored', { variables: foreign });
   const fail = exitOnUncaught(log);
