@@ -70,12 +70,15 @@ export class Scheduler {
   onThrown: (error: unknown, what: string) => void = (error) => {
     throw error;
   };
+  /** Source of `Math.random` while events run, so that the jitter of back-offs also follows from the seed. */
+  readonly #jitter: Random;
   readonly #heap: Event[] = [];
   #order = 0;
   #ended = false;
 
-  constructor(random: Random) {
+  constructor(random: Random, jitter: Random) {
     this.random = random;
+    this.#jitter = jitter;
   }
 
   /** Runs an event after a delay, within a process if one is given. */
@@ -120,6 +123,16 @@ export class Scheduler {
 
   /** Runs all events until this time. */
   async runUntil(time: number): Promise<void> {
+    const { random } = Math;
+    Math.random = this.#jitter.next;
+    try {
+      await this.#runEvents(time);
+    } finally {
+      Math.random = random;
+    }
+  }
+
+  async #runEvents(time: number): Promise<void> {
     for (;;) {
       const next = this.#heap[0];
       if (this.#ended || next === undefined || next.at > time) break;

@@ -223,8 +223,9 @@ describe('two people who decide at once', () => {
       await scene.world.scheduler.runUntil(3_000);
       const hit = crashAt(scene.world, point, 1, 'owner');
       const [told] = await scene.play(1, (index) => decideTogether(scene, index, 100));
-      expect([hit(), agreeing.indexOf(told ?? '') === 2]).toEqual([1, point === 'before signal is stored']);
-      expect(agreeing).toContain(told);
+      expect(hit()).toBe(1);
+      // If the first decision is not stored, the commit of the second may already be on its way.
+      expect(point === 'after signal is stored' ? agreeing.slice(0, 2) : agreeing).toContain(told);
     },
   );
 });

@@ -3,7 +3,6 @@ import type { Violation } from '../checker/check-history.js';
 import { Faults } from './faults.js';
 import { compareMemory, leftovers } from './memory-checks.js';
 import { Operators } from './operators.js';
-import { Random } from './random.js';
 import { settingsOf } from './settings.js';
 import { sessionMs } from './sim-registry.js';
 import { World } from './world.js';
@@ -36,16 +35,12 @@ const endTimeoutMs = 1_800_000;
 
 /** Plays one seed from the beginning to the end. `write` gets every step. */
 export async function simulate(seed: number, write?: (line: string) => void): Promise<Run> {
-  const { random } = Math;
   const { stackTraceLimit } = Error;
   // Stack traces are costly, and errors are made by the thousand.
   if (write === undefined) Error.stackTraceLimit = 0;
-  // The jitter of back-offs also follows from the seed.
-  Math.random = new Random(seed + 7).next;
   try {
     return await play(seed, write);
   } finally {
-    Math.random = random;
     Error.stackTraceLimit = stackTraceLimit;
     // Gives other work in this process one turn.
     await new Promise<void>((resolve) => setImmediate(resolve));

@@ -80,7 +80,7 @@ export class World {
     this.#write = write;
     this.random = new Random(settings.seed + 1_000_003);
     this.history = new History(settings.graceMs, (incarnation) => this.incarnations.get(incarnation)?.alive ?? false);
-    this.scheduler = new Scheduler(this.random.fork());
+    this.scheduler = new Scheduler(this.random.fork(), new Random(settings.seed + 7));
     this.scheduler.onEvent = write;
     this.scheduler.onThrown = (error, what) =>
       this.history.violate(0, `${what} threw ${error instanceof Error ? error.stack : String(error)}`);
