@@ -40,8 +40,9 @@ describe('a call to a node of the wrong kind', () => {
       const refused = told.flatMap(({ rpc, told: each }) =>
         each.code === status.UNIMPLEMENTED ? [{ rpc, ...each }] : [],
       );
-      const lacking = kind === 'tracker' ? ['FailStoreService'] : ['ClusterService', 'WorkerService'];
-      expect([...new Set(refused.map(({ rpc }) => rpc.split('/')[0] ?? ''))].toSorted()).toEqual(lacking);
+      const lacking = kind === 'tracker' ? ['FailStoreService'] : ['ClusterService', 'JobService/SaveCheckpoint', 'WorkerService'];
+      const isLacking = (rpc: string): boolean => lacking.some((name) => rpc.startsWith(name));
+      expect(refused.map(({ rpc }) => rpc)).toEqual([...rpcs.keys()].filter(isLacking));
       for (const each of refused)
         expect(each).toMatchObject({ reason: 'UNSUPPORTED', details: expect.stringMatching(/^this is a /) });
     },
