@@ -29,7 +29,7 @@ async function main() {
 main().catch((error) => console.log(error.reason, error.message));
 `;
 
-const banner = "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);";
+const banner = "const require = (await import('node:module')).createRequire(import.meta.url);";
 const formats: [string, BuildOptions][] = [
   ['app.mjs', { format: 'esm', banner: { js: banner } }],
   ['app.cjs', { format: 'cjs' }],
