@@ -188,6 +188,15 @@ describe('a signal', () => {
   });
 });
 
+/** Drops the commits that a killed owner has already sent, such as that of a second decision. */
+function dropCommitsInFlight({ db }: World, hit: () => number): void {
+  const [commit, epoch] = [db.commit.bind(db), db.tables.owners[0]?.epoch];
+  db.commit = (batch) => {
+    if (hit() > 0 && batch.epochs[0]?.epoch === epoch) throw new Error('the owner died before');
+    return commit(batch);
+  };
+}
+
 describe('two people who decide at once', () => {
   const timeoutMs = 500;
 
@@ -222,10 +231,10 @@ describe('two people who decide at once', () => {
       const scene = new Scene(2);
       await scene.world.scheduler.runUntil(3_000);
       const hit = crashAt(scene.world, point, 1, 'owner');
+      if (point === 'before signal is stored') dropCommitsInFlight(scene.world, hit);
       const [told] = await scene.play(1, (index) => decideTogether(scene, index, 100));
-      expect(hit()).toBe(1);
-      // If the first decision is not stored, the commit of the second may already be on its way.
-      expect(point === 'after signal is stored' ? agreeing.slice(0, 2) : agreeing).toContain(told);
+      expect([hit(), agreeing.indexOf(told ?? '') === 2]).toEqual([1, point === 'before signal is stored']);
+      expect(agreeing).toContain(told);
     },
   );
 });
