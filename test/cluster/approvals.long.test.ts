@@ -12,6 +12,7 @@ import { loadSettings } from '../../shared/config/load-settings.js';
 import { fromGrpcError } from '../../shared/errors/grpc-status.js';
 import { contract } from '../../shared/grpc/contract.js';
 import { silentLogger } from '../../shared/log/logger.js';
+import { createAccess } from '../kit/access-folder.js';
 import { eventually } from '../kit/eventually.js';
 import { type Ended, lts } from '../kit/lts.js';
 
@@ -51,20 +52,7 @@ const payout: NewJob['workflow'] = {
 };
 
 beforeAll(async () => {
-  await lts(['access', 'init', '--dir', access]);
-  for (const [name, role] of Object.entries(people))
-    await lts([
-      'token',
-      'create',
-      '--authority',
-      join(access, 'authority'),
-      '--name',
-      name,
-      '--role',
-      role,
-      '--out',
-      join(access, name),
-    ]);
+  await createAccess(access, people);
   const flags = {
     listen: '127.0.0.1:0',
     trackerListen: '127.0.0.1:0',

@@ -10,7 +10,7 @@ import { Outcome, type Runners, TaskTracker } from '../../services/task-tracker/
 import { loadSettings } from '../../shared/config/load-settings.js';
 import { silentLogger } from '../../shared/log/logger.js';
 import { packageRoot } from '../../shared/package-root.js';
-import { lts } from '../kit/lts.js';
+import { createAccess } from '../kit/access-folder.js';
 import { openPage, startBrowser, usualView, type View, type WatchedPage } from './browser.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-console-approvals-'));
@@ -40,20 +40,7 @@ const runners: Runners = {
 
 beforeAll(async () => {
   mkdirSync(pictures, { recursive: true });
-  await lts(['access', 'init', '--dir', access]);
-  for (const [name, role] of Object.entries({ ada: 'operate', viewer: 'read', runner: 'work' }))
-    await lts([
-      'token',
-      'create',
-      '--authority',
-      join(access, 'authority'),
-      '--name',
-      name,
-      '--role',
-      role,
-      '--out',
-      join(access, name),
-    ]);
+  await createAccess(access, { ada: 'operate', viewer: 'read', runner: 'work' });
   const free = { listen: '127.0.0.1:0', trackerListen: '127.0.0.1:0', consoleListen: '127.0.0.1:0' };
   const flags = { ...free, dataDir: join(folder, 'data'), access };
   suite = await startStandalone(loadSettings(standaloneSettings, { flags, env: {} }).values, { log: silentLogger });
