@@ -16,6 +16,7 @@ export const growing = [
   'test/interop/malformed/requests',
   'test/interop/python',
   'test/kinds/keys',
+  'test/kinds/outbox',
   'test/kinds/parts',
   'test/kinds/promises',
   'test/kinds/secrets',

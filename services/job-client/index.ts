@@ -23,6 +23,19 @@ export type { GroupLimitChange, KeyFilter, KeyLimitChange } from './limits/limit
 export { JobFailed, type RunOptions } from './jobs/run-job.js';
 export type { JobResult, ResultHandler, ResultSubscription } from './results/result-receiver.js';
 export type { NewPreview, NewTrigger, ScheduleChange, ScheduleFilter } from './schedules/schedules.js';
+export { sqlOutbox } from './transactional/sql-outbox.js';
+export type {
+  DuplicateRow,
+  FlushResult,
+  OutboxInsert,
+  OutboxRow,
+  OutboxStatus,
+  RefusedRow,
+  Relay,
+  RelayOptions,
+  SqlOutbox,
+  SqlOutboxOptions,
+} from './transactional/types.js';
 export type {
   Duration,
   NewEdge,

@@ -50,6 +50,7 @@ import type { JobInput } from '../../shared/job/new-job.js';
 import { fromValues } from './submit/pending-job.js';
 import { refusedValue, ResultList } from './submit/submitter.js';
 import { withSendSpan } from './submit/send-span.js';
+import type { Relay, RelayOptions, SqlOutbox } from './transactional/types.js';
 import { Workflows } from './workflows/workflows.js';
 
 /** Options of a JobClient. Set `trackers`, `registry`, both, or `gateway`. */
@@ -250,6 +251,12 @@ export class JobClient {
       }
     }
     return list.all();
+  }
+
+  /** Submits the committed rows of an outbox, until the relay or the client is closed. Start one in every replica. */
+  relay(outbox: SqlOutbox, options: RelayOptions): Relay {
+    this.#requireOpen();
+    return this.#deps.relays.start(outbox, options);
   }
 
   /**

@@ -13,6 +13,7 @@ import { Drain } from './outbox/drain.js';
 import { Outbox } from './outbox/outbox.js';
 import { Canceller } from './submit/canceller.js';
 import { Submitter } from './submit/submitter.js';
+import { Relays } from './transactional/relays.js';
 
 /** Options that the library and the gateway share. */
 export interface WireClientOptions {
@@ -41,6 +42,7 @@ export interface ClientDeps extends CallDeps {
   submitter: Submitter;
   canceller: Canceller;
   outbox: Outbox | undefined;
+  relays: Relays;
   /** Makes the drain start a pass soon. */
   wakeDrain(): void;
   /**
@@ -63,6 +65,7 @@ export function wireClient(options: WireClientOptions): ClientDeps {
   const drain = outbox === undefined ? undefined : new Drain(deps, outbox, log, Math.max(timeoutMs, 1_000));
   const takingOver = store === undefined ? undefined : keepTakingOver(store, clock, wakeDrain);
   const submitter = new Submitter(deps, { timeoutMs, maxJobs, maxBytes, outbox });
+  const relays = new Relays({ ...deps, namespace: options.namespace, log, timeoutMs, outcomes: submitter.outcomes });
   const subscription = router.onChange(wakeDrain);
   return {
     ...deps,
@@ -70,8 +73,10 @@ export function wireClient(options: WireClientOptions): ClientDeps {
     submitter,
     canceller: new Canceller(deps, outbox, timeoutMs),
     outbox,
+    relays,
     wakeDrain,
     close: async () => {
+      await relays.close();
       await submitter.whenIdle();
       subscription.close();
       takingOver?.close();

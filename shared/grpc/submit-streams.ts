@@ -27,8 +27,13 @@ type Handle = (
   callback: sendUnaryData<SubmitStreamResponse>,
 ) => void;
 
-/** Stores the jobs of a batch. `late`: they come from a FailStore. */
-type Submit = (jobs: readonly Buffer[], late: boolean, call: IncomingCall) => Promise<SubmitResult[]>;
+/** Stores the jobs of a batch. `late`: they come from a FailStore. `noFailStore`: they must not go into one. */
+type Submit = (
+  jobs: readonly Buffer[],
+  late: boolean,
+  call: IncomingCall,
+  noFailStore: boolean,
+) => Promise<SubmitResult[]>;
 
 /** The open submit streams of a server. Each batch is handled like a call of its own. */
 export class SubmitStreams {
@@ -39,10 +44,10 @@ export class SubmitStreams {
   handlers(handlers: Handlers, submit: Submit): Record<string, UntypedHandleCall> {
     return {
       SubmitJob: handlers.unary(async ({ job }: Raw<ReceivedOf<'JobService/SubmitJob'>>, call) => ({
-        result: requireAccepted((await submit([job], false, call))[0] ?? {}),
+        result: requireAccepted((await submit([job], false, call, false))[0] ?? {}),
       })) as UntypedHandleCall,
       SubmitJobs: handlers.unary(async (request: Raw<ReceivedOf<'JobService/SubmitJobs'>>, call) => ({
-        results: await submit(request.jobs, request.from_fail_store, call),
+        results: await submit(request.jobs, request.from_fail_store, call, request.no_fail_store),
       })) as UntypedHandleCall,
       SubmitStream: this.handler(handlers, submit),
     };
@@ -51,13 +56,13 @@ export class SubmitStreams {
   /** The handler of SubmitStream. */
   handler(handlers: Handlers, submit: Submit): UntypedHandleCall {
     const handle = handlers.unary<Batch, SubmitStreamResponse>(
-      async ({ number, jobs, from_fail_store: late }, call) => {
+      async ({ number, jobs, from_fail_store: late, no_fail_store: noFailStore }, call) => {
         if (!Array.isArray(jobs) || !Number.isSafeInteger(number))
           throw new LtsError(
             'INVALID_ARGUMENT',
             'the batch is not an lts.v1.SubmitStreamRequest; generate the client from proto/lts/v1',
           );
-        return { number, results: await submit(jobs, late, call) };
+        return { number, results: await submit(jobs, late, call, noFailStore) };
       },
     );
     return handlers.duplex<Batch, SubmitStreamResponse>((call) => this.#serve(call, handle)) as UntypedHandleCall;

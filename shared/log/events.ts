@@ -60,6 +60,12 @@ export const events = {
     'A stored job was sent while another job of its task was already waiting: the waiting one stays.',
   'failstore.dead': 'An entry was refused permanently.',
   'failstore.failed': 'The FailStore failed.',
+  'outbox.duplicate':
+    'A row of the outbox made no run, because another job of its task was already waiting: the waiting one stays.',
+  'outbox.refused': 'A row of the outbox was refused permanently. It stays in the table with its error.',
+  'outbox.postponed': 'The rows of a group could not be submitted now. They stay in the outbox and are tried again.',
+  'outbox.old': 'A row of the outbox has waited for more than 5 minutes. Logged every minute while there is one.',
+  'outbox.failed': 'A query of the relay has failed and is retried, or a callback of the application has thrown.',
   'stream.connected': 'A stream to a tracker is open.',
   'stream.lost': 'A stream to a tracker is lost; the node reconnects.',
   'tracker.missing':

@@ -154,7 +154,7 @@ describe('Outbox', () => {
   it('holds a group back after one of its jobs was not accepted, until the group answers', () => {
     const { outbox } = open();
     const { job } = collector();
-    outbox.addUnsent([job('a')]);
+    outbox.addUnsent(job('a'));
     expect([outbox.holds('g', 'other'), outbox.holds('h', 'other')]).toEqual([true, false]);
     outbox.release('g');
     expect([outbox.holds('g', 'a'), outbox.holds('g', 'other')]).toEqual([true, false]);

@@ -75,15 +75,10 @@ export class Outbox {
     );
   }
 
-  /**
-   * Stores jobs that no tracker accepted in time. Further jobs of their groups come straight here until one is
-   * accepted.
-   */
-  addUnsent(jobs: readonly PendingJob[]): void {
-    for (const job of jobs) {
-      if (job.needsUpdate !== true) this.#heldGroups.add(job.nodeGroup);
-      this.add(job);
-    }
+  /** Stores a job that no tracker accepted in time. Further jobs of its group come straight here until one is accepted. */
+  addUnsent(job: PendingJob): void {
+    if (job.needsUpdate !== true) this.#heldGroups.add(job.nodeGroup);
+    this.add(job);
   }
 
   /** Stores a cancel if its job, or an earlier call for it, is still here. Otherwise returns undefined. */

@@ -23,7 +23,12 @@ export function jobService(
   streams: SubmitStreams,
   recordSchedules: (made: readonly SubmittedSchedule[]) => void,
 ): Record<string, UntypedHandleCall> {
-  const submit = async (jobs: readonly Buffer[], late: boolean, call: IncomingCall): Promise<SubmitResult[]> => {
+  const submit = async (
+    jobs: readonly Buffer[],
+    late: boolean,
+    call: IncomingCall,
+    noFailStore: boolean,
+  ): Promise<SubmitResult[]> => {
     if (jobs.length === 0 || jobs.length > maxJobs)
       throw new LtsError('INVALID_ARGUMENT', `jobs has ${jobs.length} entries; send 1 to ${maxJobs}`);
     accepting();
@@ -31,7 +36,8 @@ export function jobService(
     const list = new ResultList(jobs.length, deps.submitter.outcomes);
     jobs.forEach((bytes, index) => {
       try {
-        deps.submitter.submit(fromBytes(bytes, list, index, late));
+        const job = fromBytes(bytes, list, index, late);
+        deps.submitter.submit(noFailStore ? { ...job, noFailStore } : job);
       } catch (error) {
         list.settle(index, refusedValue(error));
       }

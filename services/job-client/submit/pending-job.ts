@@ -22,6 +22,8 @@ export interface PendingJob {
   readonly index: number;
   /** Whether the job comes from a FailStore. It must then not replace later submissions. */
   readonly late: boolean;
+  /** Whether the caller keeps the job itself, so that it must not go into a FailStore. */
+  readonly noFailStore?: true;
   /** Set once a try has ended with an unknown outcome, and never cleared. */
   mayBeStored?: true;
   /** Whether the last answer was OLDER_TRACKER, which blocks no other job of the group. */

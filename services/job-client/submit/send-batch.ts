@@ -99,9 +99,9 @@ function submitJobs(
   jobs: PendingJob[],
   limitMs: number,
 ): Promise<SubmitJobsResponse__Output> {
-  return deps.clients
-    .at(address)
-    .submits.send({ jobs: jobs.map((job) => job.bytes), from_fail_store: jobs[0]?.late ?? false }, limitMs);
+  const { late = false, noFailStore = false } = jobs[0] ?? {};
+  const request = { jobs: jobs.map((job) => job.bytes), from_fail_store: late, no_fail_store: noFailStore };
+  return deps.clients.at(address).submits.send(request, limitMs);
 }
 
 async function onCallError(

@@ -40,7 +40,7 @@ async function open(submit: Submit, hasStream = true) {
     () => client1.close(),
   );
   const send = async (...jobs: string[]): Promise<string[]> => {
-    const request = { jobs: jobs.map((job) => Buffer.from(job)), from_fail_store: false };
+    const request = { jobs: jobs.map((job) => Buffer.from(job)), from_fail_store: false, no_fail_store: false };
     return (await client1.send(request, 5_000)).results.map(({ instance_id: id }) => id);
   };
   return { server, streams, send };

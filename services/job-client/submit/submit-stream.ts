@@ -68,7 +68,7 @@ export class SubmitStream {
 
   #sendOn(
     { call, waiting }: OpenCall,
-    { jobs, from_fail_store }: Raw<SubmitJobsRequest>,
+    { jobs, from_fail_store, no_fail_store }: Raw<SubmitJobsRequest>,
     limitMs: number,
   ): Promise<Answer> {
     const number = ++this.#number;
@@ -78,7 +78,7 @@ export class SubmitStream {
         reject(statusOf(status.DEADLINE_EXCEEDED, 'Deadline exceeded'));
       });
       waiting.set(number, { resolve, reject, timer });
-      call.write({ number, jobs, from_fail_store } as unknown as SubmitStreamRequest);
+      call.write({ number, jobs, from_fail_store, no_fail_store } as unknown as SubmitStreamRequest);
     });
   }
 

@@ -70,7 +70,7 @@ export class Submitter {
   submit(job: PendingJob): void {
     const { outbox } = this.#settings;
     try {
-      if (outbox?.holds(job.nodeGroup, job.taskId)) return outbox.add(job);
+      if (!job.noFailStore && outbox?.holds(job.nodeGroup, job.taskId)) return outbox.add(job);
     } catch (error) {
       return job.sink.settle(job.index, rejected(job, toLtsError(error)));
     }
@@ -105,8 +105,10 @@ export class Submitter {
     const { outbox, timeoutMs } = this.#settings;
     try {
       const unsent = await sendBatch(this.#deps, jobs, timeoutMs);
-      if (unsent.jobs.length > 0 && outbox !== undefined) outbox.addUnsent(unsent.jobs);
-      else for (const job of unsent.jobs) job.sink.settle(job.index, rejected(job, unsent.why));
+      for (const job of unsent.jobs) {
+        if (outbox === undefined || job.noFailStore) job.sink.settle(job.index, rejected(job, unsent.why));
+        else outbox.addUnsent(job);
+      }
     } catch (error) {
       for (const job of jobs) job.sink.settle(job.index, rejectedResult(job.instanceId, toLtsError(error), true));
     } finally {

@@ -18,7 +18,7 @@ export async function sendParts(calls: OwnerCalls, signal: AbortSignal, parts: r
   const ids = new Map<string, string>();
   let open = parts;
   for (let waitMs = 50; open.length > 0; waitMs = Math.min(waitMs * 2, 2_000)) {
-    const request = { jobs: open.map(({ bytes }) => bytes), from_fail_store: false };
+    const request = { jobs: open.map(({ bytes }) => bytes), from_fail_store: false, no_fail_store: false };
     const { results } = await calls.call(signal, 'JobService/SubmitJobs', request, requireOwner);
     open = open.filter(({ name }, i) => {
       const result = results[i];

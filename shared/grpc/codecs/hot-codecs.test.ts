@@ -72,7 +72,11 @@ const submitted = fc.record({
     { maxLength: 5 },
   ),
 });
-const submission = fc.record({ jobs: fc.array(bytes, { maxLength: 5 }), from_fail_store: fc.boolean() });
+const submission = fc.record({
+  jobs: fc.array(bytes, { maxLength: 5 }),
+  from_fail_store: fc.boolean(),
+  no_fail_store: fc.boolean(),
+});
 const batch = fc.tuple(fc.maxSafeNat(), submission).map(([number, jobs]) => ({ number, ...jobs }));
 const reply = fc.tuple(fc.maxSafeNat(), submitted).map(([number, results]) => ({ number, ...results }));
 const tasks = fc.record({

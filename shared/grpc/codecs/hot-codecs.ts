@@ -246,11 +246,13 @@ interface Submission {
   number?: number;
   jobs?: Buffer[];
   from_fail_store?: boolean;
+  no_fail_store?: boolean;
 }
 
-function writeJobs(w: WireWriter, field: number, { jobs = [], from_fail_store: isLate }: Submission): void {
+function writeJobs(w: WireWriter, field: number, { jobs = [], from_fail_store, no_fail_store }: Submission): void {
   for (const job of jobs) w.bytes(field, job);
-  w.bool(field + 1, isLate || undefined);
+  w.bool(field + 1, from_fail_store || undefined);
+  w.bool(field + 2, no_fail_store || undefined);
 }
 
 function readJobs(r: WireReader, field: number): Buffer[] {
@@ -289,9 +291,9 @@ function readResults(r: WireReader): Record<keyof Results, unknown> {
 /** The quick codecs by the names of their messages, in which jobs are bytes. */
 export const hotCodecs: Readonly<Record<string, HotCodec>> = {
   SubmitJobsRequest: hotCodec<Submission>(
-    ['jobs', 'from_fail_store'],
+    ['jobs', 'from_fail_store', 'no_fail_store'],
     (w, submission) => writeJobs(w, 1, submission),
-    (r) => ({ jobs: readJobs(r, 1), from_fail_store: r.bool(2) }),
+    (r) => ({ jobs: readJobs(r, 1), from_fail_store: r.bool(2), no_fail_store: r.bool(3) }),
   ),
   SubmitJobsResponse: hotCodec<SubmitStreamResponse>(
     ['results'],
@@ -301,12 +303,12 @@ export const hotCodecs: Readonly<Record<string, HotCodec>> = {
     (r) => ({ results: r.messages(1, readSubmitResult) }),
   ),
   SubmitStreamRequest: hotCodec<Submission>(
-    ['number', 'jobs', 'from_fail_store'],
+    ['number', 'jobs', 'from_fail_store', 'no_fail_store'],
     (w, submission) => {
       w.int64(1, submission.number);
       writeJobs(w, 2, submission);
     },
-    (r) => ({ number: r.int64(1), jobs: readJobs(r, 2), from_fail_store: r.bool(3) }),
+    (r) => ({ number: r.int64(1), jobs: readJobs(r, 2), from_fail_store: r.bool(3), no_fail_store: r.bool(4) }),
   ),
   SubmitStreamResponse: hotCodec<SubmitStreamResponse>(
     ['number', 'results'],

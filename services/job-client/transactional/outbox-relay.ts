@@ -1,0 +1,208 @@
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import { newId } from '../../../shared/ids.js';
+import { refuse } from '../../../shared/job/field-checks.js';
+import type { Logger } from '../../../shared/log/logger.js';
+import { backoffMs } from '../../../shared/time/backoff.js';
+import type { Timer } from '../../../shared/time/clock.js';
+import { namesOf, type OutboxTable, type WaitingRow } from './outbox-table.js';
+import { type Answer, needsNewId, type SendDeps, sendRows } from './send-rows.js';
+import type { FlushResult, OutboxStatus, Relay, RelayOptions } from './types.js';
+
+/*
+ * The relay of a transactional outbox. A pass reads the waiting rows page by page, submits them, and deletes those that a
+ * tracker has taken. A row that is refused permanently gets an `error`, and holds up nothing. After any other answer,
+ * the row stays and its group is passed over for a back-off.
+ *
+ * A row has a fixed id and fixed bytes, and a repeated submit gets the first answer. So a relay may be killed or paused
+ * at any point, and several may work at once: each sends a row only after the answer for the one before it in its task
+ * and key. The lease only saves work. It is taken when rows wait, so an idle relay writes nothing.
+ */
+
+export interface RelayDeps extends SendDeps {
+  log: Logger;
+}
+
+const pollMs = 200;
+/** Interval of polls while another relay has the lease, or while each poll must skip the rows of a postponed group. */
+const slowPollMs = 1_000;
+const maxBackoffMs = 10_000;
+const oldAfterMs = 300_000;
+const warnEveryMs = 60_000;
+
+export class OutboxRelay implements Relay {
+  readonly #deps: RelayDeps;
+  readonly #table: OutboxTable;
+  readonly #options: RelayOptions;
+  readonly #onClosed: () => void;
+  readonly #holder = newId();
+  readonly #closing = new AbortController();
+  /** Postponed groups, with the monotonic time of their next try. */
+  readonly #backoffs = new Map<string, { tries: number; until: number }>();
+  /** Resolves after the last queued pass. Passes run one at a time. */
+  #idle: Promise<unknown> = Promise.resolve();
+  /** The flush that has not begun, which all callers until then share. */
+  #nextFlush: Promise<FlushResult> | undefined;
+  #timer: Timer;
+  #lease: 'none' | 'own' | 'foreign' = 'none';
+  #failures = 0;
+  #warnedAt = -Infinity;
+  #closed: Promise<void> | undefined;
+
+  constructor(deps: RelayDeps, table: OutboxTable, options: RelayOptions, onClosed: () => void) {
+    this.#deps = deps;
+    this.#table = table;
+    this.#options = options;
+    this.#onClosed = onClosed;
+    this.#timer = this.#pollAfter(0);
+  }
+
+  flush(): Promise<FlushResult> {
+    return (this.#nextFlush ??= this.#enqueue(async () => {
+      this.#nextFlush = undefined;
+      this.#closing.signal.throwIfAborted();
+      const result = await this.#pass([], () => true);
+      this.#closing.signal.throwIfAborted();
+      return result;
+    }));
+  }
+
+  status(): Promise<OutboxStatus> {
+    return this.#table.status();
+  }
+
+  async resend(ids: readonly string[]): Promise<Map<string, string>> {
+    if (!Array.isArray(ids) || ids.some((id) => typeof id !== 'string')) refuse('ids', ids, 'give an array of ids');
+    const resent = new Map<string, string>();
+    for (const row of await this.#table.findRefused(ids)) {
+      const id = needsNewId(row.error) ? newId(this.#deps.clock.now()) : row.instance_id;
+      if (await this.#table.resend(row, id)) resent.set(row.instance_id, id);
+    }
+    return resent;
+  }
+
+  close(): Promise<void> {
+    this.#closing.abort(new LtsError('CANCELLED', 'the relay is closed; its rows stay in the outbox'));
+    this.#timer.cancel();
+    return (this.#closed ??= this.#enqueue(() => this.#release())
+      .catch((error: unknown) => this.#deps.log.error('outbox.failed', { error }))
+      .finally(this.#onClosed));
+  }
+
+  #enqueue<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#idle.then(work);
+    this.#idle = done.catch(() => undefined);
+    return done;
+  }
+
+  #pollAfter(delayMs: number): Timer {
+    return this.#deps.clock.after(delayMs, () => void this.#enqueue(() => this.#poll()));
+  }
+
+  async #poll(): Promise<void> {
+    if (this.#closing.signal.aborted) return;
+    let delayMs: number;
+    try {
+      const now = this.#deps.clock.monotonic();
+      const skipped = [...this.#backoffs].filter(([, { until }]) => until > now).map(([group]) => group);
+      if (this.#lease === 'foreign') this.#lease = 'none';
+      const { submitted, duplicates, postponed } = await this.#pass(skipped, () => this.#takeLease());
+      // Another replica may reach the trackers, or have a valid token.
+      if (postponed.length > 0 && submitted + duplicates === 0) await this.#release();
+      this.#failures = 0;
+      delayMs = this.#isHeldUp ? slowPollMs : pollMs;
+    } catch (error) {
+      this.#deps.log.error('outbox.failed', { error });
+      delayMs = backoffMs(++this.#failures, pollMs, maxBackoffMs);
+    }
+    if (!this.#closing.signal.aborted) this.#timer = this.#pollAfter(delayMs);
+  }
+
+  get #isHeldUp(): boolean {
+    return this.#lease === 'foreign' || this.#backoffs.size > 0;
+  }
+
+  /** Relays the rows up to the last one that waits now, so that a pass ends however many arrive. */
+  async #pass(skipped: readonly string[], mayWork: () => boolean | Promise<boolean>): Promise<FlushResult> {
+    const result: FlushResult = { submitted: 0, duplicates: 0, refused: 0, postponed: [] };
+    const { signal } = this.#closing;
+    const { lastSeq, ageMs } = await this.#table.peek(skipped);
+    this.#warnIfOld(ageMs);
+    let first: WaitingRow | undefined;
+    while (lastSeq > 0 && !signal.aborted && (await mayWork())) {
+      const rows = await this.#table.page([...skipped, ...result.postponed], lastSeq);
+      if (rows[0] === undefined) break;
+      if (rows[0].seq === first?.seq) {
+        // A refused row may have been resent at once.
+        if (result.refused > 0) break;
+        throw new LtsError('CONFIG_INVALID', 'a deleted row of lts_outbox is still there; let query commit its writes');
+      }
+      [first] = rows;
+      await this.#settle(await sendRows(this.#deps, rows, signal), result);
+    }
+    for (const group of this.#backoffs.keys())
+      if (!skipped.includes(group) && !result.postponed.includes(group)) this.#backoffs.delete(group);
+    return result;
+  }
+
+  async #settle(answers: readonly Answer[], result: FlushResult): Promise<void> {
+    const { log } = this.#deps;
+    const taken: WaitingRow[] = [];
+    for (const answer of answers) {
+      const names = namesOf(answer.row);
+      const fields = { instanceId: names.instance_id, group: names.node_group, taskId: names.task_id };
+      if (answer.kind === 'accepted') {
+        result.submitted++;
+        taken.push(answer.row);
+      } else if (answer.kind === 'duplicate') {
+        result.duplicates++;
+        taken.push(answer.row);
+        // Before the delete, so that a kill cannot lose the report.
+        log.warn('outbox.duplicate', { ...fields, waiting: answer.existingId });
+        void this.#report(this.#options.onDuplicate, { ...names, existing_instance_id: answer.existingId });
+      } else if (answer.kind === 'postponed') {
+        this.#postpone(names.node_group, answer.error, result);
+      } else if (await this.#table.refuse(answer.row, answer.error)) {
+        result.refused++;
+        log.error('outbox.refused', { ...fields, why: answer.error });
+        void this.#report(this.#options.onRefused, { ...names, error: answer.error });
+      }
+    }
+    await this.#table.remove(taken);
+  }
+
+  #postpone(group: string, why: string, { postponed }: FlushResult): void {
+    if (postponed.includes(group)) return;
+    postponed.push(group);
+    const tries = (this.#backoffs.get(group)?.tries ?? 0) + 1;
+    const delayMs = backoffMs(tries, slowPollMs / 2, maxBackoffMs);
+    this.#backoffs.set(group, { tries, until: this.#deps.clock.monotonic() + delayMs });
+    this.#deps.log.warn('outbox.postponed', { group, why, tries });
+  }
+
+  /** Calls the application. No pass waits for that, because the callback may itself wait for a flush. */
+  async #report<Row>(callback: ((row: Row) => unknown) | undefined, row: Row): Promise<void> {
+    try {
+      await callback?.(row);
+    } catch (error) {
+      this.#deps.log.error('outbox.failed', { error });
+    }
+  }
+
+  #warnIfOld(ageMs: number): void {
+    const now = this.#deps.clock.monotonic();
+    if (ageMs < oldAfterMs || now - this.#warnedAt < warnEveryMs) return;
+    this.#warnedAt = now;
+    this.#deps.log.warn('outbox.old', { ageMs });
+  }
+
+  async #takeLease(): Promise<boolean> {
+    this.#lease = (await this.#table.lease(this.#holder)) ? 'own' : 'foreign';
+    return this.#lease === 'own';
+  }
+
+  async #release(): Promise<void> {
+    if (this.#lease !== 'own') return;
+    await this.#table.release(this.#holder);
+    this.#lease = 'none';
+  }
+}

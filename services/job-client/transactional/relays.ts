@@ -1,0 +1,44 @@
+import { unknownOptions } from '../../../shared/config/unknown-options.js';
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import { refuse } from '../../../shared/job/field-checks.js';
+import { OutboxRelay, type RelayDeps } from './outbox-relay.js';
+import { OutboxTable } from './outbox-table.js';
+import { idClocks } from './sql-outbox.js';
+import { dialectNames } from './statements.js';
+import type { Relay, RelayOptions, SqlOutbox } from './types.js';
+
+const known = ['query', 'onRefused', 'onDuplicate'] satisfies (keyof RelayOptions)[];
+
+/** The open relays of a client. */
+export class Relays {
+  readonly #deps: RelayDeps;
+  readonly #open = new Set<Relay>();
+
+  constructor(deps: RelayDeps) {
+    this.#deps = deps;
+  }
+
+  /** Checks the arguments and starts a relay. Throws INVALID_ARGUMENT. */
+  start(outbox: SqlOutbox, options: RelayOptions): Relay {
+    const { namespace = '', clock } = this.#deps;
+    if (!dialectNames.includes(outbox?.dialect)) refuse('outbox', outbox, 'give the result of sqlOutbox()');
+    if (outbox.namespace !== namespace)
+      refuse('the namespace of the outbox', outbox.namespace, `give that of the client, "${namespace}", to sqlOutbox`);
+    for (const name of known) {
+      const given: unknown = options?.[name];
+      if (typeof given !== 'function' && (given !== undefined || name === 'query'))
+        refuse(name, given, 'give a function');
+    }
+    const problems = unknownOptions(options, known);
+    if (problems.length > 0) throw new LtsError('INVALID_ARGUMENT', problems.join('\n'));
+    idClocks.set(outbox, clock);
+    const table = new OutboxTable(outbox.dialect, options.query);
+    const relay: Relay = new OutboxRelay(this.#deps, table, options, () => this.#open.delete(relay));
+    this.#open.add(relay);
+    return relay;
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#open].map((relay) => relay.close()));
+  }
+}
