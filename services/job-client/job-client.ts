@@ -45,6 +45,7 @@ import { groupForm } from '../../shared/job/job-names.js';
 import { type OpenTelemetryApi, Tracer, tracingProblems } from '../../shared/trace/open-telemetry.js';
 import type { TraceContext } from '../../shared/trace/trace-context.js';
 import { inNamespace, namespaceProblems } from '../../shared/namespace/names.js';
+import { type AppliedDefinitions, applyDefinitions, type Definitions } from './schedules/apply.js';
 import { Schedules } from './schedules/schedules.js';
 import type { JobInput } from '../../shared/job/new-job.js';
 import { fromValues } from './submit/pending-job.js';
@@ -133,7 +134,7 @@ export interface ResultOptions {
  * ```
  */
 export class JobClient {
-  /** Manages existing schedules. To create one, submit it like any job. */
+  /** Manages existing schedules. To create one, submit it like any job, or declare it with `apply`. */
   readonly schedules: Schedules;
   /** Sets the limits of groups and keys. */
   readonly limits: Limits;
@@ -290,6 +291,15 @@ export class JobClient {
       closed: this.#closing.signal,
     };
     return runJob(deps, job, options);
+  }
+
+  /**
+   * Makes the schedules of an owner equal to these. Safe at each start of each replica: dropped ones are deleted, a
+   * suspension stays, and a lower revision changes nothing and resolves with `superseded`. Throws LtsError.
+   */
+  async apply(definitions: Definitions): Promise<AppliedDefinitions> {
+    this.#requireOpen();
+    return applyDefinitions(this.#deps, this.#nodeGroup, definitions);
   }
 
   /** Returns the metrics of this client in the text format of Prometheus, for the application's own `/metrics`. */

@@ -5,6 +5,7 @@ import { isListed } from './problems/overview.js';
 import { ProblemWatch } from './problems/problem-watch.js';
 import { AuditTrail } from './audit/audit-trail.js';
 import { RevokedTokens } from './audit/revoked-tokens.js';
+import { Definitions } from './catalog/apply-definitions.js';
 import { Catalog } from './catalog/catalog.js';
 import { CatalogRequests } from './catalog/catalog-requests.js';
 import { Cancellation } from './manage/cancellation.js';
@@ -114,6 +115,7 @@ export interface TrackerDeps {
   calendars: Calendars;
   lastRuns: LastRuns;
   catalogRequests: CatalogRequests;
+  definitions: Definitions;
   audit: AuditTrail;
   revoked: RevokedTokens;
   users: Users;
@@ -297,6 +299,7 @@ function wireRequests(deps: TrackerDeps, { config, registry, newId, log }: Track
   deps.schedules = new ScheduleControl({ ...deps, retentionMs, newId });
   deps.limits = new LimitSetting(deps);
   deps.catalogRequests = new CatalogRequests(deps);
+  deps.definitions = new Definitions({ ...deps, newId });
   deps.audit = new AuditTrail({ ...deps, log });
   deps.revoked = new RevokedTokens({ ...deps, log });
   deps.users = wireUsers({ ...deps, log });

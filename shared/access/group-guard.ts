@@ -118,8 +118,8 @@ class GuardedCall {
     const [named, id] = [textIn(request, scope.group), textIn(request, scope.run)];
     if (named !== '' || (id === '' && scope.list === undefined)) this.#require(named);
     const ofRun = id === '' ? undefined : await this.#groupOfRun(id, groupOf);
-    const job = scope.job === undefined ? null : (request[scope.job] as Job__Output | null);
-    if (job) await this.#requireJob(job, named, request, groupOf);
+    const jobs = scope.job === undefined ? [] : ([request[scope.job] ?? []].flat() as Job__Output[]);
+    for (const job of jobs) await this.#requireJob(job, named, request, groupOf);
     const [allowed, asked] = named === '' ? this.#narrowed(request, scope) : [request, [named]];
     this.#requestedGroups = ofRun === undefined ? asked : [ofRun];
     return scope.search === undefined ? allowed : this.#withSearchRules(allowed, scope.search);
@@ -180,7 +180,8 @@ class GuardedCall {
     if (!starts.isAll) refuseUnknown(unknownJobField(request), 'server');
     requireWriter(this.#caller, job, group);
     const { groups, runs } = namedBy(job);
-    requireNamedGroups(this.#caller.name, groups, (each) => starts.has(each), 'operate');
+    const role = this.#rpc.roles.includes('submit') ? 'submit' : 'operate';
+    requireNamedGroups(this.#caller.name, groups, (each) => starts.has(each), role);
     if (!starts.isAll) await requireRuns(this.#caller, runs, group, groupOf);
   }
 

@@ -24,8 +24,8 @@ export interface GroupScope<Request, Response> {
   group?: FieldOf<Request, string>;
   /** The id of a run, whose group counts too. */
   run?: FieldOf<Request, string>;
-  /** A job, whose fields are checked by the table of job fields. */
-  job?: FieldOf<Request, Job | null>;
+  /** A job or a list of jobs, whose fields are checked by the table of job fields. */
+  job?: FieldOf<Request, Job | readonly Job[] | null>;
   /** Several groups. If a request names none, the guard fills in those of the caller. */
   groups?: FieldOf<Request, readonly string[]>;
   /**
@@ -68,6 +68,8 @@ type Effect<Request> =
       target: readonly FieldOf<Request, string | readonly string[]>[];
       /** Flag with which the call changes nothing. */
       dryRun?: FieldOf<Request, boolean>;
+      /** Set if the handler records each change that it makes, so that only a failed call gets a record as a whole. */
+      recordsItself?: true;
     };
 
 /**
@@ -127,6 +129,7 @@ export interface Rpc {
   effect: Effect<never>['effect'];
   target?: readonly string[];
   dryRun?: string;
+  recordsItself?: true;
   route: Extract<Route<never>, string> | { by: string };
   idField?: string;
   waitField?: string;

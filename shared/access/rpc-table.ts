@@ -86,6 +86,20 @@ const rows: RpcRows = {
     scope: { ...groupScope, job: 'job' },
     idField: 'instance_id',
   },
+  // The role submit can replace and cancel the schedules of its groups anyway.
+  'ScheduleService/ApplyDefinitions': {
+    ...changeRunsRow,
+    roles: ['submit', 'operate'],
+    scope: { ...groupScope, job: 'jobs' },
+    target: ['owner'],
+    dryRun: 'dry_run',
+    recordsItself: true,
+  },
+  'ScheduleService/ListAppliedGroups': {
+    ...readRow,
+    roles: ['submit', 'operate'],
+    scope: { list: { groups: groupOfEntry } },
+  },
   'ScheduleService/TriggerSchedule': { ...changeScheduleRow, idField: 'instance_id' },
   'ScheduleService/BackfillSchedule': { ...changeScheduleRow, idField: 'instance_id', dryRun: 'dry_run' },
   'ScheduleService/SuspendSchedule': changeScheduleRow,

@@ -108,18 +108,22 @@ function readerOf(type: protobuf.Type, hot: HotCodec | undefined): (bytes: Buffe
 
 const unknownFields = new WeakMap<object, string | undefined>();
 
-/** The field of a later release that the job of a request had before it was decoded; see `unknownField`. */
+/** The field of a later release that a job of a request had before it was decoded; see `unknownField`. */
 export function unknownJobField(request: object): string | undefined {
   return unknownFields.get(request);
 }
 
 function recordingUnknown(type: protobuf.Type, read: (bytes: Buffer) => object): (bytes: Buffer) => object {
-  const job = type.fieldsArray.find(({ resolvedType, repeated }) => resolvedType?.name === 'Job' && !repeated);
+  const job = type.fieldsArray.find(({ resolvedType }) => resolvedType?.name === 'Job');
   if (job === undefined) return read;
-  const holder = new protobuf.Type('Holder').add(new protobuf.Field('job', job.id, 'bytes'));
+  const holder = new protobuf.Type('Holder').add(
+    new protobuf.Field('job', job.id, 'bytes', job.repeated ? 'repeated' : undefined),
+  );
   return (bytes) => {
     const request = read(bytes);
-    unknownFields.set(request, unknownField(Buffer.from((holder.decode(bytes) as unknown as { job: Uint8Array }).job)));
+    const { job: given } = holder.decode(bytes) as unknown as { job: Uint8Array | Uint8Array[] };
+    const found = [given].flat().map((each) => unknownField(Buffer.from(each)));
+    unknownFields.set(request, found.find(Boolean));
     return request;
   };
 }

@@ -180,6 +180,34 @@ describe.each(nodes)('at the %s', (node) => {
     await scene.admin('JobService/CancelJob', schedule).catch(() => undefined);
   });
 
+  it('lets submit declare in its group what it may submit, and nothing else', async () => {
+    const [address, token] = [scene.addresses[node], await scene.token(`submit:${granted}`)];
+    const declare = (job: Job): Promise<string> => {
+      const jobs = [{ node_group: own, task_id: `declared-${node}`, type: 'echo', ...yearly, ...job }];
+      return answerText(address, token, 'ScheduleService/ApplyDefinitions', { node_group: own, owner: node, jobs });
+    };
+    expect(await declare({})).toContain('DEFINITION_OUTCOME_CREATED');
+    const refused: Job[] = [
+      { node_group: foreign },
+      { type: 'lts.workflow', workflow: { steps: [{ name: 'there', job: { node_group: foreign, type: 'echo' } }] } },
+      { need_feedback: true, submit_node_group: foreign },
+      { inputs: { earlier: 'chosen' } },
+    ];
+    for (const job of refused) expect(await declare(job)).toContain('NOT_PERMITTED');
+    expect(await declare({ title: 'changed' })).toContain('DEFINITION_OUTCOME_CHANGED');
+    const { versions } = await scene.admin('ScheduleService/ListScheduleVersions', {
+      node_group: own,
+      task_id: `declared-${node}`,
+    });
+    expect(versions.map(({ caller }) => caller)).toEqual([`submit:${granted}`, `submit:${granted}`]);
+    const emptied = await answerText(address, token, 'ScheduleService/ApplyDefinitions', {
+      node_group: own,
+      owner: node,
+    });
+    expect(emptied).toContain('DEFINITION_OUTCOME_DELETED');
+    expect(await scene.othersState()).toEqual(before);
+  });
+
   it('gives the results of a group only to its receivers', async () => {
     const { call, frames, ended } = stream(
       scene.addresses[node],

@@ -1,6 +1,6 @@
 import type { TrackerClients } from '../../services/job-client/discover/tracker-clients.js';
 import { answerOf, type UnaryCall } from '../../shared/grpc/unary-call.js';
-import { callOwner } from '../../services/job-client/discover/call-owner.js';
+import { type CallDeps, callOwner } from '../../services/job-client/discover/call-owner.js';
 import { fromBytes, type PendingJob } from '../../services/job-client/submit/pending-job.js';
 import { SubmitStream } from '../../services/job-client/submit/submit-stream.js';
 import { sendBatch } from '../../services/job-client/submit/send-batch.js';
@@ -54,6 +54,11 @@ export class SimClient {
     );
     new GroupMember(world, group, { ...this.#parts, process: this.process });
     this.#loadLater();
+  }
+
+  /** The means for calls of the library. */
+  get deps(): CallDeps {
+    return this.#parts;
   }
 
   /** Number of calls that wait for an answer or for their next try. */

@@ -146,6 +146,8 @@ export class SimTracker {
       [methods.cancelJob.path, { unary: jobs['CancelJob'] as never }],
       [unaryMethod('JobService/SignalJob').path, { unary: jobs['SignalJob'] as never }],
       [unaryMethod('JobService/ChangeWorkflow').path, { unary: jobs['ChangeWorkflow'] as never }],
+      [unaryMethod('ScheduleService/ApplyDefinitions').path, { unary: schedules['ApplyDefinitions'] as never }],
+      [unaryMethod('ScheduleService/ListAppliedGroups').path, { unary: schedules['ListAppliedGroups'] as never }],
       [methods.getInstance.path, { unary: admin['GetInstance'] as never }],
       [methods.listInstances.path, { unary: admin['ListInstances'] as never }],
       [methods.listNodes.path, { unary: admin['ListNodes'] as never }],

@@ -8,8 +8,9 @@ import {
   recordOf,
 } from '../../../shared/access/call-records.js';
 import { callerOf } from '../../../shared/access/caller.js';
-import { requesterOf } from '../../../shared/access/passed-caller.js';
+import { originOf, requesterOf } from '../../../shared/access/passed-caller.js';
 import type { Message } from '../../../shared/access/rpc-row.js';
+import { rpcAt } from '../../../shared/access/rpc-table.js';
 import type { LtsError } from '../../../shared/errors/lts-error.js';
 import type { CallEnd, IncomingCall } from '../../../shared/grpc/handlers.js';
 import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
@@ -20,6 +21,7 @@ import type { OwnedGroups } from '../queue/owned-groups.js';
 import { toKeyLimits, toLimits } from '../status/limits/limit-views.js';
 import type { WithStatus } from '../store/status-store.js';
 import type { UserStore } from '../store/user-store.js';
+import type { RecordedChange } from '../catalog/applied.js';
 import type { CatalogRequests } from '../catalog/catalog-requests.js';
 
 /** The reads that fetch a user's state before a change. */
@@ -66,13 +68,19 @@ export class AuditTrail {
     const { clock } = this.#deps;
     const record = recordOf(call, clock.now());
     if (record === undefined) return undefined;
-    return this.#oldValue(record, call.request as Message).then(
-      (oldValue) => async (error) =>
-        error?.reason === 'NOT_PERMITTED'
-          ? this.refused(call, error)
-          : this.append([{ ...withOutcome(record, error, clock.now()), oldValue }]),
-    );
+    return this.#oldValue(record, call.request as Message).then((oldValue) => async (error) => {
+      if (error?.reason === 'NOT_PERMITTED') this.refused(call, error);
+      else if (error !== undefined || !rpcAt(call.getPath())?.recordsItself)
+        await this.append([{ ...withOutcome(record, error, clock.now()), oldValue }]);
+    });
   };
+
+  /** Records one change of a call whose row has `recordsItself`. */
+  recordChange(call: IncomingCall, { nodeGroup, target, before, after }: RecordedChange): Promise<void> {
+    const [at, method] = [this.#deps.clock.now(), rpcAt(call.getPath())?.method ?? ''];
+    const [oldValue, newValue] = [auditValue(before), auditValue(after)];
+    return this.append([{ ...noRow, ...originOf(call), at, method, nodeGroup, target, oldValue, newValue }]);
+  }
 
   /** Counts the jobs of a call. */
   readonly count = (call: IncomingCall, request: unknown): void =>

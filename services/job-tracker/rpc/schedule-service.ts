@@ -10,6 +10,8 @@ import type { UpdateScheduleResponse } from '../../../shared/grpc/generated/lts/
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Handlers, IncomingCall } from '../../../shared/grpc/handlers.js';
+import type { Schedule } from '../../../shared/grpc/generated/lts/v1/Schedule.js';
+import type { ReceivedOf, ReplyOf } from '../../../shared/grpc/methods.js';
 import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
 import { changedSecrets } from '../../../shared/job/built-in-jobs.js';
 import {
@@ -20,6 +22,10 @@ import {
 } from '../../../shared/job/check-schedule-request.js';
 import { refuseUnknown } from '../../../shared/job/unknown-field.js';
 import type { Clock } from '../../../shared/time/clock.js';
+import type { AuditTrail } from '../audit/audit-trail.js';
+import { scheduleOwners } from '../catalog/applied.js';
+import type { Definitions } from '../catalog/apply-definitions.js';
+import type { Catalog } from '../catalog/catalog.js';
 import { maxListedIds } from '../manage/cancellation.js';
 import type { Ownership } from '../lead/ownership.js';
 import type { LastRuns } from '../recover/last-runs.js';
@@ -36,6 +42,9 @@ import type { WithStatus } from '../store/status-store.js';
 
 export interface ScheduleDeps extends BackfillDeps {
   schedules: ScheduleControl;
+  definitions: Definitions;
+  catalog: Catalog;
+  audit: Pick<AuditTrail, 'recordChange'>;
   lastRuns: LastRuns;
   store: BackfillDeps['store'] & WithStatus<keyof ScheduleQueries> & WithAudit<'listAudit'>;
   ownership: Pick<Ownership, 'requireAccepting' | 'require'>;
@@ -52,16 +61,17 @@ export function scheduleService(handlers: Handlers, deps: ScheduleDeps): Record<
   const { schedules, calendars, store, ownership, clock } = deps;
   return unaryHandlers<'ScheduleService'>(handlers, {
     GetSchedule: async (request) => {
-      const found = await schedules.get(nameIn(request), request.live_only);
-      if (!('schedule' in found)) return { schedule: toPastSchedule(found) };
-      const lastRuns = request.live_only ? [] : await deps.lastRuns.of(found.schedule);
-      return { schedule: { ...toSchedule(found.schedule, found.nextTimes), last_runs: lastRuns.map(toLastRun) } };
+      const [schedule = null] = await withOwners(deps.catalog, [await getSchedule(deps, request)]);
+      return { schedule };
     },
-    ListSchedules: (request) => {
+    ListSchedules: async (request) => {
       checkScheduleList(request);
       ownership.requireAccepting();
-      return listSchedules({ store, calendars }, request, clock.now());
+      const page = await listSchedules({ store, calendars }, request, clock.now());
+      return { ...page, schedules: await withOwners(deps.catalog, page.schedules ?? []) };
     },
+    ApplyDefinitions: (request, call) => applyDefinitions(deps, request, call),
+    ListAppliedGroups: ({ owner }) => deps.definitions.groupsOf(owner),
     SuspendSchedule: async (request) => {
       const { schedule, nextTimes, changed, runs } = await schedules.suspend(nameIn(request));
       return { schedule: toSchedule(schedule, nextTimes), changed, ...toRuns(runs) };
@@ -105,6 +115,29 @@ export function scheduleService(handlers: Handlers, deps: ScheduleDeps): Record<
     },
     PreviewCalendar: (request) => previewCalendar(calendars, request),
   });
+}
+
+async function getSchedule(deps: ScheduleDeps, request: ReceivedOf<'ScheduleService/GetSchedule'>): Promise<Schedule> {
+  const found = await deps.schedules.get(nameIn(request), request.live_only);
+  if (!('schedule' in found)) return toPastSchedule(found);
+  const lastRuns = request.live_only ? [] : await deps.lastRuns.of(found.schedule);
+  return { ...toSchedule(found.schedule, found.nextTimes), last_runs: lastRuns.map(toLastRun) };
+}
+
+/** Reads the owners after the schedules, because a schedule is in the entry of its owner before it exists. */
+async function withOwners(catalog: Catalog, schedules: Schedule[]): Promise<Schedule[]> {
+  await catalog.refresh();
+  const ownerOf = scheduleOwners(catalog);
+  return schedules.map((each) => ({ ...each, owner: ownerOf(each.job?.node_group ?? '', each.job?.task_id ?? '') }));
+}
+
+function applyDefinitions(
+  { definitions, audit }: ScheduleDeps,
+  request: ReceivedOf<'ScheduleService/ApplyDefinitions'>,
+  call: IncomingCall,
+): Promise<ReplyOf<'ScheduleService/ApplyDefinitions'>> {
+  refuseUnknown(unknownJobField(request));
+  return definitions.apply(request, (change) => audit.recordChange(call, change));
 }
 
 async function updateSchedule(

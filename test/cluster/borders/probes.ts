@@ -26,6 +26,8 @@ const effective: Partial<Record<MethodName, object>> = {
   'JobService/SignalJob': { name: 'paid', value: 'chosen' },
   'JobService/SaveCheckpoint': { fencing_token: 1, sequence: 1, value: 'chosen' },
   'ScheduleService/UpdateSchedule': { job: { ext_params: { day: 'chosen' } } },
+  'ScheduleService/ApplyDefinitions': { owner: 'app', revision: 2 },
+  'ScheduleService/ListAppliedGroups': { owner: 'app' },
   'ScheduleService/BackfillSchedule': { time_from: Date.now() - 370 * 86_400_000 },
   'ScheduleService/ListSchedules': { with_jobs: true },
   'ScheduleService/ForecastSchedules': { time_from: nextFire },

@@ -165,6 +165,8 @@ export class Scene {
     const tasks = [name('active'), name('suspended')];
     for (const task of tasks) runs.push(await this.submit(foreign, task, { type: 'echo', ...yearly, ...data }));
     await this.admin('ScheduleService/SuspendSchedule', { node_group: foreign, task_id: name('suspended') });
+    const jobs = [{ node_group: foreign, task_id: name('declared'), type: 'echo', ...yearly }];
+    await this.admin('ScheduleService/ApplyDefinitions', { node_group: foreign, owner: 'app', revision: 1, jobs });
     await this.admin('AdminService/SetGroupLimits', { node_group: foreign, limits: { max_running: 50 } });
     await this.admin('AdminService/SetKeyLimits', {
       node_group: foreign,

@@ -2,6 +2,7 @@ import { status } from '@grpc/grpc-js';
 import { newId } from '../../../shared/ids.js';
 import { refused, type RequestCase, type RequestRpc, taken } from './request-case.js';
 import { alertRpcs } from './alert-cases.js';
+import { definitionRpcs } from './definition-cases.js';
 import { keyRpcs } from './key-cases.js';
 import { runStateRpcs } from './run-state-cases.js';
 import { statisticsRpcs } from './statistics-cases.js';
@@ -487,6 +488,7 @@ export const requestRpcs: Record<string, RequestRpc> = {
   },
   ...statisticsRpcs,
   ...alertRpcs,
+  ...definitionRpcs,
   ...keyRpcs,
   ...runStateRpcs,
   'AdminService/GetInstance': {

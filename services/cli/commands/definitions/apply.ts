@@ -1,4 +1,5 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
+import type { OwnedDefinitions } from '../../../../shared/definitions/apply-owned.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import type { ClientHandler } from '../../command.js';
 import { counted } from '../../../../shared/text/counted.js';
@@ -7,47 +8,49 @@ import { catalogKinds } from '../../../../shared/catalog/kinds.js';
 import { entrySteps } from './entry-steps.js';
 import { groupSteps } from './group-steps.js';
 import { jobStep, pruneSteps } from './job-steps.js';
-import { readDefinitions } from './read-definitions.js';
+import { ownedSteps } from './owned-steps.js';
+import { type Definitions, readDefinitions } from './read-definitions.js';
 import type { Step } from './step.js';
 import { UsageError } from '../../usage-error.js';
 
 /** Maximum concurrent calls. */
 const maxConcurrentCalls = 20;
 
+type Options = ValuesOf<typeof applyOptions>;
+
 /** lts apply: brings schedules, limits and the catalog in line with the files. Continues after a failure. */
-export const apply: ClientHandler<ValuesOf<typeof applyOptions>> = async ({ args, options, target, output }) => {
+export const apply: ClientHandler<Options> = async ({ args, options, target, output }) => {
   const files = [...options.file, ...args.filter((file) => file !== undefined)];
   if (files.length === 0) throw new UsageError('name the files, such as: lts apply nightly.yaml');
-  const definitions = readDefinitions(files, target.namespace);
+  const { owned, others } = byOwner(readDefinitions(files, target.namespace), options);
+  // An old revision must not change limits or the catalog either.
+  const planned = owned ? await ownedSteps({ ...owned, isDryRun: true }, target) : [];
+  if (planned === undefined) {
+    output.data([], () => '');
+    output.message(`nothing was changed, because ${options.owner} has applied a higher revision; see --force`);
+    return 'ok';
+  }
   const steps: Step[] = [
-    ...(await groupSteps(definitions, target)),
-    ...(await mapInBatches(definitions.jobs, (job) => jobStep(job, target))),
+    ...(await groupSteps(others, target)),
+    ...(await mapInBatches(others.jobs, (job) => jobStep(job, target))),
   ];
-  const ofKinds = await Promise.all(catalogKinds.map((kind) => entrySteps(kind, definitions, target)));
-  const unwanted = options.prune
-    ? [...(await pruneSteps(definitions, target)), ...ofKinds.flatMap((each) => each.unwanted)]
-    : [];
-  const runStep = async ({ run, ...step }: Step): Promise<Step> => {
-    if (options.dryRun || run === undefined) return step;
-    try {
-      const warnings = [...(step.warnings ?? [])];
-      await run((text) => warnings.push(text));
-      return warnings.length === 0 ? step : { ...step, warnings };
-    } catch (error) {
-      if (!(error instanceof LtsError)) throw error;
-      return { ...step, outcome: 'FAILED', changes: `${error.reason}: ${error.message}` };
-    }
-  };
+  const ofKinds = await Promise.all(catalogKinds.map((kind) => entrySteps(kind, others, target)));
+  const unwanted =
+    options.prune && !owned ? [...(await pruneSteps(others, target)), ...ofKinds.flatMap((each) => each.unwanted)] : [];
+  const run = (step: Step): Promise<Step> => runStep(step, options.dryRun);
   // One entry after the other, because entries and schedules refer to earlier entries.
   const ofEntries = await mapInBatches(
     ofKinds.flatMap((each) => each.steps),
-    runStep,
+    run,
     1,
   );
-  const done = [...(await mapInBatches(steps, runStep)), ...ofEntries];
+  const done = [...(await mapInBatches(steps, run)), ...ofEntries];
   // Do not prune after a failure: an unlisted schedule may be the predecessor of one that could not be created.
   const hasFailed = done.some(({ outcome }) => outcome === 'FAILED');
-  if (!hasFailed) done.push(...(await mapInBatches(unwanted, runStep)));
+  if (owned && !options.dryRun)
+    done.push(...((await ownedSteps({ ...owned, prunes: owned.prunes && !hasFailed }, target)) ?? []));
+  else done.push(...planned);
+  if (!hasFailed) done.push(...(await mapInBatches(unwanted, run)));
   const shown = output.isJson ? done : done.filter(({ outcome }) => outcome !== 'UNCHANGED');
   const rows = shown.map(({ outcome, what, node_group: group, name, changes }) => [
     outcome,
@@ -67,6 +70,27 @@ export const apply: ClientHandler<ValuesOf<typeof applyOptions>> = async ({ args
   if (options.dryRun && rows.length > 0) output.message('nothing was changed; run it again without --dry-run');
   return done.some(({ outcome }) => outcome === 'FAILED') ? 'failed' : 'ok';
 };
+
+/** Separates the definitions that --owner declares from the others. */
+function byOwner(all: Definitions, options: Options): { owned?: OwnedDefinitions; others: Definitions } {
+  const { owner, revision, force, dryRun: isDryRun, prune: prunes } = options;
+  if (owner === undefined && (revision !== undefined || force))
+    throw new UsageError('--revision and --force need --owner');
+  if (owner === undefined) return { others: all };
+  return { owned: { owner, revision, force, isDryRun, prunes, jobs: all.jobs }, others: { ...all, jobs: [] } };
+}
+
+async function runStep({ run, ...step }: Step, isDryRun: boolean): Promise<Step> {
+  if (isDryRun || run === undefined) return step;
+  try {
+    const warnings = [...(step.warnings ?? [])];
+    await run((text) => warnings.push(text));
+    return warnings.length === 0 ? step : { ...step, warnings };
+  } catch (error) {
+    if (!(error instanceof LtsError)) throw error;
+    return { ...step, outcome: 'FAILED', changes: `${error.reason}: ${error.message}` };
+  }
+}
 
 /** Maps a list in concurrent batches. */
 async function mapInBatches<T, R>(

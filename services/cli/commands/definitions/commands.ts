@@ -25,6 +25,7 @@ export const definitionCommands: CommandSet = {
       examples: [
         'lts apply nightly.yaml --dry-run',
         'lts apply jobs/*.yaml --prune',
+        'lts apply billing.yaml --owner billing-api --revision 412 --prune',
         'lts apply -f billing.yaml,etl.yaml',
       ],
       exits: [],

@@ -37,23 +37,25 @@ export async function jobStep(job: Job, target: Target): Promise<Step> {
   const set = givenFields(known.job ?? {});
   const fields = changeableFields.filter((field) => field in job || field in set);
   const request = { ...name, instance_id: newId(), job: definition, fields, version: known.version };
+  const undone = `${name.node_group}/${name.task_id} belongs to ${known.owner}, whose next start undoes this change`;
   return {
     ...step,
     ...warned,
+    ...(known.owner !== '' && { warnings: [...(warned ? warned.warnings : []), undone] }),
     outcome: 'CHANGED',
     changes,
     run: () => target.call('ScheduleService/UpdateSchedule', request),
   };
 }
 
-/** Returns steps that delete the schedules which the files lack, in the groups that the files name. */
+/** Returns steps that delete the schedules without an owner which the files lack, in the groups that the files name. */
 export async function pruneSteps(definitions: Definitions, target: Target): Promise<Step[]> {
   const wanted = new Set(definitions.jobs.map(({ node_group: group, task_id: task }) => `${group}\n${task}`));
   const steps: Step[] = [];
   for (const group of groupsIn(definitions))
-    for await (const { job } of allSchedules(target, { node_group: group })) {
+    for await (const { job, owner } of allSchedules(target, { node_group: group })) {
       const task = job?.task_id ?? '';
-      if (wanted.has(`${group}\n${task}`)) continue;
+      if (owner !== '' || wanted.has(`${group}\n${task}`)) continue;
       steps.push({
         outcome: 'DELETED',
         what: 'schedule',

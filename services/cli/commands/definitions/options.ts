@@ -1,4 +1,4 @@
-import { bool, list, path } from '../../../../shared/config/kinds.js';
+import { bool, int, list, path, text } from '../../../../shared/config/kinds.js';
 import { groupsOption } from '../../options/group-filter.js';
 
 export const applyOptions = {
@@ -12,7 +12,22 @@ export const applyOptions = {
     schema: bool(),
     default: false,
     description:
-      'Deletes schedules that no file has, in the groups that the files name, and likewise alert rules and silences if the files have any. Deletes nothing if an entry fails.',
+      'Deletes schedules that no file has, in the groups that the files name, and likewise alert rules and silences if the files have any. Spares what has an owner. With --owner, deletes only what that owner has dropped, in all groups. Deletes nothing if an entry fails.',
+  },
+  owner: {
+    schema: text({ word: 'name', max: 128 }),
+    description: 'Declares the schedules for this owner, as client.apply does. Needs only the role submit for them.',
+  },
+  revision: {
+    schema: int({ min: 1, max: Number.MAX_SAFE_INTEGER }),
+    description:
+      'With --owner: the number of this deployment. A lower one than before changes nothing. Default: the highest so far.',
+  },
+  force: {
+    schema: bool(),
+    default: false,
+    description:
+      'With --owner: applies a lower revision too, and creates schedules again that have ended or were deleted.',
   },
 } as const;
 

@@ -2,7 +2,7 @@ import type { KindName } from '../../../../shared/catalog/kind.js';
 
 /** Planned action of `lts apply` for one entry. */
 export interface Step {
-  outcome: 'CREATED' | 'CHANGED' | 'DELETED' | 'UNCHANGED' | 'FAILED';
+  outcome: 'CREATED' | 'CHANGED' | 'DELETED' | 'UNCHANGED' | 'ENDED' | 'FAILED';
   what: 'schedule' | 'limits' | KindName;
   node_group: string;
   /** Task of the schedule, key of the limits, or name of the entry of the catalog. */

@@ -17,6 +17,7 @@ function shown(fields: Job, more: Partial<Schedule__Output> = {}): string {
     created_at: 0,
     updated_at: 0,
     version: 1,
+    owner: '',
     next_fire_times: [],
     ended_at: 0,
     payloads_hidden: false,

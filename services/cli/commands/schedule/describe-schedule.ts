@@ -19,6 +19,7 @@ export function describeSchedule(schedule: Schedule__Output): string {
     ['title', job?.title ?? ''],
     ['description', job?.description.replaceAll(/[\s\p{Cc}]+/gu, ' ') ?? ''],
     ['group', job?.node_group ?? ''],
+    ['owner', schedule.owner],
     ['type', job?.type ?? ''],
     ['does', job === null ? '' : describeWork(job)],
     ['state', scheduleState(schedule)],

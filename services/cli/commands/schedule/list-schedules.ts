@@ -20,6 +20,7 @@ const columns: readonly Column<Schedule__Output>[] = [
   ['last', ({ last_fire_time: at }) => formatTime(at)],
   ['runs', ({ fire_count: count }) => count],
   ['title', ({ job }) => job?.title ?? '', 'rareText'],
+  ['owner', ({ owner }) => owner, 'rareText'],
 ];
 
 /** lts schedule list: lists schedules, sorted by group and task. */

@@ -108,6 +108,7 @@ function Facts({ schedule, group }: { schedule: ScheduleData; group: string }): 
         <a href={addressOf('runs', { group })}>{group}</a>
       </Fact>
       <Fact name={t.type}>{(job.type ?? '') || t.standardType}</Fact>
+      {schedule.owner !== undefined && <Fact name={t.declaredBy}>{schedule.owner}</Fact>}
       <Fact name={t.runsSoFar}>{formatCount(num(schedule.fire_count))}</Fact>
       {num(schedule.updated_at) > 0 && (
         <Fact name={t.changed}>

@@ -1,0 +1,18 @@
+import { applyOwned, type OwnedDefinitions } from '../../../../shared/definitions/apply-owned.js';
+import { shortName } from '../../output/output.js';
+import type { Target } from '../../target.js';
+import type { Step } from './step.js';
+
+/** Applies the definitions of an owner, and returns what was done. Undefined if a higher revision has been applied. */
+export async function ownedSteps(definitions: OwnedDefinitions, target: Target): Promise<Step[] | undefined> {
+  const { changes, superseded } = await applyOwned(target, definitions);
+  if (superseded && changes.length === 0) return undefined;
+  return changes.map(({ outcome, kind, node_group: group, name, changed_fields: fields, warnings }) => ({
+    outcome: shortName(outcome, 'DEFINITION_OUTCOME') as Step['outcome'],
+    what: kind as Step['what'],
+    node_group: group,
+    name,
+    changes: fields.join(', '),
+    ...(warnings.length > 0 && { warnings: warnings.map((text) => `${kind} ${name} of group ${group}: ${text}`) }),
+  }));
+}

@@ -1,0 +1,55 @@
+import { applyOwned, type DefinitionTarget } from '../../../shared/definitions/apply-owned.js';
+import { ownerCheck, revisionCheck } from '../../../shared/definitions/checks.js';
+import type { ApplyDefinitionsResponse__Output } from '../../../shared/grpc/generated/lts/v1/ApplyDefinitionsResponse.js';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import { checkJob } from '../../../shared/job/check-job.js';
+import { flag, listOf, message, refuse } from '../../../shared/job/field-checks.js';
+import type { JobInput } from '../../../shared/job/new-job.js';
+import { jobInNamespace } from '../../../shared/namespace/groups.js';
+import { type CallDeps, callOwner } from '../discover/call-owner.js';
+
+/** Everything that an application declares. */
+export interface Definitions {
+  /** Name of the application, unique in the cluster or namespace, such as "billing-api". */
+  owner: string;
+  /** Number from 1 that grows with each deployment: a build number, or the time of the deployment. Never that of the start. */
+  revision: number;
+  /** All schedules of the owner, in all its groups. An empty list deletes them. */
+  jobs: readonly JobInput[];
+  /** Only reports what would change. */
+  dry_run?: boolean | undefined;
+  /** Deletes the definitions of this owner that are not listed. Default true. */
+  prune?: boolean | undefined;
+  /** Applies a lower revision too, and creates schedules again that have ended or were deleted. For a single use. */
+  force?: boolean | undefined;
+}
+
+/** Outcome of `apply`. */
+export type AppliedDefinitions = ApplyDefinitionsResponse__Output;
+
+/** Timeout of each call. It outlasts a takeover, because an application that cannot apply does not start. */
+const timeoutMs = 30_000;
+const maxListed = 100_000;
+
+/** Checks the definitions, and applies them. Throws LtsError. */
+export async function applyDefinitions(
+  deps: CallDeps,
+  submitNodeGroup: string,
+  given: Definitions,
+): Promise<AppliedDefinitions> {
+  const { namespace = '' } = deps;
+  const checks = {
+    owner: ownerCheck,
+    revision: revisionCheck(1),
+    jobs: listOf((job) => jobInNamespace(namespace, checkJob(job, submitNodeGroup)), maxListed),
+    dry_run: flag,
+    prune: flag,
+    force: flag,
+  };
+  const checked = message(checks)(given, 'definitions') as Omit<Definitions, 'jobs'> & { jobs: Job[] };
+  for (const name of ['owner', 'revision', 'jobs'] as const)
+    if (checked[name] === undefined) refuse(`definitions.${name}`, undefined, 'it is required');
+  const { dry_run: isDryRun = false, prune: prunes = true, force = false, ...declared } = checked;
+  const target: DefinitionTarget = { namespace, call: (name, request) => callOwner(deps, name, request, timeoutMs) };
+  return applyOwned(target, { ...declared, isDryRun, prunes, force });
+}

@@ -1,0 +1,130 @@
+/**
+ * Applies the definitions of an owner in one group. The calls of a group take turns, and each goes like this:
+ *
+ * 1. Check all definitions, and plan the steps. If nothing differs, nothing is written.
+ * 2. Store the entry, fenced, with the new revision and with the old and new names. Those that will change have no hash.
+ * 3. Create and update; then delete, unless something has failed.
+ * 4. Store the hashes, and drop the deleted names.
+ *
+ * So no schedule of the owner is ever outside its entry, and whichever call comes after a crash completes the work. A
+ * name with a hash but no schedule has ended or was deleted by a user, and stays so until its definition changes.
+ */
+import { definitionsSince, maxDefinitions, ownerCheck, revisionCheck } from '../../../shared/definitions/checks.js';
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import type { ReceivedOf, ReplyOf } from '../../../shared/grpc/methods.js';
+import { groupCheck } from '../../../shared/job/job-names.js';
+import type { ClusterView } from '../lead/cluster-view.js';
+import type { Ownership } from '../lead/ownership.js';
+import { requireVersion } from '../lead/require-updated.js';
+import type { OwnedGroups, OwnedPartition } from '../queue/owned-groups.js';
+import { allApplied, type Applied, appliedEntries, type RecordedChange, type Step } from './applied.js';
+import type { Entry } from './catalog.js';
+import { checkedSchedules, type DeclaredScheduleDeps, DeclaredSchedules } from './declared-schedules.js';
+
+export interface DefinitionDeps extends DeclaredScheduleDeps {
+  ownership: Pick<Ownership, 'require' | 'requireAccepting' | 'notOwner'>;
+  groups: Pick<OwnedGroups, 'partitions'>;
+  view: Pick<ClusterView, 'versions' | 'older'>;
+}
+
+type Request = ReceivedOf<'ScheduleService/ApplyDefinitions'>;
+type Reply = ReplyOf<'ScheduleService/ApplyDefinitions'>;
+type Recorder = (change: RecordedChange) => Promise<void>;
+
+/** Limits of the entries, which each tracker keeps in memory. */
+const [maxOwnersOfGroup, maxEntries] = [100, 10_000];
+
+export class Definitions {
+  readonly #deps: DefinitionDeps;
+  /** Promise of the last call, by group. */
+  readonly #last = new Map<string, Promise<unknown>>();
+
+  constructor(deps: DefinitionDeps) {
+    this.#deps = deps;
+  }
+
+  async groupsOf(owner: string): Promise<ReplyOf<'ScheduleService/ListAppliedGroups'>> {
+    ownerCheck(owner, 'owner');
+    this.#deps.ownership.requireAccepting();
+    await this.#deps.catalog.refresh();
+    const own = allApplied(this.#deps.catalog).filter((each) => each.owner === owner);
+    const groups = own.map(({ nodeGroup, revision }) => ({ node_group: nodeGroup, revision }));
+    return { groups: groups.toSorted((a, b) => (a.node_group < b.node_group ? -1 : 1)) };
+  }
+
+  /** Throws INVALID_ARGUMENT, NOT_CHANGEABLE, NOT_FOUND, OLDER_TRACKER, NOT_OWNER, and the errors of the store. */
+  async apply(given: Request, record: Recorder): Promise<Reply> {
+    const { node_group: nodeGroup } = given;
+    groupCheck(nodeGroup, 'node_group');
+    ownerCheck(given.owner, 'owner');
+    revisionCheck(0)(given.revision, 'revision');
+    const request = { ...given, jobs: checkedSchedules(nodeGroup, given.jobs) };
+    const turn = (this.#last.get(nodeGroup) ?? Promise.resolve()).then(() => this.#apply(request, record));
+    const over = turn.catch(() => undefined);
+    this.#last.set(nodeGroup, over);
+    try {
+      return await turn;
+    } finally {
+      if (this.#last.get(nodeGroup) === over) this.#last.delete(nodeGroup);
+    }
+  }
+
+  async #apply(request: Request, record: Recorder): Promise<Reply> {
+    const { catalog, ownership, groups, view } = this.#deps;
+    const { node_group: nodeGroup, owner, revision, force } = request;
+    const owned = groups.partitions.get(ownership.require(nodeGroup)) as OwnedPartition;
+    // Commits use the present epoch. If the partition has been elsewhere meanwhile, the plan is outdated.
+    const requireSameEpoch = (): void => {
+      if (groups.partitions.get(ownership.require(nodeGroup)) !== owned) throw ownership.notOwner(nodeGroup);
+    };
+    requireVersion('an owner of definitions', definitionsSince, view.versions);
+    await catalog.refresh();
+    let entry = catalog.documents(appliedEntries).get(`${nodeGroup} ${owner}`);
+    if (entry !== undefined && entry.value.revision > revision && !force) return { superseded: true };
+    const schedules = new DeclaredSchedules(this.#deps, request, entry?.value.schedules ?? [], requireSameEpoch);
+    const stages = await schedules.plan();
+    const applied = (): Applied => ({ nodeGroup, owner, revision, schedules: schedules.hashes });
+    this.#requireRoom(applied(), request, entry === undefined);
+    const changes = stages.flat().map(({ change }) => change);
+    if (request.dry_run) return { changes };
+
+    const run = async (step: Step): Promise<void> => {
+      if (step.run === undefined) return;
+      const { before, after } = await step.run();
+      const { name: target, kind, outcome } = step.change;
+      await record({ nodeGroup, target, before, after: { owner, revision, kind, outcome, ...after } });
+    };
+    entry = await this.#store(applied(), entry, owned);
+    try {
+      for (const stage of stages) {
+        const failed = (await Promise.allSettled(stage.map(run))).find((each) => each.status === 'rejected');
+        if (failed !== undefined) throw failed.reason;
+      }
+    } finally {
+      entry = await this.#store(applied(), entry, owned);
+    }
+    if (force && entry.value.schedules.length === 0) await catalog.delete(entry);
+    return { changes };
+  }
+
+  async #store(value: Applied, before: Entry<Applied> | undefined, owned: OwnedPartition): Promise<Entry<Applied>> {
+    const { catalog, ownership } = this.#deps;
+    const stored = await catalog.put(appliedEntries, `${value.nodeGroup} ${value.owner}`, value, before, owned);
+    if (stored === undefined) throw ownership.notOwner(value.nodeGroup);
+    return stored;
+  }
+
+  #requireRoom({ nodeGroup, owner, schedules }: Applied, request: Request, isNew: boolean): void {
+    if (request.keep_unlisted && schedules.length > maxDefinitions)
+      throw new LtsError(
+        'INVALID_ARGUMENT',
+        `${owner} would have ${schedules.length} schedules in group ${nodeGroup}, and at most 1,000 are possible; prune some`,
+      );
+    const all = isNew ? allApplied(this.#deps.catalog) : [];
+    if (all.length >= maxEntries || all.filter((each) => each.nodeGroup === nodeGroup).length >= maxOwnersOfGroup)
+      throw new LtsError(
+        'INVALID_ARGUMENT',
+        `a group can have ${maxOwnersOfGroup} owners, and all groups ${maxEntries} together; remove former ones by applying no jobs with force`,
+      );
+  }
+}

@@ -1,0 +1,30 @@
+/** Checks of declared definitions, which clients and trackers share. */
+import { entryNameCheck } from '../catalog/field-checks.js';
+import type { Job } from '../grpc/generated/lts/v1/Job.js';
+import { isSchedule } from '../job/check-schedule.js';
+import { type FieldCheck, refuse, whole } from '../job/field-checks.js';
+
+/** First release whose JobTrackers know owners. */
+export const definitionsSince = '0.21.0';
+/** Maximum number of definitions of one kind that an owner has in a group. */
+export const maxDefinitions = 1_000;
+
+export const ownerCheck: FieldCheck = entryNameCheck;
+
+/** The check of a revision. The contract also takes 0, with which an owner claims a group. */
+export const revisionCheck = (min: 0 | 1): FieldCheck => whole(min, Number.MAX_SAFE_INTEGER, '');
+
+/** Checks the jobs of one group, each of which is valid by itself. Throws INVALID_ARGUMENT. */
+export function checkDeclaredJobs(nodeGroup: string, jobs: readonly Job[]): void {
+  if (jobs.length > maxDefinitions)
+    refuse(`the number of jobs in group ${nodeGroup}`, jobs.length, 'an owner can have at most 1,000');
+  const tasks = new Set<string | undefined>();
+  for (const job of jobs) {
+    const { task_id: task, node_group: group } = job;
+    if (group !== nodeGroup) refuse(`node_group of job ${task}`, group, `the request is for group ${nodeGroup}`);
+    if (!isSchedule(job))
+      refuse('task_id', task, 'this job is no schedule; give it cron_expression or repeat_interval, or submit it');
+    if (tasks.has(task)) refuse('task_id', task, `group ${nodeGroup} has it twice`);
+    tasks.add(task);
+  }
+}

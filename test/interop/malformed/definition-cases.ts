@@ -1,0 +1,33 @@
+import { refused, type RequestRpc, taken } from './request-case.js';
+
+const named = { node_group: 'declared', owner: 'app' };
+const job = { node_group: 'declared', task_id: 'yearly', cron_expression: '0 0 1 1 *' };
+const many = Array.from({ length: 1_001 }, (_, i) => ({ ...job, task_id: `task-${i}` }));
+
+/** The cases of the RPCs for definitions with an owner. */
+export const definitionRpcs: Record<string, RequestRpc> = {
+  'ScheduleService/ApplyDefinitions': {
+    type: 'ApplyDefinitionsRequest',
+    valid: () => ({ ...named, dry_run: true }),
+    cases: [
+      refused('nothing', {}, /node_group is ""/),
+      refused('no owner', { node_group: 'declared' }, /owner is ""/),
+      refused('an owner with NUL', { ...named, owner: 'a\0b' }, /owner is/),
+      refused('a negative revision', { ...named, revision: -1 }, /revision is -1/),
+      refused('a job of another group', { ...named, jobs: [{ ...job, node_group: 'other' }] }, /is for group declared/),
+      refused('a job without a name', { ...named, jobs: [{ ...job, task_id: '' }] }, /task_id is ""/),
+      refused('a result without a run', { ...named, jobs: [{ ...job, known_result: 'x' }] }, /known_result/),
+      refused('1,001 jobs', { ...named, jobs: many }, /at most 1,000/),
+      taken('1,000 jobs', { ...named, jobs: many.slice(1), dry_run: true }),
+      taken('a task that is named like a member of all objects', {
+        ...named,
+        jobs: [{ ...job, task_id: '__proto__' }],
+      }),
+    ],
+  },
+  'ScheduleService/ListAppliedGroups': {
+    type: 'ListAppliedGroupsRequest',
+    valid: () => ({ owner: 'app' }),
+    cases: [refused('nothing', {}, /owner is ""/), taken('an unknown owner', { owner: 'nobody' })],
+  },
+};
