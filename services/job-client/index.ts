@@ -60,3 +60,4 @@ export type {
   NewPlacement,
   NewRetryPolicy,
 } from '../../shared/job/new-job.js';
+export type { NewFailureHandler } from '../../shared/definitions/failure.js';

@@ -6,6 +6,7 @@ import { ProblemWatch } from './problems/problem-watch.js';
 import { AuditTrail } from './audit/audit-trail.js';
 import { RevokedTokens } from './audit/revoked-tokens.js';
 import { Definitions } from './catalog/apply-definitions.js';
+import { FailureHandlers } from './catalog/failure-handlers.js';
 import { Catalog } from './catalog/catalog.js';
 import { CatalogRequests } from './catalog/catalog-requests.js';
 import { Cancellation } from './manage/cancellation.js';
@@ -116,6 +117,7 @@ export interface TrackerDeps {
   lastRuns: LastRuns;
   catalogRequests: CatalogRequests;
   definitions: Definitions;
+  failureHandlers: FailureHandlers;
   audit: AuditTrail;
   revoked: RevokedTokens;
   users: Users;
@@ -300,6 +302,7 @@ function wireRequests(deps: TrackerDeps, { config, registry, newId, log }: Track
   deps.limits = new LimitSetting(deps);
   deps.catalogRequests = new CatalogRequests(deps);
   deps.definitions = new Definitions({ ...deps, newId });
+  deps.failureHandlers = new FailureHandlers({ ...deps, log });
   deps.audit = new AuditTrail({ ...deps, log });
   deps.revoked = new RevokedTokens({ ...deps, log });
   deps.users = wireUsers({ ...deps, log });
@@ -333,5 +336,8 @@ function wireAlerts(deps: TrackerDeps, ports: TrackerPorts, life: TrackerLife): 
   deps.problems = new ProblemWatch({ ...deps, graceMs: config.grace, log });
   const isLive = (each: string): boolean => life.isLive(each);
   deps.alerts = new Alerts({ ...deps, incarnation, isLive, newId, sendNotice, consoleUrl, log });
-  deps.problems.onRound(() => deps.alerts.round());
+  deps.problems.onRound(() => {
+    deps.alerts.round();
+    void deps.failureHandlers.pass();
+  });
 }

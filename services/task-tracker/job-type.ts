@@ -1,4 +1,5 @@
 /* Typed jobs: what `light-task-scheduler/job-type` exports. It loads neither a client nor a worker. */
+import { type Failure, failureInput, type NewFailureHandler } from '../../shared/definitions/failure.js';
 import { LtsError, messageOf } from '../../shared/errors/lts-error.js';
 import { newId } from '../../shared/ids.js';
 import { checkJobFields } from '../../shared/job/check-job.js';
@@ -11,6 +12,8 @@ import { plainJson } from '../../shared/text/plain-json.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { DoNotRetry } from './run/outcome.js';
 import type { Runner, RunnerContext } from './run/runner.js';
+
+export type { Failure, NewFailureHandler };
 
 /** A schema of any library that implements Standard Schema, such as Zod, Valibot or ArkType. */
 export interface PayloadSchema<Input = unknown, Output = Input> {
@@ -61,6 +64,10 @@ export interface JobType<Input, Output = Input> {
   step(payload?: Input, options?: Omit<AsInput<OrUndefined<NewStepJob>>, Fixed>): NewStepJob;
   /** Makes the runners of this type, to spread into others. A payload that fails the schema ends FAILED without a retry. */
   runner(run: (payload: Output, context: RunnerContext) => unknown): Record<string, Runner>;
+  /** Makes the runners for jobs of this type that have failed for good. They run once `failureHandler` is applied. */
+  onFailure(run: (payload: Output, failure: Failure, context: RunnerContext) => unknown): Record<string, Runner>;
+  /** The entry for `failure_handlers` of `client.apply`: the type `TYPE.failed`, with the group and retries of this type. */
+  readonly failureHandler: NewFailureHandler;
 }
 
 /** Defines a job type. Throws INVALID_ARGUMENT for an invalid default. */
@@ -111,14 +118,35 @@ export function jobType<Input = unknown, Output = Input>(
       const inherited = fields.filter(([name]) => typeof jobFieldNamed(name)?.inSteps === 'string');
       return checkJobFields({ ...Object.fromEntries(inherited), ...onlyDefined(options), type }) as NewStepJob;
     },
-    runner: (run) => ({
-      [type]: async (context) => {
-        const checked = await validate(readJson(context, type));
-        if (checked.issues) throw new DoNotRetry(issuesText(type, checked.issues));
-        return run(checked.value, context);
-      },
+    runner: (run) => ({ [type]: typedRunner(type, validate, run) }),
+    onFailure: (run) => ({
+      [`${type}.failed`]: typedRunner(type, validate, (payload, context) => run(payload, failureIn(context), context)),
     }),
+    failureHandler: failureHandlerOf(type, defaults),
   };
+}
+
+function typedRunner<Output>(
+  type: string,
+  validate: (value: unknown) => Validated<Output> | Promise<Validated<Output>>,
+  run: (payload: Output, context: RunnerContext) => unknown,
+): Runner {
+  return async (context) => {
+    const checked = await validate(readJson(context, type));
+    if (checked.issues) throw new DoNotRetry(issuesText(type, checked.issues));
+    return run(checked.value, context);
+  };
+}
+
+function failureHandlerOf(type: string, defaults: Partial<JobInput>): NewFailureHandler {
+  const { node_group: group = '', max_retry_times, retry_policy } = defaults;
+  return { ...onlyDefined({ max_retry_times, retry_policy }), node_group: group, type, handler_type: `${type}.failed` };
+}
+
+function failureIn({ inputs }: RunnerContext): Failure {
+  const text = inputs[failureInput];
+  if (text === undefined) throw new DoNotRetry(`the job has no input ${failureInput}; only a failure starts it`);
+  return JSON.parse(text) as Failure;
 }
 
 function readJson({ job }: RunnerContext, type: string): unknown {

@@ -3,6 +3,7 @@ import { quoted } from '../errors/quoted.js';
 import { alertRule } from './alert-rule.js';
 import { calendar } from './calendar.js';
 import { channel } from './channel.js';
+import { failureHandler } from './failure-handler.js';
 import type { CatalogKind, KindName, ValueOf } from './kind.js';
 import { silence } from './silence.js';
 
@@ -12,6 +13,7 @@ const rows: { readonly [Name in KindName]: CatalogKind<ValueOf<Name>> } = {
   channel,
   alert: alertRule,
   silence,
+  handler: failureHandler,
 };
 
 /** A row for code that treats all kinds alike. */

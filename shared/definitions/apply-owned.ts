@@ -8,10 +8,11 @@
 import { LtsError } from '../errors/lts-error.js';
 import type { AppliedGroup__Output } from '../grpc/generated/lts/v1/AppliedGroup.js';
 import type { ApplyDefinitionsResponse__Output } from '../grpc/generated/lts/v1/ApplyDefinitionsResponse.js';
+import type { FailureHandler } from '../grpc/generated/lts/v1/FailureHandler.js';
 import type { Job } from '../grpc/generated/lts/v1/Job.js';
 import type { RequestOf, ResponseOf, UnaryName } from '../grpc/methods.js';
 import { inNamespace } from '../namespace/names.js';
-import { checkDeclaredJobs, definitionsSince, ownerCheck } from './checks.js';
+import { checkDeclaredJobs, checkedHandlers, definitionsSince, ownerCheck } from './checks.js';
 
 /** Checked definitions, with the full names of their groups. */
 export interface OwnedDefinitions {
@@ -19,6 +20,7 @@ export interface OwnedDefinitions {
   /** Undefined means the highest one so far. */
   revision: number | undefined;
   jobs: readonly Job[];
+  handlers: readonly FailureHandler[];
   isDryRun: boolean;
   prunes: boolean;
   force: boolean;
@@ -35,12 +37,20 @@ export async function applyOwned(
   target: DefinitionTarget,
   definitions: OwnedDefinitions,
 ): Promise<ApplyDefinitionsResponse__Output> {
-  const { jobs, isDryRun, prunes, force } = definitions;
+  const { jobs, handlers, isDryRun, prunes, force } = definitions;
   // Without the prefix, an application outside all namespaces would empty the groups of its own test installation.
   const owner = ownerCheck(inNamespace(target.namespace, definitions.owner), 'owner') as string;
-  const own = new Set(jobs.map(({ node_group: group = '' }) => group));
+  const own = new Set([...jobs, ...handlers].map(({ node_group: group = '' }) => group));
   const jobsOf = (group: string): Job[] => jobs.filter((job) => job.node_group === group);
-  for (const group of own) checkDeclaredJobs(group, jobsOf(group));
+  const handlersOf = (group: string): FailureHandler[] =>
+    checkedHandlers(
+      group,
+      handlers.filter((each) => each.node_group === group),
+    );
+  const declared = new Map(
+    [...own].map((group) => [group, { jobs: jobsOf(group), failure_handlers: handlersOf(group) }]),
+  );
+  for (const [group, each] of declared) checkDeclaredJobs(group, each.jobs);
   const list = async (): Promise<AppliedGroup__Output[]> =>
     (await target.call('ScheduleService/ListAppliedGroups', { owner }).catch(explainOlder)).groups;
   const send = (request: RequestOf<'ScheduleService/ApplyDefinitions'>): Promise<ApplyDefinitionsResponse__Output> =>
@@ -60,7 +70,7 @@ export async function applyOwned(
     const options = { revision, dry_run: isDryRun, keep_unlisted: !prunes, force };
     for (const group of groups) {
       if (result.superseded) return;
-      const { changes, superseded } = await send({ ...options, node_group: group, jobs: jobsOf(group) });
+      const { changes, superseded } = await send({ ...options, node_group: group, ...declared.get(group) });
       result.changes.push(...changes);
       result.superseded = superseded;
     }

@@ -1,5 +1,8 @@
 /** Checks of declared definitions, which clients and trackers share. */
+import { checkedEntry } from '../catalog/entries.js';
 import { entryNameCheck } from '../catalog/field-checks.js';
+import { kindNamed } from '../catalog/kinds.js';
+import type { FailureHandler__Output } from '../grpc/generated/lts/v1/FailureHandler.js';
 import type { Job } from '../grpc/generated/lts/v1/Job.js';
 import { isSchedule } from '../job/check-schedule.js';
 import { type FieldCheck, refuse, whole } from '../job/field-checks.js';
@@ -27,4 +30,19 @@ export function checkDeclaredJobs(nodeGroup: string, jobs: readonly Job[]): void
     if (tasks.has(task)) refuse('task_id', task, `group ${nodeGroup} has it twice`);
     tasks.add(task);
   }
+}
+
+/** Checks the failure handlers of one group, and returns them with all fields. Throws INVALID_ARGUMENT. */
+export function checkedHandlers(nodeGroup: string, given: readonly object[]): FailureHandler__Output[] {
+  if (given.length > maxDefinitions) refuse('the number of failure_handlers', given.length, 'at most 1,000');
+  const types = new Set<string>();
+  return given.map((each) => {
+    const handler = checkedEntry(kindNamed('handler'), 'handler', { ...each }) as unknown as FailureHandler__Output;
+    const { type, node_group: group } = handler;
+    if (group !== nodeGroup)
+      refuse(`node_group of the handler of ${type}`, group, `the request is for group ${nodeGroup}`);
+    if (types.has(type)) refuse('type', type, `group ${nodeGroup} has two failure handlers for it`);
+    types.add(type);
+    return handler;
+  });
 }

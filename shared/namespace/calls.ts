@@ -38,6 +38,7 @@ function groupRequest(namespace: string, request: Message): Message {
   const fullValue = (field: string, value: unknown): unknown => {
     if (Array.isArray(value)) return value.map((each) => fullValue(field, each));
     if (value && (field === 'job' || field === 'jobs')) return jobInNamespace(namespace, value as Job);
+    if (value && field === 'failure_handlers') return groupRequest(namespace, value as Message);
     return typeof value === 'string' && groupFieldForm.test(field) ? groupInNamespace(namespace, value, field) : value;
   };
   return Object.fromEntries(Object.entries(request).map(([field, value]) => [field, fullValue(field, value)]));

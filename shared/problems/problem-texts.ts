@@ -62,6 +62,10 @@ const headlines: Record<ProblemKindName, readonly [Headline, Headline]> = {
     (w) => `Calendar ${w.subject} is complete only until ${w.values['until']}`,
     (w) => `日历 ${w.subject} 的规则只到 ${w.values['until']}`,
   ],
+  HANDLERS_HELD: [
+    (w) => `Failure handlers of group ${w.group} cannot start`,
+    (w) => `分组 ${w.group} 的失败处理任务无法启动`,
+  ],
   FAILSTORE_OLD: [
     (w) => `Gateway ${w.subject} keeps ${counted(w.count, 'request')} that it could not send`,
     (w) => `网关 ${w.subject} 积压了 ${w.count} 个未能发送的请求`,
@@ -154,7 +158,7 @@ export function pageOf({ kind, node_group: group, subject, count, values, instan
   };
   const runs = (state: string): string => page('runs', { group, [values['of'] ?? 'task']: subject, state });
   if (kind === 'NO_WORKER' || kind === 'BACKLOG_OLD') return runs('ready');
-  if (kind === 'PAUSED' || kind === 'RESULTS_STUCK') return 'groups';
+  if (kind === 'PAUSED' || kind === 'HANDLERS_HELD' || kind === 'RESULTS_STUCK') return 'groups';
   if (kind === 'SCHEDULE_OVERDUE') return page('schedules', { group, state: 'overdue' });
   if (kind === 'CHANNEL_FAILING') return 'alerts';
   if (kind === 'CALENDAR_ENDS') return page('calendars', { name: subject });

@@ -1,3 +1,6 @@
+import { failureHandler } from '../../../shared/catalog/failure-handler.js';
+import type { NewFailureHandler } from '../../../shared/definitions/failure.js';
+import type { FailureHandler } from '../../../shared/grpc/generated/lts/v1/FailureHandler.js';
 import { applyOwned, type DefinitionTarget } from '../../../shared/definitions/apply-owned.js';
 import { ownerCheck, revisionCheck } from '../../../shared/definitions/checks.js';
 import type { ApplyDefinitionsResponse__Output } from '../../../shared/grpc/generated/lts/v1/ApplyDefinitionsResponse.js';
@@ -5,7 +8,7 @@ import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { checkJob } from '../../../shared/job/check-job.js';
 import { flag, listOf, message, refuse } from '../../../shared/job/field-checks.js';
 import type { JobInput } from '../../../shared/job/new-job.js';
-import { jobInNamespace } from '../../../shared/namespace/groups.js';
+import { groupInNamespace, jobInNamespace } from '../../../shared/namespace/groups.js';
 import { type CallDeps, callOwner } from '../discover/call-owner.js';
 
 /** Everything that an application declares. */
@@ -16,6 +19,8 @@ export interface Definitions {
   revision: number;
   /** All schedules of the owner, in all its groups. An empty list deletes them. */
   jobs: readonly JobInput[];
+  /** All failure handlers of the owner, such as `invoice.failureHandler`. Default: none. */
+  failure_handlers?: readonly NewFailureHandler[] | undefined;
   /** Only reports what would change. */
   dry_run?: boolean | undefined;
   /** Deletes the definitions of this owner that are not listed. Default true. */
@@ -42,14 +47,27 @@ export async function applyDefinitions(
     owner: ownerCheck,
     revision: revisionCheck(1),
     jobs: listOf((job) => jobInNamespace(namespace, checkJob(job, submitNodeGroup)), maxListed),
+    failure_handlers: listOf((handler, field) => {
+      const checked = message(failureHandler.fields)(handler, field) as FailureHandler;
+      return { ...checked, node_group: groupInNamespace(namespace, checked.node_group ?? '') };
+    }, maxListed),
     dry_run: flag,
     prune: flag,
     force: flag,
   };
-  const checked = message(checks)(given, 'definitions') as Omit<Definitions, 'jobs'> & { jobs: Job[] };
+  const checked = message(checks)(given, 'definitions') as Omit<Definitions, 'jobs' | 'failure_handlers'> & {
+    jobs: Job[];
+    failure_handlers?: FailureHandler[];
+  };
   for (const name of ['owner', 'revision', 'jobs'] as const)
     if (checked[name] === undefined) refuse(`definitions.${name}`, undefined, 'it is required');
-  const { dry_run: isDryRun = false, prune: prunes = true, force = false, ...declared } = checked;
+  const {
+    dry_run: isDryRun = false,
+    prune: prunes = true,
+    force = false,
+    failure_handlers: handlers = [],
+    ...declared
+  } = checked;
   const target: DefinitionTarget = { namespace, call: (name, request) => callOwner(deps, name, request, timeoutMs) };
-  return applyOwned(target, { ...declared, isDryRun, prunes, force });
+  return applyOwned(target, { ...declared, handlers, isDryRun, prunes, force });
 }

@@ -9,6 +9,8 @@ export interface Applied {
   revision: number;
   /** Each task with the hash of its last applied definition. The hash is empty while a change is under way. */
   schedules: [taskId: string, hash: string][];
+  /** The types whose failure handlers it declares. */
+  handlers: string[];
 }
 
 /** By group and owner, with a space between them. */
@@ -48,4 +50,9 @@ export function scheduleOwners(catalog: Catalog): (nodeGroup: string, taskId: st
     }
     return byGroup.get(nodeGroup)?.get(taskId) ?? '';
   };
+}
+
+/** Returns the owner of the failure handler of a type, or the empty text. */
+export function handlerOwner(all: readonly Applied[], nodeGroup: unknown, type: unknown): string {
+  return all.find((each) => each.nodeGroup === nodeGroup && each.handlers.includes(type as string))?.owner ?? '';
 }

@@ -9,7 +9,13 @@
  * So no schedule of the owner is ever outside its entry, and whichever call comes after a crash completes the work. A
  * name with a hash but no schedule has ended or was deleted by a user, and stays so until its definition changes.
  */
-import { definitionsSince, maxDefinitions, ownerCheck, revisionCheck } from '../../../shared/definitions/checks.js';
+import {
+  checkedHandlers,
+  definitionsSince,
+  maxDefinitions,
+  ownerCheck,
+  revisionCheck,
+} from '../../../shared/definitions/checks.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { ReceivedOf, ReplyOf } from '../../../shared/grpc/methods.js';
 import { groupCheck } from '../../../shared/job/job-names.js';
@@ -19,6 +25,7 @@ import { requireVersion } from '../lead/require-updated.js';
 import type { OwnedGroups, OwnedPartition } from '../queue/owned-groups.js';
 import { allApplied, type Applied, appliedEntries, type RecordedChange, type Step } from './applied.js';
 import type { Entry } from './catalog.js';
+import { handlerSteps } from './declared-handlers.js';
 import { checkedSchedules, type DeclaredScheduleDeps, DeclaredSchedules } from './declared-schedules.js';
 
 export interface DefinitionDeps extends DeclaredScheduleDeps {
@@ -58,7 +65,11 @@ export class Definitions {
     groupCheck(nodeGroup, 'node_group');
     ownerCheck(given.owner, 'owner');
     revisionCheck(0)(given.revision, 'revision');
-    const request = { ...given, jobs: checkedSchedules(nodeGroup, given.jobs) };
+    const request = {
+      ...given,
+      jobs: checkedSchedules(nodeGroup, given.jobs),
+      failure_handlers: checkedHandlers(nodeGroup, given.failure_handlers),
+    };
     const turn = (this.#last.get(nodeGroup) ?? Promise.resolve()).then(() => this.#apply(request, record));
     const over = turn.catch(() => undefined);
     this.#last.set(nodeGroup, over);
@@ -82,8 +93,11 @@ export class Definitions {
     let entry = catalog.documents(appliedEntries).get(`${nodeGroup} ${owner}`);
     if (entry !== undefined && entry.value.revision > revision && !force) return { superseded: true };
     const schedules = new DeclaredSchedules(this.#deps, request, entry?.value.schedules ?? [], requireSameEpoch);
-    const stages = await schedules.plan();
-    const applied = (): Applied => ({ nodeGroup, owner, revision, schedules: schedules.hashes });
+    const types = new Set(entry?.value.handlers);
+    const { writes, deletes } = handlerSteps(catalog, request, types, owned);
+    // A handler exists before the first run of a new schedule can fail.
+    const stages = [writes, ...(await schedules.plan()), deletes];
+    const applied = (): Applied => ({ nodeGroup, owner, revision, schedules: schedules.hashes, handlers: [...types] });
     this.#requireRoom(applied(), request, entry === undefined);
     const changes = stages.flat().map(({ change }) => change);
     if (request.dry_run) return { changes };
@@ -103,7 +117,7 @@ export class Definitions {
     } finally {
       entry = await this.#store(applied(), entry, owned);
     }
-    if (force && entry.value.schedules.length === 0) await catalog.delete(entry);
+    if (force && entry.value.schedules.length + types.size === 0) await catalog.delete(entry);
     return { changes };
   }
 

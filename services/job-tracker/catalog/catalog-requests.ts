@@ -16,6 +16,7 @@ import type { ReceivedOf, ReplyOf } from '../../../shared/grpc/methods.js';
 import type { Values } from '../../../shared/job/field-checks.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import { requireVersion } from '../lead/require-updated.js';
+import { allApplied, handlerOwner } from './applied.js';
 import { type CalendarChangeDeps, checkCalendarChange, requireUnusedCalendar } from './calendar-changes.js';
 import type { Catalog, Entry } from './catalog.js';
 
@@ -50,12 +51,16 @@ export class CatalogRequests {
         ({ name, value }) => name > after && name.startsWith(prefix) && may('read', kind, { name, value }, rights),
       )
       .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+    const applied = kind.name === 'handler' ? allApplied(this.#catalog) : [];
     let bytes = 0;
     const page = found
       .slice(0, maxPageEntries)
       .filter(({ body }) => (bytes += Buffer.byteLength(body)) <= maxPageBytes);
     return {
-      entries: page.map((entry) => toCatalogEntry(kind, entry)),
+      entries: page.map((entry) => ({
+        ...toCatalogEntry(kind, entry),
+        owner: handlerOwner(applied, entry.value['node_group'], entry.value['type']),
+      })),
       next_page_token: page.length < found.length ? (page.at(-1)?.name ?? '') : '',
     };
   }

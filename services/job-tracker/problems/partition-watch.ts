@@ -1,4 +1,5 @@
 import type { Catalog } from '../catalog/catalog.js';
+import type { FailureHandlers } from '../catalog/failure-handlers.js';
 import { type ApprovalDeps, Approvals } from './approvals.js';
 import { calendarFindings } from './calendar-problems.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
@@ -20,6 +21,7 @@ export type PartitionWatchDeps = LiveRunDeps &
     catalog: Catalog;
     directory: WorkerDirectory;
     chores: Pick<StoreChores, 'warnings'>;
+    failureHandlers: Pick<FailureHandlers, 'held'>;
     graceMs: number;
   };
 
@@ -113,6 +115,9 @@ export class PartitionWatch {
     return [
       ...(await this.#liveRuns.startsLate(rulesOf(catalog, 'STARTS_LATE'))),
       ...(await this.#liveRuns.runsLong(rulesOf(catalog, 'RUNS_LONG'))),
+      ...this.#deps.failureHandlers
+        .held()
+        .map(({ nodeGroup, refusal }): Finding => ({ kind: 'HANDLERS_HELD', node_group: nodeGroup, cause: refusal })),
       ...(await this.#approvals.find(before)),
       ...(await this.#liveRuns.heldWorkflows(before, this.#approvals.workflows())),
     ];

@@ -77,7 +77,12 @@ function byOwner(all: Definitions, options: Options): { owned?: OwnedDefinitions
   if (owner === undefined && (revision !== undefined || force))
     throw new UsageError('--revision and --force need --owner');
   if (owner === undefined) return { others: all };
-  return { owned: { owner, revision, force, isDryRun, prunes, jobs: all.jobs }, others: { ...all, jobs: [] } };
+  const handlers = all.entries.flatMap(({ kind, value }) => (kind === 'handler' ? [value] : []));
+  const entries = all.entries.filter(({ kind }) => kind !== 'handler');
+  return {
+    owned: { owner, revision, force, isDryRun, prunes, jobs: all.jobs, handlers },
+    others: { ...all, jobs: [], entries },
+  };
 }
 
 async function runStep({ run, ...step }: Step, isDryRun: boolean): Promise<Step> {

@@ -32,6 +32,7 @@ export async function entrySteps(
   }
   const named = groupsIn(definitions);
   const unwanted = [...stored.values()]
+    .filter(({ owner }) => owner === '')
     .filter((entry) => groupsOfEntry(kind, unpacked(entry.value).value)?.every((group) => named.has(group)))
     .map(({ name, revision }): Step => {
       const request = { kind: kind.name, name, expected_revision: revision };

@@ -78,6 +78,8 @@ async function catalogLists(
     const entries = await allEntries(target, kind).catch((error: unknown) => {
       // Servers of earlier releases have no catalog.
       if (error instanceof LtsError && error.reason === 'UNSUPPORTED') return [];
+      // Or they lack this kind.
+      if (error instanceof LtsError && error.message.includes('the catalog has no kind')) return [];
       throw error;
     });
     const values = new Map(entries.map(({ name, value }) => [name, unpacked(value).value]));

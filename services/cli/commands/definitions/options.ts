@@ -12,11 +12,12 @@ export const applyOptions = {
     schema: bool(),
     default: false,
     description:
-      'Deletes schedules that no file has, in the groups that the files name, and likewise alert rules and silences if the files have any. Spares what has an owner. With --owner, deletes only what that owner has dropped, in all groups. Deletes nothing if an entry fails.',
+      'Deletes schedules that no file has, in the groups that the files name, and likewise alert rules, silences and failure handlers if the files have any. Spares what has an owner. With --owner, deletes only what that owner has dropped, in all groups. Deletes nothing if an entry fails.',
   },
   owner: {
     schema: text({ word: 'name', max: 128 }),
-    description: 'Declares the schedules for this owner, as client.apply does. Needs only the role submit for them.',
+    description:
+      'Declares the schedules and failure handlers for this owner, as client.apply does. Needs only the role submit for them.',
   },
   revision: {
     schema: int({ min: 1, max: Number.MAX_SAFE_INTEGER }),

@@ -91,6 +91,16 @@ export const zhAlerts: typeof enAlerts = {
           to: ['通道'],
         },
       },
+      handler: {
+        title: '失败处理',
+        fields: {
+          node_group: ['分组'],
+          type: ['失败任务的类型'],
+          handler_type: ['处理任务的类型'],
+          max_retry_times: ['最大重试次数'],
+          retry_policy: ['重试策略'],
+        },
+      },
       silence: {
         title: '静默',
         fields: {

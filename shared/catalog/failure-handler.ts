@@ -1,0 +1,26 @@
+import type { FailureHandler__Output } from '../grpc/generated/lts/v1/FailureHandler.js';
+import { matching, refuse, shortText } from '../job/field-checks.js';
+import { jobFields } from '../job/job-fields.js';
+import { groupCheck } from '../job/job-names.js';
+import type { CatalogKind } from './kind.js';
+
+export const failureHandler: CatalogKind<FailureHandler__Output> = {
+  list: 'failure_handlers',
+  plural: 'failure handlers',
+  since: '0.21.0',
+  maxEntries: 1_000,
+  read: ['submit', 'read'],
+  write: ['operate'],
+  groupField: 'node_group',
+  fields: {
+    node_group: groupCheck,
+    type: matching(/^\P{Cc}{1,128}$/u, 'give the type of the failed jobs, or *', false),
+    handler_type: shortText,
+    max_retry_times: jobFields.max_retry_times.check,
+    retry_policy: jobFields.retry_policy.check,
+  },
+  check({ type, handler_type: handler }) {
+    if (['', '*', type].includes(handler) || handler.startsWith('lts.'))
+      refuse('handler_type', handler, 'give the type of a runner that only handles failures');
+  },
+};

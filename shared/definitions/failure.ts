@@ -1,0 +1,27 @@
+import type { JobInput } from '../job/new-job.js';
+
+/** Name of the input in which the job of a failure handler gets its `Failure` as JSON. */
+export const failureInput = 'lts.failure';
+
+/** A run that has failed for good. */
+export interface Failure {
+  instance_id: string;
+  task_id: string;
+  type: string;
+  state: 'FAILED' | 'LOST';
+  /** Number of the last attempt. 0 if the run never began. */
+  attempt: number;
+  /** The error of the last attempt. */
+  message: string;
+  /** Scheduled time of a run of a schedule, in milliseconds since 1970 UTC. Otherwise 0. */
+  scheduled_time: number;
+}
+
+/** Declares the job that follows each run which ends FAILED or LOST. */
+export interface NewFailureHandler extends Pick<JobInput, 'max_retry_times' | 'retry_policy'> {
+  node_group: string;
+  /** Type of the failed jobs, or * for all types without a handler of their own. */
+  type: string;
+  /** Type of the job that is started, in the same group. */
+  handler_type: string;
+}
