@@ -10,14 +10,8 @@ export type { MasterListener, Mastership } from '../../shared/master/master-leas
 export type { OpenTelemetryApi } from '../../shared/trace/open-telemetry.js';
 export { newId } from '../../shared/ids.js';
 export { joinMetrics } from '../../shared/metrics/scrape.js';
-export {
-  type CancelledJobs,
-  type Instance,
-  JobClient,
-  type JobClientOptions,
-  type ResultOptions,
-  type SubmittedJob,
-} from './job-client.js';
+export { type CancelledJobs, type Instance, JobClient, type ResultOptions, type SubmittedJob } from './job-client.js';
+export type { JobClientOptions } from './options.js';
 export type { JobFilter, JobName, JobRetry } from './jobs/check-requests.js';
 export type { GroupLimitChange, KeyFilter, KeyLimitChange } from './limits/limits.js';
 export { JobFailed, type RunOptions } from './jobs/run-job.js';

@@ -9,7 +9,7 @@ import { systemClock } from '../../shared/time/clock.js';
 import { eventually } from '../../test/kit/eventually.js';
 import { lastingPort } from '../../test/kit/ports.js';
 import { FakeTrackerForClients } from '../../test/kit/fake-tracker-for-clients.js';
-import { JobClient, type JobClientOptions } from './job-client.js';
+import { JobClient, type JobClientOptions } from './index.js';
 import type { NewJob } from '../../shared/job/new-job.js';
 
 const trackers: FakeTrackerForClients[] = [];

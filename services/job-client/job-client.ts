@@ -15,14 +15,14 @@ import type { RetryJobsResponse__Output } from '../../shared/grpc/generated/lts/
 import type { RunNowResponse__Output } from '../../shared/grpc/generated/lts/v1/RunNowResponse.js';
 import type { GroupMaster__Output } from '../../shared/grpc/generated/lts/v1/GroupMaster.js';
 import { requireFiltered } from '../../shared/job/require-filtered.js';
-import { type Logger, loggerOf, type PinoLogger } from '../../shared/log/logger.js';
+import { type Logger, loggerOf } from '../../shared/log/logger.js';
 import {
   MasterLease,
   type MasterListener,
   type Mastership,
   notifyListeners,
 } from '../../shared/master/master-lease.js';
-import type { Registry } from '../../shared/registry/registry.js';
+import { clockFor } from '../../shared/grpc/in-process.js';
 import { systemClock, type Timer } from '../../shared/time/clock.js';
 import { callOwner } from './discover/call-owner.js';
 import {
@@ -38,11 +38,12 @@ import { signalJob } from './jobs/signal-job.js';
 import { EndWaiter, readInstance } from './jobs/wait-for-end.js';
 import { Limits } from './limits/limits.js';
 import { clientMetrics } from './metrics.js';
+import { type JobClientOptions, knownOptions } from './options.js';
 import { type ClientDeps, wireClient } from './wire-client.js';
 import { toRouter } from './discover/to-router.js';
 import { type ResultHandler, ResultReceiver, type ResultSubscription } from './results/result-receiver.js';
 import { groupForm } from '../../shared/job/job-names.js';
-import { type OpenTelemetryApi, Tracer, tracingProblems } from '../../shared/trace/open-telemetry.js';
+import { Tracer, tracingProblems } from '../../shared/trace/open-telemetry.js';
 import type { TraceContext } from '../../shared/trace/trace-context.js';
 import { inNamespace, namespaceProblems } from '../../shared/namespace/names.js';
 import { type AppliedDefinitions, applyDefinitions, type Definitions } from './schedules/apply.js';
@@ -50,61 +51,10 @@ import { Schedules } from './schedules/schedules.js';
 import type { JobInput } from '../../shared/job/new-job.js';
 import { fromValues } from './submit/pending-job.js';
 import { refusedValue, ResultList } from './submit/submitter.js';
+import { atTestTime } from './submit/test-time.js';
 import { withSendSpan } from './submit/send-span.js';
 import type { Relay, RelayOptions, SqlOutbox } from './transactional/types.js';
 import { Workflows } from './workflows/workflows.js';
-
-/** Options of a JobClient. Set `trackers`, `registry`, both, or `gateway`. */
-export interface JobClientOptions {
-  /** host:port of JobTrackers. One reachable tracker is enough, because it reports the others. */
-  trackers?: readonly string[] | undefined;
-  /** Registry that discovers trackers which start later. It is not closed with the client. */
-  registry?: Pick<Registry, 'watchMembers'> | undefined;
-  /** host:port of a gateway. All calls then go through it. */
-  gateway?: string | undefined;
-  /** JobClient group of this client. It receives the results of jobs with `need_feedback` that name no other group. */
-  nodeGroup?: string | undefined;
-  /**
-   * Namespace, such as "test". It is put before each group, so that `shop` means `test:shop`, and lists show only its
-   * groups. Default: none.
-   */
-  namespace?: string | undefined;
-  /** Folder of the FailStore, on a local disk. Jobs that no tracker accepts in time are stored there and sent later. */
-  dataDir?: string | undefined;
-  /**
-   * Stable name of this process, unique in its `dataDir`. Default: host name and group, plus a random suffix without a
-   * `dataDir`.
-   */
-  nodeId?: string | undefined;
-  /** Folder with the certificates and the token of this process, made by `lts access init` or `lts token create`. Default: plain text. */
-  access?: string | undefined;
-  /**
-   * Timeout of a call in milliseconds, after which it fails or its job is stored locally. Default 3,000; 10,000 with a
-   * gateway, which has its own timeout.
-   */
-  submitTimeout?: number | undefined;
-  /** Maximum size of the FailStore in bytes. Default 256 MiB. */
-  failStoreSize?: number | undefined;
-  /** Logger from `createLogger` or pino. Default: nothing is logged. */
-  log?: Logger | PinoLogger | undefined;
-  /** Your `@opentelemetry/api` module. Each submit then has a span, whose trace its jobs continue. Default: no spans. */
-  tracing?: OpenTelemetryApi | undefined;
-}
-
-const known = [
-  'trackers',
-  'registry',
-  'gateway',
-  'nodeGroup',
-  'namespace',
-  'dataDir',
-  'nodeId',
-  'access',
-  'submitTimeout',
-  'failStoreSize',
-  'log',
-  'tracing',
-] satisfies (keyof JobClientOptions)[];
 
 /** A run of a job. */
 export type Instance = Instance__Output;
@@ -147,7 +97,7 @@ export class JobClient {
   readonly #log: Logger;
   readonly #tracer: Tracer | undefined;
   readonly #receivers = new Set<ResultReceiver>();
-  readonly #lease = new MasterLease(systemClock, (mastership) => this.#mastershipChanged(mastership));
+  readonly #lease: MasterLease;
   readonly #masterListeners = new Set<MasterListener>();
   readonly #closing = new AbortController();
   readonly #accessWatch: Timer | undefined;
@@ -159,7 +109,7 @@ export class JobClient {
     const { nodeGroup: givenGroup = '', namespace = '' } = options;
     const log = loggerOf(options.log);
     const problems = [
-      ...unknownOptions(options, known),
+      ...unknownOptions(options, knownOptions),
       ...tracingProblems(options.tracing),
       ...namespaceProblems(namespace),
     ];
@@ -177,14 +127,16 @@ export class JobClient {
     this.#nodeId = options.nodeId ?? defaultNodeId(nodeGroup, options.dataDir !== undefined);
     this.#log = log;
     this.#tracer = options.tracing && new Tracer(options.tracing);
-    const router = toRouter(options, log);
+    const clock = clockFor(options.trackers);
+    this.#lease = new MasterLease(clock, (mastership) => this.#mastershipChanged(mastership));
+    const router = toRouter(options, log, clock);
     if (options.access !== undefined) checkCallerFolder(options.access, systemClock.now());
     const timeoutMs = options.submitTimeout ?? (options.gateway === undefined ? 3_000 : 10_000);
     try {
       this.#deps = wireClient({
         router,
         log,
-        clock: systemClock,
+        clock,
         access: options.access,
         namespace,
         submitTimeoutMs: timeoutMs,
@@ -221,7 +173,7 @@ export class JobClient {
   async #submit(job: JobInput, trace?: TraceContext): Promise<SubmittedJob> {
     this.#requireOpen();
     const list = new ResultList(1, this.#deps.submitter.outcomes);
-    const pending = fromValues(job, this.#nodeGroup, list, 0, trace, this.#namespace);
+    const pending = fromValues(atTestTime(job, this.#deps.clock), this.#nodeGroup, list, 0, trace, this.#namespace);
     if (!this.#deps.submitter.hasRoom) await this.#deps.submitter.whenRoom();
     this.#deps.submitter.submit(pending);
     const [result] = (await list.all()) as [SubmittedJob];
@@ -242,11 +194,12 @@ export class JobClient {
 
   async #submitMany(jobs: readonly JobInput[], trace?: TraceContext): Promise<SubmittedJob[]> {
     const list = new ResultList(jobs.length, this.#deps.submitter.outcomes);
-    const { submitter } = this.#deps;
+    const { submitter, clock } = this.#deps;
     for (let index = 0; index < jobs.length; index++) {
       if (!submitter.hasRoom) await submitter.whenRoom();
       try {
-        submitter.submit(fromValues(jobs[index], this.#nodeGroup, list, index, trace, this.#namespace));
+        const job = atTestTime(jobs[index], clock);
+        submitter.submit(fromValues(job, this.#nodeGroup, list, index, trace, this.#namespace));
       } catch (error) {
         list.settle(index, refusedValue(error));
       }

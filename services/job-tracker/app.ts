@@ -1,4 +1,3 @@
-import type { Server } from '@grpc/grpc-js';
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -12,7 +11,6 @@ import { LtsError, messageOf } from '../../shared/errors/lts-error.js';
 import { requireNativeBuild } from '../../shared/failstore/native-build.js';
 import { type OwnerLock, requireWritable, takeOwnerLock } from '../../shared/failstore/owner-lock.js';
 import type { Health } from '../../shared/grpc/health.js';
-import { createServer, requireFree, serveAt, shutDown } from '../../shared/grpc/listen.js';
 import { newId } from '../../shared/ids.js';
 import type { Logger } from '../../shared/log/logger.js';
 import { version } from '../../shared/version.js';
@@ -37,6 +35,9 @@ import { PostgresTools } from './store/postgres/postgres-tools.js';
 import { createSqliteStore } from './store/sqlite/sqlite-store.js';
 import { SqliteTools } from './store/sqlite/sqlite-tools.js';
 import type { StoreTools } from './store/store-tools.js';
+import { inlineThreads } from './store/sqlite/threads/inline-threads.js';
+import type { StartThread } from './store/sqlite/threads/store-thread.js';
+import { type Endpoint, inProcessEndpoint, portEndpoint } from './rpc/endpoint.js';
 import { serve } from './rpc/serve.js';
 import type { TrackerPorts } from './tracker-ports.js';
 import { Tracker } from './tracker.js';
@@ -46,6 +47,10 @@ export interface JobTrackerDeps {
   clock?: Clock;
   /** Returns the address of the console if the settings have none, or the empty text. */
   defaultConsoleUrl?: () => string;
+  /** Whether it serves only this thread, and opens no port. */
+  inProcess?: boolean;
+  /** Makes an SQLite store work on this thread, and is called with the name of each call of it. */
+  onInlineStoreCall?: (name: string) => void;
 }
 
 export interface RunningJobTracker {
@@ -55,6 +60,10 @@ export interface RunningJobTracker {
   readonly closed: Promise<void>;
   /** Returns its metrics in the text format of Prometheus. */
   metrics(): string;
+  /** Starts the handlers of the runs that have failed, without waiting for the next round. Never rejects. */
+  handleFailures(): Promise<unknown>;
+  /** Returns the first time up to `until` at which a run is due or a schedule fires. Undefined if there is none. */
+  nextDue(until: number): Promise<number | undefined>;
   /**
    * Shuts down gracefully: stops admitting, flushes, releases its partitions and notifies workers and clients. Never
    * rejects.
@@ -63,17 +72,18 @@ export interface RunningJobTracker {
 }
 
 const flushTimeoutMs = 1_000;
-const callsTimeoutMs = 500;
 const registryTimeoutMs = 15_000;
 
 /** Starts a JobTracker. Rejects with CONFIG_INVALID, or with the STORE_ reason, when it cannot. */
 export async function startJobTracker(
   config: JobTrackerConfig,
-  { log, clock = systemClock, defaultConsoleUrl }: JobTrackerDeps,
+  { log, clock = systemClock, defaultConsoleUrl, inProcess, onInlineStoreCall }: JobTrackerDeps,
 ): Promise<RunningJobTracker> {
   const closed = new OneTimeEvent();
   const incarnation = newId();
-  const opened = await open(config, {
+  const endpoint = inProcess ? inProcessEndpoint(clock) : portEndpoint(config, log, clock);
+  const startThread = onInlineStoreCall && (await inlineThreads(clock, onInlineStoreCall));
+  const opened = await open(config, endpoint, startThread, {
     log,
     clock,
     incarnation,
@@ -81,10 +91,9 @@ export async function startJobTracker(
     sendNotice: noticeSender(config, { clock, log }),
     consoleUrl: () => config.consoleUrl ?? defaultConsoleUrl?.() ?? '',
   });
-  const { tracker, health, registry, port } = opened;
-  const address = formatAddress({ host: config.listen.host, port });
+  const { tracker, health, registry, address } = opened;
   registry.start().catch((error: unknown) => log.warn('registry.failed', { operation: 'start', error }));
-  const nodeId = config.nodeId ?? `job-tracker-${hostname()}-${port}`.slice(0, 128);
+  const nodeId = config.nodeId ?? `job-tracker-${hostname()}-${address.split(':').at(-1)}`.slice(0, 128);
   tracker.start({
     kind: 'job-tracker',
     nodeId,
@@ -100,20 +109,20 @@ export async function startJobTracker(
   tracker.onServing((serving) =>
     health.setServing(serving && !leaving, (serving || tracker.deps.drained.has(nodeId)) && !leaving),
   );
-  const self = openHealthSocket({
-    dataDir: config.dataDir,
-    service: 'job-tracker',
-    state: () => ({ nodeId, address, leaving, unready: '', access: config.access && resolve(config.access) }),
-    log,
-  });
+  const state = () => ({ nodeId, address, leaving, unready: '', access: config.access && resolve(config.access) });
+  const self = inProcess
+    ? undefined
+    : openHealthSocket({ dataDir: config.dataDir, service: 'job-tracker', state, log });
   return {
     address,
     closed: closed.promise,
     metrics: () => tracker.deps.metrics.text(),
+    handleFailures: () => tracker.deps.failureHandlers.pass(),
+    nextDue: (until) => tracker.nextDue(until),
     drain: async () => {
       leaving = true;
       await leave(opened, log, clock);
-      self.close();
+      self?.close();
     },
   };
 }
@@ -122,15 +131,17 @@ export async function startJobTracker(
 interface OpenTracker {
   tracker: Tracker;
   registry: Registry;
-  server: Server;
+  endpoint: Endpoint;
   health: Health;
-  port: number;
+  address: string;
   /** Closes the registry and the store. */
   close: () => Promise<void>;
 }
 
 async function open(
   config: JobTrackerConfig,
+  endpoint: Endpoint,
+  startThread: StartThread | undefined,
   life: Pick<TrackerPorts, 'log' | 'clock' | 'incarnation' | 'onFailed' | 'sendNotice' | 'consoleUrl'>,
 ): Promise<OpenTracker> {
   const { log, clock } = life;
@@ -138,9 +149,8 @@ async function open(
   if (config.store === 'sqlite') makeFolder(config.dataDir, log);
   const lock = alone && config.store === 'sqlite' ? lockAlone(config.dataDir) : undefined;
   const registry = createRegistry(config, log, clock);
-  const store = createStore(config, clock);
+  const store = createStore(config, clock, startThread);
   const access = config.access === undefined ? undefined : serverAccess(config.access, config.requireCertificate);
-  const server = createServer();
   const partitions = partitionsOf(config);
   const spread = config.store === 'postgres';
   const tracker = new Tracker({
@@ -149,7 +159,7 @@ async function open(
     registry,
     spread,
     alone,
-    newId,
+    newId: clock.test?.newId ?? newId,
     access,
     ...life,
   });
@@ -162,7 +172,7 @@ async function open(
   };
   try {
     // The port is checked first, so that a refused start leaves nothing in the store.
-    await requireFree(config.listen.host, config.listen.port);
+    await endpoint.requireFree();
     if (!alone) await refuseSecondStore(registry, () => isStoreMissing(config, clock), clock);
     await tracker.deps.ownership.open();
     // Opens the connections of the store now, so that no takeover waits for them.
@@ -171,18 +181,17 @@ async function open(
       await tracker.deps.revoked.follow(access.tokens.revocations);
       await tracker.deps.users.loginKeys.follow(access.tokens);
     }
-    const health = serve(server, tracker.deps, config, log, access?.tokens);
-    const port = await serveAt(config, server, access?.credentials, log);
-    return { tracker, registry, server, health, port, close };
+    const health = serve(endpoint.server, tracker.deps, config, log, access?.tokens);
+    return { tracker, registry, endpoint, health, address: await endpoint.listen(access?.credentials), close };
   } catch (error) {
-    server.forceShutdown();
+    await endpoint.close();
     await close();
     throw error;
   }
 }
 
 /** Shuts down gracefully: other trackers take over while this one still serves calls. */
-async function leave({ tracker, server, health, close }: OpenTracker, log: Logger, clock: Clock): Promise<void> {
+async function leave({ tracker, endpoint, health, close }: OpenTracker, log: Logger, clock: Clock): Promise<void> {
   health.setServing(false);
   await tracker.handOver();
   tracker.stopTaking();
@@ -190,7 +199,7 @@ async function leave({ tracker, server, health, close }: OpenTracker, log: Logge
     log.warn('store.failed', { operation: 'flush', error }),
   );
   await tracker.leave();
-  await shutDown(server, callsTimeoutMs, clock);
+  await endpoint.close();
   await close();
 }
 
@@ -199,7 +208,7 @@ function partitionsOf({ partitions, store }: JobTrackerConfig): number {
   return partitions ?? (store === 'postgres' ? 64 : 1);
 }
 
-function createStore(config: JobTrackerConfig, clock: Clock): QueueStore {
+function createStore(config: JobTrackerConfig, clock: Clock, startThread: StartThread | undefined): QueueStore {
   const wanted = { cluster: config.cluster, partitions: partitionsOf(config) };
   const { postgresUrl: url, postgresPooled: pooled, requireSyncReplica, acceptOff } = config;
   if (config.store === 'postgres' && url !== undefined) {
@@ -214,7 +223,8 @@ function createStore(config: JobTrackerConfig, clock: Clock): QueueStore {
       ...wanted,
     });
   }
-  return createSqliteStore({ file: join(config.dataDir, 'queue.db'), lockWaitMs: config.lockWait, ...wanted });
+  const file = join(config.dataDir, 'queue.db');
+  return createSqliteStore({ file, lockWaitMs: config.lockWait, startThread, ...(clock.test && { clock }), ...wanted });
 }
 
 /** Whether the configured store does not exist yet. False if that cannot be determined. */

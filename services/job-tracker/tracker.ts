@@ -120,6 +120,16 @@ export class Tracker {
     listener(this.#isServing);
   }
 
+  /** Returns the first time up to `until` at which a run is due or a schedule fires. Undefined if there is none. */
+  async nextDue(until: number): Promise<number | undefined> {
+    let first = Number.POSITIVE_INFINITY;
+    for (const { partition, nextDueAt = first } of this.deps.groups.partitions.values()) {
+      const [schedule] = await this.#ports.store.readSchedules(partition, undefined, until + 1, 1);
+      first = Math.min(first, nextDueAt, schedule?.nextAt ?? first);
+    }
+    return first <= until ? first : undefined;
+  }
+
   /** Hands the partitions to other trackers one by one while still serving them: step 1 of a graceful shutdown. */
   async handOver(): Promise<void> {
     const { registry, clock, log } = this.#ports;

@@ -3,21 +3,20 @@ import { join } from 'node:path';
 import { serverName } from '../../shared/access/access.js';
 import { accessFiles } from '../../shared/access/access-folder.js';
 import { parseAddress } from '../../shared/config/address.js';
-import { loadSettings } from '../../shared/config/load-settings.js';
-import type { SettingFields, Settings, ValuesOf } from '../../shared/config/settings.js';
 import { messageOf, toLtsError } from '../../shared/errors/lts-error.js';
 import type { Logger } from '../../shared/log/logger.js';
 import { type RunningConsole, startConsole } from '../console/app.js';
 import { consoleSettings } from '../console/config.js';
-import { startJobClient } from '../job-client/app.js';
+import { type RunningJobClient, startJobClient } from '../job-client/app.js';
 import { jobClientSettings } from '../job-client/config.js';
 import { type RunningJobTracker, startJobTracker } from '../job-tracker/app.js';
 import { jobTrackerSettings } from '../job-tracker/config.js';
 import { startTaskTracker } from '../task-tracker/app.js';
 import { taskTrackerSettings } from '../task-tracker/config.js';
-import type { StandaloneConfig } from './config.js';
+import { settingsFor, type StandaloneConfig } from './config.js';
 import { sampleRunners } from './sample-runners.js';
 import { joinMetrics } from '../../shared/metrics/scrape.js';
+import { Started } from '../../shared/started.js';
 import { inNamespace } from '../../shared/namespace/names.js';
 
 /** The whole suite, running in this process. */
@@ -38,20 +37,6 @@ export interface RunningStandalone {
   onStray: (error: unknown) => void;
   /** Stops the worker, then the gateway, then the tracker, so that nothing in flight is lost. */
   drain(): Promise<void>;
-}
-
-/**
- * Builds the settings of one service from its defaults, the suite's settings of the same names, and values that only
- * the suite knows.
- */
-function settingsFor<F extends SettingFields>(
-  { fields }: Settings<F>,
-  config: StandaloneConfig,
-  own: Partial<ValuesOf<F>>,
-): ValuesOf<F> {
-  const { values } = loadSettings({ fields, checks: [] }, { env: {}, allowMissing: true });
-  const given = Object.entries(config).filter(([key, value]) => value !== undefined && Object.hasOwn(fields, key));
-  return { ...values, ...Object.fromEntries(given), ...own };
 }
 
 /** Returns the access folder of a service. Each has its own, as in a cluster. */
@@ -103,41 +88,47 @@ async function openConsole(
   }
 }
 
+/** The servers of the suite. */
+export interface RunningServers {
+  tracker: RunningJobTracker;
+  gateway: RunningJobClient;
+  pages: RunningConsole | NoConsoleReason;
+}
+
 /**
- * Starts a JobTracker of its own (local registry; an SQLite store unless another is set), a gateway and a worker.
- * Throws the errors of these services, after stopping those that had started.
+ * Starts a JobTracker of its own (local registry; an SQLite store unless another is set), a gateway and the console.
+ *
+ * @param started gets each service that runs, also if a later one throws
  */
+export async function startServers(config: StandaloneConfig, log: Logger, started: Started): Promise<RunningServers> {
+  let linkedUrl = '';
+  const tracker = started.add(await startTracker(config, log, () => linkedUrl));
+  const own = { trackers: [parseAddress(tracker.address) ?? config.trackerListen], ...accessOf(config, 'gateway') };
+  const gateway = started.add(
+    await startJobClient(settingsFor(jobClientSettings, config, own), { log: log.child({ part: 'job-client' }) }),
+  );
+  const pages = await openConsole(config, gateway.address, log);
+  if (typeof pages === 'object')
+    // No browser can open a wildcard address.
+    linkedUrl = started
+      .add(pages)
+      .url.replace(/(?<=:\/\/)(?:0\.0\.0\.0|\[::\])/, config.allowedHosts[0] ?? 'localhost');
+  return { tracker, gateway, pages };
+}
+
+/** Starts the servers and a worker. Throws the errors of these services, after stopping those that had started. */
 export async function startStandalone(config: StandaloneConfig, { log }: { log: Logger }): Promise<RunningStandalone> {
-  const started: { drain(): Promise<void> }[] = [];
-  const drain = async (): Promise<void> => {
-    for (const service of started.splice(0).toReversed()) await service.drain();
-  };
+  const started = new Started();
   try {
-    let linkedUrl = '';
-    const tracker = await startTracker(config, log, () => linkedUrl);
-    started.push(tracker);
+    const { tracker, gateway, pages } = await startServers(config, log, started);
     const trackers = [parseAddress(tracker.address) ?? config.trackerListen];
-    const gateway = await startJobClient(
-      settingsFor(jobClientSettings, config, { trackers, ...accessOf(config, 'gateway') }),
-      {
-        log: log.child({ part: 'job-client' }),
-      },
+    const settings = settingsFor(taskTrackerSettings, config, { trackers, ...accessOf(config, 'worker') });
+    const worker = started.add(
+      await startTaskTracker(
+        { ...settings, runners: config.runners ?? sampleRunners },
+        { log: log.child({ part: 'task-tracker' }) },
+      ),
     );
-    started.push(gateway);
-    const worker = await startTaskTracker(
-      {
-        ...settingsFor(taskTrackerSettings, config, { trackers, ...accessOf(config, 'worker') }),
-        runners: config.runners ?? sampleRunners,
-      },
-      { log: log.child({ part: 'task-tracker' }) },
-    );
-    started.push(worker);
-    const pages = await openConsole(config, gateway.address, log);
-    if (typeof pages === 'object') {
-      started.push(pages);
-      // No browser can open a wildcard address.
-      linkedUrl = pages.url.replace(/(?<=:\/\/)(?:0\.0\.0\.0|\[::\])/, config.allowedHosts[0] ?? 'localhost');
-    }
     return {
       address: gateway.address,
       trackerAddress: tracker.address,
@@ -146,10 +137,10 @@ export async function startStandalone(config: StandaloneConfig, { log }: { log: 
       closed: Promise.race([worker.closed, tracker.closed]),
       onStray: worker.onStray,
       metrics: () => joinMetrics(tracker.metrics(), gateway.metrics(), worker.metrics()),
-      drain,
+      drain: () => started.drain(),
     };
   } catch (error) {
-    await drain();
+    await started.drain();
     throw error;
   }
 }

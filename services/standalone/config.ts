@@ -8,7 +8,14 @@ import {
 } from '../../shared/access/access-setting.js';
 import { requireInsecure } from '../../shared/config/require-insecure.js';
 import { checkOffer } from '../../shared/job/resources-setting.js';
-import { defineSettings, type SettingsOf } from '../../shared/config/settings.js';
+import { loadSettings } from '../../shared/config/load-settings.js';
+import {
+  defineSettings,
+  type SettingFields,
+  type Settings,
+  type SettingsOf,
+  type ValuesOf,
+} from '../../shared/config/settings.js';
 import { consoleSettings } from '../console/config.js';
 import { jobClientSettings } from '../job-client/config.js';
 import { checkStore, jobTrackerSettings } from '../job-tracker/config.js';
@@ -146,3 +153,17 @@ export const standaloneSettings = defineSettings(
 
 /** Parsed settings of the suite. */
 export type StandaloneConfig = SettingsOf<typeof standaloneSettings>;
+
+/**
+ * Builds the settings of one service from its defaults, the suite's settings of the same names, and values that only
+ * the suite knows.
+ */
+export function settingsFor<F extends SettingFields>(
+  { fields }: Settings<F>,
+  config: StandaloneConfig,
+  own: Partial<ValuesOf<F>>,
+): ValuesOf<F> {
+  const { values } = loadSettings({ fields, checks: [] }, { env: {}, allowMissing: true });
+  const given = Object.entries(config).filter(([key, value]) => value !== undefined && Object.hasOwn(fields, key));
+  return { ...values, ...Object.fromEntries(given), ...own };
+}

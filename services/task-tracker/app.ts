@@ -10,6 +10,7 @@ import { onlyWorkflows } from './run/runner-table.js';
 import { TaskTracker } from './task-tracker.js';
 
 export { NotStarted } from './run/outcome.js';
+export { type EndedAttempt, runOnce, type RunOnceOptions } from './run-once.js';
 
 /** A running worker service. */
 export interface RunningTaskTracker {
@@ -59,7 +60,7 @@ export async function startTaskTracker(config: WorkerConfig, { log }: { log: Log
     tags: config.tags,
     resources: resourcesFromList(config.resources, 'resources'),
     ...(config.release === undefined ? {} : { release: config.release }),
-    dataDir: config.dataDir,
+    dataDir: config.disk && config.dataDir,
     failStoreBytes: config.failStoreSize,
     ...(nodeId === undefined ? {} : { nodeId }),
     graceMs: config.grace,

@@ -15,6 +15,7 @@ type Defaulted =
   | 'tags'
   | 'release'
   | 'dataDir'
+  | 'streamThread'
   | 'failStoreBytes'
   | 'graceMs'
   | 'deliverMs';
@@ -57,6 +58,7 @@ export function checkOptions(options: TaskTrackerOptions): CheckedOptions {
     resources: {},
     release: options.release ?? '',
     dataDir: options.dataDir ?? './data',
+    streamThread: options.streamThread ?? true,
     failStoreBytes: options.failStoreBytes ?? 64 * mebibyte,
     nodeId: options.nodeId,
     graceMs: options.graceMs ?? 10_000,
@@ -65,11 +67,14 @@ export function checkOptions(options: TaskTrackerOptions): CheckedOptions {
     log: options.log,
     tracing: options.tracing,
   };
-  const problems = [
-    ...unknownOptions(options, Object.keys(checked)),
-    ...tracingProblems(checked.tracing),
-    ...namespaceProblems(namespace),
-  ];
+  const problems = [...unknownOptions(options, Object.keys(checked)), ...problemsOf(checked)];
+  checked.resources = checkedResources(options.resources ?? {}, problems);
+  if (problems.length > 0) throw new LtsError('CONFIG_INVALID', problems.join('\n'));
+  return checked;
+}
+
+function problemsOf(checked: CheckedOptions): string[] {
+  const problems = [...tracingProblems(checked.tracing), ...namespaceProblems(checked.namespace)];
   if (!Array.isArray(checked.trackers)) problems.push('trackers: is no list; give ["host:port"]');
   else
     for (const address of checked.trackers)
@@ -86,16 +91,16 @@ export function checkOptions(options: TaskTrackerOptions): CheckedOptions {
   if (checked.runners === undefined || checked.runners === null)
     problems.push('runners: is missing; give functions by job type, or the path of a module that exports them');
   if (!isTags(checked.tags)) problems.push('tags: is not a list of at most 100 texts, each with 1 to 128 characters');
-  checked.resources = checkedResources(options.resources ?? {}, problems);
   if (typeof checked.release !== 'string' || checked.release.length > 128)
     problems.push('release: is not a text of at most 128 characters');
+  if (checked.dataDir !== false && typeof checked.dataDir !== 'string')
+    problems.push('dataDir: is neither the path of a folder nor false');
   checkNumber('workThreads', checked.workThreads, 1, 10_000, problems);
   checkNumber('failStoreBytes', checked.failStoreBytes, mebibyte, 1024 * 1024 * mebibyte, problems);
   checkNumber('graceMs', checked.graceMs, 0, 7 * 86_400_000, problems);
   if (checked.stopWaitMs !== undefined) checkNumber('stopWaitMs', checked.stopWaitMs, 0, 366 * 86_400_000, problems);
   checkNumber('deliverMs', checked.deliverMs, 0, 3_600_000, problems);
-  if (problems.length > 0) throw new LtsError('CONFIG_INVALID', problems.join('\n'));
-  return checked;
+  return problems;
 }
 
 function checkedResources(resources: unknown, problems: string[]): Record<string, string> {

@@ -1,5 +1,5 @@
 import { accessSetting, checkZookeeper, zookeeperTlsSetting } from '../../shared/access/access-setting.js';
-import { address, bool, duration, int, list, name, path, size, text } from '../../shared/config/kinds.js';
+import { address, bool, duration, int, list, name, negatable, path, size, text } from '../../shared/config/kinds.js';
 import { allowSettings } from './built-in/allow-settings.js';
 import { defineSettings, type SettingsOf } from '../../shared/config/settings.js';
 import { checkOffer, resourceList } from '../../shared/job/resources-setting.js';
@@ -81,6 +81,12 @@ export const taskTrackerSettings = defineSettings(
       schema: path('folder'),
       default: './data',
       description: 'Folder for results and log lines that could not be delivered yet. Must be on a local disk.',
+    },
+    disk: {
+      schema: negatable(),
+      default: true,
+      description:
+        'Keeps undelivered results in --data-dir. With --no-disk nothing is written: their jobs run again if the worker ends while no tracker is reachable.',
     },
     failStoreSize: {
       schema: size({ min: 1024 * 1024 }),

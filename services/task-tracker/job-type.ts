@@ -10,6 +10,7 @@ import type { AsInput, Duration, NewStepJob, OrUndefined } from '../../shared/jo
 import type { JobInput, NewJob } from '../../shared/job/new-job.js';
 import { plainJson } from '../../shared/text/plain-json.js';
 import { systemClock } from '../../shared/time/clock.js';
+import { keepDelay } from '../../shared/time/relative-time.js';
 import { DoNotRetry } from './run/outcome.js';
 import type { Runner, RunnerContext } from './run/runner.js';
 
@@ -108,10 +109,12 @@ export function jobType<Input = unknown, Output = Input>(
     job(payload, { delay, ...options } = {}) {
       if (delay !== undefined && options.trigger_time)
         refuse('delay', delay, 'the job has trigger_time; give only one');
-      const due = delay === undefined ? {} : { trigger_time: systemClock.now() + Number(milliseconds(delay, 'delay')) };
+      const delayMs = delay === undefined ? undefined : Number(milliseconds(delay, 'delay'));
+      const due = delayMs === undefined ? undefined : { trigger_time: systemClock.now() + delayMs };
       const job = checkJobFields({ ...defaults, ...fieldsOf(payload), ...onlyDefined(options), ...due, type });
       if (!job.task_id && isSchedule(job)) refuse('task_id', undefined, 'a schedule needs a name of its own');
-      return { task_id: newId(), ...job } as NewJob;
+      const named = { task_id: newId(), ...job } as NewJob;
+      return due === undefined ? named : keepDelay(named, due.trigger_time, delayMs ?? 0);
     },
     step(payload, options = {}) {
       const fields = Object.entries({ ...defaults, ...(payload === undefined ? {} : fieldsOf(payload)) });

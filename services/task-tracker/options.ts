@@ -41,8 +41,16 @@ export interface TaskTrackerOptions {
   resources?: Readonly<Record<string, number | string>>;
   /** Release of your code, such as "2.3.1". The console shows which release introduced a failure. */
   release?: string;
-  /** Folder of the FailStore, for results that could not be delivered. Default "./data". */
-  dataDir?: string;
+  /**
+   * Folder of the FailStore, for results that could not be delivered. Default "./data". With false they stay in memory,
+   * and their jobs run again if the process ends before a tracker is reachable.
+   */
+  dataDir?: string | false;
+  /**
+   * Whether the connection to the tracker has a thread of its own. Default true. A bundle needs false. A runner that
+   * then blocks for three ping intervals (6 s) cuts the worker off, and time limits wait for blocking code.
+   */
+  streamThread?: boolean;
   /** Maximum size of the FailStore in bytes. Default 64 MiB. */
   failStoreBytes?: number;
   /**

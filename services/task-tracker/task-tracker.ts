@@ -1,13 +1,14 @@
 import { checkCallerFolder } from '../../shared/access/access-folder.js';
 import { watchFolder } from '../../shared/access/access-warnings.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
+import { clockFor, isInProcess } from '../../shared/grpc/in-process.js';
 import { newId } from '../../shared/ids.js';
 import { type Logger, loggerOf } from '../../shared/log/logger.js';
 import { type MasterListener, type Mastership, notifyListeners } from '../../shared/master/master-lease.js';
 import { isBundled } from '../../shared/on-demand.cjs';
 import { version } from '../../shared/version.js';
 import { noSecrets, readSecrets } from '../../shared/secrets/secrets-file.js';
-import { systemClock, type Timer } from '../../shared/time/clock.js';
+import { type Clock, systemClock, type Timer } from '../../shared/time/clock.js';
 import { withDeadline } from '../../shared/time/deadline.js';
 import { Tracer } from '../../shared/trace/open-telemetry.js';
 import { announcedTags } from './announced-tags.js';
@@ -18,14 +19,14 @@ import { Outbox } from './report/outbox.js';
 import { loadRunners, loadTracing, runnersUrl } from './run/load-runners.js';
 import { startHooks } from './run/hooks.js';
 import { RunnerPool } from './run/runner-pool.js';
-import { makeRunnerTable } from './run/runner-table.js';
+import { makeRunnerTable, onThisThread } from './run/runner-table.js';
 import type { Runners } from './run/runner.js';
 import { ThreadRunners } from './run/thread-runners.js';
 import { type CheckedOptions, checkOptions } from './check-options.js';
 import { WorkerMetrics } from './metrics.js';
 import type { TaskTrackerOptions } from './options.js';
-import type { ToMain } from './session/messages.js';
-import { StreamThread } from './session/stream-thread.js';
+import type { ThreadSettings, ToMain } from './session/messages.js';
+import { type StreamListener, type StreamSide, StreamThread } from './session/stream-thread.js';
 
 /**
  * A worker, which gets the jobs of its group from JobTrackers and runs them.
@@ -49,7 +50,9 @@ export class TaskTracker {
   readonly #metrics = new WorkerMetrics();
   #accessWatch: Timer | undefined;
   #begun = false;
-  #thread: StreamThread | undefined;
+  readonly #clock: Clock;
+  #testWatch: Timer | undefined;
+  #thread: StreamSide | undefined;
   #pool: RunnerPool | undefined;
   #threads: ThreadRunners | undefined;
   /** Resolves with the function that stops the hooks of the runners. */
@@ -66,7 +69,8 @@ export class TaskTracker {
   constructor(options: TaskTrackerOptions) {
     this.#options = checkOptions(options);
     this.#log = loggerOf(options.log);
-    this.#calls = new OwnerCalls('', systemClock, this.#options.access);
+    this.#clock = clockFor(this.#options.trackers);
+    this.#calls = new OwnerCalls('', this.#clock, this.#options.access);
   }
 
   /** Name of this node; empty before start() has resolved. */
@@ -120,7 +124,7 @@ export class TaskTracker {
    */
   async start(): Promise<void> {
     if (this.#begun) throw new LtsError('INVALID_ARGUMENT', 'the worker was already started once; make a new one');
-    requireUnbundled();
+    const openStream = this.#streamOpener();
     this.#begun = true;
     const {
       runners: given,
@@ -131,22 +135,23 @@ export class TaskTracker {
       namespace,
       log: _log,
       graceMs: _graceMs,
+      streamThread: _streamThread,
       ...settings
     } = this.#options;
     if (settings.access !== undefined) checkCallerFolder(settings.access, systemClock.now());
     const secrets = secretsFile === undefined ? noSecrets : readSecrets(secretsFile);
     const tags = announcedTags(settings.tags, secrets);
     const url = typeof given === 'string' || given instanceof URL ? runnersUrl(given) : undefined;
-    const outbox = new Outbox((message) => this.#thread?.post(message), systemClock);
-    const mastership = (): Mastership => this.#mastership;
-    const threads =
-      url === undefined
-        ? undefined
-        : new ThreadRunners({ url, outbox, clock: systemClock, mastership, namespace, onStopError: this.#onStopError });
+    const clock = this.#clock;
+    const outbox = new Outbox((message) => this.#thread?.post(message), clock);
+    const shared = { outbox, clock, mastership: (): Mastership => this.#mastership, namespace };
     const runners = url === undefined ? (given as Runners) : await loadRunners(url);
+    // The time of a test does not reach other threads.
+    const threads =
+      url && !clock.test ? new ThreadRunners({ ...shared, url, onStopError: this.#onStopError }) : undefined;
     const table = makeRunnerTable(
       runners,
-      threads && ((type) => threads.perform(type)),
+      clock.test ? onThisThread : threads && ((type) => threads.perform(type)),
       builtInRunners(allow, {
         secrets,
         connections: connections === undefined ? [] : readConnections(connections),
@@ -154,26 +159,41 @@ export class TaskTracker {
       }),
     );
     const api = tracing ?? (url === undefined ? undefined : await loadTracing(url));
+    const open = await openStream();
     await this.#startHooks(runners);
     this.#threads = threads;
     this.#accessWatch = watchFolder(settings.access, this.#log, systemClock);
-    this.#pool = new RunnerPool({
+    const pool = (this.#pool = new RunnerPool({
+      ...shared,
       runners: table,
-      outbox,
-      clock: systemClock,
-      mastership,
-      namespace,
       calls: this.#calls,
       tracer: api && new Tracer(api),
       log: this.#log,
       catchUp: () => this.#thread?.catchUp(),
       onEnd: (run) => this.#metrics.count(run),
-    });
-    this.#thread = new StreamThread(
+    }));
+    this.#testWatch = clock.test?.watch(() => pool.busy());
+    this.#thread = open(
       { ...settings, tags, incarnation: this.incarnation, types: table.types, version },
       { take: (message) => this.#take(message), died: (error) => this.#died(error) },
     );
     await this.#started.promise;
+  }
+
+  /** Chooses the thread of the streams. Throws CONFIG_INVALID if a bundle lacks the file that it would start from. */
+  #streamOpener(): () => Promise<OpenStream> {
+    const { streamThread, trackers } = this.#options;
+    if (!streamThread || trackers.some(isInProcess))
+      return async () => {
+        const { InlineStream } = await import('./session/inline-stream.js');
+        return (settings, listener) => new InlineStream(settings, this.#clock, listener);
+      };
+    if (isBundled)
+      throw new LtsError(
+        'CONFIG_INVALID',
+        'a bundle lacks the file from which the worker starts its stream thread; mark light-task-scheduler as external in the bundler and install it beside the bundle, or set streamThread: false',
+      );
+    return async () => (settings, listener) => new StreamThread(settings, listener);
   }
 
   /** Throws CANCELLED if the worker is shut down before the hooks have started. */
@@ -289,6 +309,7 @@ export class TaskTracker {
 
   async #end(): Promise<void> {
     this.#accessWatch?.cancel();
+    this.#testWatch?.cancel();
     await this.#calls.close();
     await this.#thread?.end();
     this.#metrics.connected = false;
@@ -301,14 +322,7 @@ export class TaskTracker {
   }
 }
 
-/** Throws CONFIG_INVALID in a bundle, which lacks the files that the threads of a worker start from. */
-function requireUnbundled(): void {
-  if (isBundled)
-    throw new LtsError(
-      'CONFIG_INVALID',
-      'the worker library cannot run from a bundle, because it starts threads from its own files; mark light-task-scheduler as external in the bundler, and install it beside the bundle',
-    );
-}
+type OpenStream = (settings: ThreadSettings, listener: StreamListener) => StreamSide;
 
 /** Workers that drain on a signal. They share one listener, because Node.js warns of a leak when there are many. */
 const workersAwaitingSignal = new Set<TaskTracker>();

@@ -1,8 +1,18 @@
-import { type ChannelCredentials, type ChannelOptions, Client, credentials } from '@grpc/grpc-js';
+import {
+  type ChannelCredentials,
+  type ChannelInterface,
+  type ChannelOptions,
+  Client,
+  type ClientOptions,
+  credentials,
+} from '@grpc/grpc-js';
 import { channelAccess, serverName, tlsOnly } from '../access/access.js';
+import { systemClock } from '../time/clock.js';
+import { inProcessPeers, isInProcess } from './in-process.js';
+import { refusedCall } from './in-process-server.js';
 import { clientOptions, ownConnectionOptions } from './options.js';
 
-type ClientClass<C> = new (address: string, channel: ChannelCredentials, options: ChannelOptions) => C;
+type ClientClass<C> = new (address: string, channel: ChannelCredentials, options: ClientOptions) => C;
 
 /**
  * Plain-text credentials. They are shared, because clients with the same credentials, address and options share a
@@ -21,6 +31,7 @@ export function openClient<C>(service: ClientClass<C>, address: string, access?:
     ...clientOptions,
     ...serverCheck(access),
     ...agentOption(agent),
+    ...inProcessOption(address),
   });
 }
 
@@ -30,6 +41,7 @@ export function openStreamClient<C>(service: ClientClass<C>, address: string, ac
     ...ownConnectionOptions,
     ...serverCheck(access),
     ...agentOption(agent),
+    ...inProcessOption(address),
   });
 }
 
@@ -50,6 +62,16 @@ function credentialsOf(access: string | undefined): ChannelCredentials {
 
 function agentOption(agent: string | undefined): ChannelOptions {
   return agent === undefined ? {} : { 'grpc.primary_user_agent': agent };
+}
+
+/** Replaces the channel for a server in this process. Its clients only make calls and close. */
+function inProcessOption(address: string): ClientOptions {
+  if (!isInProcess(address)) return {};
+  const channel: Pick<ChannelInterface, 'createCall' | 'close'> = {
+    createCall: (...call) => inProcessPeers.get(address)?.createCall(...call) ?? refusedCall(systemClock),
+    close: () => undefined,
+  };
+  return { channelOverride: channel as ChannelInterface };
 }
 
 function serverCheck(access: string | undefined): ChannelOptions {

@@ -20,7 +20,7 @@ export class Health {
     );
   }
 
-  addTo(server: Server): void {
+  addTo(server: Pick<Server, 'addService'>): void {
     this.#implementation.addToServer(server);
   }
 

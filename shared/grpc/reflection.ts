@@ -17,7 +17,7 @@ const descriptor = descriptorModule as unknown as {
  * Adds reflection for these services, with the descriptors that buf built. Those of protobufjs have wrong names for map
  * entries, and strict clients reject them.
  */
-export function addReflection(server: Server, services: readonly string[]): void {
+export function addReflection(server: Pick<Server, 'addService'>, services: readonly string[]): void {
   const files = ['lts.binpb', 'health.binpb'].flatMap((name) => {
     const set = descriptor.FileDescriptorSet.decode(
       readFileSync(join(packageRoot, 'dist/descriptors', name)),

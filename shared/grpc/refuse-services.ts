@@ -10,7 +10,12 @@ const passThrough = (bytes: Buffer): Buffer => bytes;
  * Answers every call of a service of another kind of node with UNSUPPORTED and the text of `where`, which names the
  * right port. Reflection and health do not list the service.
  */
-export function refuseService(server: Server, handlers: Handlers, name: ServiceName, where: () => string): void {
+export function refuseService(
+  server: Pick<Server, 'addService'>,
+  handlers: Handlers,
+  name: ServiceName,
+  where: () => string,
+): void {
   const refuse = (): never => {
     throw new LtsError('UNSUPPORTED', where());
   };

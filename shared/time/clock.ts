@@ -5,6 +5,25 @@ export interface Timer {
   cancel(): void;
 }
 
+/** Options of a timer. */
+export interface TimerOptions {
+  /** Whether the timer lets the process end. */
+  unref?: boolean;
+  /**
+   * Whether users have chosen the delay, as that of a time limit. On a test clock such a timer follows the time of the
+   * test, and all others keep their real delay.
+   */
+  exact?: boolean;
+}
+
+/** The extras of a clock whose time stands still until a test moves it. */
+export interface TestTime {
+  /** Registers a function that names the user's code that is still at work. Time does not move meanwhile. */
+  watch(busy: () => readonly string[]): Timer;
+  /** Makes a UUIDv7 of this time. The ids keep their order, whatever ids of the real time are made in between. */
+  newId(this: void, nowMs: number): string;
+}
+
 /**
  * The only source of time and timers. A seeded simulation puts a virtual clock in its place.
  */
@@ -13,18 +32,20 @@ export interface Clock {
   now(): number;
   /** Monotonic milliseconds since an arbitrary start. Never goes back. */
   monotonic(): number;
-  /** Calls back once after delayMs (monotonic; below 0 counts as 0, any length). Does not keep the process alive when `unref`. */
-  after(delayMs: number, callback: () => void, options?: { unref?: boolean }): Timer;
+  /** Calls back once after delayMs (monotonic; below 0 counts as 0, any length). */
+  after(delayMs: number, callback: () => void, options?: TimerOptions): Timer;
   /** Calls back in the next turn of the event loop, after the remaining events of this turn. */
   soon(callback: () => void): void;
   /** Resolves after delayMs; rejects with the signal's reason when it is aborted first. */
   sleep(delayMs: number, signal?: AbortSignal): Promise<void>;
+  /** Set on the clock of a test scheduler. */
+  readonly test?: TestTime | undefined;
 }
 
 /** Maximum delay of setTimeout, which fires at once for longer ones. Longer delays use several timers. */
 const maxTimeoutMs = 2 ** 31 - 1;
 
-class SystemClock implements Clock {
+export class SystemClock implements Clock {
   now(): number {
     return Date.now();
   }
@@ -33,7 +54,7 @@ class SystemClock implements Clock {
     return performance.now();
   }
 
-  after(delayMs: number, callback: () => void, options: { unref?: boolean } = {}): Timer {
+  after(delayMs: number, callback: () => void, options: TimerOptions = {}): Timer {
     let handle: NodeJS.Timeout;
     const arm = (leftMs: number): void => {
       const stepMs = Math.min(Math.max(leftMs, 0), maxTimeoutMs);

@@ -34,6 +34,8 @@ export class Pacer {
     }
     const wake = (): void => {
       this.#timer = undefined;
+      // The wait is over, also if the clock has not moved, as that of a test.
+      this.#doneAt = Math.min(this.#doneAt, this.#clock.monotonic() + (burst - 1) * this.#intervalMs);
       this.#wake();
     };
     this.#timer = this.#clock.after(waitMs, wake, { unref: true });

@@ -29,6 +29,25 @@ async function main() {
 main().catch((error) => console.log(error.reason, error.message));
 `;
 
+/** Runs a job with a part, which makes the worker load its client for calls. */
+const disklessWorker = `import { JobClient } from 'light-task-scheduler/client';
+import { TaskTracker } from 'light-task-scheduler/worker';
+async function main(tracker) {
+  const whole = async ({ addParts, waitForParts }) => [await addParts([{ type: 'part' }]), (await waitForParts()).failed];
+  const options = { trackers: [tracker], nodeGroup: 'own', dataDir: false, streamThread: false };
+  const worker = new TaskTracker({ ...options, runners: { whole, part() {} } });
+  await worker.start();
+  const client = new JobClient({ trackers: [tracker] });
+  console.log((await client.run({ task_id: 't', node_group: 'own', type: 'whole' })).message);
+  await Promise.all([worker.drain(), client.close()]);
+}
+main(process.argv[2]).catch((error) => console.log(error.reason, error.message));
+`;
+
+const embedded = `import { Scheduler } from 'light-task-scheduler/embedded';
+Scheduler.start({ dataDir: 'data' }).catch((error) => console.log(error.reason, error.message));
+`;
+
 const banner = "const require = (await import('node:module')).createRequire(import.meta.url);";
 const formats: [string, BuildOptions][] = [
   ['app.mjs', { format: 'esm', banner: { js: banner } }],
@@ -90,7 +109,24 @@ describe.each(formats)('the bundle %s', (file, options) => {
   });
 
   it('of a worker refuses to start, and names the remedy', () => {
-    expect(run(bundle(worker))).toMatch(/^CONFIG_INVALID .*mark light-task-scheduler as external/);
+    expect(run(bundle(worker))).toMatch(/^CONFIG_INVALID .*mark light-task-scheduler as external.*streamThread: false/);
+  });
+
+  it('of a worker without a stream thread and a disk runs jobs, and may write nothing', async () => {
+    const [folder, server] = [bundle(disklessWorker), temporaryProject()];
+    server.write(forms.esm);
+    // The permission model refuses each write, thread and native module, also to root.
+    const flag = process.allowedNodeEnvironmentFlags.has('--permission') ? '--permission' : '--experimental-permission';
+    const net = process.allowedNodeEnvironmentFlags.has('--allow-net') ? ['--allow-net'] : [];
+    const readOnly = [flag, `--allow-fs-read=${folder}/*`, ...net, '--no-warnings', file];
+    const output = await withStandalone(server.folder, 'runners.js', packageRoot, (_gateway, tracker) =>
+      execFileSync(process.execPath, [...readOnly, tracker], { cwd: folder, env: {}, encoding: 'utf8' }),
+    );
+    expect(output).toBe('[1,0]\n');
+  });
+
+  it('of the embedded scheduler refuses to start, and names the remedy', () => {
+    expect(run(bundle(embedded))).toMatch(/^CONFIG_INVALID .*mark light-task-scheduler as external/);
   });
 
   it('of a worker starts with the package as external', () => {

@@ -1,8 +1,11 @@
-import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync } from 'node:fs';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { packageRoot } from '../../shared/package-root.js';
+import { eventually } from '../kit/eventually.js';
+import { lastingPort } from '../kit/ports.js';
 import { cloneInto, forms, outsideProject, runMainJob } from './outside-project.js';
 
 /**
@@ -54,6 +57,49 @@ describe('npm install', () => {
     const project = install(clone);
     project.write(forms.esm);
     expect(await runMainJob(project.folder, 'runners.js', 'client.js')).toBe('hi Ada');
+  });
+
+  it('of a tarball brings the example application, which compiles, passes its tests and survives a kill', async () => {
+    const tarball = run(packageRoot, 'npm', 'pack', '--silent', '--pack-destination', sources.folder).trim();
+    const others = ['better-sqlite3@12', 'zod', 'typescript@5', '@types/node@20', '@types/better-sqlite3'];
+    const project = install(join(sources.folder, tarball), ...others);
+    const { folder } = project;
+    cpSync(join(folder, 'node_modules/light-task-scheduler/docs/example'), folder, { recursive: true });
+    project.write({ 'package.json': '{ "type": "module" }' });
+    const read = (name: string): string =>
+      existsSync(join(folder, name)) ? readFileSync(join(folder, name), 'utf8') : '';
+    expect((read('shop.ts') + read('main.ts')).trimEnd().split('\n').length).toBeLessThanOrEqual(80);
+    run(folder, 'node_modules/.bin/tsc');
+    expect(run(folder, process.execPath, '--test-reporter=tap', 'dist/shop.test.js')).toContain('# pass 5');
+
+    const port = await lastingPort();
+    const start = (): ChildProcess => {
+      const app = spawn(process.execPath, ['dist/main.js'], {
+        cwd: folder,
+        env: { PORT: String(port) },
+        stdio: 'inherit',
+      });
+      onTestFinished(() => void app.kill('SIGKILL'));
+      return app;
+    };
+    const post = (path: string, value: unknown): Promise<unknown> =>
+      eventually(() =>
+        fetch(`http://127.0.0.1:${port}${path}`, { method: 'POST', body: JSON.stringify(value) }).then(
+          ({ ok }) => ok,
+          () => false,
+        ),
+      );
+    const first = start();
+    await post('/orders', { id: 7, customer: 'ada@example.com', cents: 250_000 });
+    first.kill('SIGKILL');
+    await once(first, 'exit');
+    const second = start();
+    await eventually(() => read('mails.txt') !== '');
+    expect(read('invoice-7.pdf')).toBe('');
+    await post('/approve', 7);
+    await eventually(() => read('invoice-7.pdf') === 'Order 7: 2500.00');
+    second.kill('SIGTERM');
+    expect(await once(second, 'exit')).toEqual([0, null]);
   });
 
   it('of a tarball gives a package for ECMAScript modules, CommonJS and every way of TypeScript', async () => {

@@ -85,7 +85,7 @@ export async function withStandalone<T>(
   folder: string,
   runners: string,
   root: string,
-  use: (gateway: string) => T,
+  use: (gateway: string, tracker: string) => T,
 ): Promise<T> {
   const data = mkdtempSync(join(folder, 'data-'));
   const server = new ServiceProcess(
@@ -98,7 +98,8 @@ export async function withStandalone<T>(
   );
   try {
     await server.says('Ctrl+C');
-    return use(/gateway \(applications\)\s+(\S+)/.exec(server.output)?.[1] ?? '');
+    const [, gateway = '', tracker = ''] = /\(applications\)\s+(\S+)[^]*\(workers\)\s+(\S+)/.exec(server.output) ?? [];
+    return use(gateway, tracker);
   } finally {
     await server.stop();
   }

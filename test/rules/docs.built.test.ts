@@ -10,7 +10,7 @@ import { sized } from '../kit/sized.js';
 
 it('the reference of the libraries and of the contract equals what the code says; after a change: npm run docs', () => {
   const pages = [contractPage(), ...libraryPages()];
-  expect(pages).toHaveLength(4);
+  expect(pages).toHaveLength(6);
   for (const [name, text] of pages) expect(readPage(name)).toBe(text);
 });
 

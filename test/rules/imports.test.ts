@@ -13,11 +13,12 @@ const violations: Record<string, [path: string, source: string][]> = {
   'tests of shared import only shared and the test kit': [
     ['shared/a.test.ts', "import type { x } from '../test/rules/rules.js';"],
   ],
-  'no service imports another service; standalone, cli and the bridge use only app.ts, config.ts and public doors': [
-    ['services/job-client/a.ts', "import { x } from '../job-tracker/app.js';"],
-    ['services/cli/a.ts', "const x = await import('../job-tracker/admit/admission.js');"],
-    ['services/cli/handlers/a.ts', "export { x } from '../../job-tracker/queue/queue-store.js';"],
-  ],
+  'no service imports another service; standalone, embedded, cli and the bridge use only app.ts, config.ts and public doors':
+    [
+      ['services/job-client/a.ts', "import { x } from '../job-tracker/app.js';"],
+      ['services/cli/a.ts', "const x = await import('../job-tracker/admit/admission.js');"],
+      ['services/cli/handlers/a.ts', "export { x } from '../../job-tracker/queue/queue-store.js';"],
+    ],
   'services do not import tests': [['services/cli/a.ts', "import {\n  x,\n} from '../../test/kit/ports.js';"]],
   'only app.ts, or the wiring of a thread, names an implementation of a port': [
     ['services/job-tracker/admit/a.ts', "import { x } from '../store/sqlite/store.js';"],

@@ -10,6 +10,8 @@ const introductions: Record<string, string> = {
     'It submits jobs, manages schedules and receives results. [Getting started](../guides/getting-started.md) has examples.',
   worker: 'It runs jobs. [Workers](../guides/workers.md) has examples.',
   'job-type': 'It defines a job once for producers and workers. [Typed jobs](../guides/typed-jobs.md) has examples.',
+  testing: 'It runs jobs in tests. [Testing](../guides/testing.md) has examples.',
+  embedded: 'It runs the scheduler inside an application. [Embedding](../guides/embedded.md) has examples.',
 };
 
 const namedTypes = SymbolFlags.Class | SymbolFlags.Interface | SymbolFlags.TypeAlias;

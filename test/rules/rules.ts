@@ -14,7 +14,7 @@ const roomOf = (path: string): string =>
     .join('/');
 
 /** Services that combine others. They may import app.ts, config.ts and the public entries of those. */
-const composers = ['services/cli', 'services/standalone', 'services/xxl-bridge'];
+const composers = ['services/cli', 'services/embedded', 'services/standalone', 'services/xxl-bridge'];
 const doors = /^services\/[a-z-]+\/(index|app|config)\.ts$/;
 
 /** Packages that only some folders may import. */
@@ -81,8 +81,8 @@ function isUpward(from: string, to: string, typeOnly: boolean): boolean {
 /** This file ends the timers of the library that it wraps, but starts none. */
 const zooKeeperLink = 'shared/registry/registries/zookeeper/library-link.ts';
 
-/** The entry of a thread may name implementations, like an app.ts. */
-const threadWirings = ['services/task-tracker/session/stream-thread-entry.ts'];
+/** The wiring of a thread may name implementations, like an app.ts. */
+const threadWirings = ['services/task-tracker/session/serve-worker.ts'];
 
 /** These modules run in browsers, where `shared/time/` has nothing to offer. */
 const browserCode = 'services/console/web/';
@@ -101,7 +101,7 @@ const wordOwners: { pattern: RegExp; what: string; owners: string[] }[] = [
   {
     pattern: /\bsetImmediate\b/,
     what: 'setImmediate',
-    owners: ['shared/time/', 'services/job-tracker/store/', 'shared/registry/registries/local.ts'],
+    owners: ['shared/time/', 'shared/registry/registries/local.ts'],
   },
   { pattern: /\bperformance\b/, what: 'performance', owners: ['shared/time/'] },
   { pattern: /\bcreateInsecure\b/, what: 'credentials of its own', owners: ['shared/grpc/'] },
@@ -158,7 +158,7 @@ export const rules: Rule[] = [
         : [],
   },
   {
-    name: 'no service imports another service; standalone, cli and the bridge use only app.ts, config.ts and public doors',
+    name: 'no service imports another service; standalone, embedded, cli and the bridge use only app.ts, config.ts and public doors',
     broken: (module) =>
       module.path.startsWith('services/')
         ? importsWhere(

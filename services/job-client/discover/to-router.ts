@@ -3,6 +3,7 @@ import { ClusterWatcher } from '../../../shared/discovery/cluster-watcher.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Registry } from '../../../shared/registry/registry.js';
+import type { Clock } from '../../../shared/time/clock.js';
 import { gatewayRouter, type Router } from './router.js';
 
 interface RouterOptions {
@@ -13,7 +14,11 @@ interface RouterOptions {
 }
 
 /** Makes the router for the options of a client. Throws INVALID_ARGUMENT. */
-export function toRouter({ trackers = [], registry, gateway, access }: RouterOptions, log: Logger): Router {
+export function toRouter(
+  { trackers = [], registry, gateway, access }: RouterOptions,
+  log: Logger,
+  clock: Clock,
+): Router {
   if (gateway !== undefined) return gatewayRouter(checkedAddress('gateway', gateway));
   if (trackers.length === 0 && registry === undefined)
     throw new LtsError(
@@ -23,6 +28,7 @@ export function toRouter({ trackers = [], registry, gateway, access }: RouterOpt
   return new ClusterWatcher({
     trackers: trackers.map((address) => checkedAddress('trackers', address)),
     log,
+    clock,
     access,
     ...(registry === undefined ? {} : { registry }),
   });

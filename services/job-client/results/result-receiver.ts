@@ -1,6 +1,6 @@
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import type { JobResult__Output } from '../../../shared/grpc/generated/lts/v1/JobResult.js';
-import type { Clock } from '../../../shared/time/clock.js';
+import type { Clock, Timer } from '../../../shared/time/clock.js';
 import type { FeedbackStream } from './feedback-stream.js';
 import { type ReceiverDeps, FeedbackStreams } from './feedback-streams.js';
 
@@ -33,11 +33,13 @@ export class ResultReceiver {
   #running = 0;
   #closed = false;
   readonly #idle: (() => void)[] = [];
+  readonly #testWatch: Timer | undefined;
 
   constructor(deps: Omit<ReceiverDeps, 'onResults'>, handler: ResultHandler, maxRunning: number) {
     this.#handler = handler;
     this.#maxRunning = maxRunning;
     this.#clock = deps.clock;
+    this.#testWatch = deps.clock.test?.watch(() => (this.#running > 0 ? ['a handler of onResult'] : []));
     this.#streams = new FeedbackStreams({ ...deps, onResults: (from, results) => this.#take(from, results) });
   }
 
@@ -48,6 +50,7 @@ export class ResultReceiver {
   async close(graceMs = 10_000): Promise<void> {
     this.#closed = true;
     this.#queue.length = 0;
+    this.#testWatch?.cancel();
     if (this.#running > 0) {
       const timer = this.#clock.after(graceMs, () => this.#wakeIdle());
       await new Promise<void>((resolve) => this.#idle.push(resolve));

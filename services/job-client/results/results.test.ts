@@ -4,7 +4,7 @@ import { newId } from '../../../shared/ids.js';
 import { eventually } from '../../../test/kit/eventually.js';
 import { lastingPort } from '../../../test/kit/ports.js';
 import { FakeTrackerForClients } from '../../../test/kit/fake-tracker-for-clients.js';
-import { JobClient, type JobClientOptions } from '../job-client.js';
+import { JobClient, type JobClientOptions } from '../index.js';
 
 const trackers: FakeTrackerForClients[] = [];
 const clients: JobClient[] = [];

@@ -96,7 +96,7 @@ export class Schedules {
    * VERSION_CONFLICT, or NEVER_FIRES if the schedule would never fire again.
    */
   async update(change: ScheduleChange): Promise<Schedule__Output> {
-    const { task_id, node_group, instance_id = newId(), version = 0, ...job } = change;
+    const { task_id, node_group, instance_id = newId(this.#deps.clock.now()), version = 0, ...job } = change;
     const name = checkScheduleName({ task_id, node_group });
     // An undefined version must not let the change overwrite another one.
     if (Object.hasOwn(change, 'version') && !Number.isSafeInteger(change.version))
@@ -146,7 +146,7 @@ export class Schedules {
   /** Starts an extra run, even if the schedule is suspended. */
   async trigger(trigger: NewTrigger): Promise<TriggerScheduleResponse__Output> {
     const checked = checkTrigger(trigger);
-    const request = { ...checked, instance_id: checked.instance_id || newId() };
+    const request = { ...checked, instance_id: checked.instance_id || newId(this.#deps.clock.now()) };
     return this.#call('ScheduleService/TriggerSchedule', request);
   }
 

@@ -7,10 +7,11 @@ import { refuse } from '../../../shared/job/field-checks.js';
 import type { JobInput } from '../../../shared/job/new-job.js';
 import { jobInNamespace } from '../../../shared/namespace/groups.js';
 import { namespaceProblems } from '../../../shared/namespace/names.js';
-import type { Clock } from '../../../shared/time/clock.js';
+import { type Clock, systemClock } from '../../../shared/time/clock.js';
 import { Tracer, tracingProblems } from '../../../shared/trace/open-telemetry.js';
 import { joinTrace, type TraceContext } from '../../../shared/trace/trace-context.js';
 import { startSendSpan } from '../submit/send-span.js';
+import { atTestTime } from '../submit/test-time.js';
 import { dialectNames, schemaOf, statementsOf } from './statements.js';
 import type { OutboxInsert, SqlOutbox, SqlOutboxOptions } from './types.js';
 
@@ -19,7 +20,7 @@ const maxInsertBytes = 64 * 1024 * 1024;
 const maxJobBytes = 4 * 1024 * 1024;
 const known = ['dialect', 'namespace', 'tracing'] satisfies (keyof SqlOutboxOptions)[];
 
-/** The clock of each outbox's newest relay. Ids must follow it, because a scheduler refuses those from another time. */
+/** The clock of each outbox's newest relay. In a test, ids and delays follow it. */
 export const idClocks = new WeakMap<SqlOutbox, Clock>();
 
 /** Describes an outbox, with which jobs are enqueued in a transaction of the application. Throws INVALID_ARGUMENT. */
@@ -54,12 +55,12 @@ export function sqlOutbox(options: SqlOutboxOptions): SqlOutbox {
 
 /** Fixes the id and the bytes of each job, so that every relay sends the same. */
 function encodeRows(jobs: readonly JobInput[], outbox: SqlOutbox, trace?: TraceContext): Omit<OutboxInsert, 'sql'> {
-  const now = idClocks.get(outbox)?.now();
+  const clock = idClocks.get(outbox) ?? systemClock;
   const ids: string[] = [];
   let total = 0;
   const rows = Array.from(jobs, (given) => {
-    const job = joinTrace(jobInNamespace(outbox.namespace, checkJob(given)), trace);
-    ids.push((job.instance_id ||= newId(now)));
+    const job = joinTrace(jobInNamespace(outbox.namespace, checkJob(atTestTime(given, clock))), trace);
+    ids.push((job.instance_id ||= newId()));
     const bytes = encodeJob(job);
     if (bytes.length > maxJobBytes) refuse('the job', `${bytes.length} bytes long`, 'at most 4 MiB');
     total += bytes.length;

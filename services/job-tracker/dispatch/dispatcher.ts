@@ -246,7 +246,7 @@ export class Dispatcher {
           gate.wake = undefined;
           this.dispatch(group);
         },
-        { unref: true },
+        { unref: true, exact: true },
       );
     }
     return limit !== undefined;

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../../shared/time/clock.js';
+import type { Clock, TestTime, Timer, TimerOptions } from '../../../shared/time/clock.js';
 import type { QueueStore } from '../store/queue-store.js';
 import type { StoreHealth } from '../store/store-health.js';
 
@@ -43,7 +43,7 @@ export class StoreClock implements Clock {
     return this.#host.monotonic();
   }
 
-  after(delayMs: number, callback: () => void, options?: { unref?: boolean }): Timer {
+  after(delayMs: number, callback: () => void, options?: TimerOptions): Timer {
     return this.#host.after(delayMs, callback, options);
   }
 
@@ -53,6 +53,10 @@ export class StoreClock implements Clock {
 
   sleep(delayMs: number, signal?: AbortSignal): Promise<void> {
     return this.#host.sleep(delayMs, signal);
+  }
+
+  get test(): TestTime | undefined {
+    return this.#host.test;
   }
 
   /** Time without a jump. */

@@ -29,7 +29,7 @@ const services = servedBy('tracker');
 
 /** Adds the tracker's services, health and reflection to the server. */
 export function serve(
-  server: Server,
+  server: Pick<Server, 'addService'>,
   deps: TrackerDeps,
   config: JobTrackerConfig,
   log: Logger,

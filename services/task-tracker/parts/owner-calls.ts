@@ -46,6 +46,8 @@ export class OwnerCalls {
   readonly news = new StepNews();
   /** Whether the tracker of the work stream holds back waits until their signal or deadline. */
   holdsWaits = false;
+  /** Number of connections that are being opened. */
+  connecting = 0;
   #address: string;
   /** Address of the work stream. The owner is found again from there when the one in use is lost. */
   readonly #home: { address: string };
@@ -110,7 +112,9 @@ export class OwnerCalls {
   #connection(): Promise<Connection> {
     const address = this.#address;
     let connection = this.#open.get(address);
-    if (connection === undefined) this.#open.set(address, (connection = connect(address, this.#access)));
+    if (connection !== undefined) return connection;
+    this.connecting++;
+    this.#open.set(address, (connection = connect(address, this.#access).finally(() => this.connecting--)));
     return connection;
   }
 }

@@ -16,6 +16,11 @@ export class StepNews {
     return this.#listeners.size;
   }
 
+  /** Whether this run waits for reports. */
+  has(runId: string): boolean {
+    return this.#listeners.has(runId);
+  }
+
   /** Calls the listener at each end, until the returned function is called. */
   listen(runId: string, listener: Listener): () => void {
     const listeners = this.#listeners.get(runId) ?? new Set();

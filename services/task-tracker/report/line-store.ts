@@ -24,6 +24,49 @@ export interface LineStore {
 
 const kind = 'lines';
 
+/** Lines in memory, up to a size, for a worker without a disk. */
+export class MemoryLines implements LineStore {
+  readonly #chunks = new Map<string, { lines: LogLine[]; bytes: number }>();
+  /** Ids of the chunks that were not handed out since the last rewind, oldest first. */
+  #unsent = new Set<string>();
+  #freeBytes: number;
+
+  constructor(maxBytes: number) {
+    this.#freeBytes = maxBytes;
+  }
+
+  keep(lines: readonly LogLine[]): boolean {
+    const bytes = Buffer.byteLength(JSON.stringify(lines));
+    if (bytes > this.#freeBytes) return false;
+    const id = newId();
+    this.#freeBytes -= bytes;
+    this.#chunks.set(id, { lines: [...lines], bytes });
+    this.#unsent.add(id);
+    return true;
+  }
+
+  next(): StoredLines | undefined {
+    const [id] = this.#unsent;
+    if (id === undefined) return undefined;
+    this.#unsent.delete(id);
+    return { id, lines: this.#chunks.get(id)?.lines ?? [] };
+  }
+
+  rewind(): void {
+    this.#unsent = new Set(this.#chunks.keys());
+  }
+
+  forget(ids: readonly string[]): void {
+    for (const id of ids) {
+      this.#freeBytes += this.#chunks.get(id)?.bytes ?? 0;
+      this.#chunks.delete(id);
+      this.#unsent.delete(id);
+    }
+  }
+
+  takeStored(): void {}
+}
+
 /** Lines in the FailStore, within a share of its size, so that they never displace results. */
 export class FailStoreLines implements LineStore {
   readonly #store: FailStore;

@@ -34,6 +34,7 @@ export class ProgressBoard {
         waitMs,
         () => {
           this.#timer = undefined;
+          this.#sentAt = -Infinity;
           this.#onWaiting();
         },
         { unref: true },

@@ -12,6 +12,9 @@ export interface ResultStore {
   load(afterSeq: number): TaskResult[];
 }
 
+/** The store of a worker without a disk. Its results stay in memory until they are acknowledged. */
+export const noResultStore: ResultStore = { keep: () => true, forget: () => undefined, load: () => [] };
+
 const kind = 'result';
 const pageSize = 1_000;
 

@@ -141,6 +141,16 @@ export class JobContext implements RunnerContext {
     };
   }
 
+  /** The worker's clock, for its own runners. */
+  get clock(): Clock {
+    return this.#deps.clock;
+  }
+
+  /** Tells a test scheduler when the run only waits, so that its time may move. */
+  idleWhen(isIdle: () => boolean): void {
+    this.#run.isIdle = isIdle;
+  }
+
   /** Calls to the owner, for the worker's own runners. */
   get calls(): OwnerCalls {
     const { calls } = this.#deps;

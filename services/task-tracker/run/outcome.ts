@@ -1,5 +1,6 @@
 import { systemClock } from '../../../shared/time/clock.js';
 import { parseDuration } from '../../../shared/time/duration.js';
+import { keepDelay } from '../../../shared/time/relative-time.js';
 import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
 import { shareClass } from './share-class.js';
 
@@ -22,7 +23,7 @@ export class RetryLater extends Error {
   constructor(when?: RetryWhen, message = 'asked to run again later', options?: { cause?: unknown }) {
     super(message, options);
     this.name = 'RetryLater';
-    this.at = when === undefined ? 0 : timeOf(when);
+    this.at = when === undefined ? 0 : timeOf(when, this);
   }
 }
 
@@ -34,7 +35,7 @@ export class Postpone extends Error {
   constructor(when: RetryWhen, message = 'postponed', options?: { cause?: unknown }) {
     super(message, options);
     this.name = 'Postpone';
-    this.at = Math.max(timeOf(when), 1);
+    this.at = timeOf(when, this, 1);
   }
 }
 
@@ -51,25 +52,25 @@ export class Outcome {
   /** Time of the retry in milliseconds since 1970 UTC. 0 means by the job's retry policy. */
   readonly retryAt: number;
 
-  private constructor(outcome: AttemptOutcome__Output, message: string, retryAt: number) {
+  private constructor(outcome: AttemptOutcome__Output, message: string, when?: RetryWhen, min = 0) {
     this.outcome = outcome;
     this.message = message;
-    this.retryAt = retryAt;
+    this.retryAt = when === undefined ? 0 : timeOf(when, this, min);
   }
 
   /** Ends the job as SUCCEEDED. */
   static success(message = ''): Outcome {
-    return new Outcome('ATTEMPT_OUTCOME_SUCCESS', message, 0);
+    return new Outcome('ATTEMPT_OUTCOME_SUCCESS', message);
   }
 
   /** Ends the job as FAILED, without a retry. */
   static failed(message: string): Outcome {
-    return new Outcome('ATTEMPT_OUTCOME_FAILED', message, 0);
+    return new Outcome('ATTEMPT_OUTCOME_FAILED', message);
   }
 
   /** Asks for a retry at `when`, or by the job's retry policy. */
   static later(when?: RetryWhen, message = 'asked to run again later'): Outcome {
-    return new Outcome('ATTEMPT_OUTCOME_LATER', message, when === undefined ? 0 : timeOf(when));
+    return new Outcome('ATTEMPT_OUTCOME_LATER', message, when);
   }
 
   /**
@@ -77,7 +78,7 @@ export class Outcome {
    * earlier when it gets a signal that this attempt did not have. Default: only a signal, or that maximum.
    */
   static sleep(until?: RetryWhen, message = 'asked to sleep'): Outcome {
-    return new Outcome('ATTEMPT_OUTCOME_SLEEPS', message, until === undefined ? 0 : Math.max(timeOf(until), 1));
+    return new Outcome('ATTEMPT_OUTCOME_SLEEPS', message, until, 1);
   }
 }
 
@@ -92,16 +93,20 @@ shareClass(Outcome, 'Outcome', (value) => {
 /** Maximum delay. A larger number can only be a timestamp. */
 const maxDelayMs = 366 * 86_400_000;
 
-function timeOf(when: RetryWhen): number {
+/** Returns the time for an outcome or error, at least `min`. */
+function timeOf(when: RetryWhen, holder: object, min = 0): number {
   if (typeof when === 'number' && when > maxDelayMs)
     throw new RangeError(`${when} is more than 366 days from now; give a time as a Date, new Date(${when})`);
+  const now = systemClock.now();
   const at =
     when instanceof Date
       ? when.getTime()
-      : systemClock.now() + (typeof when === 'number' ? when : (parseDuration(when) ?? Number.NaN));
+      : now + (typeof when === 'number' ? when : (parseDuration(when) ?? Number.NaN));
   if (!Number.isFinite(at) || at < 0 || at > Number.MAX_SAFE_INTEGER)
     throw new RangeError(
       `${String(when)} is not a time for a retry or a sleep; give a Date, milliseconds from now, or a duration such as "30s"`,
     );
-  return Math.trunc(at);
+  const time = Math.max(Math.trunc(at), min);
+  if (!(when instanceof Date)) keepDelay(holder, time, time - now);
+  return time;
 }

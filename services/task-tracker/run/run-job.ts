@@ -134,6 +134,7 @@ function report(run: Run, deps: RunJobDeps): void {
 
 function reportNow(run: Run, { clock, outbox, onEnd }: RunJobDeps): void {
   run.endedAt = clock.now();
+  if (clock.test !== undefined && run.retryDelayMs !== undefined) run.retryAt = run.endedAt + run.retryDelayMs;
   run.log?.close();
   endAttemptSpan(run);
   outbox.ended(run);

@@ -46,6 +46,10 @@ export class Run {
   truncated = false;
   /** Time of the retry in milliseconds since 1970 UTC. 0 means by the job's retry policy. */
   retryAt = 0;
+  /** The delay that `retryAt` was made from, if the runner has given one. */
+  retryDelayMs: number | undefined;
+  /** Whether the run only waits for time to pass or for other runs. Default: it is at work. */
+  isIdle: (() => boolean) | undefined;
   /** The parts that the run has added or waits for. */
   parts: RunParts | undefined;
   /** The saves of the attempt, created lazily. */
@@ -96,6 +100,7 @@ export class Run {
     this.message = message;
     this.truncated = truncated;
     this.retryAt = retryAt;
+    this.retryDelayMs = undefined;
   }
 
   abort(why: AbortReason): void {

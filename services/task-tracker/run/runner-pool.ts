@@ -58,6 +58,14 @@ export class RunnerPool {
     return this.#active.size;
   }
 
+  /** Names the runs that are at work, and do not only wait for time or for their parts. */
+  busy(): string[] {
+    const { news, connecting } = this.#deps.calls;
+    return [...this.#active.values()]
+      .filter((run) => connecting > 0 || !(run.isIdle?.() || news.has(run.facts.instanceId)))
+      .map(({ job }) => `the runner ${job.type || 'default'} of task ${job.taskId}`);
+  }
+
   start(tasks: TaskBatch): void {
     const runs: Run[] = [];
     readTasks(tasks, (facts, job) => {

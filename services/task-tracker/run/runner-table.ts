@@ -36,7 +36,10 @@ export const onlyWorkflows: Runners = Object.freeze({});
 const maxTypes = 1_000;
 
 /** Makes the perform function of a runner with a thread of its own. */
-export type ThreadPerform = (type: string) => Perform;
+export type ThreadPerform = (type: string, run: Runner) => Perform;
+
+/** Runs a runner that asks for a thread of its own on this one, for tests. */
+export const onThisThread: ThreadPerform = (_type, run) => run;
 
 const reservedTypes: ReadonlySet<string> = new Set(Object.values(builtInTypes));
 
@@ -96,7 +99,7 @@ function readEntry(
   for (const [name, step] of Object.entries({ before, after }))
     if (step !== undefined && typeof step !== 'function') problems.push(`${type}.${name} is not a function`);
   if (thread !== true) return run as Runner;
-  if (inThread !== undefined) return inThread(type);
+  if (inThread !== undefined) return inThread(type, run as Runner);
   problems.push(`${type} asks for a thread of its own, which needs the runners as a module: give its path`);
   return undefined;
 }

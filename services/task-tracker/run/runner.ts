@@ -114,7 +114,7 @@ export interface RunnerContext {
   readonly signal: AbortSignal;
   readonly log: RunnerLog;
   /** Reports progress from 0 to 1, with a text of at most 1,024 characters. The latest call wins. */
-  progress(fraction: number, text?: string): void;
+  progress(this: void, fraction: number, text?: string): void;
   /** Id of the run, the same in every attempt. */
   readonly instanceId: string;
   /** Number of this attempt, from 1. */

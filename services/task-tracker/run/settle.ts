@@ -1,5 +1,6 @@
 import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
 import { capResult } from '../../../shared/text/cap-text.js';
+import { delayOf } from '../../../shared/time/relative-time.js';
 import { DoNotRetry, NotStarted, Outcome, Postpone, RetryLater } from './outcome.js';
 import type { Run } from './run.js';
 import { RunAborted } from './runner.js';
@@ -13,7 +14,7 @@ export function settleReturned(run: Run, value: unknown): void {
   // A returned error counts as a thrown one.
   if (value instanceof Error) return settleThrown(run, value);
   if (value === undefined) run.outcome = 'ATTEMPT_OUTCOME_SUCCESS';
-  else if (value instanceof Outcome) settle(run, value.outcome, value.message, value.retryAt);
+  else if (value instanceof Outcome) settleUntil(run, value.outcome, value, value.retryAt);
   else settle(run, 'ATTEMPT_OUTCOME_SUCCESS', messageOfValue(value));
 }
 
@@ -21,8 +22,8 @@ export function settleReturned(run: Run, value: unknown): void {
 export function settleThrown(run: Run, error: unknown): void {
   if (run.aborted === 'cancelled') return settle(run, 'ATTEMPT_OUTCOME_CANCELLED', messageOfError(error));
   if (error instanceof DoNotRetry) return settle(run, 'ATTEMPT_OUTCOME_FAILED', messageOfError(error));
-  if (error instanceof RetryLater) return settle(run, 'ATTEMPT_OUTCOME_LATER', error.message, error.at);
-  if (error instanceof Postpone) return settle(run, 'ATTEMPT_OUTCOME_SLEEPS', error.message, error.at);
+  if (error instanceof RetryLater) return settleUntil(run, 'ATTEMPT_OUTCOME_LATER', error, error.at);
+  if (error instanceof Postpone) return settleUntil(run, 'ATTEMPT_OUTCOME_SLEEPS', error, error.at);
   if (error instanceof NotStarted) {
     run.abort('shutdown');
     run.startedAt = 0;
@@ -37,6 +38,11 @@ export function settleThrown(run: Run, error: unknown): void {
 function settle(run: Run, outcome: AttemptOutcome__Output, message: string, retryAt = 0): void {
   const { text, truncated } = capResult(message);
   run.settle({ outcome, message: text, truncated, retryAt });
+}
+
+function settleUntil(run: Run, outcome: AttemptOutcome__Output, given: Outcome | Error, at: number): void {
+  settle(run, outcome, given.message, at);
+  run.retryDelayMs = delayOf(given, at);
 }
 
 /** Returns a string unchanged, and any other value as JSON. */

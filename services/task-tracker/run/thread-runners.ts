@@ -1,11 +1,13 @@
 import { once } from 'node:events';
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
+import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Mastership } from '../../../shared/master/master-lease.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 import { readEnded } from '../report/ended-batch.js';
 import type { Outbox } from '../report/outbox.js';
 import type { ToStream } from '../session/messages.js';
+import { isBundled } from '../../../shared/on-demand.cjs';
 import { withDeadline } from '../../../shared/time/deadline.js';
 import { stopHookTimeoutMs } from './hooks.js';
 import type { Perform } from './runner-table.js';
@@ -39,8 +41,13 @@ export class ThreadRunners {
     this.#deps = deps;
   }
 
-  /** The perform function of a type. */
+  /** Returns the perform function of a type. Throws CONFIG_INVALID in a bundle. */
   perform(type: string): Perform {
+    if (isBundled)
+      throw new LtsError(
+        'CONFIG_INVALID',
+        `runners: ${type} asks for a thread of its own, whose file a bundle lacks; mark light-task-scheduler as external in the bundler`,
+      );
     return async (_context, run) => {
       const thread = this.#idle.pop() ?? this.#spawn();
       try {

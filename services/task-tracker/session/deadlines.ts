@@ -33,7 +33,7 @@ export class Deadlines<T> {
   #arm(at: number): void {
     this.#timer?.cancel();
     this.#armedFor = at;
-    this.#timer = this.#clock.after(at - this.#clock.monotonic(), () => this.#sweep(), { unref: true });
+    this.#timer = this.#clock.after(at - this.#clock.monotonic(), () => this.#sweep(), { unref: true, exact: true });
   }
 
   #sweep(): void {

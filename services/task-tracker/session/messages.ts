@@ -89,7 +89,8 @@ export interface ThreadSettings {
   tags: readonly string[];
   resources: Record<string, string>;
   release: string;
-  dataDir: string;
+  /** False: the worker uses no disk. */
+  dataDir: string | false;
   failStoreBytes: number;
   version: string;
   /** Maximum wait for the end of a run that was asked to stop. Undefined if it depends on the run. */

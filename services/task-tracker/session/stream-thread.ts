@@ -10,8 +10,16 @@ export interface StreamListener {
   died(error: LtsError): void;
 }
 
+/** The side of a worker that has its streams, as the runners' side sees it. */
+export interface StreamSide {
+  post(message: ToStream): void;
+  /** Processes waiting messages if an abort is among them. Cheap when there is none. */
+  catchUp(): void;
+  end(): Promise<void>;
+}
+
 /** A worker's handle on the stream thread, which all workers of this process share. */
-export class StreamThread {
+export class StreamThread implements StreamSide {
   readonly #port: MessagePort;
   readonly #thread: SharedThread;
   readonly #listener: StreamListener;
@@ -30,7 +38,6 @@ export class StreamThread {
     this.#port.postMessage(message);
   }
 
-  /** Processes waiting messages if an abort is among them. Cheap when there is none. */
   catchUp(): void {
     const aborts = Atomics.load(this.#aborts, 0);
     if (aborts === this.#abortsSeen) return;

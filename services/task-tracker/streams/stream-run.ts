@@ -37,8 +37,8 @@ export class StreamRun {
   #taken = 0;
   #step: Promise<void> | undefined;
   readonly #inProgress = new Set<Entry['key']>();
-  /** Ends the current pause. */
-  #wake: () => void = () => undefined;
+  /** Ends the current pause. Undefined outside of one. */
+  #wake: (() => void) | undefined;
   /** Items that are skipped because they have failed. */
   readonly #failed = new Map<Entry['key'], Failure>();
   /** Keys of items that were processed, until a fetch comes without them. */
@@ -63,7 +63,7 @@ export class StreamRun {
    */
   async run(): Promise<string> {
     const { signal } = this.#context;
-    signal.addEventListener('abort', () => this.#wake(), { once: true });
+    signal.addEventListener('abort', () => this.#wake?.(), { once: true });
     await Promise.all(Array.from({ length: this.#stream.threads }, () => this.#work()));
     await this.#step;
     if (signal.aborted) throw this.#abortedBy(signal.reason);
@@ -72,6 +72,11 @@ export class StreamRun {
     const errors = [...this.#failed.values()].map((failure) => failure.text);
     const text = [this.#counts, ...firstOf(errors)].join('\n');
     throw this.#isRetryable ? new Error(text) : new DoNotRetry(text);
+  }
+
+  /** Whether the run pauses, with no item in progress. */
+  get isIdle(): boolean {
+    return this.#wake !== undefined && this.#inProgress.size === 0;
   }
 
   get #counts(): string {
@@ -186,7 +191,7 @@ export class StreamRun {
     }
     this.#context.progress(0, this.#counts);
     for (const { key } of entries) this.#inProgress.delete(key);
-    if (this.#inProgress.size === 0 || this.#isOver) this.#wake();
+    if (this.#inProgress.size === 0 || this.#isOver) this.#wake?.();
     // Yield to the event loop, because code that never waits would block a cancel and other runs.
     await new Promise<void>((resolve) => this.#clock.soon(resolve));
   }
@@ -210,11 +215,13 @@ export class StreamRun {
   #pause(ms: number): Promise<void> {
     if (this.#isOver || this.#context.signal.aborted) return Promise.resolve();
     return new Promise((resolve) => {
-      const timer = this.#clock.after(ms, resolve);
-      this.#wake = () => {
+      const wake = (): void => {
         timer.cancel();
+        this.#wake = undefined;
         resolve();
       };
+      const timer = this.#clock.after(ms, wake, { exact: true });
+      this.#wake = wake;
     });
   }
 }

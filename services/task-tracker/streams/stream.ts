@@ -1,4 +1,5 @@
 import { systemClock } from '../../../shared/time/clock.js';
+import type { JobContext } from '../run/job-context.js';
 import type { Runner } from '../run/runner.js';
 import { checkStream, type StreamOptions } from './stream-options.js';
 import { StreamRun } from './stream-run.js';
@@ -16,5 +17,11 @@ import { StreamRun } from './stream-run.js';
  */
 export function stream<Item>(options: StreamOptions<Item>): Runner {
   const checked = checkStream(options);
-  return (context) => new StreamRun(checked, context, systemClock).run();
+  return (context) => {
+    // Hooks and tests may pass a context of their own.
+    const own = context as Partial<JobContext>;
+    const run = new StreamRun(checked, context, own.clock ?? systemClock);
+    own.idleWhen?.(() => run.isIdle);
+    return run.run();
+  };
 }

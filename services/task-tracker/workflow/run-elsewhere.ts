@@ -54,6 +54,7 @@ export async function runElsewhere(context: WorkflowContext, run: Job__Output, s
       await sendParts(calls, signal, [{ name: step.name ?? '', bytes: encodeJob(job) }]);
     }
     log.info(`the step runs in group ${jobRef.node_group} as ${jobRef.instance_id}`);
+    context.idleWhen(() => true);
     const ended = await endOf(calls, signal, () => findInstance(calls, signal, jobRef));
     if (ended === undefined) return Outcome.failed(`its job ${jobRef.instance_id} is not kept any more`);
     return ended.state === 'INSTANCE_STATE_SUCCEEDED' ? Outcome.success(ended.message) : Outcome.failed(ended.message);

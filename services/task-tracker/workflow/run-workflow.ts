@@ -28,6 +28,7 @@ const pollPausePerRunMs = 100;
 export interface WorkflowContext extends RunnerContext {
   readonly parts: RunParts;
   readonly calls: OwnerCalls;
+  idleWhen(isIdle: () => boolean): void;
   /** The outermost run, which may be this one. */
   readonly root: RootRun;
   readonly fixedPeriod?: FixedPeriod | undefined;

@@ -1,16 +1,13 @@
 import { EventEmitter } from 'node:events';
-import { Metadata, type MethodDefinition, status, type StatusObject } from '@grpc/grpc-js';
+import { Metadata, status, type StatusObject } from '@grpc/grpc-js';
+import {
+  type Method,
+  ServerEnd as PlainServerEnd,
+  type ToClient,
+  type ToServer,
+} from '../../../shared/grpc/server-end.js';
 
-/** Items on their way to the server. */
-export type ToServer = { kind: 'data'; bytes: Buffer } | { kind: 'end' } | { kind: 'reset' };
-/** Items on their way to the client. */
-export type ToClient =
-  | { kind: 'data'; bytes: Buffer }
-  | { kind: 'status'; error: StatusObject | undefined }
-  | { kind: 'reset' };
-
-/** A method of the contract, with the code that encodes its messages. */
-export type Method = MethodDefinition<unknown, unknown>;
+export type { Method, ToClient, ToServer };
 
 /** The sending half of one side. */
 export interface Sender<T> {
@@ -75,83 +72,24 @@ export class ClientEnd extends EventEmitter {
   }
 }
 
-/** The server's side of a call. It behaves like a ServerDuplexStream. */
-export class ServerEnd extends EventEmitter {
-  readonly #method: Method;
-  readonly #sender: Sender<ToClient>;
-  readonly #peer: string;
-  readonly #held: ToServer[] = [];
-  #paused = false;
-  done = false;
+/** The server's side of a call, with a label in the trace for all that it sends. */
+export class ServerEnd extends PlainServerEnd {
   /** Called with each frame that the server writes. */
   onWrite: (frame: unknown) => void = () => undefined;
 
   constructor(method: Method, sender: Sender<ToClient>, peer: string) {
-    super();
-    this.#method = method;
-    this.#sender = sender;
-    this.#peer = peer;
-    this.on('error', (error: StatusObject) => this.#finish(error));
+    super(method, (item, frame) => sender.send(item, labelOf(item, frame)), peer);
   }
 
-  /** Headers are not simulated. */
-  sendMetadata(): void {}
-
-  getPeer(): string {
-    return this.#peer;
+  override write(frame: unknown): boolean {
+    if (!this.done) this.onWrite(frame);
+    return super.write(frame);
   }
+}
 
-  getPath(): string {
-    return this.#method.path;
-  }
-
-  write(frame: unknown): boolean {
-    if (this.done) return true;
-    this.onWrite(frame);
-    return this.#sender.send({ kind: 'data', bytes: this.#method.responseSerialize(frame) }, `◀ ${nameOf(frame)}`);
-  }
-
-  end(): void {
-    this.#finish(undefined);
-  }
-
-  pause(): void {
-    this.#paused = true;
-  }
-
-  resume(): void {
-    this.#paused = false;
-    for (const item of this.#held.splice(0)) this.take(item);
-  }
-
-  /** Ends the call because the connection was lost. */
-  lose(): void {
-    if (this.done) return;
-    this.#sender.send({ kind: 'reset' }, '◀ reset');
-    this.#cancel();
-  }
-
-  take(item: ToServer): void {
-    if (this.done) return;
-    if (item.kind === 'reset') this.#cancel();
-    else if (this.#paused) this.#held.push(item);
-    else if (item.kind === 'end') this.emit('end');
-    else this.emit('data', this.#method.requestDeserialize(item.bytes));
-  }
-
-  /** Ends the client's half before the cancellation, like grpc-js. */
-  #cancel(): void {
-    this.emit('end');
-    this.done = true;
-    this.emit('cancelled', 'cancelled');
-    this.emit('close');
-  }
-
-  #finish(error: StatusObject | undefined): void {
-    if (this.done) return;
-    this.done = true;
-    this.#sender.send({ kind: 'status', error }, `◀ status ${error?.details ?? 'OK'}`);
-  }
+function labelOf(item: ToClient, frame: unknown): string {
+  if (item.kind === 'status') return `◀ status ${item.error?.details ?? 'OK'}`;
+  return item.kind === 'data' ? `◀ ${nameOf(frame)}` : '◀ reset';
 }
 
 /** Describes a frame and its attempts for the trace. */

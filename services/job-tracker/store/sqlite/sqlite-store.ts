@@ -38,7 +38,7 @@ import { unpackOutcomes } from './threads/outcome-codec.js';
 import type { StoreFault } from './faults.js';
 import { jobsOf, type PackedRows } from './threads/packed-jobs.js';
 import type { ReaderCalls } from './threads/reader-thread.js';
-import { type StartThread, StoreThread, ThreadFailure } from './threads/store-thread.js';
+import { type StartThread, StoreThread, ThreadFailure, type ThreadStart } from './threads/store-thread.js';
 import type { WriterCalls } from './threads/writer-thread.js';
 import type { WriterNotice, WriterOptions } from './threads/writer.js';
 
@@ -57,8 +57,8 @@ export interface SqliteStoreOptions {
   closeTimeoutMs?: number;
   /** Faults for tests. */
   faults?: readonly StoreFault[];
-  /** Source of threads for tests. Default: a new Worker. */
-  startThread?: StartThread;
+  /** Source of threads. Default: a new Worker. */
+  startThread?: StartThread | undefined;
 }
 
 /** Creates the store with its two threads, one for writing and one for reading. */
@@ -122,7 +122,7 @@ class SqliteStore implements QueueStore {
     this.#clock = options.clock ?? systemClock;
     const { file, cluster, partitions, lockWaitMs = 10_000, faults = [] } = options;
     const data: WriterOptions = { file, cluster, partitions, lockWaitMs, faults };
-    this.#writer = this.#thread('./threads/writer-thread.js', data, lockWaitMs + (options.answerTimeoutMs ?? 30_000));
+    this.#writer = this.#thread('writer', data, lockWaitMs + (options.answerTimeoutMs ?? 30_000));
   }
 
   async open(): Promise<StoreIdentity> {
@@ -226,17 +226,16 @@ class SqliteStore implements QueueStore {
   async #read(name: string, args: unknown[]): Promise<unknown> {
     if (!this.#isOpen) throw new LtsError('STORE_FAILED', `store ${this.#options.file} is not open`);
     this.#reader ??= this.#thread<StoreThread<ReaderCalls, never>>(
-      './threads/reader-thread.js',
+      'reader',
       { file: this.#options.file },
       this.#options.answerTimeoutMs ?? 30_000,
     );
     return withBuffers(await this.#reader.call(name as never, args as never));
   }
 
-  #thread<T>(entry: string, data: unknown, deadlineMs: number): T {
+  #thread<T>(role: ThreadStart['role'], data: unknown, deadlineMs: number): T {
     return new StoreThread({
-      entry: new URL(entry, import.meta.url),
-      data,
+      thread: { role, data },
       start: this.#options.startThread,
       clock: this.#clock,
       deadlineMs,

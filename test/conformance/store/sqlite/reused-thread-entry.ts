@@ -1,18 +1,15 @@
-// Evaluates the entry of a store's thread once for each lease of reused-threads.ts. Its imports stay loaded.
-import { randomUUID } from 'node:crypto';
-import { syncBuiltinESMExports } from 'node:module';
-import threads, { type MessagePort } from 'node:worker_threads';
+// Serves one store after the other for reused-threads.ts, so that the code stays loaded.
+import { type MessagePort, parentPort } from 'node:worker_threads';
+import { loadRole } from '../../../../services/job-tracker/store/sqlite/threads/load-role.js';
+import type { ThreadStart } from '../../../../services/job-tracker/store/sqlite/threads/store-thread.js';
+import { systemClock } from '../../../../shared/time/clock.js';
 
-/** The entry to evaluate, with its `workerData` and its `parentPort`. */
-export interface Lease {
-  entry: string;
-  data: unknown;
+/** The role to play, with the port of its store. */
+export interface Lease extends ThreadStart {
   port: MessagePort;
 }
 
-threads.parentPort?.on('message', ({ entry, data, port }: Lease) => {
-  Object.assign(threads, { workerData: data, parentPort: port });
-  syncBuiltinESMExports();
+parentPort?.on('message', ({ role, data, port }: Lease) => {
   // A failure ends the thread with an error, as that of a real entry does.
-  void import(`${entry}?lease=${randomUUID()}`);
+  void loadRole(role).then((serve) => serve(port, data, systemClock));
 });

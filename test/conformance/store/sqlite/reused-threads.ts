@@ -4,11 +4,12 @@ import type {
   CallMessage,
   StartThread,
   ThreadMessage,
+  ThreadStart,
 } from '../../../../services/job-tracker/store/sqlite/threads/store-thread.js';
 import { sized } from '../../../kit/sized.js';
 import type { Lease } from './reused-thread-entry.js';
 
-/** Threads without a store, by the entry that they have loaded. */
+/** Threads without a store, by the role that they have loaded. */
 const idle = new Map<string, Worker[]>();
 
 /** The use of a thread by one store. The thread is kept only if that store has closed in order. */
@@ -19,10 +20,10 @@ class LeasedThread extends EventEmitter {
   #closeCall: number | undefined;
   #isClosed = false;
 
-  constructor({ href: entry }: URL, data: unknown) {
+  constructor({ role, data }: ThreadStart) {
     super();
-    this.#pool = idle.get(entry) ?? [];
-    idle.set(entry, this.#pool);
+    this.#pool = idle.get(role) ?? [];
+    idle.set(role, this.#pool);
     this.#worker = this.#pool.pop() ?? new Worker(new URL('reused-thread-entry.js', import.meta.url));
     for (const event of ['error', 'exit']) this.#worker.on(event, (value) => this.emit(event, value));
     this.#worker.ref();
@@ -33,7 +34,7 @@ class LeasedThread extends EventEmitter {
       if ('value' in message && message.call === this.#closeCall) this.#isClosed = true;
       this.emit('message', message);
     });
-    this.#worker.postMessage({ entry, data, port } satisfies Lease, [port]);
+    this.#worker.postMessage({ role, data, port } satisfies Lease, [port]);
   }
 
   postMessage(message: CallMessage, transfer: ArrayBuffer[]): void {
@@ -55,6 +56,6 @@ class LeasedThread extends EventEmitter {
  * `npm run test:long` starts new threads, as trackers do.
  */
 export const reusedThreads: { startThread?: StartThread } = sized(
-  { startThread: (entry: URL, data: unknown) => new LeasedThread(entry, data) },
+  { startThread: (start: ThreadStart) => new LeasedThread(start) },
   {},
 );

@@ -1,4 +1,4 @@
-import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
+import type { Database } from 'better-sqlite3';
 import { bindAll, methodsOf } from '../../common/facets.js';
 import { listAudit, listRevocations } from '../audit.js';
 import { catalogReads } from '../catalog.js';
@@ -10,12 +10,9 @@ import { ScheduleReads } from '../reads/schedule-reads.js';
 import { QueueReads } from '../reads/queue-reads.js';
 import { answer, servedBy } from './serve-calls.js';
 import { listReleases, readCounts } from '../statistics.js';
-import type { CallMessage } from './store-thread.js';
+import type { ThreadPort } from './store-thread.js';
 
-const port = parentPort as MessagePort;
-const db = openForReading((workerData as { file: string }).file);
-
-const served = {
+const callsOf = (db: Database) => ({
   ...methodsOf(new InstanceReads(db)),
   ...methodsOf(new FeedbackReads(db)),
   ...methodsOf(new QueueReads(db)),
@@ -24,9 +21,13 @@ const served = {
   ...bindAll(db, { listAudit, listRevocations, readCounts, listReleases, size: usedBytes }),
   ...bindAll(db, catalogReads),
   close: (): void => void db.close(),
-};
+});
 
-/** The calls that this thread serves. */
-export type ReaderCalls = typeof served;
+/** The calls that the reader serves. */
+export type ReaderCalls = ReturnType<typeof callsOf>;
 
-port.on('message', (message: CallMessage) => answer(port, message.call, servedBy(served, message)));
+/** Serves the reads of a store. */
+export function serve(port: ThreadPort, data: unknown): void {
+  const served = callsOf(openForReading((data as { file: string }).file));
+  port.on('message', (message) => answer(port, message.call, servedBy(served, message)));
+}

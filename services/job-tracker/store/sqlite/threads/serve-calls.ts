@@ -1,11 +1,10 @@
-import type { MessagePort } from 'node:worker_threads';
 import { messageOf } from '../../../../../shared/errors/lts-error.js';
 import { StoreFailure } from '../store-failure.js';
-import type { CallMessage, ThreadMessage } from './store-thread.js';
+import type { CallMessage, ThreadMessage, ThreadPort } from './store-thread.js';
 
 /** Answers a call with the result of the work, or with its failure. */
 export function answer(
-  port: MessagePort,
+  port: ThreadPort,
   call: number,
   work: () => unknown,
   transferOf: (value: unknown) => ArrayBuffer[] = () => [],

@@ -17,10 +17,24 @@ export type ThreadMessage<N> =
   | { call: number; failure: FailureMessage }
   | { notice: N };
 
-/** Starts a thread with this entry and this `workerData`. Returns the parts of a Worker that a store uses. */
+/** A thread's end of its channel. */
+export interface ThreadPort {
+  on(event: 'message', listener: (message: CallMessage) => void): unknown;
+  postMessage(message: ThreadMessage<unknown>, transfer?: ArrayBuffer[]): void;
+}
+
+/** The role of a thread, with its options. */
+export interface ThreadStart {
+  role: 'writer' | 'reader';
+  data: unknown;
+}
+
+const startWorker: StartThread = (workerData) =>
+  new Worker(new URL('thread-entry.js', import.meta.url), { workerData });
+
+/** Starts a thread. Returns the parts of a Worker that a store uses. */
 export type StartThread = (
-  entry: URL,
-  data: unknown,
+  start: ThreadStart,
 ) => EventEmitter & { postMessage(message: CallMessage, transfer: ArrayBuffer[]): void; terminate(): Promise<unknown> };
 
 interface Pending {
@@ -56,8 +70,7 @@ export class StoreThread<S extends Served, N> {
   #exited: Promise<void>;
 
   constructor(options: {
-    entry: URL;
-    data: unknown;
+    thread: ThreadStart;
     start: StartThread | undefined;
     clock: Clock;
     deadlineMs: number;
@@ -66,8 +79,7 @@ export class StoreThread<S extends Served, N> {
   }) {
     this.#clock = options.clock;
     this.#deadlineMs = options.deadlineMs;
-    this.#worker =
-      options.start?.(options.entry, options.data) ?? new Worker(options.entry, { workerData: options.data });
+    this.#worker = (options.start ?? startWorker)(options.thread);
     this.#worker.on('message', (message: ThreadMessage<N>) =>
       'notice' in message ? options.onNotice(message.notice) : this.#settle(message),
     );

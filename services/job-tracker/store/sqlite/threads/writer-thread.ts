@@ -1,5 +1,4 @@
-import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
-import { systemClock } from '../../../../../shared/time/clock.js';
+import { type Clock, systemClock, type Timer } from '../../../../../shared/time/clock.js';
 import { transferList } from '../../../../../shared/transfer.js';
 import { bindAll, methodsOf } from '../../common/facets.js';
 import { type PackedBatch, unpackBatch } from './batch-codec.js';
@@ -20,7 +19,7 @@ import { Shrinking } from '../retention/shrink.js';
 import { forgetCounts, saveRelease, writeCounts } from '../statistics.js';
 import { catalogWrites } from '../catalog.js';
 import { userCalls } from '../users.js';
-import type { CallMessage } from './store-thread.js';
+import type { CallMessage, ThreadPort } from './store-thread.js';
 import { type PackedRows, packRows } from './packed-jobs.js';
 import { Writer, type WriterOptions } from './writer.js';
 
@@ -29,114 +28,124 @@ const idleMs = 50;
 /** Longest time that the background queue gets between two commits. */
 const maxShareMs = 20;
 
-const port = parentPort as MessagePort;
-const writer = new Writer(workerData as WriterOptions, (notice) => port.postMessage({ notice }));
-const shrinking = new Shrinking(writer);
-
 /** Calls that are answered at once, in their order. */
-const served = {
+const directCalls = (writer: Writer, finishBackground: () => void) => ({
   ...methodsOf(writer),
   readReady: (...which: Parameters<Writer['readReady']>) => packRows(writer.readReady(...which)),
   readSchedules: (...which: Parameters<Writer['readSchedules']>) => packRows(writer.readSchedules(...which)),
   commit: (packed: PackedBatch) => packOutcomes(writer.commit(unpackBatch(packed))),
   close: () => {
-    while (backgroundQueue.length > 0) runStep();
+    finishBackground();
     writer.close();
   },
-};
+});
 
 /** Calls of the background queue. It runs step by step, between the other calls. */
-const background = {
+const backgroundCalls = (writer: Writer, shrinking: Shrinking) => ({
   ...bindAll(writer, { appendLogs, settleFeedback, resendFeedback, purge, indexArrivals: indexBlocks }),
   ...bindAll(writer, { appendAudit, forgetAudit, revoke, writeCounts, forgetCounts, saveRelease }),
   ...inTransactions(writer, { ...userCalls, ...catalogWrites, keepLastRuns }),
   shrink: (maxBytes: number, until: number, limit: number) => shrinking.run(maxBytes, until, limit),
-};
+});
 
 type Results<L extends Record<string, (...args: never[]) => BackgroundWork<unknown>>> = {
   [K in keyof L]: (...args: Parameters<L[K]>) => ReturnType<L[K]> extends BackgroundWork<infer T> ? T : never;
 };
 
-/** The calls that this thread serves. */
-export type WriterCalls = typeof served & Results<typeof background>;
+/** The calls that the writer serves. */
+export type WriterCalls = ReturnType<typeof directCalls> & Results<ReturnType<typeof backgroundCalls>>;
 
-const backgroundQueue: { call: number; work: BackgroundWork<unknown> }[] = [];
-let stepping = false;
+/** Serves the writes of a store. `clock` has the timers; durations are measured in real time. */
+export function serve(port: ThreadPort, data: unknown, clock: Clock): void {
+  const server = new WriterServer(port, data as WriterOptions, clock);
+  port.on('message', (message) => server.take(message));
+}
 
-/** Runs one step of the background queue per turn of the event loop, so that arriving calls come first. */
-function turn(): void {
-  if (backgroundQueue.length === 0) {
-    stepping = false;
-    return;
+class WriterServer {
+  readonly #port: ThreadPort;
+  readonly #clock: Clock;
+  readonly #writer: Writer;
+  readonly #direct: ReturnType<typeof directCalls>;
+  readonly #background: ReturnType<typeof backgroundCalls>;
+  readonly #queue: { call: number; work: BackgroundWork<unknown> }[] = [];
+  #isStepping = false;
+  #calls = 0;
+  #idleWatch: Timer | undefined;
+
+  constructor(port: ThreadPort, options: WriterOptions, clock: Clock) {
+    this.#port = port;
+    this.#clock = clock;
+    this.#writer = new Writer(options, (notice) => port.postMessage({ notice }));
+    this.#direct = directCalls(this.#writer, () => {
+      while (this.#queue.length > 0) this.#runStep();
+    });
+    this.#background = backgroundCalls(this.#writer, new Shrinking(this.#writer));
   }
-  setImmediate(turn);
-  runStep();
-}
 
-/**
- * Gives the background queue as much time as a commit has taken, and at least one step. The event loop has no turn
- * while commits follow each other without a pause, so nothing would be deleted, indexed or logged under full load.
- */
-function shareWithBackground(commitMs: number): void {
-  const until = systemClock.monotonic() + Math.min(commitMs, maxShareMs);
-  do runStep();
-  while (backgroundQueue.length > 0 && systemClock.monotonic() < until);
-}
+  take(message: CallMessage): void {
+    this.#calls++;
+    if (message.name in this.#background) {
+      this.#queue.push({ call: message.call, work: servedBy(this.#background, message)() as BackgroundWork<unknown> });
+      if (!this.#isStepping) this.#clock.soon(this.#turn);
+      this.#isStepping = true;
+    } else {
+      const from = systemClock.monotonic();
+      answer(this.#port, message.call, servedBy(this.#direct, message), transferOf);
+      if (message.name === 'commit') {
+        this.#writer.checkpoint(false);
+        this.#shareWithBackground(systemClock.monotonic() - from);
+      }
+    }
+    if (message.name === 'close') this.#idleWatch?.cancel();
+    else this.#watchIdle();
+  }
 
-function runStep(): void {
-  const [first] = backgroundQueue;
-  if (first === undefined) return;
-  try {
-    const { done, value } = first.work.next();
-    if (done !== true) return;
-    backgroundQueue.shift();
-    answer(port, first.call, () => value);
-  } catch (error) {
-    backgroundQueue.shift();
-    answer(port, first.call, () => {
-      throw error;
+  /** Runs one step of the background queue per turn of the event loop, so that arriving calls come first. */
+  readonly #turn = (): void => {
+    this.#isStepping = this.#queue.length > 0;
+    if (!this.#isStepping) return;
+    this.#clock.soon(this.#turn);
+    this.#runStep();
+  };
+
+  /**
+   * Gives the background queue as much time as a commit has taken, and at least one step. The event loop has no turn
+   * while commits follow each other without a pause, so nothing would be deleted, indexed or logged under full load.
+   */
+  #shareWithBackground(commitMs: number): void {
+    const until = systemClock.monotonic() + Math.min(commitMs, maxShareMs);
+    do this.#runStep();
+    while (this.#queue.length > 0 && systemClock.monotonic() < until);
+  }
+
+  #runStep(): void {
+    const [first] = this.#queue;
+    if (first === undefined) return;
+    try {
+      const { done, value } = first.work.next();
+      if (done !== true) return;
+      this.#queue.shift();
+      answer(this.#port, first.call, () => value);
+    } catch (error) {
+      this.#queue.shift();
+      answer(this.#port, first.call, () => {
+        throw error;
+      });
+    }
+  }
+
+  /** Moves the log into the file when no call has come for a while, so that nobody has to wait for it. */
+  #watchIdle(): void {
+    const seen = this.#calls;
+    this.#idleWatch ??= this.#clock.after(idleMs, () => {
+      this.#idleWatch = undefined;
+      if (this.#calls === seen) this.#writer.checkpoint(true);
+      else this.#watchIdle();
     });
   }
-}
-
-function wake(): void {
-  if (stepping) return;
-  stepping = true;
-  setImmediate(turn);
-}
-
-let calls = 0;
-let watching = false;
-
-/** Moves the log into the file when no call has come for a while, so that nobody has to wait for it. */
-function watchIdle(): void {
-  if (watching) return;
-  watching = true;
-  const seen = calls;
-  systemClock.after(idleMs, () => {
-    watching = false;
-    if (calls === seen) writer.checkpoint(true);
-    else watchIdle();
-  });
 }
 
 function transferOf(value: unknown): ArrayBuffer[] {
   const packed = value as Partial<PackedRows<unknown>> | undefined;
   return packed?.jobs === undefined ? [] : transferList(packed.jobs);
 }
-
-port.on('message', (message: CallMessage) => {
-  calls++;
-  if (message.name in background) {
-    backgroundQueue.push({ call: message.call, work: servedBy(background, message)() as BackgroundWork<unknown> });
-    wake();
-  } else {
-    const from = systemClock.monotonic();
-    answer(port, message.call, servedBy(served, message), transferOf);
-    if (message.name === 'commit') {
-      writer.checkpoint(false);
-      shareWithBackground(systemClock.monotonic() - from);
-    }
-  }
-  if (message.name !== 'close') watchIdle();
-});

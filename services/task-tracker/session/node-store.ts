@@ -1,27 +1,62 @@
-import { createHash } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { makeDataFolder } from '../../../shared/disk/data-folder.js';
 import { type FailStore, openFailStore } from '../../../shared/failstore/fail-store.js';
 import { endpointsOf, type StoreScope } from '../../../shared/failstore/folder-identity.js';
+import { keepTakingOver } from '../../../shared/failstore/keep-taking-over.js';
 import { isHeld } from '../../../shared/failstore/owner-lock.js';
 import type { Logger } from '../../../shared/log/logger.js';
+import type { Clock } from '../../../shared/time/clock.js';
+import { FailStoreLines, type LineStore, MemoryLines } from '../report/line-store.js';
+import { FailStoreResults, noResultStore, type ResultStore } from '../report/result-store.js';
 import type { ThreadSettings } from './messages.js';
 
 const maxWorkersPerFolder = 1_000;
 
-/** Identity of this process: its node id and the FailStore of that node. */
-export interface NodeIdentity {
+/** The name of this node, and the place for what it cannot deliver: its FailStore, or memory. */
+export interface NodeStore {
   nodeId: string;
-  store: FailStore;
+  results: ResultStore;
+  lines: LineStore;
+  /** Returns the incarnations that are known to have ended. */
+  predecessors: () => readonly string[];
+  /** Keeps taking over what ended processes have left in the data folder. */
+  keepTakingOver(clock: Clock, onTaken: (afterSeq: number) => void): { close(): void };
+  close(): void;
+}
+
+/** Opens the store of a node. Throws the errors of openFailStore. */
+export function openNodeStore(settings: ThreadSettings, log: Logger): NodeStore {
+  const { dataDir, failStoreBytes } = settings;
+  const maxLineBytes = failStoreBytes / 4;
+  if (dataDir === false)
+    return {
+      // Nothing tells which other names of this host are in use.
+      nodeId: settings.nodeId ?? `${hostname().slice(0, 100)}-${randomBytes(4).toString('hex')}`,
+      results: noResultStore,
+      lines: new MemoryLines(maxLineBytes),
+      predecessors: () => [],
+      keepTakingOver: () => ({ close: () => undefined }),
+      close: () => undefined,
+    };
+  const { nodeId, store } = takeIdentity(settings, dataDir, log);
+  return {
+    nodeId,
+    results: new FailStoreResults(store, log),
+    lines: new FailStoreLines(store, maxLineBytes, log),
+    predecessors: () => store.predecessors,
+    keepTakingOver: (clock, onTaken) => keepTakingOver(store, clock, onTaken),
+    close: () => store.close(),
+  };
 }
 
 /**
  * Takes the given node id, or the first one of this host and data folder that no live process holds. So several workers
  * in one folder are several nodes, and a restarted worker finds what it left. Throws the errors of openFailStore.
  */
-export function takeIdentity(settings: ThreadSettings, log: Logger): NodeIdentity {
-  const { nodeId, cluster, nodeGroup, dataDir, incarnation, failStoreBytes } = settings;
+function takeIdentity(settings: ThreadSettings, dataDir: string, log: Logger): { nodeId: string; store: FailStore } {
+  const { nodeId, cluster, nodeGroup, incarnation, failStoreBytes } = settings;
   makeDataFolder(dataDir);
   const dir = join(dataDir, 'task-tracker', encodeURIComponent(nodeGroup));
   const scope: StoreScope = {

@@ -1,0 +1,3 @@
+/* The scheduler inside an application: what `light-task-scheduler/embedded` exports. */
+export { Scheduler, type SchedulerOptions } from './scheduler.js';
+export type { EmbeddedWorker, Workers } from './members.js';

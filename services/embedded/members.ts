@@ -1,0 +1,44 @@
+import type { Started } from '../../shared/started.js';
+import { JobClient, type JobClientOptions } from '../job-client/index.js';
+import { type Runners, TaskTracker, type TaskTrackerOptions } from '../task-tracker/index.js';
+
+/** Options of a worker that gets its tracker from the scheduler. */
+export type EmbeddedWorker = Omit<TaskTrackerOptions, 'trackers' | 'zookeeper' | 'zookeeperTls' | 'cluster' | 'access'>;
+
+/** Runners by group, or a list of workers with their options. */
+export type Workers = Readonly<Record<string, Runners>> | readonly EmbeddedWorker[];
+
+/** Options of the client and the workers of a scheduler in this process. */
+export interface MemberOptions extends Pick<JobClientOptions, 'nodeGroup' | 'log' | 'tracing'> {
+  /** The workers to start: runners by group, or a list of options. Default: none. */
+  workers?: Workers | undefined;
+}
+
+export const memberOptions = ['workers', 'nodeGroup', 'log', 'tracing'] satisfies (keyof MemberOptions)[];
+
+/** Timeout of a submit. Nothing can be lost on the way, but a runner may block the thread for a while. */
+const submitTimeoutMs = 60_000;
+
+export interface Members {
+  client: JobClient;
+  workers: TaskTracker[];
+}
+
+/** Starts the client and the workers of a tracker. They stop in the opposite order, so that runners can submit to the end. */
+export async function startMembers(
+  address: string,
+  { workers: given = [], nodeGroup, log, tracing }: MemberOptions,
+  defaults: Partial<EmbeddedWorker>,
+  started: Started,
+): Promise<Members> {
+  const shared = { trackers: [address], ...(log && { log }), ...(tracing && { tracing }) };
+  const list: readonly EmbeddedWorker[] = Array.isArray(given)
+    ? given
+    : Object.entries(given as Record<string, Runners>).map(([group, runners]) => ({ nodeGroup: group, runners }));
+  const client = new JobClient({ ...shared, nodeGroup, submitTimeout: submitTimeoutMs });
+  started.add({ drain: () => client.close() });
+  const workers = list.map((options) => new TaskTracker({ ...shared, ...defaults, ...options }));
+  started.add({ drain: async () => void (await Promise.all(workers.map((worker) => worker.drain()))) });
+  for (const worker of workers) await worker.start();
+  return { client, workers };
+}

@@ -1,0 +1,124 @@
+import { LtsError } from '../../shared/errors/lts-error.js';
+import { type Logger, loggerOf } from '../../shared/log/logger.js';
+import { joinMetrics } from '../../shared/metrics/scrape.js';
+import { isBundled } from '../../shared/on-demand.cjs';
+import { Started } from '../../shared/started.js';
+import type { JobClient } from '../job-client/index.js';
+import { type RunningJobTracker, startJobTracker } from '../job-tracker/app.js';
+import { jobTrackerSettings } from '../job-tracker/config.js';
+import { settingsFor, type StandaloneConfig } from '../standalone/config.js';
+import { type MemberOptions, memberOptions, type Members, startMembers } from './members.js';
+import { configOf, type ServerSettings } from './settings.js';
+
+/** Options of `Scheduler.start`. */
+export interface SchedulerOptions extends MemberOptions {
+  /** Folder of the store, on a local disk. `lts standalone --data-dir` can take it over. */
+  dataDir: string;
+  /** Whether to serve the gateway, the tracker and the console at the addresses of `lts standalone`. Default: no port. */
+  ports?: boolean | undefined;
+  /** Settings of the servers, such as `{ retention: '30d', consoleListen: '127.0.0.1:8080' }`. */
+  settings?: ServerSettings | undefined;
+}
+
+const known = [...memberOptions, 'dataDir', 'ports', 'settings'] satisfies (keyof SchedulerOptions)[];
+
+interface Servers {
+  tracker: RunningJobTracker;
+  gatewayAddress?: string;
+  consoleUrl?: string | undefined;
+}
+
+/**
+ * The whole scheduler inside an application, on an SQLite file.
+ *
+ *     const lts = await Scheduler.start({ dataDir: './data', workers: { billing: runners } });
+ *     await lts.client.submit(invoice.job({ order: 12 }));
+ */
+export class Scheduler {
+  /** The client of this scheduler. It is closed with it. */
+  readonly client: JobClient;
+  /** Address for the option `trackers` of further clients and workers. Without `ports`, only this thread can use it. */
+  readonly address: string;
+  /** host:port of the gateway. Undefined without `ports`. */
+  readonly gatewayAddress: string | undefined;
+  /** Address of the console. Undefined without `ports`, or if its port is taken. */
+  readonly consoleUrl: string | undefined;
+  /**
+   * Resolves after drain(). Rejects when the store or a worker has failed for good, after all has been stopped. That ends
+   * the process unless you handle it.
+   */
+  readonly closed: Promise<void>;
+  readonly #started: Started;
+  readonly #metrics: readonly { metrics(): string }[];
+  #draining: Promise<void> | undefined;
+  #onDrained: () => void = () => undefined;
+
+  private constructor(
+    { tracker, gatewayAddress, consoleUrl }: Servers,
+    { client, workers }: Members,
+    started: Started,
+  ) {
+    this.client = client;
+    this.address = tracker.address;
+    this.gatewayAddress = gatewayAddress;
+    this.consoleUrl = consoleUrl;
+    this.#started = started;
+    this.#metrics = [tracker, client, ...workers];
+    this.closed = new Promise((resolve, reject) => {
+      this.#onDrained = resolve;
+      for (const { closed } of [tracker, ...workers])
+        closed.catch((error: Error) => {
+          this.#onDrained = () => reject(error);
+          void this.drain();
+        });
+    });
+  }
+
+  /**
+   * Opens the store and starts the workers. Throws CONFIG_INVALID, STORE_LOCKED if another scheduler has the folder, and
+   * the errors of `TaskTracker.start`.
+   */
+  static async start(options: SchedulerOptions): Promise<Scheduler> {
+    if (isBundled)
+      throw new LtsError(
+        'CONFIG_INVALID',
+        'the scheduler cannot run from a bundle, because it reads its own files; mark light-task-scheduler as external in the bundler, and install it beside the bundle',
+      );
+    const config = configOf(options, known, options.dataDir, options.settings);
+    const started = new Started();
+    try {
+      const servers = await (options.ports ? withPorts : withoutPorts)(config, loggerOf(options.log), started);
+      const members = await startMembers(servers.tracker.address, options, { dataDir: config.dataDir }, started);
+      return new Scheduler(servers, members, started);
+    } catch (error) {
+      await started.drain();
+      throw error;
+    }
+  }
+
+  /** Returns the metrics of tracker, client and workers in the text format of Prometheus. */
+  metrics(): string {
+    return joinMetrics(...this.#metrics.map((each) => each.metrics()));
+  }
+
+  /** Shuts down gracefully: the workers as in `TaskTracker.drain`, then the client and the store. Never rejects. */
+  drain(): Promise<void> {
+    return (this.#draining ??= this.#started.drain().then(() => this.#onDrained()));
+  }
+
+  /** Like drain(), for `await using`. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.drain();
+  }
+}
+
+async function withoutPorts(config: StandaloneConfig, log: Logger, started: Started): Promise<Servers> {
+  const deps = { log: log.child({ part: 'job-tracker' }), inProcess: true };
+  return { tracker: started.add(await startJobTracker(settingsFor(jobTrackerSettings, config, {}), deps)) };
+}
+
+async function withPorts(config: StandaloneConfig, log: Logger, started: Started): Promise<Servers> {
+  const { startServers } = await import('../standalone/app.js');
+  const { tracker, gateway, pages } = await startServers(config, log, started);
+  return { tracker, gatewayAddress: gateway.address, consoleUrl: typeof pages === 'object' ? pages.url : undefined };
+}

@@ -1,0 +1,33 @@
+import { loadSettings } from '../../shared/config/load-settings.js';
+import { unknownOptions } from '../../shared/config/unknown-options.js';
+import { LtsError } from '../../shared/errors/lts-error.js';
+import { consoleSettings } from '../console/config.js';
+import { jobClientSettings } from '../job-client/config.js';
+import { jobTrackerSettings } from '../job-tracker/config.js';
+import { type StandaloneConfig, standaloneSettings } from '../standalone/config.js';
+
+/** Settings of `lts standalone` for its servers, by their names in a configuration file, such as `{ retention: '30d' }`. */
+export type ServerSettings = Readonly<Record<string, unknown>>;
+
+const ofServers = { ...jobTrackerSettings.fields, ...jobClientSettings.fields, ...consoleSettings.fields };
+const serverSettings = Object.keys(standaloneSettings.fields).filter(
+  (name) => name !== 'dataDir' && (name in ofServers || /^(tracker|console)[A-Z]/.test(name)),
+);
+
+/** Checks the options and the settings of a scheduler. The environment is not read. Throws CONFIG_INVALID. */
+export function configOf(
+  options: object,
+  known: readonly string[],
+  dataDir: unknown,
+  settings: ServerSettings = {},
+): StandaloneConfig {
+  const problems = [
+    ...unknownOptions(options, known),
+    ...unknownOptions(settings, serverSettings).map((problem) => `settings.${problem}`),
+  ];
+  if (typeof dataDir !== 'string') problems.push('dataDir: is missing; give a folder on a local disk');
+  if (settings['access'] !== undefined)
+    problems.push('settings.access: a scheduler in an application has no tokens; run "lts standalone --access"');
+  if (problems.length > 0) throw new LtsError('CONFIG_INVALID', problems.join('\n'));
+  return loadSettings(standaloneSettings, { flags: { ...settings, dataDir }, env: {}, file: null }).values;
+}

@@ -1,0 +1,219 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Client } from '@grpc/grpc-js';
+import { fromGrpcError } from '../../shared/errors/grpc-status.js';
+import { LtsError } from '../../shared/errors/lts-error.js';
+import { openClient } from '../../shared/grpc/channel.js';
+import type { Attempt__Output } from '../../shared/grpc/generated/lts/v1/Attempt.js';
+import type { RequestOf, ResponseOf, UnaryName } from '../../shared/grpc/methods.js';
+import { answerOf, startCall } from '../../shared/grpc/unary-call.js';
+import { maxTime, refuse } from '../../shared/job/field-checks.js';
+import type { Duration } from '../../shared/job/new-fields.js';
+import { loggerOf } from '../../shared/log/logger.js';
+import { parseInstant } from '../../shared/schedule/instant.js';
+import { Started } from '../../shared/started.js';
+import { systemClock } from '../../shared/time/clock.js';
+import { parseDuration } from '../../shared/time/duration.js';
+import { realMs, TestClock } from '../../shared/time/test-clock.js';
+import type { JobClient } from '../job-client/index.js';
+import { type RunningJobTracker, startJobTracker } from '../job-tracker/app.js';
+import { jobTrackerSettings } from '../job-tracker/config.js';
+import { settingsFor } from '../standalone/config.js';
+import { type MemberOptions, memberOptions, startMembers } from './members.js';
+import { configOf } from './settings.js';
+
+/** Options of `testScheduler`. */
+export interface TestSchedulerOptions extends MemberOptions {
+  /** The time at the start: a Date, milliseconds since 1970 UTC, or a text such as "2027-03-01T00:00:00Z". Default: now. */
+  now?: Date | number | string | undefined;
+  /** Settings of the tracker, such as `{ backlogLimit: 10 }`. */
+  settings?: { backlogLimit?: number; maxParts?: number } | undefined;
+}
+
+/** Options of `settle` and `advance`. */
+export interface AdvanceOptions {
+  /** Whether time moves although runners are at work, as a test of a time limit needs. Default: they are waited for. */
+  whileRunning?: boolean | undefined;
+  /** Real milliseconds without progress after which a runner at work makes the call throw. Default 10,000. */
+  busyTimeoutMs?: number | undefined;
+}
+
+/** A scheduler whose time a test moves. */
+export interface TestScheduler extends AsyncDisposable {
+  /** A client of this scheduler. */
+  readonly client: JobClient;
+  /** Address for the option `trackers` of the application's own clients and workers. They then share this time. */
+  readonly address: string;
+  /** The time of the scheduler. */
+  readonly now: Date;
+  /** Resolves when all that is due has run, and each run has ended or waits. Throws DEADLINE_PASSED, naming a busy runner. */
+  settle(options?: AdvanceOptions): Promise<void>;
+  /** Moves the time by a duration or to a Date, and stops to settle wherever something is due. */
+  advance(by: Duration | Date, options?: AdvanceOptions): Promise<void>;
+  /** Returns the texts of a run's log. */
+  logs(instanceId: string): Promise<string[]>;
+  /** Returns the attempts of a run, oldest first. */
+  attempts(instanceId: string): Promise<Attempt__Output[]>;
+  /** Aborts the runners, stops all and deletes the store. */
+  close(): Promise<void>;
+}
+
+const known = [...memberOptions, 'now', 'settings'] satisfies (keyof TestSchedulerOptions)[];
+
+/** A time that no test plays, so that a leap neither cuts off a worker nor deletes a run. */
+const foreverMs = 1_000 * 365 * 86_400_000;
+/** Calls of the store that show that work goes on. */
+const progressCalls: ReadonlySet<string> = new Set(['commit', 'appendLogs', 'settleFeedback']);
+/** Rounds without progress after which nothing is on its way. A message waits for at most one timer on each side. */
+const quietRounds = 3;
+
+export async function startTestScheduler(options: TestSchedulerOptions): Promise<TestScheduler> {
+  const clock = new TestClock(timeOf(options.now));
+  const dataDir = mkdtempSync(join(tmpdir(), 'lts-test-'));
+  const started = new Started();
+  started.add({
+    drain: async () => {
+      clock.release();
+      rmSync(dataDir, { recursive: true, force: true });
+    },
+  });
+  try {
+    const own = { grace: foreverMs, pingInterval: foreverMs, retention: foreverMs, diskReserve: 0 };
+    const settings = settingsFor(jobTrackerSettings, configOf(options, known, dataDir, options.settings), own);
+    const progress = { calls: 0 };
+    const tracker = started.add(
+      await startJobTracker(settings, {
+        log: loggerOf(options.log).child({ part: 'job-tracker' }),
+        clock,
+        inProcess: true,
+        onInlineStoreCall: (name) => (progress.calls += Number(progressCalls.has(name))),
+      }),
+    );
+    const { client, workers } = await startMembers(tracker.address, options, { dataDir: false, graceMs: 0 }, started);
+    const scheduler = new PlayedScheduler(client, tracker, clock, progress, started);
+    await scheduler.settle();
+    await Promise.all(workers.map(({ connected }) => connected));
+    return scheduler;
+  } catch (error) {
+    await started.drain();
+    throw error;
+  }
+}
+
+function timeOf(now: TestSchedulerOptions['now'] = systemClock.now()): number {
+  const time = typeof now === 'string' ? parseInstant(now) : Number(now);
+  if (time === undefined || !Number.isInteger(time) || time <= 0 || time > maxTime)
+    refuse('now', now, 'give a time after 1970, such as "2027-03-01T00:00:00Z"');
+  return time;
+}
+
+class PlayedScheduler implements TestScheduler {
+  readonly client: JobClient;
+  readonly address: string;
+  readonly #tracker: RunningJobTracker;
+  readonly #clock: TestClock;
+  readonly #progress: { calls: number };
+  readonly #started: Started;
+  #isAdvancing = false;
+  #closed: Promise<void> | undefined;
+
+  constructor(
+    client: JobClient,
+    tracker: RunningJobTracker,
+    clock: TestClock,
+    progress: { calls: number },
+    started: Started,
+  ) {
+    this.client = client;
+    this.address = tracker.address;
+    this.#tracker = tracker;
+    this.#clock = clock;
+    this.#progress = progress;
+    this.#started = started;
+  }
+
+  get now(): Date {
+    return new Date(this.#clock.now());
+  }
+
+  async settle({ whileRunning = false, busyTimeoutMs = 10_000 }: AdvanceOptions = {}): Promise<void> {
+    const clock = this.#clock;
+    let progressAt = realMs();
+    for (let quiet = 0; quiet < quietRounds;) {
+      if (this.#closed !== undefined) throw new LtsError('CANCELLED', 'the test scheduler is closed');
+      const before = this.#progress.calls;
+      await clock.quiet();
+      clock.hurry();
+      await this.#tracker.handleFailures();
+      await clock.quiet();
+      const busy = whileRunning ? [] : clock.busy;
+      if (this.#progress.calls > before) progressAt = realMs();
+      quiet = this.#progress.calls > before || busy.length > 0 ? 0 : quiet + 1;
+      if (busy.length === 0) continue;
+      if (realMs() - progressAt > busyTimeoutMs) throw stillBusy(busy, busyTimeoutMs);
+      await clock.pause();
+    }
+  }
+
+  async advance(by: Duration | Date, options?: AdvanceOptions): Promise<void> {
+    const clock = this.#clock;
+    const byMs = by instanceof Date ? by.getTime() - clock.now() : typeof by === 'string' ? parseDuration(by) : by;
+    const goal = clock.now() + (byMs ?? Number.NaN);
+    if (!Number.isInteger(goal) || goal < clock.now() || goal > maxTime)
+      refuse('by', by, `give a duration such as "3d", or a Date from ${this.now.toISOString()} on`);
+    if (this.#isAdvancing) throw new LtsError('INVALID_ARGUMENT', 'the time is being moved; await each advance');
+    this.#isAdvancing = true;
+    try {
+      await this.settle(options);
+      while (clock.now() < goal) {
+        const next = Math.min((await this.#tracker.nextDue(goal)) ?? goal, clock.nextExact);
+        clock.moveTo(Math.max(next, clock.now() + 1));
+        await this.settle(options);
+      }
+    } finally {
+      this.#isAdvancing = false;
+    }
+  }
+
+  async logs(instanceId: string): Promise<string[]> {
+    await this.settle({ whileRunning: true });
+    const texts: string[] = [];
+    let token = '';
+    do {
+      const page = await this.#call('AdminService/ListLogs', { instance_id: instanceId, page_token: token });
+      texts.push(...page.lines.map(({ text }) => text));
+      token = page.next_page_token;
+    } while (token !== '');
+    return texts;
+  }
+
+  async attempts(instanceId: string): Promise<Attempt__Output[]> {
+    return (await this.#call('AdminService/ListAttempts', { instance_id: instanceId })).attempts;
+  }
+
+  close(): Promise<void> {
+    return (this.#closed ??= this.#started.drain());
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #call<Name extends UnaryName>(name: Name, request: RequestOf<Name>): Promise<ResponseOf<Name>> {
+    const client = openClient(Client, this.address);
+    try {
+      return (await answerOf((answer) => startCall(client, { name, request }, Infinity, answer))) as ResponseOf<Name>;
+    } catch (error) {
+      throw fromGrpcError(error);
+    }
+  }
+}
+
+function stillBusy([first, ...others]: readonly string[], timeoutMs: number): LtsError {
+  const more = others.length === 0 ? '' : ` (and ${others.length} more)`;
+  return new LtsError(
+    'DEADLINE_PASSED',
+    `${first}${more} is still at work after ${timeoutMs} ms of real time; to move the time anyway, pass { whileRunning: true }`,
+  );
+}

@@ -1,0 +1,14 @@
+/* Tools for the tests of applications: what `light-task-scheduler/testing` exports. */
+import type { TestScheduler, TestSchedulerOptions } from './test-scheduler.js';
+
+export { type EndedAttempt, runOnce, type RunOnceOptions } from '../task-tracker/app.js';
+export type { AdvanceOptions, TestScheduler, TestSchedulerOptions } from './test-scheduler.js';
+
+/**
+ * Starts the real scheduler with its workers on this thread, on a temporary store and without a port. Its time stands
+ * still until `advance` moves it. Close it after the test. Throws like `Scheduler.start`.
+ */
+export async function testScheduler(options: TestSchedulerOptions = {}): Promise<TestScheduler> {
+  // Tests that only use runOnce load no tracker.
+  return (await import('./test-scheduler.js')).startTestScheduler(options);
+}

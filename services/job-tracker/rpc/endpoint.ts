@@ -1,0 +1,45 @@
+import type { Server, ServerCredentials } from '@grpc/grpc-js';
+import { formatAddress } from '../../../shared/config/address.js';
+import { InProcessServer } from '../../../shared/grpc/in-process-server.js';
+import { createServer, type ListenSettings, requireFree, serveAt, shutDown } from '../../../shared/grpc/listen.js';
+import type { Logger } from '../../../shared/log/logger.js';
+import type { Clock } from '../../../shared/time/clock.js';
+
+/** The place where a tracker is called: a port, or an address in this process. */
+export interface Endpoint {
+  readonly server: Pick<Server, 'addService'>;
+  /** Rejects with CONFIG_INVALID if the address is taken. */
+  requireFree(): Promise<void>;
+  /** Begins to serve. Resolves with host:port. */
+  listen(credentials: ServerCredentials | undefined): Promise<string>;
+  /** Lets open calls finish for a moment, then ends them. */
+  close(): Promise<void>;
+}
+
+const callsTimeoutMs = 500;
+
+/** Returns the endpoint at the listen address. */
+export function portEndpoint(settings: ListenSettings, log: Logger, clock: Clock): Endpoint {
+  const server = createServer();
+  const { host, port } = settings.listen;
+  return {
+    server,
+    requireFree: () => requireFree(host, port),
+    listen: async (credentials) => formatAddress({ host, port: await serveAt(settings, server, credentials, log) }),
+    close: () => shutDown(server, callsTimeoutMs, clock),
+  };
+}
+
+/** Returns an endpoint that only this thread can call. */
+export function inProcessEndpoint(clock: Clock): Endpoint {
+  const server = new InProcessServer(clock);
+  return {
+    server,
+    requireFree: async () => undefined,
+    listen: async () => {
+      server.listen();
+      return server.address;
+    },
+    close: async () => server.close(),
+  };
+}

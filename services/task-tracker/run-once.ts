@@ -1,0 +1,184 @@
+import { isDeepStrictEqual } from 'node:util';
+import { LtsError } from '../../shared/errors/lts-error.js';
+import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
+import type { AttemptOutcome__Output } from '../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
+import type { ListInstancesRequest } from '../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
+import type { ResponseOf, UnaryName } from '../../shared/grpc/methods.js';
+import { newId } from '../../shared/ids.js';
+import { checkJob } from '../../shared/job/check-job.js';
+import { timedOut } from '../../shared/job/failure-output.js';
+import type { JobInput } from '../../shared/job/new-job.js';
+import { plainJson } from '../../shared/text/plain-json.js';
+import { systemClock, type Timer } from '../../shared/time/clock.js';
+import { OwnerCalls, type OwnerRequest } from './parts/owner-calls.js';
+import { Outbox } from './report/outbox.js';
+import { DecodedJob } from './run/decoded-job.js';
+import { startHooks } from './run/hooks.js';
+import { runJob } from './run/run-job.js';
+import { Run } from './run/run.js';
+import { makeRunnerTable, onThisThread } from './run/runner-table.js';
+import type { RunnerJob, Runners, Shard } from './run/runner.js';
+import { messageOfValue } from './run/settle.js';
+import type { ToStream } from './session/messages.js';
+
+/** What the runner of `runOnce` finds in its context. */
+export interface RunOnceOptions {
+  /** Number of the attempt, from 1. All before it count as used retries. Default 1. */
+  attempt?: number | undefined;
+  /** Default: the job's `trigger_time`, or now. */
+  scheduledTime?: Date | undefined;
+  /** Results of earlier steps by name. A value that is no string goes as JSON. */
+  inputs?: Readonly<Record<string, unknown>> | undefined;
+  /** The shard to run. Default: shard 0 of a job with shards. The hooks `before` and `after` do not run. */
+  shard?: Pick<Shard, 'index' | 'count'> & Partial<Shard>;
+  /** The value that an earlier attempt has saved. */
+  checkpoint?: unknown;
+  /** Values of signals by name. A value that is no string goes as JSON. */
+  signals?: Readonly<Record<string, unknown>> | undefined;
+  /** Cancels the job when it aborts. */
+  signal?: AbortSignal | undefined;
+  /** Results of the parts, in the order of adding. An Error makes a part fail. Default: all succeed without a result. */
+  partResults?: readonly unknown[] | undefined;
+}
+
+/** The end of the attempt of `runOnce`. */
+export interface EndedAttempt {
+  /** EXCEPTION and LATER would be retried, FAILED would not, and after SLEEPS the run would begin again. */
+  outcome: 'SUCCESS' | 'FAILED' | 'EXCEPTION' | 'LATER' | 'SLEEPS' | 'CANCELLED';
+  /** The result, or the error with its stack. */
+  message: string;
+  /** The time that the runner has asked for with LATER or SLEEPS. */
+  retryAt: Date | undefined;
+  /** Texts of the log. */
+  logs: string[];
+  /** The last progress that was reported. */
+  progress: { fraction: number; text: string } | undefined;
+  /** The checkpoint that the next attempt would get. */
+  checkpoint: unknown;
+  /** The parts that were added. Their `taskId` is their name. */
+  parts: RunnerJob[];
+}
+
+/**
+ * Runs one attempt of a job as a worker would, with the hooks of the runners, but without a scheduler. Parts are only
+ * recorded. Throws INVALID_ARGUMENT for an invalid job or a workflow, and CONFIG_INVALID for invalid runners.
+ */
+export async function runOnce(runners: Runners, job: JobInput, options: RunOnceOptions = {}): Promise<EndedAttempt> {
+  const run = runOf(job, options);
+  const table = makeRunnerTable(runners, onThisThread);
+  const calls = new RecordedCalls(run.facts.state?.checkpoint ?? '', options.partResults ?? []);
+  const reports = new Reports(run);
+  const outbox = new Outbox((message) => reports.take(message), systemClock);
+  const stopErrors: unknown[] = [];
+  const stop = await startHooks(runners, (error) => stopErrors.push(error));
+  const cancel = (): void => run.abort('cancelled');
+  if (options.signal?.aborted) cancel();
+  options.signal?.addEventListener('abort', cancel);
+  const mastership = () => ({ master: true, nodeId: 'run-once', token: 1 });
+  await new Promise((onEnd) => runJob(run, { runners: table, outbox, clock: systemClock, mastership, calls, onEnd }));
+  options.signal?.removeEventListener('abort', cancel);
+  outbox.flush();
+  reports.timeLimit?.cancel();
+  await stop();
+  if (stopErrors.length > 0) throw stopErrors[0];
+  const isLate = run.aborted === 'timeout';
+  const outcome: AttemptOutcome__Output = isLate ? 'ATTEMPT_OUTCOME_EXCEPTION' : run.outcome;
+  return {
+    outcome: outcome.slice('ATTEMPT_OUTCOME_'.length) as EndedAttempt['outcome'],
+    message: isLate ? timedOut(run.job.executionTimeoutMs) : run.message,
+    retryAt: isLate || run.retryAt === 0 ? undefined : new Date(run.retryAt),
+    logs: reports.logs,
+    progress: reports.progress,
+    checkpoint: calls.checkpoint === '' ? undefined : JSON.parse(calls.checkpoint),
+    parts: [...calls.parts.values()],
+  };
+}
+
+function runOf(given: JobInput, options: RunOnceOptions): Run {
+  const { sharding, ...job } = checkJob(given);
+  if (job.workflow || job.wait || job.script || job.web_call || job.grpc_call)
+    throw new LtsError('INVALID_ARGUMENT', `task ${job.task_id} has no runner of yours; run it with testScheduler`);
+  const { attempt = 1, scheduledTime, inputs, checkpoint, signals = {} } = options;
+  const shard = options.shard ?? (sharding && { index: 0, count: sharding.count || sharding.parameters?.length || 1 });
+  const facts = {
+    handle: 1,
+    instanceId: job.instance_id || newId(),
+    attempt,
+    scheduledTime: scheduledTime?.getTime() ?? (Number(job.trigger_time) || systemClock.now()),
+    fencingToken: attempt,
+    retryTimes: attempt - 1,
+    state: { checkpoint: plainJson(checkpoint, 'checkpoint'), signals: asTexts(signals) },
+  };
+  const parameter = sharding?.parameters?.[shard?.index ?? 0] ?? '';
+  const own = { ...(inputs && { inputs: asTexts(inputs) }), ...(shard && { shard: { parameter, ...shard } }) };
+  return new Run(facts, encodeJob({ ...job, ...own }));
+}
+
+function asTexts(values: Readonly<Record<string, unknown>>): Record<string, string> {
+  return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, messageOfValue(value)]));
+}
+
+/** Collects what the run reports, and keeps its time limit. */
+class Reports {
+  readonly #run: Run;
+  readonly logs: string[] = [];
+  progress: EndedAttempt['progress'];
+  timeLimit: Timer | undefined;
+
+  constructor(run: Run) {
+    this.#run = run;
+  }
+
+  take(message: ToStream): void {
+    if (message.kind === 'begun')
+      this.timeLimit = systemClock.after(message.run.limitMs, () => this.#run.abort('timeout'));
+    if (message.kind !== 'report') return;
+    for (const { text } of message.lines ?? []) this.logs.push(text);
+    for (const { progress: fraction, text } of message.progress ?? []) this.progress = { fraction, text };
+  }
+}
+
+/** Answers the calls of a run in the place of a tracker. Each part has ended as soon as it is added. */
+class RecordedCalls extends OwnerCalls {
+  checkpoint: string;
+  readonly parts = new Map<string, DecodedJob>();
+  readonly #results: readonly unknown[];
+
+  constructor(checkpoint: string, results: readonly unknown[]) {
+    super('', systemClock);
+    this.checkpoint = checkpoint;
+    this.#results = results;
+  }
+
+  override async call<Name extends UnaryName>(
+    signal: AbortSignal,
+    name: Name,
+    request: OwnerRequest<Name>,
+  ): Promise<ResponseOf<Name>> {
+    signal.throwIfAborted();
+    const { value = '', jobs = [] } = request as { value?: string; jobs?: Buffer[] };
+    if (name === 'JobService/SaveCheckpoint') this.checkpoint = value;
+    const instances = name === 'AdminService/ListInstances' ? this.#list(request as ListInstancesRequest) : [];
+    return { results: jobs.map((bytes) => this.#add(bytes)), instances, next_page_token: '' } as ResponseOf<Name>;
+  }
+
+  #add(bytes: Buffer): object {
+    const part = new DecodedJob(bytes);
+    const first = this.parts.get(part.taskId);
+    if (first === undefined) this.parts.set(part.taskId, part);
+    else if (!isDeepStrictEqual(first.fields, part.fields))
+      return { outcome: 'SUBMIT_OUTCOME_REJECTED', reason: 'INSTANCE_ID_CONFLICT' };
+    return { outcome: 'SUBMIT_OUTCOME_ACCEPTED', instance_id: '' };
+  }
+
+  /** Lists all parts in these states on one page, newest first. */
+  #list({ states = [] }: ListInstancesRequest): object[] {
+    const parts = [...this.parts.keys()].map((name, index) => {
+      const result = this.#results[index];
+      const state = result instanceof Error ? 'INSTANCE_STATE_FAILED' : 'INSTANCE_STATE_SUCCEEDED';
+      const message = result instanceof Error ? result.message : messageOfValue(result);
+      return { instance_id: newId(), job: { task_id: name }, state, message } as const;
+    });
+    return parts.filter(({ state }) => states.length === 0 || states.includes(state)).toReversed();
+  }
+}

@@ -1,0 +1,167 @@
+import { availableParallelism, freemem, hostname, loadavg, totalmem } from 'node:os';
+import { ClusterWatcher } from '../../../shared/discovery/cluster-watcher.js';
+import { messageOf, toLtsError } from '../../../shared/errors/lts-error.js';
+import type { Logger } from '../../../shared/log/logger.js';
+import { ZooKeeperRegistry } from '../../../shared/registry/registries/zookeeper/zookeeper-registry.js';
+import { openHealthSocket } from '../../../shared/health-socket/health-socket.js';
+import type { Clock } from '../../../shared/time/clock.js';
+import { leave } from './leave.js';
+import type { ThreadSettings, ToMain, ToStream } from './messages.js';
+import { type NodeStore, openNodeStore } from './node-store.js';
+import { portLogger } from './port-logger.js';
+import { openWorkCall } from './work-call.js';
+import { WorkerNode } from './worker-node.js';
+
+/** Sends a message to the side of the runners. The last one is 'left'. */
+export type Post = (message: ToMain, transfer?: readonly ArrayBuffer[]) => void;
+
+/** The side of a worker that has its streams and its FailStore. */
+export interface ServedWorker {
+  /** Handles a message of the runners' side. Call pump() after the last of several. */
+  take(message: ToStream): void;
+  pump(): void;
+  /** Ends at once, because the other side has given this worker up, so that its tasks no longer run. */
+  abandon(): void;
+}
+
+/** Starts the streams of a worker. Returns undefined after a failure, which it has posted. */
+export function serveWorker(settings: ThreadSettings, clock: Clock, post: Post): ServedWorker | undefined {
+  try {
+    return serve(settings, clock, post);
+  } catch (error) {
+    const { reason, message } = toLtsError(error);
+    post({ kind: 'fatal', reason, message: reason === 'INTERNAL' ? messageOf(error) : message });
+    // Nothing is left to store.
+    post({ kind: 'left' });
+    return undefined;
+  }
+}
+
+function serve(settings: ThreadSettings, clock: Clock, post: Post): ServedWorker {
+  const log = portLogger(post);
+  const { store, node, owners, stop } = open(settings, clock, post, log);
+  const { nodeId } = store;
+  const { dataDir } = settings;
+  const takingOver = store.keepTakingOver(clock, (afterSeq) => node.takeStored(afterSeq));
+  let leaving = false;
+  const state = () => ({
+    nodeId,
+    address: '',
+    leaving,
+    unready: whyUnready(settings.nodeGroup, node, owners, leaving),
+  });
+  const self = dataDir === false ? undefined : openHealthSocket({ dataDir, service: 'task-tracker', state, log });
+  let ended: Promise<void> | undefined;
+  const end = (): Promise<void> => {
+    takingOver.close();
+    self?.close();
+    return (ended ??= stop());
+  };
+  post({ kind: 'ready', nodeId, incarnation: settings.incarnation });
+  return {
+    take(message) {
+      if (message.kind !== 'leave') return node.take(message);
+      leaving = true;
+      takingOver.close();
+      const limits = { graceMs: message.graceMs, deliverMs: settings.deliverMs };
+      const failed = (error: unknown): void => log.error('process.failed', { what: 'leaving', error });
+      void leave(node, limits, clock)
+        .catch(failed)
+        .then(end)
+        .catch(failed)
+        .then(() => post({ kind: 'left' }));
+    },
+    pump: () => node.pump(),
+    abandon() {
+      if (ended !== undefined) return;
+      node.close();
+      end().catch(() => undefined);
+    },
+  };
+}
+
+interface OpenWorker {
+  store: NodeStore;
+  node: WorkerNode;
+  owners: ClusterWatcher;
+  stop: () => Promise<void>;
+}
+
+function open(settings: ThreadSettings, clock: Clock, post: Post, log: Logger): OpenWorker {
+  const {
+    access,
+    zookeeper,
+    zookeeperTls: tls,
+    cluster,
+    trackers,
+    nodeGroup,
+    incarnation,
+    types,
+    workThreads,
+    tags,
+    release,
+    version,
+  } = settings;
+  // The registry is created first, because it throws for an invalid connection string and no resource is held yet.
+  const registry =
+    zookeeper === undefined
+      ? undefined
+      : new ZooKeeperRegistry({ connect: zookeeper, tls, cluster, log, keepTrying: true });
+  const store = openNodeStore(settings, log);
+  registry?.start().catch((error: unknown) => log.warn('registry.failed', { error }));
+  const owners = new ClusterWatcher({ trackers, log, access, clock, ...(registry && { registry }) });
+  const node = new WorkerNode({
+    hello: {
+      node_id: store.nodeId,
+      incarnation,
+      node_group: nodeGroup,
+      types: [...types],
+      work_threads: workThreads,
+      tags: [...tags],
+      resources: settings.resources,
+      release,
+      shards: true,
+      workflows: true,
+      host: hostname(),
+      pid: process.pid,
+      version,
+    },
+    predecessors: store.predecessors,
+    owners,
+    trackers,
+    results: store.results,
+    lines: store.lines,
+    open: (address) => openWorkCall(address, access),
+    stopWaitMs: settings.stopWaitMs,
+    hostLoad,
+    post,
+    clock,
+    log,
+  });
+  const stop = async (): Promise<void> => {
+    owners.close();
+    store.close();
+    await registry?.close();
+  };
+  return { store, node, owners, stop };
+}
+
+/** Returns the reason why the worker accepts no tasks now, or '' if it does. */
+function whyUnready(nodeGroup: string, node: WorkerNode, owners: ClusterWatcher, leaving: boolean): string {
+  const { blocked } = node.pong();
+  if (leaving) return 'it is shutting down';
+  if (node.link.owned === undefined) {
+    const why = owners.connected
+      ? 'no JobTracker owns it yet, or its owner does not answer'
+      : `no JobTracker answers (${owners.tried.join('; ')})`;
+    return `no owner of group ${nodeGroup} is connected: ${why}`;
+  }
+  return blocked > 0 ? `a runner has blocked the thread of the runners for ${blocked} ms` : '';
+}
+
+/** The larger of the CPU load per core in the last minute and the used part of the memory, with two decimals. */
+function hostLoad(): number {
+  const [lastMinute = 0] = loadavg();
+  const load = Math.max(lastMinute / availableParallelism(), 1 - freemem() / totalmem());
+  return Math.round(load * 100) / 100;
+}
