@@ -196,6 +196,7 @@ export class Tracker {
     const { lost, delivery, repair, dueTimer, scheduler } = this.deps;
     if (!this.#checking) void this.#checkStore();
     lost.sweep();
+    this.deps.pollers.sweep();
     this.deps.logs.sweep();
     delivery.sweep();
     repair.tick();

@@ -22,6 +22,8 @@ import { LogIntake } from './complete/take-logs.js';
 import { ResultIntake } from './complete/take-results.js';
 import { addsShardsInTurns, announceChange, announceStep } from './dispatch/announce-step.js';
 import { Dispatcher } from './dispatch/dispatcher.js';
+import { Leases } from './dispatch/leases.js';
+import { PollingWorkers } from './dispatch/polling-workers.js';
 import { LimitSetting } from './manage/limit-setting.js';
 import { WorkerDirectory } from './dispatch/worker-directory.js';
 import { ClientMasters } from './masters/client-masters.js';
@@ -86,6 +88,8 @@ export interface TrackerDeps {
   repairs: Repairs;
 
   directory: WorkerDirectory;
+  leases: Leases;
+  pollers: PollingWorkers;
   delivery: FeedbackDelivery;
   clientMasters: ClientMasters;
   follow: FollowCommits;
@@ -221,6 +225,8 @@ function wireRuns(deps: TrackerDeps, ports: TrackerPorts, life: TrackerLife): vo
     clock,
     log,
   );
+  deps.leases = new Leases(config.grace, clock);
+  deps.pollers = new PollingWorkers({ ...deps, graceMs: config.grace, log });
   deps.delivery = new FeedbackDelivery(store, groups, clock, log);
   deps.clientMasters = new ClientMasters(groups, deps.delivery, config.grace, clock);
   deps.guarded = new GuardedRuns((task) => deps.scheduler.runEnded(task));
@@ -232,7 +238,7 @@ function wireRuns(deps: TrackerDeps, ports: TrackerPorts, life: TrackerLife): vo
   deps.dueTimer = new DueTimer(groups, pipeline, deps.follow, clock);
   deps.oldestReady = new OldestReady(groups, store);
   const settlement = new AttemptSettlement({ ...deps, followers: wireFollowers(deps, ports) });
-  deps.lost = new LostAttempts(groups, settlement, deps.directory, clock, log);
+  deps.lost = new LostAttempts(groups, settlement, deps.directory, deps.leases, clock, log);
   deps.results = new ResultIntake(groups, pipeline, settlement, deps.directory, deps.lost, log);
   deps.logs = new LogIntake(store, clock, log);
 }

@@ -94,6 +94,14 @@ export function requesterOf(call: Pick<IncomingCall, 'metadata' | 'getPeer'>): R
   return { name: caller?.name ?? '', tokenId: caller?.tokenId ?? '', administers, address: call.getPeer() };
 }
 
+/**
+ * Whether a gateway passes on this call for a caller whose role it has checked. Its own token has no role `work`, so it
+ * cannot take work in its own name.
+ */
+export function isPassedOn(call: Pick<IncomingCall, 'metadata' | 'getPath'>): boolean {
+  return rpcAt(call.getPath())?.route === 'owner' && isFromGateway(call) && headerOf(call.metadata, callerKey) !== '';
+}
+
 function administersAll(caller: Caller | undefined): boolean {
   return caller?.rights.groupsOf(['administer']).isAll === true;
 }

@@ -96,7 +96,12 @@ export type RpcRow<Request, Response> = Effect<Request> & {
   /** Field with the id of the created object. A gateway fills it in, so that its retries are idempotent. */
   idField?: FieldOf<Request, string>;
   /** Field with the time for which a tracker may delay its answer, in milliseconds. */
-  waitField?: FieldOf<Request, number>;
+  waitField?: FieldOf<Request, number | undefined>;
+  /**
+   * Set if the call waits for work and hands it out. It counts as a stream of its caller, and a gateway repeats it only
+   * after a sure refusal.
+   */
+  isPoll?: true;
   /** Timeout of a gateway's call to the trackers, if the default is too short. */
   timeoutMs?: number;
 };
@@ -133,6 +138,7 @@ export interface Rpc {
   route: Extract<Route<never>, string> | { by: string };
   idField?: string;
   waitField?: string;
+  isPoll?: true;
   timeoutMs?: number;
 }
 

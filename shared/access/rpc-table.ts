@@ -10,6 +10,8 @@ export const payloadRoles: readonly Role[] = ['submit', 'work', 'inspect'];
  * no tracker answers.
  */
 export const stepTimeoutMs = 8_000;
+/** Maximum time for which a request can ask a tracker to delay its answer. */
+export const maxWaitMs = 10_000;
 /** Timeout of calls with a password. Passwords are checked a few at a time, and each check is slow on purpose. */
 const passwordTimeoutMs = 20_000;
 
@@ -26,6 +28,8 @@ const groupOfJob = ({ job }: { job: { node_group: string } | null }): string => 
 
 const readRow = { roles: ['read'], effect: 'read', route: 'owner' } as const;
 const operateRow = { roles: ['operate'], effect: 'change', route: 'owner' } as const;
+/** The owner refuses a run of another group. */
+const workRow = { roles: ['work'], scope: groupScope, effect: 'upkeep', route: 'owner' } as const;
 const submitRow = { scope: 'jobs', effect: 'submit', route: 'both' } as const;
 const changeRunsRow = { ...operateRow, timeoutMs: stepTimeoutMs } as const;
 const changeScheduleRow = { ...operateRow, scope: groupScope, target: ['task_id'] } as const;
@@ -61,8 +65,7 @@ const rows: RpcRows = {
   'JobService/RetryJobs': { ...changeRunsRow, scope: ofRun, target: ['instance_id', 'task_id'], dryRun: 'dry_run' },
   'JobService/ChangeWorkflow': { ...changeRunsRow, scope: ofRun, target: ['instance_id'] },
   'JobService/RunNow': { ...operateRow, scope: ofRun, target: ['instance_id'] },
-  // The owner refuses a run of another group. A gateway cannot pass it on: its own token has no role work.
-  'JobService/SaveCheckpoint': { roles: ['work'], scope: groupScope, effect: 'upkeep', route: 'tracker' },
+  'JobService/SaveCheckpoint': workRow,
   'JobService/SignalJob': {
     ...operateRow,
     roles: ['submit', 'operate'],
@@ -107,6 +110,9 @@ const rows: RpcRows = {
   'ScheduleService/DeleteSchedule': changeScheduleRow,
 
   'WorkerService/Work': { roles: ['work'], scope: 'stream', effect: 'upkeep', route: 'tracker' },
+  'TaskService/TakeTasks': { ...workRow, waitField: 'wait', isPoll: true, timeoutMs: 3_000 },
+  'TaskService/ExtendTask': workRow,
+  'TaskService/EndTask': workRow,
   'FeedbackService/WatchFeedback': { roles: ['submit'], scope: 'stream', effect: 'upkeep', route: 'both' },
   'ClusterService/WatchCluster': { roles: 'everyone', scope: 'none', effect: 'read', route: 'tracker' },
 

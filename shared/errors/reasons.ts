@@ -93,6 +93,10 @@ export const reasons = {
     code: status.FAILED_PRECONDITION,
     action: 'The attempt that saves has ended, and another one may run: stop it.',
   },
+  ATTEMPT_FOREIGN: {
+    code: status.FAILED_PRECONDITION,
+    action: 'Send the node_id with which the task was taken, and the attempt and fencing_token of that task.',
+  },
   TOO_MANY_PARTS: {
     code: status.FAILED_PRECONDITION,
     action: 'Let the job add fewer and larger parts, or raise `--max-parts` of the JobTrackers.',

@@ -186,7 +186,12 @@ function beginLimited(
   call: IncomingCall,
 ): (() => void) | undefined {
   if (limits === undefined || caller === undefined || !isLimited(caller)) return undefined;
-  return limits.begin(caller.name, 'calls', rpcAt(call.getPath())?.effect === 'submit' ? jobsIn(call.request) : 0);
+  const rpc = rpcAt(call.getPath());
+  return limits.begin(
+    caller.name,
+    rpc?.isPoll ? 'streams' : 'calls',
+    rpc?.effect === 'submit' ? jobsIn(call.request) : 0,
+  );
 }
 
 /**
@@ -194,6 +199,15 @@ function beginLimited(
  */
 function isLimited({ rights }: Caller): boolean {
   return !rights.groupsOf(['administer']).isAll;
+}
+
+/** Returns a signal that is aborted when the caller of a unary call gives up, or its connection breaks. */
+export function callerLeft(call: Pick<ServerUnaryCall<unknown, unknown>, 'cancelled' | 'once'>): AbortSignal {
+  const left = new AbortController();
+  // The default reason is an exception, whose stack trace would be made for every call.
+  if (call.cancelled) left.abort('cancelled');
+  else call.once('cancelled', () => left.abort('cancelled'));
+  return left.signal;
 }
 
 /** Ends a stream of a server with an error that the peer can read. */

@@ -8,6 +8,7 @@ import type { ProtoGrpcType as FeedbackProto } from './generated/feedback_servic
 import type { ProtoGrpcType as JobProto } from './generated/job_service.js';
 import type { ProtoGrpcType as ScheduleProto } from './generated/schedule_service.js';
 import type { ProtoGrpcType as StatisticsProto } from './generated/statistics_service.js';
+import type { ProtoGrpcType as TaskProto } from './generated/task_service.js';
 import type { ProtoGrpcType as UserProto } from './generated/user_service.js';
 import type { ProtoGrpcType as WorkerProto } from './generated/worker_service.js';
 
@@ -25,6 +26,7 @@ export type Contract = (AdminProto &
   JobProto &
   ScheduleProto &
   StatisticsProto &
+  TaskProto &
   UserProto &
   WorkerProto)['lts']['v1'];
 

@@ -9,6 +9,8 @@ export interface UnaryCall {
   metadata?: Metadata | undefined;
   /** Whether the jobs in the request are bytes: see Raw. */
   hasRawJobs?: boolean;
+  /** Cancels the call. */
+  signal?: AbortSignal | undefined;
 }
 
 type Answer = (error: Error | null, response?: unknown) => void;
@@ -22,13 +24,23 @@ const passThrough = (bytes: object): Buffer => bytes as Buffer;
  */
 export function startCall(
   client: Pick<Client, 'makeUnaryRequest'>,
-  { name, request, metadata, hasRawJobs }: UnaryCall,
+  { name, request, metadata, hasRawJobs, signal }: UnaryCall,
   deadline: number,
   answer: Answer,
 ): ClientUnaryCall {
   const { path, requestSerialize, responseDeserialize } = methodNamed(name, hasRawJobs ? rawContract : contract);
   const [write, read] = Buffer.isBuffer(request) ? [passThrough, passThrough] : [requestSerialize, responseDeserialize];
-  return client.makeUnaryRequest(path, write, read, request, metadata?.clone() ?? new Metadata(), { deadline }, answer);
+  const headers = metadata?.clone() ?? new Metadata();
+  return cancelledBy(signal, client.makeUnaryRequest(path, write, read, request, headers, { deadline }, answer));
+}
+
+/** Lets a signal cancel a call. */
+export function cancelledBy(signal: AbortSignal | undefined, call: ClientUnaryCall): ClientUnaryCall {
+  if (signal === undefined) return call;
+  const cancel = (): void => call.cancel();
+  if (signal.aborted) cancel();
+  signal.addEventListener('abort', cancel, { once: true });
+  return call.once('status', () => signal.removeEventListener('abort', cancel));
 }
 
 /** Waits for the answer of a call. Rejects with the error of gRPC. */

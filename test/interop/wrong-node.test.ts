@@ -40,8 +40,7 @@ describe('a call to a node of the wrong kind', () => {
       const refused = told.flatMap(({ rpc, told: each }) =>
         each.code === status.UNIMPLEMENTED ? [{ rpc, ...each }] : [],
       );
-      const lacking =
-        kind === 'tracker' ? ['FailStoreService'] : ['ClusterService', 'JobService/SaveCheckpoint', 'WorkerService'];
+      const lacking = kind === 'tracker' ? ['FailStoreService'] : ['ClusterService', 'WorkerService'];
       const isLacking = (rpc: string): boolean => lacking.some((name) => rpc.startsWith(name));
       expect(refused.map(({ rpc }) => rpc)).toEqual([...rpcs.keys()].filter(isLacking));
       for (const each of refused)

@@ -30,11 +30,16 @@ export class Suite {
   #services!: RunningStandalone;
   client!: JobClient;
 
-  async start(store: 'sqlite' | 'postgres'): Promise<void> {
+  async start(store: 'sqlite' | 'postgres', { hasConsole = false } = {}): Promise<void> {
     await this.witness.start();
     this.#postgres = store === 'postgres' ? await startPostgres() : undefined;
     const free = '127.0.0.1:0';
-    const places = { listen: free, trackerListen: free, consoleListen: 'none', dataDir: join(this.folder, 'data') };
+    const places = {
+      listen: free,
+      trackerListen: free,
+      consoleListen: hasConsole ? free : 'none',
+      dataDir: join(this.folder, 'data'),
+    };
     const flags = { ...places, store, ...(this.#postgres && { postgresUrl: this.#postgres.url }) };
     const { values } = loadSettings(standaloneSettings, { flags, env: {} });
     this.#services = await startStandalone(values, { log: silentLogger });
@@ -49,6 +54,10 @@ export class Suite {
 
   get address(): string {
     return this.#services.address;
+  }
+
+  get consoleUrl(): string {
+    return this.#services.consoleUrl ?? '';
   }
 
   get trackerAddress(): string {

@@ -39,6 +39,7 @@ describe('the contract', () => {
         'JobService',
         'ScheduleService',
         'StatisticsService',
+        'TaskService',
         'UserService',
         'WorkerService',
       ]),

@@ -21,7 +21,13 @@ describe('the limits of a caller', () => {
 
   it('are none for administrators, and where no token is needed', () => {
     // Only workers make these calls.
-    const ofWorkers = ['JobService/SaveCheckpoint', 'WorkerService/Work'];
+    const ofWorkers = [
+      'JobService/SaveCheckpoint',
+      'WorkerService/Work',
+      'TaskService/TakeTasks',
+      'TaskService/ExtendTask',
+      'TaskService/EndTask',
+    ];
     expect(Object.keys(limitsOf(callerWith('administer'))).filter((name) => !ofWorkers.includes(name))).toEqual([]);
     expect(limitsOf({ name: '', token: undefined, rights: undefined, key: '' })).toEqual({});
   });

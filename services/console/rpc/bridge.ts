@@ -38,8 +38,10 @@ export function bridge(gateway: Gateway, sessions: Sessions, onChange: () => voi
         : Buffer.from(await context.req.arrayBuffer());
       if (method.path === renewPath && context.req.header('authorization') === undefined)
         throw new LtsError('UNSUPPORTED', 'the console itself renews the sessions of browsers; send a token as header');
-      const options = { token: sessions.tokenOf(context), timeoutMs: readTimeout(context) };
       const rpc = rpcAt(method.path);
+      // A call that waits ends with its caller. A poll would otherwise take tasks for nobody.
+      const signal = rpc?.waitField === undefined ? undefined : context.req.raw.signal;
+      const options = { token: sessions.tokenOf(context), timeoutMs: readTimeout(context), signal };
       const response =
         rpc?.effect === 'login'
           ? await gateway.logIn(request, sessions.addressOf(context), method.path)

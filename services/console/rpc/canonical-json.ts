@@ -6,7 +6,7 @@ import { parseDuration } from '../../../shared/time/duration.js';
 
 type Members = Record<string, unknown>;
 
-const durationNames: ReadonlySet<string> = new Set(durationFields);
+const durationNames: ReadonlySet<string> = new Set([...durationFields, 'wait', 'lease']);
 
 /**
  * Converts a message as people write it to the JSON of protobuf: it may have `payload_json`, durations such as "30s" and

@@ -4,9 +4,11 @@ import { type Client, Metadata } from '@grpc/grpc-js';
 import { accessFiles } from '../../../shared/access/access-folder.js';
 import { OwnToken } from '../../../shared/access/tokens/own-token.js';
 import { nameAddress } from '../../../shared/access/passed-caller.js';
+import { rpcAt } from '../../../shared/access/rpc-table.js';
 import { fromGrpcError } from '../../../shared/errors/grpc-status.js';
 import { openForwardingClient } from '../../../shared/grpc/channel.js';
 import { ConnectionPool } from '../../../shared/grpc/connection-pool.js';
+import { cancelledBy } from '../../../shared/grpc/unary-call.js';
 import type { Clock } from '../../../shared/time/clock.js';
 
 export interface CallOptions {
@@ -14,11 +16,15 @@ export interface CallOptions {
   token?: string | undefined;
   /** Timeout of the call, in milliseconds. */
   timeoutMs?: number | undefined;
+  /** Cancels the call. */
+  signal?: AbortSignal | undefined;
 }
 
 /** Default and maximum timeout of a call, in milliseconds. */
 const defaultTimeoutMs = 15_000;
 const maxTimeoutMs = 60_000;
+/** Default timeout of a poll. It exceeds the gateway's search for the owner and the longest wait together. */
+const pollTimeoutMs = 20_000;
 
 /** Timeout of a login. Passwords are checked a few at a time, and each check is slow on purpose. */
 const loginTimeoutMs = 25_000;
@@ -40,8 +46,9 @@ export class Gateway {
   }
 
   /** Makes a unary call. Rejects with an LtsError. */
-  call(path: string, request: Buffer, { token, timeoutMs = defaultTimeoutMs }: CallOptions = {}): Promise<Buffer> {
-    return this.#send(path, request, metadataWith(token), timeoutMs);
+  call(path: string, request: Buffer, { token, timeoutMs, signal }: CallOptions = {}): Promise<Buffer> {
+    const usualMs = rpcAt(path)?.isPoll ? pollTimeoutMs : defaultTimeoutMs;
+    return this.#send(path, request, metadataWith(token), timeoutMs ?? usualMs, signal);
   }
 
   /** Calls LogIn for a browser at this address, so that tries are counted for each browser. Rejects with an LtsError. */
@@ -51,15 +58,18 @@ export class Gateway {
     return this.#send(path, request, metadata, loginTimeoutMs);
   }
 
-  #send(path: string, request: Buffer, metadata: Metadata, timeoutMs: number): Promise<Buffer> {
+  #send(path: string, request: Buffer, metadata: Metadata, timeoutMs: number, signal?: AbortSignal): Promise<Buffer> {
     const options = { deadline: this.#clock.now() + Math.min(timeoutMs, maxTimeoutMs) };
     const same = (bytes: Buffer): Buffer => bytes;
     return new Promise((resolve, reject) => {
       this.#pool.call((client) =>
-        client.makeUnaryRequest<Buffer, Buffer>(path, same, same, request, metadata, options, (error, response) => {
-          if (error !== null) reject(fromGrpcError(error));
-          else resolve(response ?? Buffer.alloc(0));
-        }),
+        cancelledBy(
+          signal,
+          client.makeUnaryRequest<Buffer, Buffer>(path, same, same, request, metadata, options, (error, response) => {
+            if (error !== null) reject(fromGrpcError(error));
+            else resolve(response ?? Buffer.alloc(0));
+          }),
+        ),
       );
     });
   }

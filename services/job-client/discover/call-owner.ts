@@ -6,7 +6,7 @@ import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/meth
 import type { UnaryCall } from '../../../shared/grpc/unary-call.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { callInNamespace } from '../../../shared/namespace/calls.js';
-import { isTransient, OwnerSearch, toCallError } from './owner-search.js';
+import { isSureRefusal, isTransient, OwnerSearch, toCallError } from './owner-search.js';
 import type { Router } from './router.js';
 import type { TrackerClients } from './tracker-clients.js';
 
@@ -48,7 +48,7 @@ export async function sendToOwner(
   heldMs = 0,
 ): Promise<unknown> {
   const search = new OwnerSearch(router, clock, timeoutMs + heldMs);
-  let last = new LtsError('NO_TRACKER', 'no JobTracker is known; start one, or check the addresses');
+  let last = noTrackerKnown();
   for (;;) {
     const address = search.pick(nodeGroup);
     let progress = false;
@@ -58,13 +58,50 @@ export async function sendToOwner(
         return await clients.at(address).send(call, clock.now() + tryTimeoutMs, heldMs > 0);
       } catch (error) {
         last = toCallError(error, address, router.advice);
-        if (!isTransient(last.reason)) throw last;
+        if (!isTransient(last.reason) || call.signal?.aborted) throw last;
         if (last.reason === 'NOT_OWNER') progress = search.follow(nodeGroup, address, last.owner ?? '');
         else search.failed(address, last.reason);
       }
     }
     if (!(await search.next(progress))) throw last;
   }
+}
+
+/**
+ * Like sendToOwner, for a call that hands out work. It is repeated only if it has certainly handed out nothing, and no
+ * try begins after `timeoutMs`: a try that is cut short could lose its tasks.
+ */
+export async function pollOwner(
+  { router, clients, clock }: CallDeps,
+  nodeGroup: string,
+  call: UnaryCall,
+  timeoutMs: number,
+  heldMs: number,
+): Promise<unknown> {
+  const search = new OwnerSearch(router, clock, timeoutMs);
+  let last = noTrackerKnown();
+  for (;;) {
+    const address = search.pick(nodeGroup);
+    let progress = false;
+    if (address !== undefined) {
+      try {
+        return await clients.at(address).send(call, clock.now() + heldMs + timeoutMs, true);
+      } catch (error) {
+        last = toCallError(error, address, router.advice);
+        if (last.reason === 'UNSUPPORTED')
+          throw new LtsError('OLDER_TRACKER', `the JobTracker ${address} does not know ${call.name}; update it`);
+        if (!isTransient(last.reason) || last.reason === 'OLDER_TRACKER' || call.signal?.aborted) throw last;
+        if (last.reason === 'NOT_OWNER') progress = search.follow(nodeGroup, address, last.owner ?? '');
+        else search.failed(address, last.reason);
+        if (!isSureRefusal(error)) throw last;
+      }
+    }
+    if (!(await search.next(progress))) throw last;
+  }
+}
+
+function noTrackerKnown(): LtsError {
+  return new LtsError('NO_TRACKER', 'no JobTracker is known; start one, or check the addresses');
 }
 
 /** Calls exactly this tracker, once. Throws LtsError. */

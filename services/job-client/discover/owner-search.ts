@@ -31,6 +31,13 @@ export function isTransient(reason: string): boolean {
   return transientReasons.has(reason as Reason);
 }
 
+/** Whether a call has certainly had no effect: a tracker has refused it, or there was no connection. */
+export function isSureRefusal(error: unknown): boolean {
+  const { code, metadata, details = '' } = error as Partial<ServiceError>;
+  const hasReason = (metadata?.get(reasonKey).length ?? 0) > 0;
+  return code === status.UNAVAILABLE && (hasReason || /^(No connection established|Name resolution)/.test(details));
+}
+
 const connectionErrorCodes = new Set([status.UNAVAILABLE, status.CANCELLED, status.INTERNAL, status.UNKNOWN]);
 
 const adviceForTrackers = 'start a JobTracker, or check the setting trackers';

@@ -1,14 +1,14 @@
 import type { Server, UntypedHandleCall } from '@grpc/grpc-js';
 import { groupIn, type Message, type Rpc, textIn } from '../../../shared/access/rpc-row.js';
-import { rpcs } from '../../../shared/access/rpc-table.js';
+import { maxWaitMs, rpcs } from '../../../shared/access/rpc-table.js';
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import { methodNamed, requireReadable } from '../../../shared/grpc/contract.js';
-import type { Handlers } from '../../../shared/grpc/handlers.js';
+import { callerLeft, type Handlers } from '../../../shared/grpc/handlers.js';
 import type { MethodName, ResponseOf, UnaryName } from '../../../shared/grpc/methods.js';
 import type { UnaryCall } from '../../../shared/grpc/unary-call.js';
 import { newId } from '../../../shared/ids.js';
-import { callAt, type CallDeps, sendToOwner } from '../discover/call-owner.js';
+import { callAt, type CallDeps, pollOwner, sendToOwner } from '../discover/call-owner.js';
 import { mergeNodes, mergeQueues } from './merge-status.js';
 import { passedMetadata } from './passed-metadata.js';
 import type { FailStore } from '../../../shared/failstore/fail-store.js';
@@ -22,8 +22,6 @@ import { failStoreProblems } from '../outbox/old-entries.js';
 const defaultTimeoutMs = 5_000;
 /** Maximum time per tracker when several are asked. */
 const perTrackerTimeoutMs = 2_000;
-/** Maximum duration of a long poll that a request can ask for. */
-const maxWaitMs = 10_000;
 
 /** Merges the responses of trackers into one. `missing` lists the trackers that did not answer. */
 type Merge<Response> = (answers: Response[], missing: readonly string[]) => Omit<Response, 'missing'>;
@@ -57,6 +55,7 @@ export function addForwarded(
         name: rpc.name as UnaryName,
         request: withId(rpc, request, bytes),
         metadata,
+        signal: rpc.waitField === undefined ? undefined : callerLeft(call),
       });
       if (rpc.name !== 'AlertService/ListProblems') return answer;
       const own = methodNamed(rpc.name).responseSerialize({
@@ -84,8 +83,9 @@ function pass(deps: CallDeps, rpc: Rpc, request: Message, call: UnaryCall): Prom
   const toOwner = (): Promise<Buffer> => {
     const key = typeof route === 'object' ? textIn(request, route.by) : groupIn(rpc, request);
     // The tracker refuses a wait outside these bounds.
-    const heldMs = waitField === undefined ? 0 : Math.min(Math.max(Number(request[waitField]), 0), maxWaitMs);
-    return sendToOwner(deps, key, call, timeoutMs, heldMs) as Promise<Buffer>;
+    const heldMs =
+      waitField === undefined ? 0 : Math.min(Math.max(Number(request[waitField] ?? maxWaitMs), 0), maxWaitMs);
+    return (rpc.isPoll ? pollOwner : sendToOwner)(deps, key, call, timeoutMs, heldMs) as Promise<Buffer>;
   };
   if (route === 'node') return askTrackerOfNode(deps, call, textIn(request, rpc.target?.[0]));
   return route === 'all' ? askAllAndMerge(deps, call, toOwner) : toOwner();

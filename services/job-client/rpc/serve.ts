@@ -57,12 +57,7 @@ export function serve(
   });
   const relays = new FeedbackRelays(deps, log);
   const streams = new SubmitStreams();
-  const own = {
-    ...jobService(handlers, deps, accepting, streams, sync.recordSchedules),
-    SaveCheckpoint: handlers.unary((): never => {
-      throw new LtsError('UNSUPPORTED', wrongPortMessage(deps, 'workers save checkpoints at a JobTracker'));
-    }),
-  };
+  const own = jobService(handlers, deps, accepting, streams, sync.recordSchedules);
   const ownMethods = Object.entries(rawContract.JobService.service).filter(([method]) => method in own);
   server.addService(Object.fromEntries(ownMethods), own);
   server.addService(contract.FeedbackService.service, relays.service(handlers));

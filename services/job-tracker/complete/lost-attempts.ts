@@ -1,6 +1,7 @@
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { AttemptSettlement } from './settle-attempt.js';
+import type { Lease, Leases } from '../dispatch/leases.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { AttemptOutcome } from '../store/instance-state.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
@@ -13,33 +14,46 @@ const overdueMs = 30_000;
  * Minimum time for which the worker waits until the code of a timed-out run has ended, unless the worker names another.
  */
 const minStopWaitMs = 60_000;
+/** A longer time between two sweeps means that this process was paused. */
+const pauseMs = 3_000;
 
 /** Ends attempts that no worker will end, so that nothing runs forever. */
 export class LostAttempts {
   readonly #groups: OwnedGroups;
   readonly #settlement: AttemptSettlement;
   readonly #workers: WorkerDirectory;
+  readonly #leases: Leases;
   readonly #clock: Clock;
   readonly #log: Logger;
   /** Time since which the owner knows an attempt. It is monotonic, because setting a clock must not end runs. */
   readonly #knownSince = new WeakMap<Execution, number>();
+  #sweptAt: number;
 
-  constructor(groups: OwnedGroups, settlement: AttemptSettlement, workers: WorkerDirectory, clock: Clock, log: Logger) {
+  constructor(
+    groups: OwnedGroups,
+    settlement: AttemptSettlement,
+    workers: WorkerDirectory,
+    leases: Leases,
+    clock: Clock,
+    log: Logger,
+  ) {
     this.#groups = groups;
     this.#settlement = settlement;
     this.#workers = workers;
+    this.#leases = leases;
     this.#clock = clock;
+    this.#sweptAt = clock.monotonic();
     this.#log = log;
   }
 
   /** Ends an attempt whose worker is lost. The run gets a new attempt, or ends. */
-  lost(execution: Execution): void {
+  lost(execution: Execution, how = 'was lost'): void {
     this.#log.warn('run.lost', {
       instanceId: execution.id,
       attempt: execution.attempt,
       worker: execution.worker.nodeId,
     });
-    this.#end(execution, 'LOST', `worker ${execution.worker.nodeId} (${execution.worker.incarnation}) was lost`);
+    this.#end(execution, 'LOST', `worker ${execution.worker.nodeId} (${execution.worker.incarnation}) ${how}`);
   }
 
   /**
@@ -49,7 +63,7 @@ export class LostAttempts {
   ended(group: string, incarnations: readonly string[]): void {
     for (const incarnation of incarnations) {
       const worker = this.#workers.find({ nodeId: '', incarnation });
-      if (worker === undefined || worker.group !== group || worker.session !== undefined) continue;
+      if (worker === undefined || worker.group !== group || worker.session !== undefined || worker.polls) continue;
       for (const execution of [...worker.executions]) if (!execution.finishing) this.lost(execution);
     }
   }
@@ -59,19 +73,36 @@ export class LostAttempts {
     this.#end(execution, 'INTERRUPTED', `worker ${execution.worker.nodeId} left before it began`, true);
   }
 
-  /** Ends attempts that are far beyond their timeout. Call this about every second. */
+  /** Ends attempts whose lease has run out, or that are far beyond their timeout. Call this about every second. */
   sweep(): void {
     const now = this.#clock.monotonic();
+    const sweptAt = this.#sweptAt;
+    this.#sweptAt = now;
     for (const execution of this.#groups.executions.values()) {
+      const lease = execution.finishing ? undefined : this.#leases.of(execution);
+      // Nobody could extend during a pause. Otherwise calls that came in time have had one round to be read.
+      if (lease !== undefined && now - sweptAt > pauseMs) this.#leases.renew(lease);
+      else if (lease !== undefined && lease.until < sweptAt) this.#leaseOver(execution, lease);
       const { timeoutMs } = execution.policy;
       if (timeoutMs === 0 || execution.finishing) continue;
       const since = this.#knownSince.get(execution) ?? now;
       this.#knownSince.set(execution, since);
       const stopsBy = execution.stopping?.until ?? since + timeoutMs + Math.max(timeoutMs, minStopWaitMs);
       if (now < stopsBy + overdueMs) continue;
-      this.#end(execution, 'EXCEPTION', `${timedOut(timeoutMs)}; worker ${execution.worker.nodeId} did not report`);
-      this.#workers.cancel(execution);
+      this.#timedOut(execution);
     }
+  }
+
+  #leaseOver(execution: Execution, { until, timesOutAt, lengthMs }: Lease): void {
+    if (until >= timesOutAt) return this.#timedOut(execution);
+    const advice = 'a job that takes longer needs ExtendTask or a longer lease';
+    this.lost(execution, `let its lease of ${lengthMs} ms run out; ${advice}`);
+  }
+
+  #timedOut(execution: Execution): void {
+    const { policy, worker } = execution;
+    this.#end(execution, 'EXCEPTION', `${timedOut(policy.timeoutMs)}; worker ${worker.nodeId} did not report`);
+    this.#workers.cancel(execution);
   }
 
   #end(execution: Execution, outcome: AttemptOutcome, message: string, neverBegan = false): void {

@@ -1,9 +1,11 @@
+import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Logs__Output } from '../../../shared/grpc/generated/lts/v1/Logs.js';
 import { isId } from '../../../shared/ids.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { Pacer } from '../../../shared/time/pacer.js';
 import type { WorkerSession } from '../dispatch/worker-session.js';
+import type { Execution } from '../queue/owned-groups.js';
 import type { LogRow } from '../store/log-and-feedback-rows.js';
 import type { QueueStore } from '../store/queue-store.js';
 import { storable, storableTime } from './storable.js';
@@ -25,7 +27,8 @@ const [gatherMs, manyLines, manyBytes] = [50, 500, 256 * 1024];
 interface Gathered {
   rows: LogRow[];
   bytes: number;
-  frames: { session: WorkerSession; sequence: number }[];
+  /** For each frame or call, a callback for the end of the write. */
+  frames: ((isStored: boolean) => void)[];
   readonly pacer: Pacer;
 }
 
@@ -45,16 +48,36 @@ export class LogIntake {
     this.#log = log;
   }
 
-  take(nodeGroup: string, session: WorkerSession, frame: Logs__Output): void {
-    const rows = frame.lines.filter((line) => isId(line.instance_id)).map(toRow);
+  take(nodeGroup: string, session: WorkerSession, { lines, sequence }: Logs__Output): void {
+    this.#gather(nodeGroup, lines, (isStored) => {
+      if (!isStored) return;
+      session.ackLogs(sequence);
+      session.flush();
+    });
+  }
+
+  /** Stores the lines of a call. Rejects with TOO_MANY_CALLS or STORE_FAILED. */
+  store(nodeGroup: string, lines: Logs__Output['lines']): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const written = (isStored: boolean): void =>
+        isStored ? resolve() : reject(new LtsError('STORE_FAILED', 'the store did not take the log lines; call again'));
+      if (!this.#gather(nodeGroup, lines, written))
+        reject(new LtsError('TOO_MANY_CALLS', 'log lines come faster than the store writes them; call again'));
+    });
+  }
+
+  /** Returns false if there is no room for the lines. */
+  #gather(nodeGroup: string, lines: Logs__Output['lines'], written: (isStored: boolean) => void): boolean {
+    const rows = lines.filter((line) => isId(line.instance_id)).map(toRow);
     const bytes = rows.reduce((sum, row) => sum + row.text.length + 64, 0);
-    if (this.#inFlightBytes + bytes > maxInFlightBytes) return;
+    if (this.#inFlightBytes + bytes > maxInFlightBytes) return false;
     this.#inFlightBytes += bytes;
     const gathered = this.#groups.get(nodeGroup) ?? this.#add(nodeGroup);
     for (const row of rows) gathered.rows.push(row);
     gathered.bytes += bytes;
-    gathered.frames.push({ session, sequence: frame.sequence });
+    gathered.frames.push(written);
     void this.#write(nodeGroup, gathered);
+    return true;
   }
 
   /** Writes and acknowledges the lines that have gathered. */
@@ -84,15 +107,21 @@ export class LogIntake {
     await this.#store.appendLogs(nodeGroup, rows).then(
       () => {
         this.#inFlightBytes -= bytes;
-        for (const { session, sequence } of frames) session.ackLogs(sequence);
-        for (const { session } of frames) session.flush();
+        for (const written of frames) written(true);
       },
       (error: unknown) => {
         this.#inFlightBytes -= bytes;
         this.#log.warn('store.failed', { operation: 'appendLogs', error });
+        for (const written of frames) written(false);
       },
     );
   }
+}
+
+/** Keeps a worker's report of progress. It is not stored. */
+export function recordProgress(execution: Execution, { progress, text }: { progress: number; text: string }): void {
+  execution.progress = Math.min(Math.max(Number(progress) || 0, 0), 1);
+  execution.progressText = text.slice(0, 1_024);
 }
 
 function toRow(line: Logs__Output['lines'][number]): LogRow {

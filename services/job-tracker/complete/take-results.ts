@@ -18,7 +18,7 @@ import { storableTime } from './storable.js';
 import type { AttemptSettlement } from './settle-attempt.js';
 
 /** Outcomes that a worker may report. LOST is not among them, and an unknown outcome counts as an exception. */
-const outcomes: ReadonlyMap<unknown, AttemptOutcome> = new Map(
+export const reportedOutcomes: ReadonlyMap<unknown, AttemptOutcome> = new Map(
   (['SUCCESS', 'FAILED', 'LATER', 'EXCEPTION', 'CANCELLED', 'INTERRUPTED', 'SLEEPS'] as const).map((outcome) => [
     `ATTEMPT_OUTCOME_${outcome}`,
     outcome,
@@ -68,7 +68,7 @@ export class ResultIntake {
     for (const sent of frame.results) {
       // An empty incarnation means the worker's own.
       const result = sent.incarnation === '' ? { ...sent, incarnation: worker.identity.incarnation } : sent;
-      this.#takeOne(worker, result, (reason) => settle(result, reason, this.#wrongIncarnation(worker, result)));
+      this.takeOne(worker, result, (reason) => settle(result, reason, this.#wrongIncarnation(worker, result)));
     }
     this.#workers.touched(session);
     // No result of the frame waits for the store, so no commit will write the ack.
@@ -93,13 +93,14 @@ export class ResultIntake {
     return message;
   }
 
-  /** LOADING tells the worker to keep the result and send it again. */
-  #takeOne(worker: Worker, result: TaskResult__Output, settle: (reason?: ResultRefusal['reason']) => void): void {
+  /** Takes one result. LOADING tells the worker to keep the result and send it again. */
+  takeOne(worker: Worker, result: TaskResult__Output, settle: (reason?: ResultRefusal['reason']) => void): void {
     const { instance_id: id } = result;
     const partition = this.#groups.partitionOf(worker.group);
     if (!this.#groups.partitions.has(partition)) return settle('REFUSAL_REASON_LOADING');
     const execution = this.#groups.executions.get(id);
-    if (execution === undefined || !isCurrent(execution, result)) return this.#late(worker, partition, result, settle);
+    if (execution === undefined || !isCurrent(execution, result))
+      return this.takeLate(worker.group, partition, result, settle);
     const speaks = this.#workers.speaksFor(worker, execution);
     if (speaks === 'no') return settle('REFUSAL_REASON_UNKNOWN');
     if (speaks === 'later' || execution.finishing) return settle('REFUSAL_REASON_LOADING');
@@ -118,14 +119,14 @@ export class ResultIntake {
         if (error !== undefined)
           settle(error.reason === 'NOT_OWNER' ? 'REFUSAL_REASON_NOT_OWNER' : 'REFUSAL_REASON_LOADING');
         else if (applied) settle();
-        else this.#late(worker, partition, result, settle);
+        else this.takeLate(worker.group, partition, result, settle);
       },
     );
   }
 
   /** Records a result whose attempt is over or unknown. It changes nothing else. */
-  #late(
-    worker: Worker,
+  takeLate(
+    nodeGroup: string,
     partition: number,
     result: TaskResult__Output,
     settle: (reason?: ResultRefusal['reason']) => void,
@@ -134,7 +135,7 @@ export class ResultIntake {
     if (!isId(id)) return settle('REFUSAL_REASON_UNKNOWN');
     const { outcome, message } = endOf(result);
     this.#pipeline.add(
-      { kind: 'late', partition, nodeGroup: worker.group, id, attempt, outcome, message },
+      { kind: 'late', partition, nodeGroup, id, attempt, outcome, message },
       (late, error) => {
         if (error !== undefined)
           return settle(error.reason === 'NOT_OWNER' ? 'REFUSAL_REASON_NOT_OWNER' : 'REFUSAL_REASON_LOADING');
@@ -143,7 +144,7 @@ export class ResultIntake {
         settle(known ? 'REFUSAL_REASON_STALE' : 'REFUSAL_REASON_UNKNOWN');
       },
       undefined,
-      worker.group,
+      nodeGroup,
     );
   }
 }
@@ -159,7 +160,7 @@ function neverBegan(result: TaskResult__Output): boolean {
 }
 
 function endOf(result: TaskResult__Output): AttemptEnd {
-  const outcome = outcomes.get(result.outcome);
+  const outcome = reportedOutcomes.get(result.outcome);
   const message =
     outcome === undefined ? joined(`the worker reported ${nameOf(result.outcome)}`, result.message) : result.message;
   // Workers in other languages may set the flag alone.

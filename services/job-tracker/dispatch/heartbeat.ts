@@ -22,8 +22,8 @@ export class Heartbeat {
     // After a pause of this process the workers' frames are still unread, so their silence means nothing.
     const paused = now - this.#beatAt > 2 * this.#intervalMs;
     this.#beatAt = now;
-    for (const { session } of this.#directory.all()) {
-      if (session === undefined) continue;
+    for (const { session, polls } of this.#directory.all()) {
+      if (session === undefined || polls) continue;
       if (paused) session.heardAt = now;
       const silentMs = session.paused ? 0 : now - session.heardAt;
       if (silentMs > 3 * this.#intervalMs)

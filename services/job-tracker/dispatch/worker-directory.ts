@@ -7,33 +7,11 @@ import type { Clock } from '../../../shared/time/clock.js';
 import { GroupMasters } from '../masters/group-masters.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import type { ExecutingRow, WorkerIdentity } from '../store/queue-rows.js';
+import type { DirectoryEvents, DirectorySettings } from './directory-ports.js';
 import { GroupWorkers } from './group-workers.js';
 import { Worker } from './worker.js';
 import { WorkerClocks } from './worker-clocks.js';
 import type { WorkerSession } from './worker-session.js';
-
-/** Callbacks for the components that depend on workers. */
-export interface DirectoryEvents {
-  /** Slots of the group may be free, or attempts may have to be sent again. */
-  slotsChanged(group: string): void;
-  /** The attempt was lost with its worker. */
-  lost(execution: Execution): void;
-  /** The attempt never began, because its worker left with a Goodbye. */
-  unstarted(execution: Execution): void;
-  /** The stream of a worker has ended, with a Goodbye (`graceful`) or without. */
-  left?(worker: Worker, graceful: boolean): void;
-  /** A difference between worker and store was found and repaired. */
-  repaired(kind: 'ATTEMPT_RESENT' | 'WORKER_ASKED', fields: Record<string, unknown>): void;
-}
-
-/** Identity and times that the tracker sends to its workers. */
-export interface DirectorySettings {
-  trackerId(): string;
-  storeId(): string;
-  isDrained(nodeId: string): boolean;
-  graceMs: number;
-  pingIntervalMs: number;
-}
 
 /** Interval between inventory requests to a working worker, in milliseconds. */
 const inventoryIntervalMs = 60_000;
@@ -52,6 +30,8 @@ const inventoryIntervalMs = 60_000;
  * When a stream fails, its credits are void and the grace time starts. After a takeover or reload, all workers are
  * asked again under the new epoch. Connected workers are asked again every minute: frames keep their order, so anything
  * sent before the question and missing from the answer was lost.
+ *
+ * Workers that poll have leases in place of inventories and the grace time: see `polling-workers.ts`.
  */
 export class WorkerDirectory {
   readonly #groups: OwnedGroups;
@@ -93,6 +73,17 @@ export class WorkerDirectory {
 
   find(identity: WorkerIdentity): Worker | undefined {
     return this.#byIncarnation.get(identity.incarnation);
+  }
+
+  findOrAdd(identity: WorkerIdentity, group: string): Worker {
+    return this.find(identity) ?? this.#add(identity, group);
+  }
+
+  /** Forgets a worker that has stopped polling and has no attempts. */
+  removePoller(worker: Worker): void {
+    this.#remove(worker);
+    // Jobs that wait for this node may now run elsewhere.
+    this.#events.slotsChanged(worker.group);
   }
 
   /** Marks a session that has frames to write. `flush` writes them. */
@@ -256,7 +247,7 @@ export class WorkerDirectory {
    * kept.
    */
   recordEnded(worker: Worker, incarnations: readonly string[]): void {
-    for (const each of incarnations) if (this.#byIncarnation.has(each)) worker.delivers.add(each);
+    for (const each of incarnations) if (this.#byIncarnation.get(each)?.polls === false) worker.delivers.add(each);
   }
 
   /**
@@ -316,9 +307,9 @@ export class WorkerDirectory {
     this.#events.unstarted(execution);
   }
 
-  /** Sends an attempt again. A cancelled attempt that has not started ends instead. */
+  /** Sends an attempt again. One that is cancelled, or of a worker that polls, ends as not begun instead. */
   #sendAgain(worker: Worker, execution: Execution): void {
-    if (execution.cancelling) this.#events.unstarted(execution);
+    if (execution.cancelling || worker.polls) this.#events.unstarted(execution);
     else this.ofGroup(worker.group).sendAgain(worker, execution);
   }
 
@@ -361,7 +352,7 @@ export class WorkerDirectory {
   #losePredecessors(worker: Worker, listed: Map<string, { attempt: number; finished: boolean }>): void {
     for (const incarnation of worker.predecessors) {
       const earlier = this.#byIncarnation.get(incarnation);
-      if (earlier === undefined || earlier === worker || earlier.group !== worker.group) continue;
+      if (earlier === undefined || earlier === worker || earlier.polls || earlier.group !== worker.group) continue;
       // A connected neighbour has not ended, even if another node says so.
       if (earlier.identity.nodeId !== worker.identity.nodeId && earlier.session !== undefined) continue;
       earlier.session?.end(
@@ -380,6 +371,10 @@ export class WorkerDirectory {
 
   /** @param working whether the worker gets tasks before it has answered */
   #ask(worker: Worker, working: boolean): boolean {
+    if (worker.polls) {
+      worker.confirmed = true;
+      return false;
+    }
     const partition = this.#groups.partitions.get(this.#partitionOf(worker));
     worker.confirmed &&= working;
     worker.inventory = new Map();
@@ -392,10 +387,9 @@ export class WorkerDirectory {
 
   /** Assigns the attempt to its worker. If that has no stream, its grace time begins. */
   #take(execution: Execution): Worker {
-    const worker =
-      this.#byIncarnation.get(execution.worker.incarnation) ?? this.#add(execution.worker, execution.nodeGroup);
+    const worker = this.findOrAdd(execution.worker, execution.nodeGroup);
     worker.executions.add(execution);
-    if (worker.session === undefined && worker.grace === undefined) this.#startGrace(worker);
+    if (worker.session === undefined && worker.grace === undefined && !worker.polls) this.#startGrace(worker);
     return worker;
   }
 

@@ -21,13 +21,15 @@ export type RawWorkResponse = Omit<WorkResponse, 'tasks'> & { tasks?: Omit<Tasks
 
 /** The stream under a session. */
 export interface SessionStream {
-  readonly writer: StreamWriter<RawWorkResponse>;
+  readonly writer: Pick<StreamWriter<RawWorkResponse>, 'ready' | 'write' | 'onDrain' | 'close'>;
   /** Ends the stream. The peer gets the error as the reason. */
   end(error?: LtsError): void;
   /** Called when enough was written that tasks can be started for the session again. */
   room(): void;
   /** Pauses or resumes reading from the worker. */
   read(on: boolean): void;
+  /** Called when the commit of a start has ended, with or without a task. */
+  unreserved?(): void;
 }
 
 /** Size at which a frame of tasks ends. The last task may exceed it. */
@@ -90,7 +92,7 @@ export class WorkerSession {
 
   /** Number of tasks that may still be started for this session. */
   get credits(): number {
-    return this.closed || this.#heldBytes >= maxHeldBytes ? 0 : this.granted - this.sent - this.#reserved;
+    return this.closed || this.#heldBytes >= maxHeldBytes ? 0 : Math.max(0, this.granted - this.sent - this.#reserved);
   }
 
   /**
@@ -107,6 +109,12 @@ export class WorkerSession {
   unreserve(bytes: number): void {
     this.#reserved--;
     this.#heldBytes -= bytes + taskBytes;
+    this.#stream.unreserved?.();
+  }
+
+  /** Number of starts that are being committed. */
+  get reserved(): number {
+    return this.#reserved;
   }
 
   welcome(trackerId: string, graceMs: number, pingIntervalMs: number): void {
@@ -321,6 +329,7 @@ export class WorkerSession {
   }
 }
 
-function sizeOf({ job, run_state: state }: RawTask): number {
+/** Returns the approximate size of a task on the wire. */
+export function sizeOf({ job, run_state: state }: RawTask): number {
   return job.length + taskBytes + (state ? Buffer.byteLength(JSON.stringify(state)) : 0);
 }

@@ -1,8 +1,10 @@
 import type { Hello__Output } from '../../../shared/grpc/generated/lts/v1/Hello.js';
+import type { TakeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/TakeTasksRequest.js';
 import { amountsOf } from '../../../shared/job/resources.js';
 import type { Timer } from '../../../shared/time/clock.js';
 import type { Execution } from '../queue/owned-groups.js';
 import type { WorkerIdentity } from '../store/queue-rows.js';
+import { leaseMsOf } from './poll-incarnation.js';
 import { WorkerExecutions } from './worker-executions.js';
 import type { WorkerSession } from './worker-session.js';
 
@@ -20,11 +22,15 @@ export interface WorkerInfo {
   address: string;
 }
 
+type Offer = Pick<Hello__Output, 'types' | 'tags' | 'resources'>;
+
 /** One process of a TaskTracker, as the owner knows it. It has a session, or its grace time runs. */
 export class Worker {
   readonly identity: WorkerIdentity;
   readonly group: string;
   readonly since: number;
+  /** Whether it polls, and has no stream. After a takeover it has no session until its next poll. */
+  readonly polls: boolean;
   info: WorkerInfo = { workThreads: 0, host: '', pid: 0, version: '', release: '', address: '' };
   /** Types of its runners. Empty means that it runs any type. */
   types: ReadonlySet<string> = new Set();
@@ -69,6 +75,7 @@ export class Worker {
     this.identity = identity;
     this.group = group;
     this.since = since;
+    this.polls = leaseMsOf(identity.incarnation) !== undefined;
   }
 
   /** Takes over the details of the worker's Hello. */
@@ -97,12 +104,24 @@ export class Worker {
       release: release.slice(0, maxNameLength),
       address,
     };
-    this.types = new Set(types);
-    this.tags = new Set(tags);
-    this.offer = new Map(amountsOf(resources).map(([name, amount]) => [name, { amount, text: resources[name] ?? '' }]));
+    this.#offers({ types, tags, resources });
     this.runsShards = shards;
     this.runsWorkflows = workflows;
     this.predecessors = new Set(predecessors);
+  }
+
+  /** Takes over the details of the worker's first poll. */
+  polled(poll: Offer & Pick<TakeTasksRequest__Output, 'shards'>, address: string, session: WorkerSession): void {
+    this.#offers(poll);
+    this.info.address = address;
+    this.session = session;
+    this.confirmed = true;
+  }
+
+  #offers({ types, tags, resources }: Offer): void {
+    this.types = new Set(types);
+    this.tags = new Set(tags);
+    this.offer = new Map(amountsOf(resources).map(([name, amount]) => [name, { amount, text: resources[name] ?? '' }]));
   }
 
   /** Forgets the worker's attempts before its partition is adopted again, which replaces their objects. */

@@ -71,7 +71,8 @@ export class PartitionWatch {
       (each) => each.node_group ?? '',
     );
     const connected = this.#byPartition(
-      workers.filter(({ session }) => session !== undefined).map(toKnown),
+      // A worker that polls says no Goodbye, so its end is no sign of a crash.
+      workers.filter(({ session, polls }) => session !== undefined && !polls).map(toKnown),
       ({ group }) => group,
     );
     const departures = this.#byPartition([...this.#departures.values()], ({ group }) => group);

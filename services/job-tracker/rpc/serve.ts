@@ -22,6 +22,7 @@ import { feedbackService } from './feedback-service.js';
 import { jobService } from './job-service.js';
 import { scheduleService } from './schedule-service.js';
 import { statisticsService } from './statistics-service.js';
+import { taskService } from './task-service.js';
 import { userService } from './user-service.js';
 import { workerService } from './worker-service.js';
 
@@ -50,6 +51,7 @@ export function serve(
   server.addService(rawContract.JobService.service, jobService(handlers, all));
   server.addService(contract.ScheduleService.service, scheduleService(handlers, all));
   server.addService(rawContract.WorkerService.service, workerService(handlers, all));
+  server.addService(rawContract.TaskService.service, taskService(handlers, all));
   server.addService(contract.FeedbackService.service, feedbackService(handlers, all));
   server.addService(contract.ClusterService.service, clusterService(handlers, deps.view, deps.clock, log));
   server.addService(contract.AdminService.service, adminService(handlers, all));

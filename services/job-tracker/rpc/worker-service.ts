@@ -14,7 +14,7 @@ import { groupForm } from '../../../shared/job/job-names.js';
 import { resourcesCheck } from '../../../shared/job/resources.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
-import type { LogIntake } from '../complete/take-logs.js';
+import { type LogIntake, recordProgress } from '../complete/take-logs.js';
 import type { RunParts } from '../complete/run-parts.js';
 import type { ResultIntake } from '../complete/take-results.js';
 import type { Worker } from '../dispatch/worker.js';
@@ -208,11 +208,9 @@ class WorkStream {
       const execution = this.#deps.groups.executions.get(instance_id);
       return execution?.attempt === attempt && worker.executions.has(execution) ? execution : undefined;
     };
-    for (const { progress, text, ...run } of entries) {
-      const execution = running(run);
-      if (execution === undefined) continue;
-      execution.progress = Math.min(Math.max(Number(progress) || 0, 0), 1);
-      execution.progressText = text.slice(0, 1_024);
+    for (const entry of entries) {
+      const execution = running(entry);
+      if (execution !== undefined) recordProgress(execution, entry);
     }
     const now = this.#deps.clock.monotonic();
     for (const { since, within, ...run } of stopping) {

@@ -27,7 +27,7 @@ const maxWarnings = 10;
 function sharedNodeIds(workers: Iterable<Worker>): Warning[] {
   const byName = new Map<string, Worker[]>();
   for (const worker of workers) {
-    if (worker.session === undefined || !worker.confirmed || worker.leaving) continue;
+    if (worker.session === undefined || !worker.confirmed || worker.leaving || worker.polls) continue;
     const name = `${worker.identity.nodeId} in group ${worker.group}`;
     byName.set(name, [...(byName.get(name) ?? []).slice(0, 4), worker]);
   }

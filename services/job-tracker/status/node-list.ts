@@ -98,10 +98,10 @@ function trackerState(drained: boolean, leaving: boolean): NonNullable<Node['sta
 
 /** Returns the state in which a worker is shown. */
 export function stateOf(worker: Worker): NonNullable<Node['state']> {
-  if (worker.session === undefined) return 'NODE_STATE_LOST';
+  if (worker.session === undefined && !worker.polls) return 'NODE_STATE_LOST';
   if (worker.leaving) return 'NODE_STATE_DRAINING';
   if (worker.drained) return 'NODE_STATE_DRAINED';
-  return worker.session.blockedMs >= blockedFromMs ? 'NODE_STATE_BLOCKED' : 'NODE_STATE_ONLINE';
+  return (worker.session?.blockedMs ?? 0) >= blockedFromMs ? 'NODE_STATE_BLOCKED' : 'NODE_STATE_ONLINE';
 }
 
 export interface TrackerFactsDeps {

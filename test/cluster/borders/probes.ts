@@ -18,6 +18,8 @@ const namesRun = /instance_id|_ids$|^parent$|^may_run$|^repeats$|^added_by$/;
 const namesTask = /^task_id$|^target$|^text$|^follow/;
 const triesAll = sized(false, true);
 
+const polledAttempt = { node_id: 'chosen', attempt: 1, fencing_token: 1, logs: [{ text: 'chosen' }] };
+
 /** Values without which a method would do nothing, wherever it is aimed. */
 const effective: Partial<Record<MethodName, object>> = {
   'JobService/CancelJobs': { states: ['INSTANCE_STATE_WAITING'] },
@@ -25,6 +27,9 @@ const effective: Partial<Record<MethodName, object>> = {
   'JobService/ChangeWorkflow': { change: 'WORKFLOW_CHANGE_STEP_SUCCEEDED', step: 'first' },
   'JobService/SignalJob': { name: 'paid', value: 'chosen' },
   'JobService/SaveCheckpoint': { fencing_token: 1, sequence: 1, value: 'chosen' },
+  'TaskService/TakeTasks': { node_id: 'chosen', types: ['default'], wait: 0 },
+  'TaskService/ExtendTask': { ...polledAttempt, progress: 0.5 },
+  'TaskService/EndTask': { ...polledAttempt, outcome: 'ATTEMPT_OUTCOME_FAILED', message: 'chosen' },
   'ScheduleService/UpdateSchedule': { job: { ext_params: { day: 'chosen' } } },
   'ScheduleService/ApplyDefinitions': { owner: 'app', revision: 2 },
   'ScheduleService/ListAppliedGroups': { owner: 'app' },

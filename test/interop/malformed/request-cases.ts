@@ -6,6 +6,7 @@ import { definitionRpcs } from './definition-cases.js';
 import { keyRpcs } from './key-cases.js';
 import { runStateRpcs } from './run-state-cases.js';
 import { statisticsRpcs } from './statistics-cases.js';
+import { taskRpcs } from './task-cases.js';
 
 /** Node id of a worker that is connected during the tests. */
 export const worker = 'worker-to-drain';
@@ -491,6 +492,7 @@ export const requestRpcs: Record<string, RequestRpc> = {
   ...definitionRpcs,
   ...keyRpcs,
   ...runStateRpcs,
+  ...taskRpcs,
   'AdminService/GetInstance': {
     type: 'GetInstanceRequest',
     valid: target,

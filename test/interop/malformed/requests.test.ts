@@ -17,7 +17,15 @@ import type { RequestRpc } from './request-case.js';
 import { requestRpcs, worker } from './request-cases.js';
 import { WorkStream } from './work-stream.js';
 
-const ofBoth = ['JobService', 'ScheduleService', 'AdminService', 'StatisticsService', 'CatalogService', 'AlertService'];
+const ofBoth = [
+  'JobService',
+  'ScheduleService',
+  'AdminService',
+  'StatisticsService',
+  'CatalogService',
+  'AlertService',
+  'TaskService',
+];
 /** The services of each node. */
 const served = {
   tracker: [...ofBoth, 'ClusterService'],

@@ -126,6 +126,7 @@ function whyNoSlot(online: readonly Worker[]): string {
   const running = online.reduce((sum, worker) => sum + worker.executions.size, 0);
   const who = online.length === 1 ? 'connected worker' : `${online.length} connected workers`;
   if (running > 0) return `all slots of the ${who} are taken (${counted(running, 'task runs', 'tasks run')})`;
+  if (online.some(({ polls }) => polls)) return 'no worker that runs its type has a poll open (TakeTasks)';
   const granted = online.reduce((sum, { session }) => sum + (session?.granted ?? 0), 0);
   return granted === 0
     ? `the ${who} ${online.length === 1 ? 'has' : 'have'} granted no slots yet`

@@ -1,0 +1,153 @@
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import type { TakeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/TakeTasksRequest.js';
+import type { Logger } from '../../../shared/log/logger.js';
+import type { Clock } from '../../../shared/time/clock.js';
+import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
+import type { Leases } from './leases.js';
+import { pollIncarnation } from './poll-incarnation.js';
+import { PollStream } from './poll-stream.js';
+import type { Worker } from './worker.js';
+import type { WorkerDirectory } from './worker-directory.js';
+import type { RawTask } from './worker-session.js';
+
+/** A checked poll, with all defaults filled in. */
+export type PollRequest = Omit<TakeTasksRequest__Output, 'wait' | '_wait'> & { wait: number };
+
+/** Maximum numbers of open polls, and of callers. */
+export const pollLimits = { perGroup: 2_000, perTracker: 10_000 } as const;
+
+interface PollingDeps {
+  groups: OwnedGroups;
+  directory: WorkerDirectory;
+  leases: Leases;
+  graceMs: number;
+  clock: Clock;
+  log: Logger;
+}
+
+/**
+ * The workers that poll. Each caller is a `Worker` with a session at the owner, so that dispatch, placement and limits
+ * treat it like any other, and any gateway can pass on its next call.
+ *
+ * Such a worker is never asked for an inventory, and an attempt is never sent to it again: nobody knows whether a reply
+ * has arrived. Only the end of its lease takes an attempt from it (`leases.ts`). A task that has certainly not left is
+ * given back as not begun. The worker gets no pings and is never master. It is forgotten after a grace time without
+ * polls and attempts.
+ */
+export class PollingWorkers {
+  readonly #deps: PollingDeps;
+  readonly #streams = new Map<Worker, PollStream>();
+  readonly #polls = new Quota('open polls', 'poll with fewer threads, and for more tasks at a time');
+  readonly #callers = new Quota('callers that poll', 'let each keep its node_id, types, tags and lease');
+
+  constructor(deps: PollingDeps) {
+    this.#deps = deps;
+  }
+
+  /** Answers a poll for a group that is open here. Throws TOO_MANY_CALLS. */
+  async take(request: PollRequest, address: string, left: AbortSignal): Promise<RawTask[]> {
+    if (left.aborted) return [];
+    this.#polls.add(request.node_group);
+    try {
+      const [worker, stream] = this.#join(request, address);
+      worker.info.release = request.release;
+      worker.info.workThreads = worker.executions.size + stream.wanted + request.max_tasks;
+      const tasks = await stream.poll(request.max_tasks, request.wait, left);
+      stream.session.heardAt = this.#deps.clock.monotonic();
+      return tasks;
+    } finally {
+      this.#polls.remove(request.node_group);
+    }
+  }
+
+  /** Forgets the callers that are gone. Call this about every second. */
+  sweep(): void {
+    const { directory, clock, graceMs, log } = this.#deps;
+    const now = clock.monotonic();
+    for (const [worker, { session, isIdle }] of this.#streams) {
+      if (!isIdle || worker.executions.size > 0) session.heardAt = now;
+      if (!session.closed && now - session.heardAt <= graceMs) continue;
+      this.#streams.delete(worker);
+      this.#callers.remove(worker.group);
+      if (session.closed) continue;
+      session.end();
+      directory.removePoller(worker);
+      const { nodeId, incarnation } = worker.identity;
+      log.info('worker.gone', { worker: nodeId, incarnation, group: worker.group, running: 0 });
+    }
+  }
+
+  #join(request: PollRequest, address: string): [Worker, PollStream] {
+    const { directory, log } = this.#deps;
+    const { node_group: group, node_id: nodeId, types, tags, resources, shards } = request;
+    const offer = Object.entries(resources).map((entry) => entry.join('='));
+    const description = [group, nodeId, shards, ...[types, tags, offer].map((texts) => texts.toSorted())];
+    const identity = { nodeId, incarnation: pollIncarnation(request.lease, description) };
+    const known = directory.find(identity);
+    const open = known && this.#streams.get(known);
+    if (known !== undefined && open !== undefined) return [known, open];
+    this.#callers.add(group);
+    const worker = directory.findOrAdd(identity, group);
+    const stream = this.#streamOf(worker);
+    this.#streams.set(worker, stream);
+    worker.polled(request, address, stream.session);
+    directory.ofGroup(group).changed();
+    log.info('worker.online', { worker: nodeId, incarnation: identity.incarnation, group, address });
+    return [worker, stream];
+  }
+
+  #streamOf(worker: Worker): PollStream {
+    const { groups, directory, leases, clock } = this.#deps;
+    const executionOf = ({ instance_id: id = '', attempt }: RawTask): Execution | undefined => {
+      const execution = groups.executions.get(id);
+      return execution !== undefined && execution.attempt === attempt && !execution.finishing ? execution : undefined;
+    };
+    const leftOver = (task: RawTask): void => {
+      const execution = executionOf(task);
+      if (execution !== undefined) directory.giveUp(execution);
+    };
+    const handOut = (task: RawTask): boolean => {
+      const execution = executionOf(task);
+      // The next owner has the attempt, and waits for its result.
+      if (execution === undefined) return !groups.partitions.has(task.partition ?? 0);
+      if (execution.cancelling) directory.giveUp(execution);
+      else leases.begin(execution);
+      return !execution.cancelling;
+    };
+    return new PollStream({ handOut, leftOver, wantsMore: () => directory.room(worker) }, clock);
+  }
+}
+
+/** A count for each group, within `pollLimits`. */
+class Quota {
+  readonly #what: string;
+  readonly #advice: string;
+  readonly #byGroup = new Map<string, number>();
+  #total = 0;
+
+  constructor(what: string, advice: string) {
+    this.#what = what;
+    this.#advice = advice;
+  }
+
+  /** Throws TOO_MANY_CALLS. */
+  add(group: string): void {
+    const count = this.#byGroup.get(group) ?? 0;
+    if (count >= pollLimits.perGroup) this.#refuse(`group ${group}`, count);
+    if (this.#total >= pollLimits.perTracker) this.#refuse('this JobTracker', this.#total);
+    this.#byGroup.set(group, count + 1);
+    this.#total++;
+  }
+
+  remove(group: string): void {
+    const count = (this.#byGroup.get(group) ?? 0) - 1;
+    if (count > 0) this.#byGroup.set(group, count);
+    else this.#byGroup.delete(group);
+    this.#total--;
+  }
+
+  #refuse(who: string, count: number): never {
+    const message = `${who} has ${count.toLocaleString('en-US')} ${this.#what}, which is the limit; ${this.#advice}`;
+    throw new LtsError('TOO_MANY_CALLS', message, { retryAfterMs: 1_000 });
+  }
+}

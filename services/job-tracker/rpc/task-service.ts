@@ -1,0 +1,93 @@
+import type { UntypedHandleCall } from '@grpc/grpc-js';
+import { originOf } from '../../../shared/access/passed-caller.js';
+import { maxWaitMs } from '../../../shared/access/rpc-table.js';
+import type { EndTaskRequest__Output } from '../../../shared/grpc/generated/lts/v1/EndTaskRequest.js';
+import type { TakeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/TakeTasksRequest.js';
+import { callerLeft, type Handlers } from '../../../shared/grpc/handlers.js';
+import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
+import { isId } from '../../../shared/ids.js';
+import { refuse, requestTime, shortText, texts, whole } from '../../../shared/job/field-checks.js';
+import { groupCheck } from '../../../shared/job/job-names.js';
+import { resourcesCheck } from '../../../shared/job/resources.js';
+import { maxSleepMs } from '../../../shared/job/run-state.js';
+import { type AttemptReport, endTask, extendTask, type PolledDeps } from '../complete/polled-attempts.js';
+import { reportedOutcomes } from '../complete/take-results.js';
+import type { PollingWorkers, PollRequest } from '../dispatch/polling-workers.js';
+import type { ClusterView } from '../lead/cluster-view.js';
+import type { Ownership } from '../lead/ownership.js';
+import { requireVersion } from '../lead/require-updated.js';
+import type { Releases } from '../statistics/releases.js';
+
+export type TaskDeps = PolledDeps & {
+  pollers: PollingWorkers;
+  ownership: Ownership;
+  view: Pick<ClusterView, 'versions'>;
+  releases: Releases;
+};
+
+/** First release whose trackers keep leases. An older owner would lose the attempts after its grace time. */
+const leasesSince = '0.21.0';
+const leaseMs = { min: 5_000, usual: 60_000, max: 12 * 3_600_000 };
+const maxLogLines = 1_000;
+
+/** Serves TaskService. Jobs leave as their bytes. */
+export function taskService(handlers: Handlers, deps: TaskDeps): Record<string, UntypedHandleCall> {
+  const TakeTasks = handlers.unary<TakeTasksRequest__Output, object>(async (request, call) => {
+    const poll = checkPoll(request);
+    deps.ownership.require(poll.node_group);
+    requireVersion('TakeTasks', leasesSince, deps.view.versions);
+    deps.releases.seen(poll.node_group, poll.release);
+    return { tasks: await deps.pollers.take(poll, originOf(call).address, callerLeft(call)) };
+  }) as UntypedHandleCall;
+  const reports = unaryHandlers<'TaskService', 'TakeTasks'>(handlers, {
+    ExtendTask: async (request) => {
+      checkReport(request);
+      return { stop: await extendTask(deps, request) };
+    },
+    EndTask: async (request) => {
+      checkReport(request);
+      checkEnd(request);
+      return { was_over: await endTask(deps, request) };
+    },
+  });
+  return { TakeTasks, ...reports };
+}
+
+function checkNode({ node_group: group, node_id: nodeId }: Pick<AttemptReport, 'node_group' | 'node_id'>): void {
+  groupCheck(group, 'node_group');
+  if (nodeId === '') refuse('node_id', nodeId, 'give a name that is unique in the group');
+  shortText(nodeId, 'node_id');
+}
+
+function checkPoll(request: TakeTasksRequest__Output): PollRequest {
+  const { types, max_tasks: maxTasks, lease } = request;
+  const poll = { ...request, max_tasks: maxTasks || 1, wait: request.wait ?? maxWaitMs, lease: lease || leaseMs.usual };
+  checkNode(poll);
+  // A caller that took any type would also get scripts and waits, and report them as done.
+  if (types.length === 0) refuse('types', types, 'name the job types that this worker runs');
+  texts(1_000)(types, 'types');
+  texts(100)(poll.tags, 'tags');
+  resourcesCheck(poll.resources, 'resources');
+  shortText(poll.release, 'release');
+  whole(1, 100, '')(poll.max_tasks, 'max_tasks');
+  whole(0, maxWaitMs, ' (milliseconds)')(poll.wait, 'wait');
+  whole(leaseMs.min, leaseMs.max, ' (milliseconds), which is 5 seconds to 12 hours')(poll.lease, 'lease');
+  return poll;
+}
+
+function checkReport(report: AttemptReport): void {
+  checkNode(report);
+  if (!isId(report.instance_id)) refuse('instance_id', report.instance_id, 'use that of the task');
+  if (report.attempt < 1) refuse('attempt', report.attempt, 'use that of the task');
+  whole(1, Number.MAX_SAFE_INTEGER, ', that of the task')(report.fencing_token, 'fencing_token');
+  if (report.logs.length > maxLogLines) refuse('logs', report.logs, 'send at most 1,000 lines in one call');
+}
+
+function checkEnd({ outcome, delay, retry_at: retryAt, not_begun: notBegun }: EndTaskRequest__Output): void {
+  if (!reportedOutcomes.has(outcome))
+    refuse('outcome', outcome, `give one of ${[...reportedOutcomes.values()].join(', ')}`);
+  whole(0, maxSleepMs, ' (milliseconds)')(delay, 'delay');
+  requestTime(retryAt, 'retry_at');
+  if (delay > 0 && retryAt > 0) refuse('retry_at', retryAt, 'the request has a delay; give only one');
+  if (notBegun && outcome !== 'ATTEMPT_OUTCOME_INTERRUPTED') refuse('not_begun', true, 'give it only with INTERRUPTED');
+}

@@ -1,0 +1,68 @@
+// System parts: postgres.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { eventually } from '../kit/eventually.js';
+import { Poller } from './poller.js';
+import { stateOf, Suite } from './suite.js';
+
+describe.each(['sqlite', 'postgres'] as const)('a worker that polls with JSON on %s', (store) => {
+  const suite = new Suite();
+  beforeAll(() => suite.start(store, { hasConsole: true }));
+  afterAll(() => suite.stop());
+
+  const poller = (group: string, nodeId = 'me'): Poller => new Poller(suite.consoleUrl, group, nodeId);
+  const submit = (group: string, work: object = {}): Promise<string> =>
+    suite.submit(group, { node_group: group, type: 'resize', ...work });
+
+  it('takes, extends and ends a task, and may repeat its end', async () => {
+    const me = poller('main');
+    const taken = me.take({ lease: '30s' });
+    const id = await submit('main', { payload: 'cat.png' });
+    const task = await taken;
+    expect([task.instance_id, atob(task.job.payload ?? '')]).toEqual([id, 'cat.png']);
+    expect(await me.extend(task, { progress: 0.5, text: 'half', logs: [{ text: 'opened' }] })).toEqual({});
+    expect(await suite.client.get({ instance_id: id })).toMatchObject({ progress: 0.5, progress_text: 'half' });
+    await expect(poller('main', 'other').end(task, 'FAILED')).rejects.toThrow(
+      /400 ATTEMPT_FOREIGN: .*by me, not by other/,
+    );
+    await expect(me.end(task, 'FAILED', { fencing_token: 1 })).rejects.toThrow(/ATTEMPT_FOREIGN: .*fencing_token 1/);
+    await expect(poller('elsewhere').end(task, 'FAILED')).rejects.toThrow(/404 INSTANCE_NOT_FOUND/);
+    expect(await me.end(task, 'SUCCESS', { message: 'small', logs: [{ level: 'WARN', text: 'closed' }] })).toEqual({});
+    expect(await me.end(task, 'SUCCESS', { message: 'small' })).toEqual({ was_over: true });
+    expect(await me.extend(task)).toEqual({ stop: 'STOP_REASON_OVER' });
+    const run = await suite.client.get({ instance_id: id });
+    expect([stateOf(run), run.message]).toEqual(['SUCCEEDED', 'small']);
+    expect(await suite.lts('job', 'logs', id)).toMatch(/opened\n.*WARN.*closed/);
+    expect(await suite.lts('job', 'show', id)).not.toMatch(/\blate\b/i);
+  });
+
+  it('saves a checkpoint, sleeps until a signal, and learns of a cancel', async () => {
+    const me = poller('naps');
+    const id = await submit('naps');
+    const first = await me.take();
+    const save = { node_group: 'naps', instance_id: id, fencing_token: first.fencing_token, sequence: 1, value: '7' };
+    await me.call('JobService/SaveCheckpoint', save);
+    await me.end(first, 'SLEEPS', { delay: '1h' });
+    expect(await me.poll({ wait: 0 })).toEqual([]);
+    await me.call('JobService/SignalJob', { node_group: 'naps', instance_id: id, name: 'go', value: 'now' });
+    const second = await me.take();
+    expect(second).toMatchObject({ attempt: 2, run_state: { checkpoint: '7', signals: { go: 'now' } } });
+    await me.call('JobService/CancelJob', { node_group: 'naps', instance_id: id });
+    expect(await me.extend(second)).toEqual({ stop: 'STOP_REASON_CANCELLED' });
+    await me.end(second, 'CANCELLED');
+    expect(stateOf(await suite.ended(id))).toBe('CANCELLED');
+  });
+
+  it('gets no task in a poll that it has left', async () => {
+    const slots = async (): Promise<string> => suite.lts('job', 'explain', probe);
+    const probe = await submit('left', { type: 'other' });
+    const leave = new AbortController();
+    const left = poller('left', 'gone').poll({}, leave.signal);
+    await eventually(async () => /NO_RUNNER/.test(await slots()));
+    leave.abort();
+    await expect(left).rejects.toThrow(/abort/);
+    // These calls follow the abort through console and gateway.
+    for (let round = 0; round < 3; round++) await poller('left').poll({ wait: 20, types: ['none'] });
+    await submit('left', { task_id: 'next', on_worker_loss: 'FAIL' });
+    expect((await poller('left').take()).job.task_id).toBe('next');
+  });
+});
