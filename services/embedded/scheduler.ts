@@ -4,7 +4,7 @@ import { joinMetrics } from '../../shared/metrics/scrape.js';
 import { isBundled } from '../../shared/on-demand.cjs';
 import { Started } from '../../shared/started.js';
 import type { JobClient } from '../job-client/index.js';
-import { type RunningJobTracker, startJobTracker } from '../job-tracker/app.js';
+import type { RunningJobTracker } from '../job-tracker/app.js';
 import { jobTrackerSettings } from '../job-tracker/config.js';
 import { settingsFor, type StandaloneConfig } from '../standalone/config.js';
 import { type MemberOptions, memberOptions, type Members, startMembers } from './members.js';
@@ -113,6 +113,8 @@ export class Scheduler {
 }
 
 async function withoutPorts(config: StandaloneConfig, log: Logger, started: Started): Promise<Servers> {
+  // Loaded only here, because in a bundle the import would fail before start() has named the remedy.
+  const { startJobTracker } = await import('../job-tracker/app.js');
   const deps = { log: log.child({ part: 'job-tracker' }), inProcess: true };
   return { tracker: started.add(await startJobTracker(settingsFor(jobTrackerSettings, config, {}), deps)) };
 }

@@ -8,13 +8,14 @@ import { standaloneSettings } from './config.js';
 const start = (flags: Record<string, unknown>): unknown => loadSettings(standaloneSettings, { flags, env: {} });
 
 describe('standaloneSettings', () => {
-  it('has all settings of its parts except those that point to other processes', () => {
+  it('has all settings of its parts except those that point to other processes, and --no-disk', () => {
     const parts = [jobTrackerSettings, jobClientSettings, taskTrackerSettings];
     const keys = new Set(parts.flatMap(({ fields }) => Object.keys(fields)));
     const missing = [...keys].filter((key) => !Object.hasOwn(standaloneSettings.fields, key));
     expect(missing.toSorted()).toEqual([
       'advertise',
       'cluster',
+      'disk',
       'sessionTimeout',
       'trackers',
       'zookeeper',

@@ -40,9 +40,12 @@ class LibraryPage {
   private readonly checker: Checker;
   private readonly exported: readonly TypeSymbol[];
   /** All symbols that get a section. Grows while the sections are written. */
-  private readonly symbols: Set<TypeSymbol>;
+  readonly symbols: Set<TypeSymbol>;
+  /** The page of each symbol that an earlier library describes. */
+  private readonly elsewhere: ReadonlyMap<TypeSymbol, string>;
 
-  constructor(checker: Checker, exports: readonly TypeSymbol[]) {
+  constructor(checker: Checker, exports: readonly TypeSymbol[], elsewhere: ReadonlyMap<TypeSymbol, string>) {
+    this.elsewhere = elsewhere;
     this.checker = checker;
     this.exported = exports.map((each) => this.resolve(each)).toSorted((a, b) => a.name.localeCompare(b.name, 'en'));
     this.symbols = new Set(this.exported);
@@ -124,6 +127,8 @@ class LibraryPage {
   private link(symbol: TypeSymbol): string {
     const name = symbol.name.replace('__Output', '');
     if (isOfContract(symbol) && !this.exported.includes(symbol)) return `[${name}](contract.md#${slug(name)})`;
+    const page = this.exported.includes(symbol) ? undefined : this.elsewhere.get(symbol);
+    if (page !== undefined) return `[${name}](${page}#${slug(name)})`;
     this.symbols.add(symbol);
     return `[${name}](#${slug(name)})`;
   }
@@ -131,12 +136,15 @@ class LibraryPage {
 
 /** Returns the path and the text of the reference of each library. Reads the .d.ts files of the build. */
 export function libraryPages(): [name: string, text: string][] {
+  const described = new Map<TypeSymbol, string>();
   return readLibraries(packageRoot, (library, exports, checker): [string, string] => {
     const name = basename(library);
+    const page = new LibraryPage(checker, exports, described);
     const text = generatedPage(`The ${name} library`, [
       `All exports of \`${library}\`. ${introductions[name] ?? ''}`,
-      ...new LibraryPage(checker, exports).blocks(),
+      ...page.blocks(),
     ]);
+    for (const symbol of page.symbols) if (!described.has(symbol)) described.set(symbol, `${name}.md`);
     return [`docs/reference/${name}.md`, text];
   });
 }
