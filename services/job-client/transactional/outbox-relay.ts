@@ -112,6 +112,8 @@ export class OutboxRelay implements Relay {
       delayMs = this.#isHeldUp ? slowPollMs : pollMs;
     } catch (error) {
       this.#deps.log.error('outbox.failed', { error });
+      // Each retry would renew the lease, and keep out replicas whose queries work. The error is already logged.
+      await this.#release().catch(() => undefined);
       delayMs = backoffMs(++this.#failures, pollMs, maxBackoffMs);
     }
     if (!this.#closing.signal.aborted) this.#timer = this.#pollAfter(delayMs);
