@@ -10,7 +10,7 @@ const dist = fileURLToPath(new URL('../dist', import.meta.url));
 
 /** Below these folders lie unit tests; a `*.built.test.ts` among them starts threads or processes. */
 const unitFolders =
-  '{services,shared,test/{bench,chaos/unit,checker,cluster/kills,demo,embedded,import,kit,metrics,repair,rules,schedules}}';
+  '{services,shared,test/{bench,chaos/unit,checker,cluster/kills,demo,import,kit,metrics,repair,rules,schedules}}';
 
 /** Returns the chosen files that lack a system part, and names them in the last lines of the run. */
 function leaveOut() {
@@ -71,7 +71,7 @@ export default defineConfig({
       suite('conformance', ['test/{conformance,upgrade}/**/*.test.js']),
       suite('simulation', ['test/simulation/**/*.test.js']),
       suite('interop', ['test/{interop,deploy,console}/**/*.test.js']),
-      suite('cluster', ['test/{cluster,kinds}/*.test.js']),
+      suite('cluster', ['test/{cluster,embedded,kinds}/*.test.js']),
       // Only with `npm run test:long`.
       suite('long', ['test/**/*.long.test.js', ...growing.map((name) => `${name}.test.js`)], {
         exclude: [],

@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Failure, jobType } from '../../services/task-tracker/job-type.js';
 import { eventually } from '../kit/eventually.js';
+import { storesFor } from '../kit/sized.js';
 import { group, Suite } from './suite.js';
 
-describe.each(['sqlite', 'postgres'] as const)('failure handlers on %s', (store) => {
+describe.each(storesFor('postgres'))('failure handlers on %s', (store) => {
   const suite = new Suite();
   beforeAll(() => suite.start(store));
   afterAll(() => suite.stop());
