@@ -47,6 +47,7 @@ export async function startConsole(
     lines: [`Open ${url}`],
     drain: async () => {
       warnings?.cancel();
+      await gateway.stopPolls();
       await server.close();
       gateway.close();
     },

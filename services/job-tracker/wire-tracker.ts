@@ -40,7 +40,7 @@ import { Backlog } from './queue/backlog.js';
 import { CommitPipeline } from './queue/commit-pipeline.js';
 import { type CommitListener, FollowCommits } from './queue/follow-commits.js';
 import { OldestReady } from './queue/oldest-ready.js';
-import { OwnedGroups } from './queue/owned-groups.js';
+import { type Execution, OwnedGroups } from './queue/owned-groups.js';
 import { Searches } from './status/searches.js';
 import type { QueueStore } from './store/queue-store.js';
 import { LostAttempts } from './complete/lost-attempts.js';
@@ -226,7 +226,8 @@ function wireRuns(deps: TrackerDeps, ports: TrackerPorts, life: TrackerLife): vo
     log,
   );
   deps.leases = new Leases(config.grace, clock);
-  deps.pollers = new PollingWorkers({ ...deps, graceMs: config.grace, log });
+  const repeated = (execution: Execution, result: string): void => deps.lost.repeated(execution, result);
+  deps.pollers = new PollingWorkers({ ...deps, repeated, graceMs: config.grace, log });
   deps.delivery = new FeedbackDelivery(store, groups, clock, log);
   deps.clientMasters = new ClientMasters(groups, deps.delivery, config.grace, clock);
   deps.guarded = new GuardedRuns((task) => deps.scheduler.runEnded(task));

@@ -18,6 +18,7 @@ import { sampleRunners } from './sample-runners.js';
 import { joinMetrics } from '../../shared/metrics/scrape.js';
 import { Started } from '../../shared/started.js';
 import { inNamespace } from '../../shared/namespace/names.js';
+import { shellWord } from '../../shared/text/shell-word.js';
 
 /** The whole suite, running in this process. */
 export interface RunningStandalone {
@@ -154,7 +155,7 @@ function describe(
   const group = inNamespace(namespace, given);
   const types = runners === undefined ? Object.keys(sampleRunners).join(', ') : `those of ${runners}`;
   const admin = access === undefined ? undefined : join(access, 'admin');
-  const target = `${gateway === '127.0.0.1:7400' ? '' : ` --target ${gateway}`}${admin === undefined ? '' : ` --access ${quoted(admin)}`}`;
+  const target = `${gateway === '127.0.0.1:7400' ? '' : ` --target ${gateway}`}${admin === undefined ? '' : ` --access ${shellWord(admin)}`}`;
   const job = { task_id: 'hello-2', node_group: group, type: 'echo', payload: Buffer.from('world').toString('base64') };
   const shown = typeof pages === 'object' ? pages.url : `not started: ${pages}`;
   return [
@@ -175,7 +176,7 @@ function describe(
 
 /** Returns a command that submits a job with a general gRPC tool, and with this access folder. */
 function submitByGrpc(job: object, gateway: string, folder: string | undefined, withCertificate: boolean): string {
-  const file = (name: string): string => quoted(join(folder ?? '', name));
+  const file = (name: string): string => shellWord(join(folder ?? '', name));
   const secure = [
     `--cacert ${file(accessFiles.authorities)} --servername ${serverName}`,
     ...(withCertificate ? [`--cert ${file(accessFiles.certificate)} --key ${file(accessFiles.key)}`] : []),
@@ -188,9 +189,4 @@ function submitByGrpc(job: object, gateway: string, folder: string | undefined, 
     return `grpcurl ${folder === undefined ? '-plaintext' : secure} ${data} ${gateway} ${method}`;
   const call = folder === undefined ? `${data} http` : `${secure} ${data} https`;
   return `npx buf curl --protocol grpc ${call}://${gateway}/${method}`;
-}
-
-/** Quotes a path as one word for a shell. */
-function quoted(path: string): string {
-  return /^[\w./:-]+$/.test(path) ? path : `'${path.replaceAll("'", String.raw`'\''`)}'`;
 }

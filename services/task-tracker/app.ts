@@ -34,7 +34,8 @@ export interface RunningTaskTracker {
 }
 
 /** The settings of the service. Callers in code may also pass the runners themselves. */
-export type WorkerConfig = Omit<TaskTrackerConfig, 'runners' | 'watch'> & { runners: TaskTrackerOptions['runners'] };
+export type WorkerConfig = Omit<TaskTrackerConfig, 'runners' | 'watch'> &
+  Pick<TaskTrackerOptions, 'runners' | 'cutTypes'>;
 
 /**
  * Starts the worker service. It works as soon as it reaches a tracker. Throws CONFIG_INVALID and the errors of the
@@ -58,6 +59,7 @@ export async function startTaskTracker(config: WorkerConfig, { log }: { log: Log
     ...(config.secrets === undefined ? {} : { secrets: config.secrets }),
     workThreads: config.workThreads,
     tags: config.tags,
+    cutTypes: config.cutTypes ?? [],
     resources: resourcesFromList(config.resources, 'resources'),
     ...(config.release === undefined ? {} : { release: config.release }),
     dataDir: config.disk && config.dataDir,
@@ -78,7 +80,7 @@ export async function startTaskTracker(config: WorkerConfig, { log }: { log: Log
   };
 }
 
-/** Starts a worker that runs only workflows, and scripts and calls as far as its lists allow them. Throws like startTaskTracker. */
+/** Starts a worker that runs only workflows and cuts, and scripts and calls as far as its lists allow them. Throws like startTaskTracker. */
 export function startAgent(config: AgentConfig, deps: { log: Logger }): Promise<RunningTaskTracker> {
-  return startTaskTracker({ ...config, runners: onlyWorkflows }, deps);
+  return startTaskTracker({ ...config, runners: onlyWorkflows, cutTypes: config.cut }, deps);
 }

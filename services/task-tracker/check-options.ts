@@ -13,6 +13,7 @@ type Defaulted =
   | 'cluster'
   | 'workThreads'
   | 'tags'
+  | 'cutTypes'
   | 'release'
   | 'dataDir'
   | 'streamThread'
@@ -55,6 +56,7 @@ export function checkOptions(options: TaskTrackerOptions): CheckedOptions {
     secrets: options.secrets,
     workThreads: options.workThreads ?? 64,
     tags: options.tags ?? [],
+    cutTypes: options.cutTypes ?? [],
     resources: {},
     release: options.release ?? '',
     dataDir: options.dataDir ?? './data',
@@ -90,7 +92,10 @@ function problemsOf(checked: CheckedOptions): string[] {
     problems.push('nodeId: needs 1 to 128 characters');
   if (checked.runners === undefined || checked.runners === null)
     problems.push('runners: is missing; give functions by job type, or the path of a module that exports them');
-  if (!isTags(checked.tags)) problems.push('tags: is not a list of at most 100 texts, each with 1 to 128 characters');
+  if (!isNames(checked.cutTypes, 1_000))
+    problems.push('cutTypes: is not a list of at most 1,000 texts, each with 1 to 128 characters');
+  if (!isNames(checked.tags, maxTags))
+    problems.push('tags: is not a list of at most 100 texts, each with 1 to 128 characters');
   if (typeof checked.release !== 'string' || checked.release.length > 128)
     problems.push('release: is not a text of at most 128 characters');
   if (checked.dataDir !== false && typeof checked.dataDir !== 'string')
@@ -112,9 +117,9 @@ function checkedResources(resources: unknown, problems: string[]): Record<string
   }
 }
 
-function isTags(tags: unknown): boolean {
-  const isTag = (tag: unknown): boolean => typeof tag === 'string' && tag.length >= 1 && tag.length <= 128;
-  return Array.isArray(tags) && tags.length <= maxTags && tags.every(isTag);
+function isNames(names: unknown, maxCount: number): boolean {
+  const isName = (name: unknown): boolean => typeof name === 'string' && name.length >= 1 && name.length <= 128;
+  return Array.isArray(names) && names.length <= maxCount && names.every(isName);
 }
 
 /** Adds a problem if the number is out of bounds. */

@@ -118,6 +118,12 @@ export const agentSettings = defineSettings(
   {
     ...withoutRunners,
     group: { ...withoutRunners.group, description: 'Group whose jobs the agent runs.' },
+    cut: {
+      schema: list(text({ max: 128, word: 'type' })),
+      default: [],
+      description:
+        'Job types whose jobs the agent cuts into shards, for workers that poll. It runs no shard, and no `before` or `after`.',
+    },
     workThreads: { ...withoutRunners.workThreads, default: 16 },
   },
   checkZookeeper,

@@ -37,6 +37,8 @@ export interface TaskTrackerOptions {
   workThreads?: number;
   /** Tags that jobs can require in `placement.tags`, such as "gpu" or "zone=eu". */
   tags?: readonly string[];
+  /** Job types without a runner here, whose jobs this worker cuts into shards for workers that poll. Default: none. */
+  cutTypes?: readonly string[];
   /** Amounts that jobs can ask for in `placement.resources`, such as `{ cpu: 8, memory: '32GiB' }`. Default: none. */
   resources?: Readonly<Record<string, number | string>>;
   /** Release of your code, such as "2.3.1". The console shows which release introduced a failure. */

@@ -19,7 +19,7 @@ import { Outbox } from './report/outbox.js';
 import { loadRunners, loadTracing, runnersUrl } from './run/load-runners.js';
 import { startHooks } from './run/hooks.js';
 import { RunnerPool } from './run/runner-pool.js';
-import { makeRunnerTable, onThisThread } from './run/runner-table.js';
+import { makeRunnerTable, onThisThread, withCuts } from './run/runner-table.js';
 import type { Runners } from './run/runner.js';
 import { ThreadRunners } from './run/thread-runners.js';
 import { type CheckedOptions, checkOptions } from './check-options.js';
@@ -165,7 +165,7 @@ export class TaskTracker {
     this.#accessWatch = watchFolder(settings.access, this.#log, systemClock);
     const pool = (this.#pool = new RunnerPool({
       ...shared,
-      runners: table,
+      runners: withCuts(table, settings.cutTypes),
       calls: this.#calls,
       tracer: api && new Tracer(api),
       log: this.#log,

@@ -422,7 +422,8 @@ it('lets an operator of both groups start a workflow with a step in the other', 
 it('reaches the foreign group with these requests if the token allows it, so that none of them is empty', async () => {
   const token = await scene.token('administer');
   const missing: string[] = [];
-  for (const rpc of unary.filter(({ scope, route }) => typeof scope !== 'string' && route !== 'tracker')) {
+  // The calls of workers need the role work, and an attempt of their own.
+  for (const rpc of unary.filter((each) => typeof each.scope !== 'string' && mayCall('administer', each))) {
     const requests = requestsOf(rpc, things).filter((request) => !textOf(request).includes(own));
     const answers: [string, object][] = [];
     for (const request of requests)

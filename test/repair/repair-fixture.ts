@@ -63,6 +63,7 @@ export class FakeWorker {
       shards: true,
       workflows: true,
       acks_in_tasks: false,
+      cut_types: [],
       work_threads: slots,
       host: '',
       pid: 0,

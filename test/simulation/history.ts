@@ -5,6 +5,7 @@ import type { CommitBatch } from '../../services/job-tracker/store/queue-store.j
 import type { Finish, Outcome } from '../../services/job-tracker/store/transitions.js';
 import { isManual } from '../../services/job-tracker/store/task-key.js';
 import { KeyChecks } from './key-checks.js';
+import { LeaseChecks } from './lease-checks.js';
 import { LimitChecks } from './limit-checks.js';
 import { PlacementChecks } from './placements.js';
 import { RefusalChecks } from './refusal-checks.js';
@@ -39,6 +40,7 @@ export class History {
   readonly refusals = new RefusalChecks((message) => this.violate(1, message));
   readonly limits = new LimitChecks((message) => this.violate(0, message));
   readonly keys = new KeyChecks((message) => this.violate(0, message));
+  readonly leases = new LeaseChecks((promise, message) => this.violate(promise, message));
   readonly #placements = new PlacementChecks((message) => this.violate(0, message));
 
   readonly #graceMs: number;
@@ -213,6 +215,7 @@ export class History {
   #checkLoss({ partition, seq, attempt }: Finish, tables: Tables, now: number): void {
     const { id, records } = tables.rows.get(seq) ?? { id: '', records: [] };
     const incarnation = records.at(-1)?.incarnation ?? '';
+    this.leases.lost(id, attempt, incarnation, now);
     const waitedMs = now - (this.#takenAt.get(partition) ?? 0);
     if (this.#isAlive(incarnation) && waitedMs < this.#graceMs * 0.99)
       this.violate(

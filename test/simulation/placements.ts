@@ -118,7 +118,16 @@ export class PlacementChecks {
     const { nodeId } = row.worker;
     const tags = new Set(tagsOf(nodeId));
     const { resources: _needs, ...nodeRule } = placement;
-    if (!mayRun(nodeRule, { identity: row.worker, tags, offer: new Map(), runsShards: true, runsWorkflows: true }))
+    if (
+      !mayRun(nodeRule, {
+        identity: row.worker,
+        tags,
+        offer: new Map(),
+        runsShards: true,
+        runsWorkflows: true,
+        polls: false,
+      })
+    )
       this.#violate(`${row.id} was started on ${nodeId}, against its placement ${placement.text}`);
     const { key, maxPerNode = Number.POSITIVE_INFINITY } = placement;
     const running = tables

@@ -32,12 +32,16 @@ export interface Settings {
   minStartRate: number | undefined;
   /** Slots of each worker, which then runs all types. Default: a random number up to 4. */
   workThreads?: number;
+  /** Whether each group also has a worker that polls. */
+  hasPollers: boolean;
   /** Very small sizes, so that trackers have most ready rows only in the store. */
   fewRows: TestSizes | undefined;
 }
 
 /** A little less than a day, because ids that are a day ahead are refused. */
 const dayMs = 86_000_000;
+
+export const firstSeedWithPollers = 200;
 
 export function settingsOf(seed: number): Settings {
   const random = new Random(seed);
@@ -48,6 +52,7 @@ export function settingsOf(seed: number): Settings {
   return {
     seed,
     heals,
+    hasPollers: seed >= firstSeedWithPollers,
     partitions,
     groups,
     workersPerGroup: partitions === 1 ? random.int(2, 4) : 1,

@@ -1,8 +1,9 @@
-import type { RawWorkResponse } from '../../services/job-tracker/dispatch/worker-session.js';
+import type { RawTask, RawWorkResponse } from '../../services/job-tracker/dispatch/worker-session.js';
 import { adminService } from '../../services/job-tracker/rpc/admin-service.js';
 import { feedbackService } from '../../services/job-tracker/rpc/feedback-service.js';
 import { jobService } from '../../services/job-tracker/rpc/job-service.js';
 import { scheduleService } from '../../services/job-tracker/rpc/schedule-service.js';
+import { taskService } from '../../services/job-tracker/rpc/task-service.js';
 import { workerService } from '../../services/job-tracker/rpc/worker-service.js';
 import { Tracker } from '../../services/job-tracker/tracker.js';
 import type { TrackerDeps } from '../../services/job-tracker/wire-tracker.js';
@@ -18,6 +19,8 @@ import { FaultyLane } from './store/faulty-lane.js';
 import { MemoryStore } from './store/memory-store.js';
 import type { World } from './world.js';
 import { version } from '../../shared/version.js';
+
+type PollReply = (error: unknown, response?: { tasks: RawTask[] }) => void;
 
 /** One process of a JobTracker: the whole tracker with its adapters, on the ports of the simulation. */
 export class SimTracker {
@@ -130,6 +133,19 @@ export class SimTracker {
     serve(call);
   }
 
+  /** Records the tasks of a poll's reply. */
+  #watchPoll(serve: (call: unknown, reply: PollReply) => void): (call: unknown, reply: PollReply) => void {
+    const { history, scheduler } = this.#world;
+    return (call, reply) =>
+      serve(call, (error, response) => {
+        for (const { instance_id: id = '', attempt = 0, fencing_token: fence, epoch } of response?.tasks ?? []) {
+          history.taskSent({ id, attempt, fence: Number(fence) }, Number(epoch), scheduler.now);
+          history.leases.handedOut(id, attempt, scheduler.now);
+        }
+        reply(error, response);
+      });
+  }
+
   #serve(clock: NodeClock, log: ReturnType<World['logger']>): Map<string, Serve> {
     const handlers = createHandlers(log);
     const all = { ...this.parts, clock, log };
@@ -138,7 +154,11 @@ export class SimTracker {
     const jobs = jobService(handlers, this.parts);
     const schedules = scheduleService(handlers, all);
     const admin = adminService(handlers, this.parts);
+    const tasks = taskService(handlers, this.parts);
     return new Map<string, Serve>([
+      [unaryMethod('TaskService/TakeTasks').path, { unary: this.#watchPoll(tasks['TakeTasks'] as never) }],
+      [unaryMethod('TaskService/ExtendTask').path, { unary: tasks['ExtendTask'] as never }],
+      [unaryMethod('TaskService/EndTask').path, { unary: tasks['EndTask'] as never }],
       [methods.work.path, { duplex: ((call: ServerEnd) => this.#watchTasks(call, work['Work'] as never)) as never }],
       [methods.watchFeedback.path, { duplex: feedback['WatchFeedback'] as never }],
       [methods.submitJobs.path, { unary: jobs['SubmitJobs'] as never }],

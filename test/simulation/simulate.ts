@@ -4,6 +4,7 @@ import { Faults } from './faults.js';
 import { compareMemory, leftovers } from './memory-checks.js';
 import { Operators } from './operators.js';
 import { settingsOf } from './settings.js';
+import { startPollers } from './sim-poller.js';
 import { sessionMs } from './sim-registry.js';
 import { World } from './world.js';
 
@@ -17,6 +18,8 @@ export interface Run {
   jobs: number;
   /** Number of runs of schedules. */
   runs: number;
+  /** Numbers of attempts that were handed out to polls, and that were lost with their leases. */
+  polled: { handedOut: number; lost: number };
   virtualMs: number;
 }
 
@@ -57,6 +60,7 @@ async function play(seed: number, write?: (line: string) => void): Promise<Run> 
   };
   const faults = new Faults(world);
   const operators = new Operators(world);
+  if (settings.hasPollers) startPollers(world);
   compareNow(world);
   await scheduler.runUntil(settings.faultsUntilMs);
   if (settings.heals && history.violations.length === 0) await recover(world, faults, operators);
@@ -68,6 +72,7 @@ async function play(seed: number, write?: (line: string) => void): Promise<Run> 
     events: scheduler.executed,
     jobs: history.acked.size,
     runs: world.scheduleHistory.madeBy.size,
+    polled: history.leases.counts,
     virtualMs: scheduler.now,
   };
 }

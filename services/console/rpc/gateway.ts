@@ -6,6 +6,7 @@ import { OwnToken } from '../../../shared/access/tokens/own-token.js';
 import { nameAddress } from '../../../shared/access/passed-caller.js';
 import { rpcAt } from '../../../shared/access/rpc-table.js';
 import { fromGrpcError } from '../../../shared/errors/grpc-status.js';
+import { LtsError } from '../../../shared/errors/lts-error.js';
 import { openForwardingClient } from '../../../shared/grpc/channel.js';
 import { ConnectionPool } from '../../../shared/grpc/connection-pool.js';
 import { cancelledBy } from '../../../shared/grpc/unary-call.js';
@@ -25,6 +26,7 @@ const defaultTimeoutMs = 15_000;
 const maxTimeoutMs = 60_000;
 /** Default timeout of a poll. It exceeds the gateway's search for the owner and the longest wait together. */
 const pollTimeoutMs = 20_000;
+const lastRepliesMs = 1_000;
 
 /** Timeout of a login. Passwords are checked a few at a time, and each check is slow on purpose. */
 const loginTimeoutMs = 25_000;
@@ -37,6 +39,9 @@ export class Gateway {
   readonly #clock: Clock;
   /** The console's own token, used only to vouch for a browser's address. It is optional. */
   readonly #ownToken: OwnToken | undefined;
+  #isLeaving = false;
+  /** Start of the last poll, in monotonic milliseconds. */
+  #polledAt = Number.NEGATIVE_INFINITY;
 
   constructor(address: string, access: string | undefined, clock: Clock) {
     this.#pool = new ConnectionPool(() => openForwardingClient(address, access), { keepsIdle: true });
@@ -47,8 +52,17 @@ export class Gateway {
 
   /** Makes a unary call. Rejects with an LtsError. */
   call(path: string, request: Buffer, { token, timeoutMs, signal }: CallOptions = {}): Promise<Buffer> {
-    const usualMs = rpcAt(path)?.isPoll ? pollTimeoutMs : defaultTimeoutMs;
-    return this.#send(path, request, metadataWith(token), timeoutMs ?? usualMs, signal);
+    if (!rpcAt(path)?.isPoll)
+      return this.#send(path, request, metadataWith(token), timeoutMs ?? defaultTimeoutMs, signal);
+    if (this.#isLeaving) return Promise.reject(new LtsError('DRAINING', 'this console is leaving; call again'));
+    this.#polledAt = this.#clock.monotonic();
+    return this.#send(path, request, metadataWith(token), timeoutMs ?? pollTimeoutMs, signal);
+  }
+
+  /** Refuses new polls, and gives open ones a moment for their replies: a reply that is cut off loses its tasks. */
+  async stopPolls(): Promise<void> {
+    this.#isLeaving = true;
+    if (this.#clock.monotonic() - this.#polledAt < pollTimeoutMs) await this.#clock.sleep(lastRepliesMs);
   }
 
   /** Calls LogIn for a browser at this address, so that tries are counted for each browser. Rejects with an LtsError. */
@@ -66,7 +80,7 @@ export class Gateway {
         cancelledBy(
           signal,
           client.makeUnaryRequest<Buffer, Buffer>(path, same, same, request, metadata, options, (error, response) => {
-            if (error !== null) reject(fromGrpcError(error));
+            if (error !== null) reject(toCallError(error));
             else resolve(response ?? Buffer.alloc(0));
           }),
         ),
@@ -77,6 +91,13 @@ export class Gateway {
   close(): void {
     this.#pool.close();
   }
+}
+
+/** A connection that breaks looks like a cancel, which callers would not repeat. One that has left reads no error. */
+function toCallError(error: unknown): LtsError {
+  const known = fromGrpcError(error);
+  if (known.reason !== 'CANCELLED') return known;
+  return new LtsError('NO_TRACKER', 'the connection to the gateway has ended; call again', { cause: error });
 }
 
 function metadataWith(token: string | undefined): Metadata {

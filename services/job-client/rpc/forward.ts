@@ -39,15 +39,22 @@ export const merges: { [Name in MethodName]?: Merge<ResponseOf<Name>> } = {
 
 const same = (bytes: Buffer): Buffer => bytes;
 
-/** Serves all methods that JobTrackers answer for the gateway. */
+/**
+ * Serves all methods that JobTrackers answer for the gateway.
+ *
+ * @param accepting throws while the gateway is leaving
+ */
 export function addForwarded(
   server: Server,
   handlers: Handlers,
   deps: CallDeps & { outbox?: { store: FailStore } | undefined },
+  accepting: () => void,
 ): void {
   for (const rpc of rpcs) {
     if (rpc.route === 'tracker' || rpc.route === 'gateway' || rpc.route === 'both') continue;
     const forward = handlers.unary<Buffer, Buffer>((bytes, call) => {
+      // The shutdown could cut off its reply.
+      if (rpc.isPoll) accepting();
       const request = methodNamed(rpc.name).requestDeserialize(bytes) as Message;
       requireReadable(request);
       const metadata = passedMetadata(call, deps.clients.hasToken);

@@ -61,7 +61,7 @@ export function serve(
   const ownMethods = Object.entries(rawContract.JobService.service).filter(([method]) => method in own);
   server.addService(Object.fromEntries(ownMethods), own);
   server.addService(contract.FeedbackService.service, relays.service(handlers));
-  addForwarded(server, handlers, deps);
+  addForwarded(server, handlers, deps, accepting);
   if (deps.outbox !== undefined)
     server.addService(
       contract.FailStoreService.service,

@@ -26,8 +26,8 @@ describe('placementOf', () => {
 
   it('lets any worker that can cut a job into shards do so, and places the shards', () => {
     const placement = { tags: ['gpu'] };
-    expect(textOf(placement, { sharding: { count: 2 } })).toBe('{"shards":true}');
-    expect(textOf(placement, { shard: { index: 0, count: 2 } })).toBe('{"shards":true,"tags":["gpu"]}');
+    expect(textOf(placement, { sharding: { count: 2 } })).toBe('{"shards":true,"cut":true}');
+    expect(textOf(placement, { shard: { index: 0, count: 2 } })).toBe('{"shards":true,"piece":true,"tags":["gpu"]}');
   });
 
   it('gives a key the same slot in every release', () => {

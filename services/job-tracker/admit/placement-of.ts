@@ -12,7 +12,7 @@ const countingOrders: ReadonlySet<NodeOrder> = new Set(['TURN', 'LEAST_USED', 'L
 
 /** Returns the placement rule of a job, or undefined if it has none. */
 export function placementOf(job: Job__Output): PlacementRule | undefined {
-  const rule: StoredRule = job.sharding || job.shard ? { shards: true } : {};
+  const rule: StoredRule = job.sharding || job.shard ? { shards: true, [job.sharding ? 'cut' : 'piece']: true } : {};
   if (job.workflow) rule.workflows = true;
   // Any worker can cut the job into shards. The placement is for them.
   if (job.placement && !job.sharding) Object.assign(rule, chosenBy(job.placement, job));

@@ -1,4 +1,5 @@
 import type { Logger } from '../../../shared/log/logger.js';
+import { isTruncated } from '../../../shared/text/truncated.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { AttemptSettlement } from './settle-attempt.js';
 import type { Lease, Leases } from '../dispatch/leases.js';
@@ -73,6 +74,11 @@ export class LostAttempts {
     this.#end(execution, 'INTERRUPTED', `worker ${execution.worker.nodeId} left before it began`, true);
   }
 
+  /** Ends an attempt with the result that its part had in an earlier run, in place of a worker that polls. */
+  repeated(execution: Execution, result: string): void {
+    this.#end(execution, 'SUCCESS', result);
+  }
+
   /** Ends attempts whose lease has run out, or that are far beyond their timeout. Call this about every second. */
   sweep(): void {
     const now = this.#clock.monotonic();
@@ -108,7 +114,7 @@ export class LostAttempts {
   #end(execution: Execution, outcome: AttemptOutcome, message: string, neverBegan = false): void {
     this.#settlement.finish(
       execution,
-      { outcome, message, truncated: false, startedAt: 0 },
+      { outcome, message, truncated: isTruncated(message), startedAt: 0 },
       { neverBegan },
       (_applied, error) => {
         if (error === undefined) return;

@@ -80,21 +80,22 @@ function firstOf(rule: PlacementRule, among: readonly Worker[], usage: NodeUsage
 
 /** Whether the rule allows the node. */
 export function mayRun(
-  { nodes, onlyNodes, notNodes, tags, shards, workflows, resources }: StoredRule,
+  { nodes, onlyNodes, notNodes, tags, shards, piece, workflows, resources }: StoredRule,
   {
     identity,
     tags: has,
     offer,
     runsShards,
     runsWorkflows,
-  }: Pick<Worker, 'identity' | 'tags' | 'offer' | 'runsShards' | 'runsWorkflows'>,
+    polls,
+  }: Pick<Worker, 'identity' | 'tags' | 'offer' | 'runsShards' | 'runsWorkflows' | 'polls'>,
 ): boolean {
   return (
     notNodes?.includes(identity.nodeId) !== true &&
     (onlyNodes !== true || nodes?.includes(identity.nodeId) === true) &&
     (tags === undefined || tags.every((tag) => has.has(tag))) &&
     (resources === undefined || resources.every(([name, need]) => need <= (offer.get(name)?.amount ?? 0))) &&
-    (shards !== true || runsShards) &&
+    (shards !== true || (runsShards && (piece === true || !polls))) &&
     (workflows !== true || runsWorkflows)
   );
 }

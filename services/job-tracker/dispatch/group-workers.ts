@@ -137,13 +137,13 @@ export class GroupWorkers {
   }
 
   /** Whether any connected worker that is not drained runs the type, busy or not. */
-  canRun(type: string): boolean {
-    return this.#order.some((worker) => worker.available && worker.runs(type));
+  canRun(type: string, rule?: PlacementRule): boolean {
+    return this.#order.some((worker) => worker.available && worker.runs(type, rule));
   }
 
   #choose(type: string, rule: PlacementRule): Worker | undefined {
     const inTurn = [...this.#order.slice(this.#next), ...this.#order.slice(0, this.#next)];
-    return chooseWorker(rule, this.selective ? inTurn.filter((worker) => worker.runs(type)) : inTurn, this.usage);
+    return chooseWorker(rule, this.selective ? inTurn.filter((worker) => worker.runs(type, rule)) : inTurn, this.usage);
   }
 
   #find(type: string): { worker: Worker; index: number } | undefined {

@@ -1,4 +1,5 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { TakeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/TakeTasksRequest.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
@@ -20,6 +21,8 @@ interface PollingDeps {
   groups: OwnedGroups;
   directory: WorkerDirectory;
   leases: Leases;
+  /** Ends an attempt whose job has the result of an earlier run. */
+  repeated(execution: Execution, result: string): void;
   graceMs: number;
   clock: Clock;
   log: Logger;
@@ -109,13 +112,21 @@ export class PollingWorkers {
     const handOut = (task: RawTask): boolean => {
       const execution = executionOf(task);
       // The next owner has the attempt, and waits for its result.
-      if (execution === undefined) return !groups.partitions.has(task.partition ?? 0);
+      if (execution === undefined)
+        return !groups.partitions.has(task.partition ?? 0) && knownResultOf(task) === undefined;
+      const known = execution.policy.parent === undefined ? undefined : knownResultOf(task);
       if (execution.cancelling) directory.giveUp(execution);
+      else if (known !== undefined) this.#deps.repeated(execution, known);
       else leases.begin(execution);
-      return !execution.cancelling;
+      return !execution.cancelling && known === undefined;
     };
     return new PollStream({ handOut, leftOver, wantsMore: () => directory.room(worker) }, clock);
   }
+}
+
+/** Returns the result of a step or shard that must not run again. No caller is relied on to know that field. */
+function knownResultOf({ job }: RawTask): string | undefined {
+  return decodeJob(job).known_result;
 }
 
 /** A count for each group, within `pollLimits`. */

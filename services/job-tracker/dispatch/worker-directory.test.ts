@@ -90,6 +90,7 @@ class Fixture {
       shards: true,
       workflows: true,
       acks_in_tasks: false,
+      cut_types: [],
       work_threads: 4,
       host: '',
       pid: 0,

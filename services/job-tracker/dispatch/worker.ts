@@ -3,6 +3,7 @@ import type { TakeTasksRequest__Output } from '../../../shared/grpc/generated/lt
 import { amountsOf } from '../../../shared/job/resources.js';
 import type { Timer } from '../../../shared/time/clock.js';
 import type { Execution } from '../queue/owned-groups.js';
+import type { StoredRule } from '../store/placement-rule.js';
 import type { WorkerIdentity } from '../store/queue-rows.js';
 import { leaseMsOf } from './poll-incarnation.js';
 import { WorkerExecutions } from './worker-executions.js';
@@ -38,8 +39,10 @@ export class Worker {
   tags: ReadonlySet<string> = new Set();
   /** Resources that it offers, by name: each in thousandths, and as the worker wrote it. */
   offer: ReadonlyMap<string, { amount: number; text: string }> = new Map();
-  /** Whether it can run shards, and cut jobs into them. */
+  /** Whether it can run shards, and, unless it polls, cut jobs into them. */
   runsShards = false;
+  /** Types whose jobs it cuts into shards, although it has no runner for them. */
+  cutTypes: ReadonlySet<string> = new Set();
   /** Whether it can run workflows. */
   runsWorkflows = false;
   /** Ended processes whose FailStore the worker holds and whose results it reports. */
@@ -90,6 +93,7 @@ export class Worker {
       tags,
       resources,
       shards,
+      cut_types: cutTypes,
       workflows,
       predecessors,
     }: Hello__Output,
@@ -106,6 +110,7 @@ export class Worker {
     };
     this.#offers({ types, tags, resources });
     this.runsShards = shards;
+    this.cutTypes = new Set(cutTypes);
     this.runsWorkflows = workflows;
     this.predecessors = new Set(predecessors);
   }
@@ -113,6 +118,7 @@ export class Worker {
   /** Takes over the details of the worker's first poll. */
   polled(poll: Offer & Pick<TakeTasksRequest__Output, 'shards'>, address: string, session: WorkerSession): void {
     this.#offers(poll);
+    this.runsShards = poll.shards;
     this.info.address = address;
     this.session = session;
     this.confirmed = true;
@@ -159,8 +165,9 @@ export class Worker {
     return nodeId === this.identity.nodeId || this.predecessors.has(incarnation) || this.delivers.has(incarnation);
   }
 
-  runs(type: string): boolean {
-    return this.types.size === 0 || this.types.has(type);
+  /** Whether it has the code for a job of this type and rule. */
+  runs(type: string, rule?: StoredRule): boolean {
+    return this.types.size === 0 || this.types.has(type) || (rule?.cut === true && this.cutTypes.has(type));
   }
 }
 

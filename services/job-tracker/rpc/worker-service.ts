@@ -184,12 +184,12 @@ class WorkStream {
       throw badFrame(`hello.incarnation is ${quoted(hello.incarnation)}; use a fresh UUIDv7 per process start`);
     if (!groupForm.test(hello.node_group))
       throw badFrame(`hello.node_group is ${quoted(hello.node_group)}; use 1 to 64 of A-Z a-z 0-9 . _ : -`);
-    if (hello.types.length > 1_000 || hello.predecessors.length > 1_000)
+    if (hello.types.length > 1_000 || hello.cut_types.length > 1_000 || hello.predecessors.length > 1_000)
       throw badFrame('hello names more than 1,000 types or predecessors');
     if (hello.tags.length > 100 || hello.tags.some((tag) => tag.length > maxTypeLength))
       throw badFrame(`hello.tags are more than 100, or longer than ${maxTypeLength} characters`);
     checkOffer(hello);
-    const longType = hello.types.find((type) => type.length > maxTypeLength);
+    const longType = [...hello.types, ...hello.cut_types].find((type) => type.length > maxTypeLength);
     if (longType !== undefined)
       throw badFrame(`hello.types has ${quoted(longType)}; use at most ${maxTypeLength} characters`);
     if (hello.work_threads < 0)

@@ -28,6 +28,10 @@ export interface StoredRule {
   tags?: readonly string[];
   /** Whether the worker must be able to run shards, and to cut jobs into them. */
   shards?: true;
+  /** With `shards`: the job is to be cut into shards. Rules from before 0.21.0 have neither this nor `piece`. */
+  cut?: true;
+  /** With `shards`: the job is a shard. */
+  piece?: true;
   /** Whether the worker must be able to run workflows. */
   workflows?: true;
   maxPerNode?: number;

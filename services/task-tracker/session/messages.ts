@@ -85,6 +85,7 @@ export interface ThreadSettings {
   nodeId: string | undefined;
   incarnation: string;
   types: readonly string[];
+  cutTypes: readonly string[];
   workThreads: number;
   tags: readonly string[];
   resources: Record<string, string>;

@@ -121,6 +121,7 @@ function open(settings: ThreadSettings, clock: Clock, post: Post, log: Logger): 
       resources: settings.resources,
       release,
       shards: true,
+      cut_types: [...settings.cutTypes],
       workflows: true,
       host: hostname(),
       pid: process.pid,

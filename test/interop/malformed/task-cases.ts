@@ -5,7 +5,8 @@ import { refused, type RequestCase, type RequestRpc, taken } from './request-cas
 const node = { node_group: 'polled', node_id: 'poller' };
 const poll = { ...node, types: ['resize'], wait: 0 };
 const attempt = { ...node, instance_id: newId(), attempt: 1, fencing_token: 1 };
-const end = { ...attempt, outcome: 'ATTEMPT_OUTCOME_SUCCESS' };
+/** With the outcome SUCCESS. */
+const end = { ...attempt, outcome: 1 };
 
 const attemptCases = (valid: object): RequestCase[] => [
   refused('nothing', {}, /node_group is ""/),

@@ -20,5 +20,8 @@ export const methods = {
 
 /** A unary method by its name, with submitted jobs as their bytes. */
 export function unaryMethod(name: UnaryName): Method {
-  return methodNamed(name, name.startsWith('JobService/') ? rawContract : contract) as unknown as Method;
+  const method = methodNamed(name, name.startsWith('JobService/') ? rawContract : contract);
+  // Trackers write the jobs of tasks as bytes, and workers that poll read them decoded.
+  const { responseSerialize } = name === 'TaskService/TakeTasks' ? methodNamed(name, rawContract) : method;
+  return { ...method, responseSerialize } as unknown as Method;
 }

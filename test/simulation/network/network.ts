@@ -180,13 +180,13 @@ export class Network {
       () => {
         if ('duplex' in serve) return serve.duplex(call as never);
         call.once('data', (request: unknown) => {
-          const info = { request, getPath: () => method.path, getPeer: () => call.getPeer() };
+          call.request = request;
           const callback = (error: StatusObject | null, response?: unknown): void => {
             if (error !== null) return void call.emit('error', error);
             call.write(response);
             call.end();
           };
-          serve.unary(info as never, callback as never);
+          serve.unary(call as never, callback as never);
         });
       },
       server.process,

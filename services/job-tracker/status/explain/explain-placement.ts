@@ -1,11 +1,13 @@
 import type { WaitCause } from '../../../../shared/grpc/generated/lts/v1/WaitCause.js';
+import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
 import { capabilityTags } from '../../../../shared/job/job-tree.js';
 import { secretOfTag } from '../../../../shared/secrets/references.js';
 import { counted } from '../../../../shared/text/counted.js';
+import { shellWord } from '../../../../shared/text/shell-word.js';
 import { claimableWorkers, firstNode, isFull, mayRun } from '../../dispatch/choose-worker.js';
 import type { GroupWorkers } from '../../dispatch/group-workers.js';
 import type { Worker } from '../../dispatch/worker.js';
-import type { PlacementRule } from '../../store/placement-rule.js';
+import type { PlacementRule, StoredRule } from '../../store/placement-rule.js';
 import { explainResources, whichOfferLacks } from './explain-resources.js';
 
 /** Maximum nodes that an explanation names. */
@@ -20,24 +22,28 @@ export function explainPlacement(
   workers: GroupWorkers,
 ): WaitCause | undefined {
   if (workers.canStart({ type, policy: { placement: rule } })) return undefined;
-  const able = [...workers.all].filter((worker) => worker.available && worker.runs(type));
+  const able = [...workers.all].filter((worker) => worker.available && worker.runs(type, rule));
   const fitting = able.filter((worker) => mayRun(rule, worker));
-  if (fitting.length === 0) return { reason: 'WAIT_REASON_NO_NODE_FITS', message: whyNoneFits(rule, able, nodeGroup) };
+  if (fitting.length === 0)
+    return { reason: 'WAIT_REASON_NO_NODE_FITS', message: whyNoneFits(rule, able, nodeGroup, type) };
   const { usage } = workers;
   const byResources =
     rule.resources && explainResources(rule.resources, claimableWorkers(rule, able, usage), usage.resources);
   return byResources ?? { reason: 'WAIT_REASON_NODE_BUSY', message: whyBusy(rule, fitting, workers) };
 }
 
-function whyNoneFits({ resources, ...rule }: PlacementRule, able: readonly Worker[], nodeGroup: string): string {
+function whyNoneFits(
+  { resources, ...rule }: PlacementRule,
+  able: readonly Worker[],
+  nodeGroup: string,
+  type: string,
+): string {
   const allowed = able.filter((worker) => mayRun(rule, worker));
   if (resources !== undefined && allowed.length > 0) return whichOfferLacks(resources, allowed);
   const { nodes = [], onlyNodes, tags = [] } = rule;
   const { shards, workflows, ...whole } = rule;
   if ((shards || workflows) && able.some((worker) => mayRun(whole, worker)))
-    return workflows
-      ? `no connected worker can run workflows; update the library of the workers, or start lts agent --group ${nodeGroup}`
-      : 'no connected worker that may run the job can run shards; update the library of the workers';
+    return whoLacksCode(rule, able, nodeGroup, type);
   const { tags: _tags, ...untagged } = rule;
   if (able.some((worker) => mayRun(untagged, worker)))
     return whichTagsLack(
@@ -48,6 +54,25 @@ function whyNoneFits({ resources, ...rule }: PlacementRule, able: readonly Worke
     return `the job excludes all connected workers of group ${nodeGroup} that run its type: ${named(able.map(({ identity }) => identity.nodeId))}`;
   const absent = nodes.length === 1 ? 'which is not connected, or has' : 'which are not connected, or have';
   return `the job may only run on ${named(nodes)}, ${absent} no runner for its type`;
+}
+
+function whoLacksCode(rule: StoredRule, able: readonly Worker[], nodeGroup: string, type: string): string {
+  const update = 'update the library of the workers';
+  const command = agentCommand({ nodeGroup, type }, rule);
+  if (rule.workflows) return `no connected worker can run workflows; ${update}, or start ${command}`;
+  if (rule.cut) return `no connected worker can cut the job into shards; ${update}, or start ${command}`;
+  const advice = rule.piece && able.some(({ polls }) => polls) ? 'set shards in TakeTasks' : update;
+  return `no connected worker that may run the job can run shards; ${advice}`;
+}
+
+/** Returns the command of an agent that takes the job, or undefined if the job needs a runner or an allow list. */
+export function agentCommand(
+  { nodeGroup, type }: { nodeGroup: string; type: string },
+  rule: StoredRule | undefined,
+): string | undefined {
+  const agent = `lts agent --group ${nodeGroup}`;
+  if (rule?.workflows || type === builtInTypes.workflow || type === builtInTypes.wait) return agent;
+  return rule?.cut ? `${agent} --cut ${shellWord(type)}` : undefined;
 }
 
 /** Advice for the first kind of tags that none of the workers has: those of the job, of its secrets, or of new fields. */

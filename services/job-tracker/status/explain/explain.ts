@@ -12,7 +12,7 @@ import type { ReadyRow } from '../../store/queue-rows.js';
 import { heldUntil } from '../../store/schedule-store.js';
 import type { InstanceRow } from '../../store/status-store.js';
 import { explainSleep } from './explain-sleep.js';
-import { explainPlacement } from './explain-placement.js';
+import { agentCommand, explainPlacement } from './explain-placement.js';
 
 /** The facts about an instance at one moment. */
 export interface ExplainInput {
@@ -95,10 +95,11 @@ export function explainReady(
   const causes: WaitCause[] = [];
   if (connected.length > 0 && online.length === 0) causes.push(allDrained(instance.nodeGroup, connected));
   else if (online.length === 0) causes.push(noWorker(instance.nodeGroup, all));
-  else if (!workers.canRun(instance.type)) {
+  else if (!workers.canRun(instance.type, placement)) {
+    const agent = placement?.cut ? undefined : agentCommand(instance, placement);
     causes.push({
       reason: 'WAIT_REASON_NO_RUNNER',
-      message: `${online.length === 1 ? 'the connected worker has no' : `none of the ${online.length} connected workers has a`} runner for type ${instance.type}, only: ${typesOf(online)}; start one that has it`,
+      message: `${online.length === 1 ? 'the connected worker has no' : `none of the ${online.length} connected workers has a`} runner for type ${instance.type}, only: ${typesOf(online)}; start ${agent ?? 'one that has it'}`,
     });
   } else if (placement !== undefined) {
     if (placement.resources !== undefined) workers.claimUntilStart(ahead);

@@ -1,0 +1,63 @@
+import { describe, expect, it } from 'vitest';
+import { callOwner } from '../../services/job-client/discover/call-owner.js';
+import type { Task__Output as Task } from '../../shared/grpc/generated/lts/v1/Task.js';
+import type { RequestOf, ResponseOf, UnaryName } from '../../shared/grpc/methods.js';
+import { sized } from '../kit/sized.js';
+import { AlertFixture, minute } from './alert-fixture.js';
+import { firstSeedWithPollers } from './settings.js';
+import type { SimClient } from './sim-client.js';
+import { simulate } from './simulate.js';
+
+type Call = <Name extends UnaryName>(name: Name, request: RequestOf<Name>) => Promise<ResponseOf<Name>>;
+
+it('keeps every promise and every lease beside workers that poll', async () => {
+  const all = { handedOut: 0, lost: 0 };
+  for (let seed = firstSeedWithPollers; seed < firstSeedWithPollers + sized(1, 10); seed++) {
+    const { violations, polled } = await simulate(seed);
+    expect(violations, `npm run simulate -- --seed ${seed} --verbose`).toEqual([]);
+    all.handedOut += polled.handedOut;
+    all.lost += polled.lost;
+  }
+  expect(all.handedOut).toBeGreaterThan(50);
+  expect(all.lost).toBeGreaterThan(0);
+});
+
+describe('a worker that polls', () => {
+  const node = { node_group: 'group-1', node_id: 'me' };
+  const poll = { ...node, types: ['resize'], lease: 60_000 };
+
+  async function start(): Promise<[AlertFixture, Call]> {
+    const fixture = await AlertFixture.start({ partitions: 1, groups: 1, workersPerGroup: 0 });
+    const { deps } = fixture.world.clients[0] as SimClient;
+    await fixture.submit({ type: 'resize', on_worker_loss: 'ON_WORKER_LOSS_FAIL' });
+    return [fixture, (name, request) => fixture.answer(callOwner(deps, name, request, 30_000))];
+  }
+
+  it('keeps a silent attempt over a takeover and a pause of the owner, and is forgotten afterwards', async () => {
+    const [fixture, call] = await start();
+    const [{ instance_id, attempt, fencing_token }] = (await call('TaskService/TakeTasks', poll)).tasks as [Task];
+    fixture.kill(fixture.siteOf(0), 5 * minute);
+    await fixture.pass(minute + 10_000);
+    const { process, parts } = fixture.ownerOf(0);
+    fixture.world.scheduler.pause(process);
+    await fixture.pass(2 * minute);
+    fixture.world.scheduler.resume(process);
+    await fixture.pass(50_000);
+    const end = { ...node, instance_id, attempt, fencing_token, outcome: 'ATTEMPT_OUTCOME_SUCCESS' } as const;
+    expect(await call('TaskService/EndTask', end)).toEqual({ was_over: false });
+    expect(await call('TaskService/TakeTasks', { ...poll, wait: 0 })).toEqual({ tasks: [] });
+    await fixture.pass(minute);
+    expect([...parts.directory.all()]).toEqual([]);
+    expect(fixture.problems().filter(({ node_group: group }) => group === 'group-1')).toEqual([]);
+  });
+
+  it('gets no task while a tracker is registered that would not keep its lease', async () => {
+    const [fixture, call] = await start();
+    for (const { parts } of fixture.world.runningTrackers)
+      Object.defineProperty(parts.view, 'versions', { value: [{ nodeId: 'old', version: '0.20.0' }] });
+    await expect(call('TaskService/TakeTasks', poll)).rejects.toMatchObject({
+      reason: 'OLDER_TRACKER',
+      message: expect.stringContaining('update old (0.20.0)'),
+    });
+  });
+});
