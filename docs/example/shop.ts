@@ -39,6 +39,7 @@ export async function openShop(db: Database, client: JobClient) {
       db.prepare(sql).run(values);
       db.prepare('INSERT INTO orders VALUES (:id, :customer, :cents)').run(order);
     }),
-    approve: (id: number) => client.workflows.approve({ task_id: `check-${id}`, node_group: 'shop' }),
+    approve: (id: number) =>
+      client.workflows.approve({ task_id: `check-${id}`, node_group: 'shop' }, { step: 'check' }),
   };
 }

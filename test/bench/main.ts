@@ -15,6 +15,7 @@ import { groups } from './scenarios/groups.js';
 import { imports } from './scenarios/imports.js';
 import { latency } from './scenarios/latency.js';
 import { application, backlog, manyWorkers } from './scenarios/loads.js';
+import { pollers } from './scenarios/pollers.js';
 import { retention } from './scenarios/retention.js';
 import { rules } from './scenarios/rules.js';
 import { subtasks } from './scenarios/subtasks.js';
@@ -32,6 +33,7 @@ const scenarios: Record<ScenarioName, (options: Options) => Promise<Report>> = {
   timers,
   waiting,
   sleepers,
+  pollers,
   growth,
   retention,
   subtasks,

@@ -12,6 +12,7 @@ export const usage = `npm run bench -- --scenario NAME [options]
                     timers: many schedules; how late each fire is, while others are edited, then very many at once;
                     waiting: many one-shot jobs that wait for their time;
                     sleepers: what runs cost that sleep, and a tenth as many workflows that wait for an approval;
+                    pollers: workers that poll against the stream, and submits beside 1,000 idle polls;
                     growth: what each operation costs with a history, and with one ten times as long (--jobs);
                     subtasks: a run with very many parts against as many plain jobs, and how soon shards begin;
                     workflows: how soon a step begins after the one before, against the submit of a plain job;
@@ -22,7 +23,7 @@ export const usage = `npm run bench -- --scenario NAME [options]
   --store NAME      the store behind our trackers: sqlite (default) or postgres
   --trackers N      trackers that share the groups, with a ZooKeeper (default 1; more need --store postgres)
   --groups N        node groups among which the jobs are spread (default 1; groups 200)
-  --jobs N          jobs per round (default 100000; application 15000, or 8 s of --rate; workers 20000; latency 500; groups: per group, 10000; waiting and subtasks 1000000; workflows 1000; sleepers 100000; growth and console 10000000)
+  --jobs N          jobs per round (default 100000; application 15000, or 8 s of --rate; workers 20000; latency 500; groups: per group, 10000; waiting and subtasks 1000000; workflows 1000; sleepers 100000; pollers 5000; growth and console 10000000)
   --batch N         jobs per submit call (default 100; throughput only)
   --in-flight N     submit calls in flight (default: for each system those with which it is fastest, as the table shows,
                     64 with --batch 1; throughput only)
@@ -52,6 +53,7 @@ export const scenarioNames = [
   'timers',
   'waiting',
   'sleepers',
+  'pollers',
   'growth',
   'retention',
   'subtasks',
@@ -137,6 +139,7 @@ const usualJobs = {
   timers: 0,
   waiting: 1_000_000,
   sleepers: 100_000,
+  pollers: 5_000,
   growth: 10_000_000,
   retention: 0,
   subtasks: 1_000_000,
@@ -187,9 +190,18 @@ export function readOptions(args: string[]): Options | undefined {
   if (store === 'sqlite' && trackers > 1 && scenario !== 'failover')
     throw new BadArguments(`--trackers ${trackers} needs --store postgres: one SQLite file has one owner`);
   if (
-    ['groups', 'timers', 'waiting', 'growth', 'retention', 'subtasks', 'console', 'rules', 'sleepers'].includes(
-      scenario,
-    ) &&
+    [
+      'groups',
+      'timers',
+      'waiting',
+      'growth',
+      'retention',
+      'subtasks',
+      'console',
+      'rules',
+      'sleepers',
+      'pollers',
+    ].includes(scenario) &&
     trackers > 1
   )
     throw new BadArguments(`--scenario ${scenario} measures one tracker`);

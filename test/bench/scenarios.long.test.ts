@@ -106,6 +106,17 @@ test('sleepers: what waiting costs, and that all workflows outlive their worker'
   expect(lastLine(stdout)).toMatchObject({ workflows: 20, succeeded: 20, costs: [cost, cost, cost, cost] });
 });
 
+test('pollers: their rate and latency beside the stream, and submits beside idle polls', async () => {
+  const { code, stdout, stderr } = await bench(['--scenario', 'pollers', '--jobs', '100', '--rounds', '1', '--json']);
+  expect({ code, stderr }).toMatchObject({ code: 0 });
+  const way = { rate: positive, ms: positive };
+  expect(lastLine(stdout)).toMatchObject({
+    ways: [way, way, way],
+    submits_alone: positive,
+    submits_beside_polls: positive,
+  });
+});
+
 test('subtasks: parts of a run against as many plain jobs, and how soon jobs begin', async () => {
   const { code, stdout, stderr } = await bench(['--scenario', 'subtasks', '--jobs', '5000', '--rounds', '1', '--json']);
   expect({ code, stderr }).toMatchObject({ code: 0 });

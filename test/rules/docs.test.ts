@@ -17,7 +17,7 @@ const read = (name: string): string => readFileSync(join(packageRoot, name), 'ut
 const pages = [...pageNames, 'CHANGELOG.md'].map((name): [name: string, text: string] => [name, read(name)]);
 const everything = pageNames.map(readPage).join('\n');
 
-const folders = ['.ci', '.github', 'deploy', 'docs', 'proto', 'services', 'shared', 'test'];
+const folders = ['.ci', '.github', 'clients', 'deploy', 'docs', 'proto', 'services', 'shared', 'test'];
 /** All files and folders of the repository. Folders end with a slash. */
 const entries = [
   ...readdirSync(packageRoot),

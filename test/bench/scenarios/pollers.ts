@@ -1,0 +1,131 @@
+import { JobClient } from '../../../services/job-client/index.js';
+import { TaskTracker } from '../../../services/task-tracker/index.js';
+import { newId } from '../../../shared/ids.js';
+import { systemClock } from '../../../shared/time/clock.js';
+import { Admin } from '../../cluster/admin.js';
+import { eventually } from '../../kit/eventually.js';
+import { type OwnServer, serverFolder } from '../../kit/own-server.js';
+import { lastingPort } from '../../kit/ports.js';
+import { storeParent } from '../frame/disk.js';
+import { median } from '../frame/statistics.js';
+import type { Options } from '../options.js';
+import { grpcCalls, jsonCalls, startPollers } from '../ours/polling-workers.js';
+import { reachable, serviceOf, startTrackers } from '../ours/servers.js';
+import { type Report, roundMs, table } from '../report.js';
+import { decimals, ratio, whole } from './numbers.js';
+
+const slots = 64;
+const idlePolls = 1_000;
+const submitsInFlight = 32;
+
+/** Starts a worker that calls back with each task. Returns a function that stops it. */
+type StartWorker = (group: string, onTask: () => void) => () => Promise<void>;
+
+/** Measures workers that poll against the stream, and submits beside idle polls. */
+export async function pollers({ store, jobs, rounds }: Options): Promise<Report> {
+  const trackers = await startTrackers({ parent: storeParent(), store, trackers: 1 });
+  const [tracker = ''] = trackers.addresses;
+  const servers: OwnServer[] = [];
+  const serve = async (name: string, args: (folder: string) => string[]): Promise<string> => {
+    const [port, folder] = [await lastingPort(), serverFolder(`lts-${name}`, storeParent())];
+    servers.push(serviceOf(name, port, folder, args(folder)));
+    await servers.at(-1)?.ready(() => reachable(port));
+    return `127.0.0.1:${port}`;
+  };
+  const gateway = await serve('job-client', (folder) => ['--trackers', tracker, '--data-dir', folder]);
+  const pages = await serve('console', () => ['--target', gateway]);
+  const [client, admin] = [new JobClient({ gateway, submitTimeout: 120_000 }), new Admin(tracker)];
+  const [byGrpc, byJson] = [grpcCalls(gateway), jsonCalls(pages)];
+  const ways: Record<string, StartWorker> = {
+    stream: (nodeGroup, runners) => {
+      const worker = new TaskTracker({ trackers: [tracker], nodeGroup, runners, workThreads: slots, dataDir: false });
+      const started = worker.start();
+      return () => started.then(() => worker.drain());
+    },
+    'polls by gRPC': (group, onTask) => startPollers(byGrpc, group, slots, onTask),
+    'polls by JSON': (group, onTask) => startPollers(byJson, group, slots, onTask),
+  };
+  try {
+    const measured = Object.keys(ways).map((way) => ({ way, rates: [] as number[], latencies: [] as number[] }));
+    const submits = { alone: [] as number[], beside: [] as number[] };
+    let repeated = 0;
+    for (let round = 0; round < rounds; round++) {
+      for (const [at, start] of Object.values(ways).entries()) {
+        const { rate, latencyMs, extra } = await measureWorker(client, admin, `way-${at}-${round}`, jobs, start);
+        measured[at]?.rates.push(rate);
+        measured[at]?.latencies.push(latencyMs);
+        repeated += extra;
+      }
+      submits.alone.push(await submitRate(client, 4 * jobs));
+      const stop = startPollers(byGrpc, 'idle', idlePolls, () => undefined);
+      await eventually(async () => (await queueOf(admin, 'idle'))?.free_slots === idlePolls, { everyMs: 100 });
+      submits.beside.push(await submitRate(client, 4 * jobs));
+      await stop();
+    }
+    const rows = measured.map(({ way, rates, latencies }) => ({ way, rate: median(rates), ms: median(latencies) }));
+    const [alone, beside, stream = { rate: 0, ms: 0 }] = [median(submits.alone), median(submits.beside), rows[0]];
+    return {
+      text: [
+        `pollers: ${store}; ${whole(jobs)} empty jobs, ${slots} slots; medians of ${rounds} rounds`,
+        table(
+          ['', 'jobs/s', 'of the stream', 'submit to start p50 ms', 'of the stream'],
+          rows.map(({ way, rate, ms }) => [
+            way,
+            whole(rate),
+            ratio(rate, stream.rate),
+            decimals(ms),
+            ratio(ms, stream.ms),
+          ]),
+        ),
+        `single submits through the gateway, ${submitsInFlight} in flight: ${whole(alone)}/s alone, ${whole(beside)}/s beside ${whole(idlePolls)} idle polls (${ratio(beside, alone)})`,
+      ].join('\n'),
+      json: { scenario: 'pollers', store, jobs, ways: rows, submits_alone: alone, submits_beside_polls: beside },
+      fault: repeated === 0 ? undefined : `${repeated} jobs ran twice`,
+    };
+  } finally {
+    admin.close();
+    await client.close();
+    for (const server of servers.toReversed()) await server.stop();
+    await trackers.stop();
+  }
+}
+
+async function queueOf(admin: Admin, group: string): Promise<Awaited<ReturnType<Admin['queues']>>[number] | undefined> {
+  return (await admin.queues()).find(({ node_group: name }) => name === group);
+}
+
+/** Drains a queue, from the first start to the last, and then runs single jobs. */
+async function measureWorker(
+  client: JobClient,
+  admin: Admin,
+  group: string,
+  jobs: number,
+  start: StartWorker,
+): Promise<{ rate: number; latencyMs: number; extra: number }> {
+  const jobOf = (): { task_id: string; node_group: string } => ({ task_id: newId(), node_group: group });
+  await client.submitMany(Array.from({ length: jobs }, jobOf));
+  const starts: number[] = [];
+  const stop = start(group, () => void starts.push(systemClock.monotonic()));
+  await eventually(() => starts.length >= jobs, { timeoutMs: 1_200_000, everyMs: 50 });
+  const rate = (1_000 * jobs) / ((starts.at(-1) ?? 0) - (starts[0] ?? 0));
+  const latencies: number[] = [];
+  while (latencies.length < Math.min(jobs, 200)) {
+    await systemClock.sleep(5);
+    const [at, before] = [systemClock.monotonic(), starts.length];
+    await client.submit(jobOf());
+    latencies.push((await eventually(() => starts[before], { everyMs: 1 })) - at);
+  }
+  await eventually(async () => !(await queueOf(admin, group))?.executing);
+  await stop();
+  return { rate, latencyMs: roundMs(median(latencies)), extra: starts.length - jobs - latencies.length };
+}
+
+async function submitRate(client: JobClient, count: number): Promise<number> {
+  const at = systemClock.monotonic();
+  let left = count;
+  const loop = async (): Promise<void> => {
+    while (left-- > 0) await client.submit({ task_id: newId(), node_group: 'unserved' });
+  };
+  await Promise.all(Array.from({ length: submitsInFlight }, loop));
+  return (1_000 * count) / (systemClock.monotonic() - at);
+}

@@ -1,0 +1,129 @@
+import { execFileSync } from 'node:child_process';
+import { cpSync, mkdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { startStandalone } from '../../services/standalone/app.js';
+import { standaloneSettings } from '../../services/standalone/config.js';
+import { loadSettings } from '../../shared/config/load-settings.js';
+import { silentLogger } from '../../shared/log/logger.js';
+import { packageRoot } from '../../shared/package-root.js';
+import { stateOf, Suite } from '../kinds/suite.js';
+import { createAccess } from '../kit/access-folder.js';
+import { eventually } from '../kit/eventually.js';
+import { ServiceProcess } from '../kit/service-process.js';
+import { systemPart } from '../kit/system-parts.js';
+import { exampleOf, Program, python, pythonFolder, pythonWorker } from './programs.js';
+
+const suite = new Suite();
+beforeAll(() => suite.start('sqlite', { hasConsole: true }));
+afterAll(() => suite.stop());
+
+const examples: Record<string, (...args: string[]) => Program> = {
+  go: (...args) => {
+    const binary = join(suite.folder, 'go-worker');
+    const env = { ...process.env, GOCACHE: join(suite.folder, 'go-cache'), CGO_ENABLED: '0' };
+    for (const words of [['vet'], ['build', '-o', binary]])
+      execFileSync(systemPart('go'), [...words, join(packageRoot, 'clients/go/worker.go')], { env });
+    return new Program(binary, args);
+  },
+  java: (...args) => {
+    const source = join(packageRoot, 'clients/java/Worker.java');
+    return new Program(join(dirname(systemPart('javac')), 'java'), ['-cp', systemPart('gson'), source, ...args]);
+  },
+};
+
+it.each(Object.entries(examples))(
+  'the example for %s runs, extends, cancels and ends on SIGTERM',
+  async (group, start) => {
+    const worker = start(suite.consoleUrl.replace(/\/$/, ''), group);
+    const work = { node_group: group, type: 'shout' };
+    const executing = async (task: string, payload: string): Promise<{ instance_id: string }> => {
+      const name = { instance_id: await suite.submit(task, { ...work, payload }) };
+      await eventually(async () => stateOf(await suite.client.get(name)) === 'EXECUTING');
+      return name;
+    };
+    expect((await suite.run('good', { ...work, payload: 'héllo' })).message).toBe('HÉLLO');
+    const empty = await suite.run('bad', work);
+    expect([stateOf(empty), empty.message]).toEqual(['FAILED', expect.stringContaining('nothing to shout')]);
+    const cancelled = await executing('cancelled', '3600s');
+    await suite.client.cancel(cancelled);
+    expect(await suite.ended(cancelled.instance_id)).toMatchObject({ state: 'INSTANCE_STATE_CANCELLED', attempt: 1 });
+    // The job is longer than the lease of 30 s.
+    const long = await executing('long', '35s');
+    worker.child.kill('SIGTERM');
+    await worker.exited;
+    expect(await suite.client.get(long)).toMatchObject({ message: '35S', attempt: 1 });
+  },
+);
+
+it('the loop with curl and jq is a worker, and payloads stay text', async () => {
+  const PATH = [systemPart('curl'), systemPart('jq'), '/bin/sh'].map((path) => dirname(path)).join(':');
+  void new Program('/bin/sh', ['-c', exampleOf('worker.sh', suite.consoleUrl)], { PATH });
+  for (const payload of ['', 'a "b" $(c) `d` \\n %s\ne'])
+    expect(await suite.run('t', { node_group: 'sh', type: 'shout', payload })).toMatchObject({
+      state: 'INSTANCE_STATE_SUCCEEDED',
+      message: payload.toUpperCase(),
+    });
+});
+
+describe('the Python library', () => {
+  it('is installed by pip from its folder', async () => {
+    const [source, target] = [join(suite.folder, 'source'), join(suite.folder, 'site')];
+    cpSync(pythonFolder, source, { recursive: true });
+    const install = ['-m', 'pip', 'install', '--no-index', '--no-build-isolation', '--target', target, source];
+    await new Program(systemPart('pip'), install).result();
+    const check = `import importlib.resources as r; print(r.files('light_task_scheduler').joinpath('py.typed').is_file())`;
+    expect(await new Program(systemPart('pip'), ['-S', '-c', check], { PYTHONPATH: target }).result()).toBe('True\n');
+  });
+
+  it('extends the lease of a longer job, and lets it finish after SIGTERM', async () => {
+    const worker = pythonWorker({ client: { url: suite.consoleUrl }, group: 'long', lease: 10, grace: 600 });
+    const id = await suite.submit('t', { node_group: 'long', type: 'takes', payload: '14' });
+    await worker.says('begun t');
+    worker.child.kill('SIGTERM');
+    await worker.result();
+    expect(await suite.client.get({ instance_id: id })).toMatchObject({
+      state: 'INSTANCE_STATE_SUCCEEDED',
+      attempt: 1,
+    });
+  });
+
+  it('runs steps and shards beside an agent', async () => {
+    const words = ['agent', '--group', 'cut', '--cut', 'takes', '--trackers', suite.trackerAddress, '--no-disk'];
+    const agent = new ServiceProcess(words);
+    onTestFinished(() => agent.kill());
+    pythonWorker({ client: { url: suite.consoleUrl }, group: 'cut', shards: true });
+    const job = { type: 'takes', payload: '0' };
+    const planned = [
+      { name: 'a', job: { ...job, sharding: { count: 2, parameters: ['eu', 'us'] } } },
+      { name: 'b', job, after: 'a' },
+    ];
+    const run = await suite.run('flow', { node_group: 'cut', workflow: { steps: planned } });
+    expect(JSON.parse(run.message)).toEqual([[0, 1, ''], { a: '2 of 2 shards succeeded' }]);
+    const steps = (await suite.client.list({ parent: run.instance_id })).instances;
+    const parent = steps.find((step) => step.job?.task_id === 'a')?.instance_id ?? '';
+    const { instances } = await suite.client.list({ parent });
+    expect(instances.map(({ message }) => message)).toContainEqual(expect.stringMatching(/^\[\[1,2,"us"\]/));
+  });
+
+  it('works with TLS and a token, and names what is wrong with them', async () => {
+    const [access, dataDir] = [join(suite.folder, 'access'), join(suite.folder, 'secure')];
+    mkdirSync(dataDir);
+    await createAccess(access, { py: 'work:py', shop: 'submit:py' });
+    const free = { listen: '127.0.0.1:0', trackerListen: '127.0.0.1:0', consoleListen: '127.0.0.1:0' };
+    const { values } = loadSettings(standaloneSettings, { flags: { ...free, dataDir, access }, env: {} });
+    const secure = await startStandalone(values, { log: silentLogger });
+    onTestFinished(() => secure.drain());
+    const url = secure.consoleUrl ?? '';
+    pythonWorker({ client: { url, access: join(access, 'py') }, group: 'py' });
+    const program = `import sys; from light_task_scheduler import *
+print(Client(sys.argv[1], access=sys.argv[2]).run(task_id='t', node_group='py', type='async')['message'])`;
+    expect(await python('-c', program, url, join(access, 'shop')).result()).toBe('awaited\n');
+    for (const [client, group, reason] of [
+      [{ access: join(access, 'py') }, 'other', 'NOT_PERMITTED'],
+      [{ ca_file: join(access, 'py/ca.crt'), token: 'wrong' }, 'py', 'TOKEN_INVALID'],
+      [{}, 'py', 'CERTIFICATE_VERIFY_FAILED'],
+    ] as const)
+      await expect(pythonWorker({ client: { url, ...client }, group }).result()).rejects.toThrow(reason);
+  });
+});

@@ -1,0 +1,124 @@
+// System parts: python, mypy, flake8.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { packageRoot } from '../../shared/package-root.js';
+import { version } from '../../shared/version.js';
+import { stateOf, Suite, type Work } from '../kinds/suite.js';
+import { eventually } from '../kit/eventually.js';
+import { systemPart } from '../kit/system-parts.js';
+import { exampleOf, Program, python, pythonFolder, pythonWorker } from './programs.js';
+
+const suite = new Suite();
+beforeAll(() => suite.start('sqlite', { hasConsole: true }));
+afterAll(() => suite.stop());
+
+it('the fifteen lines of the guide are a worker', async () => {
+  const text = exampleOf('fifteen.py', suite.consoleUrl);
+  expect(text.trim().split('\n')).toHaveLength(15);
+  python('-c', text);
+  const work = { node_group: 'py', type: 'shout' };
+  expect((await suite.run('a', { ...work, payload: 'grüße' })).message).toBe('GRÜSSE');
+  expect((await suite.run('b', { ...work, payload: Buffer.of(0xff) })).message).toContain('UnicodeDecodeError');
+});
+
+describe('the Python library', () => {
+  const start = (group: string, options: object = {}): Program =>
+    pythonWorker({ client: { url: suite.consoleUrl }, group, ...options });
+
+  it('passes flake8 and strict mypy, and has the version of the package', async () => {
+    const files = [join(pythonFolder, 'light_task_scheduler'), join(packageRoot, 'test/clients/runners.py')];
+    const types = new Program(systemPart('mypy'), [
+      '--strict',
+      '--python-version=3.9',
+      '--cache-dir=/dev/null',
+      ...files,
+    ]);
+    expect(await new Program(systemPart('flake8'), ['--max-line-length=120', ...files]).result()).toBe('');
+    expect(await types.result()).toContain('no issues found in 2 source files');
+    expect(readFileSync(join(pythonFolder, 'pyproject.toml'), 'utf8')).toContain(`version = "${version}"`);
+  });
+
+  it('runs the examples of the guide', async () => {
+    const worker = python('-c', exampleOf('worker.py', suite.consoleUrl));
+    expect(await python('-c', exampleOf('submit.py', suite.consoleUrl)).result()).toBe('{"resized":2}\n');
+    expect(await suite.lts('job', 'logs', '--task-id', 'album-7', '--group', 'py')).toContain('resizing b.png');
+    worker.child.kill('SIGTERM');
+    expect(await worker.result()).toBe('');
+  });
+
+  it('turns what runners return and raise into outcomes, in several threads', async () => {
+    start('outcomes', { threads: 4 });
+    const run = async (type: string, work: Work = {}): Promise<[string, string]> => {
+      const ended = await suite.run(work.task_id ?? type, { node_group: 'outcomes', type, ...work });
+      return [stateOf(ended), ended.message];
+    };
+    const retries = { max_retry_times: 3, retry_policy: { delay: 1 } };
+    expect(await run('flaky', { payload: '日本', ...retries })).toEqual(['SUCCEEDED', '{"text":"日本","attempt":4}']);
+    expect(await run('flaky')).toEqual(['FAILED', expect.stringMatching(/^KeyError: 'order'\nTraceback/)]);
+    expect(await run('refuses', retries)).toEqual(['FAILED', 'never ?']);
+    expect(await run('async')).toEqual(['SUCCEEDED', 'awaited']);
+    expect(await run('generator')).toEqual(['FAILED', expect.stringContaining('whose code has not run')]);
+    expect(await run('talks')).toEqual(['SUCCEEDED', expect.stringMatching(/^日{20000}/)]);
+    expect(await suite.lts('job', 'logs', '--task-id', 'talks', '--group', 'outcomes')).toContain('line 999');
+    const met = await Promise.all([1, 2, 3, 4].map((n) => run('meets', { task_id: `meets-${n}` })));
+    expect(met.map(([state]) => state)).toEqual(Array(4).fill('SUCCEEDED'));
+
+    const name = { instance_id: await suite.submit('sleeps', { node_group: 'outcomes', type: 'sleeps' }) };
+    await eventually(async () => (await suite.client.get(name)).message === 'asked to sleep');
+    await suite.client.signal(name, 'paid', 'yes');
+    expect((await suite.ended(name.instance_id)).message).toBe('[{"page":2},{"paid":"yes"}]');
+  });
+
+  it('never reports a runner that was stopped as a success', async () => {
+    const worker = start('stops', { grace: 0 });
+    const work = { node_group: 'stops', type: 'obeys' };
+    const cancelled = { instance_id: await suite.submit('cancelled', work) };
+    const late = await suite.submit('late', { ...work, execution_timeout: 50 });
+    const interrupted = { instance_id: await suite.submit('interrupted', work) };
+    await eventually(async () => (await suite.client.get(cancelled)).progress === 0.5);
+    await suite.client.cancel(cancelled);
+    expect(stateOf(await suite.ended(cancelled.instance_id))).toBe('CANCELLED');
+    expect((await suite.ended(late)).message).toContain('timed out after 50 ms');
+    await worker.says('begun interrupted');
+    worker.child.kill('SIGTERM');
+    await worker.result();
+    const given = await suite.client.get(interrupted);
+    expect([stateOf(given), given.retry_times]).toEqual(['READY', 0]);
+  });
+
+  it('submits, waits and cancels, and raises the reasons of refusals', async () => {
+    start('calls');
+    const program = `
+import sys, uuid
+from datetime import datetime, timedelta, timezone
+from light_task_scheduler import *
+client = Client(sys.argv[1])
+def fails(call):
+    try: call()
+    except (LtsError, JobFailed, TimeoutError) as error: print(getattr(error, 'reason', type(error).__name__))
+job = dict(task_id='t', node_group='calls', type='refuses')
+id = client.submit(**job, payload=b'\\xff', trigger_time=datetime.now(timezone.utc) + timedelta(hours=1))['instance_id']
+print(uuid.UUID(id).version, client.get(id)['job']['payload'])
+fails(lambda: client.wait(id, timeout=0))
+fails(lambda: client.run(**job))
+client.cancel(id)
+fails(lambda: client.wait(id))
+fails(lambda: client.run(**job))
+fails(lambda: client.submit(**job, prority=1))
+fails(lambda: client.wait(new_id()))
+worker = Worker(client, 'calls', lease=1)
+worker.runner()(print)
+fails(worker.run)`;
+    expect((await python('-c', program, suite.consoleUrl).result()).trim().split('\n')).toEqual([
+      '7 /w==',
+      'TimeoutError',
+      'DUPLICATE_IGNORED',
+      'JobFailed',
+      'JobFailed',
+      'INVALID_ARGUMENT',
+      'INSTANCE_NOT_FOUND',
+      'INVALID_ARGUMENT',
+    ]);
+  });
+});

@@ -1,0 +1,79 @@
+"""A worker for the tests of the Python library. Its argument is JSON with the options of client and worker."""
+
+import json
+import sys
+import threading
+import time
+from typing import Iterator
+
+from light_task_scheduler import Client, DoNotRetry, RetryLater, Sleep, Task, Worker
+
+options = json.loads(sys.argv[1])
+worker = Worker(Client(**options.pop("client")), **options)
+four = threading.Barrier(4)
+
+
+def say(text: str) -> None:
+    sys.stdout.write(f"{text}\n")
+
+
+@worker.runner("flaky")
+def flaky(task: Task) -> object:
+    errors = [KeyError("order"), RetryLater(0.001), SystemExit(3)]
+    if task.attempt <= len(errors):
+        raise errors[task.attempt - 1]
+    return {"text": task.text(), "attempt": task.attempt}
+
+
+@worker.runner("refuses")
+def refuses(task: Task) -> None:
+    raise DoNotRetry("never \ud800")
+
+
+@worker.runner("async")
+async def asynchronous(task: Task) -> str:
+    return "awaited"
+
+
+@worker.runner("generator")
+def generator(task: Task) -> Iterator[int]:
+    yield 1
+
+
+@worker.runner("sleeps")
+def sleeps(task: Task) -> object:
+    if task.checkpoint is None:
+        task.save({"page": 2})
+        raise Sleep()
+    return [task.checkpoint, task.signals]
+
+
+@worker.runner("talks")
+def talks(task: Task) -> str:
+    for number in range(1_001):
+        task.log(f"line {number}")
+    return "日" * 1_000_000
+
+
+@worker.runner("meets")
+def meets(task: Task) -> None:
+    four.wait()
+
+
+@worker.runner("obeys")
+def obeys(task: Task) -> str:
+    task.progress(0.5, "half")
+    say(f"begun {task.job['task_id']}")
+    while not task.stopped:
+        time.sleep(0.01)
+    return "cut short"
+
+
+@worker.runner("takes")
+def takes(task: Task) -> object:
+    say(f"begun {task.job['task_id']}")
+    time.sleep(task.json())
+    return [task.shard, task.inputs]
+
+
+worker.run()
