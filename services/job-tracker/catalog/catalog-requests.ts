@@ -19,6 +19,7 @@ import { requireVersion } from '../lead/require-updated.js';
 import { allApplied, handlerOwner } from './applied.js';
 import { type CalendarChangeDeps, checkCalendarChange, requireUnusedCalendar } from './calendar-changes.js';
 import type { Catalog, Entry } from './catalog.js';
+import { keepHandlerStart } from './failure-handlers.js';
 
 const [maxPageEntries, maxPageBytes] = [1_000, 1024 * 1024];
 
@@ -98,6 +99,7 @@ export class CatalogRequests {
         'INVALID_ARGUMENT',
         `there are ${kind.maxEntries} ${kind.plural}, which is the limit; delete some`,
       );
+    if (before && kind.name === 'handler') await keepHandlerStart(this.#catalog, before);
     const stored = await this.#catalog.put(kind.name, name, value, before);
     if (stored === undefined) throw changedMeanwhile(kind, name);
     return { ...changes, entry: toCatalogEntry(kind, stored) };

@@ -6,8 +6,8 @@ import type { FailureHandler__Output } from '../../../shared/grpc/generated/lts/
 import type { ReceivedOf } from '../../../shared/grpc/methods.js';
 import type { OwnedPartition } from '../queue/owned-groups.js';
 import { allApplied, handlerOwner, type Step } from './applied.js';
-import type { Catalog } from './catalog.js';
-import { handlersByGroup } from './failure-handlers.js';
+import type { Catalog, Entry } from './catalog.js';
+import { handlersByGroup, keepHandlerStart } from './failure-handlers.js';
 
 /**
  * Plans the failure handlers of one call of ApplyDefinitions. `types` are those of the owner's entry: it gains the new ones
@@ -52,8 +52,7 @@ export function handlerSteps(
       : [];
     if (before && fields.length === 0) return { change: changeOf(value.type, 'UNCHANGED') };
     const run: Step['run'] = async () => {
-      if (!(await catalog.put('handler', before?.name ?? nameOf(value), value, before, fence)))
-        throw changedMeanwhile();
+      await put(catalog, value, before, fence);
       return { before: before?.value ?? {}, after: value };
     };
     return { change: changeOf(value.type, before ? 'CHANGED' : 'CREATED', fields), run };
@@ -72,6 +71,16 @@ export function handlerSteps(
     return [{ change: changeOf(type, 'DELETED'), run }];
   });
   return { writes, deletes };
+}
+
+async function put(
+  catalog: Catalog,
+  value: FailureHandler__Output,
+  before: Entry<FailureHandler__Output> | undefined,
+  fence: OwnedPartition,
+): Promise<void> {
+  if (before) await keepHandlerStart(catalog, before);
+  if (!(await catalog.put('handler', before?.name ?? nameOf(value), value, before, fence))) throw changedMeanwhile();
 }
 
 /** Makes the name of an entry. Groups and types may have characters that names cannot have. */

@@ -74,6 +74,19 @@ export function handlersByGroup(catalog: Catalog): Map<string, Handlers> {
   return groups;
 }
 
+/**
+ * Stores the time from which the entry has handled its type, unless a pass has done so. Call this before the entry changes,
+ * which replaces that time in its row.
+ */
+export async function keepHandlerStart(catalog: Catalog, entry: Entry<unknown>): Promise<void> {
+  const { node_group: group, type } = entry.value as FailureHandler__Output;
+  const stored = await catalog.find(watermarks, group);
+  const { readUntil = 0, since = [] } = stored?.value ?? {};
+  if (since.some(([known]) => known === type)) return;
+  const value: Watermark = { readUntil, since: [...since, [type, entry.changedAt]] };
+  if (!(await catalog.put(watermarks, group, value, stored))) await keepHandlerStart(catalog, entry);
+}
+
 export class FailureHandlers {
   readonly #deps: FailureHandlerDeps;
   readonly #throttle: LogThrottle;
