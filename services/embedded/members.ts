@@ -1,5 +1,7 @@
+import { type Logger, loggerOf } from '../../shared/log/logger.js';
 import type { Started } from '../../shared/started.js';
 import { JobClient, type JobClientOptions } from '../job-client/index.js';
+import { startHooks } from '../task-tracker/app.js';
 import { type Runners, TaskTracker, type TaskTrackerOptions } from '../task-tracker/index.js';
 
 /** Options of a worker that gets its tracker from the scheduler. */
@@ -39,6 +41,28 @@ export async function startMembers(
   started.add({ drain: () => client.close() });
   const workers = list.map((options) => new TaskTracker({ ...shared, ...defaults, ...options }));
   started.add({ drain: async () => void (await Promise.all(workers.map((worker) => worker.drain()))) });
-  for (const worker of workers) await worker.start();
+  await startTogether(workers, list, loggerOf(log));
   return { client, workers };
+}
+
+/**
+ * Starts the workers so that the application's runners get no job while a slow part of the start is still to come: they
+ * may use the scheduler, which the application has only afterwards. So modules and `start` hooks come first.
+ */
+async function startTogether(workers: TaskTracker[], options: readonly EmbeddedWorker[], log: Logger): Promise<void> {
+  const [ready, stops]: [TaskTracker[], (() => Promise<void>)[]] = [[], []];
+  try {
+    for (const [index, worker] of workers.entries()) {
+      const runners = options[index]?.runners ?? {};
+      if (typeof runners === 'string' || runners instanceof URL) await worker.start();
+      else {
+        stops.unshift(await startHooks(runners, (error) => log.warn('hook.failed', { error })));
+        ready.push(worker);
+      }
+    }
+    await Promise.all(ready.map((worker) => worker.start()));
+  } finally {
+    // Hooks count their users, so this stops only those that no worker has taken over.
+    for (const stop of stops) await stop();
+  }
 }

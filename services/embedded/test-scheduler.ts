@@ -15,7 +15,7 @@ import { parseInstant } from '../../shared/schedule/instant.js';
 import { Started } from '../../shared/started.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { parseDuration } from '../../shared/time/duration.js';
-import { realMs, TestClock } from '../../shared/time/test-clock.js';
+import { realMs, type TestClock } from '../../shared/time/test-clock.js';
 import type { JobClient } from '../job-client/index.js';
 import { type RunningJobTracker, startJobTracker } from '../job-tracker/app.js';
 import { jobTrackerSettings } from '../job-tracker/config.js';
@@ -68,8 +68,11 @@ const progressCalls: ReadonlySet<string> = new Set(['commit', 'appendLogs', 'set
 /** Rounds without progress after which nothing is on its way. A message waits for at most one timer on each side. */
 const quietRounds = 3;
 
-export async function startTestScheduler(options: TestSchedulerOptions): Promise<TestScheduler> {
-  const clock = new TestClock(timeOf(options.now));
+export async function startTestScheduler(
+  options: TestSchedulerOptions,
+  Clock: typeof TestClock,
+): Promise<TestScheduler> {
+  const clock = new Clock(timeOf(options.now));
   const dataDir = mkdtempSync(join(tmpdir(), 'lts-test-'));
   const started = new Started();
   started.add({

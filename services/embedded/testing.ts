@@ -1,4 +1,5 @@
 /* Tools for the tests of applications: what `light-task-scheduler/testing` exports. */
+import { TestClock } from '../../shared/time/test-clock.js';
 import type { TestScheduler, TestSchedulerOptions } from './test-scheduler.js';
 
 export { type EndedAttempt, runOnce, type RunOnceOptions } from '../task-tracker/app.js';
@@ -9,6 +10,6 @@ export type { AdvanceOptions, TestScheduler, TestSchedulerOptions } from './test
  * still until `advance` moves it. Close it after the test. Throws like `Scheduler.start`.
  */
 export async function testScheduler(options: TestSchedulerOptions = {}): Promise<TestScheduler> {
-  // Tests that only use runOnce load no tracker.
-  return (await import('./test-scheduler.js')).startTestScheduler(options);
+  // Tests that only use runOnce load no tracker. The clock loads with this module, before timers are faked.
+  return (await import('./test-scheduler.js')).startTestScheduler(options, TestClock);
 }

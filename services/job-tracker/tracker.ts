@@ -78,7 +78,13 @@ export class Tracker {
     });
     this.deps.openServers.follow();
     registry.onState(() => this.#judgeMap());
-    const agreed = agreeOnStore(registry, () => ownership.identify(), clock, log);
+    const agreed = agreeOnStore(
+      registry,
+      () => ownership.identify(),
+      clock,
+      log,
+      () => this.#stopped,
+    );
     // No partition is taken before the store's clock is known, because due times would be guessed.
     agreed
       .then(() => clock.known(this.#ports.store, () => this.#stopped))

@@ -10,6 +10,7 @@ import { onlyWorkflows } from './run/runner-table.js';
 import { TaskTracker } from './task-tracker.js';
 
 export { NotStarted } from './run/outcome.js';
+export { startHooks } from './run/hooks.js';
 export { type EndedAttempt, runOnce, type RunOnceOptions } from './run-once.js';
 
 /** A running worker service. */

@@ -107,6 +107,11 @@ describe('runOnce', () => {
     expect((await runOnce(runners, { ...job, type: 'other' })).message).toContain('no runner for type other');
   });
 
+  it('ends at the time limit although the runner ignores its signal', async () => {
+    const ended = await runOnce(() => new Promise(() => {}), { ...job, execution_timeout: 5 });
+    expect(ended).toMatchObject({ outcome: 'EXCEPTION', message: 'timed out after 5 ms' });
+  });
+
   it('cancels by its signal, and keeps the time limit', async () => {
     const cancel = new AbortController();
     const cancelling: Runner = (context) => {

@@ -75,7 +75,10 @@ export async function runOnce(runners: Runners, job: JobInput, options: RunOnceO
   if (options.signal?.aborted) cancel();
   options.signal?.addEventListener('abort', cancel);
   const mastership = () => ({ master: true, nodeId: 'run-once', token: 1 });
-  await new Promise((onEnd) => runJob(run, { runners: table, outbox, clock: systemClock, mastership, calls, onEnd }));
+  await new Promise<unknown>((onEnd) => {
+    reports.giveUp = () => onEnd(undefined);
+    runJob(run, { runners: table, outbox, clock: systemClock, mastership, calls, onEnd });
+  });
   options.signal?.removeEventListener('abort', cancel);
   outbox.flush();
   reports.timeLimit?.cancel();
@@ -118,12 +121,17 @@ function asTexts(values: Readonly<Record<string, unknown>>): Record<string, stri
   return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, messageOfValue(value)]));
 }
 
+/** Time that a runner gets to end after its time limit. */
+const stopTimeoutMs = 1_000;
+
 /** Collects what the run reports, and keeps its time limit. */
 class Reports {
   readonly #run: Run;
   readonly logs: string[] = [];
   progress: EndedAttempt['progress'];
   timeLimit: Timer | undefined;
+  /** Called if the runner ignores the end of its time limit. */
+  giveUp: () => void = () => undefined;
 
   constructor(run: Run) {
     this.#run = run;
@@ -131,7 +139,10 @@ class Reports {
 
   take(message: ToStream): void {
     if (message.kind === 'begun')
-      this.timeLimit = systemClock.after(message.run.limitMs, () => this.#run.abort('timeout'));
+      this.timeLimit = systemClock.after(message.run.limitMs, () => {
+        this.timeLimit = systemClock.after(stopTimeoutMs, this.giveUp);
+        this.#run.abort('timeout');
+      });
     if (message.kind !== 'report') return;
     for (const { text } of message.lines ?? []) this.logs.push(text);
     for (const { progress: fraction, text } of message.progress ?? []) this.progress = { fraction, text };

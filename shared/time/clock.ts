@@ -14,6 +14,8 @@ export interface TimerOptions {
    * test, and all others keep their real delay.
    */
   exact?: boolean;
+  /** Whether the timer limits a caller's wait. A test clock then keeps its real delay, however short. */
+  timeout?: boolean;
 }
 
 /** The extras of a clock whose time stands still until a test moves it. */

@@ -15,7 +15,8 @@ interface Pending {
   fire: () => void;
   /** Monotonic time of an exact timer. */
   at?: number;
-  delayMs: number;
+  /** Whether it only paces or polls. */
+  isPause: boolean;
   handle?: NodeJS.Timeout;
   unref: boolean;
 }
@@ -58,7 +59,7 @@ export class TestClock extends SystemClock {
     return 1 + this.#movedMs + (this.#releasedAt === undefined ? 0 : realMs() - this.#releasedAt);
   }
 
-  override after(delayMs: number, callback: () => void, { exact, unref = false }: TimerOptions = {}): Timer {
+  override after(delayMs: number, callback: () => void, { exact, timeout, unref = false }: TimerOptions = {}): Timer {
     const cancel = (): void => {
       this.#timers.delete(timer);
       real.clearTimeout(timer.handle);
@@ -68,7 +69,7 @@ export class TestClock extends SystemClock {
       cancel();
       callback();
     });
-    const timer: Pending = { fire, delayMs, unref };
+    const timer: Pending = { fire, isPause: !timeout && delayMs <= maxPauseMs, unref };
     this.#timers.add(timer);
     if (exact && delayMs > 0) timer.at = this.monotonic() + Math.ceil(delayMs);
     else if (delayMs <= maxRealDelayMs) timer.handle = real.setTimeout(fire, Math.max(delayMs, 0));
@@ -109,7 +110,7 @@ export class TestClock extends SystemClock {
 
   /** Fires the timers that only pace or poll. */
   hurry(): void {
-    this.#fire(({ at, delayMs }) => at === undefined && delayMs <= maxPauseMs);
+    this.#fire(({ at, isPause }) => at === undefined && isPause);
   }
 
   /** Sets the time, and fires the exact timers up to it. */

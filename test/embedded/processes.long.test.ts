@@ -115,3 +115,37 @@ it('a worker with --no-disk writes nothing, and delivers its result and log afte
   expect(await worker.stop()).toBe(0);
   expect(readdirSync(folder)).toEqual(['runners.mjs']);
 });
+
+it('a test scheduler works under the mock timers of node:test that begin before its first start', () => {
+  const folder = projectWith({
+    'app.mjs': `import { mock } from 'node:test';
+      import { testScheduler } from '${urlOf('testing.js')}';
+      mock.timers.enable();
+      const lts = await testScheduler({ workers: { g: () => 'done' }, now: 1000 });
+      const { instance_id } = await lts.client.submit({ task_id: 't', node_group: 'g', trigger_time: 5000 });
+      await lts.advance('1m');
+      console.log((await lts.client.get({ instance_id })).message);
+      await lts.close();`,
+  });
+  const { status, stdout } = spawnSync(process.execPath, ['app.mjs'], {
+    cwd: folder,
+    encoding: 'utf8',
+    timeout: 300_000,
+  });
+  expect({ status, stdout }).toEqual({ status: 0, stdout: 'done\n' });
+});
+
+it('a process ends by itself if its scheduler is drained at once or fails to start', () => {
+  const folder = projectWith({
+    'app.mjs': `import { Scheduler } from '${urlOf('index.js')}';
+      const lts = await Scheduler.start({ dataDir: 'data' });
+      await Promise.all([lts.drain(), lts.closed]);
+      await Scheduler.start({ dataDir: 'data', workers: { g: {} } }).catch((error) => console.log(error.reason));`,
+  });
+  const { status, stdout } = spawnSync(process.execPath, ['app.mjs'], {
+    cwd: folder,
+    encoding: 'utf8',
+    timeout: 300_000,
+  });
+  expect({ status, stdout }).toEqual({ status: 0, stdout: 'CONFIG_INVALID\n' });
+});

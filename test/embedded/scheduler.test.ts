@@ -1,10 +1,11 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Scheduler, type SchedulerOptions } from '../../services/embedded/index.js';
 import { JobClient, type JobInput } from '../../services/job-client/index.js';
-import { DoNotRetry, Postpone, type Runners } from '../../services/task-tracker/index.js';
+import { DoNotRetry, Postpone, type Runners, withHooks } from '../../services/task-tracker/index.js';
 import { eventually } from '../kit/eventually.js';
 import { played } from '../kit/played.js';
 
@@ -108,4 +109,18 @@ describe('the embedded scheduler', () => {
   ])('refuses %j', async (options, message) => {
     await expect(Scheduler.start(options as SchedulerOptions)).rejects.toThrow(message);
   });
+});
+
+it('gives runners no stored job while the start hook of another worker runs', async () => {
+  const dataDir = temporaryFolder();
+  const first = await start({ dataDir });
+  await first.client.submit({ task_id: 'left', node_group: 'a' });
+  await first.drain();
+  const events: string[] = [];
+  const hooks = { start: () => delay(300), stop: () => void events.push('stop') };
+  const lts = await start({ dataDir, workers: { a: () => void events.push('job'), b: withHooks(runners, hooks) } });
+  events.push('started');
+  await eventually(() => events.includes('job'));
+  await lts.drain();
+  expect(events).toEqual(['started', 'job', 'stop']);
 });

@@ -143,6 +143,15 @@ describe('the time of a test scheduler', () => {
     ]);
   });
 
+  it('plays the further deliveries of a result whose handler throws', async () => {
+    const lts = await played({ workers: { g: () => 'done' }, nodeGroup: 'shop', now });
+    let calls = 0;
+    lts.client.onResult(() => (++calls < 5 ? Promise.reject(new Error('not now')) : undefined));
+    await lts.client.submit({ ...job, need_feedback: true });
+    await lts.advance('1h');
+    expect(calls).toBe(5);
+  });
+
   it('plays the pauses of a stream', async () => {
     const fetches: number[] = [];
     const fetch = (): never[] => (fetches.push(lts.now.getTime() - start), []);
@@ -197,6 +206,16 @@ describe('settle', () => {
     await lts.client.submitMany(numbers.map((n) => numbered.job(n, { delay: '1h' })));
     await lts.advance('1h');
     expect(order).toEqual(numbers);
+  });
+
+  it('does not cut short the timeout of a run', async () => {
+    const { lts } = await recording();
+    const began = performance.now();
+    const waited = lts.client
+      .run({ ...job, node_group: 'none' }, { timeout: 300 })
+      .catch(() => performance.now() - began);
+    await lts.settle();
+    expect(await waited).toBeGreaterThan(250);
   });
 
   it('names a runner that stays busy', async () => {

@@ -28,10 +28,11 @@ export function callOwner<Name extends UnaryName>(
   request: RequestOf<Name>,
   timeoutMs: number,
   metadata?: Metadata,
+  signal?: AbortSignal,
 ): Promise<ResponseOf<Name>> {
   return callInNamespace(deps.namespace ?? '', name, request, (full) => {
     const group = groupIn(rpcNamed(name), full as Message);
-    return sendToOwner(deps, group, { name, request: full, metadata }, timeoutMs) as Promise<ResponseOf<Name>>;
+    return sendToOwner(deps, group, { name, request: full, metadata, signal }, timeoutMs) as Promise<ResponseOf<Name>>;
   });
 }
 

@@ -57,13 +57,16 @@ export async function runJob(deps: RunJobDeps, job: JobInput, options: RunOption
   const timer =
     timeout === undefined
       ? undefined
-      : deps.clock.after(timeout, () =>
-          ended.abort(
-            new LtsError(
-              'DEADLINE_PASSED',
-              `job ${job.task_id} has not ended within ${timeout} ms; it continues. "lts job explain" says what a job waits for`,
+      : deps.clock.after(
+          timeout,
+          () =>
+            ended.abort(
+              new LtsError(
+                'DEADLINE_PASSED',
+                `job ${job.task_id} has not ended within ${timeout} ms; it continues. "lts job explain" says what a job waits for`,
+              ),
             ),
-          ),
+          { timeout: true },
         );
   try {
     return await submitAndWait(deps, job, ended.signal);

@@ -27,8 +27,12 @@ export interface AwaitedRun {
 }
 
 /** Reads one instance from the owner of its group. Throws INSTANCE_NOT_FOUND. */
-export async function readInstance(deps: CallDeps, request: GetInstanceRequest): Promise<Instance__Output> {
-  const { instance } = await callOwner(deps, 'AdminService/GetInstance', request, callTimeoutMs);
+export async function readInstance(
+  deps: CallDeps,
+  request: GetInstanceRequest,
+  signal?: AbortSignal,
+): Promise<Instance__Output> {
+  const { instance } = await callOwner(deps, 'AdminService/GetInstance', request, callTimeoutMs, undefined, signal);
   if (instance !== null) return instance;
   throw new LtsError('INTERNAL', `the answer for ${request.instance_id || request.task_id} holds no instance`);
 }
@@ -52,7 +56,7 @@ export class EndWaiter {
       signal.throwIfAborted();
       const askedAt = clock.monotonic();
       try {
-        const instance = await unlessAborted(this.#ask(id, nodeGroup), signal);
+        const instance = await unlessAborted(this.#ask(id, nodeGroup, signal), signal);
         if (instance.ended_at > 0) return instance;
         misses = 0;
       } catch (error) {
@@ -66,12 +70,12 @@ export class EndWaiter {
     }
   }
 
-  async #ask(id: string, nodeGroup: string): Promise<Instance__Output> {
+  async #ask(id: string, nodeGroup: string, signal: AbortSignal): Promise<Instance__Output> {
     const isHeld = this.#longPolls < maxLongPolls;
     if (isHeld) this.#longPolls++;
     try {
       const request = { instance_id: id, node_group: nodeGroup, without_payload: true };
-      return await readInstance(this.#deps, { ...request, wait: isHeld ? longPollTimeoutMs : 0 });
+      return await readInstance(this.#deps, { ...request, wait: isHeld ? longPollTimeoutMs : 0 }, signal);
     } finally {
       if (isHeld) this.#longPolls--;
     }

@@ -311,11 +311,14 @@ export class FeedbackDelivery {
   #fail(group: Group, row: FeedbackRow, message: string): void {
     const failures = row.deliveries + 1;
     const dead = failures >= maxFailures;
+    const delayMs = Math.round(backoffMs(failures, sweepMs, 300_000));
+    // A test scheduler stops at exact timers, and the sweep does the rest.
+    if (this.#clock.test && !dead) this.#clock.after(delayMs, () => undefined, { exact: true });
     group.settling.add(row.id);
     this.#settlement.failed.push({
       id: row.id,
       message: message.slice(0, 1_024).replaceAll('\0', '\uFFFD'),
-      nextAt: this.#clock.now() + Math.round(backoffMs(failures, sweepMs, 300_000)),
+      nextAt: this.#clock.now() + delayMs,
       dead,
     });
     if (dead)

@@ -19,16 +19,18 @@ const quietTries = 5;
 
 /**
  * Makes sure that all trackers of a cluster have the same store: the first one writes its identity into the registry,
- * the others compare. Resolves when they agree, however long the registry is away. Rejects with STORE_FOREIGN.
+ * the others compare. Resolves when they agree, however long the registry is away, or when the tracker has stopped.
+ * Rejects with STORE_FOREIGN.
  */
 export async function agreeOnStore(
   registry: Registry,
   storeId: () => Promise<string>,
   clock: Clock,
   log: Logger,
+  isStopped: () => boolean = () => false,
 ): Promise<void> {
   const document = registry.document(storeDocument);
-  for (let tries = 0; ; tries++) {
+  for (let tries = 0; !isStopped(); tries++) {
     try {
       const own = await storeId();
       const known = own === '' ? undefined : await document.read();
