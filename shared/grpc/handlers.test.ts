@@ -1,8 +1,11 @@
 import { EventEmitter } from 'node:events';
 import { status } from '@grpc/grpc-js';
 import { expect, it } from 'vitest';
+import { CallerLimits } from '../access/caller-limits.js';
+import { Rights } from '../access/rights.js';
 import { LtsError } from '../errors/lts-error.js';
 import { silentLogger } from '../log/logger.js';
+import { systemClock } from '../time/clock.js';
 import { createHandlers } from './handlers.js';
 
 it('refuses a call of any kind before it is handled when its caller is not authorized', async () => {
@@ -32,4 +35,18 @@ it('refuses a call of any kind before it is handled when its caller is not autho
     Array.from({ length: 3 }, () => expect.objectContaining({ code: status.NOT_FOUND, details: 'not for somebody' })),
   );
   expect(handled).toEqual([]);
+});
+
+it('counts a poll as a stream of its caller, so that open polls keep no result from coming in', async () => {
+  const handlers = createHandlers(silentLogger, {
+    authorize: () => ({ name: 'py', rights: new Rights(['work']) }),
+    limits: new CallerLimits({ callerCalls: 1, callerStreams: 1 }, systemClock),
+  });
+  const call = (method: string, reply: Promise<object>): Promise<unknown> =>
+    new Promise((answer) =>
+      handlers.unary(() => reply)({ getPath: () => `/lts.v1.TaskService/${method}`, request: {} } as never, answer),
+    );
+  void call('TakeTasks', new Promise(() => undefined));
+  expect(await call('TakeTasks', Promise.resolve({}))).toMatchObject({ details: expect.stringContaining('1 streams') });
+  expect(await call('EndTask', Promise.resolve({}))).toBeNull();
 });

@@ -1,6 +1,5 @@
 // System parts: postgres.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { pollLimits } from '../../services/job-tracker/dispatch/polling-workers.js';
 import { eventually } from '../kit/eventually.js';
 import { ServiceProcess } from '../kit/service-process.js';
 import { Poller } from './poller.js';
@@ -146,16 +145,5 @@ describe.each(['sqlite', 'postgres'] as const)('workers that poll on %s', (store
         left--;
       }
     for (const id of ids) expect(stateOf(await suite.ended(id))).toBe('SUCCEEDED');
-  });
-
-  it.runIf(store === 'sqlite')('are refused beyond the limit of a group, while submits go on', async () => {
-    const leave = new AbortController();
-    const polls = Array.from({ length: pollLimits.perGroup + 100 }, async (): Promise<never> => {
-      for (;;) await poller('flood').poll({}, leave.signal);
-    });
-    await expect(Promise.race(polls)).rejects.toThrow('429 TOO_MANY_CALLS: group flood has 2,000 open polls');
-    expect(stateOf(await suite.run('beside', { type: 'single' }))).toBe('SUCCEEDED');
-    leave.abort();
-    await Promise.allSettled(polls);
   });
 });

@@ -63,6 +63,6 @@ describe.each(['sqlite', 'postgres'] as const)('a worker that polls with JSON on
     // These calls follow the abort through console and gateway.
     for (let round = 0; round < 3; round++) await poller('left').poll({ wait: 20, types: ['none'] });
     await submit('left', { task_id: 'next', on_worker_loss: 'FAIL' });
-    expect((await poller('left').take()).job.task_id).toBe('next');
+    expect(await poller('left').poll({})).toMatchObject([{ job: { task_id: 'next' } }]);
   });
 });

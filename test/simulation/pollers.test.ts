@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { callOwner } from '../../services/job-client/discover/call-owner.js';
+import { type PollRequest, pollLimits } from '../../services/job-tracker/dispatch/polling-workers.js';
 import type { Task__Output as Task } from '../../shared/grpc/generated/lts/v1/Task.js';
 import type { RequestOf, ResponseOf, UnaryName } from '../../shared/grpc/methods.js';
 import { sized } from '../kit/sized.js';
@@ -46,9 +47,40 @@ describe('a worker that polls', () => {
     const end = { ...node, instance_id, attempt, fencing_token, outcome: 'ATTEMPT_OUTCOME_SUCCESS' } as const;
     expect(await call('TaskService/EndTask', end)).toEqual({ was_over: false });
     expect(await call('TaskService/TakeTasks', { ...poll, wait: 0 })).toEqual({ tasks: [] });
+    expect([...parts.directory.all()]).toHaveLength(1);
     await fixture.pass(minute);
     expect([...parts.directory.all()]).toEqual([]);
     expect(fixture.problems().filter(({ node_group: group }) => group === 'group-1')).toEqual([]);
+  });
+
+  const checked: PollRequest = { ...poll, tags: [], resources: {}, shards: false, release: '', max_tasks: 1, wait: 0 };
+
+  it('gets a task whose start is being committed when its wait ends, and leaves it unbegun when it goes', async () => {
+    const [fixture] = await start();
+    const { pollers } = fixture.ownerOf(0).parts;
+    const leave = new AbortController();
+    const left = pollers.take(checked, '', leave.signal);
+    leave.abort();
+    expect(await fixture.answer(left)).toEqual([]);
+    await fixture.pass(2_000);
+    expect(await fixture.answer(pollers.take(checked, '', new AbortController().signal))).toMatchObject([
+      { attempt: 2 },
+    ]);
+  });
+
+  it('is refused at once beyond the limit of open polls, which holds for its group alone', async () => {
+    const [fixture] = await start();
+    const { pollers } = fixture.ownerOf(0).parts;
+    const take = (group: string): Promise<unknown> =>
+      pollers.take({ ...checked, node_group: group, wait: 10_000 }, '', new AbortController().signal);
+    const open = Array.from({ length: pollLimits.perGroup }, () => take('flooded'));
+    await expect(take('flooded')).rejects.toMatchObject({
+      reason: 'TOO_MANY_CALLS',
+      message: expect.stringContaining('group flooded has 2,000 open polls'),
+    });
+    expect(await fixture.answer(take('group-1'))).toHaveLength(1);
+    await fixture.answer(Promise.all(open));
+    expect(await fixture.answer(take('flooded'))).toEqual([]);
   });
 
   it('gets no task while a tracker is registered that would not keep its lease', async () => {
