@@ -39,7 +39,7 @@ const scenarios: Partial<JobInput>[] = [
   { type: 'sleeps' },
   { type: 'splits' },
   { type: 'echo', sharding: { count: 3 } },
-  { type: 'echo', payload: 'tick', repeat_interval: 100, repeat_count: 2 },
+  { type: 'echo', payload: 'tick', repeat_interval: 100, repeat_count: 2, repeat_mode: 'FIXED_DELAY' },
   {
     workflow: {
       steps: [
