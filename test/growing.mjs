@@ -15,6 +15,7 @@ export const growing = [
   'test/interop/docs',
   'test/interop/malformed/requests',
   'test/interop/python',
+  'test/kinds/declared',
   'test/kinds/failure-handlers',
   'test/kinds/keys',
   'test/kinds/outbox',

@@ -144,7 +144,7 @@ class PlayedScheduler implements TestScheduler {
     const clock = this.#clock;
     let progressAt = realMs();
     for (let quiet = 0; quiet < quietRounds;) {
-      if (this.#closed !== undefined) throw new LtsError('CANCELLED', 'the test scheduler is closed');
+      this.#requireOpen();
       const before = this.#progress.calls;
       await clock.quiet();
       clock.hurry();
@@ -160,6 +160,7 @@ class PlayedScheduler implements TestScheduler {
   }
 
   async advance(by: Duration | Date, options?: AdvanceOptions): Promise<void> {
+    this.#requireOpen();
     const clock = this.#clock;
     const byMs = by instanceof Date ? by.getTime() - clock.now() : typeof by === 'string' ? parseDuration(by) : by;
     const goal = clock.now() + (byMs ?? Number.NaN);
@@ -201,6 +202,10 @@ class PlayedScheduler implements TestScheduler {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  #requireOpen(): void {
+    if (this.#closed !== undefined) throw new LtsError('CANCELLED', 'the test scheduler is closed');
   }
 
   async #call<Name extends UnaryName>(name: Name, request: RequestOf<Name>): Promise<ResponseOf<Name>> {

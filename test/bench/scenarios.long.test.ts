@@ -114,6 +114,7 @@ test('pollers: their rate and latency beside the stream, and submits beside idle
     ways: [way, way, way],
     submits_alone: positive,
     submits_beside_polls: positive,
+    refusal_ms: positive,
   });
 });
 

@@ -9,6 +9,7 @@ import {
   type JobInput,
 } from '../../services/job-client/index.js';
 import { eventually } from '../kit/eventually.js';
+import { storesFor } from '../kit/sized.js';
 import { group, otherGroup, Suite } from './suite.js';
 
 const never = { cron_expression: '0 3 29 2 *' };
@@ -20,7 +21,7 @@ const outcomes = ({ changes }: AppliedDefinitions): string[] =>
     )
     .toSorted();
 
-describe.each(['sqlite', 'postgres'] as const)('declared definitions on %s', (store) => {
+describe.each(storesFor('postgres'))('declared definitions on %s', (store) => {
   const suite = new Suite();
   beforeAll(() => suite.start(store));
   afterAll(() => suite.stop());

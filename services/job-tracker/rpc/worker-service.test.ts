@@ -41,6 +41,7 @@ function setUp(): { clock: VirtualClock; lines: string[]; hello: (incarnation: s
         incarnation,
         node_group: 'g',
         types: [],
+        cut_types: [],
         tags: [],
         resources: {},
         predecessors: [],

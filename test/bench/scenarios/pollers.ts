@@ -1,5 +1,8 @@
+import { setMaxListeners } from 'node:events';
 import { JobClient } from '../../../services/job-client/index.js';
+import { pollLimits } from '../../../services/job-tracker/dispatch/polling-workers.js';
 import { TaskTracker } from '../../../services/task-tracker/index.js';
+import { fromGrpcError } from '../../../shared/errors/grpc-status.js';
 import { newId } from '../../../shared/ids.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { Admin } from '../../cluster/admin.js';
@@ -9,7 +12,7 @@ import { lastingPort } from '../../kit/ports.js';
 import { storeParent } from '../frame/disk.js';
 import { median } from '../frame/statistics.js';
 import type { Options } from '../options.js';
-import { grpcCalls, jsonCalls, startPollers } from '../ours/polling-workers.js';
+import { grpcCalls, jsonCalls, startPollers, type TaskCall } from '../ours/polling-workers.js';
 import { reachable, serviceOf, startTrackers } from '../ours/servers.js';
 import { type Report, roundMs, table } from '../report.js';
 import { decimals, ratio, whole } from './numbers.js';
@@ -62,6 +65,7 @@ export async function pollers({ store, jobs, rounds }: Options): Promise<Report>
       submits.beside.push(await submitRate(client, 4 * jobs));
       await stop();
     }
+    const refusalMs = await timeRefusal(byGrpc, admin);
     const rows = measured.map(({ way, rates, latencies }) => ({ way, rate: median(rates), ms: median(latencies) }));
     const [alone, beside, stream = { rate: 0, ms: 0 }] = [median(submits.alone), median(submits.beside), rows[0]];
     return {
@@ -78,8 +82,17 @@ export async function pollers({ store, jobs, rounds }: Options): Promise<Report>
           ]),
         ),
         `single submits through the gateway, ${submitsInFlight} in flight: ${whole(alone)}/s alone, ${whole(beside)}/s beside ${whole(idlePolls)} idle polls (${ratio(beside, alone)})`,
+        `a poll beyond the ${whole(pollLimits.perGroup)} of its group is refused after ${decimals(refusalMs)} ms`,
       ].join('\n'),
-      json: { scenario: 'pollers', store, jobs, ways: rows, submits_alone: alone, submits_beside_polls: beside },
+      json: {
+        scenario: 'pollers',
+        store,
+        jobs,
+        ways: rows,
+        submits_alone: alone,
+        submits_beside_polls: beside,
+        refusal_ms: refusalMs,
+      },
       fault: repeated === 0 ? undefined : `${repeated} jobs ran twice`,
     };
   } finally {
@@ -118,6 +131,32 @@ async function measureWorker(
   await eventually(async () => !(await queueOf(admin, group))?.executing);
   await stop();
   return { rate, latencyMs: roundMs(median(latencies)), extra: starts.length - jobs - latencies.length };
+}
+
+/** Fills a group with polls, and returns the time in which one more is refused. */
+async function timeRefusal(call: TaskCall, admin: Admin): Promise<number> {
+  const request = { node_group: 'flood', node_id: 'one', types: ['default'] };
+  const stop = new AbortController();
+  setMaxListeners(0, stop.signal);
+  // Refused polls come again too, so the group stays full.
+  const keepPolling = async (): Promise<void> => {
+    while (!stop.signal.aborted) await call('TakeTasks', request, stop.signal).catch(() => undefined);
+  };
+  const loops = Array.from({ length: pollLimits.perGroup }, keepPolling);
+  try {
+    return await eventually(
+      async () => {
+        if ((await queueOf(admin, 'flood'))?.free_slots !== pollLimits.perGroup) return undefined;
+        const at = systemClock.monotonic();
+        const reason = await call('TakeTasks', request, stop.signal).catch((error) => fromGrpcError(error).reason);
+        return reason === 'TOO_MANY_CALLS' ? roundMs(systemClock.monotonic() - at) : undefined;
+      },
+      { everyMs: 100 },
+    );
+  } finally {
+    stop.abort();
+    await Promise.all(loops);
+  }
 }
 
 async function submitRate(client: JobClient, count: number): Promise<number> {
