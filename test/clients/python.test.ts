@@ -59,6 +59,10 @@ describe('the Python library', () => {
     expect(await run('refuses', retries)).toEqual(['FAILED', 'never ?']);
     expect(await run('async')).toEqual(['SUCCEEDED', 'awaited']);
     expect(await run('generator')).toEqual(['FAILED', expect.stringContaining('whose code has not run')]);
+    expect(await run('unawaited')).toEqual(['SUCCEEDED', 'awaited']);
+    expect(await run('map')).toEqual(['FAILED', expect.stringContaining('whose code has not run')]);
+    expect(await run('future')).toEqual(['FAILED', expect.stringMatching(/^ZeroDivisionError/)]);
+    expect(await run('forks')).toEqual(['SUCCEEDED', '-15']);
     expect(await run('talks')).toEqual(['SUCCEEDED', expect.stringMatching(/^日{20000}/)]);
     expect(await suite.lts('job', 'logs', '--task-id', 'talks', '--group', 'outcomes')).toContain('line 999');
     const met = await Promise.all([1, 2, 3, 4].map((n) => run('meets', { task_id: `meets-${n}` })));

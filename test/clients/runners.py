@@ -1,9 +1,12 @@
 """A worker for the tests of the Python library. Its argument is JSON with the options of client and worker."""
 
 import json
+import multiprocessing
 import sys
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
+from decimal import Decimal
 from typing import Iterator
 
 from light_task_scheduler import Client, DoNotRetry, RetryLater, Sleep, Task, Worker
@@ -40,6 +43,33 @@ def generator(task: Task) -> Iterator[int]:
     yield 1
 
 
+@worker.runner("unawaited")
+async def unawaited(task: Task) -> object:
+    return asynchronous(task)
+
+
+worker.runner("map")(lambda task: map(say, ["never"]))
+worker.runner("future")(lambda task: ThreadPoolExecutor().submit(lambda: 1 / 0))
+
+
+@worker.runner("forks")
+def forks(task: Task) -> object:
+    context = multiprocessing.get_context("fork")
+    begun = context.Event()
+
+    def idle() -> None:
+        begun.set()
+        while True:
+            time.sleep(0.01)
+
+    child = context.Process(target=idle)
+    child.start()
+    begun.wait()
+    child.terminate()
+    child.join()
+    return child.exitcode
+
+
 @worker.runner("sleeps")
 def sleeps(task: Task) -> object:
     if task.checkpoint is None:
@@ -62,7 +92,7 @@ def meets(task: Task) -> None:
 
 @worker.runner("obeys")
 def obeys(task: Task) -> str:
-    task.progress(0.5, "half")
+    task.progress(Decimal("0.5"), "half")  # type: ignore[arg-type]
     say(f"begun {task.job['task_id']}")
     while not task.stopped:
         time.sleep(0.01)

@@ -29,6 +29,7 @@ import threading
 import time
 import traceback
 import uuid
+from concurrent.futures import Future
 from datetime import datetime, timezone
 from pathlib import Path
 from typing import Any, Callable, Dict, Mapping, NamedTuple, Sequence, TypeVar
@@ -340,7 +341,7 @@ class Task:
 
     def progress(self, fraction: float, text: str = "") -> None:
         """Reports progress from 0 to 1."""
-        self._progress = {"progress": min(fraction, 1) if fraction > 0 else 0, "text": _sendable(text[:1024])}
+        self._progress = {"progress": min(float(fraction), 1) if fraction > 0 else 0, "text": _sendable(text[:1024])}
 
     @property
     def stopped(self) -> bool:
@@ -384,10 +385,10 @@ class Task:
         """Calls the runner, and returns its outcome."""
         try:
             result = runner(self)
-            if inspect.iscoroutine(result):
-                result = asyncio.run(result)
-            if inspect.isgenerator(result) or inspect.isasyncgen(result):
-                raise DoNotRetry("the runner has returned a generator, whose code has not run")
+            while inspect.iscoroutine(result) or isinstance(result, Future):
+                result = result.result() if isinstance(result, Future) else asyncio.run(result)
+            if inspect.isgenerator(result) or inspect.isasyncgen(result) or isinstance(result, (map, filter)):
+                raise DoNotRetry("the runner has returned a lazy iterator, whose code has not run")
             if isinstance(result, BaseException):
                 raise result
             return self._interrupted() if self._saw_stop else {"outcome": "SUCCESS", "message": _as_text(result)}
@@ -469,7 +470,16 @@ class Worker:
     def run(self) -> None:
         """Works until stop(), or on the main thread until SIGTERM or SIGINT. Raises LtsError if polls are refused."""
         numbers = (signal.SIGTERM, signal.SIGINT) if threading.current_thread() is threading.main_thread() else ()
-        former = {number: signal.signal(number, lambda *_: self.stop()) for number in numbers}
+        pid = os.getpid()
+
+        def on_signal(number: int, _frame: object) -> None:
+            if os.getpid() == pid:
+                return self.stop()
+            # A process that a runner has forked inherits this handler, and multiprocessing ends it with SIGTERM.
+            signal.signal(number, signal.SIG_DFL)
+            signal.raise_signal(number)
+
+        former = {number: signal.signal(number, on_signal) for number in numbers}
         try:
             self._poll()
         finally:
