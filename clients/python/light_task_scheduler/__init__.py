@@ -15,6 +15,7 @@ from __future__ import annotations
 
 import asyncio
 import base64
+import contextlib
 import http.client
 import inspect
 import json
@@ -132,8 +133,8 @@ class Client:
         self._urls = [urlsplit(each) for each in ([url] if isinstance(url, str) else url)]
         if not self._urls or any(each.scheme not in ("http", "https") or not each.hostname for each in self._urls):
             raise ValueError(f"{url!r} is not the address of a console, such as http://127.0.0.1:7480")
-        self._token = token
         self._token_file = None if access is None or token is not None else Path(access, "token")
+        self._token = self._token_file.read_text().strip() if self._token_file else token
         self._tls = None
         if any(each.scheme == "https" for each in self._urls):
             self._tls = ssl.create_default_context(cafile=ca_file)
@@ -217,9 +218,11 @@ class Client:
     def _post(self, method: str, body: bytes, timeout: float) -> Json:
         headers = {"content-type": "application/json"}
         # The file is read each time, because tokens are renewed in place.
-        token = self._token_file.read_text().strip() if self._token_file else self._token
-        if token:
-            headers["authorization"] = f"Bearer {token}"
+        if self._token_file:
+            with contextlib.suppress(OSError):
+                self._token = self._token_file.read_text().strip() or self._token
+        if self._token:
+            headers["authorization"] = f"Bearer {self._token}"
         index, connection = self._connection(timeout)
         url = self._urls[index]
         try:
@@ -448,6 +451,8 @@ class Worker:
             raise ValueError("threads must be at least 1, and tags a list")
         self._client, self._threads, self._lease, self._grace = client, threads, lease, grace
         self._group, self._node_id = group, node_id
+        # A console that hangs must leave time to reach the next one within the lease.
+        self._timeout = min(lease / 3, _CALL_TIMEOUT)
         offered = {name: str(amount) for name, amount in (resources or {}).items()}
         self._offer = {"tags": list(tags), "resources": offered, "shards": shards, "release": release}
         self._runners: dict[str, Callable[[Task], object]] = {}
@@ -518,8 +523,9 @@ class Worker:
             for each in tasks:
                 task = Task(self._client, node, each)
                 with self._changed:
+                    # A task whose thread cannot start must not be waited for.
+                    threading.Thread(target=self._attend, args=(task,), daemon=True).start()
                     self._running.add(task)
-                threading.Thread(target=self._attend, args=(task,), daemon=True).start()
 
     def _attend(self, task: Task) -> None:
         """Runs one attempt from its lease to its stored result."""
@@ -554,7 +560,7 @@ class Worker:
                 continue
             tried_at = time.monotonic()
             try:
-                task._extend(timeout=min(self._lease / 3, _CALL_TIMEOUT))
+                task._extend(self._timeout)
                 renewed_at = tried_at
             except (LtsError, OSError) as error:
                 _log.warning("the lease of %s was not extended: %s", task.instance_id, error)
@@ -565,8 +571,8 @@ class Worker:
         while True:
             try:
                 while len(lines := task._first_lines()) < len(task._lines):
-                    task._extend(_CALL_TIMEOUT)
-                self._client.call("TaskService/EndTask", {**end, "logs": lines}, retry_for=2)
+                    task._extend(self._timeout)
+                self._client.call("TaskService/EndTask", {**end, "logs": lines}, retry_for=2, timeout=self._timeout)
                 return
             except (LtsError, OSError) as error:
                 is_late = self._since_stop() > self._grace + 2 * _STOP_TIMEOUT
