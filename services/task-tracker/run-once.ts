@@ -21,7 +21,7 @@ import type { RunnerJob, Runners, Shard } from './run/runner.js';
 import { messageOfValue } from './run/settle.js';
 import type { ToStream } from './session/messages.js';
 
-/** What the runner of `runOnce` finds in its context. */
+/** Options of `runOnce`: the values in the runner's context. */
 export interface RunOnceOptions {
   /** Number of the attempt, from 1. All before it count as used retries. Default 1. */
   attempt?: number | undefined;

@@ -166,7 +166,11 @@ describe('the time of a test scheduler', () => {
 
   it.each(['2001-01-01T00:00:00Z', '2101-01-01T00:00:00Z'])('takes ids of the real time in %s', async (from) => {
     const { lts } = await recording(() => 'done', from);
-    expect((await lts.client.run({ ...job, instance_id: newId() })).ended_at).toBe(Date.parse(from));
+    const { ended_at } = await lts.client.run({ ...job, instance_id: newId() });
+    expect(ended_at).toBe(Date.parse(from));
+    await lts.client.submit({ ...job, repeat_interval: '1d', repeat_count: -1 });
+    const { instance_id } = await lts.client.schedules.trigger({ ...job, instance_id: newId() });
+    expect((await lts.client.get({ instance_id })).job?.task_id).toBe('t');
   });
 
   it('refuses to move back or by what is no duration', async () => {

@@ -1,4 +1,4 @@
-// What the relay does with a row when the scheduler is away, refuses it, or has seen it before.
+// Rows of the outbox while the scheduler is away, refuses them, or has seen them before.
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import * as tracing from '@opentelemetry/api';

@@ -1,4 +1,4 @@
-// What the relay does when the application's database fails, or holds unusual rows.
+// The relay on a database that fails, or holds unusual rows.
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { newId } from '../../services/job-client/index.js';

@@ -141,7 +141,7 @@ export class Admission {
       try {
         const now = this.#clock.now();
         const job = readJob(bytes, true);
-        checkIdTime(id, this.#clock, this.#retentionMs());
+        checkIdTime(id, now, this.#retentionMs());
         const partition = this.#ownership.require(job.node_group);
         const admit = toAdmit(job, id, bytes, partition, now, false);
         const retried: Admit = { ...admit, dueAt: dueAt + waitMsOf(job), clientId: false, replaceOnExist: false };
@@ -178,7 +178,7 @@ export class Admission {
       const job = readJob(sent, fromFailStore);
       const bytes = withValidTrace(sent, job);
       id = job.instance_id;
-      if (id !== '') checkIdTime(id, this.#clock, this.#retentionMs(), fromFailStore);
+      if (id !== '') checkIdTime(id, now, this.#retentionMs(), fromFailStore || this.#clock.test !== undefined);
       const partition = this.#ownership.require(job.node_group);
       requireUpdated(job, this.#view.older);
       if (job.parent && job.wait?.signal) return this.#admitWait(job, bytes, settle);
@@ -223,7 +223,7 @@ export class Admission {
   #admitPart(part: Admit, now: number, settle: (result: SubmitResult) => void): void {
     // The id of a part is as old as its run, which keeps its parts. Only older trackers delete them earlier.
     if (this.#view.older.some(({ version }) => isOlder(version, keepsPartsSince)))
-      checkIdTime(part.id, this.#clock, this.#retentionMs());
+      checkIdTime(part.id, now, this.#retentionMs());
     const hasRoom = this.#runParts.hasRoom(part);
     this.#runParts.added(part);
     const group = this.#groups.group(part.nodeGroup, part.partition);

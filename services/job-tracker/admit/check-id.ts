@@ -1,7 +1,6 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { timeOfId } from '../../../shared/ids.js';
 import { formatInstant } from '../../../shared/schedule/instant.js';
-import type { Clock } from '../../../shared/time/clock.js';
 
 /** Maximum lead of a client's clock. */
 const maxClockLeadMs = 86_400_000;
@@ -22,12 +21,13 @@ function tooOld(id: string, why: string, now?: number): LtsError {
 
 /**
  * Throws INVALID_ARGUMENT for an id whose repeat could not be recognised, because it was made in the future or before
- * the retention. Jobs from a FailStore may have ids from a clock that was ahead, because these cannot change any more.
- * So may all jobs of a test, whose time can be long past.
+ * the retention.
+ *
+ * @param mayBeAhead true for jobs from a FailStore, whose ids cannot change any more, and in a test, whose time can be past
  */
-export function checkIdTime(id: string, clock: Clock, retentionMs: number, fromFailStore = false): void {
-  const [madeAt, now] = [timeOfId(id), clock.now()];
-  if (madeAt > now + maxClockLeadMs && !fromFailStore && clock.test === undefined)
+export function checkIdTime(id: string, now: number, retentionMs: number, mayBeAhead = false): void {
+  const madeAt = timeOfId(id);
+  if (madeAt > now + maxClockLeadMs && !mayBeAhead)
     throw new LtsError(
       'INVALID_ARGUMENT',
       `instance_id is "${id}"; it was made ${Math.round((madeAt - now) / 1000)} s in the future, at ${formatInstant(madeAt)}, and the clock of the store says ${formatInstant(now)}: set the clock of the client or gateway that made it`,

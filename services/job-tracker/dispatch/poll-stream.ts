@@ -4,7 +4,7 @@ import { type RawTask, type RawWorkResponse, type SessionStream, sizeOf, WorkerS
 /** Maximum size of the tasks of one reply. */
 const maxReplyBytes = 4 * 1024 * 1024;
 
-/** What the stream needs to know about the attempts of its tasks. */
+/** Callbacks of a poll stream for the attempts of its tasks. */
 export interface PollEvents {
   /** Called just before a task leaves. Returns false if it must not. */
   handOut(task: RawTask): boolean;

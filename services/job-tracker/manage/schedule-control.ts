@@ -234,7 +234,7 @@ export class ScheduleControl {
         'INVALID_ARGUMENT',
         `instance_id is ${quoted(instanceId)}; use a UUIDv7 in lower case, or leave it out`,
       );
-    if (instanceId !== '') checkIdTime(instanceId, clock, retentionMs());
+    if (instanceId !== '') checkIdTime(instanceId, now, retentionMs(), clock.test !== undefined);
     const id = instanceId === '' ? newId(now) : instanceId;
     for (let tries = 0; tries < maxTries; tries++) {
       const row = await this.#read(order);

@@ -89,7 +89,7 @@ export class ScheduleEdits {
         'INVALID_ARGUMENT',
         `instance_id is ${quoted(instanceId)}; use a UUIDv7 in lower case, or leave it out`,
       );
-    if (instanceId !== '') checkIdTime(instanceId, clock, retentionMs());
+    if (instanceId !== '') checkIdTime(instanceId, clock.now(), retentionMs(), clock.test !== undefined);
     const id = instanceId === '' ? newId(clock.now()) : instanceId;
     // Changes of one schedule take turns, because concurrent ones would keep invalidating each other.
     const name = taskName(order.nodeGroup, order.taskId);

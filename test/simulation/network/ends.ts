@@ -7,8 +7,6 @@ import {
   type ToServer,
 } from '../../../shared/grpc/server-end.js';
 
-export type { Method, ToClient, ToServer };
-
 /** The sending half of one side. */
 export interface Sender<T> {
   /** Returns false when the stream is full. A drain follows. */

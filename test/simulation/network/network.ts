@@ -1,6 +1,7 @@
 import { Metadata, type StatusObject } from '@grpc/grpc-js';
 import type { Process, Scheduler } from '../scheduler.js';
-import { ClientEnd, type Method, type Sender, ServerEnd, type ToClient, type ToServer } from './ends.js';
+import type { Method, ToClient, ToServer } from '../../../shared/grpc/server-end.js';
+import { ClientEnd, type Sender, ServerEnd } from './ends.js';
 import { Links } from './links.js';
 import { Pipe } from './pipe.js';
 
