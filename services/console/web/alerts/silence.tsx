@@ -52,7 +52,7 @@ function SilenceFields({ typed, headline }: { typed: Typed; headline: string }):
       <TextField
         name="duration"
         label={t.alerts.duration}
-        hint={t.form.duration}
+        hint={t.durationHint}
         list={usualDurations}
         value={shown.duration}
         isRequired

@@ -85,7 +85,7 @@ function EntryFields({ kind, typed, isNew }: { kind: KindView; typed: Typed; isN
     value: shown[name] ?? '',
     onChange: (text) => show({ ...Object.assign(typed, { [name]: text }) }),
   });
-  const hints: Partial<Record<FieldForm, string>> = { list: t.catalog.list, duration: t.form.duration, json: 'JSON' };
+  const hints: Partial<Record<FieldForm, string>> = { list: t.catalog.list, duration: t.durationHint, json: 'JSON' };
   return (
     <div class="entry-form">
       {isNew && <TextField {...bound(nameKey)} label={t.catalog.name} isRequired />}

@@ -23,7 +23,7 @@ function onDemand<Module>(load: () => Promise<Module>): With<Module> {
 
 export const WithWorkflows = onDemand(() => import('../workflow/views.js'));
 export const WithRun = onDemand(() => import('../pages/run.js'));
-export const WithJobForms = onDemand(() => import('../pages/new.js'));
+export const WithJobForms = onDemand(() => import('../forms/new.js'));
 export const WithSettings = onDemand(() => import('../pages/settings.js'));
 export const WithAlerts = onDemand(() => import('../alerts/alerts.js'));
 export const WithAudit = onDemand(() => import('../pages/audit.js'));

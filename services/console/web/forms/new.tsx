@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { changesOf, type Draft, draftOf, emptyDraft, jobOf } from '../draft.js';
-import { JobForm } from '../components/job-form.js';
+import { changesOf, type Draft, draftOf, emptyDraft, jobOf } from './draft.js';
+import { JobForm } from './job-form.js';
 import { Loaded } from '../components/loaded.js';
 import { notify } from '../components/notice.js';
 import { navigate, route, runAddress, scheduleAddress } from '../state/address.js';
@@ -10,6 +10,7 @@ import type { Job, Schedule } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { namespace } from '../state/namespace.js';
 import { denialReason } from '../state/session.js';
+import { formTexts } from '../texts/form-texts.js';
 import { t } from '../texts/texts.js';
 
 /** Page that creates a job or a schedule. */
@@ -28,8 +29,8 @@ export function NewJobPage(): JSX.Element {
     const { result = {} } = await call('JobService/SubmitJob', { job: jobOf(draft) });
     const isSchedule = draft.when === 'cron' || draft.when === 'every';
     if (result.outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED') throw new Error(t.taskWaits);
-    if (result.outcome === 'SUBMIT_OUTCOME_STORED_LOCALLY') return notify({ text: t.storedLocally });
-    notify({ text: isSchedule ? t.scheduleMade : t.jobMade });
+    if (result.outcome === 'SUBMIT_OUTCOME_STORED_LOCALLY') return notify({ text: formTexts().storedLocally });
+    notify({ text: isSchedule ? formTexts().scheduleMade : formTexts().jobMade });
     if (isSchedule) navigate(scheduleAddress(draft.group.trim(), draft.task.trim()));
     else navigate(runAddress(result.instance_id ?? ''));
   };
@@ -39,7 +40,7 @@ export function NewJobPage(): JSX.Element {
         <h1>{t.pages.new}</h1>
       </header>
       {why !== undefined && <p class="failure">{why}</p>}
-      <JobForm start={start} button={t.submit} submit={submit} />
+      <JobForm start={start} button={formTexts().submit} submit={submit} />
     </>
   );
 }
@@ -88,6 +89,6 @@ function ScheduleEditor(props: { schedule: Schedule; group: string; task: string
   const warning =
     props.schedule.version === schedule.version
       ? undefined
-      : t.changedMeanwhile(changedFields(schedule, props.schedule).join(', '));
+      : formTexts().changedMeanwhile(changedFields(schedule, props.schedule).join(', '));
   return <JobForm start={before} warning={warning} isSchedule button={t.save} submit={submit} />;
 }

@@ -1,15 +1,16 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { Draft } from '../draft.js';
+import type { Draft } from './draft.js';
 import { cronInWords } from '../cron-words.js';
 import { formatFire } from '../format.js';
 import { call } from '../state/call.js';
 import type { Response } from '../state/calls.js';
+import { formTexts } from '../texts/form-texts.js';
 import { t } from '../texts/texts.js';
-import { errorText } from './dialog.js';
-import { TextField } from './field.js';
-import { Icon } from './icon.js';
-import { RelativeTime } from './text.js';
+import { errorText } from '../components/dialog.js';
+import { TextField } from '../components/field.js';
+import { Icon } from '../components/icon.js';
+import { RelativeTime } from '../components/text.js';
 
 /** Common expressions, offered as starting points. */
 const examples = ['*/5 * * * *', '0 * * * *', '0 3 * * *', '30 8 * * MON-FRI', '0 6 1 * *'];
@@ -50,10 +51,10 @@ export function CronField({
     <>
       <TextField
         name="cron"
-        label={t.form.ways.cron}
+        label={formTexts().form.ways.cron}
         value={cron}
         isRequired
-        hint={cronInWords(cron) ?? t.form.cron}
+        hint={cronInWords(cron) ?? formTexts().form.cron}
         onChange={(value) => onChange({ cron: value })}
       />
       <TextField
@@ -61,10 +62,10 @@ export function CronField({
         label={t.zone}
         value={zone}
         list={Intl.supportedValuesOf('timeZone')}
-        hint={t.form.zone}
+        hint={formTexts().form.zone}
         onChange={(value) => onChange({ zone: value })}
       />
-      <div class="choices wide" role="group" aria-label={t.form.examples}>
+      <div class="choices wide" role="group" aria-label={formTexts().form.examples}>
         {examples.map((example) => (
           <button
             key={example}
@@ -88,14 +89,14 @@ export function CronField({
               </span>
               {shifted.has(at) && (
                 <span class="warn">
-                  <Icon name="clock" /> {t.clockChange}
+                  <Icon name="clock" /> {formTexts().clockChange}
                 </span>
               )}
             </li>
           ))}
         </ol>
         {preview.found !== undefined && (preview.found.fire_times ?? []).length === 0 && (
-          <p class="failure">{t.neverFires}</p>
+          <p class="failure">{formTexts().neverFires}</p>
         )}
       </div>
     </>

@@ -4,7 +4,7 @@ import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
 import { hiddenValue } from '../../../../shared/job/hidden-value.js';
 import { orderSteps } from '../../../../shared/workflow/order-steps.js';
-import { t } from '../texts/texts.js';
+import { formTexts } from '../texts/form-texts.js';
 
 /**
  * A step being edited. `step` keeps its original name, which other steps refer to. So it can be renamed letter by
@@ -89,15 +89,15 @@ export function cycleOf(drafts: readonly StepDraft[]): string[] {
 
 /** Returns why these steps cannot be submitted, if there is a reason. */
 export function problemOf(drafts: readonly StepDraft[]): string | undefined {
-  if (drafts.length === 0) return t.workflow.noSteps;
+  if (drafts.length === 0) return formTexts().workflow.noSteps;
   const names = new Set<string>();
   for (const { name } of drafts) {
     const given = name.trim();
-    if (given === '') return t.workflow.noName;
-    if (names.has(given)) return t.workflow.sameName(given);
+    if (given === '') return formTexts().workflow.noName;
+    if (names.has(given)) return formTexts().workflow.sameName(given);
     names.add(given);
   }
   const nameOf = new Map(drafts.map(({ name, step }) => [step.name, name]));
   const circle = cycleOf(drafts).map((first) => nameOf.get(first) ?? first);
-  return circle.length === 0 ? undefined : t.workflow.circle(circle.join(' → '));
+  return circle.length === 0 ? undefined : formTexts().workflow.circle(circle.join(' → '));
 }

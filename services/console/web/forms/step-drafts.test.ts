@@ -1,8 +1,9 @@
-import { beforeAll, describe, expect, it } from 'vitest';
-import { changesOf, type Draft, draftOf, jobOf } from '../draft.js';
+import { beforeAll, describe, expect, it, vi } from 'vitest';
+import { changesOf, type Draft, draftOf, jobOf } from './draft.js';
 import { loadTexts } from '../texts/texts.js';
 import { hasHiddenValues, withJob, withNewStep, withoutStep, withWhen } from './step-drafts.js';
 
+vi.mock('../state/preferences.js', () => ({ preferences: { value: { language: 'en' } } }));
 beforeAll(() => loadTexts('en'));
 
 /** As the console gets it, with much that its form does not show. */

@@ -1,12 +1,12 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
-import type { Draft } from '../draft.js';
+import type { Draft } from './draft.js';
 import { Icon } from '../components/icon.js';
-import { t } from '../texts/texts.js';
+import { formTexts } from '../texts/form-texts.js';
 import { cycleOf, problemOf, withNewStep, withoutStep } from './step-drafts.js';
 import { StepForm } from './step-form.js';
-import { Steps } from './steps-view.js';
+import { Steps } from '../workflow/steps-view.js';
 
 /** Edits the steps of a workflow: one at a time, beside a drawing of all. */
 export function WorkflowForm(props: {
@@ -45,9 +45,9 @@ export function WorkflowForm(props: {
       <div class="buttons">
         <button type="button" onClick={add}>
           <Icon name="plus" />
-          {current === undefined ? t.workflow.add : t.workflow.addAfter(current.name)}
+          {current === undefined ? formTexts().workflow.add : formTexts().workflow.addAfter(current.name)}
         </button>
-        {current === undefined && steps.length > 0 && <span class="hint">{t.workflow.chooseStep}</span>}
+        {current === undefined && steps.length > 0 && <span class="hint">{formTexts().workflow.chooseStep}</span>}
       </div>
       {current && (
         <StepForm
@@ -60,7 +60,7 @@ export function WorkflowForm(props: {
         />
       )}
       <label>
-        <span>{t.workflow.onFailure}</span>
+        <span>{formTexts().workflow.onFailure}</span>
         <select
           value={workflow.on_failure ?? 'FAILURE_ACTION_GO_ON'}
           onChange={(event) => {
@@ -68,7 +68,7 @@ export function WorkflowForm(props: {
             change({ workflow: { ...workflow, on_failure: action } });
           }}
         >
-          {Object.entries(t.workflow.failureActions).map(([name, text]) => (
+          {Object.entries(formTexts().workflow.failureActions).map(([name, text]) => (
             <option key={name} value={name}>
               {text}
             </option>

@@ -1,9 +1,10 @@
-import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
-import { parseDuration, formatDuration } from '../../../shared/time/duration.js';
-import { fromBase64, jsonProblem, textOfBytes, toBase64 } from './payload.js';
-import { type Job, num, type Request } from './state/calls.js';
-import { t } from './texts/texts.js';
-import { namedSteps, problemOf, type StepDraft, stepDrafts } from './workflow/step-drafts.js';
+import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
+import { parseDuration, formatDuration } from '../../../../shared/time/duration.js';
+import { fromBase64, jsonProblem, textOfBytes, toBase64 } from '../payload.js';
+import { type Job, num, type Request } from '../state/calls.js';
+import { formTexts } from '../texts/form-texts.js';
+import { t } from '../texts/texts.js';
+import { namedSteps, problemOf, type StepDraft, stepDrafts } from './step-drafts.js';
 
 /** State of the job form, with values as typed. */
 export interface Draft {
@@ -109,7 +110,7 @@ function paramsOf(text: string): Record<string, string> {
   return Object.fromEntries(
     lines.map((line) => {
       const at = line.indexOf('=');
-      if (at < 1) throw new Error(t.badParameter(line));
+      if (at < 1) throw new Error(formTexts().badParameter(line));
       return [line.slice(0, at).trim(), line.slice(at + 1)];
     }),
   );
@@ -120,13 +121,13 @@ function firingOf(draft: Draft): NewJob {
     case 'now':
       return {};
     case 'at':
-      if (Number.isNaN(Date.parse(draft.at))) throw new Error(t.badTime);
+      if (Number.isNaN(Date.parse(draft.at))) throw new Error(formTexts().badTime);
       return { trigger_time: Date.parse(draft.at) };
     case 'cron':
       return { cron_expression: draft.cron.trim(), time_zone: draft.zone.trim(), ...policiesOf(draft) };
     case 'every':
       return {
-        repeat_interval: durationOf(draft.every, t.every),
+        repeat_interval: durationOf(draft.every, formTexts().every),
         repeat_count: -1,
         ...(draft.keepsZone ? { time_zone: draft.zone.trim() } : {}),
         ...(draft.isDelay ? { repeat_mode: 'REPEAT_MODE_FIXED_DELAY' } : {}),
@@ -156,15 +157,16 @@ function workOf({ kind, type, workflow, steps }: Draft): NewJob {
 /** Returns the retry fields of a runner job. Workflow steps have retries of their own. */
 function retriesOf(draft: Draft): NewJob {
   const retries = Number(draft.retries || 0);
-  if (!Number.isInteger(retries) || retries < 0) throw new Error(t.badNumber(t.retries, draft.retries));
+  if (!Number.isInteger(retries) || retries < 0) throw new Error(t.badNumber(formTexts().retries, draft.retries));
   if (retries === 0 || draft.kind === 'workflow') return {};
-  return { max_retry_times: retries, retry_policy: { delay: durationOf(draft.retryDelay, t.retryDelay) } };
+  return { max_retry_times: retries, retry_policy: { delay: durationOf(draft.retryDelay, formTexts().retryDelay) } };
 }
 
 /** Converts a draft to a job. Throws an Error with a message for the user. */
 export function jobOf(draft: Draft): NewJob {
   const priority = draft.priority.trim() === '' ? undefined : Number(draft.priority);
-  if (priority !== undefined && !Number.isInteger(priority)) throw new Error(t.badNumber(t.priority, draft.priority));
+  if (priority !== undefined && !Number.isInteger(priority))
+    throw new Error(t.badNumber(formTexts().priority, draft.priority));
   return {
     task_id: draft.task.trim(),
     node_group: draft.group.trim(),
@@ -175,7 +177,7 @@ export function jobOf(draft: Draft): NewJob {
     ...(draft.params.trim() === '' ? {} : { ext_params: paramsOf(draft.params) }),
     ...firingOf(draft),
     ...retriesOf(draft),
-    ...(draft.timeout.trim() === '' ? {} : { execution_timeout: durationOf(draft.timeout, t.timeout) }),
+    ...(draft.timeout.trim() === '' ? {} : { execution_timeout: durationOf(draft.timeout, formTexts().timeout) }),
     ...(priority === undefined ? {} : { priority }),
   };
 }
@@ -185,7 +187,7 @@ export function warningsFor(draft: Draft, before: Draft, now: number): string[] 
   const problem = draft.payload === before.payload ? undefined : jsonProblem(draft.payload ?? '');
   return [
     ...(problem === undefined ? [] : [t.invalidJson(problem)]),
-    ...(draft.when === 'at' && Date.parse(draft.at) < now ? [t.timeHasPassed] : []),
+    ...(draft.when === 'at' && Date.parse(draft.at) < now ? [formTexts().timeHasPassed] : []),
   ];
 }
 

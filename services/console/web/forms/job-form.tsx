@@ -1,14 +1,15 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { warningsFor, type Draft } from '../draft.js';
+import { warningsFor, type Draft } from './draft.js';
 import { preferences } from '../state/preferences.js';
 import { useWatch } from '../state/live.js';
+import { formTexts } from '../texts/form-texts.js';
 import { t } from '../texts/texts.js';
-import { ask, errorText } from './dialog.js';
+import { ask, errorText } from '../components/dialog.js';
 import { CronField } from './cron-field.js';
-import { TextField } from './field.js';
-import { PayloadField } from './payload.js';
-import { WithWorkflows } from './on-demand.js';
+import { TextField } from '../components/field.js';
+import { PayloadField } from '../components/payload.js';
+import { WorkflowForm } from './workflow-form.js';
 
 type Change = (change: Partial<Draft>) => void;
 
@@ -29,7 +30,7 @@ export function JobForm(props: {
     const warnings = warningsFor(draft, props.start, Date.now()).concat(props.warning ?? []);
     if (warnings.length > 0)
       return ask({
-        title: t.areYouSure,
+        title: formTexts().areYouSure,
         body: warnings.map((warning) => <p key={warning}>{warning}</p>),
         button: props.button,
         run: () => props.submit(draft).then(() => undefined),
@@ -68,16 +69,18 @@ export function JobForm(props: {
 
 function JobFields({ draft, change, isFixed }: { draft: Draft; change: Change; isFixed: boolean }): JSX.Element {
   const groups = useWatch('AdminService/ListQueues', {}).data?.queues?.map((queue) => queue.node_group ?? '') ?? [];
+  const f = formTexts();
+  const isNewGroup = groups.length > 0 && draft.group !== '' && !groups.includes(draft.group);
   return (
     <fieldset>
-      <legend>{t.form.what}</legend>
+      <legend>{formTexts().form.what}</legend>
       <TextField
         name="task"
         label={t.task}
         value={draft.task}
         isRequired
         isDisabled={isFixed}
-        hint={t.form.task}
+        hint={formTexts().form.task}
         onChange={(task) => change({ task })}
       />
       <TextField
@@ -87,12 +90,12 @@ function JobFields({ draft, change, isFixed }: { draft: Draft; change: Change; i
         isRequired
         isDisabled={isFixed}
         list={groups}
-        hint={groups.length > 0 && draft.group !== '' && !groups.includes(draft.group) ? t.form.newGroup : t.form.group}
+        hint={formTexts().form[isNewGroup ? 'newGroup' : 'group']}
         onChange={(group) => change({ group })}
       />
-      <TextField name="title" label={t.jobTitle} value={draft.title} onChange={(title) => change({ title })} />
+      <TextField name="title" label={f.jobTitle} value={draft.title} onChange={(title) => change({ title })} />
       <label class="wide">
-        <span>{t.jobDescription}</span>
+        <span>{formTexts().jobDescription}</span>
         <textarea
           name="description"
           rows={2}
@@ -103,24 +106,22 @@ function JobFields({ draft, change, isFixed }: { draft: Draft; change: Change; i
       </label>
       {!isFixed && <KindChoice draft={draft} change={change} />}
       {draft.kind === 'workflow' ? (
-        <WithWorkflows>
-          {({ WorkflowForm }) => <WorkflowForm draft={draft} groups={groups} change={change} />}
-        </WithWorkflows>
+        <WorkflowForm draft={draft} groups={groups} change={change} />
       ) : (
         <TextField
           name="type"
           label={t.type}
           value={draft.type}
-          hint={t.form.type}
+          hint={formTexts().form.type}
           onChange={(type) => change({ type })}
         />
       )}
       {draft.payload === undefined ? (
-        <p class="hint">{t.keepsPayload}</p>
+        <p class="hint">{formTexts().keepsPayload}</p>
       ) : (
         <PayloadField value={draft.payload} onChange={(payload) => change({ payload })} />
       )}
-      {draft.kind === 'workflow' && <p class="hint">{t.workflow.workflowPayload}</p>}
+      {draft.kind === 'workflow' && <p class="hint">{formTexts().workflow.workflowPayload}</p>}
     </fieldset>
   );
 }
@@ -128,11 +129,11 @@ function JobFields({ draft, change, isFixed }: { draft: Draft; change: Change; i
 /** Choice between a runner job and a workflow. A schedule keeps its kind, because most other fields depend on it. */
 function KindChoice({ draft, change }: { draft: Draft; change: Change }): JSX.Element {
   return (
-    <div class="choices" role="radiogroup" aria-label={t.workflow.kind}>
+    <div class="choices" role="radiogroup" aria-label={formTexts().workflow.kind}>
       {(['runner', 'workflow'] as const).map((kind) => (
         <label key={kind}>
           <input type="radio" name="kind" checked={draft.kind === kind} onChange={() => change({ kind })} />
-          {t.workflow.kinds[kind]}
+          {formTexts().workflow.kinds[kind]}
         </label>
       ))}
     </div>
@@ -151,12 +152,12 @@ function TimingFields({
   const ways = isSchedule ? (['cron', 'every'] as const) : (['now', 'at', 'cron', 'every'] as const);
   return (
     <fieldset>
-      <legend>{t.form.when}</legend>
-      <div class="choices" role="radiogroup" aria-label={t.form.when}>
+      <legend>{formTexts().form.when}</legend>
+      <div class="choices" role="radiogroup" aria-label={formTexts().form.when}>
         {ways.map((way) => (
           <label key={way}>
             <input type="radio" name="when" checked={draft.when === way} onChange={() => change({ when: way })} />
-            {t.form.ways[way]}
+            {formTexts().form.ways[way]}
           </label>
         ))}
       </div>
@@ -167,7 +168,7 @@ function TimingFields({
           label={t.time}
           value={draft.at}
           isRequired
-          hint={t.form.localTime}
+          hint={formTexts().form.localTime}
           onChange={(at) => change({ at })}
         />
       )}
@@ -178,10 +179,10 @@ function TimingFields({
         <>
           <TextField
             name="every"
-            label={t.every}
+            label={formTexts().every}
             value={draft.every}
             isRequired
-            hint={t.form.duration}
+            hint={formTexts().form.duration}
             onChange={(every) => change({ every })}
           />
           <label class="check">
@@ -190,7 +191,7 @@ function TimingFields({
               checked={draft.isDelay}
               onChange={(event) => change({ isDelay: event.currentTarget.checked })}
             />
-            <span>{t.form.isDelay}</span>
+            <span>{formTexts().form.isDelay}</span>
           </label>
         </>
       )}
@@ -208,7 +209,7 @@ function Choice(props: {
     <label class="wide">
       <span>{props.label}</span>
       <select value={props.value} onChange={(event) => props.onChange(event.currentTarget.value)}>
-        <option value="">{t.form.standard}</option>
+        <option value="">{formTexts().form.standard}</option>
         {Object.entries(props.names).map(([name, text]) => (
           <option key={name} value={name}>
             {text}
@@ -225,13 +226,13 @@ function ScheduleFields({ draft, change }: { draft: Draft; change: Change }): JS
   return (
     <>
       <Choice
-        label={t.form.blocking}
+        label={formTexts().form.blocking}
         value={draft.blocking}
         names={t.blocking}
         onChange={(blocking) => change({ blocking })}
       />
       <Choice
-        label={t.form.misfire}
+        label={formTexts().form.misfire}
         value={draft.misfire}
         names={t.misfire}
         onChange={(misfire) => change({ misfire })}
@@ -245,18 +246,18 @@ function RetryFields({ draft, change }: { draft: Draft; change: Change }): JSX.E
     <>
       <TextField
         name="retries"
-        label={t.retries}
+        label={formTexts().retries}
         type="number"
         value={draft.retries}
-        hint={t.form.retries}
+        hint={formTexts().form.retries}
         onChange={(retries) => change({ retries })}
       />
       <TextField
         name="retryDelay"
-        label={t.retryDelay}
+        label={formTexts().retryDelay}
         value={draft.retryDelay}
         isDisabled={Number(draft.retries) === 0}
-        hint={t.form.duration}
+        hint={formTexts().form.duration}
         onChange={(retryDelay) => change({ retryDelay })}
       />
     </>
@@ -270,17 +271,17 @@ function PolicyFields({ draft, change }: { draft: Draft; change: Change }): JSX.
       {draft.kind === 'runner' && <RetryFields draft={draft} change={change} />}
       <TextField
         name="timeout"
-        label={t.timeout}
+        label={formTexts().timeout}
         value={draft.timeout}
-        hint={t.form.timeout}
+        hint={formTexts().form.timeout}
         onChange={(timeout) => change({ timeout })}
       />
       <TextField
         name="priority"
-        label={t.priority}
+        label={formTexts().priority}
         type="number"
         value={draft.priority}
-        hint={t.form.priority}
+        hint={formTexts().form.priority}
         onChange={(priority) => change({ priority })}
       />
       <ScheduleFields draft={draft} change={change} />
@@ -293,7 +294,7 @@ function PolicyFields({ draft, change }: { draft: Draft; change: Change }): JSX.
           placeholder="region=eu"
           onInput={(event) => change({ params: event.currentTarget.value })}
         />
-        <small>{t.form.parameters}</small>
+        <small>{formTexts().form.parameters}</small>
       </label>
     </fieldset>
   );

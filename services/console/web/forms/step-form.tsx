@@ -1,11 +1,13 @@
 import type { JSX } from 'preact';
+import type { EdgeWhen } from '../../../../shared/grpc/generated/lts/v1/EdgeWhen.js';
 import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
 import { TextField } from '../components/field.js';
 import { Icon } from '../components/icon.js';
 import { PayloadField } from '../components/payload.js';
 import { fromBase64, textOfBytes, toBase64 } from '../payload.js';
+import { formTexts } from '../texts/form-texts.js';
 import { t } from '../texts/texts.js';
-import { edgeLabel } from './shown-steps.js';
+import { edgeLabel } from '../workflow/shown-steps.js';
 import { hasHiddenValues, type StepDraft, withJob, withoutEdge, withWhen } from './step-drafts.js';
 
 interface StepFormProps {
@@ -25,14 +27,14 @@ export function StepForm(props: StepFormProps): JSX.Element {
   const isBuiltIn = Boolean(job?.script ?? job?.web_call ?? job?.grpc_call ?? job?.workflow ?? job?.wait);
   return (
     <fieldset class="step-form">
-      <legend>{t.workflow.step}</legend>
+      <legend>{formTexts().workflow.step}</legend>
       <TextField
         name="step-name"
-        label={t.workflow.name}
+        label={formTexts().workflow.name}
         value={name}
         isRequired
         isDisabled={isHidden}
-        hint={isHidden ? t.workflow.keepsName : t.workflow.nameHelp}
+        hint={isHidden ? formTexts().workflow.keepsName : formTexts().workflow.nameHelp}
         onChange={(next) => change({ ...draft, name: next })}
       />
       <TextField
@@ -41,7 +43,7 @@ export function StepForm(props: StepFormProps): JSX.Element {
         value={job?.node_group ?? ''}
         list={groups}
         isDisabled={Boolean(job?.wait)}
-        hint={t.workflow.groupHelp}
+        hint={formTexts().workflow.groupHelp}
         onChange={(group) => change({ ...draft, step: withJob(step, { node_group: group }) })}
       />
       <TextField
@@ -49,14 +51,14 @@ export function StepForm(props: StepFormProps): JSX.Element {
         label={t.type}
         value={job?.type ?? ''}
         isDisabled={isBuiltIn}
-        hint={isBuiltIn ? t.workflow.keepsWork : t.form.type}
+        hint={isBuiltIn ? formTexts().workflow.keepsWork : formTexts().form.type}
         onChange={(type) => change({ ...draft, step: withJob(step, { type }) })}
       />
       <PredecessorFields {...props} />
       <StepPayload {...props} />
       <Flags {...props} />
       <button type="button" onClick={remove}>
-        {t.workflow.remove}
+        {formTexts().workflow.remove}
       </button>
     </fieldset>
   );
@@ -65,10 +67,10 @@ export function StepForm(props: StepFormProps): JSX.Element {
 function Flags({ draft, change }: StepFormProps): JSX.Element {
   const { step } = draft;
   const texts = {
-    any: t.workflow.isAny,
-    optional: t.workflow.isOptional,
-    disabled: t.workflow.isDisabled,
-    on_any_failure: t.workflow.isOnAnyFailure,
+    any: formTexts().workflow.isAny,
+    optional: formTexts().workflow.isOptional,
+    disabled: formTexts().workflow.isDisabled,
+    on_any_failure: formTexts().workflow.isOnAnyFailure,
   };
   return (
     <div class="wide">
@@ -95,17 +97,17 @@ function PredecessorFields({ draft, steps, change }: StepFormProps): JSX.Element
   const others = steps.filter((each) => each !== draft && !before.has(each.step.name));
   const set = (changed: Step): void => change({ ...draft, step: changed });
   return (
-    <div class="wide before" role="group" aria-label={t.workflow.before}>
-      <span class="hint">{t.workflow.before}</span>
+    <div class="wide before" role="group" aria-label={formTexts().workflow.before}>
+      <span class="hint">{formTexts().workflow.before}</span>
       {after.map(({ step: first = '', when, conditions = [] }) => (
         <div key={first}>
           <strong class="name">{names.get(first)}</strong>
           <select
-            aria-label={t.workflow.when(names.get(first) ?? '')}
+            aria-label={formTexts().workflow.when(names.get(first) ?? '')}
             value={when ?? ''}
-            onChange={(event) => set(withWhen(step, first, event.currentTarget.value as keyof typeof t.workflow.whens))}
+            onChange={(event) => set(withWhen(step, first, event.currentTarget.value as EdgeWhen | ''))}
           >
-            {Object.entries(t.workflow.whens).map(([name, text]) => (
+            {Object.entries(formTexts().workflow.whens).map(([name, text]) => (
               <option key={name} value={name}>
                 {text}
               </option>
@@ -115,7 +117,7 @@ function PredecessorFields({ draft, steps, change }: StepFormProps): JSX.Element
           <button
             type="button"
             class="quiet icon-only"
-            aria-label={t.workflow.removeBefore(names.get(first) ?? '')}
+            aria-label={formTexts().workflow.removeBefore(names.get(first) ?? '')}
             onClick={() => set(withoutEdge(step, first))}
           >
             <Icon name="cross" />
@@ -124,11 +126,11 @@ function PredecessorFields({ draft, steps, change }: StepFormProps): JSX.Element
       ))}
       {others.length > 0 && (
         <select
-          aria-label={t.workflow.addBefore}
+          aria-label={formTexts().workflow.addBefore}
           value=""
           onChange={(event) => set({ ...step, after: [...after, { step: event.currentTarget.value }] })}
         >
-          <option value="">{t.workflow.addBefore}…</option>
+          <option value="">{formTexts().workflow.addBefore}…</option>
           {others.map((each) => (
             <option key={each.step.name} value={each.step.name}>
               {each.name}
@@ -143,7 +145,7 @@ function PredecessorFields({ draft, steps, change }: StepFormProps): JSX.Element
 /** Field for the payload of a step: a text, or the result of a predecessor. */
 function StepPayload({ draft, steps, change }: StepFormProps): JSX.Element {
   const { step } = draft;
-  if (step.for_each) return <p class="hint wide">{t.workflow.itemPayload}</p>;
+  if (step.for_each) return <p class="hint wide">{formTexts().workflow.itemPayload}</p>;
   const text = textOfBytes(fromBase64(String(step.job?.payload ?? '')));
   const before = new Set(step.after?.map((edge) => edge.step));
   const chooseInput = (input: string): void => {
@@ -154,14 +156,14 @@ function StepPayload({ draft, steps, change }: StepFormProps): JSX.Element {
     <>
       {before.size > 0 && (
         <label class="wide">
-          <span>{t.workflow.payloadOf}</span>
+          <span>{formTexts().workflow.payloadOf}</span>
           <select value={step.input ?? ''} onChange={(event) => chooseInput(event.currentTarget.value)}>
-            <option value="">{t.workflow.ownPayload}</option>
+            <option value="">{formTexts().workflow.ownPayload}</option>
             {steps
               .filter((each) => before.has(each.step.name))
               .map(({ name, step: { name: first } }) => (
                 <option key={first} value={first}>
-                  {t.workflow.resultOf(name)}
+                  {formTexts().workflow.resultOf(name)}
                 </option>
               ))}
           </select>
@@ -169,7 +171,7 @@ function StepPayload({ draft, steps, change }: StepFormProps): JSX.Element {
       )}
       {(step.input ?? '') === '' &&
         (text === undefined ? (
-          <p class="hint wide">{t.keepsPayload}</p>
+          <p class="hint wide">{formTexts().keepsPayload}</p>
         ) : (
           <PayloadField
             value={text}

@@ -1,7 +1,8 @@
-import { beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { changesOf, draftOf, jobOf } from './draft.js';
-import { loadTexts } from './texts/texts.js';
+import { loadTexts } from '../texts/texts.js';
 
+vi.mock('../state/preferences.js', () => ({ preferences: { value: { language: 'en' } } }));
 beforeAll(() => loadTexts('en'));
 
 const job = {
