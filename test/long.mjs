@@ -35,6 +35,11 @@ const parts = {
     minutes: 33,
     run: script('chaos/main.js', '--minutes', '30'),
   },
+  'chaos-registry': {
+    checks: 'the same without ZooKeeper, with --registry postgres',
+    minutes: 12,
+    run: script('chaos/main.js', '--minutes', '10', '--registry', 'postgres'),
+  },
   'chaos-sqlite': {
     checks: 'the same on SQLite, where one tracker owns everything at a time',
     minutes: 18,

@@ -18,20 +18,23 @@ import { tzdataVersion } from '../../shared/schedule/tzdata.js';
 import { OneTimeEvent } from '../../shared/registry/one-time-event.js';
 import { LocalRegistry } from '../../shared/registry/registries/local.js';
 import { ZooKeeperRegistry } from '../../shared/registry/registries/zookeeper/zookeeper-registry.js';
-import type { Registry } from '../../shared/registry/registry.js';
+import type { Member, Registry } from '../../shared/registry/registry.js';
 import { openHealthSocket } from '../../shared/health-socket/health-socket.js';
 import { type Clock, systemClock } from '../../shared/time/clock.js';
 import { withDeadline } from '../../shared/time/deadline.js';
 import { noticeSender } from './channels/send-notice.js';
-import type { JobTrackerConfig } from './config.js';
-import { adoptStore, refuseOlderTrackers, refuseTrackers } from './lead/adopt-store.js';
+import { type JobTrackerConfig, registryOf } from './config.js';
+import { adoptStore, refuseOlderTrackers, refuseTrackers, registeredTrackers } from './lead/adopt-store.js';
 import { refuseSecondStore } from './lead/store-identity.js';
+import { admitRegistry } from './store/named-registry.js';
 import type { QueueStore } from './store/queue-store.js';
 import { type Copied, copyStore } from './store/copy/copy-store.js';
 import { migrations, presentVersions } from './store/postgres/migrate.js';
 import { onConnection } from './store/postgres/open.js';
 import { createPostgresStore } from './store/postgres/postgres-store.js';
 import { PostgresTools } from './store/postgres/postgres-tools.js';
+import { PostgresRegistry } from './store/postgres/registry/postgres-registry.js';
+import { readRegistryFile, writeRegistryFile } from './store/sqlite/registry-file.js';
 import { createSqliteStore } from './store/sqlite/sqlite-store.js';
 import { SqliteTools } from './store/sqlite/sqlite-tools.js';
 import type { StoreTools } from './store/store-tools.js';
@@ -145,7 +148,7 @@ async function open(
   life: Pick<TrackerPorts, 'log' | 'clock' | 'incarnation' | 'onFailed' | 'sendNotice' | 'consoleUrl'>,
 ): Promise<OpenTracker> {
   const { log, clock } = life;
-  const alone = config.zookeeper === undefined;
+  const alone = registryOf(config) === 'none';
   if (config.store === 'sqlite') makeFolder(config.dataDir, log);
   const lock = alone && config.store === 'sqlite' ? lockAlone(config.dataDir) : undefined;
   const registry = createRegistry(config, log, clock);
@@ -173,8 +176,8 @@ async function open(
   try {
     // The port is checked first, so that a refused start leaves nothing in the store.
     await endpoint.requireFree();
-    if (!alone) await refuseSecondStore(registry, () => isStoreMissing(config, clock), clock);
-    await tracker.deps.ownership.open();
+    if (registry.kind === 'zookeeper') await refuseSecondStore(registry, () => isStoreMissing(config, clock), clock);
+    await openStore(config, store, () => tracker.deps.ownership.open());
     // Opens the connections of the store now, so that no takeover waits for them.
     void Promise.allSettled([store.load([]), store.release([])]);
     if (access !== undefined) {
@@ -188,6 +191,22 @@ async function open(
     await close();
     throw error;
   }
+}
+
+/** Opens the store, unless it names another registry. PostgreSQL checks that itself, because it may open only later. */
+async function openStore(config: JobTrackerConfig, store: QueueStore, openIt: () => Promise<void>): Promise<void> {
+  if (config.store !== 'sqlite') return openIt();
+  const [file, own] = [sqliteFileOf(config), registryOf(config)];
+  const named = readRegistryFile(file);
+  const holders = async (): Promise<string[]> =>
+    (await store.owners().catch(() => [])).flatMap(({ nodeId }) => nodeId || []);
+  if (named === undefined) await openIt();
+  if (await admitRegistry(file, named, own, holders)) writeRegistryFile(file, own);
+  if (named !== undefined) await openIt();
+}
+
+function sqliteFileOf({ dataDir }: JobTrackerConfig): string {
+  return join(dataDir, 'queue.db');
 }
 
 /** Shuts down gracefully: other trackers take over while this one still serves calls. */
@@ -218,12 +237,13 @@ function createStore(config: JobTrackerConfig, clock: Clock, startThread: StartT
       requireSyncReplica,
       acceptOff,
       who: config.nodeId ?? String(process.pid),
+      registry: registryOf(config),
       keeps: { retentionMs: config.retention, maxBytes: config.retentionSize },
       clock,
       ...wanted,
     });
   }
-  const file = join(config.dataDir, 'queue.db');
+  const file = sqliteFileOf(config);
   return createSqliteStore({ file, lockWaitMs: config.lockWait, startThread, ...(clock.test && { clock }), ...wanted });
 }
 
@@ -252,14 +272,11 @@ export function openStoreTools(config: JobTrackerConfig, clock: Clock = systemCl
       clock,
     );
   }
-  return new SqliteTools(
-    { file: join(config.dataDir, 'queue.db'), cluster, partitions: partitionsOf(config) },
-    config.lockWait,
-  );
+  return new SqliteTools({ file: sqliteFileOf(config), cluster, partitions: partitionsOf(config) }, config.lockWait);
 }
 
-/** Runs work with a connection to the cluster's registry. Returns undefined if no ZooKeeper is configured. */
-async function withRegistry<T>(
+/** Runs work with a connection to the cluster's ZooKeeper. Returns undefined if none is configured. */
+async function withZooKeeper<T>(
   config: JobTrackerConfig,
   log: Logger,
   work: (registry: Registry) => Promise<T>,
@@ -274,9 +291,13 @@ async function withRegistry<T>(
   }
 }
 
+function trackersInZooKeeper(config: JobTrackerConfig, log: Logger): Promise<readonly Member[] | undefined> {
+  return withZooKeeper(config, log, (registry) => registeredTrackers(registry, systemClock));
+}
+
 /** Runs all migrations, unless a registered tracker needs what they remove. Returns their names. */
 export async function migrateStore(config: JobTrackerConfig, log: Logger): Promise<string[]> {
-  await withRegistry(config, log, (registry) => refuseOlderTrackers(registry, version, systemClock));
+  refuseOlderTrackers((await trackersInZooKeeper(config, log)) ?? (await openStoreTools(config).trackers()), version);
   // A store that is created here equals one that a tracker creates.
   const isNew = await isStoreMissing(config, systemClock);
   return openStoreTools(isNew ? { ...config, partitions: partitionsOf(config) } : config).migrate();
@@ -296,9 +317,10 @@ export interface Adopted {
 export async function adoptStoreOf(config: JobTrackerConfig, force: boolean, log: Logger): Promise<Adopted> {
   const tools = openStoreTools(config);
   const { storeId } = (await tools.check()).identity;
+  if (!force) refuseTrackers(await tools.trackers());
   if (config.zookeeper === undefined) await tools.raiseEpochs();
-  const before = await withRegistry(config, log, async (registry) => {
-    if (!force) await refuseTrackers(registry, systemClock);
+  const before = await withZooKeeper(config, log, async (registry) => {
+    if (!force) refuseTrackers(await registeredTrackers(registry, systemClock));
     // A tracker that starts from now on takes its partitions under the raised epochs.
     await tools.raiseEpochs();
     return adoptStore(registry, storeId);
@@ -314,7 +336,7 @@ export async function copyStoreOf(config: JobTrackerConfig, log: Logger): Promis
   const { cluster, dataDir, lockWait, postgresUrl: url, postgresPooled: pooled, acceptOff } = config;
   if (url === undefined)
     throw new LtsError('CONFIG_INVALID', 'name the target of the copy with --store postgres and --postgres-url');
-  await withRegistry(config, log, (registry) => refuseTrackers(registry, systemClock));
+  refuseTrackers((await trackersInZooKeeper(config, log)) ?? []);
   const lock = lockAlone(dataDir);
   try {
     const wanted = {
@@ -376,12 +398,22 @@ function holderIn(holderFile: string): string {
 }
 
 function createRegistry(config: JobTrackerConfig, log: Logger, clock: Clock): Registry {
+  const { postgresUrl: url, postgresPooled: pooled, sessionTimeout: sessionTimeoutMs } = config;
+  if (config.registry === 'postgres' && url !== undefined)
+    return new PostgresRegistry({
+      url,
+      pooled,
+      who: config.nodeId ?? String(process.pid),
+      sessionTimeoutMs,
+      log,
+      clock,
+    });
   if (config.zookeeper === undefined) return new LocalRegistry(undefined, log);
   return new ZooKeeperRegistry({
     connect: config.zookeeper,
     tls: config.zookeeperTls,
     cluster: config.cluster,
-    sessionTimeoutMs: config.sessionTimeout,
+    sessionTimeoutMs,
     keepTrying: true,
     log,
     clock,

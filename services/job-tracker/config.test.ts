@@ -12,6 +12,16 @@ describe('jobTrackerSettings', () => {
     expect(() => start({ listen })).not.toThrow();
   });
 
+  it('refuses a registry that does not fit the other settings', () => {
+    const postgres = { registry: 'postgres', store: 'postgres', postgresUrl: 'postgres://me@host/lts' };
+    expect(() => start(postgres)).not.toThrow();
+    expect(() => start({ registry: 'postgres' })).toThrow('registry: postgres needs --store postgres');
+    expect(() => start({ ...postgres, zookeeper: 'z:2181' })).toThrow('remove one of them');
+    expect(() => start({ ...postgres, listen: '0.0.0.0:7401' })).toThrow('give --advertise');
+    expect(() => start({ registry: 'none', zookeeper: 'z:2181' })).toThrow('remove one of them');
+    expect(() => start({ registry: 'zookeeper' })).toThrow('give --zookeeper');
+  });
+
   it('advertises the address on which the tracker listens', () => {
     expect(() => start({ listen: '10.0.0.1:7401', zookeeper: 'z:2181' })).not.toThrow();
   });

@@ -25,6 +25,7 @@ import {
 import { requireInsecure } from '../../shared/config/require-insecure.js';
 import { defineSettings, type SettingsOf } from '../../shared/config/settings.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
+import { type RegistryKind, registryKinds } from '../../shared/registry/registry.js';
 import { durabilitySettings } from './store/durability-settings.js';
 
 /** Wildcard hosts, 0.0.0.0 or ::, which other hosts cannot call. */
@@ -41,7 +42,7 @@ export const jobTrackerSettings = defineSettings(
     advertise: {
       schema: address(),
       description:
-        'Address at which others reach the tracker, if it differs from the listen address. Required with --zookeeper when the tracker listens on 0.0.0.0 or [::].',
+        'Address at which others reach the tracker, if it differs from the listen address. Required with a registry when the tracker listens on 0.0.0.0 or [::].',
     },
     nodeId: {
       schema: name(128, '._:-'),
@@ -54,9 +55,14 @@ export const jobTrackerSettings = defineSettings(
       description:
         'Name of the cluster. All its data in ZooKeeper is stored under this name, and the store remembers it.',
     },
+    registry: {
+      schema: choice(registryKinds),
+      description:
+        'Where the trackers find each other. With postgres, they use the database of the store and need no ZooKeeper. With none, this tracker works alone. The store remembers it. Default: zookeeper with --zookeeper, else none.',
+    },
     zookeeper: {
       schema: text({ word: 'servers' }),
-      description: 'ZooKeeper servers, as host:port,host:port. Without them, this tracker works alone.',
+      description: 'ZooKeeper servers, as host:port,host:port.',
     },
     zookeeperTls: zookeeperTlsSetting,
     sessionTimeout: {
@@ -197,15 +203,37 @@ export const jobTrackerSettings = defineSettings(
   checkServerAccess,
   ({ listen, insecure, access }) => requireInsecure(listen, insecure, access),
   checkZookeeper,
-  ({ listen, advertise, zookeeper }) => {
-    if (zookeeper === undefined || advertise !== undefined || !wildcard.test(listen.host)) return;
+  ({ listen, advertise, ...settings }) => {
+    if (registryOf(settings) === 'none' || advertise !== undefined || !wildcard.test(listen.host)) return;
     throw new LtsError(
       'CONFIG_INVALID',
       `listen: ${formatAddress(listen)} is a wildcard address; give --advertise host:port where others reach it`,
     );
   },
   checkStore,
+  checkRegistry,
 );
+
+interface RegistrySettings {
+  registry: RegistryKind | undefined;
+  zookeeper: string | undefined;
+}
+
+/** Returns the registry that the settings choose. */
+export function registryOf({ registry, zookeeper }: RegistrySettings): RegistryKind {
+  return registry ?? (zookeeper === undefined ? 'none' : 'zookeeper');
+}
+
+function checkRegistry({ registry, zookeeper, store }: RegistrySettings & { store: string }): void {
+  const refuse = (why: string): never => {
+    throw new LtsError('CONFIG_INVALID', `registry: ${registry} ${why}`);
+  };
+  if (registry === 'postgres' && store !== 'postgres')
+    refuse('needs --store postgres; trackers share an SQLite store only with --zookeeper');
+  if (registry === 'zookeeper' && zookeeper === undefined) refuse('needs the servers; give --zookeeper');
+  if (registry !== undefined && registry !== 'zookeeper' && zookeeper !== undefined)
+    refuse('is given with --zookeeper or LTS_ZOOKEEPER; remove one of them');
+}
 
 /** Requires the store and its address together. With only one of them, jobs would go to an unexpected store. */
 export function checkStore({ store, postgresUrl }: { store: string; postgresUrl: string | undefined }): void {

@@ -193,7 +193,7 @@ export class Tracker {
       this.#ports.onFailed(
         new LtsError(
           'STORE_LOCKED',
-          `tracker ${taker.nodeId} has taken the partitions over; without a ZooKeeper only one tracker can work on a store: end one of them, or give both --zookeeper`,
+          `tracker ${taker.nodeId} has taken the partitions over; without a ZooKeeper only one tracker can work on a store, unless all have --registry postgres: end one of them, or change the registry with lts store set-registry`,
         ),
       );
   }

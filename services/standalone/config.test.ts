@@ -16,6 +16,7 @@ describe('standaloneSettings', () => {
       'advertise',
       'cluster',
       'disk',
+      'registry',
       'sessionTimeout',
       'trackers',
       'zookeeper',

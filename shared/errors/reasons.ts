@@ -47,7 +47,8 @@ export const reasons = {
   STORE_FAILED: { code: status.UNAVAILABLE, action: "Read the tracker's log. Call again with the same ids." },
   REGISTRY_UNAVAILABLE: {
     code: status.UNAVAILABLE,
-    action: 'Check ZooKeeper. Owners of partitions continue to work meanwhile.',
+    action:
+      'Check ZooKeeper, or the database with --registry postgres. Owners of partitions work as long as they reach the store.',
   },
   PROVIDER_UNAVAILABLE: {
     code: status.UNAVAILABLE,

@@ -58,7 +58,10 @@ const tracker = {
   lts_partitions: gauge([], 'Partitions of the store.'),
   lts_partitions_owned: gauge([], 'Partitions that this JobTracker owns. 0 while its store is down.'),
   lts_store_up: gauge([], '1 if the store has answered as healthy in the last 10 seconds, else 0.'),
-  lts_registry_up: gauge([], '1 if the JobTracker reaches ZooKeeper or works without one, else 0.'),
+  lts_registry_up: gauge(
+    [],
+    '1 if the JobTracker reaches its registry (ZooKeeper or PostgreSQL) or works without one, else 0.',
+  ),
   lts_clock_offset_seconds: gauge([], 'The clock of this host minus that of the store.'),
   lts_store_free_bytes: gauge([], 'Free space on the disk of an SQLite store.'),
   lts_store_size_bytes: gauge([], 'Size of the store. Only from the owner of partition 0.'),

@@ -14,6 +14,10 @@ export function isGood(state: RegistryState): boolean {
   return state === 'CONNECTED' || state === 'LOCAL';
 }
 
+/** The registries of JobTrackers. With `none`, one tracker works alone. */
+export const registryKinds = ['none', 'zookeeper', 'postgres'] as const;
+export type RegistryKind = (typeof registryKinds)[number];
+
 /** The services that announce themselves. */
 export const memberKinds = ['job-tracker', 'job-client', 'task-tracker'] as const;
 export type MemberKind = (typeof memberKinds)[number];
@@ -111,6 +115,7 @@ export interface RegistryDocument {
  * reads and writes of documents are refused at once.
  */
 export interface Registry {
+  readonly kind: RegistryKind;
   /** The current state. Each read checks the clock. */
   readonly state: RegistryState;
   /** Called at each change, never with the state it had already. */

@@ -21,7 +21,8 @@ export const usage = `npm run bench -- --scenario NAME [options]
                     rules: what 1,000 alert rules cost an idle tracker;
                     retention: what it costs to remove as much as arrives, and whether the store stops growing
   --store NAME      the store behind our trackers: sqlite (default) or postgres
-  --trackers N      trackers that share the groups, with a ZooKeeper (default 1; more need --store postgres)
+  --trackers N      trackers that share the groups, with a registry (default 1; more need --store postgres)
+  --registry NAME   zookeeper (default), or postgres with that store (failover only)
   --groups N        node groups among which the jobs are spread (default 1; groups 200)
   --jobs N          jobs per round (default 100000; application 15000, or 8 s of --rate; workers 20000; latency 500; groups: per group, 10000; waiting and subtasks 1000000; workflows 1000; sleepers 100000; pollers 5000; growth and console 10000000)
   --batch N         jobs per submit call (default 100; throughput only)
@@ -71,11 +72,15 @@ export type ScenarioName = (typeof scenarioNames)[number];
 export const storeNames = ['sqlite', 'postgres'] as const;
 export type StoreName = (typeof storeNames)[number];
 
+const registryNames = ['zookeeper', 'postgres'] as const;
+export type RegistryName = (typeof registryNames)[number];
+
 const groupsParts = ['slots', 'keys'] as const;
 
 export interface Options {
   scenario: ScenarioName;
   store: StoreName;
+  registry: RegistryName;
   trackers: number;
   groups: number;
   jobs: number;
@@ -108,6 +113,7 @@ const flag = { type: 'boolean' } as const;
 const known = {
   scenario: text,
   store: text,
+  registry: text,
   trackers: text,
   groups: text,
   jobs: text,
@@ -207,9 +213,13 @@ export function readOptions(args: string[]): Options | undefined {
     throw new BadArguments(`--scenario ${scenario} measures one tracker`);
   if (scenario === 'failover' && trackers < 2)
     throw new BadArguments('--scenario failover needs --trackers 2 or 3: somebody has to take over');
+  const registry = oneOf('registry', values.registry ?? 'zookeeper', registryNames);
+  if (registry === 'postgres' && store !== 'postgres')
+    throw new BadArguments('--registry postgres needs --store postgres');
   return {
     scenario,
     store,
+    registry,
     trackers,
     groups: number('groups', values.groups, usualGroups[scenario] ?? 1, 1, 1_000),
     jobs: number('jobs', values.jobs, rate === undefined ? usualJobs[scenario] : 8 * rate, 1, 10_000_000),
@@ -247,6 +257,7 @@ export function readOptions(args: string[]): Options | undefined {
 
 function refuseForeignOptions(scenario: ScenarioName, values: Partial<Record<keyof typeof known, unknown>>): void {
   refuseForeign(scenario, values, 'throughput', ['batch', 'in-flight']);
+  refuseForeign(scenario, values, 'failover', ['registry']);
   refuseForeign(scenario, values, 'latency', ['warm-up']);
   refuseForeign(scenario, values, 'groups', ['part', 'keyed-jobs', 'beside']);
   refuseForeign(scenario, values, 'timers', ['schedules']);

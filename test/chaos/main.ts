@@ -12,6 +12,7 @@ const usage = `npm run chaos -- --minutes N [options]
   --minutes N     how long faults come (default 30; parts of a minute as 0.5)
   --seed S        the plan of the faults follows from it (default: a new one)
   --store NAME    postgres (default), or sqlite: one owner at a time
+  --registry NAME zookeeper (default), or postgres with that store
   --rate N        jobs a second of all clients (default 200 on SQLite, 130 on PostgreSQL: two cores keep up with that)
   --keep          keep the folder with histories, logs and faults when nothing was broken, too
 `;
@@ -26,6 +27,7 @@ async function main(): Promise<number> {
           minutes: text,
           seed: text,
           store: text,
+          registry: text,
           rate: text,
           keep: { type: 'boolean' },
           help: { type: 'boolean', short: 'h' },
@@ -35,9 +37,14 @@ async function main(): Promise<number> {
   const minutes = Number(values.minutes ?? 30);
   const seed = Number(values.seed ?? Math.floor(Math.random() * 1_000_000));
   const store = values.store ?? 'postgres';
+  const registry = values.registry ?? 'zookeeper';
   const rate = Number(values.rate ?? (store === 'sqlite' ? 200 : 130));
   const wrong =
-    !(minutes > 0) || !Number.isInteger(seed) || !(rate > 0) || (store !== 'sqlite' && store !== 'postgres');
+    !(minutes > 0) ||
+    !Number.isInteger(seed) ||
+    !(rate > 0) ||
+    (store !== 'sqlite' && store !== 'postgres') ||
+    (registry !== 'zookeeper' && (registry !== 'postgres' || store !== 'postgres'));
   if (wrong || values.help === true) {
     process[wrong ? 'stderr' : 'stdout'].write(usage);
     return wrong ? 2 : 0;
@@ -45,7 +52,7 @@ async function main(): Promise<number> {
   const folder = mkdtempSync(join(tmpdir(), 'lts-chaos-'));
   const say = (line: string): void => void process.stdout.write(`${line}\n`);
   say(`--seed ${seed}, ${minutes} min, files in ${folder}`);
-  const { violations, text: report } = await ChaosRun.run({ minutes, seed, store, rate, folder, say });
+  const { violations, text: report } = await ChaosRun.run({ minutes, seed, store, registry, rate, folder, say });
   say(report);
   if (violations.length === 0 && values.keep !== true) rmSync(folder, { recursive: true });
   return violations.length === 0 ? 0 : 1;

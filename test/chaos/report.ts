@@ -10,7 +10,7 @@ export interface Report {
 }
 
 export interface ReportInput {
-  options: Pick<RunOptions, 'seed' | 'minutes' | 'store' | 'folder'>;
+  options: Pick<RunOptions, 'seed' | 'minutes' | 'store' | 'registry' | 'folder'>;
   faults: readonly Happened[];
   died: readonly string[];
   notes: readonly string[];
@@ -26,7 +26,7 @@ export function makeReport(input: ReportInput): Report {
   const { options, faults, died, notes, peakMb, violations } = input;
   const peaks = [...peakMb].map(([name, mb]) => `${name} ${Math.round(mb)}`).join(', ');
   const lines = [
-    `seed ${options.seed}, ${options.minutes} min, --store ${options.store}`,
+    `seed ${options.seed}, ${options.minutes} min, --store ${options.store}, --registry ${options.registry}`,
     faultTable(faults),
     jobTable(input.history, died.length),
     `largest memory in MB: ${peaks}`,

@@ -14,7 +14,7 @@ import { checkKeys } from './keys.js';
 import { planFaults } from './plan.js';
 import { recordResent } from './record-resent.js';
 import { makeReport, type Report } from './report.js';
-import { graceMs, partitions, sessionMs, type StoreKind, Topology } from './topology.js';
+import { graceMs, partitions, sessionMs, type StoreKind, Topology, type TopologyOptions } from './topology.js';
 import { Usage } from './usage.js';
 import { WitnessTail } from './witness-tail.js';
 
@@ -22,6 +22,7 @@ export interface RunOptions {
   minutes: number;
   seed: number;
   store: StoreKind;
+  registry: TopologyOptions['registry'];
   /** Jobs a second. */
   rate: number;
   folder: string;
@@ -156,7 +157,7 @@ export class ChaosRun {
 
   /** Waits until all jobs have ended, then records the state of the store and the registry. */
   async #settle(): Promise<void> {
-    const { history, zookeepers } = this.#topology;
+    const { history, registry } = this.#topology;
     const { say } = this.#options;
     let left = '';
     const empty = async (): Promise<boolean> => {
@@ -179,11 +180,7 @@ export class ChaosRun {
     const [admin] = await this.#owners();
     if (admin !== undefined)
       await recordStored(history, admin, ({ state, attempt }) => state !== 'INSTANCE_STATE_SUCCEEDED' || attempt !== 1);
-    await recordElection(
-      history,
-      [...zookeepers.values()].map(({ connect }) => connect).join(','),
-      this.#topology.trackers.filter((tracker) => tracker.alive).length,
-    );
+    await recordElection(history, registry, this.#topology.trackers.filter((tracker) => tracker.alive).length);
   }
 
   async #checkKeys(): Promise<string[]> {

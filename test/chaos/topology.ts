@@ -30,6 +30,7 @@ export type StoreKind = 'sqlite' | 'postgres';
 
 export interface TopologyOptions {
   store: StoreKind;
+  registry: 'zookeeper' | 'postgres';
   seed: number;
   /** Jobs a second of all clients. */
   rate: number;
@@ -99,6 +100,12 @@ export class Topology {
     };
   }
 
+  /** Address of the registry. */
+  get registry(): string {
+    if (this.#options.registry === 'postgres') return this.postgres?.url ?? '';
+    return [...this.zookeepers.values()].map(({ connect }) => connect).join(',');
+  }
+
   get trackers(): Program[] {
     return trackerNames.map((name) => this.program(name));
   }
@@ -128,8 +135,9 @@ export class Topology {
   }
 
   async #start(): Promise<void> {
-    for (const [i, server] of (await ZooKeeperServer.startEnsemble(3, { tickMs: 500 })).entries())
-      this.zookeepers.set(`zk${i + 1}`, server);
+    const ensemble =
+      this.#options.registry === 'postgres' ? [] : await ZooKeeperServer.startEnsemble(3, { tickMs: 500 });
+    for (const [i, server] of ensemble.entries()) this.zookeepers.set(`zk${i + 1}`, server);
     if (this.#options.store === 'postgres') this.postgres = await startPostgres({ settings: { wal_level: 'logical' } });
     if (!clocksCanBeSet) this.notes.push('no wall clock is set wrong: the package faketime is not installed');
     const trackers: string[] = [];
@@ -145,7 +153,11 @@ export class Topology {
     const front = await this.#link(listen);
     this.links.set(`*→${name}`, { links: [front] });
     const zookeepers = await Promise.all([...this.zookeepers.values()].map(({ port }) => this.#link(port)));
-    this.links.set(`${name}→zookeeper`, { links: zookeepers });
+    if (zookeepers.length > 0) this.links.set(`${name}→zookeeper`, { links: zookeepers });
+    const registry =
+      this.#options.registry === 'postgres'
+        ? ['--registry', 'postgres']
+        : ['--zookeeper', zookeepers.map(({ connect }) => connect).join(',')];
     this.#program(
       name,
       'services/cli/main.js',
@@ -161,7 +173,7 @@ export class Topology {
           '--partitions',
           `${partitions}`,
         ],
-        ...['--zookeeper', zookeepers.map(({ connect }) => connect).join(','), '--session-timeout', `${sessionMs}ms`],
+        ...[...registry, '--session-timeout', `${sessionMs}ms`],
         ...['--grace', `${graceMs}ms`, '--ping-interval', '1s', ...(await this.#store(name))],
       ],
       / serves on /,

@@ -24,6 +24,8 @@ export interface ClusterOptions {
   partitions?: number;
   /** Default: only when there is more than one tracker. */
   zookeeper?: boolean;
+  /** Makes the store the registry, in place of a ZooKeeper. */
+  registry?: 'postgres';
   /** How long attempts of a lost worker are kept, in milliseconds. Default 15,000. */
   graceMs?: number;
   /** Folder of the store. Default: one in the folder of the cluster. */
@@ -38,7 +40,7 @@ export interface ClusterOptions {
   postgresEnv?: Record<string, string>;
 }
 
-/** Session time of the trackers in ZooKeeper, in milliseconds. */
+/** Session time of the trackers in the registry, in milliseconds. */
 export const sessionMs = 3_000;
 /** The group that runs the jobs. */
 export const group = 'work';
@@ -134,7 +136,13 @@ export class Cluster {
 
   /** Starts the trackers. Resolves when all partitions have owners and all trackers know each other. */
   static async start(options: ClusterOptions = {}): Promise<Cluster> {
-    const { trackers = 1, zookeeper = trackers > 1, store = 'sqlite', postgresEnv = {} } = options;
+    const {
+      trackers = 1,
+      registry,
+      zookeeper = trackers > 1 && registry === undefined,
+      store = 'sqlite',
+      postgresEnv = {},
+    } = options;
     const servers = [
       zookeeper ? ZooKeeperServer.start({ tickMs: 500 }) : undefined,
       store === 'postgres' ? startPostgres({ env: postgresEnv }) : undefined,
@@ -185,6 +193,7 @@ export class Cluster {
   }
 
   async #registryArgs(name: string, proxied: boolean): Promise<string[]> {
+    if (this.#options.registry === 'postgres') return ['--registry', 'postgres', '--session-timeout', `${sessionMs}ms`];
     if (this.zookeeper === undefined) return [];
     if (proxied) this.proxies.set(name, await TcpProxy.start(this.zookeeper.port));
     return [
@@ -199,6 +208,11 @@ export class Cluster {
     const found = this.trackers.find((tracker) => tracker.name === name);
     if (found === undefined) throw new Error(`there is no tracker ${name}`);
     return found;
+  }
+
+  /** Address of the registry, if there is one. */
+  get registry(): string | undefined {
+    return this.#options.registry === 'postgres' ? this.postgres?.url : this.zookeeper?.connect;
   }
 
   get addresses(): string[] {

@@ -3,6 +3,8 @@ import type { Instance__Output } from '../../shared/grpc/generated/lts/v1/Instan
 import type { Queue__Output } from '../../shared/grpc/generated/lts/v1/Queue.js';
 import { ZooKeeperRegistry } from '../../shared/registry/registries/zookeeper/zookeeper-registry.js';
 import { silentLogger } from '../../shared/log/logger.js';
+import { systemClock } from '../../shared/time/clock.js';
+import { PostgresRegistry } from '../../services/job-tracker/store/postgres/registry/postgres-registry.js';
 import { checkHistory, type Violation } from '../checker/check-history.js';
 import { readHistory, record } from '../checker/history.js';
 import { eventually } from '../kit/eventually.js';
@@ -28,8 +30,8 @@ export async function conclude(
     timeoutMs,
   );
   await recordStored(cluster.history, admin, wanted);
-  if (cluster.zookeeper !== undefined)
-    await recordElection(cluster.history, cluster.zookeeper.connect, cluster.liveTrackers.length);
+  if (cluster.registry !== undefined)
+    await recordElection(cluster.history, cluster.registry, cluster.liveTrackers.length);
   const events = readHistory(cluster.history);
   if (!events.some(({ kind }) => kind === 'acked') || !events.some(({ kind }) => kind === 'stored'))
     throw new Error('the history is empty: it proves nothing');
@@ -103,14 +105,14 @@ export async function recordStored(
 /**
  * Records the queue of the election as soon as it has one place for each live tracker, or as it is after the time
  * limit.
+ *
+ * @param connect the ZooKeeper servers, or the URL of the PostgreSQL that is the registry
  */
 export async function recordElection(history: string, connect: string, trackers: number): Promise<void> {
-  const registry = new ZooKeeperRegistry({
-    connect,
-    cluster: 'default',
-    sessionTimeoutMs: sessionMs,
-    log: silentLogger,
-  });
+  const options = { sessionTimeoutMs: sessionMs, log: silentLogger, clock: systemClock };
+  const registry = connect.startsWith('postgres://')
+    ? new PostgresRegistry({ url: connect, pooled: false, who: 'test', ...options })
+    : new ZooKeeperRegistry({ connect, cluster: 'default', ...options });
   await registry.start();
   let nodes = -1;
   const clean = async (): Promise<boolean> =>

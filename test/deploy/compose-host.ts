@@ -26,6 +26,8 @@ import {
 const password = 'p@ss:w/rd?#%';
 
 export interface ComposeHostOptions {
+  /** Default: compose.yaml. */
+  file?: string;
   /** A folder of "lts access init". With it, compose.access.yaml applies too. */
   access?: string;
   /** Whether compose.metrics.yaml applies too. Its Prometheus and Grafana are not started. */
@@ -46,8 +48,8 @@ export class ComposeHost {
   #zookeepers: ZooKeeperServer[] = [];
   #postgres: Postgres | undefined;
 
-  private constructor({ access, metrics }: ComposeHostOptions) {
-    const base = readCompose({ POSTGRES_PASSWORD: password });
+  private constructor({ file: name, access, metrics }: ComposeHostOptions) {
+    const base = readCompose({ POSTGRES_PASSWORD: password }, name);
     const file = metrics === true ? withMetrics(base) : base;
     this.#file = access === undefined ? file : withAccess(file);
     this.#access = access;
@@ -157,9 +159,8 @@ export class ComposeHost {
   }
 
   async #startServers(): Promise<void> {
-    this.#zookeepers = await ZooKeeperServer.startEnsemble(
-      Object.keys(this.#file.services).filter((name) => name.startsWith('zookeeper-')).length,
-    );
+    const zookeepers = Object.keys(this.#file.services).filter((name) => name.startsWith('zookeeper-')).length;
+    if (zookeepers > 0) this.#zookeepers = await ZooKeeperServer.startEnsemble(zookeepers);
     for (const [index, server] of this.#zookeepers.entries())
       this.#addresses.set(`zookeeper-${index + 1}:2181`, server.connect);
     const rules = join(this.#folder, 'pg_hba.conf');

@@ -4,23 +4,26 @@ import { Admin } from '../cluster/admin.js';
 import { eventually } from '../kit/eventually.js';
 import { ComposeHost } from './compose-host.js';
 
-// Tests the commands, settings, health checks, order and stop times of compose.yaml without containers.
+// Tests the commands, settings, health checks, order and stop times of the Compose files without containers.
 
-let host: ComposeHost;
-let admin: Admin;
-let client: JobClient;
+describe.each([
+  { file: 'compose.yaml', services: 6, registry: 'zookeeper' },
+  { file: 'compose.postgres.yaml', services: 5, registry: 'postgres' },
+])('what $file starts', ({ file, services, registry }) => {
+  let host: ComposeHost;
+  let admin: Admin;
+  let client: JobClient;
 
-beforeAll(async () => {
-  host = await ComposeHost.start();
-});
+  beforeAll(async () => {
+    host = await ComposeHost.start({ file });
+  });
 
-afterAll(async () => {
-  await client?.close();
-  admin?.close();
-  await host.stop();
-});
+  afterAll(async () => {
+    await client?.close();
+    admin?.close();
+    await host.stop();
+  });
 
-describe('what compose.yaml starts', () => {
   let submitted: string[] = [];
 
   async function submit(count: number, type: string, payload: string): Promise<void> {
@@ -37,8 +40,9 @@ describe('what compose.yaml starts', () => {
 
   it('becomes healthy according to its own checks, in the declared order', async () => {
     await host.upAll();
-    expect(host.names.length).toBe(6);
+    expect(host.names.length).toBe(services);
     admin = new Admin(host.gateway);
+    expect((await admin.cluster()).registry_kind).toBe(registry);
     client = new JobClient({ gateway: host.gateway });
   });
 

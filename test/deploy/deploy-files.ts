@@ -38,9 +38,12 @@ export function deployText(name: string): string {
   return readFileSync(join(packageRoot, 'deploy', name), 'utf8');
 }
 
-/** Reads compose.yaml and replaces variables like Compose: `${NAME:?message}` throws when the variable is missing. */
-export function readCompose(variables: Record<string, string>): ComposeFile {
-  const text = deployText('compose.yaml')
+/** The Compose files that describe a whole cluster. */
+export const composeFiles = ['compose.yaml', 'compose.postgres.yaml'] as const;
+
+/** Reads a Compose file and replaces variables like Compose: `${NAME:?message}` throws when the variable is missing. */
+export function readCompose(variables: Record<string, string>, file = 'compose.yaml'): ComposeFile {
+  const text = deployText(file)
     .split('\n')
     .filter((line) => !line.trimStart().startsWith('#'))
     .join('\n');

@@ -7,6 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { packageRoot } from '../../shared/package-root.js';
 import { version } from '../../shared/version.js';
 import {
+  composeFiles,
   deployText,
   ltsServices,
   type Manifest,
@@ -17,8 +18,6 @@ import {
   withAccess,
   withMetrics,
 } from './deploy-files.js';
-
-const compose = readCompose({ POSTGRES_PASSWORD: 'secret' });
 
 describe('Dockerfile', () => {
   const image = readImage();
@@ -41,9 +40,9 @@ describe('Dockerfile', () => {
     expect(image.healthcheck).toEqual([...lts, 'node', 'check', '--self']);
   });
 
-  it('has a pg_dump that is as new as the PostgreSQL of compose.yaml', () => {
+  it.each(composeFiles)('has a pg_dump that is as new as the PostgreSQL of %s', (file) => {
     const client = /install .*postgresql-client-(\d+)/.exec(deployText('Dockerfile'))?.[1];
-    const server = /image: postgres:(\d+)/.exec(deployText('compose.yaml'))?.[1];
+    const server = /image: postgres:(\d+)/.exec(deployText(file))?.[1];
     expect(Number(client)).toBeGreaterThanOrEqual(Number(server));
   });
 
@@ -63,14 +62,16 @@ describe('Dockerfile', () => {
   });
 });
 
-describe('compose.yaml', () => {
+describe.each(composeFiles)('%s', (file) => {
+  const compose = readCompose({ POSTGRES_PASSWORD: 'secret' }, file);
+
   it('fits the schema of the Compose Specification', () => {
     // Does not check formats, since those of this schema are from Go.
     const fits = new Ajv({ strict: false, validateFormats: false, allErrors: true }).compile(
       withoutDraft(join(packageRoot, 'test/deploy/schemas/compose-spec.json')),
     );
-    expect({ ok: fits(compose), errors: fits.errors }).toEqual({ ok: true, errors: null });
-    expect({ ok: fits(withMetrics(compose)), errors: fits.errors }).toEqual({ ok: true, errors: null });
+    for (const each of file === 'compose.yaml' ? [compose, withMetrics(compose)] : [compose])
+      expect({ ok: fits(each), errors: fits.errors }).toEqual({ ok: true, errors: null });
     expect(fits({ ...compose, services: { a: { image: 'a', helthcheck: {} } } })).toBe(false);
   });
 
@@ -81,8 +82,8 @@ describe('compose.yaml', () => {
   });
 
   it('contains no password, and says which one is missing', () => {
-    expect(() => readCompose({})).toThrow(/POSTGRES_PASSWORD.*openssl/);
-    expect(deployText('compose.yaml')).not.toMatch(/PASSWORD: (?![&*])\S/);
+    expect(() => readCompose({}, file)).toThrow(/POSTGRES_PASSWORD.*openssl/);
+    expect(deployText(file)).not.toMatch(/PASSWORD: (?![&*])\S/);
   });
 
   it('publishes the gateway and the console alone, on loopback', () => {
@@ -113,25 +114,25 @@ describe('compose.yaml', () => {
     }
   });
 
-  it('gives each service its own access folder with compose.access.yaml', () => {
-    const secured = ltsServices(withAccess(compose));
-    const folders = secured.map(([name, { environment, volumes = [] }]) => {
-      expect(environment['LTS_ACCESS']).toBe('/access');
-      return [name.replace(/-\d$/, ''), volumes.filter((volume) => volume.includes(':/access'))];
-    });
-    expect(Object.fromEntries(folders)).toEqual({
-      'job-tracker': ['./access/tracker:/access:ro'],
-      'task-tracker': ['./access/worker:/access:ro'],
-      'job-client': ['./access/gateway:/access:ro'],
-      console: ['./access/gateway:/access:ro'],
-    });
-  });
-
   it('gives workers longer to stop than their runs, their abort and their results take', () => {
     const workers = ltsServices(compose).filter(([name]) => name.startsWith('task-tracker'));
-    expect(workers.length).toBe(2);
+    expect(workers.length).toBe(file === 'compose.yaml' ? 2 : 1);
     for (const [, { environment, stop_grace_period }] of workers)
       expect(secondsOf(stop_grace_period)).toBeGreaterThanOrEqual(secondsOf(environment['LTS_GRACE'] ?? '') + 15);
+  });
+});
+
+it('gives each service its own access folder with compose.access.yaml', () => {
+  const secured = ltsServices(withAccess(readCompose({ POSTGRES_PASSWORD: 'secret' })));
+  const folders = secured.map(([name, { environment, volumes = [] }]) => {
+    expect(environment['LTS_ACCESS']).toBe('/access');
+    return [name.replace(/-\d$/, ''), volumes.filter((volume) => volume.includes(':/access'))];
+  });
+  expect(Object.fromEntries(folders)).toEqual({
+    'job-tracker': ['./access/tracker:/access:ro'],
+    'task-tracker': ['./access/worker:/access:ro'],
+    'job-client': ['./access/gateway:/access:ro'],
+    console: ['./access/gateway:/access:ro'],
   });
 });
 

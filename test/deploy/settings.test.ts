@@ -6,7 +6,15 @@ import { settingsOf } from '../../services/cli/commands/service/serve.js';
 import { loadSettings } from '../../shared/config/load-settings.js';
 import type { Settings } from '../../shared/config/settings.js';
 import { packageRoot } from '../../shared/package-root.js';
-import { deployText, ltsServices, type Manifest, readCompose, readImage, readManifests } from './deploy-files.js';
+import {
+  composeFiles,
+  deployText,
+  ltsServices,
+  type Manifest,
+  readCompose,
+  readImage,
+  readManifests,
+} from './deploy-files.js';
 
 interface Container {
   args: string[];
@@ -48,12 +56,14 @@ function fromUnit(unit: string): [string, string[], Record<string, string>] {
 }
 
 const starts: [string, string[], Record<string, string>][] = [
-  ...ltsServices(readCompose({ POSTGRES_PASSWORD: 'secret' })).map(
-    ([name, service]): [string, string[], Record<string, string>] => [
-      `compose ${name}`,
-      service.command ?? [],
-      { ...image.environment, ...service.environment },
-    ],
+  ...composeFiles.flatMap((file) =>
+    ltsServices(readCompose({ POSTGRES_PASSWORD: 'secret' }, file)).map(
+      ([name, service]): [string, string[], Record<string, string>] => [
+        `${file} ${name}`,
+        service.command ?? [],
+        { ...image.environment, ...service.environment },
+      ],
+    ),
   ),
   ...readManifests()
     .filter(({ manifest }) => manifest.kind === 'StatefulSet')
@@ -65,7 +75,7 @@ const otherKeys = serviceCommands.flatMap(({ settings }) => Object.keys(settings
 
 describe('what deploy/ starts', () => {
   it('is found', () => {
-    expect(starts.length).toBe(15);
+    expect(starts.length).toBe(20);
   });
 
   it.each(starts)('%s has valid settings for an existing service', (_name, args, env) => {

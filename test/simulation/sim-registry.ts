@@ -23,6 +23,7 @@ export const sessionMs = 10_000;
  * If it is cut for too long, it ends on the other side, and this side learns that when it is back.
  */
 export class SimRegistry implements Registry {
+  readonly kind = 'zookeeper';
   readonly #inner: LocalRegistry;
   readonly #scheduler: Scheduler;
   readonly #process: Process;

@@ -23,8 +23,7 @@ export async function registeredTrackers(registry: Registry, clock: Clock): Prom
 /**
  * Refuses to change the cluster's store while trackers are registered, because they would continue with the old one.
  */
-export async function refuseTrackers(registry: Registry, clock: Clock): Promise<void> {
-  const trackers = await registeredTrackers(registry, clock);
+export function refuseTrackers(trackers: readonly Member[]): void {
   if (trackers.length === 0) return;
   throw new LtsError(
     'TRACKERS_RUNNING',
@@ -44,8 +43,8 @@ export async function adoptStore(registry: Registry, storeId: string): Promise<s
 }
 
 /** Refuses while a tracker of an older release is registered: it needs what a contracting migration takes away. */
-export async function refuseOlderTrackers(registry: Registry, version: string, clock: Clock): Promise<void> {
-  const older = (await registeredTrackers(registry, clock)).filter((tracker) => isOlder(tracker.version, version));
+export function refuseOlderTrackers(trackers: readonly Member[], version: string): void {
+  const older = trackers.filter((tracker) => isOlder(tracker.version, version));
   if (older.length > 0)
     throw new LtsError(
       'TRACKERS_RUNNING',

@@ -49,7 +49,7 @@ export interface ClusterDeps {
   pipeline: Pick<CommitPipeline, 'trouble'>;
   drained: DrainedNodes;
   drain: { readonly ignored: boolean };
-  registry: Pick<Registry, 'state'>;
+  registry: Pick<Registry, 'kind' | 'state'>;
   store: QueueStore;
   clock: StoreClock;
   repairs: Repairs;
@@ -74,6 +74,7 @@ export async function clusterStatus(deps: ClusterDeps): Promise<GetClusterRespon
     node_id: deps.member()?.nodeId ?? '',
     owned: [...groups.partitions.values()].map(({ partition, epoch }) => ({ partition, epoch })),
     registry,
+    registry_kind: deps.registry.kind,
     store: state,
     store_message: message,
     store_id: ownership.storeId,

@@ -1,3 +1,4 @@
+import type { Member, RegistryKind } from '../../../shared/registry/registry.js';
 import type { StoreIdentity } from './queue-store.js';
 
 /** Result of a check. */
@@ -7,6 +8,8 @@ export interface StoreReport {
   identity: StoreIdentity;
   /** Number of the last migration that ran. */
   schema: number;
+  /** The registry that the store names. Empty if it names none yet. */
+  registry: string;
   /** The problems, a sentence each. Empty if there are none. */
   problems: string[];
 }
@@ -27,7 +30,15 @@ export interface StoreTools {
   migrate(): Promise<string[]>;
   /**
    * Raises the epoch of every partition by `restoredEpochs`, so that workers and clients that remember a later state of
-   * the store follow it again. An active owner is fenced and takes its partitions again.
+   * the store follow it again. An active owner is fenced and takes its partitions again. A registry in the store
+   * forgets its trackers.
    */
   raiseEpochs(): Promise<void>;
+  /** Returns the live trackers of a registry in the store itself. Empty if there is no such registry, or no store. */
+  trackers(): Promise<readonly Member[]>;
+  /**
+   * Names the registry of the trackers, and returns the one before. Unless forced, a change rejects with
+   * TRACKERS_RUNNING while trackers hold partitions. Rejects with NOT_FOUND without a store.
+   */
+  setRegistry(kind: RegistryKind, force: boolean): Promise<string | undefined>;
 }

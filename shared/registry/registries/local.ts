@@ -24,6 +24,7 @@ import { LocalRegistryHub, type LocalSession } from './local-hub.js';
  * tests and simulations may suspend, resume and expire its session.
  */
 export class LocalRegistry implements Registry, LocalSession {
+  readonly kind = 'none';
   readonly #hub: LocalRegistryHub;
   readonly #log: Logger;
   readonly #states: Listeners<RegistryState>;

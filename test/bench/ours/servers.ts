@@ -10,7 +10,7 @@ import { OwnServer, serverFolder } from '../../kit/own-server.js';
 import { lastingPort } from '../../kit/ports.js';
 import { type Postgres, startPostgres } from '../../kit/postgres.js';
 import { ZooKeeperServer } from '../../kit/zookeeper.js';
-import type { StoreName } from '../options.js';
+import type { RegistryName, StoreName } from '../options.js';
 
 /** Our trackers as users start them, with the servers that they need. */
 export interface Trackers {
@@ -35,6 +35,8 @@ export interface TrackersOptions {
   parent: string;
   store: StoreName;
   trackers: number;
+  /** The registry of several trackers. Default: zookeeper. */
+  registry?: RegistryName;
   /** Further options of each tracker. */
   args?: readonly string[];
   /** Whether all calls use TLS and tokens. */
@@ -56,8 +58,8 @@ export interface Backing {
   stop: () => Promise<void>;
 }
 
-/** Starts what the store needs, and a ZooKeeper when there are several trackers. */
-export async function startBacking({ parent, store, trackers }: TrackersOptions): Promise<Backing> {
+/** Starts what the store needs, and a registry when there are several trackers. */
+export async function startBacking({ parent, store, trackers, registry }: TrackersOptions): Promise<Backing> {
   const undo: (() => Promise<void>)[] = [];
   const args: string[] = [];
   let postgres: Postgres | undefined;
@@ -68,7 +70,8 @@ export async function startBacking({ parent, store, trackers }: TrackersOptions)
       undo.push(() => server.stop());
       args.push('--store', 'postgres', '--postgres-url', postgres.url);
     }
-    if (trackers > 1) {
+    if (registry === 'postgres') args.push('--registry', 'postgres');
+    else if (trackers > 1) {
       const zookeeper = await ZooKeeperServer.start();
       undo.push(() => zookeeper.stop());
       args.push('--zookeeper', zookeeper.connect);

@@ -80,7 +80,7 @@ export async function failover(options: Options): Promise<Report> {
   const unexplained = figures.second_attempts - figures.cut_off;
   return {
     text: [
-      `failover: ${options.store}, trackers ${options.trackers}, groups ${options.groups}, ${perSecond} jobs/s, session ${sessionMs} ms; medians of ${options.rounds} rounds`,
+      `failover: ${options.store}, registry ${options.registry}, trackers ${options.trackers}, groups ${options.groups}, ${perSecond} jobs/s, session ${sessionMs} ms; medians of ${options.rounds} rounds`,
       table(
         [
           'fail-over ms',
@@ -109,6 +109,7 @@ export async function failover(options: Options): Promise<Report> {
     json: {
       scenario: 'failover',
       store: options.store,
+      registry: options.registry,
       trackers: options.trackers,
       groups: options.groups,
       ...figures,

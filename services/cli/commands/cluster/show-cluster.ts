@@ -28,6 +28,7 @@ function describeCluster(cluster: Cluster): string {
     ['answered by', cluster.node_id],
     ['state', cluster.degraded ? 'DEGRADED' : 'OK'],
     ['registry', cluster.registry],
+    ['registry kind', cluster.registry_kind],
     ['store', `${cluster.store}${cluster.store_message === '' ? '' : `: ${cluster.store_message}`}`],
     ...cluster.store_warnings.map(({ reason, message }): [string, string] => [
       'store warning',

@@ -1,9 +1,9 @@
-import { adoptOptions, backupOptions } from './options.js';
+import { adoptOptions, backupOptions, setRegistryOptions } from './options.js';
 import { type StoreCommand, storeCommand } from './store-command.js';
 
 /** Help text of `lts store`. */
 export const storeNoun =
-  'The store itself: check, backup, migrate, copy, adopt. Uses the settings of the JobTracker, but calls none.';
+  'The store itself: check, backup, migrate, copy, adopt, set-registry. Uses the settings of the JobTracker, but calls none.';
 
 /** Commands that open the store directly, with the settings of the JobTracker. */
 export const storeCommands: readonly StoreCommand[] = [
@@ -43,5 +43,13 @@ export const storeCommands: readonly StoreCommand[] = [
     options: adoptOptions,
     examples: ['lts store adopt --zookeeper 127.0.0.1:2181 --data-dir ./restored', 'lts store adopt --data-dir ./data'],
     handler: async () => (await import('./store.js')).runAdopt,
+  }),
+  storeCommand({
+    name: 'set-registry',
+    description:
+      'Makes the store name the registry of --registry, while no tracker runs. Trackers with another registry refuse to start.',
+    options: setRegistryOptions,
+    examples: ['LTS_POSTGRES_URL=… lts store set-registry --store postgres --registry postgres'],
+    handler: async () => (await import('./store.js')).runSetRegistry,
   }),
 ];

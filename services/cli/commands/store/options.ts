@@ -21,6 +21,7 @@ export const trackerSettings = {
 export const storeSettings: Settings = {
   fields: {
     cluster,
+    registry: jobTrackerSettings.fields.registry,
     zookeeper,
     zookeeperTls,
     store,
@@ -43,4 +44,12 @@ export const backupOptions = {
 
 export const adoptOptions = {
   force: { schema: bool(), default: false, description: 'Adopts the store even if trackers are registered.' },
+} as const satisfies SettingFields;
+
+export const setRegistryOptions = {
+  force: {
+    schema: bool(),
+    default: false,
+    description: 'Changes the registry even if trackers hold partitions, as killed ones and those of a backup do.',
+  },
 } as const satisfies SettingFields;

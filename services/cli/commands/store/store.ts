@@ -1,9 +1,10 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import { createLogger } from '../../../../shared/log/logger.js';
+import { registryKinds } from '../../../../shared/registry/registry.js';
 import { adoptStoreOf, copyStoreOf, migrateStore, openStoreTools } from '../../../job-tracker/app.js';
 import { formatRecord } from '../../output/output.js';
-import type { adoptOptions, backupOptions } from './options.js';
+import type { adoptOptions, backupOptions, setRegistryOptions } from './options.js';
 import type { StoreHandler } from './store-command.js';
 
 const log = createLogger('store', 'warn');
@@ -11,7 +12,7 @@ const log = createLogger('store', 'warn');
 /** lts store check: checks the store, and exits with 1 if there are problems. */
 export const checkStore: StoreHandler<object> = async ({ config, output }) => {
   const report = await openStoreTools(config).check();
-  const { store, identity, schema, problems } = report;
+  const { store, identity, schema, registry, problems } = report;
   output.data(report, () =>
     formatRecord([
       ['store', store],
@@ -19,6 +20,7 @@ export const checkStore: StoreHandler<object> = async ({ config, output }) => {
       ['cluster', identity.cluster],
       ['partitions', identity.partitions],
       ['schema', schema],
+      ['registry', registry],
       ['state', problems.length === 0 ? 'OK' : 'problems found'],
       ...problems.map((problem): [string, string] => ['problem', problem]),
     ]),
@@ -65,5 +67,20 @@ export const runAdopt: StoreHandler<ValuesOf<typeof adoptOptions>> = async ({ co
       ? 'no ZooKeeper is configured, so nothing else had to change'
       : `cluster ${config.cluster} uses this store from now on; ${was}`;
   output.data({ store_id: storeId, before: before ?? null }, () => `the epochs of ${storeId} are raised; ${said}`);
+  return 'ok';
+};
+
+/** lts store set-registry: makes the store name another registry. */
+export const runSetRegistry: StoreHandler<ValuesOf<typeof setRegistryOptions>> = async ({
+  config,
+  options,
+  output,
+}) => {
+  const { registry } = config;
+  if (registry === undefined)
+    throw new LtsError('INVALID_ARGUMENT', `name the new registry with --registry: ${registryKinds.join(', ')}`);
+  const before = await openStoreTools(config).setRegistry(registry, options.force);
+  const was = before === undefined ? '' : before === registry ? ', as before' : ` in place of ${before}`;
+  output.data({ registry, before: before ?? null }, () => `the store names the registry ${registry}${was}`);
   return 'ok';
 };

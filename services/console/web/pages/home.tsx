@@ -228,6 +228,7 @@ function Footer({ cluster }: { cluster: Cluster }): JSX.Element {
       </span>
       <span>
         {t.registry}: {cluster.registry}
+        {cluster.registry_kind && cluster.registry_kind !== 'none' ? ` (${cluster.registry_kind})` : ''}
       </span>
       <span>tzdata {[...new Set(tzdata.map(({ version }) => version))].join(', ')}</span>
     </footer>

@@ -7,6 +7,7 @@ import type { Clock } from '../../../../shared/time/clock.js';
 import type { Connection } from '../postgres/connections/connection.js';
 import { findProblems } from '../postgres/invariants.js';
 import { onConnection, openStore, type Wanted as WantedPostgres } from '../postgres/open.js';
+import { replaceRegistry } from '../postgres/registry/stored-registry.js';
 import { openForReading, openForWriting } from '../sqlite/database.js';
 import { LockWait } from '../sqlite/lock-wait.js';
 import { type CopiedTable, copiedTables } from './copied-tables.js';
@@ -96,6 +97,7 @@ function copy(db: Database, file: string, target: Target, clock: Clock): Promise
         // A tracker that has run on the empty database has left its key, and maybe statistics.
         for (const name of ['login_key', 'run_count', 'counted', 'release'])
           await connection.query(`DELETE FROM lts.${name}`, undefined);
+        await replaceRegistry(connection, null);
         for (const table of copiedTables)
           copied[table.name] = await copyTable(db, connection, table, identity.partitions);
         await setNumbers(db, connection, storeId);

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type pg from 'pg';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
+import type { RegistryKind } from '../../../../shared/registry/registry.js';
 import type { Clock } from '../../../../shared/time/clock.js';
 import { withDeadline } from '../../../../shared/time/deadline.js';
 import type { StoreIdentity } from '../queue-store.js';
@@ -11,6 +12,7 @@ import type { FunctionTexts } from './function-texts.js';
 import { alone, type Migrated, migrate, type Migration, migrations } from './migrate.js';
 import { failureOf, PgFailure } from './pg-errors.js';
 import { acksNotReplicated } from './connections/replication.js';
+import { requireRegistry } from './registry/stored-registry.js';
 import { type RetentionLimits, makeTimePartitions } from './retention/time-partitions.js';
 
 /** Requirements of the store to open. */
@@ -24,6 +26,8 @@ export interface Wanted {
   acceptOff?: readonly DurabilitySetting[] | undefined;
   /** Determines the length of the time partitions. Undefined leaves their creation to a tracker. */
   keeps?: RetentionLimits | undefined;
+  /** The registry of the tracker that opens it. Undefined accepts any. */
+  registry?: RegistryKind | undefined;
   /** The migrations. Default: those of this release. */
   migrations?: readonly Migration[] | undefined;
   /** The functions. Default: those of this release. */
@@ -67,7 +71,9 @@ export async function openStore(
   const { migrations: known = migrations, contract = false, functions } = wanted;
   const opened = await alone(connection, async () => {
     const migrated = await migrate(connection, server, known, contract, functions);
-    return { identity: await identify(connection, server, wanted), migrated };
+    const identity = await identify(connection, server, wanted);
+    if (wanted.registry !== undefined) await requireRegistry(connection, server, wanted.registry);
+    return { identity, migrated };
   });
   if (wanted.keeps !== undefined && wanted.migrations === undefined)
     await makeTimePartitions((text, values) => connection.query(text, values), wanted.keeps);

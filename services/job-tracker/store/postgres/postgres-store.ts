@@ -12,6 +12,7 @@
  * Failures: an error of the server ends the statement, and nothing of it is stored. After a lost connection or a passed
  * deadline the outcome is unknown. functions/commit/commit.sql describes the part that runs in the server.
  */
+import type { RegistryKind } from '../../../../shared/registry/registry.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import { type Clock, systemClock } from '../../../../shared/time/clock.js';
 import type { AuditStore } from '../audit-store.js';
@@ -89,6 +90,8 @@ export interface PostgresStoreOptions {
   answerTimeoutMs?: number;
   /** Retention of ended runs, which determines the length of the time partitions. Default: 7 days. */
   keeps?: RetentionLimits;
+  /** The registry of the tracker. Default: any is accepted, and none is named. */
+  registry?: RegistryKind;
   /** Migrations of another release, for tests. */
   migrations?: readonly Migration[];
   functions?: FunctionTexts;
@@ -97,7 +100,7 @@ export interface PostgresStoreOptions {
 }
 
 /** Options without a default here. */
-type TestOptions = 'migrations' | 'functions' | 'spareIndexBytes';
+type OptionsWithoutDefault = 'registry' | 'migrations' | 'functions' | 'spareIndexBytes';
 
 /** Maximum time of a purge. Dropping a time partition first reads all of it. */
 const purgeTimeoutMs = 600_000;
@@ -108,7 +111,8 @@ export function createPostgresStore(options: PostgresStoreOptions): QueueStore {
 }
 
 class PostgresStore implements QueueStore {
-  readonly #options: Required<Omit<PostgresStoreOptions, TestOptions>> & Pick<PostgresStoreOptions, TestOptions>;
+  readonly #options: Required<Omit<PostgresStoreOptions, OptionsWithoutDefault>> &
+    Pick<PostgresStoreOptions, OptionsWithoutDefault>;
   readonly #lanes: Lanes;
   readonly #ordered: OrderedCalls;
   readonly #health: ServerHealth;

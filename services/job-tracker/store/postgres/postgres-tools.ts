@@ -1,6 +1,8 @@
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
+import type { Member, RegistryKind } from '../../../../shared/registry/registry.js';
 import type { Clock } from '../../../../shared/time/clock.js';
+import { refuseHolders } from '../named-registry.js';
 import type { StoreIdentity } from '../queue-store.js';
 import { restoredEpochs, type StoreReport, type StoreTools } from '../store-tools.js';
 import { readAddress } from './connections/address.js';
@@ -9,6 +11,7 @@ import { dump } from './dump.js';
 import { findProblems } from './invariants.js';
 import { migrations, presentVersions } from './migrate.js';
 import { onConnection, openStore, type Wanted } from './open.js';
+import { forgetTrackers, holders, leasedTrackers, namedRegistry, replaceRegistry } from './registry/stored-registry.js';
 
 /** Maximum time of a check, a backup or a contracting migration. */
 const timeoutMs = 3_600_000;
@@ -44,7 +47,8 @@ export class PostgresTools implements StoreTools {
       if (identity.cluster !== this.#wanted.cluster)
         problems.push(`the store belongs to cluster "${identity.cluster}", but --cluster is "${this.#wanted.cluster}"`);
       problems.push(...(await findProblems(connection)));
-      return { store: server, identity, schema: Math.max(0, ...present), problems };
+      const registry = (await namedRegistry(connection)) ?? '';
+      return { store: server, identity, schema: Math.max(0, ...present), registry, problems };
     });
   }
 
@@ -63,6 +67,28 @@ export class PostgresTools implements StoreTools {
         `WITH locked AS (SELECT part FROM lts.ownership ORDER BY part FOR UPDATE) UPDATE lts.ownership o SET epoch = epoch + $1 FROM locked WHERE o.part = locked.part`,
         [restoredEpochs],
       );
+      await forgetTrackers(connection);
+    });
+  }
+
+  trackers(): Promise<readonly Member[]> {
+    return this.#connected('look', async (connection, server) =>
+      (await presentVersions(connection, server, migrations)) === undefined ? [] : leasedTrackers(connection),
+    );
+  }
+
+  setRegistry(kind: RegistryKind, force: boolean): Promise<string | undefined> {
+    return this.#connected('set-registry', async (connection, server) => {
+      if ((await presentVersions(connection, server, migrations)) === undefined)
+        throw new LtsError('NOT_FOUND', `${server} has no store; check postgresUrl`);
+      const before = await namedRegistry(connection);
+      if (before !== kind && !force) {
+        const leased = (await leasedTrackers(connection)).map(({ nodeId }) => nodeId);
+        refuseHolders(server, [...new Set([...(await holders(connection)), ...leased])]);
+      }
+      await openStore(connection, server, this.#wanted);
+      if (before !== kind) await replaceRegistry(connection, kind);
+      return before;
     });
   }
 

@@ -4,11 +4,14 @@ import { dirname } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { recogniseFullDisk } from '../../../../shared/disk/why-full.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
+import type { Member, RegistryKind } from '../../../../shared/registry/registry.js';
+import { refuseHolders } from '../named-registry.js';
 import type { StoreIdentity } from '../queue-store.js';
 import { restoredEpochs, type StoreReport, type StoreTools } from '../store-tools.js';
 import { openForReading, openForWriting, type Wanted } from './database.js';
 import { LockWait } from './lock-wait.js';
 import { latestVersion, schemaVersion } from './migrate.js';
+import { readRegistryFile, writeRegistryFile } from './registry-file.js';
 import { describeFailure, reasonOfDriver } from './sqlite-errors.js';
 
 /** Maximum number of problems that are listed. */
@@ -45,7 +48,13 @@ export class SqliteTools implements StoreTools {
       const copiedTo =
         schema < latest ? null : db.prepare<[], string | null>('SELECT copied_to FROM meta').pluck().get();
       if (copiedTo) problems.push(`the store was copied to ${copiedTo}, so no tracker opens it; see lts store adopt`);
-      return { store: this.#wanted.file, identity, schema, problems };
+      return {
+        store: this.#wanted.file,
+        identity,
+        schema,
+        registry: readRegistryFile(this.#wanted.file) ?? '',
+        problems,
+      };
     });
   }
 
@@ -89,6 +98,23 @@ export class SqliteTools implements StoreTools {
     // Allows trackers to use a store that was copied.
     db.prepare('UPDATE meta SET copied_to = NULL').run();
     db.close();
+  }
+
+  async trackers(): Promise<readonly Member[]> {
+    return [];
+  }
+
+  async setRegistry(kind: RegistryKind, force: boolean): Promise<string | undefined> {
+    const { file } = this.#wanted;
+    const [before, holders] = [readRegistryFile(file), this.#holders()];
+    if (before !== kind && !force) refuseHolders(file, holders);
+    writeRegistryFile(file, kind);
+    return before;
+  }
+
+  #holders(): string[] {
+    const select = `SELECT DISTINCT node_id FROM ownership WHERE node_id <> '' ORDER BY 1`;
+    return this.#reading((db) => db.prepare<[], string>(select).pluck().all());
   }
 
   #openForWriting(wanted: Wanted): Database.Database {

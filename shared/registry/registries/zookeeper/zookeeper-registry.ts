@@ -57,6 +57,7 @@ export interface ZooKeeperRegistryOptions {
 
 /** The registry on a ZooKeeper ensemble. */
 export class ZooKeeperRegistry implements Registry {
+  readonly kind = 'zookeeper';
   readonly #context: ResourceContext;
   readonly #session: Session;
   readonly #startDeadlineMs: number;

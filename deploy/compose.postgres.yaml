@@ -1,0 +1,150 @@
+# A cluster with failover on PostgreSQL alone: two JobTrackers, a TaskTracker, a gateway and the console.
+#
+#   echo "POSTGRES_PASSWORD=$(openssl rand -hex 24)" > deploy/.env
+#   docker compose -f deploy/compose.postgres.yaml up --build --wait
+#   docker compose -f deploy/compose.postgres.yaml exec job-client lts job submit --task-id hello --group demo --type echo --payload world --wait
+#
+# Applications on this host reach the gateway at 127.0.0.1:7400, browsers the console at 127.0.0.1:7480; nothing else is
+# published. Use this file in place of compose.yaml. Its name differs, so the two share no volume.
+name: lts-postgres
+
+# What every LTS service has in common.
+x-lts: &lts
+  image: light-task-scheduler:0.22.0
+  networks: [lts]
+  restart: unless-stopped
+  read_only: true
+  tmpfs: [/tmp]
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+
+# Ready: it takes work now. Docker only shows it and waits for it at the start; it restarts nothing because of it.
+x-healthcheck: &healthcheck
+  test: [CMD, node, /app/dist/services/cli/main.js, node, check, --self, --ready]
+  interval: 5s
+  timeout: 5s
+  retries: 6
+  start_period: 60s
+
+x-job-tracker: &job-tracker
+  <<: *lts
+  command: [job-tracker]
+  healthcheck: *healthcheck
+  # A drain takes about 2 s.
+  stop_grace_period: 30s
+  depends_on:
+    postgres: { condition: service_healthy }
+
+x-job-tracker-environment: &job-tracker-environment
+  LTS_LISTEN: 0.0.0.0:7401
+  # Plain text, which is why no port of a tracker is published: only services of this network reach it.
+  LTS_INSECURE: "true"
+  LTS_STORE: postgres
+  LTS_REGISTRY: postgres
+  LTS_POSTGRES_URL: postgres://lts@postgres:5432/lts
+  # The driver takes the password from here, so that it may hold any character.
+  PGPASSWORD: &postgres-password ${POSTGRES_PASSWORD:?put POSTGRES_PASSWORD=... into deploy/.env; openssl rand -hex 24 makes a good one}
+
+x-task-tracker: &task-tracker
+  <<: *lts
+  command: [task-tracker]
+  healthcheck: *healthcheck
+  # Runs may go on for LTS_GRACE, then get 3 s to stop, then their results are delivered or stored.
+  stop_grace_period: 60s
+  depends_on: &workers-need
+    job-tracker-1: { condition: service_healthy }
+    job-tracker-2: { condition: service_healthy }
+
+x-task-tracker-environment: &task-tracker-environment
+  LTS_GROUP: demo
+  # Samples such as echo and sleep. Yours: mount a module and name it here.
+  LTS_RUNNERS: /app/dist/services/standalone/sample-runners.js
+  LTS_TRACKERS: job-tracker-1:7401,job-tracker-2:7401
+  LTS_GRACE: 40s
+
+services:
+  # fsync, full_page_writes and synchronous_commit are on by default: leave them so, or acked jobs can be lost.
+  postgres:
+    image: postgres:17.6-bookworm
+    networks: [lts]
+    restart: unless-stopped
+    stop_grace_period: 60s
+    shm_size: 256mb
+    environment:
+      POSTGRES_USER: lts
+      POSTGRES_DB: lts
+      POSTGRES_PASSWORD: *postgres-password
+      POSTGRES_INITDB_ARGS: --data-checksums
+    volumes: ["postgres-data:/var/lib/postgresql/data"]
+    healthcheck:
+      test: [CMD, pg_isready, --username, lts, --dbname, lts, --host, 127.0.0.1]
+      interval: 5s
+      timeout: 5s
+      retries: 6
+      start_period: 60s
+
+  job-tracker-1:
+    <<: *job-tracker
+    # Builds the image of all services here: several builds of one name at the same time get into each other's way.
+    build:
+      context: ..
+      dockerfile: deploy/Dockerfile
+    environment: { <<: *job-tracker-environment, LTS_NODE_ID: job-tracker-1, LTS_ADVERTISE: "job-tracker-1:7401" }
+    volumes: ["job-tracker-1-data:/data"]
+
+  job-tracker-2:
+    <<: *job-tracker
+    environment: { <<: *job-tracker-environment, LTS_NODE_ID: job-tracker-2, LTS_ADVERTISE: "job-tracker-2:7401" }
+    volumes: ["job-tracker-2-data:/data"]
+
+  # Each worker has a folder of its own: results that it could not deliver lie there.
+  task-tracker-1:
+    <<: *task-tracker
+    environment: { <<: *task-tracker-environment, LTS_NODE_ID: task-tracker-1 }
+    volumes: ["task-tracker-1-data:/data"]
+
+  job-client:
+    <<: *lts
+    command: [job-client]
+    environment:
+      LTS_LISTEN: 0.0.0.0:7400
+      # Plain text: published on loopback only. Put a proxy with TLS in front of it for other machines.
+      LTS_INSECURE: "true"
+      LTS_NODE_ID: job-client-1
+      LTS_TRACKERS: job-tracker-1:7401,job-tracker-2:7401
+    ports: ["127.0.0.1:7400:7400"]
+    # Jobs that no tracker took in time lie there.
+    volumes: ["job-client-data:/data"]
+    healthcheck: *healthcheck
+    # Calls are answered or stored within LTS_SUBMIT_TIMEOUT (3 s) and 2 s.
+    stop_grace_period: 30s
+    depends_on: *workers-need
+
+  console:
+    <<: *lts
+    command: [console]
+    environment:
+      LTS_LISTEN: 0.0.0.0:7480
+      # Plain text and without a login: published on loopback only.
+      LTS_INSECURE: "true"
+      LTS_TARGET: job-client:7400
+    ports: ["127.0.0.1:7480:7480"]
+    healthcheck:
+      test: [CMD, node, -e, "require('node:net').connect(process.env.LTS_LISTEN.split(':')[1], () => process.exit(0))"]
+      interval: 5s
+      timeout: 5s
+      retries: 6
+      start_period: 60s
+    stop_grace_period: 30s
+    depends_on:
+      job-client: { condition: service_healthy }
+
+networks:
+  lts: {}
+
+volumes:
+  postgres-data: {}
+  job-tracker-1-data: {}
+  job-tracker-2-data: {}
+  task-tracker-1-data: {}
+  job-client-data: {}
