@@ -1,8 +1,6 @@
 import pg from 'pg';
-import { openStoreTools } from '../../services/job-tracker/app.js';
-import { jobTrackerSettings } from '../../services/job-tracker/config.js';
+import { PostgresTools } from '../../services/job-tracker/store/postgres/postgres-tools.js';
 import { PostgresRegistry } from '../../services/job-tracker/store/postgres/registry/postgres-registry.js';
-import { loadSettings } from '../../shared/config/load-settings.js';
 import { silentLogger } from '../../shared/log/logger.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { TcpProxy } from '../kit/tcp-proxy.js';
@@ -25,8 +23,8 @@ export interface PostgresRegistries extends RegistryFixture {
  * @param pooler address of a pooler in front of the server, which the registries use
  */
 export async function postgresRegistries(url: string, pooler?: string): Promise<PostgresRegistries> {
-  const flags = { store: 'postgres', postgresUrl: url };
-  await openStoreTools(loadSettings(jobTrackerSettings, { flags, env: {} }).values).migrate();
+  const wanted = { cluster: 'default', partitions: 1, requireSyncReplica: false };
+  await new PostgresTools(url, false, wanted, systemClock).migrate();
   const pool = new pg.Pool({ connectionString: url }).on('error', () => undefined);
   const sql = async <R extends pg.QueryResultRow>(text: string, values?: unknown[]): Promise<R[]> =>
     (await pool.query<R>(text, values)).rows;

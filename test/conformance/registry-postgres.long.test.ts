@@ -1,7 +1,7 @@
 import { mkdtempSync, chmodSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { Election } from '../../shared/registry/registry.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { eventually } from '../kit/eventually.js';
@@ -48,21 +48,21 @@ describe('leases', () => {
   async function three(cluster: string): Promise<[Node, Node, Node]> {
     const join = async (name: string): Promise<Node> => {
       const one = await registries.make(cluster, sessionMs);
+      onTestFinished(() => one.registry.close());
       const election = one.registry.elect('lead', name);
       await one.registry.register(memberNamed(name)).ready();
       return { ...one, election, lists: [] };
     };
     const nodes: [Node, Node, Node] = [await join('a'), await join('b'), await join('c')];
+    await systemClock.sleep(sessionMs);
     for (const { registry, lists } of nodes)
       registry.watchMembers('job-tracker', (members) => lists.push(members.map(({ nodeId }) => nodeId).join()));
-    await systemClock.sleep(sessionMs);
+    await eventually(() => nodes.every(({ lists }) => lists.length > 0));
     return nodes;
   }
 
-  const close = (nodes: Node[]): Promise<unknown> => Promise.all(nodes.map(({ registry }) => registry.close()));
-
   it('of a leader that hears nothing end its lead before the next one begins, and it queues again', async () => {
-    const [a, b, c] = await three('silent');
+    const [a, b] = await three('silent');
     const both: boolean[] = [];
     b.election.onChange(() => both.push(a.election.leading));
     a.proxy.blackhole();
@@ -72,7 +72,6 @@ describe('leases', () => {
     await eventually(() => b.lists.length === 3);
     expect(b.lists).toEqual(['a,b,c', 'b,c', 'a,b,c']);
     expect((await b.registry.electionNodes('lead')).map(({ candidateId }) => candidateId)).toEqual(['b', 'c', 'a']);
-    await close([a, b, c]);
   });
 
   it('that have all run out in an outage stay for those that return, also late, and end for one that does not', async () => {
@@ -88,7 +87,6 @@ describe('leases', () => {
     await eventually(() => b.lists.length > 1);
     expect(b.lists).toEqual(['a,b,c', 'a,b']);
     expect([a.election.leading, a.election.sequence]).toEqual([true, place]);
-    await close([a, b, c]);
   });
 
   it.each([
@@ -102,7 +100,6 @@ describe('leases', () => {
     await eventually(() => b.lists.length > 1);
     expect(b.lists).toEqual(['a,b,c', 'a,b']);
     expect([a.election.leading, a.election.sequence]).toEqual([true, place]);
-    await close([a, b, c]);
   });
 
   it('are not changed by a beat that arrives after a later one', async () => {

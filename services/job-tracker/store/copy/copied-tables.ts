@@ -30,6 +30,7 @@ export const notFilled: Record<string, readonly string[]> = {
   ],
   'a store with unfinished cancels is refused': ['left_runs'],
   'it is numbered again': ['audit.seq'],
+  'trackers register again': ['registry_session', 'registry_entry', 'registry_document'],
   'only runs that are with a worker have it': ['live.is_last'],
 };
 
