@@ -48,6 +48,8 @@ it('a database that is away for a minute moves no partition, and each tracker te
         const { alerts } = json as { alerts: { annotations: Record<string, string> }[] };
         return alerts.map(({ annotations }) => annotations['summary'] ?? '');
       });
+    // Each tracker reads the channels in its next round, within ten seconds.
+    await systemClock.sleep(20_000);
     const [before, assigned] = [await holders(), assignments()];
 
     await cluster.postgres?.kill('SIGQUIT');

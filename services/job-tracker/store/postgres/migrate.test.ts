@@ -32,6 +32,7 @@ const frozen: Record<string, string> = {
   '0023_last_runs.sql': '4223fc8eaa86db2d0bb748d3b49c703bf0a630d06d553af2cc93259912fcf50f',
   '0024_keys.sql': '375b6c5b7a9c6e7824f336f255d3fab01efd2ea3f957509d5b92f2ba560c62fa',
   '0025_run_state.sql': '049473afd3c549e6bf79261b5163d0b5cafc6efc0cb622e918dd78603a57a48a',
+  '0026_registry.sql': 'ad4349f8a60cedef4c10f6842e792715f58a48961d7eadd2b11d8be42ad0cca0',
 };
 
 describe('the migrations of PostgreSQL', () => {
