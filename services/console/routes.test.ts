@@ -266,3 +266,18 @@ describe('what a page watches', () => {
     },
   );
 });
+
+describe('a job as YAML', () => {
+  it('has the form of a file, without what belongs to one run', async () => {
+    const job = { task_id: 't', node_group: 'g', payload: 'aGk=', content_type: 'text/plain', priority: 0 };
+    const ofRun = { instance_id: 'a', shard: { count: 2 }, inputs: { load: '1' } };
+    const response = await routes().request('/job-yaml', post(JSON.stringify({ job: { ...job, ...ofRun } })));
+    expect(await response.json()).toEqual({
+      yaml: 'jobs:\n  - task_id: t\n    node_group: g\n    payload_text: hi\n    priority: 0',
+    });
+  });
+
+  it.each(['{', '[]', '{"job":{"nothing":1}}'])('is refused for %s', async (body) => {
+    expect((await routes().request('/job-yaml', post(body))).status).toBe(400);
+  });
+});

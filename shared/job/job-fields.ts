@@ -1,3 +1,4 @@
+import { LtsError } from '../errors/lts-error.js';
 import { isEmptyValue } from '../grpc/empty-value.js';
 import type { Job } from '../grpc/generated/lts/v1/Job.js';
 import type { RetryPolicy } from '../grpc/generated/lts/v1/RetryPolicy.js';
@@ -269,6 +270,11 @@ function stepJobCheck(value: unknown, field: string): unknown {
   if (checked.wait && checked.node_group)
     refuse(`${field}.node_group`, checked.node_group, 'a step waits in the group of its workflow; leave it out');
   withBuiltInType(checked as Job);
-  checkWork(checked as Job);
+  try {
+    checkWork(checked as Job);
+  } catch (error) {
+    // These checks name fields as if the job stood alone.
+    throw error instanceof LtsError ? new LtsError(error.reason, `${error.message} (in ${field})`) : error;
+  }
   return checked;
 }

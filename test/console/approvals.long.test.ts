@@ -56,14 +56,18 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-async function openAs(person: string, path: string, view = usualView): Promise<WatchedPage> {
-  const tab = await openPage(browser, view);
-  const { page } = tab;
-  await page.goto(`${suite.consoleUrl}${path}`);
+async function logIn(page: Page, person: string): Promise<void> {
   await page.getByRole('button', { name: /token|令牌/ }).click();
   await page.getByLabel(/Token|令牌/).fill(readFileSync(join(access, person, 'token'), 'utf8').trim());
   await page.locator('button[type=submit]').click();
   await page.getByRole('navigation').first().waitFor();
+}
+
+async function openAs(person: string, path: string, view = usualView): Promise<WatchedPage> {
+  const tab = await openPage(browser, view);
+  const { page } = tab;
+  await page.goto(`${suite.consoleUrl}${path}`);
+  await logIn(page, person);
   // The first call was refused for want of a session.
   tab.complaints.length = 0;
   return tab;
@@ -134,9 +138,25 @@ it('keeps the wait of a step that is edited', async () => {
   await submit('yearly', { workflow, cron_expression: '0 0 1 6 *' });
   const { page } = await openAs('ada', 'schedules/shop/yearly/edit');
   await page.locator('.drawing').getByText('ok', { exact: true }).click();
-  await page.locator('[name=step-name]').fill('check');
+  await page.locator('.step-form [name$=name]').fill('check');
   await page.locator('button[type=submit]').click();
   await page.waitForURL('**/schedules/shop/yearly');
   const { job } = await client.schedules.get({ node_group: 'shop', task_id: 'yearly' });
   expect(job?.workflow?.steps[0]).toMatchObject({ name: 'check', job: { wait } });
+});
+
+it('keeps a changed form through a new login, and offers no copy of a job to those who see only part of it', async () => {
+  await submit('monthly', { payload: 'private', cron_expression: '0 0 1 6 *' });
+  const { page, context } = await openAs('ada', 'schedules/shop/monthly/edit');
+  await page.locator('[name=payload]').fill('half done');
+  await context.clearCookies();
+  await page.getByRole('button', { name: 'YAML or command' }).dispatchEvent('click');
+  await logIn(page, 'ada');
+  expect(await page.inputValue('[name=payload]')).toBe('half done');
+
+  const viewer = await openAs('viewer', 'schedules/shop/monthly');
+  expect(await viewer.page.locator('.job-view').textContent()).not.toMatch(/private|Duplicate|YAML/);
+  await viewer.page.goto(`${suite.consoleUrl}new?group=shop&schedule=monthly`);
+  await viewer.page.locator('.failure', { hasText: 'inspect' }).waitFor();
+  expect(await viewer.page.locator('form').count()).toBe(0);
 });

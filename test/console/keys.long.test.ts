@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { packageRoot } from '../../shared/package-root.js';
 import { eventually } from '../kit/eventually.js';
 import { openPage, startBrowser, usualView } from './browser.js';
+import { fill } from './making/desk.js';
 import { faultsOf } from './page-faults.js';
 import { type SampleCluster, startEmptyCluster } from './sample-cluster.js';
 
@@ -166,7 +167,7 @@ it('runs a waiting job now, or says why it still waits', async () => {
 it('shows the key and start_within of a schedule, and keeps them through an edit', async () => {
   const { page } = await openPage(browser);
   await page.goto(`${cluster.url}schedules/demo/nightly/edit`);
-  await page.locator('[name=retries]').fill('5');
+  await fill(page, { max_retry_times: '5' });
   await page.locator('main [type=submit]').click();
   await page.getByText('Is retried up to 5 times').waitFor();
   for (const text of ['turns of the key acme', 'begins within 2 min']) await page.getByText(text).waitFor();

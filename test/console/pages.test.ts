@@ -187,15 +187,16 @@ describe('the console', () => {
   it('makes a workflow from nothing, and shows a circle before it is submitted', async () => {
     const { page } = tab;
     await page.goto(`${cluster.url}new`);
-    await page.locator('[name=task]').fill('clean-all');
-    await page.locator('[name=group]').fill('shop');
+    await page.locator('[name=task_id]').fill('clean-all');
+    await page.locator('[name=node_group]').fill('shop');
     await page.getByText('A workflow').click();
     for (const name of ['first', 'second']) {
       await page.getByRole('button', { name: 'Add a step' }).click();
-      await page.locator('[name=step-name]').fill(name);
-      await page.locator('[name=step-type]').fill('cleanup');
+      await page.locator('.step-form [name$=name]').fill(name);
+      await page.locator('.step-form [name$=".type"]').fill('cleanup');
     }
     await page.getByRole('button', { name: /^first/ }).click();
+    await page.getByText('Order and conditions').click();
     await page.getByLabel('Add a step before it').selectOption('second');
     await shows('These steps wait for each other: first → second → first');
     await page.getByRole('button', { name: 'Does not wait for second' }).click();
@@ -219,7 +220,7 @@ describe('the console', () => {
     const before = await stepsOf();
     await page.goto(`${cluster.url}schedules/warehouse/restock/edit`);
     await page.getByRole('button', { name: /^update-stock/ }).click();
-    await page.locator('[name=step-type]').fill('stock/count');
+    await page.locator('.step-form [name$=".type"]').fill('stock/count');
     await page.getByRole('button', { name: 'Save' }).click();
     await shows('Saved.', 'stock/count');
     const changed = { name: 'update-stock', job: { type: 'stock/count' }, after: [{ step: 'order' }] };
@@ -241,8 +242,9 @@ describe('the console', () => {
   it('makes a schedule from nothing', async () => {
     const { page } = tab;
     await page.goto(`${cluster.url}new`);
-    await page.locator('[name=task]').fill('heartbeat');
-    await page.locator('[name=group]').fill('shop');
+    await page.locator('[name=task_id]').fill('heartbeat');
+    await page.locator('[name=node_group]').fill('shop');
+    await page.getByText('Title and description').click();
     await page.locator('[name=title]').fill('心跳 <b>');
     await page.locator('[name=description]').fill('Owner: on call');
     await page.locator('[name=type]').fill('cleanup');

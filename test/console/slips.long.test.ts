@@ -4,6 +4,7 @@ import { systemClock } from '../../shared/time/clock.js';
 import { post } from '../bench/console/start-console.js';
 import { eventually } from '../kit/eventually.js';
 import { openPage, startBrowser } from './browser.js';
+import { fill } from './making/desk.js';
 import { type SampleCluster, startSampleCluster } from './sample-cluster.js';
 
 let cluster: SampleCluster;
@@ -96,7 +97,7 @@ it('leads from a cause of parts to the parts, and to their run', async () => {
 it('asks before it submits a job for a time that has passed', async () => {
   await open('new?task=tonight&group=shop');
   await page.getByText('Once, later').click();
-  await page.locator('[name=at]').fill('2026-01-01T03:00');
+  await page.locator('[name=trigger_time]').fill('2026-01-01T03:00');
   await submit();
   expect(await question()).toContain('runs at once');
   expect((await cluster.client.list({ task_id: 'tonight' })).instances).toEqual([]);
@@ -121,7 +122,7 @@ it('asks before it saves broken JSON, and saves a payload as it was typed', asyn
 
 it('tells the later of two editors what has changed, and keeps both edits', async () => {
   await open('schedules/reports/sales-report/edit');
-  await page.locator('[name=retries]').fill('5');
+  await fill(page, { max_retry_times: '5' });
   await post(cluster.url, 'ScheduleService/UpdateSchedule', { ...report, job: { priority: 7 } });
   await page.getByText('changed this schedule meanwhile: priority.').waitFor();
   await submit();

@@ -25,10 +25,11 @@ const packageOwners: Record<string, string[]> = {
   pino: ['shared/log/'],
   commander: ['services/cli/'],
   'string-width': ['services/cli/'],
-  yaml: ['shared/config/', 'services/cli/job-input/yaml/', 'services/cli/commands/definitions/'],
+  yaml: ['shared/config/', 'services/cli/job-input/yaml/', 'shared/definitions/yaml-text.ts'],
   'ical.js': ['services/cli/commands/import/calendar/ics-events.ts'],
   hono: ['services/console/'],
   'openid-client': ['services/console/login/'],
+  '@codemirror/view': ['services/console/web/forms/editor.ts'],
   preact: ['services/console/web/'],
 };
 

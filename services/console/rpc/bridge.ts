@@ -24,34 +24,38 @@ export function bridge(gateway: Gateway, sessions: Sessions, onChange: () => voi
   const tooLarge = (): never => {
     throw new LtsError('INVALID_ARGUMENT', `the request is larger than ${maxBodyBytes.toLocaleString('en-US')} bytes`);
   };
-  app.post(
-    '/:service{lts\\.v1\\.\\w+}/:method',
-    bodyLimit({ maxSize: maxBodyBytes, onError: tooLarge }),
-    async (context) => {
-      const { service, method: name } = context.req.param();
-      const method = unaryMethods.get(`/${service}/${name}`);
-      if (method === undefined)
-        throw new LtsError('UNSUPPORTED', `there is no unary method ${service}/${name}; streams need gRPC`);
-      const isJson = readContentType(context) === 'application/json';
-      const request = isJson
-        ? method.encode(parseJson(await context.req.text()))
-        : Buffer.from(await context.req.arrayBuffer());
-      if (method.path === renewPath && context.req.header('authorization') === undefined)
-        throw new LtsError('UNSUPPORTED', 'the console itself renews the sessions of browsers; send a token as header');
-      const rpc = rpcAt(method.path);
-      // A call that waits ends with its caller. A poll would otherwise take tasks for nobody.
-      const signal = rpc?.waitField === undefined ? undefined : context.req.raw.signal;
-      const options = { token: sessions.tokenOf(context), timeoutMs: readTimeout(context), signal };
-      const response =
-        rpc?.effect === 'login'
-          ? await gateway.logIn(request, sessions.addressOf(context), method.path)
-          : await gateway.call(method.path, request, options);
-      if (rpc?.effect === 'access') sessions.clearTokenCache();
-      if (rpc !== undefined && isChange(rpc)) onChange();
-      if (isJson) return context.json(method.decode(response));
-      return context.body(new Uint8Array(response), 200, { 'content-type': 'application/proto' });
-    },
-  );
+  const limited = bodyLimit({ maxSize: maxBodyBytes, onError: tooLarge });
+  // The pages have no YAML writer. This one is loaded at its first use.
+  app.post('/job-yaml', limited, async (context) => {
+    await sessions.callerOf(context);
+    readContentType(context);
+    const { jobYaml } = await import('./job-yaml.js');
+    return context.json({ yaml: jobYaml(parseJson(await context.req.text())) });
+  });
+  app.post('/:service{lts\\.v1\\.\\w+}/:method', limited, async (context) => {
+    const { service, method: name } = context.req.param();
+    const method = unaryMethods.get(`/${service}/${name}`);
+    if (method === undefined)
+      throw new LtsError('UNSUPPORTED', `there is no unary method ${service}/${name}; streams need gRPC`);
+    const isJson = readContentType(context) === 'application/json';
+    const request = isJson
+      ? method.encode(parseJson(await context.req.text()))
+      : Buffer.from(await context.req.arrayBuffer());
+    if (method.path === renewPath && context.req.header('authorization') === undefined)
+      throw new LtsError('UNSUPPORTED', 'the console itself renews the sessions of browsers; send a token as header');
+    const rpc = rpcAt(method.path);
+    // A call that waits ends with its caller. A poll would otherwise take tasks for nobody.
+    const signal = rpc?.waitField === undefined ? undefined : context.req.raw.signal;
+    const options = { token: sessions.tokenOf(context), timeoutMs: readTimeout(context), signal };
+    const response =
+      rpc?.effect === 'login'
+        ? await gateway.logIn(request, sessions.addressOf(context), method.path)
+        : await gateway.call(method.path, request, options);
+    if (rpc?.effect === 'access') sessions.clearTokenCache();
+    if (rpc !== undefined && isChange(rpc)) onChange();
+    if (isJson) return context.json(method.decode(response));
+    return context.body(new Uint8Array(response), 200, { 'content-type': 'application/proto' });
+  });
   return app;
 }
 

@@ -3,7 +3,7 @@ import type { CatalogEntry__Output } from '../../../../shared/grpc/generated/lts
 import type { ClientHandler } from '../../command.js';
 import { formatTime } from '../../output/output.js';
 import type { Target } from '../../target.js';
-import { yamlOf } from '../definitions/yaml-text.js';
+import { yamlOf } from '../../../../shared/definitions/yaml-text.js';
 import { toFileForm } from './file-form.js';
 
 /** Reads the entries of a kind that the caller may see. */

@@ -7,7 +7,7 @@ import { groupFilter } from '../../options/group-filter.js';
 import { reportMissing } from '../../output/report-missing.js';
 import { allSchedules } from '../schedule/all-schedules.js';
 import type { exportOptions } from './options.js';
-import { plainJob } from '../../output/plain-fields.js';
+import { plainJob } from '../../../../shared/definitions/plain-fields.js';
 import { referencesOf, unpacked } from '../../../../shared/catalog/entries.js';
 import { catalogKinds, groupsOfEntry, type NamedKind } from '../../../../shared/catalog/kinds.js';
 import { withGroups } from '../../../../shared/namespace/groups.js';
@@ -16,7 +16,7 @@ import type { Target } from '../../target.js';
 import { allEntries } from '../catalog/entries.js';
 import { toFileForm } from '../catalog/file-form.js';
 import { keyLimitsOf, lastingLimits } from './group-steps.js';
-import { yamlOf } from './yaml-text.js';
+import { yamlOf } from '../../../../shared/definitions/yaml-text.js';
 
 /** lts export: prints schedules, limits and the catalog in the format of `lts apply`, without their namespace. */
 export const exportDefinitions: ClientHandler<ValuesOf<typeof exportOptions>> = async ({ options, target, output }) => {

@@ -11,7 +11,7 @@ import { parseTime } from '../../options/parse-time.js';
 import { formatRows } from '../../output/columns.js';
 import type { Output } from '../../output/output.js';
 import { UsageError } from '../../usage-error.js';
-import { yamlOf } from '../definitions/yaml-text.js';
+import { yamlOf } from '../../../../shared/definitions/yaml-text.js';
 import { checkEntries } from './check-entries.js';
 import { type Entry, type ImportContext, oneLine, zoneOption } from './entry.js';
 import type { importJobsOptions } from './options.js';

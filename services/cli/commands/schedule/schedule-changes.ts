@@ -8,7 +8,7 @@ import { changeableFields } from '../../../../shared/job/job-fields.js';
 import { hiddenValue } from '../../../../shared/job/hidden-value.js';
 import { withoutInspected } from '../../../../shared/job/job-tree.js';
 import { isBareReference } from '../../../../shared/secrets/references.js';
-import { withoutDefaultValues } from '../../output/plain-fields.js';
+import { withoutDefaultValues } from '../../../../shared/definitions/plain-fields.js';
 import { describeChanges } from '../../output/describe-changes.js';
 import type { Target } from '../../target.js';
 

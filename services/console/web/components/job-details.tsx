@@ -1,92 +1,10 @@
 import type { JSX } from 'preact';
-import { formatCount, formatDuration, formatShare, formatTime } from '../format.js';
-import { type Job, num } from '../state/calls.js';
-import { denialReason } from '../state/session.js';
-import { t } from '../texts/texts.js';
-import { Payload } from './payload.js';
-import { Time } from './text.js';
+import type { JobViewProps } from '../forms/job-view.js';
+import { onDemand } from './on-demand.js';
 
-function periodText({ unit, offset, length, from, until }: NonNullable<Job['data_period']>): string {
-  if (unit === undefined) return t.policy.fixedPeriod(formatTime(num(from)), formatTime(num(until)));
-  const count = num(length) || 1;
-  return t.policy.period(unit.replace('PERIOD_UNIT_', '').toLowerCase(), Number(offset ?? -count), count);
-}
+const WithJobView = onDemand(() => import('../forms/job-view.js'));
 
-/** Describes the policies of a job, one sentence each, including defaults. */
-export function policiesOf(job: Job): string[] {
-  const retries = num(job.max_retry_times);
-  const { retry_policy: retry, placement } = job;
-  const delay = retry?.law === 'RETRY_LAW_LIST' ? num(retry.delays?.[0]) : num(retry?.delay) || 30_000;
-  const isScheduled = job.cron_expression !== undefined || job.repeat_interval !== undefined;
-  const blocking = (job.blocking_policy?.strategy ?? '').replace('BLOCKING_STRATEGY_', '') as keyof typeof t.blocking;
-  const misfire = (job.misfire_policy?.action ?? '').replace('MISFIRE_ACTION_', '') as keyof typeof t.misfire;
-  const { resources = {}, ...nodeRules } = placement ?? {};
-  const needs = Object.entries(resources).map((need) => need.join('='));
-  return [
-    retries === 0
-      ? t.policy.noRetry
-      : t.policy.retries(retries, formatDuration(delay), retry?.law === 'RETRY_LAW_EXPONENTIAL'),
-    ...(retries > 0 && num(retry?.jitter) > 0 ? [t.policy.jitter(formatShare(num(retry?.jitter)))] : []),
-    num(job.execution_timeout) > 0 ? t.policy.timeout(formatDuration(num(job.execution_timeout))) : t.policy.noTimeout,
-    job.on_worker_loss === 'ON_WORKER_LOSS_FAIL' ? t.policy.atMostOnce : t.policy.atLeastOnce,
-    ...(job.priority === undefined ? [] : [t.policy.priority(formatCount(job.priority as number))]),
-    ...(job.limit_key === undefined ? [] : [t.policy.limitKey(job.limit_key)]),
-    ...(num(job.start_within) > 0 ? [t.policy.startWithin(formatDuration(num(job.start_within)))] : []),
-    ...(job.need_feedback === true ? [t.policy.feedback(job.submit_node_group ?? '')] : []),
-    ...(Object.keys(nodeRules).length === 0 ? [] : [t.policy.placement]),
-    ...(needs.length === 0 ? [] : [t.policy.needs(needs.join(', '))]),
-    ...(job.data_period === undefined ? [] : [periodText(job.data_period)]),
-    ...(isScheduled
-      ? [t.blocking[job.rely_on_prev_cycle === false ? 'CONCURRENT' : blocking] ?? t.blocking.DISCARD_LATER]
-      : []),
-    ...(isScheduled ? [t.misfire[misfire] ?? t.misfire.FIRE_ONCE] : []),
-  ];
-}
-
-/** Shows the job of a run or a schedule: payload, parameters and policies. */
-export function JobDetails({ job }: { job: Job }): JSX.Element {
-  const params = Object.entries(job.ext_params ?? {});
-  return (
-    <section class="details">
-      <div>
-        <h2>{t.payload}</h2>
-        {denialReason('payloads', job.node_group) === undefined ? (
-          <Payload base64={job.payload ?? ''} />
-        ) : (
-          <p class="hint">{t.hiddenPayload}</p>
-        )}
-        {params.length > 0 && (
-          <>
-            <h2>{t.parameters}</h2>
-            <dl class="pairs">
-              {params.map(([key, value]) => (
-                <div key={key}>
-                  <dt>{key}</dt>
-                  <dd>{value ?? ''}</dd>
-                </div>
-              ))}
-            </dl>
-          </>
-        )}
-      </div>
-      <div>
-        <h2>{t.howItRuns}</h2>
-        <ul class="policies">
-          {policiesOf(job).map((policy) => (
-            <li key={policy}>{policy}</li>
-          ))}
-          {num(job.start_time) > 0 && (
-            <li>
-              {t.policy.from} <Time at={num(job.start_time)} />
-            </li>
-          )}
-          {num(job.end_time) > 0 && (
-            <li>
-              {t.policy.until} <Time at={num(job.end_time)} />
-            </li>
-          )}
-        </ul>
-      </div>
-    </section>
-  );
+/** Shows the job of a run, a schedule or a step. */
+export function JobDetails(props: JobViewProps): JSX.Element {
+  return <WithJobView>{({ JobView }) => <JobView {...props} />}</WithJobView>;
 }

@@ -25,7 +25,10 @@ const secondKeyTimeoutMs = 1_500;
 let leaderPressedAt = 0;
 
 function isTyping(target: EventTarget | null): boolean {
-  return target instanceof Element && target.closest('input:not([type=checkbox]), textarea, select, dialog') !== null;
+  return (
+    target instanceof Element &&
+    target.closest('input:not([type=checkbox]), textarea, select, dialog, .editor') !== null
+  );
 }
 
 /** Moves the focus to the next or the previous row. */
@@ -53,8 +56,17 @@ const actions: Readonly<Record<string, () => void>> = {
   g: () => (leaderPressedAt = Date.now()),
 };
 
+/** Keeps the keys that choose and confirm the text of an input method from all pages. */
+function ignoreComposition(event: KeyboardEvent): void {
+  // Safari ends the composition before it sends Enter, which then has only the key code.
+  if (!(event.isComposing || event.keyCode === 229) || !/^(Enter|Escape|Arrow)/.test(event.key)) return;
+  event.stopPropagation();
+  event.preventDefault();
+}
+
 /** Installs the keyboard shortcuts. */
 export function listenToKeys(): void {
+  addEventListener('keydown', ignoreComposition, { capture: true });
   document.addEventListener('keydown', (event) => {
     if ((event.ctrlKey || event.metaKey) && event.key.toLowerCase() === 'k') {
       event.preventDefault();

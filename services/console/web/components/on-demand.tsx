@@ -5,7 +5,7 @@ import { t } from '../texts/texts.js';
 type With<Module> = (props: { children: (module: Module) => JSX.Element }) => JSX.Element;
 
 /** Makes a component that loads a module when it is first shown, so that other pages open without it. */
-function onDemand<Module>(load: () => Promise<Module>): With<Module> {
+export function onDemand<Module>(load: () => Promise<Module>): With<Module> {
   let loaded: Module | undefined;
   return function OnDemand({ children }) {
     const [state, setState] = useState<{ module?: Module | undefined; failure?: string }>({ module: loaded });

@@ -36,9 +36,14 @@ export function Payload({ base64 }: { base64: string }): JSX.Element {
   );
 }
 
+/** Says whether a payload is JSON. */
+export function payloadHint(text: string): string {
+  const problem = jsonProblem(text);
+  return problem === undefined ? (looksLikeJson(text) ? t.validJson : t.anyText) : t.invalidJson(problem);
+}
+
 /** Edits a payload as text, and says whether it is JSON. */
 export function PayloadField({ value, onChange }: { value: string; onChange: (text: string) => void }): JSX.Element {
-  const problem = jsonProblem(value);
   return (
     <label class="wide">
       <span>{t.payload}</span>
@@ -49,9 +54,7 @@ export function PayloadField({ value, onChange }: { value: string; onChange: (te
         value={value}
         onInput={(event) => onChange(event.currentTarget.value)}
       />
-      <small class={problem === undefined ? '' : 'warn'}>
-        {problem === undefined ? (looksLikeJson(value) ? t.validJson : t.anyText) : t.invalidJson(problem)}
-      </small>
+      <small class={jsonProblem(value) === undefined ? '' : 'warn'}>{payloadHint(value)}</small>
     </label>
   );
 }

@@ -1,9 +1,10 @@
-import { beforeAll, describe, expect, it, vi } from 'vitest';
-import { changesOf, draftOf, jobOf } from './draft.js';
-import { loadTexts } from '../texts/texts.js';
+import { describe, expect, it, vi } from 'vitest';
+import { changesOf, draftOf, duplicateOf, jobOf, trialOf, withMode } from './draft.js';
+import { parseText, withLineEndsOf } from './notation.js';
+import { problemsOf } from './problems.js';
+import { type Values, withValue } from './values.js';
 
 vi.mock('../state/preferences.js', () => ({ preferences: { value: { language: 'en' } } }));
-beforeAll(() => loadTexts('en'));
 
 const job = {
   task_id: 'report',
@@ -12,47 +13,99 @@ const job = {
   payload: 'eyJhIjoxfQ==',
   ext_params: { region: 'eu=1' },
   cron_expression: '0 3 * * *',
+  time_zone: 'Asia/Shanghai',
   max_retry_times: 3,
-  retry_policy: { law: 'RETRY_LAW_EXPONENTIAL', delay: '60000', max_delay: '600000' },
+  retry_policy: { law: 'RETRY_LAW_EXPONENTIAL', delay: '60000', max_delay: '600000', of_a_later_release: 1 },
   misfire_policy: { action: 'MISFIRE_ACTION_SKIP', threshold: '5000' },
+  of_a_later_release: ['x'],
 } as const;
 
-describe('an edit of a schedule', () => {
-  const before = draftOf(job);
+const before = draftOf(job);
+const edited = (changes: Values, draft = before): Values =>
+  Object.entries(changes).reduce((each, [path, value]) => withValue(each, path, value), draft);
 
-  it('changes nothing that was not touched, also what the form does not show', () => {
-    expect(changesOf(before, { ...before })).toEqual({ job: {}, fields: [] });
-    const { job: changed, fields } = changesOf(before, { ...before, misfire: 'FIRE_ALL', retryDelay: '2m' });
+describe('an edit of a schedule', () => {
+  it('changes nothing that was not touched, also what the form does not know', () => {
+    expect(jobOf(before)).toEqual(job);
+    expect(changesOf(before, edited({ 'retry_policy.delay': 60_000 }))).toEqual({ job: {}, fields: [] });
+    const after = edited({ 'misfire_policy.action': 'MISFIRE_ACTION_FIRE_ALL', 'retry_policy.delay': 120_000 });
+    const { job: changed, fields } = changesOf(before, after);
     expect(changed).toEqual({
-      misfire_policy: { action: 'MISFIRE_ACTION_FIRE_ALL' },
-      retry_policy: { delay: 120_000 },
+      misfire_policy: { action: 'MISFIRE_ACTION_FIRE_ALL', threshold: '5000' },
+      retry_policy: { ...job.retry_policy, delay: 120_000 },
     });
     expect(fields.toSorted()).toEqual(['misfire_policy.action', 'retry_policy.delay']);
   });
 
+  it.each([
+    { sharding: {} },
+    { placement: {} },
+    { sharding: { broadcast: true, max_parallel: 2 } },
+    { rely_on_prev_cycle: true },
+    { priority: 0, trigger_time: '1700000000000', data_period: { unit: 'PERIOD_UNIT_DAY', offset: 0 } },
+    { max_retry_times: undefined, max_lost: 2, on_worker_loss: 'ON_WORKER_LOSS_FAIL' },
+    { type: 'lts.script', script: { program: 'sh', arguments: ['', ' a\n'], environment: { A: '' } } },
+  ])('keeps %j', (fields) => {
+    expect(jobOf(draftOf({ ...job, ...fields }))).toEqual({ ...job, ...fields });
+  });
+
   it('names what is removed, so that it gets its default', () => {
-    const { job: changed, fields } = changesOf(before, { ...before, when: 'every', every: '90s', type: '' });
+    const after = edited({ repeat_interval: 90_000, type: undefined }, withMode(before, '_when', 'every'));
+    const { job: changed, fields } = changesOf(before, after);
     expect(changed).toEqual({ repeat_interval: 90_000, repeat_count: -1 });
-    expect(fields).toEqual(
-      expect.arrayContaining(['type', 'cron_expression', 'time_zone', 'repeat_interval', 'repeat_count']),
-    );
+    expect(fields.toSorted()).toEqual(['cron_expression', 'repeat_count', 'repeat_interval', 'time_zone', 'type']);
   });
 
   it.each([{ calendar: { name: 'work' } }, { data_period: { unit: 'PERIOD_UNIT_DAY' } }] as const)(
     'keeps the zone of %j when an interval replaces the expression',
     (fields) => {
-      const zoned = draftOf({ ...job, ...fields, time_zone: 'Asia/Shanghai' });
-      expect(changesOf(zoned, { ...zoned, when: 'every' }).fields).not.toContain('time_zone');
+      const zoned = draftOf({ ...job, ...fields });
+      expect(changesOf(zoned, withMode(zoned, '_when', 'every')).fields).not.toContain('time_zone');
     },
   );
 
-  it('keeps texts as they are', () => {
-    expect(jobOf(before)).toMatchObject({ payload: job.payload, ext_params: job.ext_params });
-    expect(jobOf({ ...before, payload: 'né 中文 👩‍💻' }).payload).toBe(Buffer.from('né 中文 👩‍💻').toString('base64'));
+  it('loses nothing by a look at another kind or mode', () => {
+    const away = withMode(withMode(before, '_kind', 'workflow'), '_when', 'window');
+    expect(jobOf(away)).not.toHaveProperty('max_retry_times');
+    expect(jobOf(withMode(withMode(away, '_kind', 'runner'), '_when', 'cron'))).toEqual(job);
   });
 
-  it('says which field is wrong', () => {
-    expect(() => jobOf({ ...before, timeout: 'soon' })).toThrow('Time limit: "soon" is not a duration');
-    expect(() => jobOf({ ...before, params: 'region' })).toThrow('"region" has no name');
+  it('says which fields it cannot read', () => {
+    const after = edited({
+      execution_timeout: parseText('duration', 'soon'),
+      priority: parseText('whole', '2147483648'),
+      ext_params: [['', 'eu']],
+      cron_expression: undefined,
+    });
+    expect(problemsOf(after).map(({ path, text }) => `${path}: ${text}`)).toEqual([
+      'ext_params: Each value needs a name.',
+      'cron_expression: This is required.',
+      expect.stringMatching(/^execution_timeout: .*such as 30s/),
+      expect.stringMatching(/^priority: .*whole number/),
+    ]);
   });
+
+  it('keeps the line ends of a text', () => {
+    expect(withLineEndsOf('a\r\nb', 'a\nb\nc')).toBe('a\r\nb\r\nc');
+    expect(withLineEndsOf('a\nb', 'a\nb\nc')).toBe('a\nb\nc');
+  });
+});
+
+it('makes a duplicate without what belongs to one run', () => {
+  const run = {
+    task_id: 'a',
+    node_group: 'g',
+    instance_id: 'x',
+    parent: { step: true },
+    trigger_time: '5',
+    priority: 1,
+  };
+  expect(jobOf(duplicateOf(run, 6))).toEqual({ node_group: 'g', priority: 1 });
+  expect(jobOf(duplicateOf(run, 4))).toHaveProperty('trigger_time', '5');
+});
+
+it('runs a schedule once under another name, without its times, followers and receiver', () => {
+  const fields = { followers: ['bill'], need_feedback: true, submit_node_group: 'app', rely_on_prev_cycle: false };
+  const { cron_expression: _, time_zone: _zone, misfire_policy: _policy, ...work } = job;
+  expect(trialOf(draftOf({ ...job, ...fields, suspended: true }), '@1')).toEqual({ ...work, task_id: 'report@1' });
 });

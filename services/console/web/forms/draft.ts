@@ -1,213 +1,149 @@
-import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
-import { parseDuration, formatDuration } from '../../../../shared/time/duration.js';
-import { fromBase64, jsonProblem, textOfBytes, toBase64 } from '../payload.js';
-import { type Job, num, type Request } from '../state/calls.js';
-import { formTexts } from '../texts/form-texts.js';
-import { t } from '../texts/texts.js';
-import { namedSteps, problemOf, type StepDraft, stepDrafts } from './step-drafts.js';
+import { mapFields } from '../../../../shared/job/given-fields.js';
+import { type Field, jobTable, leftOut, stepTable } from './field-table.js';
+import { isSame, listAt, valueAt, type Values, withValue } from './values.js';
 
-/** State of the job form, with values as typed. */
-export interface Draft {
-  task: string;
-  group: string;
-  title: string;
-  description: string;
-  kind: 'runner' | 'workflow';
-  /** The workflow without its steps. */
-  workflow: Omit<Workflow, 'steps'>;
-  steps: readonly StepDraft[];
-  type: string;
-  /** Payload as text. Undefined for a binary payload, which stays unchanged. */
-  payload: string | undefined;
-  params: string;
-  when: 'now' | 'at' | 'cron' | 'every';
-  at: string;
-  cron: string;
-  zone: string;
-  /** Stored fields that decide the times too. The form only previews with them. */
-  reading?: Pick<Job, 'calendar' | 'cron_dialect' | 'dst_gap' | 'dst_overlap'>;
-  /** Whether a stored calendar or data period needs the zone, also with an interval. */
-  keepsZone?: boolean;
-  every: string;
-  isDelay: boolean;
-  retries: string;
-  retryDelay: string;
-  timeout: string;
-  priority: string;
-  blocking: string;
-  misfire: string;
-}
+/*
+ * A draft is the JSON of its job, so what the form does not know stays in it. It also has modes, and each step has a
+ * `_key` by which the others refer to it, so that it can be renamed letter by letter.
+ */
 
-type NewJob = NonNullable<Request<'JobService/SubmitJob'>['job']>;
-
-export const emptyDraft: Draft = {
-  task: '',
-  group: '',
-  title: '',
-  description: '',
-  kind: 'runner',
-  workflow: {},
-  steps: [],
-  type: '',
-  payload: '',
-  params: '',
-  when: 'now',
-  at: '',
-  cron: '0 3 * * *',
-  zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
-  every: '10m',
-  isDelay: false,
-  retries: '0',
-  retryDelay: '30s',
-  timeout: '',
-  priority: '',
-  blocking: '',
-  misfire: '',
-};
+const builtInKinds = ['script', 'web_call', 'grpc_call', 'workflow', 'wait'];
 
 /** Converts a job to a draft. */
-export function draftOf(job: Job): Draft {
-  const { steps = [], ...workflow } = (job.workflow as Workflow | undefined) ?? {};
-  const isWorkflow = job.workflow !== undefined;
-  return {
-    ...emptyDraft,
-    task: job.task_id ?? '',
-    group: job.node_group ?? '',
-    title: job.title ?? '',
-    description: job.description ?? '',
-    kind: isWorkflow ? 'workflow' : 'runner',
-    workflow,
-    steps: stepDrafts(steps),
-    type: isWorkflow ? '' : (job.type ?? ''),
-    payload: textOfBytes(fromBase64(job.payload ?? '')),
-    params: Object.entries(job.ext_params ?? {})
-      .map(([key, value]) => `${key}=${value}`)
-      .join('\n'),
-    when: job.cron_expression !== undefined ? 'cron' : job.repeat_interval !== undefined ? 'every' : 'now',
-    cron: job.cron_expression ?? emptyDraft.cron,
-    zone: job.time_zone ?? 'UTC',
-    reading: Object.fromEntries(Object.entries(job).filter(([name]) => /^(calendar|cron_dialect|dst_\w+)$/.test(name))),
-    keepsZone: job.calendar !== undefined || job.data_period !== undefined,
-    every: formatDuration(num(job.repeat_interval) || 600_000),
-    isDelay: job.repeat_mode === 'REPEAT_MODE_FIXED_DELAY',
-    retries: String(num(job.max_retry_times)),
-    retryDelay: formatDuration(num(job.retry_policy?.delay) || 30_000),
-    timeout: num(job.execution_timeout) === 0 ? '' : formatDuration(num(job.execution_timeout)),
-    priority: job.priority === undefined ? '' : String(job.priority),
-    blocking: (job.blocking_policy?.strategy ?? '').replace('BLOCKING_STRATEGY_', ''),
-    misfire: (job.misfire_policy?.action ?? '').replace('MISFIRE_ACTION_', ''),
+export function draftOf(job: Values): Values {
+  const at = (path: string): unknown => valueAt(job, path);
+  const kind = builtInKinds.find(at) ?? 'runner';
+  const repeat = at('daily_window') ? 'window' : 'every';
+  const once = at('trigger_time') ? 'at' : 'now';
+  let draft: Values = {
+    ...job,
+    _kind: kind,
+    _when: at('cron_expression') ? 'cron' : at('repeat_interval') ? repeat : once,
+    _wait: at('wait.approval') ? 'approval' : at('wait.signal') ? 'signal' : 'pause',
+    _shards: at('sharding.broadcast') ? 'broadcast' : at('sharding') ? 'split' : 'none',
+    _period: at('data_period.unit') ? 'relative' : at('data_period') ? 'fixed' : 'none',
   };
+  if (kind !== 'runner') draft = withValue(draft, 'type', undefined);
+  if (at('repeat_count') === -1) draft = withValue(draft, 'repeat_count', undefined);
+  if (at('rely_on_prev_cycle') === false) draft = withValue(draft, 'blocking_policy.strategy', concurrent);
+  if (kind !== 'workflow') return draft;
+  const steps = listAt(job, 'workflow.steps').map((step) => ({
+    ...step,
+    _key: step['name'],
+    job: draftOf((step['job'] as Values | undefined) ?? {}),
+  }));
+  return withValue(draft, 'workflow.steps', steps);
 }
 
-function durationOf(text: string, label: string): number {
-  const ms = parseDuration(text);
-  if (ms === undefined) throw new Error(t.badDuration(label, text));
-  return ms;
-}
+const concurrent = 'BLOCKING_STRATEGY_CONCURRENT';
 
-function paramsOf(text: string): Record<string, string> {
-  const lines = text.split('\n').filter((line) => line.trim() !== '');
-  return Object.fromEntries(
-    lines.map((line) => {
-      const at = line.indexOf('=');
-      if (at < 1) throw new Error(formTexts().badParameter(line));
-      return [line.slice(0, at).trim(), line.slice(at + 1)];
-    }),
+/** Values with which a mode begins, where the draft has none. */
+const modeStarts: Readonly<Record<string, Values>> = {
+  cron: { cron_expression: '0 3 * * *' },
+  every: { repeat_interval: 600_000 },
+  window: { repeat_interval: 600_000, 'daily_window.from': '09:00', 'daily_window.to': '17:00' },
+  script: { 'script.program': 'bash' },
+  relative: { 'data_period.unit': 'PERIOD_UNIT_DAY' },
+};
+
+/** Chooses a mode in the draft of a job. */
+export function withMode(draft: Values, path: string, mode: string): Values {
+  return Object.entries(modeStarts[mode] ?? {}).reduce<Values>(
+    (job, [name, value]) => withValue(job, name, valueAt(job, name) ?? value),
+    { ...draft, [path]: mode },
   );
 }
 
-function firingOf(draft: Draft): NewJob {
-  switch (draft.when) {
-    case 'now':
-      return {};
-    case 'at':
-      if (Number.isNaN(Date.parse(draft.at))) throw new Error(formTexts().badTime);
-      return { trigger_time: Date.parse(draft.at) };
-    case 'cron':
-      return { cron_expression: draft.cron.trim(), time_zone: draft.zone.trim(), ...policiesOf(draft) };
-    case 'every':
-      return {
-        repeat_interval: durationOf(draft.every, formTexts().every),
-        repeat_count: -1,
-        ...(draft.keepsZone ? { time_zone: draft.zone.trim() } : {}),
-        ...(draft.isDelay ? { repeat_mode: 'REPEAT_MODE_FIXED_DELAY' } : {}),
-        ...policiesOf(draft),
-      };
+/** Returns a value as it is sent: without the empty rows of its input. */
+export function sentValue({ input }: Field, value: unknown): unknown {
+  if (!Array.isArray(value)) return value;
+  if (input === 'pairs') {
+    const pairs = filledPairs(value);
+    return pairs.length === 0 ? undefined : Object.fromEntries(pairs);
   }
+  const entries = input === 'names' ? (value as string[]).map((name) => name.trim()).filter(Boolean) : value;
+  return entries.length === 0 ? undefined : entries;
 }
 
-function policiesOf({ blocking, misfire }: Draft): NewJob {
-  return {
-    ...(blocking === ''
-      ? {}
-      : { blocking_policy: { strategy: `BLOCKING_STRATEGY_${blocking}` as 'BLOCKING_STRATEGY_SERIAL' } }),
-    ...(blocking === 'CONCURRENT' ? { rely_on_prev_cycle: false } : {}),
-    ...(misfire === '' ? {} : { misfire_policy: { action: `MISFIRE_ACTION_${misfire}` as 'MISFIRE_ACTION_SKIP' } }),
-  };
+/** Returns the rows of a map. A draft has them as a list once they are edited, since names may repeat meanwhile. */
+export function pairsOf(value: unknown): (readonly [string, string])[] {
+  return Array.isArray(value) ? (value as [string, string][]) : Object.entries(value ?? {});
 }
 
-/** Returns the type or workflow fields of the job. */
-function workOf({ kind, type, workflow, steps }: Draft): NewJob {
-  if (kind === 'runner') return type.trim() === '' ? {} : { type: type.trim() };
-  const problem = problemOf(steps);
-  if (problem !== undefined) throw new Error(problem);
-  return { type: 'lts.workflow', workflow: { ...workflow, steps: namedSteps(steps) } };
+export function filledPairs(value: unknown): (readonly [string, string])[] {
+  return pairsOf(value).filter(([name, text]) => name !== '' || text !== '');
 }
 
-/** Returns the retry fields of a runner job. Workflow steps have retries of their own. */
-function retriesOf(draft: Draft): NewJob {
-  const retries = Number(draft.retries || 0);
-  if (!Number.isInteger(retries) || retries < 0) throw new Error(t.badNumber(formTexts().retries, draft.retries));
-  if (retries === 0 || draft.kind === 'workflow') return {};
-  return { max_retry_times: retries, retry_policy: { delay: durationOf(draft.retryDelay, formTexts().retryDelay) } };
+function sentFields(table: readonly Field[], draft: Values, step?: Values): Values {
+  const own = Object.fromEntries(Object.entries(draft).filter(([name]) => !name.startsWith('_')));
+  return table.reduce<Values>((values, field) => {
+    const isSent = field.applies?.(draft, step) !== false;
+    return withValue(values, field.path, isSent ? sentValue(field, valueAt(values, field.path)) : undefined);
+  }, own);
 }
 
-/** Converts a draft to a job. Throws an Error with a message for the user. */
-export function jobOf(draft: Draft): NewJob {
-  const priority = draft.priority.trim() === '' ? undefined : Number(draft.priority);
-  if (priority !== undefined && !Number.isInteger(priority))
-    throw new Error(t.badNumber(formTexts().priority, draft.priority));
-  return {
-    task_id: draft.task.trim(),
-    node_group: draft.group.trim(),
-    ...(draft.title.trim() === '' ? {} : { title: draft.title.trim() }),
-    ...(draft.description.trim() === '' ? {} : { description: draft.description }),
-    ...workOf(draft),
-    ...(draft.payload === undefined || draft.payload === '' ? {} : { payload: toBase64(draft.payload) }),
-    ...(draft.params.trim() === '' ? {} : { ext_params: paramsOf(draft.params) }),
-    ...firingOf(draft),
-    ...retriesOf(draft),
-    ...(draft.timeout.trim() === '' ? {} : { execution_timeout: durationOf(draft.timeout, formTexts().timeout) }),
-    ...(priority === undefined ? {} : { priority }),
-  };
+/** Converts a draft that has no problems to a job. */
+export function jobOf(draft: Values, step?: Values): Values {
+  let job = sentFields(jobTable, draft, step);
+  const set = (path: string, value: unknown): void => void (job = withValue(job, path, value));
+  const kind = draft['_kind'] as string;
+  const shards = kind === 'workflow' || kind === 'wait' ? 'none' : draft['_shards'];
+  for (const name of builtInKinds) set(name, name === kind ? (job[name] ?? {}) : undefined);
+  if (kind !== 'runner') set('type', `lts.${kind.replace('_', '-')}`);
+  if (kind === 'wait')
+    set('wait', { ...(job['wait'] as Values), approval: draft['_wait'] === 'approval' || undefined });
+  if (kind === 'workflow') set('workflow.steps', stepsOf(listAt(draft, 'workflow.steps')));
+  set('sharding.broadcast', shards === 'broadcast' || undefined);
+  set('sharding', shards === 'none' ? undefined : (job['sharding'] ?? {}));
+  if (job['repeat_interval'] && !job['daily_window']) set('repeat_count', job['repeat_count'] ?? -1);
+  const mayOverlap = valueAt(job, 'blocking_policy.strategy') === concurrent;
+  set('rely_on_prev_cycle', mayOverlap ? false : job['rely_on_prev_cycle'] || undefined);
+  return job;
 }
 
-/** Returns warnings for values that are valid but probably mistakes. */
-export function warningsFor(draft: Draft, before: Draft, now: number): string[] {
-  const problem = draft.payload === before.payload ? undefined : jsonProblem(draft.payload ?? '');
-  return [
-    ...(problem === undefined ? [] : [t.invalidJson(problem)]),
-    ...(draft.when === 'at' && Date.parse(draft.at) < now ? [formTexts().timeHasPassed] : []),
-  ];
+/** Converted steps by their drafts. The form converts its draft at each key, and a workflow may have 1,000 steps. */
+const sentSteps = new WeakMap<Values, Values>();
+
+function stepsOf(drafts: readonly Values[]): Values[] {
+  const names = new Map(drafts.map((step) => [step['_key'], step['name']]));
+  return drafts.map((draft) => {
+    const references = ['input', 'for_each.step', ...listAt(draft, 'after').map((_, index) => `after.${index}.step`)];
+    const step = sentSteps.get(draft) ?? { ...sentFields(stepTable, draft), job: jobOf(draft['job'] as Values, draft) };
+    sentSteps.set(draft, step);
+    return references.reduce<Values>((named, path) => withValue(named, path, names.get(valueAt(named, path))), step);
+  });
 }
 
-/** Flattens a job to field names and values. Policy fields count one by one, since the form shows only some of them. */
-function fieldsOf(job: NewJob): Map<string, unknown> {
-  const fields = Object.entries(job).flatMap(([name, value]): [string, unknown][] =>
-    name.endsWith('_policy')
-      ? Object.entries(value as object).map(([inner, each]): [string, unknown] => [`${name}.${inner}`, each])
-      : [[name, value]],
-  );
-  return new Map(fields);
+/** Returns the paths of the edited fields, and a job with their new values. An update leaves all others as they are. */
+export function changesOf(before: Values, after: Values): { job: Values; fields: string[] } {
+  const [old, now] = [jobOf(before), jobOf(after)];
+  const names = differing(old, now);
+  const fields = names.flatMap((name) => {
+    const [from, to] = [old[name], now[name]];
+    const isMessage = [from, to].every((value) => value instanceof Object && !Array.isArray(value));
+    return isMessage && !mapFields.has(name)
+      ? differing(from as Values, to as Values).map((part) => `${name}.${part}`)
+      : [name];
+  });
+  return { job: Object.fromEntries(Object.entries(now).filter(([name]) => names.includes(name))), fields };
 }
 
-/** Returns the names of the edited fields, and a job with their new values. All other fields stay unchanged. */
-export function changesOf(before: Draft, after: Draft): { job: NewJob; fields: string[] } {
-  const next = jobOf(after);
-  const [old, now] = [fieldsOf(jobOf(before)), fieldsOf(next)];
-  const fields = [...new Set([...old.keys(), ...now.keys()])].filter(
-    (name) => JSON.stringify(old.get(name)) !== JSON.stringify(now.get(name)),
-  );
-  const changed = new Set(fields.map((name) => name.split('.')[0]));
-  return { job: Object.fromEntries(Object.entries(next).filter(([name]) => changed.has(name))), fields };
+/** Returns the names of the members in which two messages differ. */
+export function differing(a: Values, b: Values): string[] {
+  return Object.keys({ ...a, ...b }).filter((name) => !isSame(a[name], b[name]));
+}
+
+/** Returns the draft of a new job like this one. It has no name yet, and no start that has passed. */
+export function duplicateOf(job: Values, now: number): Values {
+  const hasBegun = Number(job['trigger_time']) < now && !job['repeat_interval'];
+  const dropped = [...Object.keys(leftOut), 'task_id', ...(hasBegun ? ['trigger_time'] : [])];
+  return draftOf(dropped.reduce((copy, name) => withValue(copy, name, undefined), job));
+}
+
+/** Returns a job that runs the work of a schedule once, under another name. It starts no followers and sends no result. */
+export function trialOf(draft: Values, suffix: string): Values {
+  const dropped = [...Object.keys(leftOut), 'followers', 'need_feedback', 'submit_node_group'];
+  const task = `${(draft['task_id'] as string).slice(0, 128 - suffix.length)}${suffix}`;
+  const once = { ...draft, _when: 'now', task_id: task };
+  return jobOf(dropped.reduce<Values>((copy, name) => withValue(copy, name, undefined), once));
 }

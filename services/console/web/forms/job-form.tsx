@@ -1,301 +1,167 @@
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
-import { warningsFor, type Draft } from './draft.js';
-import { preferences } from '../state/preferences.js';
-import { useWatch } from '../state/live.js';
-import { formTexts } from '../texts/form-texts.js';
-import { t } from '../texts/texts.js';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { ask, errorText } from '../components/dialog.js';
-import { CronField } from './cron-field.js';
-import { TextField } from '../components/field.js';
-import { PayloadField } from '../components/payload.js';
-import { WorkflowForm } from './workflow-form.js';
+import { onDemand } from '../components/on-demand.js';
+import { CallError } from '../state/call.js';
+import { session } from '../state/session.js';
+import { f } from '../texts/form-texts.js';
+import { CronPreview } from './cron-preview.js';
+import { jobOf, trialOf } from './draft.js';
+import { isRecurring } from './field-table.js';
+import { focusInput, FormContext, type FormState, useForm } from './form-state.js';
+import { Note } from './inputs.js';
+import { showJobText } from './job-text.js';
+import { useLeaveGuard } from './leave-guard.js';
+import { type Problem, problemOfRefusal, problemsOf, warningsFor } from './problems.js';
+import { Card, Folded, FoldedSections, Inputs } from './sections.js';
+import { isSame, type Values, withValue } from './values.js';
+import '../style/forms.css';
 
-type Change = (change: Partial<Draft>) => void;
+const WithWorkflowForm = onDemand(() => import('./workflow-form.js'));
 
-/** A form for a job or a schedule. An existing schedule keeps its name and group. */
-export function JobForm(props: {
-  start: Draft;
-  isSchedule?: boolean;
+/** The changed draft of a form that the login page has replaced, with its user and address. */
+let interrupted: { key: string; start: Values; draft: Values } | undefined;
+
+interface JobFormProps {
+  start: Values;
+  isEdit?: boolean;
   button: string;
   /** Warning that must be confirmed before the form is submitted. */
   warning?: string | undefined;
-  submit: (draft: Draft) => Promise<void>;
-}): JSX.Element {
-  const [draft, setDraft] = useState(props.start);
-  const [state, setState] = useState({ isBusy: false, failure: '' });
-  const change: Change = (changed) => setDraft({ ...draft, ...changed });
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    const warnings = warningsFor(draft, props.start, Date.now()).concat(props.warning ?? []);
-    if (warnings.length > 0)
-      return ask({
-        title: formTexts().areYouSure,
-        body: warnings.map((warning) => <p key={warning}>{warning}</p>),
-        button: props.button,
-        run: () => props.submit(draft).then(() => undefined),
-      });
-    setState({ isBusy: true, failure: '' });
-    try {
-      await props.submit(draft);
-      setState({ isBusy: false, failure: '' });
-    } catch (error) {
-      setState({ isBusy: false, failure: error instanceof Error ? error.message : errorText(error) });
-    }
+  /** Resolves with a problem if the cluster has taken no action. */
+  submit: (draft: Values) => Promise<Problem | undefined>;
+}
+
+/** Keeps a draft and its problems. `attempt` runs an action on a draft that has none, and shows why it fails. */
+function useDraft({ start, isEdit = false }: JobFormProps): FormState & {
+  isBusy: boolean;
+  attempt: (action: () => Promise<Problem | undefined | void> | void) => Promise<void>;
+} {
+  const key = `${session.value?.name} ${location.pathname}`;
+  const [draft, setDraft] = useState(
+    interrupted?.key === key && isSame(interrupted.start, start) ? interrupted.draft : start,
+  );
+  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const [openStep, open] = useState('workflow.steps.0.');
+  const [isBusy, setBusy] = useState(false);
+  const isRunning = useRef(false);
+  useLeaveGuard(!isSame(jobOf(draft), jobOf(start)));
+  useUnmount(() => (interrupted = session.value === undefined ? { key, start, draft } : undefined));
+  const set = (path: string, value: unknown): void => {
+    setDraft((known) => withValue(known, path, value));
+    setProblems((known) => known.filter((problem) => problem.path !== '' && !problem.path.startsWith(path)));
   };
+  const attempt = async (action: () => Promise<Problem | undefined | void> | void): Promise<void> => {
+    if (isRunning.current) return;
+    let found = problemsOf(draft);
+    isRunning.current = true;
+    setBusy(true);
+    try {
+      if (found.length === 0) found = [(await action()) ?? []].flat();
+    } catch (error) {
+      found = [
+        error instanceof CallError ? problemOfRefusal(error.failure, draft) : { path: '', text: errorText(error) },
+      ];
+    }
+    isRunning.current = false;
+    setBusy(false);
+    setProblems(found);
+    const [first] = found;
+    if (first === undefined) return;
+    // The problem of a list of steps is shown while one of them is open.
+    const step = stepOf(first.path.replace(/workflow\.steps$/, 'workflow.steps.0.'));
+    if (step !== '') open(step);
+    focusInput(first.path);
+  };
+  return { draft, isEdit, problems, openStep, open, set, isBusy, attempt };
+}
+
+/** Returns the path of the innermost step in a path. */
+function stepOf(path: string): string {
+  return /^.*steps\.\d+\./.exec(path)?.[0] ?? '';
+}
+
+function useUnmount(action: () => void): void {
+  const latest = useRef(action);
+  latest.current = action;
+  useLayoutEffect(() => () => latest.current(), []);
+}
+
+/** Keeps Enter in a field from submitting the form. */
+function ignoreEnter(event: KeyboardEvent): void {
+  if (event.key === 'Enter' && (event.target as Element).matches('input, select')) event.preventDefault();
+}
+
+/** A form for a job or a schedule. Only its buttons send it. */
+export function JobForm(props: JobFormProps): JSX.Element {
+  const form = useDraft(props);
+  const { draft, attempt } = form;
+  const confirmed = (button: string, warnings: readonly string[], action: () => Promise<Problem | undefined>): void =>
+    void attempt(() => {
+      if (warnings.length === 0) return action();
+      const body = warnings.map((warning) => <p key={warning}>{warning}</p>);
+      // The dialog closes first, so that a problem can take the focus.
+      return ask({ title: f.areYouSure, body, button, run: () => Promise.resolve(void attempt(action)) });
+    });
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    const warnings = [...warningsFor(draft, props.start, Date.now()), ...(props.warning ? [props.warning] : [])];
+    confirmed(props.button, warnings, () => props.submit(draft));
+  };
+  const runOnce = (): void =>
+    confirmed(f.runOnce, warningsFor(draft, props.start, Date.now()), async () => {
+      const { runTrial } = await import('./trial.js');
+      return runTrial(trialOf(draft, `@once-${Date.now().toString(36)}`));
+    });
   return (
-    <form class="job-form" onSubmit={(event) => void submit(event)}>
-      <JobFields draft={draft} change={change} isFixed={props.isSchedule === true} />
-      <TimingFields draft={draft} change={change} isSchedule={props.isSchedule === true} />
-      <PolicyFields draft={draft} change={change} />
-      {props.warning !== undefined && (
-        <p class="warn" role="status">
-          {props.warning}
-        </p>
-      )}
-      {state.failure !== '' && (
-        <p class="failure" role="alert">
-          {state.failure}
-        </p>
-      )}
-      <div class="buttons">
-        <button type="submit" class="primary" disabled={state.isBusy}>
-          {props.button}
-        </button>
+    <FormContext.Provider value={form}>
+      <form class="job-form" noValidate onSubmit={submit} onKeyDown={ignoreEnter}>
+        <Fields />
+        <div class="form-foot" data-path="" tabIndex={-1}>
+          <div class="buttons">
+            <button type="submit" class="primary" aria-disabled={form.isBusy}>
+              {props.button}
+            </button>
+            {isRecurring(draft) && (
+              <button type="button" title={f.runOnceHelp} onClick={runOnce}>
+                {f.runOnce}
+              </button>
+            )}
+            <button type="button" onClick={() => void attempt(() => showJobText(jobOf(draft)))}>
+              {f.asText}
+            </button>
+          </div>
+          <Note id="form-note" problem={form.problems.find(({ path }) => path === '')?.text} warning={props.warning} />
+        </div>
+      </form>
+    </FormContext.Provider>
+  );
+}
+
+function Fields(): JSX.Element {
+  const { draft, isEdit } = useForm();
+  const isWorkflow = draft['_kind'] === 'workflow';
+  const isWait = draft['_kind'] === 'wait';
+  const preview = isRecurring(draft) && draft['_when'] === 'cron' && <CronPreview />;
+  return (
+    <div class={isWorkflow ? 'form-columns workflow-form' : 'form-columns'}>
+      <Card title={f.sections.work[0] ?? ''}>
+        <Inputs section="work" base="" />
+        {!isWorkflow && <Inputs section="input" base="" />}
+      </Card>
+      {isWorkflow && <WithWorkflowForm>{({ WorkflowForm }) => <WorkflowForm />}</WithWorkflowForm>}
+      <div class="stack">
+        {!isWorkflow && (!isWait || draft['_period'] !== 'none') && (
+          <Card title={f.sections.when[0] ?? ''}>
+            <Inputs section="when" base="" />
+            {preview}
+          </Card>
+        )}
+        <div class="card">
+          {isWorkflow && <Folded section="when" base="" isOpen={!isEdit} after={preview} />}
+          <FoldedSections base="" first={isWorkflow ? ['flow', 'input'] : []} />
+        </div>
       </div>
-    </form>
-  );
-}
-
-function JobFields({ draft, change, isFixed }: { draft: Draft; change: Change; isFixed: boolean }): JSX.Element {
-  const groups = useWatch('AdminService/ListQueues', {}).data?.queues?.map((queue) => queue.node_group ?? '') ?? [];
-  const f = formTexts();
-  const isNewGroup = groups.length > 0 && draft.group !== '' && !groups.includes(draft.group);
-  return (
-    <fieldset>
-      <legend>{formTexts().form.what}</legend>
-      <TextField
-        name="task"
-        label={t.task}
-        value={draft.task}
-        isRequired
-        isDisabled={isFixed}
-        hint={formTexts().form.task}
-        onChange={(task) => change({ task })}
-      />
-      <TextField
-        name="group"
-        label={t.group}
-        value={draft.group}
-        isRequired
-        isDisabled={isFixed}
-        list={groups}
-        hint={formTexts().form[isNewGroup ? 'newGroup' : 'group']}
-        onChange={(group) => change({ group })}
-      />
-      <TextField name="title" label={f.jobTitle} value={draft.title} onChange={(title) => change({ title })} />
-      <label class="wide">
-        <span>{formTexts().jobDescription}</span>
-        <textarea
-          name="description"
-          rows={2}
-          dir="auto"
-          value={draft.description}
-          onInput={(event) => change({ description: event.currentTarget.value })}
-        />
-      </label>
-      {!isFixed && <KindChoice draft={draft} change={change} />}
-      {draft.kind === 'workflow' ? (
-        <WorkflowForm draft={draft} groups={groups} change={change} />
-      ) : (
-        <TextField
-          name="type"
-          label={t.type}
-          value={draft.type}
-          hint={formTexts().form.type}
-          onChange={(type) => change({ type })}
-        />
-      )}
-      {draft.payload === undefined ? (
-        <p class="hint">{formTexts().keepsPayload}</p>
-      ) : (
-        <PayloadField value={draft.payload} onChange={(payload) => change({ payload })} />
-      )}
-      {draft.kind === 'workflow' && <p class="hint">{formTexts().workflow.workflowPayload}</p>}
-    </fieldset>
-  );
-}
-
-/** Choice between a runner job and a workflow. A schedule keeps its kind, because most other fields depend on it. */
-function KindChoice({ draft, change }: { draft: Draft; change: Change }): JSX.Element {
-  return (
-    <div class="choices" role="radiogroup" aria-label={formTexts().workflow.kind}>
-      {(['runner', 'workflow'] as const).map((kind) => (
-        <label key={kind}>
-          <input type="radio" name="kind" checked={draft.kind === kind} onChange={() => change({ kind })} />
-          {formTexts().workflow.kinds[kind]}
-        </label>
-      ))}
     </div>
-  );
-}
-
-function TimingFields({
-  draft,
-  change,
-  isSchedule,
-}: {
-  draft: Draft;
-  change: Change;
-  isSchedule: boolean;
-}): JSX.Element {
-  const ways = isSchedule ? (['cron', 'every'] as const) : (['now', 'at', 'cron', 'every'] as const);
-  return (
-    <fieldset>
-      <legend>{formTexts().form.when}</legend>
-      <div class="choices" role="radiogroup" aria-label={formTexts().form.when}>
-        {ways.map((way) => (
-          <label key={way}>
-            <input type="radio" name="when" checked={draft.when === way} onChange={() => change({ when: way })} />
-            {formTexts().form.ways[way]}
-          </label>
-        ))}
-      </div>
-      {draft.when === 'at' && (
-        <TextField
-          name="at"
-          type="datetime-local"
-          label={t.time}
-          value={draft.at}
-          isRequired
-          hint={formTexts().form.localTime}
-          onChange={(at) => change({ at })}
-        />
-      )}
-      {draft.when === 'cron' && (
-        <CronField cron={draft.cron} zone={draft.zone} reading={draft.reading} onChange={change} />
-      )}
-      {draft.when === 'every' && (
-        <>
-          <TextField
-            name="every"
-            label={formTexts().every}
-            value={draft.every}
-            isRequired
-            hint={formTexts().form.duration}
-            onChange={(every) => change({ every })}
-          />
-          <label class="check">
-            <input
-              type="checkbox"
-              checked={draft.isDelay}
-              onChange={(event) => change({ isDelay: event.currentTarget.checked })}
-            />
-            <span>{formTexts().form.isDelay}</span>
-          </label>
-        </>
-      )}
-    </fieldset>
-  );
-}
-
-function Choice(props: {
-  label: string;
-  value: string;
-  names: Readonly<Record<string, string>>;
-  onChange: (value: string) => void;
-}): JSX.Element {
-  return (
-    <label class="wide">
-      <span>{props.label}</span>
-      <select value={props.value} onChange={(event) => props.onChange(event.currentTarget.value)}>
-        <option value="">{formTexts().form.standard}</option>
-        {Object.entries(props.names).map(([name, text]) => (
-          <option key={name} value={name}>
-            {text}
-          </option>
-        ))}
-      </select>
-    </label>
-  );
-}
-
-/** Fields that apply only to schedules. */
-function ScheduleFields({ draft, change }: { draft: Draft; change: Change }): JSX.Element | null {
-  if (draft.when !== 'cron' && draft.when !== 'every') return null;
-  return (
-    <>
-      <Choice
-        label={formTexts().form.blocking}
-        value={draft.blocking}
-        names={t.blocking}
-        onChange={(blocking) => change({ blocking })}
-      />
-      <Choice
-        label={formTexts().form.misfire}
-        value={draft.misfire}
-        names={t.misfire}
-        onChange={(misfire) => change({ misfire })}
-      />
-    </>
-  );
-}
-
-function RetryFields({ draft, change }: { draft: Draft; change: Change }): JSX.Element {
-  return (
-    <>
-      <TextField
-        name="retries"
-        label={formTexts().retries}
-        type="number"
-        value={draft.retries}
-        hint={formTexts().form.retries}
-        onChange={(retries) => change({ retries })}
-      />
-      <TextField
-        name="retryDelay"
-        label={formTexts().retryDelay}
-        value={draft.retryDelay}
-        isDisabled={Number(draft.retries) === 0}
-        hint={formTexts().form.duration}
-        onChange={(retryDelay) => change({ retryDelay })}
-      />
-    </>
-  );
-}
-
-function PolicyFields({ draft, change }: { draft: Draft; change: Change }): JSX.Element {
-  return (
-    <fieldset key={preferences.value.language}>
-      <legend>{t.howItRuns}</legend>
-      {draft.kind === 'runner' && <RetryFields draft={draft} change={change} />}
-      <TextField
-        name="timeout"
-        label={formTexts().timeout}
-        value={draft.timeout}
-        hint={formTexts().form.timeout}
-        onChange={(timeout) => change({ timeout })}
-      />
-      <TextField
-        name="priority"
-        label={formTexts().priority}
-        type="number"
-        value={draft.priority}
-        hint={formTexts().form.priority}
-        onChange={(priority) => change({ priority })}
-      />
-      <ScheduleFields draft={draft} change={change} />
-      <label class="wide">
-        <span>{t.parameters}</span>
-        <textarea
-          rows={3}
-          spellcheck={false}
-          value={draft.params}
-          placeholder="region=eu"
-          onInput={(event) => change({ params: event.currentTarget.value })}
-        />
-        <small>{formTexts().form.parameters}</small>
-      </label>
-    </fieldset>
   );
 }

@@ -1,54 +1,92 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { changesOf, type Draft, draftOf, emptyDraft, jobOf } from './draft.js';
-import { JobForm } from './job-form.js';
 import { Loaded } from '../components/loaded.js';
 import { notify } from '../components/notice.js';
 import { navigate, route, runAddress, scheduleAddress } from '../state/address.js';
 import { call } from '../state/call.js';
 import type { Job, Schedule } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
+import { useWatch, type Watched } from '../state/live.js';
 import { namespace } from '../state/namespace.js';
 import { denialReason } from '../state/session.js';
-import { formTexts } from '../texts/form-texts.js';
+import { f } from '../texts/form-texts.js';
 import { t } from '../texts/texts.js';
+import { changesOf, differing, draftOf, duplicateOf, jobOf, withMode } from './draft.js';
+import { isRecurring } from './field-table.js';
+import { JobForm } from './job-form.js';
+import { releaseGuard } from './leave-guard.js';
+import type { Problem } from './problems.js';
+import type { Values } from './values.js';
 
-/** Page that creates a job or a schedule. */
+/** Page that creates a job or a schedule: from nothing, or as a duplicate of the `run` or `schedule` in its address. */
 export function NewJobPage(): JSX.Element {
-  const { query } = route.value;
-  const when = query.get('when') === 'cron' ? 'cron' : 'now';
-  const start = {
-    ...emptyDraft,
-    when,
-    group: query.get('group') ?? (namespace && `${namespace}:`),
-    task: query.get('task') ?? '',
-    type: query.get('type') ?? '',
-  } as const;
+  const { when, group, task, type, run, schedule } = Object.fromEntries(route.value.query);
   const why = denialReason('JobService/SubmitJob');
-  const submit = async (draft: Draft): Promise<void> => {
-    const { result = {} } = await call('JobService/SubmitJob', { job: jobOf(draft) });
-    const isSchedule = draft.when === 'cron' || draft.when === 'every';
-    if (result.outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED') throw new Error(t.taskWaits);
-    if (result.outcome === 'SUBMIT_OUTCOME_STORED_LOCALLY') return notify({ text: formTexts().storedLocally });
-    notify({ text: isSchedule ? formTexts().scheduleMade : formTexts().jobMade });
-    if (isSchedule) navigate(scheduleAddress(draft.group.trim(), draft.task.trim()));
-    else navigate(runAddress(result.instance_id ?? ''));
-  };
+  const given = { node_group: group ?? (namespace && `${namespace}:`), task_id: task, type };
+  const empty = draftOf({
+    ...Object.fromEntries(Object.entries(given).filter(([, value]) => value)),
+    time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
+  });
+  const key = JSON.stringify([when, group, task, type, run, schedule]);
   return (
     <>
       <header class="page-head">
         <h1>{t.pages.new}</h1>
       </header>
       {why !== undefined && <p class="failure">{why}</p>}
-      <JobForm start={start} button={formTexts().submit} submit={submit} />
+      {(run ?? schedule) === undefined ? (
+        <NewJob key={key} start={when === 'cron' ? withMode(empty, '_when', when) : empty} />
+      ) : (
+        <Duplicate key={key} run={run} group={group ?? ''} task={schedule ?? ''} />
+      )}
     </>
   );
+}
+
+/** Keeps a form open when later reads of its job fail. */
+function onceLoaded<T>(found: Watched<T>): Watched<T> {
+  return found.data === undefined ? found : { ...found, failure: undefined };
+}
+
+function Duplicate({ run, group, task }: { run: string | undefined; group: string; task: string }): JSX.Element {
+  const ofRun = useWatch('AdminService/GetInstance', run === undefined ? undefined : { instance_id: run });
+  const ofSchedule = useWatch(
+    'ScheduleService/GetSchedule',
+    run === undefined ? { node_group: group, task_id: task } : undefined,
+  );
+  const { job: defined, state } = ofSchedule.data?.schedule ?? {};
+  const job: Job = ofRun.data?.instance?.job ?? {
+    ...defined,
+    ...(state === 'SCHEDULE_STATE_SUSPENDED' && { suspended: true }),
+  };
+  // The copy would lack what the user may not see.
+  const why = denialReason('payloads', job.node_group);
+  return (
+    <Loaded<unknown> watched={onceLoaded<unknown>(run === undefined ? ofSchedule : ofRun)}>
+      {() => (why === undefined ? <NewJob start={duplicateOf(job, Date.now())} /> : <p class="failure">{why}</p>)}
+    </Loaded>
+  );
+}
+
+function NewJob(props: { start: Values }): JSX.Element {
+  const [start] = useState(props.start);
+  const submit = async (draft: Values): Promise<Problem | undefined> => {
+    const job = jobOf(draft);
+    const { result = {} } = await call('JobService/SubmitJob', { job });
+    if (result.outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED') return { path: 'task_id', text: t.taskWaits };
+    releaseGuard();
+    const isStored = result.outcome === 'SUBMIT_OUTCOME_STORED_LOCALLY';
+    notify({ text: isStored ? f.storedLocally : isRecurring(draft) ? f.scheduleMade : f.jobMade });
+    if (isStored) navigate('./');
+    else if (isRecurring(draft)) navigate(scheduleAddress(job['node_group'] as string, job['task_id'] as string));
+    else navigate(runAddress(result.instance_id ?? ''));
+    return undefined;
+  };
+  return <JobForm start={start} button={f.submit} submit={submit} />;
 }
 
 /** Page that edits a schedule. It never overwrites a concurrent change without a confirmation. */
 export function EditSchedule({ group, task }: { group: string; task: string }): JSX.Element {
   const found = useWatch('ScheduleService/GetSchedule', { node_group: group, task_id: task, live_only: true });
-  const first = found.data?.schedule;
   return (
     <>
       <header class="page-head">
@@ -59,16 +97,16 @@ export function EditSchedule({ group, task }: { group: string; task: string }): 
           {t.back}
         </a>
       </header>
-      <Loaded watched={first === undefined ? found : { ...found, failure: undefined }}>
-        {({ schedule = {} }) => <ScheduleEditor schedule={schedule} group={group} task={task} />}
+      <Loaded watched={onceLoaded(found)}>
+        {({ schedule = {} }) =>
+          schedule.payloads_hidden === true ? (
+            <p class="failure">{denialReason('payloads', group)}</p>
+          ) : (
+            <ScheduleEditor schedule={schedule} group={group} task={task} />
+          )
+        }
       </Loaded>
     </>
-  );
-}
-
-function changedFields({ job: before = {} }: Schedule, { job: after = {} }: Schedule): string[] {
-  return (Object.keys({ ...before, ...after }) as (keyof Job)[]).filter(
-    (name) => name !== 'instance_id' && JSON.stringify(before[name]) !== JSON.stringify(after[name]),
   );
 }
 
@@ -76,19 +114,19 @@ function ScheduleEditor(props: { schedule: Schedule; group: string; task: string
   const { group, task } = props;
   // Keep the schedule as it was when the form was opened.
   const [schedule] = useState(props.schedule);
-  const before = draftOf(schedule.job ?? {});
-  const submit = async (draft: Draft): Promise<void> => {
+  const [before] = useState(() => draftOf(schedule.job ?? {}));
+  const submit = async (draft: Values): Promise<Problem | undefined> => {
     const { job, fields } = changesOf(before, draft);
-    if (fields.length === 0) throw new Error(t.nothingChanged);
+    if (fields.length === 0) return { path: '', text: t.nothingChanged };
     // The tracker refuses to overwrite a version of which the form has not warned.
     const request = { node_group: group, task_id: task, job, fields, version: props.schedule.version ?? 0 };
     await call('ScheduleService/UpdateSchedule', request);
+    releaseGuard();
     notify({ text: t.saved });
     navigate(scheduleAddress(group, task));
+    return undefined;
   };
-  const warning =
-    props.schedule.version === schedule.version
-      ? undefined
-      : formTexts().changedMeanwhile(changedFields(schedule, props.schedule).join(', '));
-  return <JobForm start={before} warning={warning} isSchedule button={t.save} submit={submit} />;
+  const changed = differing(schedule.job ?? {}, props.schedule.job ?? {}).filter((name) => name !== 'instance_id');
+  const warning = props.schedule.version === schedule.version ? undefined : f.changedMeanwhile(changed.join(', '));
+  return <JobForm start={before} warning={warning} isEdit button={t.save} submit={submit} />;
 }

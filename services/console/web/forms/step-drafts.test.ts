@@ -1,12 +1,11 @@
-import { beforeAll, describe, expect, it, vi } from 'vitest';
-import { changesOf, type Draft, draftOf, jobOf } from './draft.js';
-import { loadTexts } from '../texts/texts.js';
-import { hasHiddenValues, withJob, withNewStep, withoutStep, withWhen } from './step-drafts.js';
+import { describe, expect, it, vi } from 'vitest';
+import { changesOf, draftOf, jobOf } from './draft.js';
+import { problemsOf } from './problems.js';
+import { hasHiddenValues, withNewStep, withoutStep } from './step-drafts.js';
+import { listAt, type Values, withValue } from './values.js';
 
 vi.mock('../state/preferences.js', () => ({ preferences: { value: { language: 'en' } } }));
-beforeAll(() => loadTexts('en'));
 
-/** As the console gets it, with much that its form does not show. */
 const job = {
   task_id: 'nightly',
   node_group: 'etl',
@@ -17,15 +16,22 @@ const job = {
     steps: [
       {
         name: 'load',
+        of_a_later_release: true,
         job: {
           type: 'load',
           max_retry_times: 3,
           placement: { tags: ['ssd'] },
           sharding: { count: 4 },
           payload: '/w==',
+          of_a_later_release: 1,
         },
       },
-      { name: 'call', job: { type: 'lts.web-call', web_call: { url: 'http://a', headers: { key: '(hidden)' } } } },
+      {
+        name: 'call',
+        job: { type: 'lts.web-call', web_call: { url: 'http://a', headers: { key: '(hidden)' } } },
+        after: [{ step: 'load' }],
+        for_each: { step: 'load', max_parallel: 2 },
+      },
       {
         name: 'check',
         job: { type: 'check', execution_timeout: '5000' },
@@ -36,74 +42,53 @@ const job = {
   },
 } as const;
 
-const before = draftOf(job as never);
-const edited = (steps: Draft['steps']): unknown => changesOf(before, { ...before, steps }).job.workflow;
+const before = draftOf(job);
+const steps = listAt(before, 'workflow.steps');
+const withSteps = (changed: readonly Values[]): Values => withValue(before, 'workflow.steps', changed);
+const saved = (draft: Values): unknown => changesOf(before, draft).job['workflow'];
+const renamed = (draft: Values, name: string | undefined): Values => withValue(draft, 'workflow.steps.0.name', name);
 
 describe('an edit of a workflow', () => {
-  it('keeps for_each with the step that it names', () => {
-    const each = { name: 'each', after: [{ step: 'list' }], for_each: { step: 'list', max_parallel: 2 } };
-    const steps = [
-      { name: 'find', step: { name: 'list' } },
-      { name: 'each', step: each },
-    ];
-    expect(edited(steps)).toMatchObject({ steps: [{}, { for_each: { step: 'find', max_parallel: 2 } }] });
-    expect(withoutStep(steps, 'list')).toEqual([{ name: 'each', step: { name: 'each', after: [] } }]);
-  });
-
   it('changes nothing that was not touched', () => {
     expect(changesOf(before, { ...before })).toEqual({ job: {}, fields: [] });
-    expect(jobOf(before).workflow).toEqual(job.workflow);
+    expect(jobOf(before)).toEqual(job);
   });
 
   it('renames a step for all that follow it, also if its name is that of another one for a moment', () => {
-    const rename = (steps: Draft['steps'], name: string): Draft['steps'] =>
-      steps.map((each) => (each.step.name === 'load' ? { ...each, name } : each));
-    const { workflow } = job;
-    const [load, call, check] = workflow.steps;
-    expect(edited(rename(rename(before.steps, 'call'), 'read'))).toEqual({
-      ...workflow,
+    const [load, call, check] = job.workflow.steps;
+    expect(saved(renamed(renamed(before, 'call'), 'read'))).toEqual({
+      ...job.workflow,
       steps: [
         { ...load, name: 'read' },
-        call,
+        { ...call, after: [{ step: 'read' }], for_each: { step: 'read', max_parallel: 2 } },
         { ...check, after: [{ ...check.after[0], step: 'read' }, check.after[1]], input: 'read' },
       ],
     });
   });
 
   it('removes a step with all that names it', () => {
-    expect(edited(withoutStep(before.steps, 'load'))).toMatchObject({
-      steps: [{ name: 'call' }, { name: 'check', after: [{ step: 'call' }] }],
-    });
-    expect(JSON.stringify(edited(withoutStep(before.steps, 'load')))).not.toContain('load');
+    const workflow = saved(withSteps(withoutStep(steps, 'load')));
+    expect(workflow).toMatchObject({ steps: [{ name: 'call' }, { name: 'check', after: [{ step: 'call' }] }] });
+    expect(JSON.stringify(workflow)).not.toMatch(/load|for_each/);
   });
 
-  it('adds a step after another one, and changes only the fields that are named', () => {
-    const { steps, added } = withNewStep(before.steps, 'load');
-    const typed = steps.map((each) =>
-      each.step.name === added ? { name: 'count', step: withJob(each.step, { type: 'count', node_group: '' }) } : each,
-    );
-    expect(edited(typed)).toMatchObject({
-      steps: [{ name: 'load' }, { name: 'count', job: { type: 'count' }, after: [{ step: 'load' }] }, {}, {}],
-    });
-    const [load, , check] = before.steps;
-    expect(withJob(load?.step ?? {}, { type: '' }).job).toEqual({ ...job.workflow.steps[0].job, type: undefined });
-    expect(withWhen(check?.step ?? {}, 'load', '').after).toEqual([
-      { step: 'load', conditions: [{ path: 'rows', above: 3 }] },
-      { step: 'call' },
-    ]);
+  it('adds a step after another one', () => {
+    const [load, ...others] = job.workflow.steps;
+    const added = { name: 'step-4', job: {}, after: [{ step: 'load' }] };
+    expect(saved(withSteps(withNewStep(steps, 0)))).toEqual({ ...job.workflow, steps: [load, added, ...others] });
   });
 
   it('says what cannot be submitted', () => {
-    const submit = (steps: Draft['steps']) => () => jobOf({ ...before, steps });
-    const [load, call, check] = before.steps as [Draft['steps'][0], Draft['steps'][0], Draft['steps'][0]];
-    expect(submit([])).toThrow('Add the first step.');
-    expect(submit([{ ...load, name: ' ' }, call, check])).toThrow('needs a name');
-    expect(submit([{ ...load, name: 'call' }, call, check])).toThrow('Two steps have the name call.');
-    const circle = { name: 'read', step: { ...load.step, after: [{ step: 'check' }] } };
-    expect(submit([circle, call, check])).toThrow('wait for each other: read → check → read');
+    const problems = (draft: Values): string[] => problemsOf(draft).map(({ path, text }) => `${path}: ${text}`);
+    expect(problems(withSteps([]))).toEqual(['workflow.steps: Add the first step.']);
+    expect(problems(renamed(before, undefined))).toEqual(['workflow.steps.0.name: This is required.']);
+    expect(problems(renamed(before, 'call'))).toEqual(['workflow.steps.1.name: Two steps have the name call.']);
+    expect(problems(withValue(renamed(before, 'read'), 'workflow.steps.0.after', [{ step: 'call' }]))).toEqual([
+      'workflow.steps: These steps wait for each other: read → call → read',
+    ]);
   });
 
   it('knows which steps have values that the cluster hides', () => {
-    expect(before.steps.map(({ step }) => hasHiddenValues(step))).toEqual([false, true, false]);
+    expect(steps.map(hasHiddenValues)).toEqual([false, true, false]);
   });
 });

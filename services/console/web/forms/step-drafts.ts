@@ -1,103 +1,54 @@
-import type { Edge } from '../../../../shared/grpc/generated/lts/v1/Edge.js';
-import type { EdgeWhen } from '../../../../shared/grpc/generated/lts/v1/EdgeWhen.js';
-import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
 import { hiddenValue } from '../../../../shared/job/hidden-value.js';
 import { orderSteps } from '../../../../shared/workflow/order-steps.js';
-import { formTexts } from '../texts/form-texts.js';
+import { f } from '../texts/form-texts.js';
+import { draftOf } from './draft.js';
+import { listAt, valueAt, type Values, withValue } from './values.js';
 
-/**
- * A step being edited. `step` keeps its original name, which other steps refer to. So it can be renamed letter by
- * letter, and fields that the form does not show stay unchanged.
- */
-export interface StepDraft {
-  name: string;
-  step: Step;
+export const keyOf = (step: Values): string => step['_key'] as string;
+
+/** Returns the current name of the step with this key. */
+export function nameOf(steps: readonly Values[], key: unknown): string {
+  return (steps.find((step) => keyOf(step) === key)?.['name'] as string | undefined) ?? '';
 }
 
-export function stepDrafts(steps: readonly Step[]): StepDraft[] {
-  return steps.map((step) => ({ name: step.name ?? '', step }));
+/** Converts the draft of a step for a drawing, in which its key is its name. */
+export function drawnStep(step: Values): Step {
+  const kind = valueAt(step, 'job._kind') as keyof typeof f.choices._kind;
+  const type = kind === 'runner' ? valueAt(step, 'job.type') : f.choices._kind[kind];
+  return { ...step, name: keyOf(step), job: { type } } as Step;
 }
 
-/** Returns the steps with their new names applied. */
-export function namedSteps(drafts: readonly StepDraft[]): Step[] {
-  const names = new Map(drafts.map(({ name, step }) => [step.name, name.trim()]));
-  const nameOf = (first = ''): string => names.get(first) ?? first;
-  return drafts.map(({ name, step: { after, input, ...step } }) => ({
-    ...step,
-    name: name.trim(),
-    ...(after === undefined ? {} : { after: after.map((edge) => ({ ...edge, step: nameOf(edge.step) })) }),
-    ...(input ? { input: nameOf(input) } : {}),
-    ...(step.for_each ? { for_each: { ...step.for_each, step: nameOf(step.for_each.step) } } : {}),
-  }));
-}
-
-/** Adds a step, after another one if that is named, and returns the name by which others refer to it. */
-export function withNewStep(drafts: readonly StepDraft[], before?: string): { steps: StepDraft[]; added: string } {
-  const taken = new Set(drafts.flatMap(({ name, step }) => [name, step.name]));
-  let number = drafts.length + 1;
+/** Adds a step: after the one with the index `before`, which it then follows, or else at the end. */
+export function withNewStep(steps: readonly Values[], before?: number): Values[] {
+  const taken = new Set(steps.flatMap((step) => [step['name'], keyOf(step)]));
+  let number = steps.length + 1;
   while (taken.has(`step-${number}`)) number++;
-  const added = `step-${number}`;
-  const step: Step = { name: added, job: {}, ...(before === undefined ? {} : { after: [{ step: before }] }) };
-  const at = drafts.findIndex((draft) => draft.step.name === before);
-  return { steps: drafts.toSpliced(at < 0 ? drafts.length : at + 1, 0, { name: added, step }), added };
+  const name = `step-${number}`;
+  const first = before === undefined ? undefined : steps[before];
+  const added = { name, _key: name, job: draftOf({}), ...(first && { after: [{ step: keyOf(first) }] }) };
+  return steps.toSpliced((before ?? steps.length) + 1, 0, added);
 }
 
 /** Removes a step, and the edges that lead to it. */
-export function withoutStep(drafts: readonly StepDraft[], removed: string): StepDraft[] {
-  return drafts
-    .filter(({ step }) => step.name !== removed)
-    .map((draft) => ({ ...draft, step: withoutEdge(draft.step, removed) }));
+export function withoutStep(steps: readonly Values[], key: string): Values[] {
+  return steps.filter((step) => keyOf(step) !== key).map((step) => withoutEdge(step, key));
 }
 
-/** Removes the edge from `before` to this step. */
-export function withoutEdge({ input, for_each: each, ...step }: Step, before: string): Step {
-  const after = step.after?.filter((edge) => edge.step !== before);
-  return {
-    ...step,
-    ...(after === undefined ? {} : { after }),
-    // Drop the input and the items too, because that result no longer exists when the step begins.
-    ...(input === undefined || input === before ? {} : { input }),
-    ...(!each || each.step === before ? {} : { for_each: each }),
-  };
-}
-
-/** Changes the outcome that the step awaits from `before`. Conditions stay. */
-export function withWhen(step: Step, before: string, when: EdgeWhen | ''): Step {
-  const changed = (known: Edge): Edge => {
-    const { when: _, ...edge } = known;
-    return when === '' ? edge : { ...edge, when };
-  };
-  return { ...step, after: (step.after ?? []).map((edge) => (edge.step === before ? changed(edge) : edge)) };
-}
-
-/** Changes fields of the step's job. Empty ones are removed. */
-export function withJob(step: Step, change: Job): Step {
-  const job = Object.entries({ ...step.job, ...change }).filter(([name, value]) => !(name in change) || value !== '');
-  return { ...step, job: Object.fromEntries(job) };
+/** Removes the edge from `before` to this step, and the input or the items that came along it. */
+export function withoutEdge(step: Values, before: string): Values {
+  const after = listAt(step, 'after').filter((edge) => edge['step'] !== before);
+  let changed = withValue(step, 'after', after.length === 0 ? undefined : after);
+  if (step['input'] === before) changed = withValue(changed, 'input', undefined);
+  return valueAt(step, 'for_each.step') === before ? withValue(changed, 'for_each', undefined) : changed;
 }
 
 /** Whether the cluster hides values of this step. It restores them by the name of the step. */
-export function hasHiddenValues({ job }: Step): boolean {
-  return JSON.stringify(job ?? {}).includes(`:"${hiddenValue}"`);
+export function hasHiddenValues(step: Values): boolean {
+  return JSON.stringify(step['job']).includes(`"${hiddenValue}"`);
 }
 
-/** Returns the names of the steps in a cycle, from the first one back to it. */
-export function cycleOf(drafts: readonly StepDraft[]): string[] {
-  return orderSteps(drafts.map(({ step }) => step)).circle ?? [];
-}
-
-/** Returns why these steps cannot be submitted, if there is a reason. */
-export function problemOf(drafts: readonly StepDraft[]): string | undefined {
-  if (drafts.length === 0) return formTexts().workflow.noSteps;
-  const names = new Set<string>();
-  for (const { name } of drafts) {
-    const given = name.trim();
-    if (given === '') return formTexts().workflow.noName;
-    if (names.has(given)) return formTexts().workflow.sameName(given);
-    names.add(given);
-  }
-  const nameOf = new Map(drafts.map(({ name, step }) => [step.name, name]));
-  const circle = cycleOf(drafts).map((first) => nameOf.get(first) ?? first);
-  return circle.length === 0 ? undefined : formTexts().workflow.circle(circle.join(' → '));
+/** Returns the keys of the steps in a cycle, from the first one back to it. */
+export function cycleOf(steps: readonly Values[]): string[] {
+  return orderSteps(steps.map(drawnStep)).circle ?? [];
 }

@@ -1,183 +1,131 @@
 import type { JSX } from 'preact';
-import type { EdgeWhen } from '../../../../shared/grpc/generated/lts/v1/EdgeWhen.js';
-import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
-import { TextField } from '../components/field.js';
 import { Icon } from '../components/icon.js';
-import { PayloadField } from '../components/payload.js';
-import { fromBase64, textOfBytes, toBase64 } from '../payload.js';
-import { formTexts } from '../texts/form-texts.js';
+import { f } from '../texts/form-texts.js';
 import { t } from '../texts/texts.js';
-import { edgeLabel } from '../workflow/shown-steps.js';
-import { hasHiddenValues, type StepDraft, withJob, withoutEdge, withWhen } from './step-drafts.js';
+import { waitsFor } from '../workflow/shown-steps.js';
+import { conditionTable, edgeTable, stepTable } from './field-table.js';
+import { focusInput, useForm } from './form-state.js';
+import { Note } from './inputs.js';
+import { Folded, FoldedSections, Inputs } from './sections.js';
+import { drawnStep, keyOf, nameOf, withoutEdge } from './step-drafts.js';
+import { listAt, valueAt, type Values } from './values.js';
 
-interface StepFormProps {
-  draft: StepDraft;
-  steps: readonly StepDraft[];
-  groups: readonly string[];
-  change: (draft: StepDraft) => void;
-  remove: () => void;
+interface StepProps {
+  /** Path of the step, with a dot at its end. */
+  base: string;
+  /** All steps of its workflow. */
+  steps: readonly Values[];
 }
 
 /** Fields of one step of a workflow. */
-export function StepForm(props: StepFormProps): JSX.Element {
-  const { draft, groups, change, remove } = props;
-  const { name, step } = draft;
-  const { job = {} } = step;
-  const isHidden = hasHiddenValues(step);
-  const isBuiltIn = Boolean(job?.script ?? job?.web_call ?? job?.grpc_call ?? job?.workflow ?? job?.wait);
+export function StepForm({ base, steps, remove }: StepProps & { remove: () => void }): JSX.Element {
+  const { draft, open } = useForm();
+  const step = valueAt(draft, base) as Values;
+  const inner = `${base}job.workflow.steps`;
   return (
-    <fieldset class="step-form">
-      <legend>{formTexts().workflow.step}</legend>
-      <TextField
-        name="step-name"
-        label={formTexts().workflow.name}
-        value={name}
-        isRequired
-        isDisabled={isHidden}
-        hint={isHidden ? formTexts().workflow.keepsName : formTexts().workflow.nameHelp}
-        onChange={(next) => change({ ...draft, name: next })}
+    <div class="card step-form" role="group" aria-label={f.step}>
+      <div class="section-head">
+        <h2>{f.step}</h2>
+        <button type="button" class="small" onClick={remove}>
+          {f.removeStep}
+        </button>
+      </div>
+      <div class="inputs">
+        <Inputs section="work" base={base} table={stepTable} />
+        <Inputs section="work" base={`${base}job.`} />
+        {valueAt(step, 'job._kind') === 'workflow' && (
+          <div class="buttons wide">
+            <button type="button" onClick={() => (open(`${inner}.0.`), focusInput(inner))}>
+              {f.innerSteps(listAt(draft, inner).length)}
+            </button>
+          </div>
+        )}
+      </div>
+      <Folded
+        section="begins"
+        base={base}
+        table={stepTable}
+        summary={waitsFor(drawnStep(step), (key) => nameOf(steps, key))}
+        before={<Edges base={base} steps={steps} />}
       />
-      <TextField
-        name="step-group"
-        label={t.group}
-        value={job?.node_group ?? ''}
-        list={groups}
-        isDisabled={Boolean(job?.wait)}
-        hint={formTexts().workflow.groupHelp}
-        onChange={(group) => change({ ...draft, step: withJob(step, { node_group: group }) })}
-      />
-      <TextField
-        name="step-type"
-        label={t.type}
-        value={job?.type ?? ''}
-        isDisabled={isBuiltIn}
-        hint={isBuiltIn ? formTexts().workflow.keepsWork : formTexts().form.type}
-        onChange={(type) => change({ ...draft, step: withJob(step, { type }) })}
-      />
-      <PredecessorFields {...props} />
-      <StepPayload {...props} />
-      <Flags {...props} />
-      <button type="button" onClick={remove}>
-        {formTexts().workflow.remove}
-      </button>
-    </fieldset>
-  );
-}
-
-function Flags({ draft, change }: StepFormProps): JSX.Element {
-  const { step } = draft;
-  const texts = {
-    any: formTexts().workflow.isAny,
-    optional: formTexts().workflow.isOptional,
-    disabled: formTexts().workflow.isDisabled,
-    on_any_failure: formTexts().workflow.isOnAnyFailure,
-  };
-  return (
-    <div class="wide">
-      {(['any', 'optional', 'disabled', 'on_any_failure'] as const).map((field) => (
-        <label key={field} class="check">
-          <input
-            type="checkbox"
-            checked={step[field] === true}
-            onChange={(event) => change({ ...draft, step: { ...step, [field]: event.currentTarget.checked } })}
-          />
-          <span>{texts[field]}</span>
-        </label>
-      ))}
+      <FoldedSections base={`${base}job.`} first={['flow', 'input']} />
     </div>
   );
 }
 
-/** Fields for the predecessors of a step, each with the awaited outcome. */
-function PredecessorFields({ draft, steps, change }: StepFormProps): JSX.Element {
-  const { step } = draft;
-  const { after = [] } = step;
-  const names = new Map(steps.map((each) => [each.step.name ?? '', each.name]));
-  const before = new Set(after.map((edge) => edge.step));
-  const others = steps.filter((each) => each !== draft && !before.has(each.step.name));
-  const set = (changed: Step): void => change({ ...draft, step: changed });
+/** The steps that a step follows, each with the awaited outcome and the conditions on its result. */
+function Edges({ base, steps }: StepProps): JSX.Element {
+  const { draft, problems, set } = useForm();
+  const step = valueAt(draft, base) as Values;
+  const path = `${base}after`;
+  const after = listAt(draft, path);
+  const others = steps.filter((each) => each !== step && !after.some((edge) => edge['step'] === keyOf(each)));
+  const add = (key: string): void => {
+    set(path, [...after, { step: key }]);
+    focusInput(`${path}.${after.length}.when`);
+  };
   return (
-    <div class="wide before" role="group" aria-label={formTexts().workflow.before}>
-      <span class="hint">{formTexts().workflow.before}</span>
-      {after.map(({ step: first = '', when, conditions = [] }) => (
-        <div key={first}>
-          <strong class="name">{names.get(first)}</strong>
-          <select
-            aria-label={formTexts().workflow.when(names.get(first) ?? '')}
-            value={when ?? ''}
-            onChange={(event) => set(withWhen(step, first, event.currentTarget.value as EdgeWhen | ''))}
-          >
-            {Object.entries(formTexts().workflow.whens).map(([name, text]) => (
-              <option key={name} value={name}>
-                {text}
-              </option>
-            ))}
-          </select>
-          <span class="hint">{edgeLabel({ conditions })}</span>
+    <div class="field wide edges" data-path={path} tabIndex={-1}>
+      {after.map(({ step: key }, index) => (
+        <div key={key as string} class="edge" role="group" aria-label={t.workflow.after([nameOf(steps, key)])}>
+          <strong>{t.workflow.after([nameOf(steps, key)])}</strong>
           <button
             type="button"
             class="quiet icon-only"
-            aria-label={formTexts().workflow.removeBefore(names.get(first) ?? '')}
-            onClick={() => set(withoutEdge(step, first))}
+            aria-label={f.removeBefore(nameOf(steps, key))}
+            onClick={() => (set(base, withoutEdge(step, key as string)), focusInput(path))}
+          >
+            <Icon name="cross" />
+          </button>
+          <Inputs section="begins" base={`${path}.${index}.`} table={edgeTable} />
+          <Conditions path={`${path}.${index}.conditions`} />
+        </div>
+      ))}
+      {others.length > 0 && (
+        <select aria-label={f.addBefore} value="" onChange={(event) => add(event.currentTarget.value)}>
+          <option value="">{f.addBefore}…</option>
+          {others.map((each) => (
+            <option key={keyOf(each)} value={keyOf(each)}>
+              {nameOf(steps, keyOf(each))}
+            </option>
+          ))}
+        </select>
+      )}
+      <Note id={`${path}-note`} problem={problems.find((each) => each.path === path)?.text} />
+    </div>
+  );
+}
+
+function Conditions({ path }: { path: string }): JSX.Element {
+  const { draft, set } = useForm();
+  const conditions = listAt(draft, path);
+  const add = (): void => {
+    set(path, [...conditions, {}]);
+    focusInput(`${path}.${conditions.length}.path`);
+  };
+  const remove = (index: number): void => {
+    set(path, conditions.length === 1 ? undefined : conditions.toSpliced(index, 1));
+    focusInput(path.replace(/conditions$/, 'when'));
+  };
+  return (
+    <>
+      {conditions.map((_, index) => (
+        <div key={index} class="condition wide" role="group" aria-label={f.condition(index + 1)}>
+          <Inputs section="begins" base={`${path}.${index}.`} table={conditionTable} />
+          <button
+            type="button"
+            class="quiet icon-only"
+            aria-label={f.removeRow(f.condition(index + 1))}
+            onClick={() => remove(index)}
           >
             <Icon name="cross" />
           </button>
         </div>
       ))}
-      {others.length > 0 && (
-        <select
-          aria-label={formTexts().workflow.addBefore}
-          value=""
-          onChange={(event) => set({ ...step, after: [...after, { step: event.currentTarget.value }] })}
-        >
-          <option value="">{formTexts().workflow.addBefore}…</option>
-          {others.map((each) => (
-            <option key={each.step.name} value={each.step.name}>
-              {each.name}
-            </option>
-          ))}
-        </select>
-      )}
-    </div>
-  );
-}
-
-/** Field for the payload of a step: a text, or the result of a predecessor. */
-function StepPayload({ draft, steps, change }: StepFormProps): JSX.Element {
-  const { step } = draft;
-  if (step.for_each) return <p class="hint wide">{formTexts().workflow.itemPayload}</p>;
-  const text = textOfBytes(fromBase64(String(step.job?.payload ?? '')));
-  const before = new Set(step.after?.map((edge) => edge.step));
-  const chooseInput = (input: string): void => {
-    const { input: _, ...rest } = step;
-    change({ ...draft, step: input === '' ? rest : { ...rest, input } });
-  };
-  return (
-    <>
-      {before.size > 0 && (
-        <label class="wide">
-          <span>{formTexts().workflow.payloadOf}</span>
-          <select value={step.input ?? ''} onChange={(event) => chooseInput(event.currentTarget.value)}>
-            <option value="">{formTexts().workflow.ownPayload}</option>
-            {steps
-              .filter((each) => before.has(each.step.name))
-              .map(({ name, step: { name: first } }) => (
-                <option key={first} value={first}>
-                  {formTexts().workflow.resultOf(name)}
-                </option>
-              ))}
-          </select>
-        </label>
-      )}
-      {(step.input ?? '') === '' &&
-        (text === undefined ? (
-          <p class="hint wide">{formTexts().keepsPayload}</p>
-        ) : (
-          <PayloadField
-            value={text}
-            onChange={(next) => change({ ...draft, step: withJob(step, { payload: toBase64(next) }) })}
-          />
-        ))}
+      <button type="button" class="small wide" onClick={add}>
+        <Icon name="plus" />
+        {f.addCondition}
+      </button>
     </>
   );
 }

@@ -1,80 +1,95 @@
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
-import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
-import type { Draft } from './draft.js';
+import { ask } from '../components/dialog.js';
 import { Icon } from '../components/icon.js';
-import { formTexts } from '../texts/form-texts.js';
-import { cycleOf, problemOf, withNewStep, withoutStep } from './step-drafts.js';
-import { StepForm } from './step-form.js';
+import { f } from '../texts/form-texts.js';
+import { t } from '../texts/texts.js';
 import { Steps } from '../workflow/steps-view.js';
+import { focusInput, useForm } from './form-state.js';
+import { Note } from './inputs.js';
+import { stepsProblem } from './problems.js';
+import { cycleOf, drawnStep, keyOf, nameOf, withNewStep, withoutStep } from './step-drafts.js';
+import { StepForm } from './step-form.js';
+import { listAt, valueAt } from './values.js';
 
-/** Edits the steps of a workflow: one at a time, beside a drawing of all. */
-export function WorkflowForm(props: {
-  draft: Draft;
-  groups: readonly string[];
-  change: (change: Partial<Draft>) => void;
-}): JSX.Element {
-  const { draft, groups, change } = props;
-  const { steps, workflow } = draft;
-  const [chosen, choose] = useState('');
-  const current = steps.find(({ step }) => step.name === chosen);
-  const nameOf = (first: string): string => steps.find(({ step }) => step.name === first)?.name ?? first;
-  const add = (): void => {
-    const { steps: more, added } = withNewStep(steps, current?.step.name);
-    change({ steps: more });
-    choose(added);
+/** Edits the steps of a workflow: one at a time, beside a drawing of all. A nested workflow takes the place of its own. */
+export function WorkflowForm(): JSX.Element {
+  const { draft, problems, openStep, open, set } = useForm();
+  const [, path = '', outer = '', number] = /^((.*?)(?:job\.)?workflow\.steps)\.(\d+)\.$/.exec(openStep) ?? [];
+  const index = Number(number);
+  const steps = listAt(draft, path);
+  const current = steps[index];
+  const name = (current?.['name'] as string | undefined) ?? '';
+  const remove = (key: string): Promise<undefined> => {
+    set(path, withoutStep(steps, key));
+    open(`${path}.${Math.max(0, index - 1)}.`);
+    focusInput(path);
+    return Promise.resolve(undefined);
   };
-  const problem = steps.length === 0 ? undefined : problemOf(steps);
+  const askRemove = (key: string): void =>
+    ask({ title: f.removeTitle(name), body: null, button: f.removeStep, isDangerous: true, run: () => remove(key) });
+  const problem = problems.find((each) => each.path === path)?.text ?? (current && stepsProblem(steps));
   return (
-    <div class="wide workflow-form">
-      {steps.length > 0 && (
-        <Steps
-          steps={steps}
-          open={({ step }) => choose(step.name ?? '')}
-          opened={chosen}
-          nameOf={nameOf}
-          cycle={cycleOf(steps)}
-        />
-      )}
-      {problem !== undefined && (
-        <p class="failure" role="alert">
-          <Icon name="warning" />
-          <span>{problem}</span>
-        </p>
-      )}
-      <div class="buttons">
-        <button type="button" onClick={add}>
-          <Icon name="plus" />
-          {current === undefined ? formTexts().workflow.add : formTexts().workflow.addAfter(current.name)}
-        </button>
-        {current === undefined && steps.length > 0 && <span class="hint">{formTexts().workflow.chooseStep}</span>}
+    <>
+      <div class="card graph">
+        <h2>
+          {outer === '' ? t.workflow.steps : f.stepsOf((valueAt(draft, `${outer}name`) as string | undefined) ?? '')}
+        </h2>
+        {steps.length > 0 && (
+          <Steps
+            steps={steps.map((step) => ({ name: (step['name'] as string | undefined) ?? '', step: drawnStep(step) }))}
+            open={({ step }) => open(`${path}.${steps.findIndex((each) => keyOf(each) === step.name)}.`)}
+            opened={current === undefined ? '' : keyOf(current)}
+            nameOf={(key) => nameOf(steps, key)}
+            cycle={cycleOf(steps)}
+          />
+        )}
+        <div class="field" data-path={path} tabIndex={-1}>
+          <StepButtons path={path} index={index} outer={outer} />
+          <Note id={`${path}-note`} problem={problem} />
+        </div>
       </div>
-      {current && (
+      {current ? (
         <StepForm
-          key={chosen}
-          draft={current}
+          key={`${path} ${keyOf(current)}`}
+          base={openStep}
           steps={steps}
-          groups={groups}
-          change={(changed) => change({ steps: steps.map((each) => (each === current ? changed : each)) })}
-          remove={() => change({ steps: withoutStep(steps, chosen) })}
+          remove={() => askRemove(keyOf(current))}
         />
+      ) : (
+        <p class="card step-form hint">{f.stepsHelp}</p>
       )}
-      <label>
-        <span>{formTexts().workflow.onFailure}</span>
-        <select
-          value={workflow.on_failure ?? 'FAILURE_ACTION_GO_ON'}
-          onChange={(event) => {
-            const action = event.currentTarget.value as NonNullable<Workflow['on_failure']>;
-            change({ workflow: { ...workflow, on_failure: action } });
-          }}
-        >
-          {Object.entries(formTexts().workflow.failureActions).map(([name, text]) => (
-            <option key={name} value={name}>
-              {text}
-            </option>
-          ))}
-        </select>
-      </label>
+    </>
+  );
+}
+
+/** Buttons below the drawing. `outer` is the path of the step that has these steps, if they are nested. */
+function StepButtons({ path, index, outer }: { path: string; index: number; outer: string }): JSX.Element {
+  const { draft, open, set } = useForm();
+  const steps = listAt(draft, path);
+  const current = steps[index];
+  const add = (before?: number): void => {
+    const added = `${path}.${before === undefined ? steps.length : before + 1}.`;
+    set(path, withNewStep(steps, before));
+    open(added);
+    focusInput(`${added}name`);
+  };
+  return (
+    <div class="buttons">
+      {current && (
+        <button type="button" onClick={() => add(index)}>
+          <Icon name="plus" />
+          <span>{f.addAfter(nameOf(steps, keyOf(current)))}</span>
+        </button>
+      )}
+      <button type="button" onClick={() => add()}>
+        <Icon name="plus" />
+        {current ? f.addFirst : f.addStep}
+      </button>
+      {outer !== '' && (
+        <button type="button" onClick={() => (open(outer), focusInput(`${outer}name`))}>
+          {f.outerSteps}
+        </button>
+      )}
     </div>
   );
 }

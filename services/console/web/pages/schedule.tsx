@@ -54,7 +54,7 @@ export function Schedule({ group, task }: { group: string; task: string }): JSX.
           {schedule.job?.workflow !== undefined && (
             <WithWorkflows>{({ DefinedWorkflow }) => <DefinedWorkflow job={schedule.job ?? {}} />}</WithWorkflows>
           )}
-          <JobDetails job={schedule.job ?? {}} />
+          <JobDetails job={schedule.job ?? {}} schedule={schedule} />
           {num(schedule.ended_at) === 0 && <Versions schedule={schedule} />}
         </>
       )}

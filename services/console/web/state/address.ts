@@ -28,7 +28,18 @@ function read(): Route {
 }
 
 export const route = signal(read());
-addEventListener('popstate', () => (route.value = read()));
+/** `ask` is set while a form has changes. It calls `leave` if the user gives them up. */
+export const leaveGuard: { ask?: ((leave: () => void) => void) | undefined } = {};
+
+addEventListener('popstate', () => {
+  const { path, query } = route.value;
+  // A link within the page, such as the one that skips the navigation, changes only the fragment.
+  if (leaveGuard.ask === undefined || `${read().path}?${read().query}` === `${path}?${query}`)
+    return void (route.value = read());
+  // The browser has moved already. Return to the form, from which "back" leads there again.
+  history.pushState(null, '', new URL(addressOf(path, Object.fromEntries(query)), base));
+  leaveGuard.ask(() => history.back());
+});
 
 /** Builds the URL of a page, relative to the console. Empty filters are left out. */
 export function addressOf(path: string, query: Readonly<Record<string, string | undefined>> = {}): string {
@@ -64,6 +75,7 @@ export function scheduleAddress(group: string, task: string): string {
 export function navigate(to: string, { replace = false }: { replace?: boolean } = {}): void {
   const target = new URL(to, base);
   if (target.href === location.href) return;
+  if (leaveGuard.ask && !replace) return leaveGuard.ask(() => navigate(to));
   if (replace) history.replaceState(null, '', target);
   else history.pushState(null, '', target);
   const before = route.value.path;

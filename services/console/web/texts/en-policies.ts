@@ -19,11 +19,8 @@ export const enPolicies = {
     limitKey: (key: string): string => `Shares the limits and turns of the key ${key}`,
     startWithin: (duration: string): string => `Fails without running unless it begins within ${duration}`,
     feedback: (group: string): string => `Sends its result to ${group}`,
-    placement: 'Chooses its worker by a placement',
     needs: (amounts: string): string => `Needs ${amounts} on its worker`,
     jitter: (share: string): string => `Each retry comes up to ${share} earlier`,
-    from: 'Fires from',
-    until: 'Fires until',
   },
   blocking: {
     SERIAL: 'If the previous run has not ended, the next one waits for it',

@@ -1,8 +1,8 @@
 import { preferences } from '../state/preferences.js';
-import { enForms } from './en-forms.js';
-import { zhForms } from './zh-forms.js';
+import type { enForms } from './en-forms.js';
 
-/** Returns the texts of the forms in the language of the viewer. They are not part of `t`, which every page loads. */
-export function formTexts(): typeof enForms {
-  return preferences.value.language === 'zh-CN' ? zhForms : enForms;
-}
+/** The texts of the forms and details of jobs in the language of the viewer. Unlike `t`, they load with those. */
+export const f: typeof enForms =
+  preferences.value.language === 'zh-CN'
+    ? (await import('./zh-forms.js')).zhForms
+    : (await import('./en-forms.js')).enForms;

@@ -19,11 +19,8 @@ export const zhPolicies = {
     limitKey: (key) => `与键 ${key} 的其他任务共享限制和轮次`,
     startWithin: (duration) => `${duration}内未开始则不再运行，记为失败`,
     feedback: (group) => `结果发送给 ${group}`,
-    placement: '按放置规则选择执行节点',
     needs: (amounts) => `需要执行节点的资源 ${amounts}`,
     jitter: (share) => `每次重试最多提前 ${share}`,
-    from: '开始触发于',
-    until: '触发截止于',
   },
   blocking: {
     SERIAL: '上一次运行未结束时，下一次排队等待',

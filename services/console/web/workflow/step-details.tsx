@@ -3,6 +3,7 @@ import { useRef } from 'preact/hooks';
 import { Dialog } from '../components/dialog.js';
 import { Fact } from '../components/fact.js';
 import { JobDetails } from '../components/job-details.js';
+import { About } from '../components/names.js';
 import type { Job } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 import { type ShownStep, waitsFor } from './shown-steps.js';
@@ -17,6 +18,7 @@ export function StepDetails(props: { shown: ShownStep; group: string; close: () 
   return (
     <Dialog label={name} class="step-details" onClose={props.close}>
       <h2>{name}</h2>
+      <About job={job} />
       {error !== undefined && <p class="result bad">{error}</p>}
       <dl class="facts">
         <Fact name={t.type}>{(job.type ?? '') || t.standardType}</Fact>
@@ -29,7 +31,7 @@ export function StepDetails(props: { shown: ShownStep; group: string; close: () 
           {job.wait.text && <p class="question">{job.wait.text}</p>}
         </section>
       )}
-      <JobDetails job={job} />
+      <JobDetails job={job} step={step} />
       <div class="buttons" ref={foot}>
         <button type="button" onClick={() => foot.current?.closest('dialog')?.close()}>
           {t.close}

@@ -10,7 +10,7 @@ import { formatRows } from '../../../output/columns.js';
 import type { Output } from '../../../output/output.js';
 import { UsageError } from '../../../usage-error.js';
 import { fromFileForm } from '../../catalog/file-form.js';
-import { yamlOf } from '../../definitions/yaml-text.js';
+import { yamlOf } from '../../../../../shared/definitions/yaml-text.js';
 import { titleOf, zoneOption } from '../entry.js';
 import { withInputFile } from '../input-file.js';
 import type { importCalendarOptions } from '../options.js';

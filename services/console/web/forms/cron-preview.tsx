@@ -1,0 +1,82 @@
+import type { JSX } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { errorText } from '../components/dialog.js';
+import { Icon } from '../components/icon.js';
+import { RelativeTime } from '../components/text.js';
+import { cronInWords } from '../cron-words.js';
+import { formatFire } from '../format.js';
+import { call } from '../state/call.js';
+import type { Job, Response } from '../state/calls.js';
+import { f } from '../texts/form-texts.js';
+import { t } from '../texts/texts.js';
+import { jobOf } from './draft.js';
+import { useForm } from './form-state.js';
+
+/** Common expressions, offered as starting points. */
+const examples = ['*/5 * * * *', '0 * * * *', '0 3 * * *', '30 8 * * MON-FRI', '0 6 1 * *'];
+const debounceMs = 250;
+const previewedFields = /^(cron_\w+|time_zone|dst_\w+|calendar)$/;
+
+type Preview = { isFor: string; zone?: string; found?: Response<'ScheduleService/PreviewSchedule'>; failure?: string };
+
+/** Examples of cron expressions, and the next fire times of the draft as the cluster computes them. */
+export function CronPreview(): JSX.Element {
+  const { draft, set, problems } = useForm();
+  const job = jobOf({ ...draft, _kind: 'runner' }) as Job;
+  const from = Math.max(Number(job.start_time) || 0, Number(job.trigger_time) || 0);
+  const fields = Object.fromEntries(Object.entries(job).filter(([name]) => previewedFields.test(name)));
+  const key = JSON.stringify({ ...fields, from: from > Date.now() ? from : 0, count: 5 });
+  const [preview, setPreview] = useState<Preview>({ isFor: '' });
+  useEffect(() => {
+    let show = setPreview;
+    const timer = setTimeout(() => {
+      if (job.cron_expression === undefined) return show({ isFor: key });
+      call('ScheduleService/PreviewSchedule', JSON.parse(key) as object).then(
+        (found) => show({ isFor: key, zone: job.time_zone ?? 'UTC', found }),
+        (error: unknown) => show({ isFor: key, failure: errorText(error) }),
+      );
+    }, debounceMs);
+    return () => {
+      clearTimeout(timer);
+      show = () => undefined;
+    };
+  }, [key]);
+  const shifted = new Set(preview.found?.shifted_fire_times?.map(Number));
+  const times = (preview.found?.fire_times ?? []).map(Number).filter((at) => !(at > Number(job.end_time)));
+  const failure = preview.found !== undefined && times.length === 0 ? f.neverFires : preview.failure;
+  return (
+    <>
+      <div class="choices wide" role="group" aria-label={f.examples}>
+        {examples.map((example) => (
+          <button
+            key={example}
+            type="button"
+            aria-pressed={example === job.cron_expression}
+            onClick={() => set('cron_expression', example)}
+          >
+            {cronInWords(example)}
+          </button>
+        ))}
+      </div>
+      <div class={`preview wide ${preview.isFor === key ? '' : 'old'}`} aria-live="polite">
+        <span class="label">{t.nextTimes}</span>
+        {failure !== undefined && !problems.some(({ text }) => text === failure) && <p class="warn">{failure}</p>}
+        <ol class="times">
+          {times.map((at) => (
+            <li key={at}>
+              {formatFire(at, preview.zone ?? 'UTC')}
+              {shifted.has(at) && (
+                <span class="warn">
+                  <Icon name="clock" /> {f.clockChange}
+                </span>
+              )}
+              <span class="soft">
+                <RelativeTime at={at} />
+              </span>
+            </li>
+          ))}
+        </ol>
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,159 @@
+import type { JSX } from 'preact';
+import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
+import { errorText } from '../components/dialog.js';
+import { notify } from '../components/notice.js';
+import { Payload } from '../components/payload.js';
+import { Block, CopyButton } from '../components/text.js';
+import { addressOf } from '../state/address.js';
+import type { Job, Schedule } from '../state/calls.js';
+import { denialReason } from '../state/session.js';
+import { f } from '../texts/form-texts.js';
+import { t } from '../texts/texts.js';
+import { draftOf } from './draft.js';
+import { type Field, type FieldName, jobTable, type Section, stepTable } from './field-table.js';
+import { linesOf, textsOf } from './field-words.js';
+import { showJobText } from './job-text.js';
+import { policiesOf, statedFields } from './policies.js';
+import { valueAt, type Values } from './values.js';
+import '../style/job-view.css';
+
+/** A job with the run, the schedule or the step that has it. */
+export interface JobViewProps {
+  job: Job;
+  run?: string;
+  schedule?: Schedule;
+  step?: Step;
+}
+
+/** Fields that the page around the view shows, or that the view shows in a form of their own. */
+const shownApart: readonly FieldName[] = [
+  ...statedFields,
+  'task_id',
+  'node_group',
+  'type',
+  'title',
+  'description',
+  '_kind',
+  '_when',
+  'wait.text',
+  'script.text',
+  'payload',
+  'ext_params',
+  'step.name',
+];
+const inScheduleHead: readonly FieldName[] = ['cron_expression', 'time_zone', 'calendar.name'];
+const rightSections: readonly Section[] = [
+  'retries',
+  'limits',
+  'flow',
+  'when',
+  'calendar',
+  'overlap',
+  'period',
+  'shards',
+  'placement',
+  'after',
+];
+
+/** Shows all that a job has: its work and its data on the left, and how and when it runs on the right. */
+export function JobView(props: JobViewProps): JSX.Element {
+  const { job, step, schedule } = props;
+  const draft = draftOf(job);
+  const kind = draft['_kind'] as keyof typeof f.choices._kind;
+  const maySee = denialReason('payloads', job.node_group) === undefined;
+  const fieldsOf = (table: readonly Field[], values: Values, ...sections: Section[]): Field[] =>
+    table
+      .filter((field) => sections.includes(field.section) && field.applies?.(values) !== false)
+      .filter(({ name }) => !shownApart.includes(name) && !(schedule && inScheduleHead.includes(name)))
+      .filter((field) => linesOf(field, valueAt(values, field.path)).length > 0)
+      .filter(({ input, path }) => input !== 'mode' || values[path] !== 'none');
+  const work = fieldsOf(jobTable, draft, 'work', 'options');
+  const ofStep = fieldsOf(stepTable, { ...step }, 'begins');
+  return (
+    <section class="details job-view">
+      <div>
+        {work.length > 0 && <h2>{f.choices._kind[kind]}</h2>}
+        <Pairs fields={work} values={draft} />
+        {job.script?.text !== undefined && maySee && (
+          <div class="script">
+            <Block text={job.script.text} />
+            <CopyButton text={job.script.text} />
+          </div>
+        )}
+        {(kind === 'runner' || job.payload !== undefined || !maySee) && (
+          <>
+            <h2>{t.payload}</h2>
+            {maySee ? <Payload base64={job.payload ?? ''} /> : <p class="hint">{t.hiddenPayload}</p>}
+          </>
+        )}
+        <Pairs fields={fieldsOf(jobTable, draft, 'input')} values={draft} />
+        <Parameters job={job} />
+        {ofStep.length > 0 && <h2>{f.step}</h2>}
+        <Pairs fields={ofStep} values={{ ...step }} />
+        {step === undefined && maySee && <JobButtons {...props} />}
+      </div>
+      <div>
+        <h2>{t.howItRuns}</h2>
+        <ul class="policies">
+          {policiesOf(job).map((policy) => (
+            <li key={policy}>{policy}</li>
+          ))}
+        </ul>
+        <Pairs fields={rightSections.flatMap((section) => fieldsOf(jobTable, draft, section))} values={draft} />
+      </div>
+    </section>
+  );
+}
+
+function Pairs({ fields, values }: { fields: readonly Field[]; values: Values }): JSX.Element | null {
+  if (fields.length === 0) return null;
+  return (
+    <dl class="pairs">
+      {fields.map((field) => (
+        <div key={field.path} data-field={field.name}>
+          <dt>{textsOf(field).label}</dt>
+          <dd>
+            {linesOf(field, valueAt(values, field.path)).map((line, index) => (
+              <div key={index}>{field.input === 'flag' ? f.yes : line}</div>
+            ))}
+          </dd>
+        </div>
+      ))}
+    </dl>
+  );
+}
+
+function Parameters({ job }: { job: Job }): JSX.Element | null {
+  if (job.ext_params === undefined) return null;
+  return (
+    <>
+      <h2>{t.parameters}</h2>
+      <dl class="pairs">
+        {Object.entries(job.ext_params).map(([key, value]) => (
+          <div key={key}>
+            <dt>{key}</dt>
+            <dd>{value ?? ''}</dd>
+          </div>
+        ))}
+      </dl>
+    </>
+  );
+}
+
+/** Buttons that copy a job. They need all of it, so only users who may see its payload get them. */
+function JobButtons({ job, run, schedule }: JobViewProps): JSX.Element {
+  const source = run === undefined ? { group: job.node_group, schedule: job.task_id } : { run };
+  const defined = { ...job, ...(schedule?.state === 'SCHEDULE_STATE_SUSPENDED' && { suspended: true }) };
+  const showText = (): void =>
+    void showJobText(defined).catch((error: unknown) => notify({ text: errorText(error), isBad: true }));
+  return (
+    <div class="buttons">
+      <a class="button" href={addressOf('new', source)}>
+        {f.duplicate}
+      </a>
+      <button type="button" onClick={({ detail: clicks }) => clicks < 2 && showText()}>
+        {f.asText}
+      </button>
+    </div>
+  );
+}

@@ -1,0 +1,33 @@
+import { useLayoutEffect } from 'preact/hooks';
+import { ask } from '../components/dialog.js';
+import { leaveGuard } from '../state/address.js';
+import { f } from '../texts/form-texts.js';
+
+const askBrowser = (event: Event): void => event.preventDefault();
+
+/** Lets the user leave the page without a question. */
+export function releaseGuard(): void {
+  leaveGuard.ask = undefined;
+  removeEventListener('beforeunload', askBrowser);
+}
+
+/** Asks before a link, a shortcut, the back button or a reload leaves a form that has changes. */
+export function useLeaveGuard(isChanged: boolean): void {
+  useLayoutEffect(() => {
+    if (!isChanged) return undefined;
+    leaveGuard.ask = (leave) =>
+      ask({
+        title: f.leaveTitle,
+        body: <p>{f.leaveHelp}</p>,
+        button: f.leave,
+        isDangerous: true,
+        run: () => {
+          releaseGuard();
+          leave();
+          return Promise.resolve(undefined);
+        },
+      });
+    addEventListener('beforeunload', askBrowser);
+    return releaseGuard;
+  }, [isChanged]);
+}

@@ -1,0 +1,125 @@
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { type ChangedField, changedFields } from '../../../../shared/job/changed-fields.js';
+import { formatCount, shortened } from '../format.js';
+import { fromBase64, textOfBytes } from '../payload.js';
+import { call } from '../state/call.js';
+import type { Job, Schedule } from '../state/calls.js';
+import { num } from '../state/calls.js';
+import { useWatch } from '../state/live.js';
+import { t } from '../texts/texts.js';
+import { ActionButton, ask } from '../components/dialog.js';
+import { Time } from '../components/text.js';
+import { SideBySide } from './side-by-side.js';
+import { listAt, valueAt, type Values, withValue } from './values.js';
+
+/** Decodes the payload of a job to text, for comparison. */
+function withTextPayload({ payload = '', ...job }: Job): object {
+  return { ...job, payload: payload === '' ? '' : (textOfBytes(fromBase64(payload)) ?? payload) };
+}
+
+function changesOf(before: Job, after: Job): ChangedField[] {
+  return changedFields(withTextPayload(before), withTextPayload(after), true);
+}
+
+/** Returns the job without the texts of its scripts, and adds these to `texts` by their paths. */
+function withoutScripts(job: Values, texts: Map<string, string>, prefix = ''): Values {
+  const { text, ...script } = (job['script'] ?? {}) as Values;
+  if (typeof text === 'string') texts.set(`${prefix}script.text`, text);
+  const steps = listAt(job, 'workflow.steps').map((step) => ({
+    ...step,
+    job: withoutScripts((valueAt(step, 'job') ?? {}) as Values, texts, `${prefix}workflow.${step['name'] as string}.`),
+  }));
+  return withValue({ ...job, ...(text !== undefined && { script }) }, 'workflow.steps', steps[0] && steps);
+}
+
+/** Lists what differs between two versions. Scripts stand side by side. */
+function Changes({ before, after, isOpen }: { before: Job; after: Job; isOpen: boolean }): JSX.Element {
+  const [old, now] = [new Map<string, string>(), new Map<string, string>()];
+  const fields = changesOf(withoutScripts(before, old), withoutScripts(after, now));
+  const scripts = [...new Set([...old.keys(), ...now.keys()])].filter((path) => old.get(path) !== now.get(path));
+  return (
+    <div class="version-changes">
+      <dl class="changes">
+        {fields.map(({ name, from, to }) => (
+          <div key={name}>
+            <dt class="code">{name}</dt>
+            <dd>
+              {from !== '' && <del>{shortened(from, 200)}</del>} {to !== '' && <ins>{shortened(to, 200)}</ins>}
+            </dd>
+          </div>
+        ))}
+      </dl>
+      {scripts.map((path) => (
+        <ScriptChange key={path} label={path} from={old.get(path) ?? ''} to={now.get(path) ?? ''} isOpen={isOpen} />
+      ))}
+    </div>
+  );
+}
+
+function ScriptChange(props: { label: string; from: string; to: string; isOpen: boolean }): JSX.Element {
+  const [isOpen, setOpen] = useState(props.isOpen);
+  return (
+    <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary class="code">{props.label}</summary>
+      {isOpen && <SideBySide {...props} />}
+    </details>
+  );
+}
+
+/** Version history of a schedule, with authors and a button to revert. */
+export function VersionList({ schedule }: { schedule: Schedule }): JSX.Element | null {
+  const { node_group: group = '', task_id: task = '' } = schedule.job ?? {};
+  const found = useWatch('ScheduleService/ListScheduleVersions', { node_group: group, task_id: task });
+  const versions = found.data?.versions ?? [];
+  const [current] = versions;
+  if (current?.job === undefined || versions.length < 2) return null;
+  const now = current.job;
+  const goBack = (job: Job): void => {
+    const fields = changesOf(now, job);
+    ask({
+      title: t.backTitle(task),
+      body: <Changes before={now} after={job} isOpen />,
+      button: t.backToThis,
+      run: async () => {
+        // Steps are shown one by one, but only a whole workflow can be updated.
+        const names = [...new Set(fields.map(({ name }) => name.replace(/\..*/, '')))];
+        const request = { node_group: group, task_id: task, fields: names, version: schedule.version ?? 0 };
+        await call('ScheduleService/UpdateSchedule', { ...request, job: job as object });
+        return { text: t.saved };
+      },
+    });
+  };
+  return (
+    <section>
+      <h2>{t.versions}</h2>
+      <ol class="versions">
+        {versions.map(({ version, created_at: at, caller = '', job = {} }, i) => {
+          const before = versions[i + 1]?.job;
+          return (
+            <li key={version}>
+              <span class="soft">{formatCount(num(version))}</span>
+              <Time at={num(at)} />
+              <span>{caller}</span>
+              {before === undefined ? (
+                <span class="soft">{i === versions.length - 1 ? t.firstVersion : ''}</span>
+              ) : (
+                <Changes before={before} after={job} isOpen={i === 0} />
+              )}
+              {i > 0 && (
+                <ActionButton
+                  method="ScheduleService/UpdateSchedule"
+                  group={group}
+                  class="small"
+                  onClick={() => goBack(job)}
+                >
+                  {t.backToThis}…
+                </ActionButton>
+              )}
+            </li>
+          );
+        })}
+      </ol>
+    </section>
+  );
+}
