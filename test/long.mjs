@@ -47,7 +47,7 @@ const parts = {
   },
   faults: {
     checks: 'further faults of whole clusters, one at a time, streams behind proxies, and all pages of the console',
-    minutes: 25,
+    minutes: 32,
     run: tests(...others),
   },
   install: {
