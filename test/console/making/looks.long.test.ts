@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { packageRoot } from '../../../shared/package-root.js';
 import { openPage, usualView, type View } from '../browser.js';
 import { faultsOf } from '../page-faults.js';
-import { Desk, placeOf } from './desk.js';
+import { Desk, fill, placeOf } from './desk.js';
 
 const desk = new Desk();
 const text = `#!/bin/sh
@@ -85,6 +85,25 @@ it.each(views)('has forms without faults at $width px, $theme, in $language', as
     expect({ name, faults: await faultsOf(tab) }).toEqual({ name, faults: [] });
     await picture(`${name}-unfolded`);
   }
+  const { page } = tab;
+  const look = async (name: string, part: string): Promise<void> => {
+    await page.locator(part).first().waitFor();
+    expect({ name, faults: await faultsOf(tab) }).toEqual({ name, faults: [] });
+    await picture(name);
+    await page.keyboard.press('Escape');
+  };
+  const press = (index: number): Promise<void> => page.locator('.form-foot button').nth(index).click();
+  await page.goto(`${desk.url}new?group=shpo`);
+  await fill(page, { _kind: 'web_call', _when: 'window', execution_timeout: '5' });
+  await press(0);
+  await look('problems', '[role=alert]');
+  await fill(page, { task_id: 'try', node_group: 'shop', execution_timeout: '', _kind: 'script' });
+  await fill(page, { 'script.program': 'sh', 'script.text': 'echo "counted 12 orders"' });
+  await press(1);
+  await page.locator('dialog [role=status] .state-succeeded').waitFor();
+  await look('run-once', 'dialog .line');
+  await press(2);
+  await look('yaml', 'dialog pre');
   await tab.context.close();
 });
 

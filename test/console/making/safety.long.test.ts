@@ -1,4 +1,4 @@
-import type { Page } from 'playwright-core';
+import type { Page, Route } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
 import { eventually } from '../../kit/eventually.js';
 import { openPage, type WatchedPage } from '../browser.js';
@@ -36,6 +36,21 @@ it('sends nothing on Enter in a field, and one job on a double click', async () 
   await button(page, 'Submit').dblclick();
   await page.locator('h1 .state-succeeded').waitFor();
   expect(submissions).toBe(1);
+});
+
+it('makes one run if the answer is lost and the job is submitted again', async () => {
+  await page.goto(`${desk.url}new?task=lost&group=shop&type=nothing`);
+  const loseAnswer = async (route: Route): Promise<void> => {
+    const { result } = (await (await route.fetch()).json()) as { result: { instance_id: string } };
+    await desk.suite.ended(result.instance_id);
+    await route.abort();
+  };
+  await page.route('**/*/SubmitJob', loseAnswer, { times: 1 });
+  await button(page, 'Submit').click();
+  await page.locator('.form-foot').getByRole('alert').waitFor();
+  await button(page, 'Submit').click();
+  await page.locator('h1 .state-succeeded').waitFor();
+  expect((await desk.suite.client.list({ node_group: 'shop', task_id: 'lost' })).instances).toHaveLength(1);
 });
 
 it('does nothing on the Enter that confirms a composition', async () => {

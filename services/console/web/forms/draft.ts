@@ -95,7 +95,7 @@ export function jobOf(draft: Values, step?: Values): Values {
   if (kind === 'workflow') set('workflow.steps', stepsOf(listAt(draft, 'workflow.steps')));
   set('sharding.broadcast', shards === 'broadcast' || undefined);
   set('sharding', shards === 'none' ? undefined : (job['sharding'] ?? {}));
-  if (job['repeat_interval'] && !job['daily_window']) set('repeat_count', job['repeat_count'] ?? -1);
+  if (job['repeat_interval']) set('repeat_count', job['repeat_count'] ?? -1);
   const mayOverlap = valueAt(job, 'blocking_policy.strategy') === concurrent;
   set('rely_on_prev_cycle', mayOverlap ? false : job['rely_on_prev_cycle'] || undefined);
   return job;

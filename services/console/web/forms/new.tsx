@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { Loaded } from '../components/loaded.js';
 import { notify } from '../components/notice.js';
 import { navigate, route, runAddress, scheduleAddress } from '../state/address.js';
@@ -8,6 +8,7 @@ import type { Job, Schedule } from '../state/calls.js';
 import { useWatch, type Watched } from '../state/live.js';
 import { namespace } from '../state/namespace.js';
 import { denialReason } from '../state/session.js';
+import { now } from '../state/time.js';
 import { f } from '../texts/form-texts.js';
 import { t } from '../texts/texts.js';
 import { changesOf, differing, draftOf, duplicateOf, jobOf, withMode } from './draft.js';
@@ -15,7 +16,7 @@ import { isRecurring } from './field-table.js';
 import { JobForm } from './job-form.js';
 import { releaseGuard } from './leave-guard.js';
 import type { Problem } from './problems.js';
-import type { Values } from './values.js';
+import { isSame, type Values } from './values.js';
 
 /** Page that creates a job or a schedule: from nothing, or as a duplicate of the `run` or `schedule` in its address. */
 export function NewJobPage(): JSX.Element {
@@ -62,16 +63,28 @@ function Duplicate({ run, group, task }: { run: string | undefined; group: strin
   const why = denialReason('payloads', job.node_group);
   return (
     <Loaded<unknown> watched={onceLoaded<unknown>(run === undefined ? ofSchedule : ofRun)}>
-      {() => (why === undefined ? <NewJob start={duplicateOf(job, Date.now())} /> : <p class="failure">{why}</p>)}
+      {() => (why === undefined ? <NewJob start={duplicateOf(job, now.peek())} /> : <p class="failure">{why}</p>)}
     </Loaded>
   );
 }
 
+/** Returns a UUIDv7 by the clock of the console. `crypto.randomUUID` would need HTTPS. */
+function newId(): string {
+  const random = [...crypto.getRandomValues(new Uint8Array(18))].map((byte) => (byte % 16).toString(16)).join('');
+  const digits = Math.floor(now.peek()).toString(16).padStart(12, '0') + random;
+  return digits.replace(/(.{8})(.{4})(.{3})(.{3})/, '$1-$2-7$3-8$4-');
+}
+
 function NewJob(props: { start: Values }): JSX.Element {
   const [start] = useState(props.start);
+  const sent = useRef<{ job: Values; id: string } | undefined>(undefined);
   const submit = async (draft: Values): Promise<Problem | undefined> => {
     const job = jobOf(draft);
-    const { result = {} } = await call('JobService/SubmitJob', { job });
+    // If the answer was lost, the same job is sent with the same id, so that it does not run twice.
+    if (!isSame(job, sent.current?.job)) sent.current = { job, id: newId() };
+    const { result = {} } = await call('JobService/SubmitJob', {
+      job: { ...job, instance_id: sent.current?.id ?? '' },
+    });
     if (result.outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED') return { path: 'task_id', text: t.taskWaits };
     releaseGuard();
     const isStored = result.outcome === 'SUBMIT_OUTCOME_STORED_LOCALLY';
