@@ -42,18 +42,8 @@ const shownApart: readonly FieldName[] = [
   'step.name',
 ];
 const inScheduleHead: readonly FieldName[] = ['cron_expression', 'time_zone', 'calendar.name'];
-const rightSections: readonly Section[] = [
-  'retries',
-  'limits',
-  'flow',
-  'when',
-  'calendar',
-  'overlap',
-  'period',
-  'shards',
-  'placement',
-  'after',
-];
+const leftSections: readonly Section[] = ['work', 'options', 'input'];
+const rightSections = (Object.keys(f.sections) as Section[]).filter((section) => !leftSections.includes(section));
 
 /** Shows all that a job has: its work and its data on the left, and how and when it runs on the right. */
 export function JobView(props: JobViewProps): JSX.Element {

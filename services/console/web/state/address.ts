@@ -33,7 +33,7 @@ export const leaveGuard: { ask?: ((leave: () => void) => void) | undefined } = {
 
 addEventListener('popstate', () => {
   const { path, query } = route.value;
-  // A link within the page, such as the one that skips the navigation, changes only the fragment.
+  // A change of the fragment alone does not leave the page.
   if (leaveGuard.ask === undefined || `${read().path}?${read().query}` === `${path}?${query}`)
     return void (route.value = read());
   // The browser has moved already. Return to the form, from which "back" leads there again.

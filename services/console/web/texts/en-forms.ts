@@ -112,7 +112,7 @@ export const enForms = {
     'script.user': ['User', 'That of the worker'],
     'script.encoding': ['Encoding of the output', 'utf-8'],
     'web_call.url': ['URL', '', 'Such as https://billing.example.com/close. The worker must allow the host'],
-    'web_call.method': ['Method', 'GET, with a payload POST'],
+    'web_call.method': ['Method', 'GET or POST', 'Empty: POST if there is a payload'],
     'web_call.expected_status': ['Statuses of a success', '200-299'],
     'web_call.headers': ['Headers'],
     'web_call.expected_text': ['Answer must contain', 'Anything'],

@@ -109,7 +109,7 @@ export const zhForms = {
     'script.user': ['运行用户', '与执行节点相同'],
     'script.encoding': ['输出编码', 'utf-8'],
     'web_call.url': ['URL', '', '例如 https://billing.example.com/close，主机须经执行节点允许'],
-    'web_call.method': ['请求方法', 'GET，有数据时为 POST'],
+    'web_call.method': ['请求方法', 'GET 或 POST', '留空：有数据时为 POST'],
     'web_call.expected_status': ['表示成功的状态码', '200-299'],
     'web_call.headers': ['请求头'],
     'web_call.expected_text': ['响应须包含', '不限'],
