@@ -170,6 +170,7 @@ export class Tracker {
     await Promise.all([
       this.deps.audit.saveCounts(Number.POSITIVE_INFINITY),
       this.deps.counter.save(),
+      this.deps.problems.saveDepartures(),
       new Promise<void>((resolve) => delivery.whenSettled(resolve)),
     ]);
     await ownership.release();

@@ -206,6 +206,17 @@ it('notices a worker that has died together with its tracker', async () => {
   expect(fixture.problems()).toMatchObject([{ kind: 'WORKER_GONE', node_group: 'group-1' }]);
 });
 
+it('does not miss a worker that was replaced while its tracker was away', async () => {
+  const fixture = await AlertFixture.start();
+  await fixture.pass(20_000);
+  const [site] = fixture.world.workers;
+  fixture.kill(fixture.siteOf(fixture.ownerOf(0).parts.groups.partitionOf('group-1')));
+  site?.running?.crash(false);
+  fixture.world.startWorker(site as never);
+  await fixture.pass(minute + 20_000);
+  expect(fixture.problems()).toEqual([]);
+});
+
 it('holds notices back during a silence, and tells what is still open after it', async () => {
   const fixture = await (await AlertFixture.start()).setUp();
   const until = fixture.world.storeWall.now() + 4 * minute;

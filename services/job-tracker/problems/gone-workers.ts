@@ -79,10 +79,13 @@ export function nextRecord(
       const isRestarted = needed === 0 && connected.some((each) => each.nodeId === nodeId && each.group === group);
       return !present.has(incarnation) && !isRestarted && now - lastSeen < keptMs;
     });
+  const awaited = takenAt === undefined ? unheard : [];
+  // A newcomer may have replaced a worker that is still awaited, so the two must not count as two.
+  const known = new Set(before.connected.map(({ incarnation }) => incarnation));
+  const unsettled = new Set(awaited.map(({ group }) => group));
+  const counted = connected.filter(({ group, incarnation }) => known.has(incarnation) || !unsettled.has(group));
   return {
-    connected: [...connected, ...(takenAt === undefined ? unheard : [])].toSorted((a, b) =>
-      a.incarnation < b.incarnation ? -1 : 1,
-    ),
+    connected: [...counted, ...awaited].toSorted((a, b) => (a.incarnation < b.incarnation ? -1 : 1)),
     gone: gone.toSorted((a, b) => b.lastSeen - a.lastSeen).slice(0, maxGone),
   };
 }

@@ -55,6 +55,11 @@ export class PartitionWatch {
     this.#departures.set(worker.identity.incarnation, { ...toKnown(worker), at: this.#deps.clock.now(), isGraceful });
   }
 
+  /** Whether a worker has left since the last stored round. */
+  get hasDepartures(): boolean {
+    return this.#departures.size > 0;
+  }
+
   /** Returns the partitions whose documents are up to date. Rejects if the store fails. */
   async round(partitions: readonly OwnedPartition[]): Promise<number[]> {
     const { catalog, groups, directory, clock } = this.#deps;

@@ -30,6 +30,8 @@ const roundMs = 10_000;
 const minRoundMs = 2_000;
 /** Time after which a store that has not answered counts as away. */
 const storeTimeoutMs = 8_000;
+/** Maximum wait for the round of a tracker that shuts down. */
+const lastRoundMs = 1_000;
 const reportMs = 60_000;
 /** Time after which an unknown partition is a problem, and after which the document of a former owner is deleted. */
 const [silentAfterMs, reportKeptMs] = [90_000, 300_000];
@@ -95,6 +97,16 @@ export class ProblemWatch {
   async refresh(): Promise<void> {
     const round = this.#roundAfter(minRoundMs).then(() => Promise.all(this.#running.values()));
     await withDeadline(round, minRoundMs, 'looking for problems', this.#deps.clock).catch(() => undefined);
+  }
+
+  /** Stores which workers have left, so that the next owner does not take them for crashed. Never rejects. */
+  async saveDepartures(): Promise<void> {
+    if (!this.#partitions.hasDepartures) return;
+    const save = async (): Promise<void> => {
+      await this.#running.get('conditions');
+      await this.#step('conditions', async () => void (await this.#partitions.round(this.#open)));
+    };
+    await withDeadline(save(), lastRoundMs, 'a last round', this.#deps.clock).catch(() => undefined);
   }
 
   /** Returns the workers of the owned groups that went without a Goodbye within the last day. */
