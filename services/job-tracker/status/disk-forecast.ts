@@ -9,6 +9,8 @@ const sampleEveryMs = 10 * 60_000;
 const maxSamples = 7;
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
+/** Longest forecast for the growth of the store, and for what other programs write, which mostly comes in bursts. */
+const [ownHorizonMs, othersHorizonMs] = [30 * 24 * hourMs, 6 * hourMs];
 
 export interface DiskForecastOptions {
   store: WithStatus<'oldestArrival' | 'size'>;
@@ -26,7 +28,7 @@ export interface DiskForecastOptions {
  */
 export class DiskForecast {
   readonly #options: DiskForecastOptions;
-  readonly #samples: { at: number; freeBytes: number }[] = [];
+  readonly #samples: { at: number; freeBytes: number; storeBytes?: number }[] = [];
   #freeBytes = Infinity;
 
   constructor(options: DiskForecastOptions) {
@@ -49,11 +51,18 @@ export class DiskForecast {
       const message = `new jobs are refused: the disk of the store has ${formatSize(this.#freeBytes)} left, and --disk-reserve keeps ${formatSize(reserveBytes)} free; free disk space, or lower --disk-reserve`;
       return [{ reason: 'DISK_LOW', message }];
     }
+    const storeBytes = await this.#storeBytes();
     const lastsMs = this.#lastsMs();
-    if (lastsMs === undefined || lastsMs > retentionMs) return [];
+    if (lastsMs === undefined) return [];
+    const { freeBytes = 0, storeBytes: before = storeBytes } = this.#samples[0] ?? {};
+    if (2 * (storeBytes - before) < freeBytes - this.#freeBytes) {
+      const message = `other programs fill the disk of the store: it will be full in ${about(lastsMs)} at the pace of the last hour; free disk space`;
+      return lastsMs > othersHorizonMs ? [] : [{ reason: 'DISK_FILLS', message }];
+    }
+    if (lastsMs > Math.min(retentionMs, ownHorizonMs)) return [];
     const oldest = await store.status.oldestArrival().catch(() => undefined);
     if (oldest === undefined || lastsMs >= retentionMs - (clock.now() - oldest)) return [];
-    if (maxBytes !== undefined && maxBytes - (await store.status.size()) <= this.#room) return [];
+    if (maxBytes !== undefined && maxBytes - storeBytes <= this.#room) return [];
     const limit =
       maxBytes === undefined
         ? {
@@ -63,6 +72,14 @@ export class DiskForecast {
         : { setting: `--retention-size ${formatSize(maxBytes)}`, wayOut: 'lower it' };
     const message = `the disk of the store will be full in ${about(lastsMs)} at the pace of the last hour, before ${limit.setting} stops its growth; free disk space, or ${limit.wayOut}`;
     return [{ reason: 'DISK_FILLS', message }];
+  }
+
+  /** Returns the size of the store, and adds it to the samples that were taken since the last call. */
+  async #storeBytes(): Promise<number> {
+    if (this.#samples.length === 0) return 0;
+    const bytes = await this.#options.store.status.size().catch(() => undefined);
+    if (bytes !== undefined) for (const sample of this.#samples) sample.storeBytes ??= bytes;
+    return bytes ?? 0;
   }
 
   /** Returns the time until the disk is full. Undefined if that is not known yet, or free space does not shrink. */
