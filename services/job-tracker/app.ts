@@ -65,6 +65,8 @@ export interface RunningJobTracker {
   metrics(): string;
   /** Starts the handlers of the runs that have failed, without waiting for the next round. Never rejects. */
   handleFailures(): Promise<unknown>;
+  /** Stores the counts of runs, without waiting for the next round. Never rejects. */
+  saveCounts(): Promise<void>;
   /** Returns the first time up to `until` at which a run is due or a schedule fires. Undefined if there is none. */
   nextDue(until: number): Promise<number | undefined>;
   /**
@@ -121,6 +123,7 @@ export async function startJobTracker(
     closed: closed.promise,
     metrics: () => tracker.deps.metrics.text(),
     handleFailures: () => tracker.deps.failureHandlers.pass(),
+    saveCounts: () => tracker.deps.counter.save(),
     nextDue: (until) => tracker.nextDue(until),
     drain: async () => {
       leaving = true;

@@ -62,6 +62,8 @@ const listFields: Record<keyof ListSchedulesRequest, FieldCheck> = {
   text: shortText,
   by_next_time: flag,
   overdue: flag,
+  failing: flag,
+  follower: shortText,
 };
 
 /*

@@ -15,7 +15,7 @@ import { dayNames, type FieldGrammar, type FieldSpec, monthNames, parseField } f
 import { nearestWeekday } from './nearest-weekday.js';
 import { NumberSet } from './number-set.js';
 
-const specs = {
+export const quartzSpecs = {
   second: { name: 'second', min: 0, max: 59 },
   minute: { name: 'minute', min: 0, max: 59 },
   hour: { name: 'hour', min: 0, max: 23 },
@@ -25,7 +25,7 @@ const specs = {
   year: { name: 'year', min: 1970, max: lastYear },
 } as const satisfies Record<string, FieldSpec>;
 
-const grammar: FieldGrammar = { wraps: true, openSteps: true, fullSteps: false, mixesNames: false };
+export const quartzGrammar: FieldGrammar = { wraps: true, openSteps: true, fullSteps: false, mixesNames: false };
 
 type Read = (spec: FieldSpec, text: string) => { values: Set<number>; interval: boolean };
 
@@ -35,12 +35,12 @@ type Read = (spec: FieldSpec, text: string) => { values: Set<number>; interval: 
  */
 export function parseQuartzCron(fields: readonly string[], spread: string, refuse: Refuse): CronFields {
   const [second = '', minute = '', hour = '', day = '', month = '', weekday = '', year = '*'] = fields;
-  const read: Read = (spec, text) => parseField({ spec, grammar, spread, refuse }, text);
+  const read: Read = (spec, text) => parseField({ spec, grammar: quartzGrammar, spread, refuse }, text);
   const [seconds, minutes, hours, months] = [
-    read(specs.second, second),
-    read(specs.minute, minute),
-    read(specs.hour, hour),
-    read(specs.month, month),
+    read(quartzSpecs.second, second),
+    read(quartzSpecs.minute, minute),
+    read(quartzSpecs.hour, hour),
+    read(quartzSpecs.month, month),
   ];
   if ((day === '?') === (weekday === '?')) {
     throw refuse(
@@ -59,7 +59,8 @@ export function parseQuartzCron(fields: readonly string[], spread: string, refus
     years:
       year === '*'
         ? undefined
-        : parseField({ spec: specs.year, grammar: { ...grammar, wraps: false }, spread, refuse }, year).values,
+        : parseField({ spec: quartzSpecs.year, grammar: { ...quartzGrammar, wraps: false }, spread, refuse }, year)
+            .values,
     days: dates === undefined ? weekdayTable(weekday, read, refuse) : dates.days,
     nearest: severalTimes ? dates?.nearest : undefined,
     interval: minutes.interval || hours.interval,
@@ -105,13 +106,13 @@ function dateRule(item: string, read: Read, refuse: Refuse): DateRule {
     if (offset > 30) throw refuse(item, 'at most 30 days before the last one');
     return { nearest, daysOf: ({ length }) => daysAsBits([length - offset]) };
   }
-  const days = daysAsBits(read(specs.day, found?.['date'] ?? item).values);
+  const days = daysAsBits(read(quartzSpecs.day, found?.['date'] ?? item).values);
   return { nearest, daysOf: () => days };
 }
 
 /** Parses days of the week: numbers and names, L for Saturday, 6L for the last Friday, 6#3 for the third. */
 function weekdayTable(text: string, read: Read, refuse: Refuse): DayTable {
-  const weekdays = (part: string): number[] => [...read(specs.weekday, part).values].map((value) => value - 1);
+  const weekdays = (part: string): number[] => [...read(quartzSpecs.weekday, part).values].map((value) => value - 1);
   if (text === 'L') return dayTable((month) => weekdaysAsBits([6], month));
   const last = /^(?<weekday>[1-7]|[A-Z]{3})L$/.exec(text)?.groups?.['weekday'];
   if (last !== undefined) {

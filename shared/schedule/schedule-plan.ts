@@ -7,7 +7,7 @@ import { cron, type CronDialect, type GapPolicy, type OverlapPolicy } from './cr
 import { dailyWindow } from './daily-window.js';
 import { grid } from './grid.js';
 import { formatInstant } from './instant.js';
-import { isSpread } from './spread.js';
+import { isSpread, spreadOf } from './spread.js';
 import type { Timetable } from './timetable.js';
 import { zoneOf } from './zone.js';
 
@@ -157,11 +157,6 @@ export function timetableOf({ times, startAt, endAt }: SchedulePlan, spread: str
     startAt === 0 ? undefined : startAt,
     endAt === 0 ? undefined : endAt,
   );
-}
-
-/** Returns the text that spreads the times of a schedule. */
-export function spreadOf(nodeGroup: string, taskId: string): string {
-  return `${nodeGroup}/${taskId}`;
 }
 
 /** Returns the times of a plan without its start and end. */

@@ -88,6 +88,7 @@ const filterFields: Record<keyof ListInstancesRequest, FieldCheck> = {
   in_payloads: flag,
   by_arrival: flag,
   not_in_output: flag,
+  with_steps: flag,
 };
 const stepNames = texts(1_000);
 const retryFields: Record<Exclude<keyof RetryJobsRequest, '_payload'>, FieldCheck> = {

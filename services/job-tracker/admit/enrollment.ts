@@ -4,13 +4,8 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { withoutSuspended } from '../../../shared/grpc/codecs/job-codec.js';
 import { timeOfId } from '../../../shared/ids.js';
 import { formatInstant } from '../../../shared/schedule/instant.js';
-import {
-  planOf,
-  planToText,
-  type SchedulePlan,
-  spreadOf,
-  timetableOf,
-} from '../../../shared/schedule/schedule-plan.js';
+import { planOf, planToText, type SchedulePlan, timetableOf } from '../../../shared/schedule/schedule-plan.js';
+import { spreadOf } from '../../../shared/schedule/spread.js';
 import { unclearZone } from '../../../shared/schedule/zone-names.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';

@@ -5,7 +5,8 @@ import type { BackfillScheduleRequest__Output } from '../../../shared/grpc/gener
 import type { BackfillScheduleResponse } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleResponse.js';
 import { derivedId, isId, newId, timeOfId } from '../../../shared/ids.js';
 import { refuseSeconds } from '../../../shared/job/field-checks.js';
-import { spreadOf, timesWithoutBounds } from '../../../shared/schedule/schedule-plan.js';
+import { timesWithoutBounds } from '../../../shared/schedule/schedule-plan.js';
+import { spreadOf } from '../../../shared/schedule/spread.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { timeSlices } from '../../../shared/time/time-slices.js';
 import type { InstanceState } from '../store/instance-state.js';

@@ -182,7 +182,13 @@ export class Approvals {
       count: 1,
       cause: toCause((readGivenFields(run.job).wait?.text ?? '').replaceAll(/\s+/g, ' ')),
       instance_id: id,
-      values: { ...values, ...step, deadline: formatInstant(run.dueAt, ''), ...(await titleOf(store, root)) },
+      values: {
+        ...values,
+        ...step,
+        run: root.id,
+        deadline: formatInstant(run.dueAt, ''),
+        ...(await titleOf(store, root)),
+      },
     });
   }
 }

@@ -8,10 +8,10 @@ import {
   bounded,
   planFromText,
   type SchedulePlan,
-  spreadOf,
   timesWithoutBounds,
   timetableOf,
 } from '../../../shared/schedule/schedule-plan.js';
+import { spreadOf } from '../../../shared/schedule/spread.js';
 import type { Timetable } from '../../../shared/schedule/timetable.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { timeSlices } from '../../../shared/time/time-slices.js';

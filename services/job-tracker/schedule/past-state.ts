@@ -1,6 +1,7 @@
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { timeOfId } from '../../../shared/ids.js';
-import { planOf, spreadOf, timetableOf } from '../../../shared/schedule/schedule-plan.js';
+import { planOf, timetableOf } from '../../../shared/schedule/schedule-plan.js';
+import { spreadOf } from '../../../shared/schedule/spread.js';
 import type { PastSchedule } from '../store/schedule-store.js';
 
 /**

@@ -1,5 +1,6 @@
 import { LRUCache } from 'lru-cache';
-import { planFromText, type SchedulePlan, spreadOf, timetableOf } from '../../../shared/schedule/schedule-plan.js';
+import { planFromText, type SchedulePlan, timetableOf } from '../../../shared/schedule/schedule-plan.js';
+import { spreadOf } from '../../../shared/schedule/spread.js';
 import type { Timetable } from '../../../shared/schedule/timetable.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import { taskName } from './guarded-runs.js';

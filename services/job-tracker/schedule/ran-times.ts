@@ -1,4 +1,5 @@
-import { type SchedulePlan, spreadOf, timesWithoutBounds } from '../../../shared/schedule/schedule-plan.js';
+import { type SchedulePlan, timesWithoutBounds } from '../../../shared/schedule/schedule-plan.js';
+import { spreadOf } from '../../../shared/schedule/spread.js';
 import type { Timetable } from '../../../shared/schedule/timetable.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import { type RanRecord, setBackMark } from '../store/ran-record.js';

@@ -1,6 +1,7 @@
 import type { FailureCause } from '../../../shared/grpc/generated/lts/v1/FailureCause.js';
 import type { ListFailuresRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListFailuresRequest.js';
 import type { ListFailuresResponse } from '../../../shared/grpc/generated/lts/v1/ListFailuresResponse.js';
+import { commonText, isFailureOfParts } from '../../../shared/problems/common-text.js';
 import { hourMs, type StatisticsStore } from '../store/statistics-store.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { chosenGroups } from '../status/chosen-groups.js';
@@ -21,7 +22,9 @@ const pageRows = 1_000;
 /** Maximum number of failed runs that one call reads. */
 const maxRuns = 30_000;
 const [maxTypes, maxMessage, maxReleases] = [10, 2_000, 1_000];
-/** Number of causes, the newest ones, that are checked against releases. */
+/** Number of characters by which the errors of a run and its part are the same. */
+const comparedLength = 100;
+/** Number of causes, the first ones, that are checked against releases. */
 const maxCausesWithEvidence = 50;
 
 /** Runs that failed for one cause. */
@@ -33,6 +36,8 @@ interface Cause {
   firstAt: number;
   /** Number of runs by their group and type. */
   types: Map<string, number>;
+  /** Number of runs of schedules by their group and task. */
+  schedules: Map<string, number>;
   counts: number[];
 }
 
@@ -55,12 +60,12 @@ export async function listFailures(
     ...range,
     limit: Math.min(max, pageRows),
   };
-  const causes = new Map<string, Cause>();
+  const tally = new CauseTally(range);
   let before: number | undefined;
   let searchedAfter = 0;
   for (let pages = 1; ; pages++) {
     const page = await searches.run(() => store.status.listInstances({ ...filter, before }));
-    for (const row of page.rows) add(causes, row, range);
+    for (const row of page.rows) tally.add(row);
     before = page.nextBefore;
     if (before === undefined) break;
     searchedAfter = page.rows.at(-1)?.createdAt ?? searchedAfter;
@@ -68,13 +73,15 @@ export async function listFailures(
     if (pages * pageRows >= max) break;
   }
   const releases = await store.statistics.listReleases(nodeGroup, range.until, maxReleases);
-  const sorted = [...causes].toSorted(([, a], [, b]) => b.newest.endedAt - a.newest.endedAt);
+  const sorted = [...tally.causes()].toSorted(
+    ([, a], [, b]) => (request.by_count ? b.count - a.count : 0) || b.newest.endedAt - a.newest.endedAt,
+  );
   // Failures that were not read may have been of any cause.
   const knownFrom = before === undefined && request.task_tracker === '' ? range.from : Infinity;
   const evidence = async (cause: Cause): Promise<Evidence | undefined> => {
     // A release of workers cannot cause a missed time.
     if (cause.newest.state === 'MISSED') return undefined;
-    const [{ node_group: group, type } = { node_group: '', type: '' }] = typesOf(cause);
+    const [[group, type] = ['', '']] = mostFrequent(cause.types);
     const ofParts = !cause.ofWholeRuns.has(`${group}\n${type}`);
     return evidenceOf(store, { nodeGroup: group, type, ofParts, firstAt: cause.firstAt, knownFrom }, releases, now);
   };
@@ -87,6 +94,36 @@ export async function listFailures(
   };
 }
 
+/** Sorts failed runs by their causes. A part that has failed its run counts only with that run. */
+class CauseTally {
+  readonly #causes = new Map<string, Cause>();
+  /** The parts are counted last, because they arrive after their runs and so are read before them. */
+  readonly #parts: InstanceRow[] = [];
+  /** The runs that have failed by their parts, by id, each with the common text of its error. */
+  readonly #errors = new Map<string, string>();
+  readonly #range: TimeRange;
+
+  constructor(range: TimeRange) {
+    this.#range = range;
+  }
+
+  add(row: InstanceRow): void {
+    if (isFailureOfParts(row.message)) this.#errors.set(row.id, commonText(row.message));
+    if (row.parent === undefined) add(this.#causes, row, this.#range);
+    else this.#parts.push({ ...row, message: fitText(row.message, maxMessage) });
+  }
+
+  causes(): Map<string, Cause> {
+    for (const part of this.#parts.splice(0)) {
+      const error = this.#errors.get(part.parent ?? '');
+      // The run has only the beginning of the part's error.
+      if (error === undefined || !commonText(part.message).startsWith(error.slice(0, comparedLength)))
+        add(this.#causes, part, this.#range);
+    }
+    return this.#causes;
+  }
+}
+
 function add(causes: Map<string, Cause>, row: InstanceRow, range: TimeRange): void {
   const id = causeOf(row);
   const known = causes.get(id);
@@ -97,6 +134,7 @@ function add(causes: Map<string, Cause>, row: InstanceRow, range: TimeRange): vo
     ofWholeRuns: new Set<string>(),
     firstAt: row.endedAt,
     types: new Map<string, number>(),
+    schedules: new Map<string, number>(),
     counts,
   };
   causes.set(id, cause);
@@ -106,18 +144,19 @@ function add(causes: Map<string, Cause>, row: InstanceRow, range: TimeRange): vo
   const type = `${row.nodeGroup}\n${row.type}`;
   if (row.parent === undefined) cause.ofWholeRuns.add(type);
   cause.types.set(type, (cause.types.get(type) ?? 0) + 1);
+  const schedule = `${row.nodeGroup}\n${row.taskId}`;
+  if (row.scheduledAt > 0 && row.parent === undefined)
+    cause.schedules.set(schedule, (cause.schedules.get(schedule) ?? 0) + 1);
   const part = partAt(range, row.endedAt);
   counts[part] = (counts[part] ?? 0) + 1;
 }
 
-/** Returns the groups and types of a cause, the most frequent first. */
-function typesOf({ types }: Cause): { node_group: string; type: string; count: number }[] {
-  return [...types]
+/** Returns the most frequent entries of counts by group and name. */
+function mostFrequent(counts: ReadonlyMap<string, number>): [group: string, name: string, count: number][] {
+  return [...counts]
     .toSorted(([, a], [, b]) => b - a)
-    .map(([key, count]) => {
-      const [nodeGroup = '', type = ''] = key.split('\n');
-      return { node_group: nodeGroup, type, count };
-    });
+    .slice(0, maxTypes)
+    .map(([key, count]) => [...(key.split('\n') as [string, string]), count]);
 }
 
 function toCause(id: string, cause: Cause, evidence: Evidence | undefined): FailureCause {
@@ -131,7 +170,12 @@ function toCause(id: string, cause: Cause, evidence: Evidence | undefined): Fail
     last_at: newest.endedAt,
     instance_id: newest.id,
     parent: cause.ofWholeRuns.size === 0 ? (newest.parent ?? '') : '',
-    types: typesOf(cause).slice(0, maxTypes),
+    types: mostFrequent(cause.types).map(([group, type, runs]) => ({ node_group: group, type, count: runs })),
+    schedules: mostFrequent(cause.schedules).map(([group, task, runs]) => ({
+      node_group: group,
+      task_id: task,
+      count: runs,
+    })),
     counts,
     succeeded_since: evidence?.succeededSince ?? 0,
     ...(evidence?.release === undefined ? {} : { release: toRelease(evidence.release) }),

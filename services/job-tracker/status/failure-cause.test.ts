@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { causeOf, commonText } from './failure-cause.js';
+import { commonText } from '../../../shared/problems/common-text.js';
+import { causeOf } from './failure-cause.js';
 
 const same: [string, string, string][] = [
   ['numbers', 'timeout after 3001 ms', 'timeout after 2.5 ms'],
@@ -15,6 +16,11 @@ const same: [string, string, string][] = [
   ['single quotes', "no such table: 'a'", "no such table: 'it is b'"],
   ['Chinese quotes', '找不到“订单一”', '找不到“客户”'],
   ['stacks', 'TypeError: x is null\n    at run (a.js:1:2)', 'TypeError: x is null\n    at other (b.js:3:4)'],
+  ['request ids of Stripe', 'card declined (req_Hn3kQx9ZbT2mVw)', 'card declined (req_NsKpQwErTyUiOp)'],
+  ['request ids of S3', 'Access Denied; Request ID: 4442587FB7D0A2F9', 'Access Denied; Request ID: XQWRTZPMNBVCSDFG'],
+  ['ULIDs', 'no order 01ARZ3NDEKTSV4RRFFQ69G5FAV', 'no order 01BX5ZZKBKACTAV9WEVGEMMVRZ'],
+  ['the shard that met them', '1 of 6 shards failed\n2 (Faro: south): disk full\n3: other', 'disk full'],
+  ['the step that met them', '1 of 2 steps failed\nload: 2 of 9 items failed; 4: disk full', 'disk full'],
   ['blanks', 'disk  full', 'disk full\n\n'],
 ];
 
@@ -31,6 +37,14 @@ describe('the cause of a failure', () => {
       'facade',
       'Kunde fehlt',
       'connect ETIMEDOUT',
+      'Http2SessionError',
+      'Http2StreamError',
+      'ERR_HTTP2_INVALID_SESSION',
+      'ERR_HTTP2_INVALID_STREAM',
+      'no column user_preferences',
+      'no column user_permissions',
+      '1 of 2 steps failed\nload: out of memory',
+      '1 of 2 steps failed\nload: no such file',
     ];
     expect(new Set(words.map((message) => causeOf({ state: 'FAILED', message }))).size).toBe(words.length);
     expect(commonText("it isn't there, and it won't come")).toBe("it isn't there, and it won't come");

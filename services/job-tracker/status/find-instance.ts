@@ -12,12 +12,13 @@ import type { OwnedGroups } from '../queue/owned-groups.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { toInstance } from './instance-views.js';
 import type { Searches } from './searches.js';
+import { stepCountsOf } from './step-counts.js';
 
 /** The name of an instance in a request: its id, or a task whose newest instance is meant. */
 export type Target = Pick<GetInstanceRequest__Output, 'instance_id' | 'task_id' | 'node_group'>;
 
 export interface FindDeps {
-  store: WithStatus<'findInstance' | 'findSchedule'>;
+  store: WithStatus<'findInstance' | 'findSchedule' | 'findJobs' | 'listByIds'>;
   searches: Searches;
   ownership: Ownership;
   groups: OwnedGroups;
@@ -34,7 +35,8 @@ export async function getInstance(deps: FindDeps, request: GetInstanceRequest__O
     instance.job = { ...instance.job, payload: Buffer.alloc(0) };
     instance.job_incomplete = true;
   } else if (row.runState !== undefined) instance.run_state = row.runState;
-  return { instance: { ...instance, retried_as: retry?.id ?? '' } };
+  const steps = request.with_steps && (await stepCountsOf(store, row));
+  return { instance: { ...instance, ...steps, retried_as: retry?.id ?? '' } };
 }
 
 /** Poll intervals for an instance that runs, whose polls cost nothing, and for one that waits. */

@@ -37,6 +37,8 @@ export function toInstance(row: InstanceRow, groups: OwnedGroups): Instance {
     retry_times: row.retryTimes,
     lost_times: row.lostTimes,
     task_tracker: row.worker,
+    last_task_tracker: row.lastAttempt?.worker ?? '',
+    last_assigned_at: row.lastAttempt?.assignedAt ?? 0,
     message: row.message === '' ? (execution?.cancelReason ?? '') : row.message,
     progress: execution?.progress ?? 0,
     progress_text: execution?.progressText ?? '',

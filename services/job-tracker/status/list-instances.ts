@@ -1,5 +1,6 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
+import type { Instance } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { ListInstancesRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
 import type { ListInstancesResponse } from '../../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
 import { withoutOutput } from '../../../shared/job/failure-output.js';
@@ -18,6 +19,7 @@ import { toInstance } from './instance-views.js';
 import { chosenGroups } from './chosen-groups.js';
 import { isPartsToken, listParts, type TokenPage } from './list-parts.js';
 import { pageSize, pageToken } from './paging.js';
+import { stepCountsOf } from './step-counts.js';
 import { TextSearch } from './text-search.js';
 import { type JobTexts, runsWithTexts } from './titles.js';
 import { listed, withJobs } from './with-jobs.js';
@@ -50,8 +52,14 @@ export async function listInstances(
   const isCut = rows.length < found.rows.length && last !== undefined;
   const next = isCut ? found.tokenOf(last) : found.next;
   const isSearch = /^\d+$/.test(next);
+  const instances: Instance[] = [];
+  for (const row of rows)
+    instances.push({
+      ...listed(toInstance(row, groups), row),
+      ...(request.with_steps && (await stepCountsOf(store, row))),
+    });
   return {
-    instances: rows.map((row) => listed(toInstance(row, groups), row)),
+    instances,
     next_page_token: next,
     filtered: request.text !== '',
     searched_after: isCut || rows.length === limit || !isSearch ? 0 : await arrivalAt(store, Number(next)),

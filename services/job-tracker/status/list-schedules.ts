@@ -8,12 +8,13 @@ import type { GroupChoice } from '../store/group-choice.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { WithStatus } from '../store/status-store.js';
 import { chosenGroups } from './chosen-groups.js';
+import { failingSchedules } from './failing-schedules.js';
 import { fromPageToken, toListedSchedule, toPageToken } from './schedule-views.js';
 import { TextSearch } from './text-search.js';
 import { type JobTexts, schedulesWithTexts } from './titles.js';
 import { listed, withJobs } from './with-jobs.js';
 
-type Store = WithStatus<'listSchedules' | 'listNextSchedules' | 'findSchedule'>;
+type Store = WithStatus<'listSchedules' | 'listNextSchedules' | 'findSchedule' | 'listInstances'>;
 
 /** Maximum pages that one call reads to skip unwanted rows, and their size. */
 const maxPages = 20;
@@ -41,12 +42,15 @@ export async function listSchedules(
   const limit = request.page_size === 0 ? 100 : request.page_size;
   const groups = chosenGroups(request.node_group, request.node_groups);
   const state = states[request.state];
-  const isByTime = request.by_next_time || request.overdue;
-  const filtered = isByTime || request.text !== '';
+  const { failing, follower } = request;
+  const isByTime = !failing && (request.by_next_time || request.overdue);
+  const filtered = isByTime || failing || request.text + follower !== '';
   if (isByTime && state === 'SUSPENDED') return { schedules: [], filtered };
   const order = isByTime
     ? byTime(store, groups, request.overdue ? now - lateMs : Infinity)
-    : byName(store, groups, state);
+    : failing
+      ? among(await failingSchedules(store, groups), state)
+      : byName(store, groups, state);
   const chosen = new GroupSet((groups || '*').split(','));
   const wanted = new TextSearch(request.text);
   // Whole jobs contain their texts, so only a search needs these before.
@@ -56,7 +60,9 @@ export async function listSchedules(
   for (let pages = 0; pages < maxPages && found.length < limit; pages++) {
     const size = pages === 0 ? limit : maxRows;
     const rows = await order.read(token, size);
-    const ofGroups = rows.filter((row) => chosen.has(row.nodeGroup));
+    const ofGroups = rows.filter(
+      ({ nodeGroup, policy }) => chosen.has(nodeGroup) && (follower === '' || policy.followers?.includes(follower)),
+    );
     const read: (ScheduleRow & Partial<JobTexts>)[] = needsTexts ? await schedulesWithTexts(store, ofGroups) : ofGroups;
     found.push(
       ...read.filter((row) => wanted.isIn(row.taskId, row.type, row.nodeGroup, row.title ?? '', row.description ?? '')),
@@ -81,6 +87,21 @@ export async function listSchedules(
 function byName(store: Store, nodeGroup: GroupChoice, state: ScheduleRow['state'] | undefined): Order {
   return {
     read: (token, limit) => store.status.listSchedules({ nodeGroup, state, after: fromPageToken(token), limit }),
+    tokenOf: toPageToken,
+  };
+}
+
+function among(rows: readonly ScheduleRow[], state: ScheduleRow['state'] | undefined): Order {
+  // No name has a space, which sorts before all their characters.
+  const nameOf = (row: Pick<ScheduleRow, 'nodeGroup' | 'taskId'>): string => `${row.nodeGroup} ${row.taskId}`;
+  const sorted = rows
+    .filter((row) => row.state === (state ?? row.state))
+    .toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
+  return {
+    read: async (token, limit) => {
+      const after = fromPageToken(token);
+      return sorted.filter((row) => after === undefined || nameOf(row) > nameOf(after)).slice(0, limit);
+    },
     tokenOf: toPageToken,
   };
 }

@@ -129,6 +129,8 @@ export interface InstanceRow {
   retryTimes: number;
   lostTimes: number;
   worker: string;
+  /** Worker and start of the running attempt, or of the one with which it has ended. */
+  lastAttempt?: { worker: string; assignedAt: number } | undefined;
   message: string;
   /** The job's bytes. Lists do not contain them. */
   job: Buffer | undefined;

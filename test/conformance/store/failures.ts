@@ -24,6 +24,7 @@ const failuresRequest = {
     time_before: 0,
     page_size: 0,
     max_runs: 0,
+    by_count: false,
   },
 };
 

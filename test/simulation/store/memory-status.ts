@@ -287,6 +287,7 @@ function instanceRow(row: Row, job: Buffer | undefined): InstanceRow {
     message,
     worker,
   } = row;
+  const lastWorker = workerOf(row);
   return {
     seq,
     id,
@@ -304,6 +305,7 @@ function instanceRow(row: Row, job: Buffer | undefined): InstanceRow {
     retryTimes,
     lostTimes,
     worker: row.state === 'EXECUTING' || row.state === 'CANCELLING' ? worker.nodeId : '',
+    ...(lastWorker !== undefined && { lastAttempt: { worker: lastWorker, assignedAt: attemptOf(row).assignedAt } }),
     message,
     job,
   };

@@ -11,6 +11,7 @@ import type {
 import { dueOf } from '../../key-store.js';
 import { namesOf } from '../../task-key.js';
 import { outcomeOf, stateCodes, stateOf } from '../../common/codes.js';
+import { type LastAttemptColumns, lastAttemptOf } from '../../common/last-attempt.js';
 import { policyOf } from '../../common/policy-text.js';
 import { type RunStateColumns, runStateOf } from '../../common/run-state-columns.js';
 import { isOpen, page, pageByTask } from '../../page.js';
@@ -26,7 +27,10 @@ const [minBatchRows, maxBatchRows] = [100, 2_000];
 const maxSteps = 8;
 
 interface InstanceData
-  extends Omit<InstanceRow, 'state' | 'blocked' | 'worker' | 'message' | 'job' | 'isAsleep'>, RunStateColumns {
+  extends
+    Omit<InstanceRow, 'state' | 'blocked' | 'worker' | 'message' | 'job' | 'isAsleep'>,
+    RunStateColumns,
+    LastAttemptColumns {
   state: number;
   isAsleep?: boolean | null;
   policy: string | null;
@@ -48,7 +52,8 @@ interface AttemptData extends Omit<AttemptRow, 'outcome' | 'lateOutcome'> {
 const columns = `i.seq, i.id, g.name AS "nodeGroup", i.task_id AS "taskId", i.type, i.policy, i.priority, i.created_at AS "createdAt",
   coalesce(l.due_at, i.due_at) AS "dueAt", i.due_at AS "scheduledAt", coalesce(e.ended_at, 0) AS "endedAt", coalesce(e.state, l.state, 0) AS state,
   coalesce(e.attempts, l.attempts, 0) AS attempts, coalesce(e.retry_times, l.retry_times, 0) AS "retryTimes",
-  coalesce(e.lost_times, l.lost_times, 0) AS "lostTimes", k.node_id AS worker,
+  coalesce(e.lost_times, l.lost_times, 0) AS "lostTimes", k.node_id AS worker, coalesce(e.assigned_at, l.assigned_at) AS "assignedAt",
+  coalesce(k.node_id, (SELECT node_id FROM lts.worker WHERE worker_id = e.worker_id AND e.outcome IS NOT NULL)) AS "lastWorker",
   coalesce(e.message, (SELECT a.message FROM lts.attempt a WHERE a.id = i.id ORDER BY a.attempt DESC LIMIT 1)) AS message`;
 
 /** OFFSET 0 forces the planner to fetch rows by key, whatever the statistics say. */
@@ -248,7 +253,16 @@ function pageOf(found: readonly InstanceData[], limit: number, next: number | un
   return { rows: rows.map(instanceRow), nextBefore: full ? rows.at(-1)?.seq : next };
 }
 
-function instanceRow({ state, policy, isAsleep, checkpoint, signals, ...row }: InstanceData): InstanceRow {
+function instanceRow({
+  state,
+  policy,
+  isAsleep,
+  checkpoint,
+  signals,
+  lastWorker,
+  assignedAt,
+  ...row
+}: InstanceData): InstanceRow {
   return {
     ...row,
     ...namesOf(row.taskId, row.scheduledAt),
@@ -257,6 +271,7 @@ function instanceRow({ state, policy, isAsleep, checkpoint, signals, ...row }: I
     blocked: state === 0,
     titled: policyOf(policy).titled,
     worker: row.worker ?? '',
+    ...lastAttemptOf({ lastWorker, assignedAt }),
     message: row.message ?? '',
     job: row.job ?? undefined,
     ...runStateOf({ checkpoint, signals }),

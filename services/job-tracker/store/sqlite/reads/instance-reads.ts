@@ -10,6 +10,7 @@ import type {
   LivePage,
 } from '../../status-store.js';
 import { outcomeOf, stateCodes, stateOf } from '../../common/codes.js';
+import { type LastAttemptColumns, lastAttemptOf } from '../../common/last-attempt.js';
 import { policyOf } from '../../common/policy-text.js';
 import { type RunStateColumns, runStateOf } from '../../common/run-state-columns.js';
 import { isOpen, page, pageByTask } from '../../page.js';
@@ -27,7 +28,10 @@ const scanRows = 5_000;
 const maxBatchRows = 2_000;
 
 interface InstanceData
-  extends Omit<InstanceRow, 'id' | 'state' | 'blocked' | 'worker' | 'message' | 'job' | 'isAsleep'>, RunStateColumns {
+  extends
+    Omit<InstanceRow, 'id' | 'state' | 'blocked' | 'worker' | 'message' | 'job' | 'isAsleep'>,
+    RunStateColumns,
+    LastAttemptColumns {
   id: Buffer;
   isAsleep?: number | null;
   state: number;
@@ -54,7 +58,8 @@ const columns = `i.seq, i.id, g.name AS nodeGroup, i.task_id AS taskId, i.type, 
   coalesce(e.attempts, x.attempt, r.attempts, w.attempts, 0) AS attempts,
   coalesce(e.retry_times, x.retry_times, r.retry_times, w.retry_times, 0) AS retryTimes,
   coalesce(e.lost_times, x.lost_times, r.lost_times, w.lost_times, 0) AS lostTimes,
-  k.node_id AS worker,
+  k.node_id AS worker, coalesce(e.assigned_at, x.assigned_at) AS assignedAt,
+  coalesce(k.node_id, (SELECT node_id FROM worker WHERE worker_id = e.worker_id)) AS lastWorker,
   coalesce(e.message, (SELECT a.message FROM attempt a WHERE a.seq = i.seq ORDER BY a.attempt DESC LIMIT 1)) AS message`;
 
 const joins = `JOIN node_group g ON g.group_id = i.group_id
@@ -276,7 +281,7 @@ function instanceRow(row: InstanceData): InstanceRow;
 function instanceRow(row: InstanceData | undefined): InstanceRow | undefined;
 function instanceRow(data: InstanceData | undefined): InstanceRow | undefined {
   if (data === undefined) return undefined;
-  const { policy, isAsleep, checkpoint, signals, ...row } = data;
+  const { policy, isAsleep, checkpoint, signals, lastWorker, assignedAt, ...row } = data;
   return {
     ...row,
     id: idFromBytes(row.id),
@@ -286,6 +291,7 @@ function instanceRow(data: InstanceData | undefined): InstanceRow | undefined {
     blocked: row.blocked === 1,
     titled: policyOf(policy).titled,
     worker: row.worker ?? '',
+    ...lastAttemptOf({ lastWorker, assignedAt }),
     message: row.message ?? '',
     job: row.job ?? undefined,
     ...runStateOf({ checkpoint, signals }),

@@ -1,0 +1,51 @@
+/** Reduces the messages of failures to what those of one cause have in common. */
+
+/** Maximum characters and lines that are compared. Later lines are mostly a stack trace. */
+const [maxCharacters, maxLines] = [600, 3];
+/**
+ * Patterns of values that differ between failures of one cause, with their placeholders. Each pattern ends within a
+ * line.
+ */
+const variablePatterns: readonly (readonly [RegExp, string])[] = [
+  [/\b[a-z][a-z0-9+.-]{1,20}:\/\/[^\s"'<>]{1,300}/gi, '<address>'],
+  [/"[^"\n]{1,300}"|`[^`\n]{1,300}`|“[^”\n]{1,300}”|「[^」\n]{1,300}」/g, '<text>'],
+  // An apostrophe within a word is no quotation mark.
+  [/(?<![\p{L}\d])'[^'\n]{1,300}'(?![\p{L}\d])/gu, '<text>'],
+  [/\b[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}\b/gi, '<id>'],
+  [/\b(?=[a-f]{0,40}\d)[0-9a-f]{8,64}\b/gi, '<id>'],
+  // Request ids: by their label, by a prefix such as req_, or by digits that are scattered among letters.
+  [/\b((?:request|req|trace|correlation)[ _-]?id[:= ]{1,3})[\w+/=-]{6,200}/gi, '$1<id>'],
+  [/\b[a-z]{2,8}_(?=[A-Za-z]{0,64}\d|(?:[a-z]{0,64}[A-Z]){3})[A-Za-z\d]{10,200}\b/g, '<id>'],
+  [/\b(?=(?:[A-Za-z]{0,64}\d{1,64}[A-Za-z]){2})[A-Za-z\d]{12,200}\b/g, '<id>'],
+  [/\d+(?:[.,:]\d+)*/g, '#'],
+];
+
+/** The beginning of the message of a run that failed by its parts, up to the error of the first of them. */
+const partsHeadPattern = /^\d+ of \d+ (?:steps|shards|items) failed(?:[^\n]*\n|; )[\w.-]+(?: \(.*?\))?: /;
+
+/** Whether a run has failed because its shards or steps have. */
+export function isFailureOfParts(message: string): boolean {
+  return partsHeadPattern.test(message);
+}
+
+/** Returns the error of the first failed part if the run has failed by its parts, otherwise the message. */
+export function errorOf(message: string): string {
+  if (!isFailureOfParts(message)) return message;
+  const [line = ''] = message.replace(partsHeadPattern, '').split('\n', 1);
+  return errorOf(line);
+}
+
+/** Returns the message of a failure with placeholders for its varying values. */
+export function commonText(message: string): string {
+  const lines = errorOf(message.slice(0, maxCharacters))
+    .split('\n')
+    .map((line) => line.trim())
+    .filter((line) => line !== '' && !/^at\s/.test(line));
+  return variablePatterns.reduce(
+    (text, [pattern, sign]) => text.replaceAll(pattern, sign),
+    lines
+      .slice(0, maxLines)
+      .join('\n')
+      .replaceAll(/[ \t]+/g, ' '),
+  );
+}
