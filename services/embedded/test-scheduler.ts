@@ -68,17 +68,19 @@ const progressCalls: ReadonlySet<string> = new Set(['commit', 'appendLogs', 'set
 /** Rounds without progress after which nothing is on its way. A message waits for at most one timer on each side. */
 const quietRounds = 3;
 
+/** @param keptIn folder in which the store stays after `close`. Default: a temporary one */
 export async function startTestScheduler(
   options: TestSchedulerOptions,
   Clock: typeof TestClock,
-): Promise<TestScheduler> {
+  keptIn?: string,
+): Promise<PlayedScheduler> {
   const clock = new Clock(timeOf(options.now));
-  const dataDir = mkdtempSync(join(tmpdir(), 'lts-test-'));
+  const dataDir = keptIn ?? mkdtempSync(join(tmpdir(), 'lts-test-'));
   const started = new Started();
   started.add({
     drain: async () => {
       clock.release();
-      rmSync(dataDir, { recursive: true, force: true });
+      if (keptIn === undefined) rmSync(dataDir, { recursive: true, force: true });
     },
   });
   try {
@@ -111,11 +113,11 @@ function timeOf(now: TestSchedulerOptions['now'] = systemClock.now()): number {
   return time;
 }
 
-class PlayedScheduler implements TestScheduler {
+export class PlayedScheduler implements TestScheduler {
   readonly client: JobClient;
   readonly address: string;
-  readonly #tracker: RunningJobTracker;
-  readonly #clock: TestClock;
+  readonly tracker: RunningJobTracker;
+  readonly clock: TestClock;
   readonly #progress: { calls: number };
   readonly #started: Started;
   #isAdvancing = false;
@@ -130,25 +132,25 @@ class PlayedScheduler implements TestScheduler {
   ) {
     this.client = client;
     this.address = tracker.address;
-    this.#tracker = tracker;
-    this.#clock = clock;
+    this.tracker = tracker;
+    this.clock = clock;
     this.#progress = progress;
     this.#started = started;
   }
 
   get now(): Date {
-    return new Date(this.#clock.now());
+    return new Date(this.clock.now());
   }
 
   async settle({ whileRunning = false, busyTimeoutMs = 10_000 }: AdvanceOptions = {}): Promise<void> {
-    const clock = this.#clock;
+    const clock = this.clock;
     let progressAt = realMs();
     for (let quiet = 0; quiet < quietRounds;) {
       this.#requireOpen();
       const before = this.#progress.calls;
       await clock.quiet();
       clock.hurry();
-      await this.#tracker.handleFailures();
+      await this.tracker.handleFailures();
       await clock.quiet();
       const busy = whileRunning ? [] : clock.busy;
       if (this.#progress.calls > before) progressAt = realMs();
@@ -161,7 +163,7 @@ class PlayedScheduler implements TestScheduler {
 
   async advance(by: Duration | Date, options?: AdvanceOptions): Promise<void> {
     this.#requireOpen();
-    const clock = this.#clock;
+    const clock = this.clock;
     const byMs = by instanceof Date ? by.getTime() - clock.now() : typeof by === 'string' ? parseDuration(by) : by;
     const goal = clock.now() + (byMs ?? Number.NaN);
     if (!Number.isInteger(goal) || goal < clock.now() || goal > maxTime)
@@ -171,7 +173,7 @@ class PlayedScheduler implements TestScheduler {
     try {
       await this.settle(options);
       while (clock.now() < goal) {
-        const next = Math.min((await this.#tracker.nextDue(goal)) ?? goal, clock.nextExact);
+        const next = Math.min((await this.tracker.nextDue(goal)) ?? goal, clock.nextExact);
         clock.moveTo(Math.max(next, clock.now() + 1));
         await this.settle(options);
       }
@@ -185,7 +187,7 @@ class PlayedScheduler implements TestScheduler {
     const texts: string[] = [];
     let token = '';
     do {
-      const page = await this.#call('AdminService/ListLogs', { instance_id: instanceId, page_token: token });
+      const page = await this.call('AdminService/ListLogs', { instance_id: instanceId, page_token: token });
       texts.push(...page.lines.map(({ text }) => text));
       token = page.next_page_token;
     } while (token !== '');
@@ -193,7 +195,7 @@ class PlayedScheduler implements TestScheduler {
   }
 
   async attempts(instanceId: string): Promise<Attempt__Output[]> {
-    return (await this.#call('AdminService/ListAttempts', { instance_id: instanceId })).attempts;
+    return (await this.call('AdminService/ListAttempts', { instance_id: instanceId })).attempts;
   }
 
   close(): Promise<void> {
@@ -208,7 +210,7 @@ class PlayedScheduler implements TestScheduler {
     if (this.#closed !== undefined) throw new LtsError('CANCELLED', 'the test scheduler is closed');
   }
 
-  async #call<Name extends UnaryName>(name: Name, request: RequestOf<Name>): Promise<ResponseOf<Name>> {
+  async call<Name extends UnaryName>(name: Name, request: RequestOf<Name>): Promise<ResponseOf<Name>> {
     const client = openClient(Client, this.address);
     try {
       return (await answerOf((answer) => startCall(client, { name, request }, Infinity, answer))) as ResponseOf<Name>;

@@ -63,6 +63,12 @@ export const standaloneSettings = defineSettings(
       default: './data',
       description: 'Folder of the store and of the FailStores. Must be on a local disk.',
     },
+    sample: {
+      schema: bool(),
+      default: false,
+      description:
+        'Run a made-up shop with two days of history, to look at in the console. Its store is the folder `sample` in the data folder, so your own jobs stay apart.',
+    },
     store: tracker.store,
     postgresUrl: tracker.postgresUrl,
     postgresPooled: tracker.postgresPooled,

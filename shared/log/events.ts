@@ -4,6 +4,7 @@ export const events = {
     'Environment variables are set that have no effect here: they belong to services that work with others.',
   'console.skipped': 'The console could not start; the other services of this process run without it.',
   'metrics.failed': 'A scrape of the metrics was answered with an error.',
+  'sample.filling': 'The two days of the sample are being played, which takes some seconds.',
   'process.started': 'The service has started.',
   'process.draining': 'The service is shutting down, after a signal or a command.',
   'process.stopped': 'The service has shut down.',

@@ -65,10 +65,11 @@ export class TestClock extends SystemClock {
       real.clearTimeout(timer.handle);
     };
     // The callback must not get the context of whoever moves the time.
-    const fire = AsyncResource.bind(() => {
+    const context = new AsyncResource('timer');
+    const fire = (): void => {
       cancel();
-      callback();
-    });
+      context.runInAsyncScope(callback);
+    };
     const timer: Pending = { fire, isPause: !timeout && delayMs <= maxPauseMs, unref };
     this.#timers.add(timer);
     if (exact && delayMs > 0) timer.at = this.monotonic() + Math.ceil(delayMs);

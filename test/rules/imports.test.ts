@@ -13,7 +13,7 @@ const violations: Record<string, [path: string, source: string][]> = {
   'tests of shared import only shared and the test kit': [
     ['shared/a.test.ts', "import type { x } from '../test/rules/rules.js';"],
   ],
-  'no service imports another service; standalone, embedded, cli and the bridge use only app.ts, config.ts and public doors':
+  'no service imports another service; standalone, embedded, sample, cli and the bridge use only app.ts, config.ts and public doors':
     [
       ['services/job-client/a.ts', "import { x } from '../job-tracker/app.js';"],
       ['services/cli/a.ts', "const x = await import('../job-tracker/admit/admission.js');"],

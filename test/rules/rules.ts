@@ -14,7 +14,13 @@ const roomOf = (path: string): string =>
     .join('/');
 
 /** Services that combine others. They may import app.ts, config.ts and the public entries of those. */
-const composers = ['services/cli', 'services/embedded', 'services/standalone', 'services/xxl-bridge'];
+const composers = [
+  'services/cli',
+  'services/embedded',
+  'services/sample',
+  'services/standalone',
+  'services/xxl-bridge',
+];
 const doors = /^services\/[a-z-]+\/(index|app|config)\.ts$/;
 
 /** Packages that only some folders may import. */
@@ -159,7 +165,7 @@ export const rules: Rule[] = [
         : [],
   },
   {
-    name: 'no service imports another service; standalone, embedded, cli and the bridge use only app.ts, config.ts and public doors',
+    name: 'no service imports another service; standalone, embedded, sample, cli and the bridge use only app.ts, config.ts and public doors',
     broken: (module) =>
       module.path.startsWith('services/')
         ? importsWhere(

@@ -13,7 +13,10 @@ export const serviceCommands: readonly ServiceCommand[] = [
     description: 'Runs everything in this process: JobTracker, gateway, console and a worker with sample runners.',
     settings: standaloneSettings,
     hasAllServices: true,
-    load: async () => (await import('../../../standalone/app.js')).startStandalone,
+    load: async () => async (config, deps) =>
+      config.sample
+        ? (await import('../../../sample/app.js')).startSample(config, deps)
+        : (await import('../../../standalone/app.js')).startStandalone(config, deps),
   }),
   service({
     name: 'job-client',
