@@ -13,13 +13,13 @@ import { LightWorker } from '../bench/ours/light-worker.js';
 import { startNoticeReceiver } from '../kit/channels/notice-receiver.js';
 import { lts } from '../kit/lts.js';
 import { openPage, startBrowser } from './browser.js';
-import { type SampleCluster, startEmptyCluster, startSampleCluster } from './sample-cluster.js';
+import { type ConsoleCluster, startEmptyCluster, startSampleCluster } from './clusters.js';
 
 let browser: Browser;
-let cluster: SampleCluster;
+let cluster: ConsoleCluster;
 
 beforeAll(async () => {
-  [browser, cluster] = await Promise.all([startBrowser(), startSampleCluster({ runs: 40 })]);
+  [browser, cluster] = await Promise.all([startBrowser(), startSampleCluster()]);
 });
 
 afterAll(async () => {
@@ -50,8 +50,8 @@ it('links each problem to the runs that it is about', async () => {
   await cluster.client.submit({ task_id: 'april-closing', node_group: 'billing', type: 'closing' });
   const page = await open(`${cluster.url}alerts`);
   const linked = {
-    'No worker can run the next job of group billing; 2 ready': ['april-closing', 'march-closing'],
-    '2 runs of type closing in group billing did not start': ['april-closing', 'march-closing'],
+    'No worker can run the next job of group billing; 2 ready': ['april-closing', 'year-end-closing'],
+    '2 runs of type closing in group billing did not start': ['april-closing', 'year-end-closing'],
     'No run of task sales-report': ['sales-report'],
   };
   for (const [headline, tasks] of Object.entries(linked)) {

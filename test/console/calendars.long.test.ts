@@ -4,10 +4,10 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { NewJob } from '../../services/job-client/index.js';
 import { post } from '../bench/console/start-console.js';
 import { openPage, startBrowser } from './browser.js';
-import { type SampleCluster, startEmptyCluster } from './sample-cluster.js';
+import { type ConsoleCluster, startEmptyCluster } from './clusters.js';
 
 let browser: Browser;
-let cluster: SampleCluster;
+let cluster: ConsoleCluster;
 let page: Page;
 
 beforeAll(async () => {

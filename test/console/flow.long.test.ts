@@ -4,10 +4,10 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { TaskTracker } from '../../services/task-tracker/index.js';
 import { eventually } from '../kit/eventually.js';
 import { openPage, startBrowser } from './browser.js';
-import { type SampleCluster, startEmptyCluster } from './sample-cluster.js';
+import { type ConsoleCluster, startEmptyCluster } from './clusters.js';
 
 let browser: Browser;
-let cluster: SampleCluster;
+let cluster: ConsoleCluster;
 let worker: TaskTracker;
 
 beforeAll(async () => {

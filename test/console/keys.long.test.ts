@@ -6,14 +6,14 @@ import { eventually } from '../kit/eventually.js';
 import { openPage, startBrowser, usualView } from './browser.js';
 import { fill } from './making/desk.js';
 import { faultsOf } from './page-faults.js';
-import { type SampleCluster, startEmptyCluster } from './sample-cluster.js';
+import { type ConsoleCluster, startEmptyCluster } from './clusters.js';
 
 const group = { node_group: 'demo' };
 const sleeping = { ...group, type: 'sleep', payload: '1h' };
 const nightly = { ...group, task_id: 'nightly' };
 
 let browser: Browser;
-let cluster: SampleCluster;
+let cluster: ConsoleCluster;
 
 const idOf = async (task: string): Promise<string> =>
   (await cluster.client.get({ ...group, task_id: task })).instance_id;

@@ -10,7 +10,7 @@ import { post } from '../bench/console/start-console.js';
 import { LightWorker } from '../bench/ours/light-worker.js';
 import { eventually } from '../kit/eventually.js';
 import { listPages, openPage, startBrowser, usualView } from './browser.js';
-import { type SampleCluster, startEmptyCluster } from './sample-cluster.js';
+import { type ConsoleCluster, startEmptyCluster } from './clusters.js';
 
 /** Breaks a page that takes it for anything but text, or that has no room for a long word. */
 const odd = '</script><img src=x>"\'&${1}{{2}}%\u202Eevil\u0007'.padEnd(120, 'W');
@@ -31,7 +31,7 @@ const runners: Runners = {
 
 const dataDir = mkdtempSync(join(tmpdir(), 'lts-odd-'));
 let browser: Browser;
-let cluster: SampleCluster;
+let cluster: ConsoleCluster;
 let worker: TaskTracker;
 /** Workers in other languages can have any name. */
 let foreign: LightWorker;

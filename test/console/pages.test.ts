@@ -6,17 +6,17 @@ import { systemClock } from '../../shared/time/clock.js';
 import { startNoticeReceiver } from '../kit/channels/notice-receiver.js';
 import { eventually } from '../kit/eventually.js';
 import { openPage, startBrowser, type WatchedPage } from './browser.js';
-import { type SampleCluster, startSampleCluster } from './sample-cluster.js';
+import { type ConsoleCluster, startSampleCluster } from './clusters.js';
 
 /** Maximum compressed size of a page's first load. */
 const maxFirstLoadBytes = 60 * 1024;
 
-let cluster: SampleCluster;
+let cluster: ConsoleCluster;
 let browser: Browser;
 let tab: WatchedPage;
 
 beforeAll(async () => {
-  [cluster, browser] = await Promise.all([startSampleCluster({ runs: 40 }), startBrowser()]);
+  [cluster, browser] = await Promise.all([startSampleCluster(), startBrowser()]);
   tab = await openPage(browser);
 });
 
@@ -38,7 +38,7 @@ describe('the console', () => {
     await tab.page.goto(cluster.url);
     await shows(
       'No worker can run the next job of group billing; 1 ready',
-      'No worker is connected',
+      'no worker of group billing is connected',
       'sales-report',
       'cannot read table',
     );
@@ -52,16 +52,16 @@ describe('the console', () => {
   });
 
   it.each([
-    ['runs?state=failed&group=shop', ['invoice/8806', 'credit-note']],
+    ['runs?state=failed&group=shop', ['credit-note/8808', 'has no field']],
     ['runs?task=nothing-like-this', ['Nothing fits the filter', 'Everything that is stored was searched.']],
-    ['schedules', ['sales-report', 'Monday to Friday at 06:30']],
+    ['schedules', ['sales-report', 'every day at 06:30']],
     ['schedules?view=day', ['fires of all schedules', 'nightly-crm-sync']],
     ['schedules/reports/sales-report', ['Next times', 'Run now', 'Versions', 'As it was made']],
-    ['schedules/reports/sales-report/edit', ['Monday to Friday at 06:30', 'Next times']],
+    ['schedules/reports/sales-report/edit', ['every day at 06:30', 'Next times']],
     ['schedules/warehouse/restock', ['find-missing', 'worth > 10000', 'any end']],
     ['failures', ['cannot read table', 'First in this time']],
     ['types', ['invoice/render', 'mail/send']],
-    ['types/reports/=report%2Fsales', ['Why runs failed', 'Last runs']],
+    ['types/reports/=report%2Fsales?range=24h', ['Why runs failed', 'Last runs']],
     ['groups', ['warehouse', 'No worker is connected']],
     ['nodes', ['reports-1', 'JobTrackers']],
     ['audit?target=sales-report', ['ran schedule sales-report of group reports by hand', 'scheduled time', 'Before']],
@@ -103,8 +103,8 @@ describe('the console', () => {
   });
 
   it('shows why a run waits, and how the shards of another one ended', async () => {
-    await tab.page.goto(`${cluster.url}runs/${await idOf('billing', 'march-closing')}`);
-    await shows('No worker is connected', '"month": "2026-11"');
+    await tab.page.goto(`${cluster.url}runs/${await idOf('billing', 'year-end-closing')}`);
+    await shows('No worker is connected', '"accounts": "all"');
     await tab.page.getByText('4bf92f3577b34da6a3ce929d0e0e4736', { exact: true }).waitFor();
     await tab.page.goto(`${cluster.url}runs/${await idOf('warehouse', 'count-again')}`);
     await shows('0 · Lisbon', 'scanner 4 does not answer', 'Run failed parts again');
@@ -117,7 +117,7 @@ describe('the console', () => {
     await shows('Newest failures');
     await page.keyboard.press('Control+k');
     await page.keyboard.type('sales-rep');
-    await page.getByRole('option', { name: /sales-report schedule/ }).waitFor();
+    await page.getByRole('option', { name: /sales-report.* schedule · reports/ }).waitFor();
     await page.keyboard.press('Enter');
     await shows('Last runs', 'cannot read table');
     await page.keyboard.press('j');
@@ -235,7 +235,8 @@ describe('the console', () => {
     const file = await coming;
     expect(file.suggestedFilename()).toBe('runs.csv');
     const rows = parse(readFileSync(await file.path(), 'utf8'), { bom: true, columns: true }) as object[];
-    const failed = { node_group: 'reports', state: 'FAILED', message: expect.stringContaining('cannot read table') };
+    const where = { node_group: 'reports', task_tracker: 'reports-1', time_zone: 'UTC' };
+    const failed = { ...where, state: 'FAILED', message: expect.stringContaining('cannot read table') };
     expect(rows).toContainEqual(expect.objectContaining({ ...failed, task_id: 'sales-report' }));
   });
 
@@ -271,13 +272,13 @@ describe('the console', () => {
 
   it('runs failed jobs of a cause again, and shows everyone with the address what became of them', async () => {
     const { page } = tab;
-    await page.goto(`${cluster.url}failures?group=shop`);
-    await page.getByRole('button', { name: 'Run again' }).click();
+    await page.goto(`${cluster.url}failures?group=shop&type=credit-note/render`);
+    await page.getByRole('button', { name: 'Run again…' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Run again' }).click();
     await shows('template "credit-note" has no field', 'Failed again');
     const failed = page.getByRole('link', { name: /^Failed again [1-9]/ });
     await failed.click();
-    await page.locator('[data-row]', { hasText: 'invoice/' }).first().waitFor();
+    await page.locator('[data-row]', { hasText: 'credit-note/' }).first().waitFor();
     await page.waitForURL(/done=1/);
     const rows = await page.locator('[data-row]').count();
     expect(await failed.textContent()).toBe(`Failed again ${rows}`);
@@ -312,7 +313,7 @@ describe('the console', () => {
 
   it('cancels everything that fits a filter, after it has said what that is', async () => {
     const { page } = tab;
-    await page.goto(`${cluster.url}runs?state=waiting&group=mail`);
+    await page.goto(`${cluster.url}runs?state=waiting&group=mail&type=mail/remind`);
     await page.getByRole('button', { name: 'Cancel all that fit the filter' }).click();
     await page.getByRole('dialog').getByText('reminder/441').waitFor();
     await page.getByRole('button', { name: 'Cancel the run' }).click();

@@ -1,10 +1,10 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { openPage, startBrowser, usualView } from './browser.js';
-import { type SampleCluster, startEmptyCluster } from './sample-cluster.js';
+import { type ConsoleCluster, startEmptyCluster } from './clusters.js';
 
 let browser: Browser;
-let cluster: SampleCluster;
+let cluster: ConsoleCluster;
 let waitingId: string;
 
 beforeAll(async () => {

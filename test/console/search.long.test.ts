@@ -5,9 +5,9 @@ import { systemClock } from '../../shared/time/clock.js';
 import { eventually } from '../kit/eventually.js';
 import { lts } from '../kit/lts.js';
 import { openPage, startBrowser } from './browser.js';
-import { type SampleCluster, startEmptyCluster } from './sample-cluster.js';
+import { type ConsoleCluster, startEmptyCluster } from './clusters.js';
 
-let cluster: SampleCluster;
+let cluster: ConsoleCluster;
 let browser: Browser;
 let page: Page;
 

@@ -5,14 +5,14 @@ import { post } from '../bench/console/start-console.js';
 import { eventually } from '../kit/eventually.js';
 import { openPage, startBrowser } from './browser.js';
 import { fill } from './making/desk.js';
-import { type SampleCluster, startSampleCluster } from './sample-cluster.js';
+import { type ConsoleCluster, startSampleCluster } from './clusters.js';
 
-let cluster: SampleCluster;
+let cluster: ConsoleCluster;
 let browser: Browser;
 let page: Page;
 
 beforeAll(async () => {
-  [cluster, browser] = await Promise.all([startSampleCluster({ runs: 40 }), startBrowser()]);
+  [cluster, browser] = await Promise.all([startSampleCluster(), startBrowser()]);
   ({ page } = await openPage(browser));
 });
 
@@ -77,21 +77,21 @@ it('keeps a question open after a double click', async () => {
 
 it('runs a cause again only within the type and the time that the page shows', async () => {
   const tomorrow = new Date(systemClock.now() + 86_400_000).toISOString().slice(0, 16);
-  await open(`failures?type=invoice/render&from=2020-01-01T00:00&to=${tomorrow}`);
+  await open(`failures?type=credit-note/render&from=2020-01-01T00:00&to=${tomorrow}`);
   const asked = page.waitForRequest('**/RetryJobs');
   await page.locator('.cause-list button').first().click();
   const { type, ended_before: before } = (await asked).postDataJSON() as { type: string; ended_before: number };
-  expect(type).toBe('invoice/render');
+  expect(type).toBe('credit-note/render');
   expect(before).toBeGreaterThan(systemClock.now());
 });
 
 it('leads from a cause of parts to the parts, and to their run', async () => {
   await open('failures');
-  await page.getByRole('link', { name: 'scanner 4 does not answer', exact: true }).click();
-  await page.locator('[role=row]', { hasText: 'scanner 4' }).first().waitFor();
+  await page.getByRole('link', { name: '3 articles have no price', exact: true }).click();
+  await page.locator('[role=row]', { hasText: '3 articles' }).first().waitFor();
   await page.goBack();
-  await page.locator('.cause-list li', { hasText: 'scanner 4' }).locator('a.button').click();
-  expect(await page.locator('h1 .name').textContent()).toMatch(/^count-/);
+  await page.locator('.cause-list li', { hasText: '3 articles' }).locator('a.button').click();
+  expect(await page.locator('h1 .name').textContent()).toBe('publish-catalogue');
 });
 
 it('asks before it submits a job for a time that has passed', async () => {
@@ -137,5 +137,5 @@ it('finds workers by their release, and shows the load of their hosts', async ()
     .getByText(/host load \d/)
     .first()
     .waitFor();
-  expect(await page.getByText('release 2.4.0').count()).toBe(4);
+  expect(await page.getByText('release 2.4.0').count()).toBe(2);
 });

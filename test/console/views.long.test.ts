@@ -8,7 +8,7 @@ import { type NoticeReceiverFixture, startNoticeReceiver } from '../kit/channels
 import { eventually } from '../kit/eventually.js';
 import { listPages, openPage, startBrowser } from './browser.js';
 import { faultsOf } from './page-faults.js';
-import { type SampleCluster, startEmptyCluster, startSampleCluster } from './sample-cluster.js';
+import { type ConsoleCluster, startEmptyCluster, startSampleCluster } from './clusters.js';
 
 /** Where a picture of each page in each view is kept. */
 const pictures = join(packageRoot, 'dist/pictures');
@@ -17,8 +17,8 @@ const pictures = join(packageRoot, 'dist/pictures');
 const hostile = '<img src=x onerror=alert(1)>"\'&${1}{{2}}\u202Eevil\u0007 ';
 
 let browser: Browser;
-let cluster: SampleCluster;
-let empty: SampleCluster;
+let cluster: ConsoleCluster;
+let empty: ConsoleCluster;
 let receiver: NoticeReceiverFixture;
 let paths: string[];
 
@@ -82,9 +82,12 @@ beforeAll(async () => {
     `runs/${odd.instance_id}`,
     await idOf('warehouse', 'count-again'),
     await idOf('reports', 'crm-sync-by-hand'),
-    await idOf('billing', 'march-closing'),
+    await idOf('billing', 'year-end-closing'),
     await idOf('warehouse', 'restock-by-hand'),
+    await idOf('shop', 'refund/5120'),
+    await idOf('shop', 'publish-catalogue'),
     'schedules',
+    'schedules/finance/collect-payments',
     'schedules/reports/sales-report',
     'schedules/warehouse/restock',
     'schedules/warehouse/restock/edit',
@@ -114,10 +117,10 @@ afterAll(async () => {
 
 describe.each(['en', 'zh-CN'] as const)('in %s', (language) => {
   it.each([
-    [1360, 'light'],
-    [1360, 'dark'],
-    [760, 'light'],
-    [760, 'dark'],
+    [1440, 'light'],
+    [1440, 'dark'],
+    [1024, 'light'],
+    [1024, 'dark'],
     [390, 'light'],
     [390, 'dark'],
   ] as const)('all pages can be used by everyone, %i pixels wide and %s', async (width, theme) => {
@@ -149,13 +152,13 @@ it('counts the same failed runs at the top of the home page as in its picture, w
   const { page, context } = await openPage(browser);
   onTestFinished(() => context.close());
   const states = ['INSTANCE_STATE_FAILED', 'INSTANCE_STATE_LOST'] as const;
-  const { instances } = await cluster.client.list({ states: [...states], page_size: 1_000 });
   await page.goto(cluster.url);
-  await page
-    .locator('.cards a strong', { hasText: new RegExp(`^${instances.length}$`) })
-    .first()
-    .waitFor();
-  const picture = page.getByText(new RegExp(`succeeded, ${instances.length} failed`));
-  await picture.waitFor();
+  await eventually(async () => {
+    const from = (Math.floor(systemClock.now() / 60_000) - 59) * 60_000;
+    const { instances } = await cluster.client.list({ states: [...states], time_from: from, page_size: 1_000 });
+    const card = await page.locator('.cards a strong').first().textContent();
+    const chart = await page.locator('.chart .hint').textContent();
+    return card === String(instances.length) && chart?.includes(`succeeded, ${instances.length} failed`);
+  });
   expect(await page.locator('.history h2').textContent()).toContain('without parts of runs');
 });

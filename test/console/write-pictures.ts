@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { packageRoot } from '../../shared/package-root.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { openPage, startBrowser, usualView } from './browser.js';
-import { startSampleCluster } from './sample-cluster.js';
+import { startSampleCluster } from './clusters.js';
 
 const cluster = await startSampleCluster();
 const browser = await startBrowser();
@@ -14,8 +14,8 @@ const pictures = [
   // The numbers of the last seconds come late.
   ['home', '', /[1-9]\d* succeeded/],
   ['run', `runs/${report}`, 'reading orders'],
-  ['workflow', `runs/${restock}`, 'update-stock'],
-  ['schedules', 'schedules', 'sales-report'],
+  ['workflow', `runs/${restock}`, 'Norte is the cheapest'],
+  ['schedules', 'schedules', 'Failing'],
 ] as const;
 for (const [name, path, text] of pictures) {
   await page.goto(cluster.url + path);

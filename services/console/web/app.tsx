@@ -9,21 +9,20 @@ import {
   WithAlerts,
   WithAudit,
   WithCalendars,
+  WithFailures,
   WithGroups,
   WithJobForms,
   WithNodes,
   WithReruns,
   WithRun,
+  WithSchedules,
   WithSettings,
+  WithTypes,
 } from './components/on-demand.js';
 import { ConfirmHost } from './components/dialog.js';
-import { Failures } from './pages/failures.js';
 import { Home } from './pages/home.js';
 import { Login } from './pages/login.js';
 import { Runs } from './pages/runs.js';
-import { Schedule } from './pages/schedule.js';
-import { Schedules } from './pages/schedules.js';
-import { Type, Types } from './pages/types.js';
 import { UnknownFilter, unknownFilter } from './pages/unknown-filter.js';
 import { fromSegment, route } from './state/address.js';
 import { preferences } from './state/preferences.js';
@@ -42,24 +41,28 @@ function pageAt(path: string): { title: string; page: JSX.Element } {
         ? { title: t.pages.runs, page: <Runs /> }
         : { title: t.run, page: <WithRun>{({ Run }) => <Run key={key} id={second.trim().toLowerCase()} />}</WithRun> };
     case 'schedules':
-      if (third === '') return { title: t.pages.schedules, page: <Schedules /> };
+      if (third === '')
+        return { title: t.pages.schedules, page: <WithSchedules>{({ Schedules }) => <Schedules />}</WithSchedules> };
       return {
         title: third,
         page:
           fourth === 'edit' ? (
             <WithJobForms>{({ EditSchedule }) => <EditSchedule key={key} group={second} task={third} />}</WithJobForms>
           ) : (
-            <Schedule key={key} group={second} task={third} />
+            <WithSchedules>{({ Schedule }) => <Schedule key={key} group={second} task={third} />}</WithSchedules>
           ),
       };
     case 'failures':
-      return { title: t.pages.failures, page: <Failures /> };
+      return { title: t.pages.failures, page: <WithFailures>{({ Failures }) => <Failures />}</WithFailures> };
     case 'again':
       return { title: t.rerun.title, page: <WithReruns>{({ Reruns }) => <Reruns />}</WithReruns> };
     case 'types':
       return third === ''
-        ? { title: t.pages.types, page: <Types /> }
-        : { title: third.slice(1) || t.standardType, page: <Type key={key} group={second} type={third.slice(1)} /> };
+        ? { title: t.pages.types, page: <WithTypes>{({ Types }) => <Types />}</WithTypes> }
+        : {
+            title: third.slice(1) || t.standardType,
+            page: <WithTypes>{({ Type }) => <Type key={key} group={second} type={third.slice(1)} />}</WithTypes>,
+          };
     case 'groups':
       return { title: t.pages.groups, page: <WithGroups>{({ Groups }) => <Groups />}</WithGroups> };
     case 'nodes':

@@ -1,4 +1,5 @@
 import { beforeAll, expect, it } from 'vitest';
+import { cron, type CronSpec } from '../../../shared/schedule/cron.js';
 import { cronInWords } from './cron-words.js';
 import { loadTexts } from './texts/texts.js';
 
@@ -19,19 +20,45 @@ it.each([
   expect(cronInWords(expression)).toBe(words);
 });
 
+// The meanings are those of the tutorial of Quartz, and of the manual page crontab(5).
 it.each([
-  '*/7 * * * *',
-  '0 9 13 * FRI',
-  '0 9 * * MON#2',
-  '0 9 * * 0-7',
-  '0 9 * 6 *',
-  '0 9-17 * * *',
-  '0 0 3 * * ?',
-  '0 9 L * *',
-  '0 25 * * *',
-  '60 * * * *',
-  '0 6 32 * *',
-  'nonsense',
-])('%s is shown as it is', (expression) => {
-  expect(cronInWords(expression)).toBeUndefined();
+  ['0 15 10 ? * 6L 2002-2005', 'at 10:15, on the last Friday of the month, 2002 through 2005'],
+  ['0 15 10 ? * 6#3', 'at 10:15, on the third Friday of the month'],
+  ['0 15 10 L-2 * ?', 'at 10:15, 2 days before the last day of the month'],
+  ['0 0 12 ? * 2', 'at 12:00, only on Monday'],
+  ['0 9 * * 2#1', 'at 09:00, on the first Tuesday of the month'],
+  ['30 4 1,15 * 5', 'at 04:30, on day 1 and 15 of the month, and on Friday'],
+  ['0 0 */2 * SUN', 'at 00:00, every 2 days in a month, only on Sunday'],
+  ['0 9 * 6 *', 'at 09:00, only in June'],
+  ['0 9-17 * * *', 'every hour, between 09:00 and 17:00'],
+  ['@weekly', 'at 00:00, only on Sunday'],
+])('%s means %s', (expression, words) => {
+  expect(cronInWords(expression)).toBe(words);
 });
+
+it('counts weekdays as the dialect does', () => {
+  expect(cronInWords('0 0 12 ? * 2', 'NODE')).toBe('at 12:00, only on Tuesday');
+});
+
+it.each(['H H * * *', '0 H H ? * H'])('names the time at which %s really fires', (expression) => {
+  const spec = {
+    expression,
+    dialect: 'AUTO',
+    zone: '',
+    gap: 'SKIP',
+    overlap: 'FIRST',
+    spread: 'shop/report',
+  } as CronSpec;
+  const fire = new Date(cron(spec).next(0) ?? 0);
+  const words = cronInWords(expression, 'AUTO', spec.spread);
+  expect(words).toContain(`at ${fire.toISOString().slice(11, 16)}`);
+  if (expression.endsWith('H'))
+    expect(words).toContain(fire.toLocaleString('en', { weekday: 'long', timeZone: 'UTC' }));
+});
+
+it.each(['0 25 * * *', '60 * * * *', '0 6 32 * *', 'H * * * *', '0 0 12 * * 2', '@nonsense', 'nonsense'])(
+  '%s is shown as it is',
+  (expression) => {
+    expect(cronInWords(expression)).toBeUndefined();
+  },
+);

@@ -1,7 +1,15 @@
+import cronstrue from 'cronstrue';
+import 'cronstrue/locales/zh_CN.js';
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import { type CronDialect, dialectOf, splitFields } from '../../../shared/schedule/cron-dialect.js';
+import type { Refuse } from '../../../shared/schedule/cron-fields.js';
+import { dayNames, type FieldSpec, parseField } from '../../../shared/schedule/field-parser.js';
+import { quartzGrammar, quartzSpecs } from '../../../shared/schedule/quartz-cron.js';
+import { unixGrammar, unixSpecs } from '../../../shared/schedule/unix-cron.js';
 import { t } from './texts/texts.js';
 
 const macros = { '@hourly': '0 * * * *', '@daily': '0 0 * * *', '@midnight': '0 0 * * *' } as Record<string, string>;
-const dayNames = ['SUN', 'MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT'];
+const refuse: Refuse = (part) => new LtsError('CRON_INVALID', part);
 
 /** Parses a UNIX list or range of weekdays (0 is Sunday). Returns undefined for anything else. */
 function weekdaysOf(field: string): number[] | undefined {
@@ -9,7 +17,7 @@ function weekdaysOf(field: string): number[] | undefined {
   for (const part of field.toUpperCase().split(',')) {
     const [from, to, rest] = part
       .split('-')
-      .map((name) => (/^[0-7]$/.test(name) ? Number(name) % 7 : dayNames.indexOf(name)));
+      .map((name) => (/^[0-7]$/.test(name) ? Number(name) % 7 : (dayNames as readonly string[]).indexOf(name)));
     // A range that ends on its first day is the whole week, or a mistake.
     if (from === undefined || from < 0 || to === -1 || to === from || rest !== undefined) return undefined;
     for (let day = from; ; day = (day + 1) % 7) {
@@ -20,11 +28,56 @@ function weekdaysOf(field: string): number[] | undefined {
   return days;
 }
 
-/** Describes a common UNIX cron expression in words. Returns undefined for all others. */
-export function cronInWords(expression: string): string | undefined {
-  const fields = (macros[expression.trim()] ?? expression).trim().split(/\s+/);
-  const [minute = '', hour = '', day = '', month = '', weekday = ''] = fields;
-  if (fields.length !== 5 || month !== '*') return undefined;
+/**
+ * Describes a cron expression in words. Returns undefined if it cannot be read.
+ *
+ * @param spread the text that decides what H means. Without it, an expression with H has no words
+ */
+export function cronInWords(expression: string, dialect: CronDialect = 'AUTO', spread?: string): string | undefined {
+  const text = macros[expression.trim().toLowerCase()] ?? expression.trim();
+  try {
+    if (text.startsWith('@')) return anyInWords([text.toLowerCase()], false, false);
+    const given = splitFields(text);
+    const read = dialectOf(given, dialect, refuse);
+    const fields = withoutSpread(given, read === 'QUARTZ', spread);
+    const [day = '', , weekday = ''] = fields.slice(fields.length === 5 ? 2 : 3);
+    // In UNIX, one day field that begins with a star makes both of them count.
+    const needsBothDays = read === 'UNIX' && (day.startsWith('*') || weekday.startsWith('*'));
+    return (
+      (fields.length === 5 ? commonInWords(fields) : undefined) ?? anyInWords(fields, read === 'QUARTZ', needsBothDays)
+    );
+  } catch {
+    return undefined;
+  }
+}
+
+/** Replaces each field that has an H with the list of its values. Throws if there is no spread text. */
+function withoutSpread(fields: readonly string[], isQuartz: boolean, spread: string | undefined): string[] {
+  const specs: FieldSpec[] = Object.values(isQuartz ? quartzSpecs : { second: quartzSpecs.second, ...unixSpecs });
+  return fields.map((field, index) => {
+    const spec = specs[fields.length === 5 ? index + 1 : index];
+    if (spec === undefined || !/(^|,)H/.test(field)) return field;
+    if (spread === undefined) throw refuse(field, '');
+    const { values } = parseField({ spec, grammar: isQuartz ? quartzGrammar : unixGrammar, spread, refuse }, field);
+    return [...values].toSorted((a, b) => a - b).join();
+  });
+}
+
+function anyInWords(fields: readonly string[], isQuartz: boolean, needsBothDays: boolean): string {
+  const words = cronstrue.toString(fields.join(' '), {
+    locale: t.fires.locale,
+    use24HourTimeFormat: true,
+    dayOfWeekStartIndexZero: !isQuartz,
+    logicalAndDayFields: needsBothDays,
+  });
+  return words.charAt(0).toLowerCase() + words.slice(1);
+}
+
+/** Describes the most common expressions of five fields, more briefly than cronstrue. Undefined for all others. */
+function commonInWords([minute = '', hour = '', day = '', month = '', weekday = '']: readonly string[]):
+  | string
+  | undefined {
+  if (month !== '*') return undefined;
   const isAnyDay = day === '*' && weekday === '*';
   const step = /^\*\/(\d+)$/.exec(minute)?.[1];
   if (isAnyDay && hour === '*' && minute === '*') return t.fires.everyMinute;

@@ -1,9 +1,11 @@
+import { cronDialects } from '../../../shared/schedule/cron-dialect.js';
+import { spreadOf } from '../../../shared/schedule/spread.js';
 import { cronInWords } from './cron-words.js';
 import { formatDuration } from './format.js';
 import { type Job, num } from './state/calls.js';
 import { t } from './texts/texts.js';
 
-/** Describes when a schedule fires: in words if they are unambiguous, otherwise as the raw expression. */
+/** Describes when a schedule fires: in words, or as the raw expression if that cannot be read. */
 export function firesWhen(job: Job): { text: string; isCode: boolean } {
   const plain = withoutCalendar(job);
   if (job.calendar === undefined) return plain;
@@ -17,13 +19,19 @@ export function firesWhen(job: Job): { text: string; isCode: boolean } {
 function withoutCalendar(job: Job): { text: string; isCode: boolean } {
   const { cron_expression: cron } = job;
   if (cron !== undefined) {
-    const every = /^@every\s+(.+)$/.exec(cron)?.[1];
-    const words = every === undefined ? cronInWords(cron) : t.fires.every(every);
+    const every = /^@every\s+(.+)$/i.exec(cron)?.[1];
+    const dialect = cronDialects.find((name) => job.cron_dialect === `CRON_DIALECT_${name}`);
+    const spread = spreadOf(job.node_group ?? '', job.task_id ?? '');
+    const words = every === undefined ? cronInWords(cron, dialect, spread) : t.fires.every(every);
     return { text: words ?? cron, isCode: words === undefined };
   }
   const every = formatDuration(num(job.repeat_interval));
   const window = job.daily_window;
-  if (window !== undefined) return { text: t.fires.window(every, window.from ?? '', window.to ?? ''), isCode: false };
+  if (window !== undefined) {
+    const text = t.fires.window(every, window.from ?? '', window.to ?? '');
+    const days = (window.weekdays ?? []).map((day) => Number(day) % 7);
+    return { text: days.length === 0 || days.length === 7 ? text : t.fires.onDays(text, days), isCode: false };
+  }
   const isDelay = job.repeat_mode === 'REPEAT_MODE_FIXED_DELAY';
   return { text: isDelay ? t.fires.afterEnd(every) : t.fires.every(every), isCode: false };
 }

@@ -27,9 +27,14 @@ const week = 7 * 86_400_000;
 /** Formats a time as briefly as its distance from now allows: 14:03:12, Fri 14:03, 4 Dec 14:03. */
 export function formatTime(at: number, zone?: string): string {
   const today = formatOf(zone, day);
-  if (today.format(at) === today.format(now.value)) return formatOf(zone, clock).format(at);
   const { second: _, ...minutes } = clock;
-  if (Math.abs(at - now.value) < week - 86_400_000) return formatOf(zone, { weekday: 'short', ...minutes }).format(at);
+  const date = today.format(at);
+  if (date === today.format(now.value))
+    return formatOf(zone, at > now.value && at % 60_000 === 0 ? minutes : clock).format(at);
+  // All times of one day get the same form.
+  const nearMs = 5 * 86_400_000;
+  if (Math.abs(at - now.value) < nearMs || date === today.format(now.value + Math.sign(at - now.value) * nearMs))
+    return formatOf(zone, { weekday: 'short', ...minutes }).format(at);
   const isFar = Math.abs(at - now.value) > 40 * week;
   return formatOf(zone, { ...(isFar ? { year: 'numeric' } : {}), month: 'short', day: 'numeric', ...minutes }).format(
     at,
@@ -70,6 +75,16 @@ export function formatDuration(ms: number): string {
     .filter(([count]) => count > 0)
     .map(([count, unit]) => `${count} ${unit}`)
     .join(' ');
+}
+
+/** Formats a distance from now. From a minute on it has no seconds, which would only flicker. */
+export function formatDistance(ms: number): string {
+  return formatDuration(ms < 60_000 ? ms : ms - (ms % 60_000));
+}
+
+/** Returns the name of a job type. The built-in ones have words. */
+export function formatType(type = ''): string {
+  return Object.hasOwn(t.builtInTypes, type) ? (t.builtInTypes[type] ?? type) : type || t.standardType;
 }
 
 const numberFormats = new Map<string, Intl.NumberFormat>();

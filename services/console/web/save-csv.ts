@@ -50,3 +50,6 @@ export function csvTime(ms: unknown): string {
   const at = Number(ms ?? 0);
   return at === 0 ? '' : new Date(at).toISOString().replace('T', ' ').replace('Z', '');
 }
+
+/** The column that names the zone of the times. A mark in the times themselves would keep spreadsheets from reading them. */
+export const csvZone: CsvColumn<unknown> = ['time_zone', () => 'UTC'];

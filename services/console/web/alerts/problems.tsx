@@ -3,13 +3,15 @@ import { headlineOf, pageOf } from '../../../../shared/problems/problem-texts.js
 import { Icon } from '../components/icon.js';
 import { Loaded } from '../components/loaded.js';
 import { MissingTrackers } from '../components/missing.js';
-import { Time } from '../components/text.js';
-import { formatDuration, formatFullTime } from '../format.js';
+import { Original, Time } from '../components/text.js';
+import { reasonText } from '../components/wait-causes.js';
+import { formatDistance, formatFullTime } from '../format.js';
 import { num, type Response } from '../state/calls.js';
 import { connection, useWatch } from '../state/live.js';
 import { preferences } from '../state/preferences.js';
 import { now } from '../state/time.js';
 import { t } from '../texts/texts.js';
+import { byCause } from './same-cause.js';
 
 export type Problem = NonNullable<Response<'AlertService/ListProblems'>['problems']>[number];
 
@@ -28,25 +30,50 @@ export function describeProblem(problem: Problem): { headline: string; href: str
 }
 
 function Age({ since }: { since: number }): JSX.Element | null {
-  return since === 0 ? null : <span title={formatFullTime(since)}>{t.for(formatDuration(now.value - since))}</span>;
+  return since === 0 ? null : <span title={formatFullTime(since)}>{t.for(formatDistance(now.value - since))}</span>;
 }
 
-function ProblemRow({ problem, children }: { problem: Problem; children: ComponentChildren }): JSX.Element {
-  const { severity = 'warning', cause = '', values, rule, stale } = problem;
+/** Maximum number of further problems of one cause that a line names. */
+const maxRelated = 3;
+
+function ProblemRow(props: {
+  problem: Problem;
+  related: readonly Problem[];
+  children: ComponentChildren;
+}): JSX.Element {
+  const { problem, related, children } = props;
+  const { kind = '', severity = 'warning', cause = '', values, rule, stale } = problem;
   const { headline, href } = describeProblem(problem);
-  const reason = t.reasons[values?.['reason']?.replace('WAIT_REASON_', '') as keyof typeof t.reasons];
+  const reason = String(values?.['reason'] ?? '');
+  const explanation = t.explanations[reason] ?? t.explanations[kind];
   const silencedUntil = num(problem.silenced_until);
   return (
     <li class={severity === 'critical' ? 'bad' : ''}>
       <Icon name={severity === 'info' ? 'pause' : 'warning'} />
-      <a href={href}>
-        <strong>{headline}</strong>{' '}
-        <span class="why">
-          {reason}
-          {reason && cause && ' · '}
-          {cause}
-        </span>
-      </a>
+      <div class="what">
+        <a href={href}>
+          <strong>{headline}</strong>{' '}
+          <span class="why">
+            {reason in t.explanations && `${reasonText(reason)} · `}
+            {explanation ?? t.runMessage(cause)}
+          </span>
+        </a>
+        {explanation !== undefined && cause !== '' && <Original text={cause} />}
+        {related.length > 0 && (
+          <p class="related">
+            {t.sameCause}
+            {related
+              .slice(0, maxRelated)
+              .map(describeProblem)
+              .map((each) => (
+                <a key={each.headline} href={each.href}>
+                  {each.headline}
+                </a>
+              ))}
+            {related.length > maxRelated && <a href="alerts">{t.andMore(related.length - maxRelated)}</a>}
+          </p>
+        )}
+      </div>
       <div class="marks">
         {rule !== undefined && <span class="tag">{t.problem.rule(rule)}</span>}
         {stale && <span class="tag">{t.problem.stale}</span>}
@@ -72,7 +99,7 @@ function Doubt({ text }: { text: string }): JSX.Element {
 
 /** The open problems. It says that there are none only while all trackers answer and have reported. */
 export function Problems(props: {
-  /** Maximum number of problems shown. The others are behind a link to the page Alerts. */
+  /** Maximum number of lines, which then are one for each cause. The others are behind a link to the page Alerts. */
   maxShown?: number;
   buttonsOf?: (problem: Problem) => ComponentChildren;
 }): JSX.Element {
@@ -81,6 +108,8 @@ export function Problems(props: {
   // One tracker lists the problems, and notices only later that another has stopped. All of them list the queues.
   const queues = useWatch('AdminService/ListQueues', {});
   const missing = queues.data?.missing ?? [];
+  const all = found.data?.problems ?? [];
+  const lines = buttonsOf === undefined ? byCause(all) : all.map((problem): [Problem] => [problem]);
   const isCurrent = (found.failure ?? queues.failure) === undefined && connection.value.state !== 'away';
   if (found.failure?.code === 'unimplemented' || found.failure?.reason === 'OLDER_TRACKER')
     return (
@@ -98,14 +127,14 @@ export function Problems(props: {
             {num(unknown) > 0 && <Doubt text={t.problem.unknown(num(unknown))} />}
             {problems.length > 0 && (
               <ul class="problems" aria-label={t.problems}>
-                {problems.slice(0, maxShown).map((problem) => (
-                  <ProblemRow key={keyOf(problem)} problem={problem}>
+                {lines.slice(0, maxShown).map(([problem, ...related]) => (
+                  <ProblemRow key={keyOf(problem)} problem={problem} related={related}>
                     {buttonsOf?.(problem)}
                   </ProblemRow>
                 ))}
-                {problems.length > maxShown && (
+                {lines.length > maxShown && (
                   <li>
-                    <a href="alerts">{t.andMore(problems.length - maxShown)}</a>
+                    <a href="alerts">{t.andMore(lines.length - maxShown)}</a>
                   </li>
                 )}
                 {truncated && <li>{t.problem.truncated}</li>}

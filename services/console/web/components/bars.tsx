@@ -1,13 +1,23 @@
 import type { JSX } from 'preact';
+import { formatCount } from '../format.js';
+import { t } from '../texts/texts.js';
 
 const [width, gap, height] = [4, 1, 22] as const;
 
 /** Small bar chart with one bar per time bucket, and failures at the bottom. */
-export function Bars(props: { all?: readonly number[]; failed: readonly number[]; label: string }): JSX.Element {
+export function Bars(props: {
+  all?: readonly number[];
+  failed: readonly number[];
+  label: string;
+  /** The count at the top. Default: the highest. */
+  top?: number;
+}): JSX.Element {
   const { failed, all = failed, label } = props;
-  const maxCount = Math.max(1, ...all);
+  const highest = Math.max(0, ...all);
+  const maxCount = props.top ?? Math.max(1, highest);
   // A single failure among thousands of runs must still be seen.
-  const lengthOf = (count: number): number => (count === 0 ? 0 : Math.max(2, (count / maxCount) * height));
+  const lengthOf = (count: number): number =>
+    count === 0 ? 0 : Math.max(props.top === undefined ? 2 : 0.5, (count / maxCount) * height);
   const whole = all.map(lengthOf);
   const bad = all.map((_, part) => lengthOf(failed[part] ?? 0));
   return (
@@ -18,6 +28,7 @@ export function Bars(props: { all?: readonly number[]; failed: readonly number[]
       role="img"
       aria-label={label}
     >
+      <title>{t.atMost(label, formatCount(highest))}</title>
       <path d={barsOf(whole)} />
       <path class="failed" d={barsOf(bad)} />
     </svg>

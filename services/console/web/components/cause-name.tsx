@@ -1,14 +1,17 @@
 import type { JSX } from 'preact';
-import { shortened } from '../format.js';
-import type { Run } from '../state/calls.js';
+import { errorOf } from '../../../../shared/problems/common-text.js';
+import { formatType, shortened } from '../format.js';
+import { scheduleAddress } from '../state/address.js';
+import type { Cause, Run } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
+import { Icon } from './icon.js';
 import { badStates, stateOf } from './state.js';
 
 /** Returns the cause of a failure in one line. */
 export function causeText(run: Pick<Run, 'state' | 'message'>): string {
   if (stateOf(run) === 'MISSED') return t.missedHelp;
-  return shortened((run.message ?? '').split('\n')[0] ?? '', 240) || t.states[stateOf(run)];
+  return shortened(t.runMessage(errorOf(run.message ?? '').split('\n')[0] ?? ''), 240) || t.states[stateOf(run)];
 }
 
 /** Text of a failure cause, given its id. It is read from any run with that cause, such as `known`. */
@@ -18,4 +21,24 @@ export function CauseName({ id, known }: { id: string; known?: Run | undefined }
   const run = isKnown ? known : found?.instances?.[0];
   if (run === undefined) return <span class="code">{found === undefined ? '…' : id}</span>;
   return <span title={id}>{causeText(run)}</span>;
+}
+
+const maxNamedSources = 3;
+
+/** Names the schedules and the types of the runs that failed for a cause. */
+export function CauseSources({ cause: { schedules = [], types = [] } }: { cause: Cause }): JSX.Element {
+  const more = (all: readonly unknown[]): string =>
+    all.length > maxNamedSources ? ` ${t.andMore(all.length - maxNamedSources)}` : '';
+  const named = types.slice(0, maxNamedSources).map(({ type, node_group: group }) => `${formatType(type)} · ${group}`);
+  return (
+    <span class="sources">
+      {schedules.slice(0, maxNamedSources).map(({ node_group: group = '', task_id: task = '' }) => (
+        <a key={`${group} ${task}`} href={scheduleAddress(group, task)} title={t.inSchedules}>
+          <Icon name="calendar" /> {task}
+        </a>
+      ))}
+      {more(schedules)} {named.join(', ')}
+      {more(types)}
+    </span>
+  );
 }

@@ -1,4 +1,6 @@
 import type { ComponentChildren, JSX } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { escapeInvisible } from '../format.js';
 import { mainPages, route } from '../state/address.js';
 import { send } from '../state/call.js';
 import { connection, pause } from '../state/live.js';
@@ -23,20 +25,44 @@ const icons = {
   audit: 'clock',
 } as const;
 
-function Navigation(): JSX.Element {
+/** The pages that a phone has as tabs. The others are behind "More". */
+const tabs: readonly string[] = ['home', 'runs', 'failures', 'groups'];
+
+function PageLinks({ pages }: { pages: readonly (typeof mainPages)[number][] }): JSX.Element {
   const here = route.value.path.split('/')[0];
   return (
-    <nav class="pages" aria-label={t.pagesLabel}>
-      {mainPages.map(([name, path]) => (
+    <>
+      {pages.map(([name, path]) => (
         <a key={name} href={path === '' ? './' : path} aria-current={here === path ? 'page' : undefined}>
           <Icon name={icons[name]} />
           <span>{t.pages[name]}</span>
         </a>
       ))}
-      <a href="new" class="new" aria-current={here === 'new' ? 'page' : undefined}>
+    </>
+  );
+}
+
+function Navigation(): JSX.Element {
+  return (
+    <nav class="pages" aria-label={t.pagesLabel}>
+      <PageLinks pages={mainPages} />
+      <a href="new" class="new" aria-current={route.value.path === 'new' ? 'page' : undefined}>
         <Icon name="plus" />
         <span>{t.pages.new}</span>
       </a>
+    </nav>
+  );
+}
+
+/** The navigation of a phone, within reach of the thumb. */
+function Tabs({ isOpen, toggle }: { isOpen: boolean; toggle: () => void }): JSX.Element {
+  return (
+    <nav class="tabs" aria-label={t.view}>
+      <PageLinks pages={mainPages.filter(([name]) => tabs.includes(name))} />
+      <button type="button" aria-expanded={isOpen} aria-controls="all-pages" onClick={toggle}>
+        <Icon name="more" />
+        <span>{t.morePages}</span>
+      </button>
     </nav>
   );
 }
@@ -83,13 +109,21 @@ function SettingsMenu(): JSX.Element {
 /** Layout around each page: navigation, tools and connection warning. */
 export function Frame({ children }: { children: ComponentChildren }): JSX.Element {
   const { value } = connection;
+  const [isOpen, setOpen] = useState(false);
+  useEffect(() => setOpen(false), [route.value.path]);
   return (
     <div class="frame">
-      <aside>
+      <Tabs isOpen={isOpen} toggle={() => setOpen(!isOpen)} />
+      <aside id="all-pages" class={isOpen ? 'open' : ''}>
         <a class="logo" href="./">
           LTS
         </a>
         <Navigation />
+        {session.value?.login && (
+          <a class="who" href="settings" title={`${t.loggedInAs} ${escapeInvisible(session.value.name)}`}>
+            <small>{t.loggedInAs}</small> {session.value.name}
+          </a>
+        )}
         <div class="tools">
           <button
             type="button"
@@ -104,7 +138,7 @@ export function Frame({ children }: { children: ComponentChildren }): JSX.Elemen
           <SettingsMenu />
         </div>
       </aside>
-      <main tabIndex={-1}>
+      <main tabIndex={-1} onPointerDown={() => setOpen(false)}>
         <NamespaceChooser />
         {value.state === 'away' && (
           <p class="failure" role="alert">

@@ -7,6 +7,7 @@ import { useWatch } from '../state/live.js';
 import { now } from '../state/time.js';
 import { t } from '../texts/texts.js';
 import { Loaded } from './loaded.js';
+import { Plot } from './plot.js';
 import { minuteText } from './run-filters.js';
 
 type Series = Response<'StatisticsService/GetSeries'>;
@@ -126,44 +127,32 @@ function Chart(props: {
     event.preventDefault();
     choose(Math.min(count - 1, Math.max(0, (chosen ?? count) + move)));
   };
-  const stepWidth = width / count;
+  const until = from + count * stepMs;
+  const legend = <Legend hasLost={steps.some(({ numbers }) => num(numbers.lost) > 0)} series={series} />;
   return (
     <div class="chart">
-      <div
-        role="slider"
-        tabIndex={0}
-        aria-label={t.endedRuns}
-        aria-valuemin={0}
-        aria-valuemax={count - 1}
-        aria-valuenow={chosen ?? count - 1}
-        aria-valuetext={describe(shown, steps)}
-        onKeyDown={onKey}
-        onPointerMove={({ offsetX, currentTarget }) =>
-          choose(Math.min(count - 1, Math.max(0, Math.floor((offsetX / currentTarget.clientWidth) * count))))
-        }
-        onPointerLeave={() => choose(undefined)}
-        onClick={open}
-      >
-        <svg viewBox={`0 0 ${width} ${height}`} preserveAspectRatio="none" aria-hidden="true">
-          {steps.map(({ numbers }, i) => (
-            <Bar
-              key={i}
-              numbers={numbers}
-              x={i * stepWidth}
-              width={stepWidth}
-              maxCount={maxCount}
-              isChosen={i === chosen}
-            />
-          ))}
-        </svg>
-        <Releases series={series} from={from} until={from + count * stepMs} />
-      </div>
-      <div class="axis" aria-hidden="true">
-        {[0, 1, 2, 3].map((part) => (
-          <span key={part}>{formatTime(from + (part / 4) * count * stepMs).replace(/:00$/, '')}</span>
-        ))}
-        <span>{t.now}</span>
-      </div>
+      <Plot max={maxCount} unit={t.perStep(formatDuration(stepMs))} from={from} until={until} legend={legend}>
+        {(top) => (
+          <div
+            role="slider"
+            tabIndex={0}
+            aria-label={t.endedRuns}
+            aria-valuemin={0}
+            aria-valuemax={count - 1}
+            aria-valuenow={chosen ?? count - 1}
+            aria-valuetext={describe(shown, steps)}
+            onKeyDown={onKey}
+            onPointerMove={({ offsetX, currentTarget }) =>
+              choose(Math.min(count - 1, Math.max(0, Math.floor((offsetX / currentTarget.clientWidth) * count))))
+            }
+            onPointerLeave={() => choose(undefined)}
+            onClick={open}
+          >
+            <Columns steps={steps} top={top} chosen={chosen} />
+            <Releases series={series} from={from} until={until} />
+          </div>
+        )}
+      </Plot>
       <p class="hint" aria-hidden="true">
         {describe(shown, steps)}
       </p>
@@ -171,10 +160,45 @@ function Chart(props: {
   );
 }
 
+function Legend({ hasLost, series }: { hasLost: boolean; series: Series }): JSX.Element {
+  const names = ['succeeded', 'failed', hasLost && 'lost', series.releases?.length && 'release'] as const;
+  return (
+    <>
+      {names.map(
+        (name) =>
+          typeof name === 'string' && (
+            <span key={name} class={`key ${name}`}>
+              {t.legend[name]}
+            </span>
+          ),
+      )}
+    </>
+  );
+}
+
+function Columns({
+  steps,
+  top,
+  chosen,
+}: {
+  steps: readonly Bucket[];
+  top: number;
+  chosen: number | undefined;
+}): JSX.Element {
+  const stepWidth = width / steps.length;
+  return (
+    <svg viewBox={`0 0 ${width} ${height}`} preserveAspectRatio="none" aria-hidden="true">
+      {steps.map(({ numbers }, i) => (
+        <Bar key={i} numbers={numbers} x={i * stepWidth} width={stepWidth} maxCount={top} isChosen={i === chosen} />
+      ))}
+    </svg>
+  );
+}
+
 /** Bar of one bucket, with successes above failures. A few failures among many runs stay visible. */
 function Bar(props: { numbers: Numbers; x: number; width: number; maxCount: number; isChosen: boolean }): JSX.Element {
   const { numbers, x, maxCount, isChosen } = props;
-  const lengthOf = (count: number): number => (count === 0 ? 0 : Math.max(3, (count / maxCount) * (height - 4)));
+  const lengthOf = (count: number): number => (count === 0 ? 0 : Math.max(3, (count / maxCount) * height));
   const failed = lengthOf(num(numbers.failed));
   const lost = lengthOf(num(numbers.lost));
   const bad = failed + lost;

@@ -74,7 +74,7 @@ export function Log({ id, attempts, isLive }: { id: string; attempts: number; is
           </div>
         </div>
       )}
-      <p class="hint">{t.lines(formatCount(shown), formatCount(loaded))}</p>
+      {loaded > 0 && <p class="hint">{t.lines(formatCount(shown), formatCount(loaded))}</p>}
     </section>
   );
 }
@@ -104,13 +104,23 @@ function Block({ lines, hasAttempt }: { lines: readonly LogLine[]; hasAttempt: b
   );
 }
 
-function Line({ line, hasAttempt }: { line: LogLine; hasAttempt: boolean }): JSX.Element {
+/** One line of a log. `source` names its step among those of several. */
+export function Line({
+  line,
+  hasAttempt,
+  source,
+}: {
+  line: LogLine;
+  hasAttempt: boolean;
+  source?: JSX.Element;
+}): JSX.Element {
   const level = levelOf(line);
   return (
     <div class={`line level-${level.toLowerCase()}`}>
       <time title={formatFullTime(num(line.at))}>{formatLogTime(num(line.at))}</time>
       {hasAttempt && <span class="number">{line.attempt}</span>}
       <span class="level">{level}</span>
+      {source}
       <span class="text">
         {colouredSpans(line.text ?? '').map(({ text, colour }, index) =>
           colour === '' ? (

@@ -1,4 +1,4 @@
-import type { JSX } from 'preact';
+import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { formatCount } from '../format.js';
 import { addressOf, route, setQuery } from '../state/address.js';
@@ -6,6 +6,7 @@ import { num, type Queue, type Request, type Run } from '../state/calls.js';
 import { preferences } from '../state/preferences.js';
 import { t } from '../texts/texts.js';
 import { CauseName } from './cause-name.js';
+import { Icon } from './icon.js';
 import type { StateName } from './state.js';
 
 /** States of each filter choice, by its name in the URL. */
@@ -69,6 +70,7 @@ function readFilter(query: URLSearchParams): Request<'AdminService/ListInstances
     parent: text('parent'),
     cause: text('cause'),
     with_parts: query.has('parts'),
+    with_steps: true,
     ...(text('text') === '' ? {} : { text: text('text'), in_payloads: query.has('payloads') }),
     page_token: text('before'),
     states,
@@ -113,7 +115,7 @@ export function Filters({ queues, first }: { queues: readonly Queue[]; first: Ru
           </a>
         ))}
       </nav>
-      <form class="fields" onSubmit={(event) => event.preventDefault()}>
+      <FilterForm>
         <TextFields />
         <Field name="task" label={t.task} />
         <Field name="type" label={t.type} />
@@ -130,7 +132,7 @@ export function Filters({ queues, first }: { queues: readonly Queue[]; first: Ru
             {t.clearFilter}
           </a>
         )}
-      </form>
+      </FilterForm>
       {query.has('cause') && (
         <p class="of-cause">
           {t.ofCause}: <CauseName id={query.get('cause') ?? ''} known={first} />{' '}
@@ -140,6 +142,22 @@ export function Filters({ queues, first }: { queues: readonly Queue[]; first: Ru
         </p>
       )}
     </div>
+  );
+}
+
+/** The fields of a filter. On a phone they are behind a button that counts those in use. */
+export function FilterForm({ children }: { children: ComponentChildren }): JSX.Element {
+  const [isOpen, setOpen] = useState(false);
+  const used = [...route.value.query.keys()].filter((name) => !['state', 'before', 'after', 'view'].includes(name));
+  return (
+    <>
+      <button type="button" class="filter-button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+        <Icon name="search" /> {t.filters} {used.length > 0 && <strong>{used.length}</strong>}
+      </button>
+      <form class="fields" onSubmit={(event) => event.preventDefault()}>
+        {children}
+      </form>
+    </>
   );
 }
 

@@ -1,11 +1,11 @@
 import type { JSX } from 'preact';
-import { formatCount, shortened } from '../format.js';
+import { escapeInvisible, formatCount, formatType, shortened } from '../format.js';
 import { addressOf, runAddress } from '../state/address.js';
 import { num, type Queue, type Run } from '../state/calls.js';
 import { now } from '../state/time.js';
 import { t } from '../texts/texts.js';
 import { Title } from './names.js';
-import { badStates, liveStates, stateOf, StateMark } from './state.js';
+import { badStates, failedStepsText, liveStates, stateOf, StateMark } from './state.js';
 import { type Column, Table } from './table.js';
 import { RelativeTime, Elapsed, Time } from './text.js';
 
@@ -47,13 +47,20 @@ function Details({ run, queue }: { run: Run; queue: Queue | undefined }): JSX.El
     return (
       <>
         {progress > 0 && <progress value={progress} aria-label={t.progress} />}
-        {shortened(run.progress_text ?? '') || (run.task_tracker && t.onWorker(run.task_tracker))}
+        {shortened(t.runMessage(run.progress_text ?? '')) || (run.task_tracker && t.onWorker(run.task_tracker))}
       </>
     );
   }
-  const why = state === 'READY' && now.value - num(run.due_at) > explainAfterMs ? whyGroupWaits(queue) : undefined;
-  if (why !== undefined) return <span class="warn">{why}</span>;
-  return <>{shortened(run.message ?? '')}</>;
+  const why =
+    state === 'READY' && now.value - num(run.due_at) > explainAfterMs ? whyGroupWaits(queue) : failedStepsText(run);
+  if (why) return <span class="warn">{why}</span>;
+  // A stack trace says nothing in one line.
+  const lines = t
+    .runMessage(run.message ?? '')
+    .split('\n', 3)
+    .filter((line) => !/^\s+at /.test(line));
+  const text = shortened(lines.join(' · '));
+  return <span title={escapeInvisible(text)}>{text}</span>;
 }
 
 /** Shows when a run ended, began or will begin, depending on its state. */
@@ -66,11 +73,13 @@ function RunTime({ run }: { run: Run }): JSX.Element {
   );
 }
 
-function RunDuration({ run }: { run: Run }): JSX.Element | null {
-  const state = stateOf(run);
-  if (state === 'WAITING' || state === 'MISSED' || state === 'DISCARDED') return null;
-  // A run can be due before it was created.
-  return <Elapsed from={Math.max(num(run.due_at), num(run.created_at))} to={num(run.ended_at)} />;
+/** Shows how long the last attempt of a run has run. */
+export function RunDuration({ run }: { run: Run }): JSX.Element {
+  return (
+    <span title={t.ranHelp}>
+      <Elapsed from={num(run.last_assigned_at)} to={num(run.ended_at)} />
+    </span>
+  );
 }
 
 const nameOfTask = ({ job }: Run): string => job?.task_id ?? '';
@@ -112,7 +121,7 @@ const columns = (
     title: t.type,
     cell: ({ job }) => (
       <a class="soft" href={addressOf('runs', { type: job?.type, group: job?.node_group })}>
-        {(job?.type ?? '') || t.standardType}
+        {formatType(job?.type)}
       </a>
     ),
   },

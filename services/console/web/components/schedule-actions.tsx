@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { formatCount } from '../format.js';
+import { startedRuns } from '../schedules/recent-runs.js';
 import { navigate, runAddress, scheduleAddress } from '../state/address.js';
 import { call } from '../state/call.js';
 import { num, type Schedule } from '../state/calls.js';
@@ -15,6 +16,7 @@ interface ScheduleKey {
 
 async function trigger(which: ScheduleKey): Promise<void> {
   const { instance_id: id = '', waits } = await call('ScheduleService/TriggerSchedule', which);
+  startedRuns.value += 1;
   notify({ text: waits === true ? t.startsAfter : t.started, link: { href: runAddress(id), text: t.openRun } });
 }
 

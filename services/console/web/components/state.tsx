@@ -1,44 +1,50 @@
-import type { JSX } from 'preact';
-import type { Attempt, Run, Schedule } from '../state/calls.js';
+import type { ComponentChildren, JSX } from 'preact';
+import { type Attempt, num, type Run } from '../state/calls.js';
+import { useWatch } from '../state/live.js';
+import { stateIcons, type StateName, stateOf } from '../state/run-states.js';
 import { t } from '../texts/texts.js';
 import { Icon, type IconName } from './icon.js';
 
-/** Icon of each run state, by short name. The colour follows from the name (see tokens.css). */
-export const stateIcons = {
-  WAITING: 'waiting',
-  READY: 'ready',
-  EXECUTING: 'play',
-  CANCELLING: 'ban',
-  SUCCEEDED: 'check',
-  FAILED: 'cross',
-  LOST: 'warning',
-  CANCELLED: 'ban',
-  REPLACED: 'replaced',
-  DISCARDED: 'ban',
-  MISSED: 'clock',
-} as const satisfies Record<string, IconName>;
+export { badStates, liveStates, stateIcons, type StateName, stateOf } from '../state/run-states.js';
 
-export type StateName = keyof typeof stateIcons;
-
-/** States in which a run has not ended. */
-export const liveStates: readonly StateName[] = ['WAITING', 'READY', 'EXECUTING', 'CANCELLING'];
-/** States that need attention. */
-export const badStates: readonly StateName[] = ['FAILED', 'LOST', 'MISSED'];
-
-/** The short name of the state of a run. */
-export function stateOf({ state }: Pick<Run, 'state'>): StateName {
-  const name = (state ?? '').replace('INSTANCE_STATE_', '');
-  return name in stateIcons ? (name as StateName) : 'WAITING';
+/** A state as icon, word and colour. */
+export function Mark(props: { colour: string; icon: IconName; children: ComponentChildren }): JSX.Element {
+  return (
+    <span class={`state state-${props.colour.toLowerCase()}`}>
+      <Icon name={props.icon} />
+      {props.children}
+    </span>
+  );
 }
 
-/** The state of a run as icon, word and colour. */
-export function StateMark({ run }: { run: Pick<Run, 'state'> }): JSX.Element {
+/** Returns the colour and the icon of a run. A workflow with a failed step is never plain green. */
+export function lookOf(run: Run): { colour: string; icon: IconName } {
   const name = stateOf(run);
-  return (
-    <span class={`state state-${name.toLowerCase()}`}>
-      <Icon name={stateIcons[name]} />
-      {t.states[name]}
-    </span>
+  return num(run.failed_steps) > 0 ? { colour: 'partly', icon: 'warning' } : { colour: name, icon: stateIcons[name] };
+}
+
+/** Describes the failed steps of a workflow that has succeeded. Empty if there are none. */
+export function failedStepsText({ failed_steps: failed, skipped_steps: skipped }: Run): string {
+  return num(failed) === 0 ? '' : t.withFailedSteps(num(failed), num(skipped));
+}
+
+/** Whether a running workflow is held, or waits for an approval or a decision. */
+export function useNeedsPerson({ instance_id: id, job, ...run }: Run): boolean {
+  const mayWait = job?.type === 'lts.workflow' && stateOf(run) === 'EXECUTING';
+  const problems = useWatch('AlertService/ListProblems', mayWait ? {} : undefined).data?.problems ?? [];
+  return problems.some(({ kind, instance_id: own, values }) =>
+    kind === 'WORKFLOW_HELD' ? own === id : kind === 'APPROVAL_WAITS' && values?.['run'] === id,
+  );
+}
+
+/** The state of a run. */
+export function StateMark({ run }: { run: Run }): JSX.Element {
+  return useNeedsPerson(run) ? (
+    <Mark colour="READY" icon="pause">
+      {t.needsPerson}
+    </Mark>
+  ) : (
+    <Mark {...lookOf(run)}>{t.states[stateOf(run)]}</Mark>
   );
 }
 
@@ -57,16 +63,4 @@ const outcomes: Record<string, StateName> = {
 export function outcomeOf({ outcome }: Pick<Attempt, 'outcome'>): { state: StateName; word: string } {
   const name = (outcome ?? '').replace('ATTEMPT_OUTCOME_', '') as keyof typeof t.outcomes;
   return { state: outcomes[name] ?? 'EXECUTING', word: t.outcomes[name] ?? t.states.EXECUTING };
-}
-
-/** The state of a schedule. Only what differs from "active" is marked. */
-export function ScheduleMark({ schedule }: { schedule: Schedule }): JSX.Element {
-  const name = (schedule.state ?? '').replace('SCHEDULE_STATE_', '') as keyof typeof t.scheduleStates;
-  const isActive = name === 'ACTIVE';
-  return (
-    <span class={`state ${isActive ? 'state-succeeded' : 'state-ready'}`}>
-      <Icon name={isActive ? 'check' : 'pause'} />
-      {t.scheduleStates[name] ?? name}
-    </span>
-  );
 }

@@ -5,6 +5,8 @@ import { useEffect, useState } from 'preact/hooks';
 export interface Column<T> {
   name: string;
   title: string;
+  /** A second line of the heading. */
+  note?: string;
   cell: (row: T) => ComponentChildren;
 }
 
@@ -29,9 +31,10 @@ export function Table<T>(props: {
   return (
     <div class={`table ${props.class}`} role="table" aria-label={props.label}>
       <div class="row head" role="row">
-        {props.columns.map(({ name, title }) => (
+        {props.columns.map(({ name, title, note }) => (
           <div key={name} class={`cell ${name}`} role="columnheader">
             {title}
+            {note && <small>{note}</small>}
           </div>
         ))}
       </div>

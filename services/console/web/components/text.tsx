@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { formatDuration, formatFullTime, formatTime } from '../format.js';
+import { formatDistance, formatDuration, formatFullTime, formatTime } from '../format.js';
 import { now } from '../state/time.js';
 import { t } from '../texts/texts.js';
 import { notify } from './notice.js';
@@ -19,7 +19,7 @@ export function Time({ at, zone }: { at: number; zone?: string | undefined }): J
 export function RelativeTime({ at }: { at: number }): JSX.Element | null {
   if (at === 0) return null;
   const ms = now.value - at;
-  const text = Math.abs(ms) < 1_500 ? t.now : ms > 0 ? t.ago(formatDuration(ms)) : t.in(formatDuration(-ms));
+  const text = Math.abs(ms) < 1_500 ? t.now : ms > 0 ? t.ago(formatDistance(ms)) : t.in(formatDistance(-ms));
   return (
     <time dateTime={new Date(at).toISOString()} title={formatFullTime(at)}>
       {text}
@@ -56,6 +56,16 @@ export function Command({ text }: { text: string }): JSX.Element {
       <code>{text}</code>
       <CopyButton text={text} />
     </div>
+  );
+}
+
+/** The English explanation of a server, folded, on pages that have put their own words in its place. */
+export function Original({ text }: { text: string }): JSX.Element {
+  return (
+    <details class="original">
+      <summary>{t.original}</summary>
+      <span lang="en">{text}</span>
+    </details>
   );
 }
 

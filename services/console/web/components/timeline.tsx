@@ -87,7 +87,7 @@ function Bar(props: {
         />
       </div>
       {(attempt.message ?? '') !== '' && state !== 'SUCCEEDED' && attempt.message !== props.known && (
-        <Block text={attempt.message ?? ''} />
+        <Block text={t.runMessage(attempt.message ?? '')} />
       )}
       {attempt.late_outcome !== undefined && (
         <p class="hint">

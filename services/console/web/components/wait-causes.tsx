@@ -4,7 +4,7 @@ import { type Job, num } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
 import { Icon } from './icon.js';
-import { RelativeTime } from './text.js';
+import { Original, RelativeTime } from './text.js';
 
 /** Page on which each wait reason can be fixed. */
 const pagesByReason: Readonly<Record<string, string>> = {
@@ -63,8 +63,8 @@ export function WaitCauses({
         return (
           <li key={reason} class={transientReasons.includes(name) ? '' : 'warn'}>
             <Icon name={transientReasons.includes(name) ? 'waiting' : 'warning'} />
-            <span>
-              <strong>{reasonText(reason)}</strong> {message}
+            <div>
+              <strong>{reasonText(reason)}</strong> {t.explanations[reason] ?? message}
               {num(until) > 0 && (
                 <>
                   {' '}
@@ -77,7 +77,8 @@ export function WaitCauses({
                   <a href={addressOf(place, query)}>{t.pages[place as 'nodes']}</a>
                 </>
               )}
-            </span>
+              {reason in t.explanations && <Original text={message} />}
+            </div>
           </li>
         );
       })}

@@ -2,8 +2,8 @@ import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { shortened } from '../format.js';
 import { Loaded } from '../components/loaded.js';
-import { type CsvColumn, csvTime, saveCsv } from '../save-csv.js';
-import { Field, TimeRangeSelect, timesOf } from '../components/run-filters.js';
+import { type CsvColumn, csvTime, csvZone, saveCsv } from '../save-csv.js';
+import { Field, FilterForm, TimeRangeSelect, timesOf } from '../components/run-filters.js';
 import { Time } from '../components/text.js';
 import { addressOf, route, runAddress, scheduleAddress, setQuery } from '../state/address.js';
 import { num, type Request, type Response } from '../state/calls.js';
@@ -86,9 +86,10 @@ function RawEntry({ entry }: { entry: Entry }): JSX.Element {
 /** Describes an entry as a sentence that follows the caller's name. */
 function sentenceOf(entry: Entry): string {
   const { method = '', target = '', node_group: group = '', jobs, reason } = entry;
-  if (num(jobs) > 0 && reason !== undefined) return t.wasRefused(num(jobs), method);
-  if (num(jobs) > 0) return method === 'SubmitJobs' ? t.didSubmit(num(jobs), group) : t.didCall(num(jobs), method);
   const words = t.changes[method];
+  const name = method === 'SubmitJobs' ? t.submitted : (words?.name ?? method);
+  if (num(jobs) > 0 && reason !== undefined) return t.wasRefused(num(jobs), name);
+  if (num(jobs) > 0) return method === 'SubmitJobs' ? t.didSubmit(num(jobs), group) : t.didCall(num(jobs), name);
   const what = { target: target, group: group, isJob: target !== '' };
   if (words === undefined) return [method, what.target, what.group].filter(Boolean).join(' ');
   return (reason === undefined ? words.done(what) : words.failed(what)).trim();
@@ -163,6 +164,7 @@ function saveChanges(request: Request<'AdminService/ListAudit'>): void {
       ['at', ({ at }) => csvTime(at)],
       ...plainCsvFields.map((name): CsvColumn<Entry> => [name, (entry) => entry[name]]),
       ['jobs', ({ jobs }) => num(jobs)],
+      csvZone,
     ],
   });
 }
@@ -182,7 +184,7 @@ export function Audit(): JSX.Element {
         </button>
       </header>
       <div class="filters">
-        <form class="fields" onSubmit={(event) => event.preventDefault()}>
+        <FilterForm>
           <Field name="target" label={t.changedWhat} isSearch />
           <Field name="caller" label={t.caller} />
           <KindFilter />
@@ -193,7 +195,7 @@ export function Audit(): JSX.Element {
               {t.clearFilter}
             </a>
           )}
-        </form>
+        </FilterForm>
       </div>
       <Loaded watched={found}>
         {({ entries = [], next_page_token: next = '' }) => (
@@ -204,9 +206,12 @@ export function Audit(): JSX.Element {
               </div>
             ) : (
               <ol class="audit" aria-label={t.pages.audit}>
-                {entries.map((entry) => (
-                  <Change key={JSON.stringify(entry)} entry={entry} />
-                ))}
+                {/* Sums of submits are stored later than their time. */}
+                {entries
+                  .toSorted((a, b) => num(b.at) - num(a.at))
+                  .map((entry) => (
+                    <Change key={JSON.stringify(entry)} entry={entry} />
+                  ))}
               </ol>
             )}
             <nav class="pager" aria-label={t.otherPages}>

@@ -33,6 +33,7 @@ function textOf(value: unknown, name = ''): string {
   if (typeof value === 'number') return value >= minTimestamp ? formatFullTime(value) : String(value);
   if (typeof value === 'string') {
     if (name === 'change') return value.replace('WORKFLOW_CHANGE_', '');
+    if (value.startsWith(`${name.toUpperCase()}_`)) return value.slice(name.length + 1);
     const state = value.replace('INSTANCE_STATE_', '');
     return state === value ? value : (t.states[state as 'FAILED'] ?? state);
   }

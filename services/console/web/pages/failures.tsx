@@ -1,13 +1,13 @@
 import type { JSX } from 'preact';
-import { formatCount, formatDuration } from '../format.js';
+import { formatCount, formatDuration, formatType } from '../format.js';
 import { Bars } from '../components/bars.js';
-import { causeText } from '../components/cause-name.js';
+import { CauseSources, causeText } from '../components/cause-name.js';
 import { ActionButton, errorText } from '../components/dialog.js';
 import { Icon } from '../components/icon.js';
 import { Loaded } from '../components/loaded.js';
 import { notify } from '../components/notice.js';
 import { retryAll } from '../components/bulk-actions.js';
-import { Field, minuteText, TimeRangeSelect, timesOf } from '../components/run-filters.js';
+import { Field, FilterForm, minuteText, TimeRangeSelect, timesOf } from '../components/run-filters.js';
 import { RelativeTime, Time } from '../components/text.js';
 import { addressOf, route, runAddress } from '../state/address.js';
 import { type Cause, num } from '../state/calls.js';
@@ -48,10 +48,13 @@ export function Failures(): JSX.Element {
   const filter = { node_group: query.get('group') ?? '', type: query.get('type') ?? '', ...timesOf(query, '24h') };
   // Set the start explicitly: without one, the list covers the last 24 hours, but a retry would cover all time.
   filter.time_from ||= Math.floor((filter.time_before || Date.now()) / 60_000 - 24 * 60) * 60_000;
-  const all = useWatch('StatisticsService/ListFailures', filter);
+  const all = useWatch('StatisticsService/ListFailures', { ...filter, by_count: true });
   const isSearching = all.data === undefined || all.isOld;
   // Show the newest failures at once while a long search runs.
-  const newest = useWatch('StatisticsService/ListFailures', isSearching ? { ...filter, max_runs: 1_000 } : undefined);
+  const newest = useWatch(
+    'StatisticsService/ListFailures',
+    isSearching ? { ...filter, by_count: true, max_runs: 1_000 } : undefined,
+  );
   const found = isSearching && newest.data !== undefined && !newest.isOld ? newest : all;
   return (
     <>
@@ -65,11 +68,13 @@ export function Failures(): JSX.Element {
           {t.allAgain}
         </ActionButton>
       </header>
-      <form class="fields filters-row" onSubmit={(event) => event.preventDefault()}>
-        <Field name="group" label={t.group} values={queues.map((queue) => queue.node_group ?? '')} />
-        <Field name="type" label={t.type} />
-        <TimeRangeSelect usual="24h" />
-      </form>
+      <div class="filters">
+        <FilterForm>
+          <Field name="group" label={t.group} values={queues.map((queue) => queue.node_group ?? '')} />
+          <Field name="type" label={t.type} />
+          <TimeRangeSelect usual="24h" />
+        </FilterForm>
+      </div>
       <Loaded watched={found}>
         {({ causes = [], more, searched_after: searched }) => (
           <>
@@ -133,11 +138,7 @@ function CauseRow({ cause, filter }: { cause: Cause; filter: Filter }): JSX.Elem
           {text}
         </a>
         <p class="soft">
-          {types
-            .slice(0, 3)
-            .map(({ type = '', node_group: group }) => `${type || t.standardType} · ${group}`)
-            .join(', ')}
-          {types.length > 3 && ` ${t.andMore(types.length - 3)}`}
+          <CauseSources cause={cause} />
         </p>
         <CauseOnset cause={cause} />
       </div>
@@ -166,7 +167,7 @@ function CauseRow({ cause, filter }: { cause: Cause; filter: Filter }): JSX.Elem
 /** Shows when a cause first occurred, and the release or later successes that relate to it. */
 function CauseOnset({ cause }: { cause: Cause }): JSX.Element {
   const { first_at: first, release, succeeded_since: succeeded, types: [type] = [] } = cause;
-  const name = (type?.type ?? '') || t.standardType;
+  const name = formatType(type?.type);
   const since = cause.parent === undefined ? t.succeededSince : t.partsSucceededSince;
   if (release === undefined)
     return (

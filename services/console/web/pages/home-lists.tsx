@@ -1,12 +1,76 @@
 import type { JSX } from 'preact';
-import { RelativeTime, Elapsed, Time } from '../components/text.js';
+import { formatCount } from '../format.js';
+import { CauseSources, causeText } from '../components/cause-name.js';
+import { Loaded } from '../components/loaded.js';
+import { RunDuration } from '../components/run-table.js';
+import { StateMark, useNeedsPerson } from '../components/state.js';
+import { RelativeTime, Time } from '../components/text.js';
 import { addressOf, runAddress, scheduleAddress } from '../state/address.js';
-import { num, type Response } from '../state/calls.js';
+import { type Cause, num, type Response, type Run } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
-import { isOverdue } from './schedules.js';
+import { isOverdue } from '../schedules/choices.js';
 
 export const maxShownRows = 8;
+
+/** Number of failed runs that Home reads. The page Failures reads a hundred times as many. */
+const maxFailedRuns = 300;
+const [hourMs, failureHours] = [3_600_000, 7 * 24];
+
+/** The causes of the last week's newest failures, one line for each. */
+export function NewestFailures(): JSX.Element {
+  const from = (Math.floor(Date.now() / hourMs) - failureHours) * hourMs;
+  const request = { time_from: from, max_runs: maxFailedRuns, page_size: maxShownRows };
+  return (
+    <Loaded watched={useWatch('StatisticsService/ListFailures', request)}>
+      {({ causes = [], more, searched_after: cutAt }) =>
+        causes.length > 0 && (
+          <section>
+            <div class="section-head">
+              <h2>
+                {t.newestFailures} <small>{t.spans['7d']}</small>
+              </h2>
+              <a href={addressOf('failures', { last: '7d' })}>{num(more) > 0 ? t.andMore(num(more)) : t.allFailures}</a>
+            </div>
+            <ul class="failures">
+              {causes.map((cause) => (
+                <FailureRow key={cause.cause} cause={cause} isCut={num(cutAt) > 0} />
+              ))}
+            </ul>
+          </section>
+        )
+      }
+    </Loaded>
+  );
+}
+
+/** A cause, as a link to its newest run. */
+function FailureRow({ cause, isCut }: { cause: Cause; isCut: boolean }): JSX.Element {
+  const { state = 'FAILED', message = '', parent, instance_id: id = '' } = cause;
+  const runs = addressOf('runs', { state: 'failed', cause: cause.cause, last: '7d', parts: parent && '1' });
+  return (
+    <li data-row>
+      <a class="count" href={runs} title={t.allRuns}>
+        {formatCount(num(cause.count))}
+        {isCut && '+'} ×
+      </a>
+      <a class="main" href={runAddress(parent ?? id)}>
+        {causeText({ state: `INSTANCE_STATE_${state as 'FAILED'}`, message })}
+      </a>
+      <span class="soft">
+        <CauseSources cause={cause} />
+      </span>
+      <span class="when">
+        <RelativeTime at={num(cause.last_at)} />
+      </span>
+    </li>
+  );
+}
+
+function Progress({ run }: { run: Run }): JSX.Element {
+  if (useNeedsPerson(run)) return <StateMark run={run} />;
+  return <span class="soft">{num(run.progress) > 0 ? `${Math.round(num(run.progress) * 100)} %` : ''}</span>;
+}
 
 /** List of running jobs with their progress, newest first. */
 export function RunningNow(): JSX.Element {
@@ -27,9 +91,9 @@ export function RunningNow(): JSX.Element {
             <a class="main" href={runAddress(run.instance_id ?? '')}>
               {run.job?.task_id ?? ''}
             </a>
-            <span class="soft">{num(run.progress) > 0 ? `${Math.round(num(run.progress) * 100)} %` : ''}</span>
+            <Progress run={run} />
             <span class="soft">
-              <Elapsed from={Math.max(num(run.due_at), num(run.created_at))} to={0} />
+              <RunDuration run={run} />
             </span>
           </li>
         ))}

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
-import { useMemo, useRef } from 'preact/hooks';
-import { formatCount, formatDuration, shortened } from '../format.js';
+import { useRef } from 'preact/hooks';
+import { formatCount, formatDistance } from '../format.js';
 import { Problems } from '../alerts/problems.js';
 import { FirstSteps } from '../components/first-steps.js';
 import { History, useFailedLastHour } from '../components/history.js';
@@ -8,15 +8,12 @@ import { Icon } from '../components/icon.js';
 import { openGlobalSearch } from '../components/global-search.js';
 import { Loaded } from '../components/loaded.js';
 import { waitOf } from '../components/run-table.js';
-import { stateOf, StateMark } from '../components/state.js';
-import { RelativeTime } from '../components/text.js';
-import { addressOf, runAddress } from '../state/address.js';
-import { type Cluster, type Node, num, type Queue, type Response, type Run } from '../state/calls.js';
+import { addressOf } from '../state/address.js';
+import { type Cluster, type Node, num, type Queue, type Response } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
-import { FiresNext, maxShownRows, RunningNow } from './home-lists.js';
+import { FiresNext, maxShownRows, NewestFailures, RunningNow } from './home-lists.js';
 
-const maxFailures = 100;
 const maxShownProblems = 10;
 
 /** Home page: current problems, key numbers, recent failures and next fires. */
@@ -24,10 +21,6 @@ export function Home(): JSX.Element {
   const cluster = useWatch('AdminService/GetCluster', {});
   const queues = useWatch('AdminService/ListQueues', {});
   const nodes = useWatch('AdminService/ListNodes', {});
-  const failures = useWatch('AdminService/ListInstances', {
-    states: ['INSTANCE_STATE_FAILED', 'INSTANCE_STATE_LOST', 'INSTANCE_STATE_MISSED'],
-    page_size: maxFailures,
-  });
   const newest = useNewest(queues.data?.queues);
   const schedules = useWatch('ScheduleService/ListSchedules', {
     state: 'SCHEDULE_STATE_ACTIVE',
@@ -51,8 +44,8 @@ export function Home(): JSX.Element {
           </>
         )}
       </Loaded>
+      <NewestFailures />
       <History />
-      <Loaded watched={failures}>{({ instances = [] }) => <Failures runs={instances} />}</Loaded>
       <div class="columns">
         <RunningNow />
         <FiresNext page={schedules} />
@@ -66,7 +59,7 @@ export function Home(): JSX.Element {
 /** Formats the longest wait of ready runs, for a card. */
 function longestWait(queues: readonly Queue[]): string {
   const longest = Math.max(0, ...queues.map(waitOf));
-  return longest > 1_000 ? t.oldestFor(formatDuration(longest)) : '';
+  return longest > 1_000 ? t.oldestFor(formatDistance(longest)) : '';
 }
 
 /** Cards with key numbers, each of which links to its list. */
@@ -116,65 +109,6 @@ function Cards({ queues, nodes }: { queues: readonly Queue[]; nodes: readonly No
         </a>
       ))}
     </div>
-  );
-}
-
-/** Groups failed runs by their schedule, or by their type if they have none. */
-function groupFailures(runs: readonly Run[]): { key: string; runs: Run[] }[] {
-  const groups = new Map<string, Run[]>();
-  for (const run of runs) {
-    const { node_group: group, task_id: task, type } = run.job ?? {};
-    const key = JSON.stringify(num(run.scheduled_time) > 0 ? [group, 'task', task] : [group, 'type', type]);
-    groups.set(key, [...(groups.get(key) ?? []), run]);
-  }
-  const newestFirst = (a: Run, b: Run): number => num(b.ended_at) - num(a.ended_at);
-  return [...groups]
-    .map(([key, list]) => ({ key, runs: list.toSorted(newestFirst) }))
-    .toSorted(({ runs: [a = {}] }, { runs: [b = {}] }) => newestFirst(a, b));
-}
-
-/** The newest failures, one line for each schedule or type. */
-function Failures({ runs }: { runs: readonly Run[] }): JSX.Element | null {
-  const groups = useMemo(() => groupFailures(runs), [runs]);
-  if (runs.length === 0) return null;
-  return (
-    <section>
-      <div class="section-head">
-        <h2>{t.newestFailures}</h2>
-        <span>
-          <a href="failures">{t.byCause}</a> · <a href={addressOf('runs', { state: 'failed' })}>{t.allFailures}</a>
-        </span>
-      </div>
-      <ul class="failures">
-        {groups.slice(0, 12).map(({ key, runs: [first = {}, ...more] }) => (
-          <li key={key} data-row>
-            <StateMark run={first} />
-            <a class="main" href={runAddress(first.instance_id ?? '')}>
-              {first.job?.task_id ?? ''}
-            </a>
-            <span class="soft">
-              {(first.job?.type ?? '') || t.standardType} · {first.job?.node_group}
-            </span>
-            <span class="why">{stateOf(first) === 'MISSED' ? t.missedHelp : shortened(first.message ?? '', 160)}</span>
-            <MoreFailuresLink first={first} count={more.length} />
-            <span class="when">
-              <RelativeTime at={num(first.ended_at)} />
-            </span>
-          </li>
-        ))}
-      </ul>
-    </section>
-  );
-}
-
-function MoreFailuresLink({ first, count }: { first: Run; count: number }): JSX.Element {
-  const { node_group: group, task_id: task, type } = first.job ?? {};
-  const which = num(first.scheduled_time) > 0 ? { task } : { type };
-  if (count === 0) return <span class="more" />;
-  return (
-    <a class="more" href={addressOf('runs', { state: 'failed', group, ...which })}>
-      {t.andMore(count)}
-    </a>
   );
 }
 

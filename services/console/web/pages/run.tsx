@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { formatFullTime } from '../format.js';
+import { formatFullTime, formatType } from '../format.js';
 import { ActionButton, ask, errorText } from '../components/dialog.js';
 import { Icon } from '../components/icon.js';
 import { Fact } from '../components/fact.js';
@@ -11,7 +11,7 @@ import { JobDetails } from '../components/job-details.js';
 import { PayloadField } from '../components/payload.js';
 import { cancelRuns, runAgain, runNow } from '../components/run-actions.js';
 import { isLive, RunTable } from '../components/run-table.js';
-import { badStates, stateOf, StateMark } from '../components/state.js';
+import { badStates, failedStepsText, stateOf, StateMark } from '../components/state.js';
 import { RelativeTime, Block, CopyButton, Time } from '../components/text.js';
 import { Timeline } from '../components/timeline.js';
 import { WaitCauses } from '../components/wait-causes.js';
@@ -27,7 +27,7 @@ import { decisionOf, RunState, WaitCard } from '../workflow/waits.js';
 
 /** Page of one run: wait causes, attempts, log and actions. */
 export function Run({ id }: { id: string }): JSX.Element {
-  const found = useWatch('AdminService/GetInstance', { instance_id: id });
+  const found = useWatch('AdminService/GetInstance', { instance_id: id, with_steps: true });
   return (
     <Loaded watched={found}>{({ instance }) => (instance === undefined ? null : <RunDetails run={instance} />)}</Loaded>
   );
@@ -50,6 +50,7 @@ function RunDetails({ run }: { run: RunData }): JSX.Element {
         <h1>
           <StateMark run={run} />
           <span class="name">{job.task_id ?? ''}</span>
+          {num(run.failed_steps) > 0 && <small class="warn">{failedStepsText(run)}</small>}
         </h1>
         <Buttons run={run} />
       </header>
@@ -61,15 +62,15 @@ function RunDetails({ run }: { run: RunData }): JSX.Element {
       {isWorkflow && <WithWorkflows>{({ RunSteps }) => <RunSteps run={run} />}</WithWorkflows>}
       {!isWorkflow && !isLive(run) && (run.message ?? '') !== '' && !decisionOf(run, job.wait) && (
         <div class={badStates.includes(stateOf(run)) ? 'result bad' : 'result'}>
-          <Block text={run.message ?? ''} />
+          <Block text={t.runMessage(run.message ?? '')} />
         </div>
       )}
       <Loaded watched={attempts}>
-        {({ attempts: list = [] }) => (list.length === 0 ? null : <Timeline run={run} attempts={list} />)}
+        {({ attempts: list = [] }) => list.length > Number(isWorkflow) && <Timeline run={run} attempts={list} />}
       </Loaded>
       <RunState run={run} />
       {mayHaveParts && <Parts id={id} sharding={job.sharding} />}
-      {num(run.attempt) > 0 && denialReason('AdminService/ListLogs', job.node_group) === undefined && (
+      {!isWorkflow && num(run.attempt) > 0 && denialReason('AdminService/ListLogs', job.node_group) === undefined && (
         <Log key={id} id={id} attempts={num(run.attempt)} isLive={isLive(run)} />
       )}
       <JobDetails job={job} run={id} />
@@ -87,7 +88,7 @@ function Facts({ run }: { run: RunData }): JSX.Element {
       <Fact name={t.group}>
         <a href={addressOf('runs', { group })}>{group}</a>
       </Fact>
-      <Fact name={t.type}>{(job.type ?? '') || t.standardType}</Fact>
+      <Fact name={t.type}>{formatType(job.type)}</Fact>
       {scheduled > 0 && (
         <Fact name={t.scheduledFor}>
           <a href={scheduleAddress(group, task)} title={formatFullTime(scheduled)}>
@@ -135,7 +136,7 @@ function Facts({ run }: { run: RunData }): JSX.Element {
 
 function Progress({ run }: { run: RunData }): JSX.Element | null {
   const progress = num(run.progress);
-  const text = run.progress_text ?? '';
+  const text = t.runMessage(run.progress_text ?? '');
   if (progress === 0 && text === '') return null;
   return (
     <p class="progress">
@@ -225,7 +226,7 @@ function PayloadEditor({ chosen, isBinary }: { chosen: { text: string }; isBinar
 
 /** Lists the shards or other parts of a run, if it has any. */
 function Parts({ id, sharding }: { id: string; sharding: Job['sharding'] }): JSX.Element {
-  const found = useWatch('AdminService/ListInstances', { parent: id, page_size: 200 });
+  const found = useWatch('AdminService/ListInstances', { parent: id, page_size: 200, with_steps: true });
   const runs = found.data?.instances ?? [];
   if (runs.length === 0 && sharding === undefined) return <></>;
   const counts = new Map<string, RunData[]>();

@@ -1,5 +1,5 @@
 import { filterOf } from '../components/run-filters.js';
-import { type CsvColumn, csvTime, saveCsv } from '../save-csv.js';
+import { type CsvColumn, csvTime, csvZone, saveCsv } from '../save-csv.js';
 import { stateOf } from '../components/state.js';
 import { route } from '../state/address.js';
 import { num, type Run } from '../state/calls.js';
@@ -13,11 +13,13 @@ const columns: readonly CsvColumn<Run>[] = [
   ['type', (run) => run.job?.type],
   ['state', stateOf],
   ['attempt', (run) => num(run.attempt)],
-  ['task_tracker', (run) => run.task_tracker],
+  ['task_tracker', (run) => run.last_task_tracker ?? run.task_tracker],
   ['created_at', (run) => csvTime(run.created_at)],
   ['due_at', (run) => csvTime(run.due_at)],
   ['ended_at', (run) => csvTime(run.ended_at)],
   ['message', (run) => run.message],
+  ['failed_steps', (run) => num(run.failed_steps)],
+  csvZone,
 ];
 
 /** Saves all runs that match the page's filter as CSV. */

@@ -1,10 +1,10 @@
 import type { JSX } from 'preact';
-import { formatCount, formatDuration, formatShare } from '../format.js';
+import { formatCount, formatDuration, formatShare, formatType } from '../format.js';
 import { Bars } from '../components/bars.js';
 import { FirstSteps } from '../components/first-steps.js';
 import { History, rangeOf } from '../components/history.js';
 import { Loaded } from '../components/loaded.js';
-import { Field, TimeRangeSelect, timesOf } from '../components/run-filters.js';
+import { Field, FilterForm, TimeRangeSelect, timesOf } from '../components/run-filters.js';
 import { RunTable } from '../components/run-table.js';
 import { type Column, Table } from '../components/table.js';
 import { addressOf, route, toSegment } from '../state/address.js';
@@ -22,15 +22,18 @@ function failuresOf({ numbers }: TypeNumbers): number {
   return num(numbers?.failed) + num(numbers?.lost);
 }
 
+function endedOf(row: TypeNumbers): number {
+  return failuresOf(row) + num(row.numbers?.succeeded);
+}
+
 function Failed({ row }: { row: TypeNumbers }): JSX.Element {
   const failed = failuresOf(row);
-  const ended = failed + num(row.numbers?.succeeded);
   if (failed === 0) return <span class="soft">0</span>;
   return (
     <a
       href={addressOf('failures', { group: row.node_group, type: row.type, last: route.value.query.get('last') ?? '' })}
     >
-      {formatCount(failed)} <span class="soft">{formatShare(failed / ended)}</span>
+      {formatCount(failed)} <span class="soft">({formatShare(failed / endedOf(row))})</span>
     </a>
   );
 }
@@ -50,17 +53,17 @@ const columns = (): Column<TypeNumbers>[] => [
     name: 'task',
     title: t.type,
     cell: ({ node_group: group = '', type = '' }) => (
-      <a class="main" href={typeAddress(group, type)}>
-        {type || t.standardType}
+      <a class="main" href={addressOf(typeAddress(group, type), { range: route.value.query.get('last') ?? '24h' })}>
+        {formatType(type)}
       </a>
     ),
   },
   { name: 'group', title: t.group, cell: ({ node_group: group }) => group },
-  { name: 'number', title: t.runs, cell: ({ numbers }) => formatCount(num(numbers?.started)) },
+  { name: 'number', title: t.endedRuns, cell: (row) => formatCount(endedOf(row)) },
   { name: 'number failed', title: t.states.FAILED, cell: (row) => <Failed row={row} /> },
   {
     name: 'bars-cell',
-    title: '',
+    title: t.overTime,
     cell: ({ ended = [], failed = [] }) => (
       <Bars all={ended.map(Number)} failed={failed.map(Number)} label={t.developed} />
     ),
@@ -68,11 +71,13 @@ const columns = (): Column<TypeNumbers>[] => [
   {
     name: 'number waited',
     title: t.waitedFor,
+    note: t.median,
     cell: ({ numbers }) => <Durations median={numbers?.waited_median} p99={numbers?.waited_p99} />,
   },
   {
     name: 'number took',
     title: t.took,
+    note: t.median,
     cell: ({ numbers }) => <Durations median={numbers?.ran_median} p99={numbers?.ran_p99} />,
   },
 ];
@@ -90,10 +95,12 @@ export function Types(): JSX.Element {
       <header class="page-head">
         <h1>{t.pages.types}</h1>
       </header>
-      <form class="fields filters-row" onSubmit={(event) => event.preventDefault()}>
-        <Field name="group" label={t.group} values={queues.map((queue) => queue.node_group ?? '')} />
-        <TimeRangeSelect usual="24h" />
-      </form>
+      <div class="filters">
+        <FilterForm>
+          <Field name="group" label={t.group} values={queues.map((queue) => queue.node_group ?? '')} />
+          <TimeRangeSelect usual="24h" />
+        </FilterForm>
+      </div>
       <Loaded watched={found}>
         {({ types = [], more }) =>
           types.length === 0 ? (
@@ -126,14 +133,19 @@ export function Types(): JSX.Element {
 export function Type({ group, type }: { group: string; type: string }): JSX.Element {
   const hours = { '1h': 1, '24h': 24, '7d': 168 }[rangeOf()];
   const since = Math.floor(Date.now() / 60_000 - hours * 60) * 60_000;
-  const failures = useWatch('StatisticsService/ListFailures', { node_group: group, type, time_from: since }).data;
-  const runs = useWatch('AdminService/ListInstances', { node_group: group, type, page_size: 12 });
+  const failures = useWatch('StatisticsService/ListFailures', {
+    node_group: group,
+    type,
+    time_from: since,
+    by_count: true,
+  }).data;
+  const runs = useWatch('AdminService/ListInstances', { node_group: group, type, page_size: 12, with_steps: true });
   const causes = failures?.causes ?? [];
   return (
     <>
       <header class="page-head">
         <h1>
-          <span class="name">{type || t.standardType}</span> <span class="soft">{group}</span>
+          <span class="name">{formatType(type)}</span> <span class="soft">{group}</span>
         </h1>
         <a class="button" href={addressOf('new', { type, group })}>
           {t.pages.new}

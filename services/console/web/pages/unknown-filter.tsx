@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { choiceNames, spans, timeOf } from '../components/run-filters.js';
 import { addressOf, type Route, route } from '../state/address.js';
 import { t } from '../texts/texts.js';
-import { scheduleChoices } from './schedules.js';
+import { scheduleChoices } from '../schedules/choices.js';
 
 type Check = (value: string) => boolean;
 

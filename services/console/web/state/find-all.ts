@@ -6,7 +6,7 @@ import type { Watched } from './live.js';
 /** Maximum number of runs or schedules that a page changes one by one. */
 const maxFoundItems = 10_000;
 
-type Search = Pick<Request<'ScheduleService/ListSchedules'>, 'text' | 'overdue' | 'by_next_time'>;
+type Search = Pick<Request<'ScheduleService/ListSchedules'>, 'text' | 'overdue' | 'by_next_time' | 'failing'>;
 
 interface Page {
   filtered?: boolean;
@@ -14,8 +14,11 @@ interface Page {
 }
 
 /** Returns a failure if the server ignored the search, as older servers do for some filters. */
-function ignoredSearchFailure(page: Page, { text, overdue, by_next_time: byTime }: Search): Failure | undefined {
-  const isIgnored = page.filtered !== true && Boolean(text || overdue || byTime);
+function ignoredSearchFailure(
+  page: Page,
+  { text, overdue, by_next_time: byTime, failing }: Search,
+): Failure | undefined {
+  const isIgnored = page.filtered !== true && Boolean(text || overdue || byTime || failing);
   return isIgnored ? { code: 'unimplemented', reason: 'UNSUPPORTED', message: t.search.tooOld } : undefined;
 }
 

@@ -70,8 +70,8 @@ export const enAudit = {
   submitted: 'Submit jobs',
   didSubmit: (count: number, group: string): string =>
     `submitted ${counted(count, 'job')}${ofGroup(group).replace(' of', ' to')}`,
-  didCall: (count: number, method: string): string => `called ${method} ${timesOf(count)}`,
-  wasRefused: (count: number, method: string): string => `was refused ${method} ${timesOf(count)}`,
+  didCall: (count: number, method: string): string => `made the call "${method}" ${timesOf(count)}`,
+  wasRefused: (count: number, method: string): string => `was refused "${method}" ${timesOf(count)}`,
   before: 'Before',
   after: 'After',
   rawForm: 'Raw',

@@ -9,11 +9,10 @@ export const enFrame = {
   noNewData: 'This is old: no newer data since',
   consoleAway: 'The console does not answer. What you see is from',
   missing: (addresses: string): string => `Without the trackers at ${addresses}, which do not answer`,
-  needsRole: (roles: readonly string[]): string =>
-    `Your token does not allow this. It needs the role ${roles.join(' or ')}.`,
+  needsRole: (roles: readonly string[]): string => `You may not do this. It needs the role ${roles.join(' or ')}.`,
   needsRoleIn: (roles: readonly string[], group: string): string =>
-    `Your token does not allow this for ${group}. It needs the role ${roles.join(' or ')} there.`,
-  hiddenPayload: 'Your token does not show payloads and parameters. It needs the role inspect.',
+    `You may not do this for ${group}. It needs the role ${roles.join(' or ')} there.`,
+  hiddenPayload: 'You may not see payloads and parameters. That needs the role inspect.',
   noSuchPage: 'There is no such page',
   copy: 'Copy',
   copied: 'Copied.',

@@ -20,7 +20,6 @@ export const enStatistics = {
   typesWithParts: 'Shards, steps and other parts count like runs here.',
   developed: 'How it developed',
   whyFailed: 'Why runs failed',
-  byCause: 'By cause',
   ofCause: 'Cause',
   anyCause: 'Any cause',
   waitedFor: 'Waited',

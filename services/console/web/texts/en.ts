@@ -2,6 +2,7 @@ import { enAlerts } from './en-alerts.js';
 import { enAudit } from './en-audit.js';
 import { counted } from './en-counted.js';
 import { enFrame } from './en-frame.js';
+import { enHealth } from './en-health.js';
 import { enPeriods } from './en-periods.js';
 import { enPolicies } from './en-policies.js';
 import { enReruns } from './en-reruns.js';
@@ -12,7 +13,12 @@ import { enWorkflow } from './en-workflow.js';
 
 const list = new Intl.ListFormat('en');
 const weekdays = ['Sundays', 'Mondays', 'Tuesdays', 'Wednesdays', 'Thursdays', 'Fridays', 'Saturdays'];
-const isWorkweek = (days: readonly number[]): boolean => days.length === 5 && !days.includes(0) && !days.includes(6);
+const isRange = (days: readonly number[]): boolean =>
+  days.length > 3 && days.every((day, i) => day === ((days[0] ?? 0) + i) % 7);
+const daysInWords = (days: readonly number[]): string =>
+  isRange(days)
+    ? [days[0], days.at(-1)].map((day = 0) => weekdays[day]?.slice(0, -1)).join(' to ')
+    : list.format(days.map((day) => weekdays[day] ?? ''));
 const ordinal = (day: number): string => {
   const ending = { one: 'st', two: 'nd', few: 'rd', other: 'th', zero: 'th', many: 'th' };
   return `${day}${ending[new Intl.PluralRules('en', { type: 'ordinal' }).select(day)]}`;
@@ -94,7 +100,7 @@ export const en = {
   worker: 'Worker',
   workers: 'Workers',
   when: 'When',
-  took: 'Took',
+  took: 'Ran',
   tries: 'Tries',
   message: 'Message',
   progress: 'Progress',
@@ -122,12 +128,13 @@ export const en = {
   since: 'Since',
   zone: 'Time zone',
   fires: {
+    locale: 'en',
     everyMinute: 'every minute',
     everyMinutes: (minutes: number): string => `every ${counted(minutes, 'minute')}`,
     hourly: (minute: string): string => (minute === '00' ? 'every hour' : `every hour at :${minute}`),
     daily: (times: string): string => `every day at ${times}`,
-    weekly: (days: readonly number[], times: string): string =>
-      `${isWorkweek(days) ? 'Monday to Friday' : list.format(days.map((day) => weekdays[day] ?? ''))} at ${times}`,
+    weekly: (days: readonly number[], times: string): string => `${daysInWords(days)} at ${times}`,
+    onDays: (times: string, days: readonly number[]): string => `${times}, ${daysInWords(days)}`,
     monthly: (day: number, times: string): string => `on the ${ordinal(day)} of each month at ${times}`,
     every: (interval: string): string => `every ${interval}`,
     afterEnd: (interval: string): string => `${interval} after the end of each run`,
@@ -267,7 +274,8 @@ export const en = {
   noLineYet: 'The runner has not logged anything yet.',
   noLines: 'The runner logged nothing, or its lines are older than the retention.',
   cutLine: '(cut)',
-  lines: (shown: string, all: string): string => (shown === all ? `${all} lines` : `${shown} of ${all} lines`),
+  lines: (shown: string, all: string): string =>
+    `${shown === all ? '' : `${shown} of `}${all} ${all === '1' ? 'line' : 'lines'}`,
   moreLines: 'Load earlier lines',
 
   // A job.
@@ -378,6 +386,7 @@ export const en = {
   undrained: (node: string): string => `${node} works again.`,
   noWorkers: 'No worker is connected',
   noWorkersHelp: 'Jobs wait until one is. Start a worker with your runners:',
+  ...enHealth,
   ...enStatistics,
   ...enAlerts,
   ...enAudit,

@@ -1,5 +1,6 @@
 import { zhAlerts } from './zh-alerts.js';
 import { zhAudit } from './zh-audit.js';
+import { zhHealth } from './zh-health.js';
 import { zhPeriods } from './zh-periods.js';
 import { zhPolicies } from './zh-policies.js';
 import { zhReruns } from './zh-reruns.js';
@@ -40,7 +41,7 @@ export const zhCN = {
   pagesLabel: '页面',
   page: '页面',
   otherPages: '列表的其他页',
-  units: { days: '天', hours: '小时', minutes: '分', seconds: '秒' },
+  units: { days: '天', hours: '小时', minutes: '分钟', seconds: '秒' },
 
   state: '状态',
   states: {
@@ -99,7 +100,7 @@ export const zhCN = {
   worker: '执行节点',
   workers: '执行节点',
   when: '时间',
-  took: '耗时',
+  took: '运行时长',
   tries: '次数',
   message: '消息',
   progress: '进度',
@@ -127,12 +128,14 @@ export const zhCN = {
   since: '开始于',
   zone: '时区',
   fires: {
+    locale: 'zh_CN',
     everyMinute: '每分钟',
     everyMinutes: (minutes) => `每 ${minutes} 分钟`,
     hourly: (minute) => (minute === '00' ? '每小时整点' : `每小时的第 ${Number(minute)} 分`),
     daily: (times) => `每天 ${times}`,
     weekly: (days, times) =>
       `${isWorkweek(days) ? '周一至周五' : list.format(days.map((day) => weekdays[day] ?? ''))} ${times}`,
+    onDays: (times, days) => `${list.format(days.map((day) => weekdays[day] ?? ''))} ${times}`,
     monthly: (day, times) => `每月 ${day} 日 ${times}`,
     every: (interval) => `每隔 ${interval}`,
     afterEnd: (interval) => `每次运行结束后 ${interval}`,
@@ -370,6 +373,7 @@ export const zhCN = {
   noWorkers: '没有已连接的执行节点',
   noWorkersHelp: '任务会一直等待。用您的处理函数启动一个执行节点：',
   ...zhFrame,
+  ...zhHealth,
   ...zhUsers,
   ...zhWorkflow,
 } satisfies Texts;

@@ -21,7 +21,6 @@ export const zhStatistics = {
   typesWithParts: '这里的分片、步骤和其他子任务与运行一样计数。',
   developed: '变化趋势',
   whyFailed: '失败原因',
-  byCause: '按原因',
   ofCause: '原因',
   anyCause: '任意原因',
   waitedFor: '等待',

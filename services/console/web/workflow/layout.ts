@@ -1,7 +1,7 @@
 import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
 
 /** Size of the box of a step, in pixels. */
-export const boxSize = { width: 176, height: 50 };
+export const boxSize = { width: 204, height: 50 };
 /** Horizontal gap between two layers, where edges bend and have their labels. */
 const layerGap = 98;
 /** Half of the height reserved for a box, and for a passing edge. */

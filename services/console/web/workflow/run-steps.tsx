@@ -9,15 +9,18 @@ import { Icon } from '../components/icon.js';
 import { Loaded } from '../components/loaded.js';
 import { notify } from '../components/notice.js';
 import { isLive } from '../components/run-table.js';
-import { badStates, stateOf, StateMark } from '../components/state.js';
+import { badStates, stateOf, StateMark, type StateName } from '../components/state.js';
 import { Block } from '../components/text.js';
 import { addressOf, runAddress } from '../state/address.js';
 import type { Run } from '../state/calls.js';
 import { useWatch, type Watched } from '../state/live.js';
+import { denialReason } from '../state/session.js';
 import { t } from '../texts/texts.js';
 import { confirmStepAction, changeWorkflow, methodFor, type StepChoice } from './step-actions.js';
 import { knownSteps, type KnownSteps, runningSteps, type ShownStep } from './shown-steps.js';
 import { StepDetails } from './step-details.js';
+import { StepLogs } from './step-logs.js';
+import { StepTimeline } from './step-timeline.js';
 import { StepLimit, Steps } from './steps-view.js';
 import { decisionOf, WaitCard, waitOf } from './waits.js';
 
@@ -31,7 +34,7 @@ const maxShownWaits = 10;
 /** Watches the parts of a workflow run and derives the states of its steps. */
 function useKnownSteps(run: Run): { watched: Watched<unknown>; known: KnownSteps; isComplete: boolean } {
   const id = run.instance_id ?? '';
-  const request = { parent: id, page_size: 1_000 };
+  const request = { parent: id, page_size: 1_000, with_steps: true };
   const first = useWatch('AdminService/ListInstances', request);
   const parts = [...(first.data?.instances ?? [])];
   let next = first.data?.next_page_token;
@@ -54,6 +57,7 @@ export function RunSteps({ run }: { run: Run }): JSX.Element {
   const { watched, known, isComplete } = useKnownSteps(run);
   const workflow = withItemSteps((run.job?.workflow as Workflow | undefined) ?? {});
   const { steps, failed } = runningSteps(workflow, known, isLive(run));
+  const handled = steps.filter((each) => badStates.includes(each.state as StateName) && !failed.includes(each));
   const { message = '' } = run;
   // Hide the run's message if it only repeats the beginnings of these errors.
   const isKnown = failed.some((each) => message.includes(`${each.name}: `) || message === each.run?.message);
@@ -68,7 +72,7 @@ export function RunSteps({ run }: { run: Run }): JSX.Element {
         <>
           {!isLive(run) && message !== '' && !isKnown && (
             <div class={badStates.includes(stateOf(run)) ? 'result bad' : 'result'}>
-              <Block text={message} />
+              <Block text={t.runMessage(message)} />
             </div>
           )}
           {isLive(run) && failed.length > 0 && workflow.on_failure === 'FAILURE_ACTION_HOLD' && (
@@ -78,6 +82,9 @@ export function RunSteps({ run }: { run: Run }): JSX.Element {
           {failed.slice(0, maxShownFailures).map((each) => (
             <Failure key={each.name} shown={each} run={run} decide={decide} />
           ))}
+          {handled.slice(0, maxShownFailures).map((each) => (
+            <Failure key={each.name} shown={each} run={run} decide={undefined} />
+          ))}
           {failed.length > maxShownFailures && <p class="hint">{t.andMore(failed.length - maxShownFailures)}</p>}
           <section>
             <h2>{t.workflow.steps}</h2>
@@ -86,6 +93,10 @@ export function RunSteps({ run }: { run: Run }): JSX.Element {
             {!isComplete && <p class="hint">{t.workflow.notAll}</p>}
             <AllSteps run={run} steps={steps} known={known} decide={decide} />
           </section>
+          <StepTimeline run={run} steps={steps} />
+          {denialReason('AdminService/ListLogs', run.job?.node_group) === undefined && (
+            <StepLogs run={run} steps={steps} />
+          )}
         </>
       )}
     </Loaded>
@@ -188,7 +199,9 @@ function Failure({ shown, run, decide }: DecideProps & { shown: ShownStep }): JS
         <StateMark run={failed} />{' '}
         {failed.instance_id === undefined ? name : <a href={runAddress(failed.instance_id)}>{name}</a>}
       </h2>
-      {(failed.message ?? '') !== '' && !decisionOf(failed, waitOf(shown)) && <Block text={failed.message ?? ''} />}
+      {(failed.message ?? '') !== '' && !decisionOf(failed, waitOf(shown)) && (
+        <Block text={t.runMessage(failed.message ?? '')} />
+      )}
       {decide && (
         <div class="buttons">
           {(['fromHere', 'assume', 'passOver'] as const).map((choice) => (

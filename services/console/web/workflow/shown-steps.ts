@@ -5,7 +5,7 @@ import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow
 import { readSteps } from '../../../../shared/workflow/changed-steps.js';
 import { orderSteps } from '../../../../shared/workflow/order-steps.js';
 import { type BegunStep, planSteps } from '../../../../shared/workflow/plan-steps.js';
-import { badStates, stateOf, type StateName } from '../components/state.js';
+import { badStates, stateOf, type StateName } from '../state/run-states.js';
 import { num, type Run } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 
@@ -74,6 +74,11 @@ export function runningSteps(
   // Leave out cancelled steps, which result from other failures or from a user.
   const failed = steps.filter(({ name, state }) => names.has(name) && badStates.includes(state as StateName));
   return { steps, failed };
+}
+
+/** Returns when the last attempt of a step began. A wait begins when it is added. 0 if it has not begun. */
+export function startOf({ step, run }: ShownStep): number {
+  return num(step.job?.wait ? run?.created_at : run?.last_assigned_at);
 }
 
 /** Describes the conditions of an edge, such as `rows > 3`. */

@@ -1,17 +1,17 @@
-import type { JSX } from 'preact';
-import { useMemo, useState } from 'preact/hooks';
+import type { JSX, RefObject } from 'preact';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Edge } from '../../../../shared/grpc/generated/lts/v1/Edge.js';
 import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
-import { shortened, escapeInvisible } from '../format.js';
+import { escapeInvisible, formatType, shortened } from '../format.js';
 import { Icon } from '../components/icon.js';
-import { badStates, stateIcons, type StateName } from '../components/state.js';
+import { badStates, stateIcons, StateMark, type StateName } from '../components/state.js';
 import { Elapsed } from '../components/text.js';
 import { runAddress } from '../state/address.js';
 import { num } from '../state/calls.js';
 import { t } from '../texts/texts.js';
 import { boxSize, layOut, type Line } from './layout.js';
-import { edgeLabel, type ShownStep, type StepState, waitsFor } from './shown-steps.js';
-import { decisionText, waitOf } from './waits.js';
+import { edgeLabel, type ShownStep, startOf, type StepState, waitsFor } from './shown-steps.js';
+import { decisionText } from './waits.js';
 
 /** Maximum size of a drawing. Larger workflows are shown as a list, because so many edges are unreadable. */
 const maxDrawingSize = { steps: 150, lines: 500 };
@@ -20,6 +20,8 @@ const margin = 14;
 /** Maximum length of an edge label. */
 const maxLabelLength = 17;
 const minDrawingWidthPx = 760;
+/** Smallest scale to which a drawing shrinks. A wider one scrolls. */
+const minZoom = 0.6;
 
 interface StepsProps {
   steps: readonly ShownStep[];
@@ -72,6 +74,18 @@ export function StepLimit({ workflow: { max_parallel: limit } }: { workflow: Wor
   return limit ? <p class="hint">{t.workflow.maxParallel(limit)}</p> : null;
 }
 
+/** Follows the inner width of an element. It is infinite until the element is laid out. */
+function useWidth(): [RefObject<HTMLDivElement | null>, number] {
+  const element = useRef<HTMLDivElement>(null);
+  const [width, setWidth] = useState(Infinity);
+  useEffect(() => {
+    const observer = new ResizeObserver(() => setWidth((element.current?.clientWidth ?? Infinity) - 1));
+    if (element.current !== null) observer.observe(element.current);
+    return () => observer.disconnect();
+  }, []);
+  return [element, width];
+}
+
 function Drawing(props: StepsProps): JSX.Element {
   const { steps, cycle = [] } = props;
   const shape = JSON.stringify(steps.map(({ step }) => [step.name, step.after?.map((edge) => edge.step)]));
@@ -80,9 +94,11 @@ function Drawing(props: StepsProps): JSX.Element {
     steps.flatMap(({ step }) => (step.after ?? []).map((edge) => [`${edge.step}/${step.name}`, edge] as const)),
   );
   const isInCycle = ({ from, to }: Line): boolean => cycle.some((name, i) => name === from && cycle[i + 1] === to);
-  const size = { inlineSize: `${layout.width + 2 * margin}px`, blockSize: `${layout.height}px` };
+  const [frame, room] = useWidth();
+  const zoom = Math.max(minZoom, Math.min(1, room / (layout.width + 2 * margin)));
+  const size = { inlineSize: `${layout.width + 2 * margin}px`, blockSize: `${layout.height}px`, '--zoom': zoom };
   return (
-    <div class="drawing">
+    <div class="drawing" ref={frame}>
       <div class="canvas" style={size}>
         <svg width={layout.width + 2 * margin} height={layout.height} aria-hidden="true">
           <g transform={`translate(${margin} 0)`}>
@@ -150,13 +166,15 @@ function StepItem(props: StepsProps & { shown: ShownStep; place?: { x: number; y
       </span>
       <span class="step-state">
         {state === undefined ? (
-          <span class="soft">{(step.job?.type ?? '') || t.standardType}</span>
-        ) : (
+          <span class="soft">{formatType(step.job?.type)}</span>
+        ) : run === undefined ? (
           <StepMark state={state} />
+        ) : (
+          <StateMark run={run} />
         )}{' '}
         {run !== undefined && (
           <span class="soft">
-            <Elapsed from={Math.max(waitOf(shown) ? 0 : num(run.due_at), num(run.created_at))} to={num(run.ended_at)} />
+            <Elapsed from={startOf(shown)} to={num(run.ended_at)} />
           </span>
         )}
       </span>
@@ -179,7 +197,7 @@ function StepItem(props: StepsProps & { shown: ShownStep; place?: { x: number; y
       )}
       {tags.length > 0 && <span class="tags">{t.and(tags)}</span>}
       <span class="waits-for">{waitsFor(step, props.nameOf)}</span>
-      {isBad && <span class="step-error">{shortened(decisionText(shown) ?? run?.message ?? '')}</span>}
+      {isBad && <span class="step-error">{shortened(decisionText(shown) ?? t.runMessage(run?.message ?? ''))}</span>}
       {action?.(shown)}
     </li>
   );

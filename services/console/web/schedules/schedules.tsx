@@ -1,51 +1,50 @@
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { shortened } from '../format.js';
 import { firesWhen } from '../firing.js';
 import { ChangeAllButton } from '../components/all-schedules.js';
 import { FirstSteps } from '../components/first-steps.js';
 import { Loaded } from '../components/loaded.js';
-import { Title } from '../components/names.js';
-import { RecentRuns } from '../components/recent-runs.js';
-import { Field } from '../components/run-filters.js';
+import { Field, FilterForm } from '../components/run-filters.js';
 import { ScheduleButtons } from '../components/schedule-actions.js';
-import { ScheduleMark } from '../components/state.js';
 import { type Column, Table } from '../components/table.js';
 import { RelativeTime, Time } from '../components/text.js';
 import { addressOf, route, scheduleAddress, setQuery } from '../state/address.js';
-import { num, type Request, type Schedule } from '../state/calls.js';
+import { num, type Schedule } from '../state/calls.js';
 import { failIfSearchIgnored } from '../state/find-all.js';
 import { useWatch } from '../state/live.js';
+import { type Filter, isOverdue, scheduleChoices } from './choices.js';
 import { DayView } from './day.js';
-import { now } from '../state/time.js';
+import { isFailing, RecentRuns, recentRunsOf, ScheduleMark } from './recent-runs.js';
 import { t } from '../texts/texts.js';
 
 const pageSize = 200;
-/** Delay after which a fire is overdue. */
-const overdueAfterMs = 60_000;
 
 function keyOf({ job }: Schedule): string {
   return `${job?.node_group} ${job?.task_id}`;
 }
 
-/** Whether a schedule should have fired already. */
-export function isOverdue(schedule: Schedule): boolean {
-  const next = num(schedule.next_fire_time);
-  return next > 0 && next < now.value - overdueAfterMs;
-}
-
 const columns: () => Column<Schedule>[] = () => [
-  { name: 'state-cell', title: t.state, cell: (schedule) => <ScheduleMark schedule={schedule} /> },
+  {
+    name: 'state-cell',
+    title: t.state,
+    cell: (schedule) => <ScheduleMark schedule={schedule} runs={recentRunsOf(schedule).value} />,
+  },
   {
     name: 'task',
     title: t.task,
-    cell: ({ job }) => (
-      <a class="main" href={scheduleAddress(job?.node_group ?? '', job?.task_id ?? '')}>
-        {job?.task_id ?? ''} <Title job={job} />
-      </a>
+    cell: ({ job, owner }) => (
+      <>
+        <a class="main" href={scheduleAddress(job?.node_group ?? '', job?.task_id ?? '')}>
+          {job?.task_id ?? ''}
+        </a>
+        <small>
+          {job?.node_group}
+          {job?.title && <span class="name"> · {job.title}</span>}
+          {owner && <span title={t.declaredBy}> · {owner}</span>}
+        </small>
+      </>
     ),
   },
-  { name: 'group', title: t.group, cell: ({ job }) => job?.node_group },
   {
     name: 'fires',
     title: t.firesColumn,
@@ -53,8 +52,8 @@ const columns: () => Column<Schedule>[] = () => [
       const { text, isCode } = firesWhen(job);
       return (
         <>
-          <span class={isCode ? 'code' : ''}>{shortened(text, 80)}</span>{' '}
-          {job.time_zone !== undefined && <span class="soft">{job.time_zone}</span>}
+          <span class={isCode ? 'code' : ''}>{text}</span>
+          {job.time_zone !== undefined && <small>{job.time_zone}</small>}
         </>
       );
     },
@@ -67,16 +66,12 @@ const columns: () => Column<Schedule>[] = () => [
       if (next === 0) return <span class="soft">{t.noNextTime}</span>;
       return (
         <span class={isOverdue(schedule) ? 'warn' : ''}>
-          <Time at={next} /> <span class="soft">{isOverdue(schedule) ? t.overdue : <RelativeTime at={next} />}</span>
+          <Time at={next} /> <small>{isOverdue(schedule) ? t.overdue : <RelativeTime at={next} />}</small>
         </span>
       );
     },
   },
-  {
-    name: 'recent',
-    title: t.lastRuns,
-    cell: ({ job }) => <RecentRuns group={job?.node_group ?? ''} task={job?.task_id ?? ''} />,
-  },
+  { name: 'recent', title: t.lastRuns, cell: (schedule) => <RecentRuns schedule={schedule} /> },
   { name: 'actions', title: '', cell: (schedule) => <ScheduleButtons schedule={schedule} isSmall /> },
 ];
 
@@ -109,17 +104,6 @@ export function Schedules(): JSX.Element {
     </>
   );
 }
-
-type Filter = Request<'ScheduleService/ListSchedules'>;
-
-/** Filter choices of the list, by their names in the URL. */
-export const scheduleChoices = (): { name: string; title: string; filter: Filter }[] => [
-  { name: '', title: t.all, filter: {} },
-  { name: 'active', title: t.scheduleStates.ACTIVE, filter: { state: 'SCHEDULE_STATE_ACTIVE' } },
-  { name: 'suspended', title: t.scheduleStates.SUSPENDED, filter: { state: 'SCHEDULE_STATE_SUSPENDED' } },
-  { name: 'next', title: t.search.next, filter: { state: 'SCHEDULE_STATE_ACTIVE', by_next_time: true } },
-  { name: 'overdue', title: t.search.overdue, filter: { state: 'SCHEDULE_STATE_ACTIVE', overdue: true } },
-];
 
 function List(): JSX.Element {
   const { query } = route.value;
@@ -162,7 +146,7 @@ function ScheduleResults({
         columns={columns()}
         rows={schedules}
         keyOf={keyOf}
-        classOf={(schedule) => (isOverdue(schedule) ? 'bad' : '')}
+        classOf={(schedule) => (isOverdue(schedule) || isFailing(recentRunsOf(schedule).value) ? 'bad' : '')}
       />
       {schedules.length === 0 && <p class="hint">{next ? t.nothingOnPage : t.nothingFits}</p>}
       {next && schedules.length < pageSize && <p class="hint">{t.search.mayBeMore}</p>}
@@ -193,17 +177,18 @@ function ScheduleFilters({ filter }: { filter: Filter }): JSX.Element {
           </a>
         ))}
       </nav>
-      <form class="fields" onSubmit={(event) => event.preventDefault()}>
+      <FilterForm>
         <Field name="text" label={t.search.contains} hint={t.search.inSchedules} isSearch />
         <Field name="group" label={t.group} />
-        <ChangeAllButton change="suspend" filter={filter} />
-        <ChangeAllButton change="resume" filter={filter} />
+        {/* An older tracker would ignore the filter, and all would be changed. */}
+        {!filter.failing && <ChangeAllButton change="suspend" filter={filter} />}
+        {!filter.failing && <ChangeAllButton change="resume" filter={filter} />}
         {(filter.text || filter.node_group) && (
           <a class="quiet" href={addressOf('runs', { text: filter.text, group: filter.node_group })}>
             {t.search.itsRuns}
           </a>
         )}
-      </form>
+      </FilterForm>
     </div>
   );
 }

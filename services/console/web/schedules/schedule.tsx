@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { formatCount, formatFire, formatTime } from '../format.js';
+import { formatCount, formatFire, formatTime, formatType } from '../format.js';
 import { firesWhen } from '../firing.js';
 import { JobDetails } from '../components/job-details.js';
 import { Fact } from '../components/fact.js';
@@ -7,15 +7,16 @@ import { Loaded } from '../components/loaded.js';
 import { About } from '../components/names.js';
 import { RunTable } from '../components/run-table.js';
 import { ScheduleButtons } from '../components/schedule-actions.js';
-import { ScheduleMark, StateMark } from '../components/state.js';
+import { StateMark } from '../components/state.js';
 import { RelativeTime, Time } from '../components/text.js';
 import { Versions } from '../components/versions.js';
 import { WithWorkflows } from '../components/on-demand.js';
-import { addressOf } from '../state/address.js';
-import { num, type Run, type Schedule as ScheduleData } from '../state/calls.js';
+import { addressOf, scheduleAddress } from '../state/address.js';
+import { num, type Job, type Run, type Schedule as ScheduleData } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
-import { isOverdue } from './schedules.js';
+import { isOverdue } from './choices.js';
+import { ScheduleMark } from './recent-runs.js';
 
 /** Formats the scheduled time of a run, or its due time. */
 function timeOf(run: Run): string {
@@ -25,14 +26,22 @@ function timeOf(run: Run): string {
 /** Page of one schedule: last runs, next fire times and versions. */
 export function Schedule({ group, task }: { group: string; task: string }): JSX.Element {
   const found = useWatch('ScheduleService/GetSchedule', { node_group: group, task_id: task });
-  const runs = useWatch('AdminService/ListInstances', { node_group: group, task_id: task, page_size: 20 });
+  const runs = useWatch('AdminService/ListInstances', {
+    node_group: group,
+    task_id: task,
+    page_size: 20,
+    with_steps: true,
+  });
   return (
     <Loaded watched={found}>
       {({ schedule = {} }) => (
         <>
           <header class="page-head">
             <h1>
-              <ScheduleMark schedule={schedule} />
+              <ScheduleMark
+                schedule={schedule}
+                runs={[...(runs.data?.instances ?? []), ...(schedule.last_runs ?? [])]}
+              />
               <span class="name">{task}</span>
             </h1>
             {num(schedule.ended_at) === 0 && <ScheduleButtons schedule={schedule} />}
@@ -107,7 +116,8 @@ function Facts({ schedule, group }: { schedule: ScheduleData; group: string }): 
       <Fact name={t.group}>
         <a href={addressOf('runs', { group })}>{group}</a>
       </Fact>
-      <Fact name={t.type}>{(job.type ?? '') || t.standardType}</Fact>
+      <Fact name={t.type}>{formatType(job.type)}</Fact>
+      <Chain job={job} />
       {schedule.owner !== undefined && <Fact name={t.declaredBy}>{schedule.owner}</Fact>}
       <Fact name={t.runsSoFar}>{formatCount(num(schedule.fire_count))}</Fact>
       {num(schedule.updated_at) > 0 && (
@@ -121,6 +131,33 @@ function Facts({ schedule, group }: { schedule: ScheduleData; group: string }): 
         </Fact>
       )}
     </dl>
+  );
+}
+
+/** Names the schedules that start this one, and those that it starts. */
+function Chain({ job }: { job: Job }): JSX.Element {
+  const { node_group: group = '', task_id: task = '', followers = [], follows_all: needed = [] } = job;
+  const found = useWatch('ScheduleService/ListSchedules', { node_group: group, follower: task }).data;
+  const leaders = (found?.filtered ? (found.schedules ?? []) : []).map((each) => each.job?.task_id ?? '');
+  const lists = [
+    [t.followsAll, needed],
+    [t.follows, leaders.filter((name) => !needed.includes(name))],
+    [t.followers, followers],
+  ] as const;
+  return (
+    <>
+      {lists
+        .filter(([, names]) => names.length > 0)
+        .map(([title, names]) => (
+          <Fact key={title} name={title} class="chain">
+            {names.map((name) => (
+              <a key={name} href={scheduleAddress(group, name)}>
+                {name}
+              </a>
+            ))}
+          </Fact>
+        ))}
+    </>
   );
 }
 

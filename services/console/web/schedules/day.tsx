@@ -1,7 +1,8 @@
 import type { JSX } from 'preact';
-import { formatCount, formatTime } from '../format.js';
+import { formatCount, formatDuration } from '../format.js';
 import { Bars } from '../components/bars.js';
 import { Loaded } from '../components/loaded.js';
+import { Plot } from '../components/plot.js';
 import { type Column, Table } from '../components/table.js';
 import { Time } from '../components/text.js';
 import { addressOf, route, scheduleAddress } from '../state/address.js';
@@ -72,15 +73,7 @@ export function DayView(): JSX.Element {
       <Loaded watched={found}>
         {({ fires = [], schedules = [], more, partial }) => (
           <>
-            <section class="load-chart">
-              <h2>{t.allFires(formatCount(fires.reduce<number>((all, each) => all + Number(each), 0)))}</h2>
-              <Bars all={fires.map(Number)} failed={[]} label={t.allSchedules} />
-              <div class="axis" aria-hidden="true">
-                {[0, 0.25, 0.5, 0.75, 1].map((part) => (
-                  <span key={part}>{formatTime(start + part * day).replace(/:00$/, '')}</span>
-                ))}
-              </div>
-            </section>
+            <LoadChart fires={fires.map(Number)} start={start} />
             {schedules.length === 0 ? (
               <p class="hint">{t.nothingFires}</p>
             ) : (
@@ -97,5 +90,16 @@ export function DayView(): JSX.Element {
         )}
       </Loaded>
     </>
+  );
+}
+
+function LoadChart({ fires, start }: { fires: readonly number[]; start: number }): JSX.Element {
+  return (
+    <section class="load-chart">
+      <h2>{t.allFires(formatCount(fires.reduce((all, each) => all + each, 0)))}</h2>
+      <Plot max={Math.max(0, ...fires)} unit={t.firesPerStep(formatDuration(quarter))} from={start} until={start + day}>
+        {(top) => <Bars all={fires} failed={[]} label={t.allSchedules} top={top} />}
+      </Plot>
+    </section>
   );
 }

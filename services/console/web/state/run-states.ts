@@ -1,0 +1,30 @@
+import type { IconName } from '../components/icon.js';
+import type { Run } from './calls.js';
+
+/** Icon of each run state, by short name. The colour follows from the name (see tokens.css). */
+export const stateIcons = {
+  WAITING: 'waiting',
+  READY: 'ready',
+  EXECUTING: 'play',
+  CANCELLING: 'ban',
+  SUCCEEDED: 'check',
+  FAILED: 'cross',
+  LOST: 'warning',
+  CANCELLED: 'ban',
+  REPLACED: 'replaced',
+  DISCARDED: 'ban',
+  MISSED: 'clock',
+} as const satisfies Record<string, IconName>;
+
+export type StateName = keyof typeof stateIcons;
+
+/** States in which a run has not ended. */
+export const liveStates: readonly StateName[] = ['WAITING', 'READY', 'EXECUTING', 'CANCELLING'];
+/** States that need attention. */
+export const badStates: readonly StateName[] = ['FAILED', 'LOST', 'MISSED'];
+
+/** The short name of the state of a run. */
+export function stateOf({ state }: Pick<Run, 'state'>): StateName {
+  const name = (state ?? '').replace('INSTANCE_STATE_', '');
+  return name in stateIcons ? (name as StateName) : 'WAITING';
+}

@@ -1,0 +1,40 @@
+import type { enHealth } from './en-health.js';
+import { explanations, runMessage } from './zh-servers.js';
+
+/** Chinese texts for the health of runs and schedules. */
+export const zhHealth = {
+  builtInTypes: {
+    'lts.workflow': '工作流',
+    'lts.wait': '等待',
+    'lts.script': '脚本',
+    'lts.web-call': 'Web 调用',
+    'lts.grpc-call': 'gRPC 调用',
+  },
+  needsPerson: '等待人工处理',
+  withFailedSteps: (failed, skipped) => `${failed} 个步骤失败${skipped === 0 ? '' : `，${skipped} 个未运行`}`,
+  ranHelp: '最后一次尝试的运行时间，不含等待',
+  failing: '失败中',
+  overdueMark: '已逾期',
+  follows: '前置计划',
+  followsAll: '前置计划（须全部成功）',
+  followers: '后续计划',
+  sameCause: '相关：',
+  inSchedules: '定时计划',
+  perStep: (duration) => `每 ${duration}的运行数`,
+  legend: { succeeded: '成功', failed: '失败', lost: '执行节点丢失', release: '新版本' },
+  firesPerStep: (duration) => `每 ${duration}的触发数`,
+  atMost: (what, count) => `${what}：每格最多 ${count}`,
+  overTime: '随时间变化',
+  median: '中位数 / 最慢 1%',
+  stepTimeline: '时间线',
+  stepLogs: '各步骤的日志',
+  step: '步骤',
+  noStepLines: '没有步骤写过日志，或日志已超过保留期。',
+  stepLogsCut: '较长的日志只显示末尾，且最多显示 100 份。完整日志见各步骤的页面。',
+  morePages: '更多',
+  filters: '筛选',
+  loggedInAs: '当前用户',
+  original: '英文详情',
+  runMessage,
+  explanations,
+} satisfies typeof enHealth;
