@@ -150,7 +150,8 @@ it('keeps a changed form through a new login, and offers no copy of a job to tho
   const { page, context } = await openAs('ada', 'schedules/shop/monthly/edit');
   await page.locator('[name=payload]').fill('half done');
   await context.clearCookies();
-  await page.getByRole('button', { name: 'YAML or command' }).dispatchEvent('click');
+  // The next call ends the session. One of the page itself may come before this one.
+  await page.evaluate(`document.querySelector('.form-foot button:last-child')?.click()`);
   await logIn(page, 'ada');
   expect(await page.inputValue('[name=payload]')).toBe('half done');
 

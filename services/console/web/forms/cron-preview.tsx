@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import type { CronDialect } from '../../../../shared/schedule/cron-dialect.js';
 import { errorText } from '../components/dialog.js';
 import { Icon } from '../components/icon.js';
 import { RelativeTime } from '../components/text.js';
@@ -21,7 +22,7 @@ type Preview = { isFor: string; zone?: string; found?: Response<'ScheduleService
 
 /** Examples of cron expressions, and the next fire times of the draft as the cluster computes them. */
 export function CronPreview(): JSX.Element {
-  const { draft, set, problems } = useForm();
+  const { draft, problems } = useForm();
   const job = jobOf({ ...draft, _kind: 'runner' }) as Job;
   const from = Math.max(Number(job.start_time) || 0, Number(job.trigger_time) || 0);
   const fields = Object.fromEntries(Object.entries(job).filter(([name]) => previewedFields.test(name)));
@@ -46,18 +47,7 @@ export function CronPreview(): JSX.Element {
   const failure = preview.found !== undefined && times.length === 0 ? f.neverFires : preview.failure;
   return (
     <>
-      <div class="choices wide" role="group" aria-label={f.examples}>
-        {examples.map((example) => (
-          <button
-            key={example}
-            type="button"
-            aria-pressed={example === job.cron_expression}
-            onClick={() => set('cron_expression', example)}
-          >
-            {cronInWords(example)}
-          </button>
-        ))}
-      </div>
+      <Words job={job} />
       <div class={`preview wide ${preview.isFor === key ? '' : 'old'}`} aria-live="polite">
         <span class="label">{t.nextTimes}</span>
         {failure !== undefined && !problems.some(({ text }) => text === failure) && <p class="warn">{failure}</p>}
@@ -76,6 +66,31 @@ export function CronPreview(): JSX.Element {
             </li>
           ))}
         </ol>
+      </div>
+    </>
+  );
+}
+
+/** The expression in words, and others to choose. */
+function Words({ job }: { job: Job }): JSX.Element {
+  const { set } = useForm();
+  const dialect = job.cron_dialect?.replace('CRON_DIALECT_', '') as CronDialect | undefined;
+  return (
+    <>
+      <strong class="wide">
+        {cronInWords(job.cron_expression ?? '', dialect, `${job.node_group}/${job.task_id}`)}
+      </strong>
+      <div class="choices wide" role="group" aria-label={f.examples}>
+        {examples.map((example) => (
+          <button
+            key={example}
+            type="button"
+            aria-pressed={example === job.cron_expression}
+            onClick={() => set('cron_expression', example)}
+          >
+            {cronInWords(example)}
+          </button>
+        ))}
       </div>
     </>
   );

@@ -41,7 +41,7 @@ export function Input({ field, base }: { field: Field; base: string }): JSX.Elem
   const problem = form.problems.find((each) => each.path === path)?.text;
   const attributes = { id: path, name: path, 'aria-describedby': `${path}-note`, 'aria-invalid': Boolean(problem) };
   const control = { field, path, label, value, owner, attributes, set: (next: unknown) => form.set(path, next) };
-  const notes = { hint, ...notesOf(control, form.isEdit), ...(suggestions.hint && { hint: suggestions.hint }) };
+  const notes = { hint, ...notesOf(control, form.isEdit) };
   const warning = suggestions.warning ?? notes.warning;
   const isGroup = ['mode', 'names', 'texts', 'pairs', 'weekdays', 'code'].includes(field.input);
   const isNarrow = isNotation(field.input) && !field.isWide;

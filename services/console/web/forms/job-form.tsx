@@ -5,7 +5,6 @@ import { onDemand } from '../components/on-demand.js';
 import { CallError } from '../state/call.js';
 import { session } from '../state/session.js';
 import { f } from '../texts/form-texts.js';
-import { CronPreview } from './cron-preview.js';
 import { jobOf, trialOf } from './draft.js';
 import { isRecurring } from './field-table.js';
 import { focusInput, FormContext, type FormState, useForm } from './form-state.js';
@@ -17,6 +16,7 @@ import { Card, Folded, FoldedSections, Inputs } from './sections.js';
 import { isSame, type Values, withValue } from './values.js';
 import '../style/forms.css';
 
+const WithCronPreview = onDemand(() => import('./cron-preview.js'));
 const WithWorkflowForm = onDemand(() => import('./workflow-form.js'));
 
 /** The changed draft of a form that the login page has replaced, with its user and address. */
@@ -142,7 +142,9 @@ function Fields(): JSX.Element {
   const { draft, isEdit } = useForm();
   const isWorkflow = draft['_kind'] === 'workflow';
   const isWait = draft['_kind'] === 'wait';
-  const preview = isRecurring(draft) && draft['_when'] === 'cron' && <CronPreview />;
+  const preview = isRecurring(draft) && draft['_when'] === 'cron' && (
+    <WithCronPreview>{({ CronPreview }) => <CronPreview />}</WithCronPreview>
+  );
   return (
     <div class={isWorkflow ? 'form-columns workflow-form' : 'form-columns'}>
       <Card title={f.sections.work[0] ?? ''}>

@@ -1,6 +1,5 @@
 import { useState } from 'preact/hooks';
 import { nearestName } from '../../../../shared/config/nearest-name.js';
-import { cronInWords } from '../cron-words.js';
 import { num } from '../state/calls.js';
 import { useWatch } from '../state/live.js';
 import { f } from '../texts/form-texts.js';
@@ -43,7 +42,6 @@ export function useSuggestions(name: FieldName, value: string, group: string): S
     return { names, warning: unknown(value, names, f.newType(group)) };
   }
   if (name === 'calendar.name') return { names: calendars.data?.entries?.map((entry) => entry.name ?? '') ?? [] };
-  if (name === 'cron_expression') return { hint: cronInWords(value) };
   if (name === 'time_zone') return { names: Intl.supportedValuesOf('timeZone') };
   if (name === 'script.program') return { names: ['bash', 'sh', 'python3', 'node', 'pwsh'] };
   return name === 'web_call.method' ? { names: methods } : {};
