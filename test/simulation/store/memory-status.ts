@@ -263,10 +263,9 @@ function stateOf({ state }: Row): InstanceState {
 }
 
 /** Returns the worker on which the instance runs or has ended. */
-function workerOf({ state, worker, endedAt, records }: Row): string | undefined {
+function workerOf({ state, worker, outcome, records }: Row): string | undefined {
   if (state === 'EXECUTING' || state === 'CANCELLING') return worker.nodeId;
-  const last = records.at(-1);
-  return endedAt > 0 && last?.endedAt === endedAt ? last.worker : undefined;
+  return outcome === undefined ? undefined : records.at(-1)?.worker;
 }
 
 function instanceRow(row: Row, job: Buffer | undefined): InstanceRow {
