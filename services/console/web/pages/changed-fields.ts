@@ -1,4 +1,5 @@
 import { formatDuration, formatFullTime } from '../format.js';
+import { f } from '../texts/form-texts.js';
 import { t } from '../texts/texts.js';
 
 /** A changed field, with its text before and after. */
@@ -41,6 +42,12 @@ function textOf(value: unknown, name = ''): string {
   return JSON.stringify(value);
 }
 
+/** Returns the label that the form of jobs has for a field, or else its name. */
+function labelOf(name: string): string {
+  const labels: Partial<Record<string, readonly string[]>> = f.fields;
+  return labels[name]?.[0]?.toLowerCase() ?? name.replaceAll('_', ' ');
+}
+
 /** Returns the fields of an audited call with old and new values. A field that was reset has an empty new value. */
 export function fieldsOf(oldValue: string, newValue: string): FieldChange[] {
   const [before, asked] = [parse(oldValue), parse(newValue)];
@@ -56,7 +63,7 @@ export function fieldsOf(oldValue: string, newValue: string): FieldChange[] {
   return [...names]
     .filter((name) => !technicalFields.has(name))
     .map((name) => ({
-      name: t.changedFields[name] ?? name.replaceAll('_', ' '),
+      name: t.changedFields[name] ?? labelOf(name),
       before: textOf(before[name], name),
       after: textOf(after[name], name),
     }));

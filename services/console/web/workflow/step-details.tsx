@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
+import { formatType } from '../format.js';
 import { Dialog } from '../components/dialog.js';
 import { Fact } from '../components/fact.js';
 import { JobDetails } from '../components/job-details.js';
@@ -21,7 +22,7 @@ export function StepDetails(props: { shown: ShownStep; group: string; close: () 
       <About job={job} />
       {error !== undefined && <p class="result bad">{error}</p>}
       <dl class="facts">
-        <Fact name={t.type}>{(job.type ?? '') || t.standardType}</Fact>
+        <Fact name={t.type}>{formatType(job.type)}</Fact>
         <Fact name={t.group}>{job.node_group}</Fact>
         {waitsFor(step) !== '' && <Fact name={t.workflow.begins}>{waitsFor(step)}</Fact>}
       </dl>
