@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { appendFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -6,13 +6,24 @@ import { setTimeout as sleep } from 'node:timers/promises';
 // release, except those for workflows and shards.
 
 interface Context {
+  instanceId: string;
+  scheduledTime: Date;
   attempt: number;
   signal: AbortSignal;
-  job: { taskId: string; text(): string };
+  job: { taskId: string; nodeGroup: string; text(): string };
   log: { info(text: string): void; warn(text: string): void };
   progress: (fraction: number, text: string) => void;
   inputs: Record<string, string>;
   shard: { index: number; parameter: string };
+}
+
+/** A start of the runner `witness`: a line in the file that UPGRADE_WITNESS names. */
+export interface Witnessed {
+  id: string;
+  task: string;
+  group: string;
+  scheduledAt: number;
+  payload: string;
 }
 
 /** Waits until the folder has a file with the name of the task. Does not wait without the variable. */
@@ -48,6 +59,12 @@ export const runners = {
     progress(0.25, 'a quarter');
     await gate(job.taskId, signal);
     return 'through';
+  },
+  witness: async ({ instanceId: id, job, scheduledTime }: Context): Promise<void> => {
+    const run = { id, task: job.taskId, group: job.nodeGroup, scheduledAt: +scheduledTime, payload: job.text() };
+    appendFileSync(process.env['UPGRADE_WITNESS'] ?? '', `${JSON.stringify(run satisfies Witnessed)}\n`);
+    // Long enough for each stop of a node to meet running jobs.
+    await sleep(200);
   },
   inputs: ({ inputs }: Context): string => Object.entries(inputs).flat().join(' '),
   'first-shard-ends': async ({ shard, signal }: Context): Promise<string> => {

@@ -1,0 +1,20 @@
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { packageRoot } from '../../shared/package-root.js';
+
+/**
+ * Builds a commit of this repository with the packages that are installed here, and returns its folder. The build
+ * stays in `dist/releases` for the next call. A shallow clone lacks the commit.
+ */
+export function buildRelease(commit: string): string {
+  const root = join(packageRoot, 'dist/releases', commit);
+  if (existsSync(join(root, 'dist/.built'))) return root;
+  rmSync(root, { recursive: true, force: true });
+  mkdirSync(root, { recursive: true });
+  const archive = execFileSync('git', ['archive', commit], { cwd: packageRoot, maxBuffer: 256 * 1024 * 1024 });
+  execFileSync('tar', ['-x', '-C', root], { input: archive });
+  symlinkSync(join(packageRoot, 'node_modules'), join(root, 'node_modules'));
+  execFileSync(process.execPath, ['deploy/build.mjs'], { cwd: root });
+  return root;
+}

@@ -1,0 +1,206 @@
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import type { NewJob } from '../../services/job-client/index.js';
+import { packageRoot } from '../../shared/package-root.js';
+import { systemClock } from '../../shared/time/clock.js';
+import { Admin } from '../cluster/admin.js';
+import { compareTimes, type TimeRow } from '../cluster/kills/compare-times.js';
+import { everySecond, secondMs } from '../cluster/kills/scheduled-jobs.js';
+import { eventually } from '../kit/eventually.js';
+import { pathWithPostgres } from '../kit/postgres.js';
+import { Application, Ledger, stepNames, workflow } from './application.js';
+import { buildRelease } from './build-release.js';
+import { Release } from './release.js';
+import { groups, type Node, RollingCluster } from './rolling-cluster.js';
+import type { Witnessed } from './runners.js';
+
+// Follows "Rolling upgrade" of docs/operations/upgrading.md, from release 0.14.1 to this code.
+
+const succeeded = 'INSTANCE_STATE_SUCCEEDED';
+const { version } = JSON.parse(readFileSync(join(packageRoot, 'package.json'), 'utf8')) as { version: string };
+const ledger = new Ledger();
+const applications: Application[] = [];
+let cluster: RollingCluster;
+let former: Release;
+let present: Release;
+let admin: Admin;
+let schedules: NewJob[];
+let firstAt: number;
+
+const inFolder = (name: string): string => join(cluster.folder, name);
+const witnessed = (): Witnessed[] =>
+  readFileSync(inFolder('witness.jsonl'), 'utf8')
+    .split('\n')
+    .slice(0, -1)
+    .map((line) => JSON.parse(line) as Witnessed);
+
+function createToken(name: string, ...roles: string[]): Promise<unknown> {
+  const options = ['--authority', cluster.access('authority'), '--name', name, '--out', cluster.access(name)];
+  return former.json('token', 'create', ...options, ...roles.flatMap((role) => ['--role', role]));
+}
+
+/** Starts an application behind each gateway, and one that calls the JobTrackers itself. */
+async function startApplication(release: Release, index: number): Promise<void> {
+  const gateway = cluster.gateways[index]?.address;
+  const way = gateway === undefined ? { trackers: cluster.trackers.map(({ address }) => address) } : { gateway };
+  const [shop, accounts] = [cluster.access('shop'), cluster.access('accounts')];
+  applications[index] = await Application.start(release, way, { shop, accounts }, ledger);
+}
+
+/** Waits until each application has had further submits acknowledged, and further times and workflows have run. */
+async function goesOn(): Promise<void> {
+  const [now, acked] = [systemClock.now(), applications.map((application) => application.acked)];
+  const flows = (): number => witnessed().filter(({ payload }) => payload === 'close').length;
+  const flowsBefore = flows();
+  const firedSince = (group: string): boolean =>
+    witnessed().some((run) => run.group === group && run.task.startsWith('every') && run.scheduledAt > now);
+  const wentOn = (): boolean => {
+    expect(applications.filter((application, i) => application.acked < (acked[i] ?? 0) + 20)).toHaveLength(0);
+    expect(groups.filter(firedSince)).toEqual(groups);
+    expect(flows()).toBeGreaterThan(flowsBefore + 2);
+    return true;
+  };
+  await eventually(() => ledger.failures.length > 0 || wentOn(), { everyMs: 250, what: 'the load goes on' });
+  expect(ledger.failures).toEqual([]);
+}
+
+async function upgrade(nodes: readonly Node[], { check }: { check: boolean }): Promise<void> {
+  for (const node of nodes) {
+    expect([node.name, await node.stop()]).toEqual([node.name, 0]);
+    await node.start(present);
+    if (check) await cluster.ready(present, node);
+    await goesOn();
+  }
+}
+
+async function expectUpgraded(): Promise<void> {
+  const nodes = await admin.nodes();
+  for (const { name } of [...cluster.trackers, ...cluster.workers])
+    expect.soft(nodes.filter(({ node_id }) => node_id === name)).toMatchObject([{ version }]);
+  expect.soft(await present.json('store', 'check', ...cluster.store)).toMatchObject({ registry: 'zookeeper', problems: [] });
+  const job = { task_id: 'new', node_group: 'work', type: 'done', limit_key: 'customer-1' };
+  expect.soft(await applications[0]?.client.run(job)).toMatchObject({ state: succeeded });
+}
+
+/** Ends the load, and waits for all runs and results. Returns the last time that each schedule must have fired for. */
+async function endLoad(): Promise<number> {
+  const lastAt = Math.floor(systemClock.now() / secondMs) * secondMs;
+  for (const application of applications) await application.stop();
+  const client = applications[0]?.client;
+  writeFileSync(inFolder('gate'), '');
+  for (const { task_id, node_group } of schedules) {
+    const reached = async (): Promise<boolean> => {
+      const runs = await admin.instances({ task_id, node_group });
+      const due = runs.filter(({ scheduled_time }) => scheduled_time <= lastAt);
+      return due.length < runs.length && due.every(({ ended_at }) => ended_at > 0);
+    };
+    await eventually(reached, { everyMs: 500, what: `${task_id} has fired after the upgrade` });
+    await client?.schedules.suspend({ task_id, node_group });
+  }
+  const idle = async (): Promise<boolean> =>
+    (await admin.queues()).every(({ waiting, ready, executing, feedback }) => waiting + ready + executing + feedback === 0);
+  await eventually(idle, { everyMs: 500, what: 'all runs have ended' });
+  return lastAt;
+}
+
+async function expectEachOnce(lastAt: number): Promise<void> {
+  expect.soft(ledger.failures).toEqual([]);
+  expect.soft(ledger.acked.size).toBe(ledger.submitted);
+  const unanswered = (): string[] => [...ledger.acked.values()].filter((id) => !ledger.results.has(id));
+  await eventually(() => unanswered().length === 0, { what: 'all results have arrived' });
+  // The suspension has cancelled the runs that had not begun.
+  const instances = (await admin.instances()).filter(
+    ({ state, scheduled_time }) => state !== 'INSTANCE_STATE_CANCELLED' || scheduled_time <= lastAt,
+  );
+  const runs = witnessed();
+  expect.soft(instances.filter(({ state }) => state !== succeeded)).toEqual([]);
+  expect.soft(new Set(ledger.results.values())).toEqual(new Set([succeeded]));
+
+  const jobs = [...ledger.acked].filter(([task]) => task.startsWith('job-')).map(([, id]) => id);
+  const ranJobs = runs.filter(({ task }) => task.startsWith('job-')).map(({ id }) => id);
+  expect.soft(ranJobs.toSorted()).toEqual(jobs.toSorted());
+
+  const [flowTask = '', ...tasks] = schedules.map(({ task_id }) => task_id);
+  const rowsOf = (wanted: readonly string[]): TimeRow[] =>
+    instances
+      .map(({ job, scheduled_time }) => ({ task: job?.task_id ?? '', scheduledAt: scheduled_time, state: 'SUCCEEDED' }))
+      .filter(({ task }) => wanted.includes(task));
+  const times = { firstAt, lastAt, deletedFrom: Infinity };
+  const fired = runs.filter(({ task }) => tasks.includes(task));
+  expect.soft(compareTimes({ ...times, tasks }, rowsOf(tasks), fired)).toEqual([]);
+  // A workflow has no runner, so its steps are counted below.
+  const flowRows = rowsOf([flowTask]);
+  expect.soft(compareTimes({ ...times, tasks: [flowTask] }, flowRows, flowRows)).toEqual([]);
+
+  const flows = flowRows.length + ledger.acked.size - jobs.length;
+  const startsOf = (step: string): number => runs.filter(({ payload }) => payload === step).length;
+  expect.soft(stepNames.map(startsOf)).toEqual(stepNames.map(() => flows));
+  expect.soft(startsOf('before')).toBe(1);
+  expect.soft(new Set(runs.map(({ id }) => id)).size).toBe(runs.length);
+  process.stdout.write(`${ledger.submitted} submits, ${fired.length + flowRows.length} times, ${flows} workflows\n`);
+}
+
+beforeAll(async () => {
+  cluster = await RollingCluster.prepare();
+  writeFileSync(inFolder('witness.jsonl'), '');
+  const env = { UPGRADE_WITNESS: inFolder('witness.jsonl'), UPGRADE_GATES: cluster.folder, PATH: pathWithPostgres() };
+  [former, present] = [new Release(buildRelease('7087944e'), env), new Release(packageRoot, env)];
+  await former.json('access', 'init', '--dir', cluster.access());
+  await createToken('worker', 'work', 'submit:other');
+  await createToken('shop', 'submit:work', 'submit:other');
+  await createToken('accounts', 'submit:accounts');
+  await cluster.trackers[0]?.start(former);
+  await Promise.all(cluster.nodes.slice(1).map((node) => node.start(former)));
+  for (const node of [...cluster.trackers, ...cluster.gateways]) await cluster.ready(former, node);
+  admin = new Admin(cluster.gateways[0]?.address ?? '', 60_000, cluster.access('admin'));
+  for (const index of [0, 1, 2]) await startApplication(former, index);
+
+  firstAt = (Math.floor(systemClock.now() / secondMs) + 10) * secondMs;
+  schedules = everySecond(8, groups, firstAt).map((job, i) => ({
+    ...job,
+    rely_on_prev_cycle: false,
+    ...(i === 0 ? { workflow } : { type: 'witness' }),
+  }));
+  const client = applications[0]?.client;
+  for (const schedule of schedules) await client?.submit(schedule);
+  // Its first step ends before the upgrade, and its second is open until the workers are upgraded.
+  const steps = [
+    { name: 'before', job: { type: 'witness', payload: 'before' } },
+    { name: 'gate', job: { type: 'gated' }, after: ['before'] },
+  ];
+  await client?.submit({ task_id: 'across', node_group: 'work', workflow: { steps } });
+}, 900_000);
+
+afterAll(async () => {
+  admin.close();
+  await Promise.all(applications.map((application) => application.close()));
+  await cluster.stop();
+});
+
+it('a cluster of 0.14.1 under load is upgraded node by node: no submit fails, and each time fires once', async () => {
+  await eventually(() => witnessed().some(({ payload }) => payload === 'before'));
+  await goesOn();
+
+  // 1. The changelog: the shop sends its results to another group, for which it now needs a role.
+  await createToken('shop', 'submit:work', 'submit:other', 'submit:accounts');
+  await systemClock.sleep(10_000);
+  // 2.
+  const backup = await former.lts('store', 'backup', ...cluster.store, '--file', inFolder('backup.dump'));
+  expect(backup).toMatchObject({ code: 0 });
+  expect(statSync(inFolder('backup.dump')).size).toBeGreaterThan(0);
+  // 3. and 4.
+  await upgrade([...cluster.trackers, ...cluster.gateways], { check: true });
+  await upgrade(cluster.consoles, { check: false });
+  // 5.
+  await upgrade(cluster.workers, { check: false });
+  for (const [index, application] of applications.entries()) {
+    await application.close();
+    await startApplication(present, index);
+    await goesOn();
+  }
+  // 6.
+  await expectUpgraded();
+
+  await expectEachOnce(await endLoad());
+});
