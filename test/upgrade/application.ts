@@ -52,7 +52,12 @@ export class Application {
     this.#submitting = this.#submitAll();
   }
 
-  static async start(release: Release, way: Library.JobClientOptions, access: { shop: string; accounts: string }, ledger: Ledger): Promise<Application> {
+  static async start(
+    release: Release,
+    way: Library.JobClientOptions,
+    access: { shop: string; accounts: string },
+    ledger: Ledger,
+  ): Promise<Application> {
     const path = join(release.root, 'dist/services/job-client/index.js');
     const { JobClient } = (await import(pathToFileURL(path).href)) as typeof Library;
     // A busy machine needs longer than the default to restart a gateway.
@@ -83,7 +88,11 @@ export class Application {
         ? { task_id: `flow-${number}`, node_group: 'work', workflow }
         : { task_id: `job-${number}`, node_group: groups[number % 2] ?? '', type: 'witness' };
     try {
-      const { instance_id = '' } = await this.client.submit({ ...job, need_feedback: true, submit_node_group: 'accounts' });
+      const { instance_id } = await this.client.submit({
+        ...job,
+        need_feedback: true,
+        submit_node_group: 'accounts',
+      });
       this.#ledger.acked.set(job.task_id, instance_id);
       this.acked++;
     } catch (error) {

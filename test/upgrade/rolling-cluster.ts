@@ -29,7 +29,10 @@ export class Node {
   /** Resolves when the service serves or works. */
   async start(release: Release): Promise<void> {
     const process = (this.#process = release.start(...this.#args));
-    await (this.address === '' ? process.says('works as') : process.address());
+    await eventually(() => process.ended !== undefined || / (serves on|works as) /.test(process.output), {
+      what: `${this.name} has started`,
+    });
+    if (process.ended !== undefined) throw new Error(`${this.name} has ended: ${process.output}`);
   }
 
   /** Sends SIGTERM, and returns the exit code. */

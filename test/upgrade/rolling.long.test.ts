@@ -78,7 +78,9 @@ async function expectUpgraded(): Promise<void> {
   const nodes = await admin.nodes();
   for (const { name } of [...cluster.trackers, ...cluster.workers])
     expect.soft(nodes.filter(({ node_id }) => node_id === name)).toMatchObject([{ version }]);
-  expect.soft(await present.json('store', 'check', ...cluster.store)).toMatchObject({ registry: 'zookeeper', problems: [] });
+  expect
+    .soft(await present.json('store', 'check', ...cluster.store))
+    .toMatchObject({ registry: 'zookeeper', problems: [] });
   const job = { task_id: 'new', node_group: 'work', type: 'done', limit_key: 'customer-1' };
   expect.soft(await applications[0]?.client.run(job)).toMatchObject({ state: succeeded });
 }
@@ -87,7 +89,6 @@ async function expectUpgraded(): Promise<void> {
 async function endLoad(): Promise<number> {
   const lastAt = Math.floor(systemClock.now() / secondMs) * secondMs;
   for (const application of applications) await application.stop();
-  const client = applications[0]?.client;
   writeFileSync(inFolder('gate'), '');
   for (const { task_id, node_group } of schedules) {
     const reached = async (): Promise<boolean> => {
@@ -96,10 +97,13 @@ async function endLoad(): Promise<number> {
       return due.length < runs.length && due.every(({ ended_at }) => ended_at > 0);
     };
     await eventually(reached, { everyMs: 500, what: `${task_id} has fired after the upgrade` });
-    await client?.schedules.suspend({ task_id, node_group });
+    const schedule = ['--task-id', task_id, '--group', node_group];
+    await present.json('schedule', 'suspend', ...schedule, ...cluster.asAdmin(cluster.gateways[0]));
   }
   const idle = async (): Promise<boolean> =>
-    (await admin.queues()).every(({ waiting, ready, executing, feedback }) => waiting + ready + executing + feedback === 0);
+    (await admin.queues()).every(
+      ({ waiting, ready, executing, feedback }) => waiting + ready + executing + feedback === 0,
+    );
   await eventually(idle, { everyMs: 500, what: 'all runs have ended' });
   return lastAt;
 }
