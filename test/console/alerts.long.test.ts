@@ -14,6 +14,7 @@ import { startNoticeReceiver } from '../kit/channels/notice-receiver.js';
 import { lts } from '../kit/lts.js';
 import { openPage, startBrowser } from './browser.js';
 import { type ConsoleCluster, startEmptyCluster, startSampleCluster } from './clusters.js';
+import { fill } from './making/desk.js';
 
 let browser: Browser;
 let cluster: ConsoleCluster;
@@ -52,7 +53,7 @@ it('links each problem to the runs that it is about', async () => {
   const linked = {
     'No worker can run the next job of group billing; 2 ready': ['april-closing', 'year-end-closing'],
     '2 runs of type closing in group billing did not start': ['april-closing', 'year-end-closing'],
-    'No run of task sales-report': ['sales-report'],
+    'No run of task sales-report': ['sales-report Sales by region'],
   };
   for (const [headline, tasks] of Object.entries(linked)) {
     await page.getByRole('link', { name: headline }).click();
@@ -209,7 +210,7 @@ it.each([
   await page.getByRole('link', { name: task, exact: true }).click();
   await page.reload();
   await page.getByRole('button', { name: 'Edit' }).click();
-  await page.locator('[name=title]').fill(`title of ${task}`);
+  await fill(page, { title: `title of ${task}` });
   await page.getByRole('button', { name: 'Save' }).click();
   await page.locator('.about').getByText(`title of ${task}`).waitFor();
   expect(await page.title()).toBe(`${task} · LTS`);

@@ -72,6 +72,8 @@ it('words problems in the language of the page, and those of a later release as 
   const page = await openHome({ ...usualView, language: 'zh-CN' });
   await page.getByRole('link', { name: '还有 2 条' }).waitFor();
   const [first, second] = await page.locator('.problems li').allTextContents();
-  expect(first).toBe('分组 etl 有 3 次就绪的运行在等待 所有执行节点都在忙近期无报告');
+  expect(first).toBe(
+    '分组 etl 有 3 次就绪的运行在等待 所有执行节点都在忙 · 有空闲槽位时即开始。增加执行节点可以缩短等待。近期无报告',
+  );
   expect(second?.trim()).toBe('Problem 0');
 });

@@ -19,7 +19,9 @@ function ignoredSearchFailure(
   { text, overdue, by_next_time: byTime, failing }: Search,
 ): Failure | undefined {
   const isIgnored = page.filtered !== true && Boolean(text || overdue || byTime || failing);
-  return isIgnored ? { code: 'unimplemented', reason: 'UNSUPPORTED', message: t.search.tooOld } : undefined;
+  return isIgnored
+    ? { code: 'unimplemented', reason: 'UNSUPPORTED', message: t.search.tooOld(failing ? '0.22.0' : '0.14.0') }
+    : undefined;
 }
 
 /** Returns the page. Throws if its server has ignored the search. */
