@@ -36,6 +36,30 @@ it.each([
   expect(cronInWords(expression)).toBe(words);
 });
 
+// A step counts within its field: crontab(5) says that */23 for the hour means 0 and 23.
+it.each([
+  ['*/45 * * * *', 'at 0 and 45 minutes past the hour'],
+  ['0 */23 * * *', 'every day at 00:00 and 23:00'],
+  ['0 */5 * * *', 'every day at 00:00, 05:00, 10:00, 15:00, and 20:00'],
+  ['0 0 */30 * *', 'at 00:00, on day 1 and 31 of the month'],
+  ['0 0 */10 * SUN', 'at 00:00, on day 1, 11, 21, and 31 of the month, only on Sunday'],
+  ['0 0 1 */5 *', 'at 00:00, on day 1 of the month, only in January, June, and November'],
+  ['0 0 * * */3', 'Sundays, Wednesdays, and Saturdays at 00:00'],
+  ['0 10/40 * * * ?', 'at 10 and 50 minutes past the hour'],
+  ['0 0 12 ? * 2/2', 'at 12:00, only on Monday, Wednesday, and Friday'],
+  ['*/25 * * * * *', 'at 0, 25, and 50 seconds past the minute'],
+  ['0 */6 * * *', 'on the hour, every 6 hours'],
+  ['0 0 12 1/1 * ? *', 'at 12:00'],
+])('the steps of %s mean %s', (expression, words) => {
+  expect(cronInWords(expression)).toBe(words);
+});
+
+it('follows the steps of the dialect NODE, which has Sunday as 7 and only a lone star as any day', () => {
+  expect(cronInWords('0 0 * * 5/2', 'NODE')).toBe('Sundays and Fridays at 00:00');
+  expect(cronInWords('0 0 */1 * 1', 'NODE')).toBe('at 00:00, between day 1 and 31 of the month, and on Monday');
+  expect(cronInWords('0 0 */1 * 1', 'UNIX')).toBe('at 00:00, only on Monday');
+});
+
 it('counts weekdays as the dialect does', () => {
   expect(cronInWords('0 0 12 ? * 2', 'NODE')).toBe('at 12:00, only on Tuesday');
 });

@@ -1,7 +1,12 @@
 import cronstrue from 'cronstrue';
 import 'cronstrue/locales/zh_CN.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
-import { type CronDialect, dialectOf, splitFields } from '../../../shared/schedule/cron-dialect.js';
+import {
+  type CronDialect,
+  type DefiniteDialect,
+  dialectOf,
+  splitFields,
+} from '../../../shared/schedule/cron-dialect.js';
 import type { Refuse } from '../../../shared/schedule/cron-fields.js';
 import { dayNames, type FieldSpec, parseField } from '../../../shared/schedule/field-parser.js';
 import { quartzGrammar, quartzSpecs } from '../../../shared/schedule/quartz-cron.js';
@@ -39,8 +44,8 @@ export function cronInWords(expression: string, dialect: CronDialect = 'AUTO', s
     if (text.startsWith('@')) return anyInWords([text.toLowerCase()], false, false);
     const given = splitFields(text);
     const read = dialectOf(given, dialect, refuse);
-    const fields = withoutSpread(given, read === 'QUARTZ', spread);
-    const [day = '', , weekday = ''] = fields.slice(fields.length === 5 ? 2 : 3);
+    const fields = withListedValues(given, read, spread);
+    const [day = '', , weekday = ''] = given.slice(given.length === 5 ? 2 : 3);
     // In UNIX, one day field that begins with a star makes both of them count.
     const needsBothDays = read === 'UNIX' && (day.startsWith('*') || weekday.startsWith('*'));
     return (
@@ -51,15 +56,33 @@ export function cronInWords(expression: string, dialect: CronDialect = 'AUTO', s
   }
 }
 
-/** Replaces each field that has an H with the list of its values. Throws if there is no spread text. */
-function withoutSpread(fields: readonly string[], isQuartz: boolean, spread: string | undefined): string[] {
+/** Replaces each field that cronstrue cannot read, or would describe falsely, with its values. */
+function withListedValues(fields: readonly string[], dialect: DefiniteDialect, spread: string | undefined): string[] {
+  const isQuartz = dialect === 'QUARTZ';
   const specs: FieldSpec[] = Object.values(isQuartz ? quartzSpecs : { second: quartzSpecs.second, ...unixSpecs });
+  const grammar = isQuartz ? quartzGrammar : { ...unixGrammar, openSteps: dialect === 'NODE' };
   return fields.map((field, index) => {
     const spec = specs[fields.length === 5 ? index + 1 : index];
-    if (spec === undefined || !/(^|,)H/.test(field)) return field;
-    if (spread === undefined) throw refuse(field, '');
-    const { values } = parseField({ spec, grammar: isQuartz ? quartzGrammar : unixGrammar, spread, refuse }, field);
-    return [...values].toSorted((a, b) => a - b).join();
+    if (spec === undefined) return field;
+    const isSpread = /(^|,)H/.test(field);
+    if (isSpread && spread === undefined) throw refuse(field, '');
+    // In NODE this is a restriction, so that the weekday adds nothing to it. cronstrue would take it for a star.
+    if (dialect === 'NODE' && spec === unixSpecs.day && /^[*1]\/1$/.test(field)) return '1-31';
+    if (!isSpread && !hasMisleadingStep(field, spec)) return field;
+    const { values } = parseField({ spec, grammar, spread: spread ?? '', refuse }, field);
+    const distinct = spec === unixSpecs.weekday ? new Set([...values].map((day) => day % 7)) : values;
+    return [...distinct].toSorted((a, b) => a - b).join();
+  });
+}
+
+/** Whether "every N" would be false or unclear. A step begins anew in each hour, day, week, month or year. */
+function hasMisleadingStep(field: string, { name, min, max }: FieldSpec): boolean {
+  if (name === unixSpecs.weekday.name) return field.includes('/');
+  if (name === quartzSpecs.year.name) return false;
+  return field.split(',').some((item) => {
+    const step = Number(/^[^-]*\/(\d+)$/.exec(item)?.[1] ?? 1);
+    // The list of every second day would be too long to read.
+    return name === unixSpecs.day.name ? step > 2 : (max - min + 1) % step !== 0;
   });
 }
 
