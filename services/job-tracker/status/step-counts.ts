@@ -12,10 +12,13 @@ import { storedSteps } from './stored-steps.js';
 type StepCounts = Pick<Instance, 'failed_steps' | 'skipped_steps'>;
 type Store = WithStatus<'findJobs' | 'listByIds'>;
 
+/** Maximum number of nested workflows that are read for one run. */
+const maxNested = 100;
+
 /** Counts by the id of a run. They never change after its end. */
 const cache = new LRUCache<string, StepCounts>({ max: 20_000 });
 
-/** Returns the counts of a run. Empty unless it is a workflow that has succeeded with a failed step. */
+/** Returns the counts of a run. Empty unless it is a workflow that has succeeded with a failed step, at any depth. */
 export async function stepCountsOf(store: Store, run: InstanceRow): Promise<StepCounts> {
   if (run.type !== builtInTypes.workflow || run.state !== 'SUCCEEDED') return {};
   const counts = cache.get(run.id) ?? (await readCounts(store, run));
@@ -23,12 +26,24 @@ export async function stepCountsOf(store: Store, run: InstanceRow): Promise<Step
   return counts;
 }
 
-async function readCounts(store: Store, run: InstanceRow): Promise<StepCounts> {
-  const [bytes] = await store.status.findJobs([run.id]);
-  if (!bytes?.length) return {};
-  const job = readGivenFields(bytes);
-  const { begun, rerun } = await storedSteps(store, run, job.rerun);
-  const states = [...planSteps(withItemSteps<Workflow>(job.workflow ?? {}), begun, rerun).states.values()];
-  const count = (state: StepState): number => states.filter((each) => each === state).length;
-  return count('FAILED') === 0 ? {} : { failed_steps: count('FAILED'), skipped_steps: count('SKIPPED') };
+async function readCounts(store: Store, { id: rootId, nodeGroup }: InstanceRow): Promise<StepCounts> {
+  const counts = { failed_steps: 0, skipped_steps: 0 };
+  const ids = [rootId];
+  // The loop also visits the nested workflows that it adds.
+  for (const id of ids) {
+    const [bytes] = await store.status.findJobs([id]);
+    if (!bytes?.length) continue;
+    const job = readGivenFields(bytes);
+    const workflow = withItemSteps<Workflow>(job.workflow ?? {});
+    const { parts, begun, rerun } = await storedSteps(store, { id, nodeGroup }, job.rerun);
+    const { states } = planSteps(workflow, begun, rerun);
+    const count = (state: StepState): number => [...states.values()].filter((each) => each === state).length;
+    counts.failed_steps += count('FAILED');
+    counts.skipped_steps += count('SKIPPED');
+    for (const { name = '', job: ofStep } of workflow.steps ?? []) {
+      const part = ofStep?.workflow ? parts.get(name) : undefined;
+      if (part?.state === 'INSTANCE_STATE_SUCCEEDED' && ids.length <= maxNested) ids.push(part.id);
+    }
+  }
+  return counts.failed_steps === 0 ? {} : counts;
 }
