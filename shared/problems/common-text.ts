@@ -1,4 +1,5 @@
 /** Reduces the messages of failures to what those of one cause have in common. */
+import { outputHeadOf } from '../job/failure-output.js';
 
 /** Maximum characters and lines that are compared. Later lines are mostly a stack trace. */
 const [maxCharacters, maxLines] = [600, 3];
@@ -20,8 +21,10 @@ const variablePatterns: readonly (readonly [RegExp, string])[] = [
   [/\d+(?:[.,:]\d+)*/g, '#'],
 ];
 
+const errorWordPattern = /error|exception|fatal|panic/i;
+
 /** The beginning of the message of a run that failed by its parts, up to the error of the first of them. */
-const partsHeadPattern = /^\d+ of \d+ (?:steps|shards|items) failed(?:[^\n]*\n|; )[\w.-]+(?: \(.*?\))?: /;
+const partsHeadPattern = /^\d+ of \d+ (?:steps|shards|items) failed(?:[^\n]*\n|; )([\w.-]+)(?: \(.*?\))?: /;
 
 /** Whether a run has failed because its shards or steps have. */
 export function isFailureOfParts(message: string): boolean {
@@ -35,17 +38,45 @@ export function errorOf(message: string): string {
   return errorOf(line);
 }
 
-/** Returns the message of a failure with placeholders for its varying values. */
-export function commonText(message: string): string {
-  const lines = errorOf(message.slice(0, maxCharacters))
+/** Returns the name of the first failed step or shard. Undefined unless the run has failed by its parts. */
+export function failedPartOf(message: string): string | undefined {
+  return partsHeadPattern.exec(message)?.[1];
+}
+
+/** Whether a failure has only an exit code or a status, which many causes share. */
+export function isBareCode(message: string): boolean {
+  const error = errorOf(message);
+  return outputHeadOf(error) === error;
+}
+
+function linesOf(text: string): string[] {
+  return text
     .split('\n')
     .map((line) => line.trim())
     .filter((line) => line !== '' && !/^at\s/.test(line));
-  return variablePatterns.reduce(
+}
+
+/**
+ * Returns the lines that tell why a script has failed: the last one that names an error, and the very last one. Empty
+ * for other messages.
+ */
+export function scriptErrorLines(message: string): string[] {
+  if (!/^(exit code|the program)/.test(outputHeadOf(message) ?? '')) return [];
+  const output = linesOf(message).slice(1);
+  const named = output.slice(0, -1).findLast((line) => errorWordPattern.test(line));
+  const last = output.slice(-1);
+  return named === undefined || errorWordPattern.test(last.join()) ? last : [named, ...last];
+}
+
+/** Returns the message of a failure with placeholders for its varying values. An exit code or a status stays. */
+export function commonText(message: string): string {
+  const error = errorOf(message.slice(0, maxCharacters));
+  const head = outputHeadOf(error);
+  const ofScript = scriptErrorLines(message).map((line) => line.slice(0, maxCharacters));
+  const lines = ofScript.length > 0 ? ofScript : linesOf(error).slice(head === undefined ? 0 : 1, maxLines);
+  const common = variablePatterns.reduce(
     (text, [pattern, sign]) => text.replaceAll(pattern, sign),
-    lines
-      .slice(0, maxLines)
-      .join('\n')
-      .replaceAll(/[ \t]+/g, ' '),
+    lines.join('\n').replaceAll(/[ \t]+/g, ' '),
   );
+  return [head, common].filter(Boolean).join('\n');
 }

@@ -94,11 +94,14 @@ export async function listFailures(
   };
 }
 
+/** A failed run with the id of its cause, which follows from its message before that is cut. */
+type CausedRow = InstanceRow & { cause: string };
+
 /** Sorts failed runs by their causes. A part that has failed its run counts only with that run. */
 class CauseTally {
   readonly #causes = new Map<string, Cause>();
   /** The parts are counted last, because they arrive after their runs and so are read before them. */
-  readonly #parts: InstanceRow[] = [];
+  readonly #parts: CausedRow[] = [];
   /** The runs that have failed by their parts, by id, each with the common text of its error. */
   readonly #errors = new Map<string, string>();
   readonly #range: TimeRange;
@@ -109,8 +112,8 @@ class CauseTally {
 
   add(row: InstanceRow): void {
     if (isFailureOfParts(row.message)) this.#errors.set(row.id, commonText(row.message));
-    if (row.parent === undefined) add(this.#causes, row, this.#range);
-    else this.#parts.push({ ...row, message: fitText(row.message, maxMessage) });
+    if (row.parent === undefined) add(this.#causes, { ...row, cause: causeOf(row) }, this.#range);
+    else this.#parts.push({ ...row, cause: causeOf(row), message: fitText(row.message, maxMessage) });
   }
 
   causes(): Map<string, Cause> {
@@ -124,8 +127,8 @@ class CauseTally {
   }
 }
 
-function add(causes: Map<string, Cause>, row: InstanceRow, range: TimeRange): void {
-  const id = causeOf(row);
+function add(causes: Map<string, Cause>, row: CausedRow, range: TimeRange): void {
+  const id = row.cause;
   const known = causes.get(id);
   const counts = known?.counts ?? Array.from({ length: partsOfRange }, () => 0);
   const cause = known ?? {

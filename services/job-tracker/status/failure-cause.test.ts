@@ -2,6 +2,11 @@ import { describe, expect, it } from 'vitest';
 import { commonText } from '../../../shared/problems/common-text.js';
 import { causeOf } from './failure-cause.js';
 
+/** The message of a Python script that has printed a line and then failed. */
+const traceback = (printed: string, error: string): string =>
+  `exit code 1\n${printed}\nTraceback (most recent call last):\n  File "/tmp/script", line 3, in <module>\n    main()\n${error}`;
+const ofNode = (error: string): string => `exit code 1\n${error}\n    at main (a.js:1:2)\n\nNode.js v24.1.0`;
+
 const same: [string, string, string][] = [
   ['numbers', 'timeout after 3001 ms', 'timeout after 2.5 ms'],
   ['ids', 'order 0190163d-8694-739b-aea5-966c26f8ad91 is gone', 'order 0190163e-0000-7000-8000-000000000000 is gone'],
@@ -21,6 +26,12 @@ const same: [string, string, string][] = [
   ['ULIDs', 'no order 01ARZ3NDEKTSV4RRFFQ69G5FAV', 'no order 01BX5ZZKBKACTAV9WEVGEMMVRZ'],
   ['the shard that met them', '1 of 6 shards failed\n2 (Faro: south): disk full\n3: other', 'disk full'],
   ['the step that met them', '1 of 2 steps failed\nload: 2 of 9 items failed; 4: disk full', 'disk full'],
+  [
+    'what a script printed first',
+    traceback('Lisbon', "KeyError: 'a'"),
+    traceback('Faro '.repeat(500), "KeyError: 'b'"),
+  ],
+  ['the shard whose script failed', '1 of 20 shards failed\n2: exit code 1', '1 of 20 shards failed\n13: exit code 1'],
   ['blanks', 'disk  full', 'disk full\n\n'],
 ];
 
@@ -48,6 +59,25 @@ describe('the cause of a failure', () => {
     ];
     expect(new Set(words.map((message) => causeOf({ state: 'FAILED', message }))).size).toBe(words.length);
     expect(commonText("it isn't there, and it won't come")).toBe("it isn't there, and it won't come");
+  });
+
+  it('differs by the status of a call, and by the exit code and the error of a script', () => {
+    const messages = [
+      'status 401',
+      'status 500',
+      'status 500\nout of memory',
+      'exit code 1',
+      'exit code 137',
+      traceback('start', "KeyError: 'a'"),
+      traceback('start', 'ZeroDivisionError: division by zero'),
+      ofNode('TypeError: x is null'),
+      ofNode('Error: connect ECONNREFUSED'),
+      'exit code 1\nstart\n0 errors\ncp: disk full',
+      'exit code 1\nstart\n0 errors\ncp: no such file',
+      '1 of 2 steps failed\nload: exit code 1',
+      '1 of 2 steps failed\nbill: exit code 1',
+    ];
+    expect(new Set(messages.map((message) => causeOf({ state: 'FAILED', message }))).size).toBe(messages.length);
   });
 
   it('is the loss of a worker, whichever it was', () => {

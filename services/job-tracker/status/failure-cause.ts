@@ -1,11 +1,13 @@
 import { createHash } from 'node:crypto';
-import { commonText } from '../../../shared/problems/common-text.js';
+import { commonText, failedPartOf, isBareCode } from '../../../shared/problems/common-text.js';
 import type { InstanceRow } from '../store/status-store.js';
 
 /** Returns the id of the cause for which a run has failed. */
 export function causeOf({ state, message }: Pick<InstanceRow, 'state' | 'message'>): string {
+  // A workflow has only the first line of a step's error. If that says little, the name of the step tells more.
+  const step = isBareCode(message) ? (failedPartOf(message)?.replaceAll(/\d/g, '') ?? '') : '';
   // The scheduler's own messages name workers and times.
-  const text = state === 'FAILED' ? `FAILED ${commonText(message)}` : state;
+  const text = state === 'FAILED' ? `FAILED ${commonText(message)}${step}` : state;
   return createHash('sha256').update(text).digest('hex').slice(0, 16);
 }
 

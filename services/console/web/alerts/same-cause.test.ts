@@ -15,3 +15,12 @@ it('gives one line to a group without workers, one to an error of several schedu
   const lines = byCause(problems).map((line) => line.map(({ subject }) => subject).join(''));
   expect(lines).toEqual(['ac', 'be', 'd', 'f', 'g', 'h']);
 });
+
+it.each(['exit code 1', 'status 500', '1 of 2 steps failed\nload: exit code 1'])(
+  'takes %j for no common cause',
+  (cause) => {
+    expect(byCause(['backup', 'bill'].map((subject) => ({ kind: 'SCHEDULE_FAILING', subject, cause })))).toHaveLength(
+      2,
+    );
+  },
+);

@@ -1,4 +1,4 @@
-import { commonText } from '../../../../shared/problems/common-text.js';
+import { commonText, isBareCode } from '../../../../shared/problems/common-text.js';
 import type { Problem } from './problems.js';
 
 /** Kinds that follow from a group that is paused or has no worker. */
@@ -24,7 +24,7 @@ export function byCause(problems: readonly Problem[]): [Problem, ...Problem[]][]
     const key =
       stopped.has(group) && ofStoppedGroup.includes(kind)
         ? `group ${group}`
-        : cause !== '' && ofFailures.includes(kind)
+        : cause !== '' && !isBareCode(cause) && ofFailures.includes(kind)
           ? `failure ${commonText(cause)}`
           : problem;
     causes.set(key, [...(causes.get(key) ?? []), problem] as [Problem]);

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { errorOf } from '../../../../shared/problems/common-text.js';
+import { errorOf, scriptErrorLines } from '../../../../shared/problems/common-text.js';
 import { formatType, shortened } from '../format.js';
 import { scheduleAddress } from '../state/address.js';
 import type { Cause, Run } from '../state/calls.js';
@@ -11,7 +11,9 @@ import { badStates, stateOf } from './state.js';
 /** Returns the cause of a failure in one line. */
 export function causeText(run: Pick<Run, 'state' | 'message'>): string {
   if (stateOf(run) === 'MISSED') return t.missedHelp;
-  return shortened(t.runMessage(errorOf(run.message ?? '').split('\n')[0] ?? ''), 240) || t.states[stateOf(run)];
+  const error = errorOf(run.message ?? '');
+  const lines = [t.runMessage(error.split('\n')[0] ?? ''), ...scriptErrorLines(error)];
+  return shortened(lines.join(' · '), 240) || t.states[stateOf(run)];
 }
 
 /** Text of a failure cause, given its id. It is read from any run with that cause, such as `known`. */
