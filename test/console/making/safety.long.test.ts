@@ -229,3 +229,30 @@ it('makes, tries and submits a workflow with a script by keyboard alone', async 
   expect(await desk.exported('keys')).toMatchObject({ workflow: { steps: [{ job: { script, max_retry_times: 2 } }] } });
   expect(await faultsOf(tab)).toEqual([]);
 });
+
+it('opens no search over an editor that has deleted a line with the same keys', async () => {
+  await page.goto(`${desk.url}new`);
+  await fill(page, { _kind: 'script', 'script.text': 'one\ntwo' });
+  const editor = page.locator('.cm-content');
+  await editor.press('Control+Shift+K');
+  await page.keyboard.type(' more');
+  expect(await editor.textContent()).toBe('one more');
+  expect(await page.getByRole('dialog').count()).toBe(0);
+});
+
+it('names the attempts of a step on the timeline, and the error of a script among the failures', async () => {
+  const script = { program: 'sh', text: 'echo begun; echo "ledger is locked"; exit 3' };
+  const steps = [{ name: 'book', job: { script, max_retry_times: 1, retry_policy: { delay: 100 } } }];
+  const { instance_id: id } = await desk.suite.client.submit({
+    task_id: 'books',
+    node_group: 'shop',
+    workflow: { steps },
+  });
+  await desk.suite.ended(id);
+  await page.goto(`${desk.url}runs/${id}`);
+  await page.getByRole('list', { name: 'Timeline' }).getByText('2 attempts').waitFor();
+  await desk.suite.client.submit({ task_id: 'book', node_group: 'shop', script });
+  await page.goto(`${desk.url}failures`);
+  const cause = page.locator('[data-row] a.main', { hasText: 'ledger' });
+  expect(await cause.textContent()).toBe('exit code 3 · ledger is locked');
+});

@@ -68,7 +68,8 @@ function ignoreComposition(event: KeyboardEvent): void {
 export function listenToKeys(): void {
   addEventListener('keydown', ignoreComposition, { capture: true });
   document.addEventListener('keydown', (event) => {
-    if ((event.ctrlKey || event.metaKey) && event.key.toLowerCase() === 'k') {
+    // The editor deletes text with some keys that have K. The search would cover that up.
+    if ((event.ctrlKey || event.metaKey) && !event.defaultPrevented && event.key.toLowerCase() === 'k') {
       event.preventDefault();
       openGlobalSearch();
       return;

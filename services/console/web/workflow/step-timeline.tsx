@@ -11,7 +11,7 @@ import { type ShownStep, startOf } from './shown-steps.js';
 
 const maxShownSteps = 150;
 
-/** The steps that have begun, on one axis of time. A thin line is the time in which a step waited. */
+/** The steps that have begun, on one axis of time. A bar is the last attempt, a thin line the time before it. */
 export function StepTimeline({ run, steps }: { run: Run; steps: readonly ShownStep[] }): JSX.Element | null {
   const begun = steps
     .flatMap((shown) => (shown.run === undefined ? [] : [{ name: shown.name, part: shown.run, began: startOf(shown) }]))
@@ -35,6 +35,7 @@ export function StepTimeline({ run, steps }: { run: Run; steps: readonly ShownSt
                   <Icon name={icon} />
                 </span>{' '}
                 {name}
+                {num(part.attempt) > 1 && <span class="soft"> · {t.attempts(num(part.attempt))}</span>}
               </a>
               <div class="track">
                 <div
