@@ -3,9 +3,12 @@ import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import { onlyStepElsewhere } from '../../../../shared/workflow/step-elsewhere.js';
 import { call } from '../state/call.js';
 import { type LogLine, num, type Run } from '../state/calls.js';
+import { now } from '../state/time.js';
 
 /** Maximum number of runs that are read, and of the lines of each. */
 const [maxRuns, maxLines] = [100, 200];
+/** Time after the end of a run in which its last lines may still arrive. */
+const lateLinesMs = 5_000;
 
 export interface StepLine {
   line: LogLine;
@@ -52,13 +55,10 @@ export class StepLogReader {
       partsOf(run),
     ]);
     const read = { lines: log.lines ?? [], isCut: Boolean(log.start_token || log.next_page_token), parts };
-    if (num(run.ended_at) > 0 && Date.now() - num(run.ended_at) > lateLinesMs) this.#ended.set(id, read);
+    if (num(run.ended_at) > 0 && now.value - num(run.ended_at) > lateLinesMs) this.#ended.set(id, read);
     return read;
   }
 }
-
-/** Time after the end of a run in which its last lines may still arrive. */
-const lateLinesMs = 5_000;
 
 /** Returns the parts of a run, or the job in another group for which it stands. */
 async function partsOf({ instance_id: id = '', parent = id, job }: Run): Promise<readonly Run[]> {
