@@ -1,9 +1,9 @@
 /* Tools for the tests of applications: what `light-task-scheduler/testing` exports. */
 import { TestClock } from '../../shared/time/test-clock.js';
-import type { TestScheduler, TestSchedulerOptions } from './test-scheduler.js';
+import type { TestScheduler, TestSchedulerOptions } from './test-scheduler-types.js';
 
 export { type EndedAttempt, runOnce, type RunOnceOptions } from '../task-tracker/app.js';
-export type { AdvanceOptions, TestScheduler, TestSchedulerOptions } from './test-scheduler.js';
+export type { AdvanceOptions, TestScheduler, TestSchedulerOptions } from './test-scheduler-types.js';
 
 /**
  * Starts the real scheduler with its workers on this thread, on a temporary store and without a port. Its time stands
