@@ -128,7 +128,7 @@ it('lists what was sent and what was refused, and keeps the hidden address of an
   await page.getByText(/was not delivered to refuses.*404/).waitFor();
   expect([receivers.takes.accepted.length, receivers.refuses.requests.length]).toEqual([1, 1]);
 
-  await put('told', { alert: { on: ['RUNS_LONG'], after: 1_000, to: ['takes', 'refuses'] } });
+  await put('told', { alert: { on: ['RUNS_LONG'], node_groups: ['reports'], after: 1_000, to: ['takes', 'refuses'] } });
   const notices = page.getByRole('region', { name: 'Notices' });
   await notices.getByRole('row', { name: /^Sent.*takes.*sync\/crm/ }).waitFor();
   await notices.getByRole('row', { name: /^Not sent.*refuses.*sync\/crm.*404/ }).waitFor();

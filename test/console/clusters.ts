@@ -40,7 +40,7 @@ export function startEmptyCluster(flags: Record<string, unknown> = {}): Promise<
   return startCluster(startStandalone, flags);
 }
 
-/** Starts the shop of `lts standalone --sample`. */
+/** Starts the shop of `lts standalone --sample`. Its group without a worker is a problem after the grace time. */
 export function startSampleCluster(): Promise<ConsoleCluster> {
-  return startCluster(startSample, {});
+  return startCluster(startSample, { grace: '3s' });
 }
