@@ -10,6 +10,8 @@ export const growing = [
   'test/cluster/workflows',
   'test/conformance/store/postgres',
   'test/conformance/store/sqlite',
+  'test/conformance/store/tools',
+  'test/console/pages',
   'test/console/provider-login',
   'test/interop/buf-curl',
   'test/interop/docs',

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { systemClock } from '../../shared/time/clock.js';
 import { startNoticeReceiver } from '../kit/channels/notice-receiver.js';
 import { eventually } from '../kit/eventually.js';
+import { sized } from '../kit/sized.js';
 import { openPage, startBrowser, type WatchedPage } from './browser.js';
 import { type ConsoleCluster, startSampleCluster } from './clusters.js';
 
@@ -73,7 +74,7 @@ describe('the console', () => {
     expect(await tab.page.title()).toContain('· LTS');
   });
 
-  it('silences a problem, ends the silence, and makes a channel and tests it', async () => {
+  it.runIf(sized(false, true))('silences a problem, ends the silence, and makes a channel and tests it', async () => {
     const { page } = tab;
     const receiver = await startNoticeReceiver('webhook');
     onTestFinished(() => receiver.stop());
@@ -159,7 +160,7 @@ describe('the console', () => {
     await shows('Part of');
   });
 
-  it('decides about a failed step while its workflow waits for that', async () => {
+  it.runIf(sized(false, true))('decides about a failed step while its workflow waits for that', async () => {
     const { page } = tab;
     const steps = [
       { name: 'order', job: { type: 'supplier/order' } },
@@ -209,7 +210,7 @@ describe('the console', () => {
     expect(job?.workflow?.steps).toMatchObject([{ name: 'first' }, { name: 'second', after: [{ step: 'first' }] }]);
   });
 
-  it('changes a step of a schedule, and nothing that the form does not show', async () => {
+  it.runIf(sized(false, true))('changes a step of a schedule, and nothing that the form does not show', async () => {
     const { page } = tab;
     const stepsOf = async (): Promise<unknown[]> => {
       const which = { node_group: 'warehouse', task_id: 'restock' };
@@ -270,28 +271,31 @@ describe('the console', () => {
     await shows('心跳 <b>');
   });
 
-  it('runs failed jobs of a cause again, and shows everyone with the address what became of them', async () => {
-    const { page } = tab;
-    await page.goto(`${cluster.url}failures?group=shop&type=credit-note/render`);
-    await page.getByRole('button', { name: 'Run again…' }).click();
-    await page.getByRole('dialog').getByRole('button', { name: 'Run again' }).click();
-    await shows('template "credit-note" has no field', 'Failed again');
-    const failed = page.getByRole('link', { name: /^Failed again [1-9]/ });
-    await failed.click();
-    await page.locator('[data-row]', { hasText: 'credit-note/' }).first().waitFor();
-    await page.waitForURL(/done=1/);
-    const rows = await page.locator('[data-row]').count();
-    expect(await failed.textContent()).toBe(`Failed again ${rows}`);
-    await shows(`${rows} of ${rows} have ended`);
+  it.runIf(sized(false, true))(
+    'runs failed jobs of a cause again, and shows everyone with the address what became of them',
+    async () => {
+      const { page } = tab;
+      await page.goto(`${cluster.url}failures?group=shop&type=credit-note/render`);
+      await page.getByRole('button', { name: 'Run again…' }).click();
+      await page.getByRole('dialog').getByRole('button', { name: 'Run again' }).click();
+      await shows('template "credit-note" has no field', 'Failed again');
+      const failed = page.getByRole('link', { name: /^Failed again [1-9]/ });
+      await failed.click();
+      await page.locator('[data-row]', { hasText: 'credit-note/' }).first().waitFor();
+      await page.waitForURL(/done=1/);
+      const rows = await page.locator('[data-row]').count();
+      expect(await failed.textContent()).toBe(`Failed again ${rows}`);
+      await shows(`${rows} of ${rows} have ended`);
 
-    const other = await openPage(browser);
-    await other.page.goto(page.url());
-    await other.page.getByText(`${rows} of ${rows} have ended`).waitFor();
-    expect(await other.page.locator('[data-row]').count()).toBe(rows);
-    await other.context.close();
-    await page.getByRole('link', { name: 'The failed runs' }).click();
-    await shows('Any cause', 'Cause: Error: template "credit-note"');
-  });
+      const other = await openPage(browser);
+      await other.page.goto(page.url());
+      await other.page.getByText(`${rows} of ${rows} have ended`).waitFor();
+      expect(await other.page.locator('[data-row]').count()).toBe(rows);
+      await other.context.close();
+      await page.getByRole('link', { name: 'The failed runs' }).click();
+      await shows('Any cause', 'Cause: Error: template "credit-note"');
+    },
+  );
 
   it('cancels what waits and what is ready in one go', async () => {
     const { page } = tab;

@@ -110,38 +110,41 @@ describe.each(['tracker', 'gateway'] as const)('a Python client of the %s and a 
   });
 });
 
-it('a Python client calls a cluster with TLS and a token, as the documentation says', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'lts-python-access-'));
-  const access = join(folder, 'access');
-  await lts(['access', 'init', '--dir', access]);
-  const authority = join(access, 'authority');
-  const billing = ['--name', 'billing', '--role', 'submit', '--out', join(access, 'billing')];
-  await lts(['token', 'create', '--authority', authority, ...billing]);
-  const free = ['--listen', '127.0.0.1:0', '--tracker-listen', '127.0.0.1:0'];
-  const suite = new ServiceProcess(['standalone', '--access', access, '--data-dir', join(folder, 'data'), ...free]);
-  try {
-    const address = await suite.address();
-    const { text = '' } =
-      allBlocks.find(({ page, language }) => page.endsWith('access.md') && language === 'python') ?? {};
-    const submit = `
+it.runIf(sized(false, true))(
+  'a Python client calls a cluster with TLS and a token, as the documentation says',
+  async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'lts-python-access-'));
+    const access = join(folder, 'access');
+    await lts(['access', 'init', '--dir', access]);
+    const authority = join(access, 'authority');
+    const billing = ['--name', 'billing', '--role', 'submit', '--out', join(access, 'billing')];
+    await lts(['token', 'create', '--authority', authority, ...billing]);
+    const free = ['--listen', '127.0.0.1:0', '--tracker-listen', '127.0.0.1:0'];
+    const suite = new ServiceProcess(['standalone', '--access', access, '--data-dir', join(folder, 'data'), ...free]);
+    try {
+      const address = await suite.address();
+      const { text = '' } =
+        allBlocks.find(({ page, language }) => page.endsWith('access.md') && language === 'python') ?? {};
+      const submit = `
 from lts.v1.job_pb2 import Job
 from lts.v1.job_service_pb2 import SubmitJobRequest
 from lts.v1.job_service_pb2_grpc import JobServiceStub
 job = Job(task_id='secured', node_group='demo', type='echo')
 print('outcome', JobServiceStub(channel).SubmitJob(SubmitJobRequest(job=job), timeout=10).result.outcome)`;
-    const program = join(folder, 'secured.py');
-    writeFileSync(
-      program,
-      text.replace('127.0.0.1:7410', address).replace('access/billing', join(access, 'billing')) + submit,
-    );
-    const client = start(program);
-    expect({ code: await client.exited(), output: client.output }).toMatchObject({ code: 0 });
-    expect(client.lines).toContain('outcome 1');
-  } finally {
-    await suite.stop();
-    rmSync(folder, { recursive: true, force: true });
-  }
-});
+      const program = join(folder, 'secured.py');
+      writeFileSync(
+        program,
+        text.replace('127.0.0.1:7410', address).replace('access/billing', join(access, 'billing')) + submit,
+      );
+      const client = start(program);
+      expect({ code: await client.exited(), output: client.output }).toMatchObject({ code: 0 });
+      expect(client.lines).toContain('outcome 1');
+    } finally {
+      await suite.stop();
+      rmSync(folder, { recursive: true, force: true });
+    }
+  },
+);
 
 describe('a Python worker', () => {
   it('maps and reduces with more parts than it has slots', async () => {

@@ -27,6 +27,7 @@ import { pathWithPostgres } from '../../kit/postgres.js';
 import { ServiceProcess } from '../../kit/service-process.js';
 import { ZooKeeperServer } from '../../kit/zookeeper.js';
 import { systemPart } from '../../kit/system-parts.js';
+import { sized } from '../../kit/sized.js';
 import { admit, OpenStore, owner, t0 } from './fixture.js';
 import { type PostgresFixture, SharedPostgres } from './postgres/fixture.js';
 
@@ -104,7 +105,7 @@ describe('lts store on SQLite', () => {
     expect(existsSync(`${file}.unfinished`)).toBe(false);
   });
 
-  it('backup on a full disk says so, and leaves no file behind', async () => {
+  it.runIf(sized(false, true))('backup on a full disk says so, and leaves no file behind', async () => {
     const dataDir = folder();
     await made(dataDir, 300);
     const file = `${folder()}.db`;
@@ -173,7 +174,7 @@ describe('lts store on PostgreSQL', () => {
 
   const on = (url: string): string[] => ['--store', 'postgres', '--postgres-url', url, '--cluster', 'test'];
 
-  it('check reports a missing store, and a schema of another program', async () => {
+  it.runIf(sized(false, true))('check reports a missing store, and a schema of another program', async () => {
     const current = await fixture();
     expect(await lts('check', ...on(current.url))).toMatchObject({
       code: 3,
@@ -257,7 +258,7 @@ describe('lts store on PostgreSQL', () => {
     await expect(open.one(admit({ taskId: 'late' }))).rejects.toMatchObject({ reason: 'STALE_EPOCH' });
   });
 
-  it('a tracker that cannot listen on its port does not change the database', async () => {
+  it.runIf(sized(false, true))('a tracker that cannot listen on its port does not change the database', async () => {
     const current = await fixture();
     const taken = createServer();
     await new Promise<void>((resolve) => taken.listen(0, '127.0.0.1', resolve));
@@ -289,67 +290,70 @@ describe('lts store on PostgreSQL', () => {
 });
 
 describe('lts store adopt and migrate, with ZooKeeper', () => {
-  it('replace the store of a cluster, and refuse while its trackers are registered', async () => {
-    const zookeeper = await ZooKeeperServer.start();
-    onTestFinished(() => zookeeper.stop());
-    const [first, second] = [folder(), folder()];
-    for (const dataDir of [first, second]) await lts('migrate', '--data-dir', dataDir);
-    const at = (dataDir: string): string[] => ['--data-dir', dataDir, '--zookeeper', zookeeper.connect];
-    const idOf = async (dataDir: string): Promise<string> =>
-      JSON.parse((await lts('check', '--data-dir', dataDir, '-o', 'json')).out).identity.storeId as string;
-    const [firstId, secondId] = [await idOf(first), await idOf(second)];
-    expect(await lts('adopt', ...at(first))).toMatchObject({ code: 0, out: expect.stringContaining('it had none') });
-    expect(await lts('adopt', ...at(second))).toMatchObject({ code: 0, out: expect.stringContaining(firstId) });
+  it.runIf(sized(false, true))(
+    'replace the store of a cluster, and refuse while its trackers are registered',
+    async () => {
+      const zookeeper = await ZooKeeperServer.start();
+      onTestFinished(() => zookeeper.stop());
+      const [first, second] = [folder(), folder()];
+      for (const dataDir of [first, second]) await lts('migrate', '--data-dir', dataDir);
+      const at = (dataDir: string): string[] => ['--data-dir', dataDir, '--zookeeper', zookeeper.connect];
+      const idOf = async (dataDir: string): Promise<string> =>
+        JSON.parse((await lts('check', '--data-dir', dataDir, '-o', 'json')).out).identity.storeId as string;
+      const [firstId, secondId] = [await idOf(first), await idOf(second)];
+      expect(await lts('adopt', ...at(first))).toMatchObject({ code: 0, out: expect.stringContaining('it had none') });
+      expect(await lts('adopt', ...at(second))).toMatchObject({ code: 0, out: expect.stringContaining(firstId) });
 
-    // The tracker of the first store is refused now, and that of the second starts.
-    const refused = new ServiceProcess(['job-tracker', '--listen', '127.0.0.1:0', ...at(first)]);
-    onTestFinished(() => refused.kill());
-    await refused.says(secondId);
-    await eventually(() => refused.ended !== undefined, {
-      what: 'the tracker of the other store ends',
-    });
+      // The tracker of the first store is refused now, and that of the second starts.
+      const refused = new ServiceProcess(['job-tracker', '--listen', '127.0.0.1:0', ...at(first)]);
+      onTestFinished(() => refused.kill());
+      await refused.says(secondId);
+      await eventually(() => refused.ended !== undefined, {
+        what: 'the tracker of the other store ends',
+      });
 
-    // A tracker without a store does not create one, since the database may belong to another cluster.
-    const none = folder();
-    const lost = new ServiceProcess(['job-tracker', '--listen', '127.0.0.1:0', ...at(none)]);
-    expect([await lost.exited(), lost.output]).toEqual([70, expect.stringContaining(secondId)]);
-    expect(existsSync(join(none, 'queue.db'))).toBe(false);
+      // A tracker without a store does not create one, since the database may belong to another cluster.
+      const none = folder();
+      const lost = new ServiceProcess(['job-tracker', '--listen', '127.0.0.1:0', ...at(none)]);
+      expect([await lost.exited(), lost.output]).toEqual([70, expect.stringContaining(secondId)]);
+      expect(existsSync(join(none, 'queue.db'))).toBe(false);
 
-    const registry = new ZooKeeperRegistry({
-      connect: zookeeper.connect,
-      cluster: 'default',
-      sessionTimeoutMs: 4_000,
-      keepTrying: true,
-      log: silentLogger,
-    });
-    onTestFinished(() => registry.close());
-    await registry.start();
-    const member = {
-      kind: 'job-tracker' as const,
-      nodeId: 'old-one',
-      incarnation: newId(),
-      nodeGroup: '',
-      address: '127.0.0.1:1',
-      version: '0.0.9',
-      startedAt: 0,
-    };
-    const registration = registry.register(member);
-    await registration.ready();
-    expect(await lts('adopt', ...at(first))).toMatchObject({
-      code: 4,
-      err: expect.stringMatching(/TRACKERS_RUNNING.*old-one \(0\.0\.9\)/),
-    });
-    expect(await lts('migrate', ...at(second))).toMatchObject({
-      code: 4,
-      err: expect.stringMatching(/TRACKERS_RUNNING.*old-one \(0\.0\.9\)/),
-    });
-    expect(await lts('adopt', ...at(first), '--force')).toMatchObject({
-      code: 0,
-      out: expect.stringContaining(secondId),
-    });
-    await registration.close();
-    const same = registry.register({ ...member, version, incarnation: newId() });
-    await same.ready();
-    expect(await lts('migrate', ...at(second))).toMatchObject({ code: 0 });
-  });
+      const registry = new ZooKeeperRegistry({
+        connect: zookeeper.connect,
+        cluster: 'default',
+        sessionTimeoutMs: 4_000,
+        keepTrying: true,
+        log: silentLogger,
+      });
+      onTestFinished(() => registry.close());
+      await registry.start();
+      const member = {
+        kind: 'job-tracker' as const,
+        nodeId: 'old-one',
+        incarnation: newId(),
+        nodeGroup: '',
+        address: '127.0.0.1:1',
+        version: '0.0.9',
+        startedAt: 0,
+      };
+      const registration = registry.register(member);
+      await registration.ready();
+      expect(await lts('adopt', ...at(first))).toMatchObject({
+        code: 4,
+        err: expect.stringMatching(/TRACKERS_RUNNING.*old-one \(0\.0\.9\)/),
+      });
+      expect(await lts('migrate', ...at(second))).toMatchObject({
+        code: 4,
+        err: expect.stringMatching(/TRACKERS_RUNNING.*old-one \(0\.0\.9\)/),
+      });
+      expect(await lts('adopt', ...at(first), '--force')).toMatchObject({
+        code: 0,
+        out: expect.stringContaining(secondId),
+      });
+      await registration.close();
+      const same = registry.register({ ...member, version, incarnation: newId() });
+      await same.ready();
+      expect(await lts('migrate', ...at(second))).toMatchObject({ code: 0 });
+    },
+  );
 });
