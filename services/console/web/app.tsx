@@ -9,7 +9,6 @@ import {
   WithAlerts,
   WithAudit,
   WithCalendars,
-  WithFailures,
   WithGroups,
   WithJobForms,
   WithNodes,
@@ -17,12 +16,13 @@ import {
   WithRun,
   WithSchedules,
   WithSettings,
-  WithTypes,
 } from './components/on-demand.js';
 import { ConfirmHost } from './components/dialog.js';
+import { Failures } from './pages/failures.js';
 import { Home } from './pages/home.js';
 import { Login } from './pages/login.js';
 import { Runs } from './pages/runs.js';
+import { Type, Types } from './pages/types.js';
 import { UnknownFilter, unknownFilter } from './pages/unknown-filter.js';
 import { fromSegment, route } from './state/address.js';
 import { preferences } from './state/preferences.js';
@@ -53,15 +53,15 @@ function pageAt(path: string): { title: string; page: JSX.Element } {
           ),
       };
     case 'failures':
-      return { title: t.pages.failures, page: <WithFailures>{({ Failures }) => <Failures />}</WithFailures> };
+      return { title: t.pages.failures, page: <Failures /> };
     case 'again':
       return { title: t.rerun.title, page: <WithReruns>{({ Reruns }) => <Reruns />}</WithReruns> };
     case 'types':
       return third === ''
-        ? { title: t.pages.types, page: <WithTypes>{({ Types }) => <Types />}</WithTypes> }
+        ? { title: t.pages.types, page: <Types /> }
         : {
             title: third.slice(1) || t.standardType,
-            page: <WithTypes>{({ Type }) => <Type key={key} group={second} type={third.slice(1)} />}</WithTypes>,
+            page: <Type key={key} group={second} type={third.slice(1)} />,
           };
     case 'groups':
       return { title: t.pages.groups, page: <WithGroups>{({ Groups }) => <Groups />}</WithGroups> };

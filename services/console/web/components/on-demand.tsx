@@ -32,5 +32,3 @@ export const WithCalendars = onDemand(() => import('../catalog/calendars.js'));
 export const WithNodes = onDemand(() => import('../pages/nodes.js'));
 export const WithGroups = onDemand(() => import('../pages/groups.js'));
 export const WithSchedules = onDemand(() => import('../schedules/pages.js'));
-export const WithTypes = onDemand(() => import('../pages/types.js'));
-export const WithFailures = onDemand(() => import('../pages/failures.js'));

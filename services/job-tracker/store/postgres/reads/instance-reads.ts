@@ -8,12 +8,8 @@ import type {
   KnownState,
   LivePage,
 } from '../../status-store.js';
-import { dueOf } from '../../key-store.js';
-import { namesOf } from '../../task-key.js';
 import { outcomeOf, stateCodes, stateOf } from '../../common/codes.js';
-import { type LastAttemptColumns, lastAttemptOf } from '../../common/last-attempt.js';
-import { policyOf } from '../../common/policy-text.js';
-import { type RunStateColumns, runStateOf } from '../../common/run-state-columns.js';
+import { type InstanceColumns, toInstanceRow } from '../../common/instance-columns.js';
 import { isOpen, page, pageByTask } from '../../page.js';
 import { codesOf, findRuns } from '../search/find-runs.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
@@ -26,17 +22,9 @@ const [minBatchRows, maxBatchRows] = [100, 2_000];
 /** Maximum number of steps without a match before the caller has to continue the search. */
 const maxSteps = 8;
 
-interface InstanceData
-  extends
-    Omit<InstanceRow, 'state' | 'blocked' | 'worker' | 'message' | 'job' | 'isAsleep'>,
-    RunStateColumns,
-    LastAttemptColumns {
+interface InstanceData extends InstanceColumns {
+  id: string;
   state: number;
-  isAsleep?: boolean | null;
-  policy: string | null;
-  worker: string | null;
-  message: string | null;
-  job: Buffer | null;
 }
 
 interface InstancePage {
@@ -253,28 +241,7 @@ function pageOf(found: readonly InstanceData[], limit: number, next: number | un
   return { rows: rows.map(instanceRow), nextBefore: full ? rows.at(-1)?.seq : next };
 }
 
-function instanceRow({
-  state,
-  policy,
-  isAsleep,
-  checkpoint,
-  signals,
-  lastWorker,
-  assignedAt,
-  ...row
-}: InstanceData): InstanceRow {
-  return {
-    ...row,
-    ...namesOf(row.taskId, row.scheduledAt),
-    ...dueOf(row.dueAt, row.scheduledAt),
-    state: stateOf(state === 0 ? stateCodes.WAITING : state),
-    blocked: state === 0,
-    titled: policyOf(policy).titled,
-    worker: row.worker ?? '',
-    ...lastAttemptOf({ lastWorker, assignedAt }),
-    message: row.message ?? '',
-    job: row.job ?? undefined,
-    ...runStateOf({ checkpoint, signals }),
-    ...(isAsleep ? { isAsleep } : undefined),
-  };
+function instanceRow(data: InstanceData): InstanceRow {
+  const { id, state } = data;
+  return toInstanceRow(data, { id, state: stateOf(state === 0 ? stateCodes.WAITING : state), blocked: state === 0 });
 }

@@ -10,12 +10,8 @@ import type {
   LivePage,
 } from '../../status-store.js';
 import { outcomeOf, stateCodes, stateOf } from '../../common/codes.js';
-import { type LastAttemptColumns, lastAttemptOf } from '../../common/last-attempt.js';
-import { policyOf } from '../../common/policy-text.js';
-import { type RunStateColumns, runStateOf } from '../../common/run-state-columns.js';
+import { type InstanceColumns, toInstanceRow } from '../../common/instance-columns.js';
 import { isOpen, page, pageByTask } from '../../page.js';
-import { dueOf } from '../../key-store.js';
-import { namesOf } from '../../task-key.js';
 import { ChosenGroups } from './chosen-groups.js';
 import { answers } from '../commit/known-ids.js';
 import { isOfTask, maxEntries, RunSearch } from '../search/run-search.js';
@@ -27,19 +23,10 @@ const scanRows = 5_000;
 /** Maximum number of instances that a search requests at once. It requests more and more while few of them match. */
 const maxBatchRows = 2_000;
 
-interface InstanceData
-  extends
-    Omit<InstanceRow, 'id' | 'state' | 'blocked' | 'worker' | 'message' | 'job' | 'isAsleep'>,
-    RunStateColumns,
-    LastAttemptColumns {
+interface InstanceData extends InstanceColumns {
   id: Buffer;
-  isAsleep?: number | null;
   state: number;
   blocked: number;
-  policy: string | null;
-  worker: string | null;
-  message: string | null;
-  job: Buffer | null;
 }
 
 interface AttemptData extends Omit<AttemptRow, 'outcome' | 'truncated' | 'lateOutcome'> {
@@ -280,21 +267,7 @@ function statesOf({ states }: Pick<InstanceFilter, 'states'>): string {
 function instanceRow(row: InstanceData): InstanceRow;
 function instanceRow(row: InstanceData | undefined): InstanceRow | undefined;
 function instanceRow(data: InstanceData | undefined): InstanceRow | undefined {
-  if (data === undefined) return undefined;
-  const { policy, isAsleep, checkpoint, signals, lastWorker, assignedAt, ...row } = data;
-  return {
-    ...row,
-    id: idFromBytes(row.id),
-    ...namesOf(row.taskId, row.scheduledAt),
-    ...dueOf(row.dueAt, row.scheduledAt),
-    state: stateOf(row.state),
-    blocked: row.blocked === 1,
-    titled: policyOf(policy).titled,
-    worker: row.worker ?? '',
-    ...lastAttemptOf({ lastWorker, assignedAt }),
-    message: row.message ?? '',
-    job: row.job ?? undefined,
-    ...runStateOf({ checkpoint, signals }),
-    ...(isAsleep ? { isAsleep: true } : undefined),
-  };
+  return (
+    data && toInstanceRow(data, { id: idFromBytes(data.id), state: stateOf(data.state), blocked: data.blocked === 1 })
+  );
 }

@@ -1,0 +1,56 @@
+import { dueOf } from '../key-store.js';
+import type { InstanceRow } from '../status-store.js';
+import { namesOf } from '../task-key.js';
+import { policyOf } from './policy-text.js';
+import { type RunStateColumns, runStateOf } from './run-state-columns.js';
+
+type Plain = 'seq' | 'nodeGroup' | 'taskId' | 'type' | 'priority' | 'attempts' | 'retryTimes' | 'lostTimes';
+
+/** The columns of an instance that both stores have in the same form. */
+export interface InstanceColumns
+  extends Pick<InstanceRow, Plain | 'createdAt' | 'dueAt' | 'scheduledAt' | 'endedAt'>, RunStateColumns {
+  isAsleep?: number | boolean | null;
+  policy: string | null;
+  worker: string | null;
+  /** Worker and start of the running attempt, or of the one with which the instance has ended. */
+  lastWorker: string | null;
+  assignedAt: number | null;
+  message: string | null;
+  job: Buffer | null;
+}
+
+/** Builds a row. A search converts 20,000 in one call, and copying them by rest and spread would double its time. */
+export function toInstanceRow(
+  data: InstanceColumns,
+  { id, state, blocked }: Pick<InstanceRow, 'id' | 'state' | 'blocked'>,
+): InstanceRow {
+  const row: InstanceRow = {
+    seq: data.seq,
+    id,
+    nodeGroup: data.nodeGroup,
+    taskId: data.taskId,
+    type: data.type,
+    priority: data.priority,
+    state,
+    blocked,
+    titled: policyOf(data.policy).titled,
+    createdAt: data.createdAt,
+    dueAt: data.dueAt,
+    scheduledAt: data.scheduledAt,
+    endedAt: data.endedAt,
+    attempts: data.attempts,
+    retryTimes: data.retryTimes,
+    lostTimes: data.lostTimes,
+    worker: data.worker ?? '',
+    message: data.message ?? '',
+    job: data.job ?? undefined,
+  };
+  if (data.lastWorker !== null) row.lastAttempt = { worker: data.lastWorker, assignedAt: data.assignedAt ?? 0 };
+  if (data.isAsleep) row.isAsleep = true;
+  return Object.assign(
+    row,
+    namesOf(data.taskId, data.scheduledAt),
+    dueOf(data.dueAt, data.scheduledAt),
+    runStateOf(data),
+  );
+}
