@@ -42,6 +42,12 @@ const effective: Partial<Record<MethodName, object>> = {
   'AdminService/DrainNode': { node_id: `${marker}-node` },
 };
 
+/** Fields with names that a group makes up and keeps. It would read a foreign id back from them, as if that had leaked. */
+const ownNames: Partial<Record<string, readonly string[]>> = {
+  'TaskService/TakeTasks': ['node_id', 'tags', 'release'],
+  'AdminService/SetKeyLimits': ['limit_key'],
+};
+
 const withValue = ({ name, repeated }: protobuf.Field, value: string): object => ({
   [name]: repeated ? [value] : value,
 });
@@ -55,7 +61,7 @@ export function requestsOf({ name, scope }: Rpc, { tasks, runs }: Things): objec
     isGroup(field.name) ? [own, foreign, ...(field.repeated ? ['*'] : [])].map((group) => withValue(field, group)) : [],
   );
   const targets = texts.flatMap((field) => {
-    if (isGroup(field.name)) return [];
+    if (isGroup(field.name) || ownNames[name]?.includes(field.name)) return [];
     const isRun = triesAll || namesRun.test(field.name) || field.name === named.run;
     const isTask = triesAll || namesTask.test(field.name);
     return [...(isRun ? runs : []), ...(isTask ? tasks : [])].map((value) => withValue(field, value));
