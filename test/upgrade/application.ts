@@ -24,7 +24,7 @@ export const workflow = {
   ],
 } as Library.NewJob['workflow'] & object;
 
-/** What all applications have submitted and received. */
+/** The record of all submits and results of the applications. */
 export class Ledger {
   /** Instance ids by task, of the submits that were acknowledged. */
   readonly acked = new Map<string, string>();

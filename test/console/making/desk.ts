@@ -6,7 +6,7 @@ import { Suite } from '../../kinds/suite.js';
 import { type EchoServers, startEchoServers } from '../../kit/echo-servers.js';
 import { startBrowser } from '../browser.js';
 
-/** What is typed into inputs, by their names: a text or a choice, a tick, or the rows of a list or map. */
+/** Values for inputs, by their names: a text or a choice, a tick, or the rows of a list or map. */
 export type Typed = Readonly<Record<string, string | boolean | readonly (string | readonly [string, string])[]>>;
 
 export type Exported = Record<string, unknown>;

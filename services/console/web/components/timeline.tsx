@@ -4,8 +4,7 @@ import { formatDuration } from '../format.js';
 import { type Attempt, num, type Run } from '../state/calls.js';
 import { now } from '../state/time.js';
 import { t } from '../texts/texts.js';
-import { outcomeOf, stateIcons } from './state.js';
-import { Icon } from './icon.js';
+import { Mark, outcomeOf, stateIcons } from './state.js';
 import { Block, Time } from './text.js';
 
 /** Maximum attempts shown at first. Older ones are shown on request. */
@@ -70,10 +69,9 @@ function Bar(props: {
     <li>
       <div class="attempt">
         <strong>{attempt.attempt}</strong>
-        <span class={`state state-${state.toLowerCase()}`}>
-          <Icon name={stateIcons[state]} />
+        <Mark colour={state} icon={stateIcons[state]}>
           {word}
-        </span>
+        </Mark>
         <span class="code">{attempt.task_tracker}</span>
         <span class="soft">
           {before > 0 && began - before > 0 && t.waited(formatDuration(began - before))}{' '}

@@ -3,7 +3,7 @@ import { useContext } from 'preact/hooks';
 import type { Problem } from './problems.js';
 import type { Values } from './values.js';
 
-/** What the inputs of a form share. */
+/** The state that the inputs of a form share. */
 export interface FormState {
   draft: Values;
   /** Whether it edits a stored schedule, which keeps its name and group. */

@@ -16,7 +16,7 @@ import { hasHiddenValues, nameOf } from './step-drafts.js';
 import { type Suggestions, useSuggestions } from './suggestions.js';
 import { isSame, listAt, Unparsed, valueAt, type Values } from './values.js';
 
-/** What a control gets from its field. */
+/** The properties that a control gets from its field. */
 export interface Control {
   field: Field;
   path: string;

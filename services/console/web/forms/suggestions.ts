@@ -5,7 +5,7 @@ import { useWatch } from '../state/live.js';
 import { f } from '../texts/form-texts.js';
 import type { FieldName } from './field-table.js';
 
-/** What the cluster knows about the values of a field. */
+/** Suggestions for a field, from the values that the cluster knows. */
 export interface Suggestions {
   names?: readonly string[];
   /** Replaces the hint of the field. */

@@ -1,6 +1,5 @@
 /** English texts for statistics. */
 export const enStatistics = {
-  runs: 'Runs',
   endedRuns: 'Ended runs',
   withoutParts: 'without parts of runs',
   withParts: 'with parts of runs',

@@ -2,7 +2,6 @@ import type { enStatistics } from './en-statistics.js';
 
 /** Simplified Chinese texts for statistics. */
 export const zhStatistics = {
-  runs: '运行',
   endedRuns: '已结束的运行',
   withoutParts: '不含子任务',
   withParts: '含子任务',

@@ -3,8 +3,7 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Edge } from '../../../../shared/grpc/generated/lts/v1/Edge.js';
 import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { escapeInvisible, formatType, shortened } from '../format.js';
-import { Icon } from '../components/icon.js';
-import { badStates, stateIcons, StateMark, type StateName } from '../components/state.js';
+import { badStates, Mark, StateMark, type StateName } from '../components/state.js';
 import { Elapsed } from '../components/text.js';
 import { runAddress } from '../state/address.js';
 import { num } from '../state/calls.js';
@@ -216,14 +215,10 @@ function tagsOf(step: ShownStep['step'], isDrawn: boolean): string[] {
 
 /** The state of a step as icon, word and colour. */
 function StepMark({ state }: { state: StepState }): JSX.Element {
-  const hasNoRun = state === 'SKIPPED' || state === 'ASSUMED';
-  const [icon, word, colour] = hasNoRun
-    ? [state === 'SKIPPED' ? ('skipped' as const) : ('assumed' as const), t.workflow.states[state], state]
-    : [stateIcons[state], t.states[state], state];
+  if (state !== 'SKIPPED' && state !== 'ASSUMED') return <StateMark run={{ state: `INSTANCE_STATE_${state}` }} />;
   return (
-    <span class={`state state-${colour.toLowerCase()}`}>
-      <Icon name={icon} />
-      {word}
-    </span>
+    <Mark colour={state} icon={state === 'SKIPPED' ? 'skipped' : 'assumed'}>
+      {t.workflow.states[state]}
+    </Mark>
   );
 }

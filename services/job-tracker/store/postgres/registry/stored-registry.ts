@@ -1,4 +1,4 @@
-/** What the opening and the tools of a store need of its registry, without a session. */
+/** Access to the registry's tables without a session, for the opening and the tools of a store. */
 import type { Member, RegistryKind } from '../../../../../shared/registry/registry.js';
 import { admitRegistry } from '../../named-registry.js';
 import type { Connection } from '../connections/connection.js';
