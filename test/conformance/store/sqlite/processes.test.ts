@@ -18,6 +18,23 @@ describe('processes on one SQLite file', () => {
     return child;
   }
 
+  /** Starts a process that stalls in a transaction, and waits until it has the write lock. */
+  async function lockHolder(): Promise<StoreProcess> {
+    const probe = fixture.connect({ lockWaitMs: 100 });
+    await probe.open();
+    const holder = spawned('hold');
+    await holder.said(1);
+    await eventually(
+      () =>
+        probe.release([]).then(
+          () => false,
+          () => true,
+        ),
+      { what: 'the lock is held' },
+    );
+    return holder;
+  }
+
   it('a killed process loses nothing that it has acked', async () => {
     const acked: StoreProcess['acked'] = [];
     for (const batches of [1, 7, 23, 40]) {
@@ -31,16 +48,7 @@ describe('processes on one SQLite file', () => {
 
   it('a paused process keeps the lock and is named, and the next one continues after it was killed', async () => {
     const open = await OpenStore.of(fixture.connect({ lockWaitMs: 400 }));
-    const holder = spawned('hold');
-    await holder.said(1);
-    await eventually(
-      () =>
-        open.store.release([]).then(
-          () => false,
-          () => true,
-        ),
-      { what: 'the lock is held' },
-    );
+    const holder = await lockHolder();
     holder.signal('SIGSTOP');
     const locked = { reason: 'STORE_LOCKED', message: expect.stringContaining(`process ${holder.pid} `) };
     await expect(open.store.take([0], owner, t0)).rejects.toMatchObject(locked);
@@ -58,18 +66,8 @@ describe('processes on one SQLite file', () => {
   });
 
   it('a take waits for a lock that is released in time', async () => {
-    const open = await OpenStore.of(fixture.connect({ lockWaitMs: 20_000 }));
-    const holder = spawned('hold');
-    await holder.said(1);
-    const probe = fixture.connect({ lockWaitMs: 100 });
-    await eventually(
-      () =>
-        probe.open().then(
-          () => false,
-          () => true,
-        ),
-      { what: 'the lock is held' },
-    );
+    const open = await OpenStore.of(fixture.connect({ lockWaitMs: 200_000 }));
+    const holder = await lockHolder();
     const taking = open.store.take([0], owner, t0);
     await eventually(async () => (await open.store.health()).state === 'LOCKED');
     await holder.kill();
