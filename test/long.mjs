@@ -7,10 +7,7 @@ import { growing } from './growing.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const script = (path, ...args) => [join(root, 'dist/test', path), ...args];
-const tests = (...paths) => [
-  join(root, 'node_modules/vitest/vitest.mjs'),
-  ...['run', '--config', join(root, 'test/vitest.config.mjs'), '--project', 'long', ...paths],
-];
+const tests = (...paths) => [join(root, 'test/run.mjs'), '--project', 'long', ...paths];
 
 /** Files of the parts that have some of their own, by what their paths contain. */
 const files = {

@@ -71,8 +71,9 @@ const usual = unit ? ['--project', 'unit', '--project', 'built'] : ['--project',
 const projects = args.includes('--project') ? [] : usual;
 const folder = unit ? undefined : memoryFolder();
 run('node_modules/vitest/vitest.mjs', ['run', '--config', 'test/vitest.config.mjs', ...projects, ...args], {
-  // With this variable, each start of Node.js parses all root certificates. Only long tests call other hosts.
-  ...(isLong ? {} : { NODE_EXTRA_CA_CERTS: undefined }),
+  // With this variable, each start of Node.js parses all root certificates. Only npm needs them: see `npmEnv`.
+  NODE_EXTRA_CA_CERTS: undefined,
+  TEST_NPM_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS,
   TEST_FILTERS: JSON.stringify(chosenPaths()),
   ...(folder === undefined ? {} : { TMPDIR: folder }),
 });

@@ -38,8 +38,11 @@ const patient = { testTimeout: 300_000, hookTimeout: 300_000 };
 /** No file leaves anything behind that another one would notice, and to load everything anew for each takes a quarter of the time. */
 const shared = { isolate: false };
 
-/** Node loads the compiled code itself. Vitest would transform each module once more, and slow down each use of an import. */
-const native = { server: { deps: { external: [/\/dist\/.*(?<!\.test)\.js$/] } } };
+/**
+ * Node loads the compiled code itself. Vitest would transform each module once more, and slow down each use of an
+ * import. The exception is `cluster/borders/`, which `vi.resetModules` must reach.
+ */
+const native = { server: { deps: { external: [/\/dist\/(?!test\/cluster\/borders\/).*(?<!\.test)\.js$/] } } };
 
 const suite = (name, include, options = {}) => ({
   test: {
@@ -75,13 +78,9 @@ export default defineConfig({
       // Only with `npm run test:long`.
       suite('long', ['test/**/*.long.test.js', ...growing.map((name) => `${name}.test.js`)], {
         exclude: [],
-        // `vi.resetModules` reaches only modules that vitest has loaded.
-        server: {},
         setupFiles: [],
         testTimeout: 1_800_000,
-        fileParallelism: false,
         env: { TESTS_IN_FULL: '1' },
-        sequence: { groupOrder: 1 },
       }),
     ],
   },

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { packageRoot } from '../../shared/package-root.js';
 import { eventually } from '../kit/eventually.js';
 import { lastingPort } from '../kit/ports.js';
-import { cloneInto, forms, outsideProject, runMainJob } from './outside-project.js';
+import { cloneInto, forms, npmEnv, outsideProject, runMainJob } from './outside-project.js';
 
 /**
  * Replaces the releases of better-sqlite3 on GitHub by a folder with the installed binary, so that nothing is compiled.
@@ -31,7 +31,7 @@ describe('npm install', () => {
 
   beforeAll(() => {
     env = {
-      ...process.env,
+      ...npmEnv,
       npm_config_better_sqlite3_local_prebuilds: releasesOfSqlite(join(sources.folder, 'sqlite')),
     };
     cloneInto(clone);

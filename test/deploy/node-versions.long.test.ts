@@ -1,7 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { delimiter, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { cloneInto, outsideProject } from './outside-project.js';
+import { cloneInto, npmEnv, outsideProject } from './outside-project.js';
 
 /** The maintained releases of Node.js, except the oldest supported one, which runs all other tests. */
 it.each([22, 24])('a new clone installs on Node.js %i, and passes the tests that need nothing else', (major) => {
@@ -13,14 +13,18 @@ it.each([22, 24])('a new clone installs on Node.js %i, and passes the tests that
   const name = `node-${process.platform}-${process.arch}`;
   execFileSync('npm', ['install', '--no-audit', '--no-fund', `${name}@${major}`], {
     cwd: place.folder,
+    env: npmEnv,
     stdio: 'ignore',
   });
   const node = join(place.folder, 'node_modules', name);
   const env = {
-    ...process.env,
+    ...npmEnv,
     PATH: [join(node, 'bin'), process.env['PATH']].join(delimiter),
     // The headers of this Node.js, for native modules.
     npm_config_nodedir: node,
+    // SQLite compiles several times faster without optimization.
+    CFLAGS: '-O0',
+    CXXFLAGS: '-O0',
     // The usual sizes, although this is a long test.
     TESTS_IN_FULL: '',
   };

@@ -61,6 +61,9 @@ export function outsideProject(): { folder: string; write(files: Record<string, 
   };
 }
 
+/** The environment for npm, with the certificates that `run.mjs` keeps from all other processes. */
+export const npmEnv: NodeJS.ProcessEnv = { NODE_EXTRA_CA_CERTS: process.env['TEST_NPM_CA_CERTS'], ...process.env };
+
 /** Makes a repository with a commit of the current files. */
 export function cloneInto(folder: string): void {
   const left = /^(node_modules|dist|data|\.git|shared\/grpc\/generated)$/;
