@@ -71,6 +71,11 @@ export class TcpProxy {
     this.#mode = 'blackhole';
   }
 
+  /** Forwards again, and leaves the connections that were accepted in a black hole without an answer. */
+  passNew(): void {
+    this.#mode = 'pass';
+  }
+
   /** Ends the data to the client, and continues in the other direction. */
   halfClose(): void {
     for (const { client } of this.#pairs) client.end();

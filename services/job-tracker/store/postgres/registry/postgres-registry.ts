@@ -39,11 +39,18 @@ interface Watch {
   show(): boolean;
 }
 
+/**
+ * A condition that is always true, and limits the statement's wait for a row. Behind a pooler nothing else ends that
+ * wait, so each write that was given up would keep a connection of the server.
+ */
+const limitLockWait = `set_config('lock_timeout', $4, true) <> ''`;
+
 /** The registry in the tables of the store, which must have been opened once. session.ts describes the protocol. */
 export class PostgresRegistry implements Registry {
   readonly kind = 'postgres';
   readonly #session: Session;
   readonly #log: Logger;
+  readonly #lockTimeoutMs: number;
   readonly #own = new Map<WantedEntry, PostgresRegistration | PostgresElection>();
   readonly #watches = new Set<Watch>();
   /** The watched documents as beats have shown them. */
@@ -53,6 +60,7 @@ export class PostgresRegistry implements Registry {
 
   constructor(options: SessionOptions) {
     this.#log = options.log;
+    this.#lockTimeoutMs = Math.ceil(options.sessionTimeoutMs / 4);
     this.#session = new Session(options, {
       wanted: () => ({ entries: [...this.#own.keys()], versions: this.#knownVersions() }),
       take: (beat) => this.#take(beat),
@@ -134,9 +142,9 @@ export class PostgresRegistry implements Registry {
     checkExpected(path, expected);
     const [written] = await this.#session.query<{ version: number }>(
       expected === 'create'
-        ? 'INSERT INTO lts.registry_document (path, data, version) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING RETURNING version'
-        : 'UPDATE lts.registry_document SET data = $2, version = $3 WHERE path = $1 AND version = $3::bigint - 1 RETURNING version',
-      [path, Buffer.from(data), expected === 'create' ? 1 : expected + 1],
+        ? `INSERT INTO lts.registry_document (path, data, version) SELECT $1::text, $2::bytea, $3::bigint WHERE ${limitLockWait} ON CONFLICT DO NOTHING RETURNING version`
+        : `UPDATE lts.registry_document SET data = $2, version = $3 WHERE path = $1 AND version = $3::bigint - 1 AND ${limitLockWait} RETURNING version`,
+      [path, Buffer.from(data), expected === 'create' ? 1 : expected + 1, this.#lockTimeoutMs],
     );
     void this.#session.beatSoon();
     if (written !== undefined) return written.version;

@@ -81,6 +81,8 @@ export class Session {
   #connection: Connection | undefined;
   /** The end of the last statement. They are sent one by one. */
   #turn: Promise<unknown> = Promise.resolve();
+  /** The end of the last query. Each takes its turn only then, so a beat waits for one of them at most. */
+  #lastQuery: Promise<unknown> = Promise.resolve();
   #beats = 0;
   /** Monotonic time at which the last answered beat was sent. */
   #renewedAt = Number.NEGATIVE_INFINITY;
@@ -128,7 +130,9 @@ export class Session {
   /** Runs one statement. Rejects with REGISTRY_UNAVAILABLE, at once unless the state is CONNECTED. */
   async query<R extends pg.QueryResultRow>(text: string, values: readonly unknown[]): Promise<R[]> {
     if (this.state !== 'CONNECTED') throw this.#unavailable();
-    return this.#send<R>(text, values).catch((error: unknown) => {
+    const sent = this.#lastQuery.then(() => this.#send<R>(text, values));
+    this.#lastQuery = sent.catch(() => undefined);
+    return sent.catch((error: unknown) => {
       this.#fail(error);
       throw this.#unavailable();
     });
@@ -136,7 +140,8 @@ export class Session {
 
   /** Deletes the session with its entries. If the server does not answer, others do that after the timeout. */
   close(): Promise<void> {
-    this.#closing ??= this.#send('DELETE FROM lts.registry_session WHERE session = $1', [this.id])
+    this.#closing ??= this.#lastQuery
+      .then(() => this.#send('DELETE FROM lts.registry_session WHERE session = $1', [this.id]))
       .catch(() => undefined)
       .then(() => this.#connection?.close());
     this.#ticks?.cancel();
@@ -160,12 +165,10 @@ export class Session {
   }
 
   async #beat(): Promise<void> {
-    const { clock, sessionTimeoutMs, url, pooled, who } = this.#options;
-    if (this.#connection?.isLost !== false) {
-      const options = { url, pooled, who, what: 'registry', statementTimeoutMs: sessionTimeoutMs };
-      this.#connection = await Connection.make(options, clock, requireWritable);
-    }
-    if (this.#closing !== undefined) return this.#closing.then(() => this.#connection?.close());
+    const { clock, sessionTimeoutMs } = this.#options;
+    if (this.#connection?.isLost !== false)
+      await withDeadline(this.#connect(), sessionTimeoutMs / 4, 'an attempt to connect', clock);
+    if (this.#closing !== undefined) return;
     const { entries, versions } = this.#user.wanted();
     const sentAt = clock.monotonic();
     const values = [this.id, ++this.#beats, sessionTimeoutMs, JSON.stringify(entries), JSON.stringify(versions)];
@@ -179,6 +182,15 @@ export class Session {
     if (this.#user.take(beat)) this.#hurriedUntil = clock.monotonic() + hurriedForMs;
     this.#announce();
     this.#firstContact.resolve();
+  }
+
+  /** Attempts may overlap, so that one that hangs does not use up the lease. The first that succeeds is kept. */
+  async #connect(): Promise<void> {
+    const { clock, sessionTimeoutMs, url, pooled, who } = this.#options;
+    const options = { url, pooled, who, what: 'registry', statementTimeoutMs: sessionTimeoutMs };
+    const connection = await Connection.make(options, clock, requireWritable);
+    if (this.#closing !== undefined || this.#connection?.isLost === false) void connection.close();
+    else this.#connection = connection;
   }
 
   /** Gives up the connection at any failure, so that the next beat looks for the server that accepts writes. */
