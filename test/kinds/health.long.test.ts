@@ -52,12 +52,13 @@ describe.each(['sqlite', 'postgres'] as const)('the health of runs and schedules
     ]);
   });
 
-  it('counts the failed steps of nested workflows', async () => {
-    suite.witness.on('outer', (visit) => visit.fail());
+  it.each([group, otherGroup])('counts the failed steps of nested workflows in group %s', async (where) => {
+    const task = `outer-${where}`;
+    suite.witness.on(task, (visit) => visit.fail());
     const inner = { workflow: { steps: [{ name: 'check', optional: true, job: { type: 'work' } }] } };
-    const middle = { workflow: { steps: [{ name: 'inner', job: inner }] } };
-    await suite.run('outer', { workflow: { steps: [{ name: 'middle', job: middle }] } });
-    const { instances } = await suite.client.list({ node_group: group, task_id: 'outer', with_steps: true });
+    const middle = { node_group: where, workflow: { steps: [{ name: 'inner', job: inner }] } };
+    await suite.run(task, { workflow: { steps: [{ name: 'middle', job: middle }] } });
+    const { instances } = await suite.client.list({ node_group: group, task_id: task, with_steps: true });
     expect(instances).toMatchObject([{ state: 'INSTANCE_STATE_SUCCEEDED', failed_steps: 1, skipped_steps: 0 }]);
   });
 
