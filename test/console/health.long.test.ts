@@ -111,6 +111,27 @@ describe('schedules', () => {
     await cluster.client.schedules.delete(mood);
   });
 
+  it('are not green while their runs cannot be read, and stay red when suspended', async () => {
+    const job = { node_group: 'demo', cron_expression: '* * * * * ?' };
+    const [good, bad] = [
+      { ...job, task_id: 'unread' },
+      { ...job, task_id: 'given-up' },
+    ] as const;
+    await cluster.client.submit({ ...good, type: 'echo' });
+    await cluster.client.submit({ ...bad, type: 'fail-for-good' });
+    const page = await open('schedules?group=demo');
+    await rowOf(page, /Failing.*given-up/).waitFor();
+    await cluster.client.schedules.suspend({ node_group: 'demo', task_id: bad.task_id });
+    await rowOf(page, /Suspended.*given-up/)
+      .locator('.state-cell .state-failed')
+      .waitFor();
+    await rowOf(page, 'unread').locator('.state-cell .state-succeeded').waitFor();
+    await page.route(/ListInstances/, (route) => route.fulfill({ status: 500 }));
+    await rowOf(page, 'unread').locator('.state-cell .state-waiting').waitFor();
+    for (const { task_id: task } of [good, bad])
+      await cluster.client.schedules.delete({ node_group: 'demo', task_id: task });
+  });
+
   it.each([1440, 1024, 390])('are all in words, and nothing is cut at %i pixels', async (width) => {
     const page = await open('schedules', { width });
     await page.getByText('at 09:00, only on Tuesday and Thursday').waitFor();

@@ -61,7 +61,7 @@ export function ScheduleMark({ schedule, runs }: { schedule: Schedule; runs: rea
   const last = lastVerdict(runs);
   if (name !== 'ACTIVE')
     return (
-      <Mark colour="READY" icon="pause">
+      <Mark colour={isFailing(runs) ? 'FAILED' : 'READY'} icon={isFailing(runs) ? 'cross' : 'pause'}>
         {t.scheduleStates[name] ?? name}
       </Mark>
     );
@@ -100,7 +100,9 @@ export function RecentRuns({ schedule }: { schedule: Schedule }): JSX.Element {
     let timer: ReturnType<typeof setTimeout> | undefined;
     const read = (): void => {
       queue = queue.then(async () => {
-        if (isWanted && !document.hidden) runs.value = await load(schedule).catch(() => runs.value);
+        // After a failed read the mark is neutral, unless it was red: an old success says nothing about today.
+        if (isWanted && !document.hidden)
+          runs.value = await load(schedule).catch(() => (isFailing(runs.value) ? runs.value : []));
         if (isWanted) timer = setTimeout(read, runs.value.some(isLive) ? pauseMs.live : pauseMs.idle);
       });
     };
