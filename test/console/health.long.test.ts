@@ -128,6 +128,7 @@ describe('schedules', () => {
     await rowOf(page, 'unread').locator('.state-cell .state-succeeded').waitFor();
     await page.route(/ListInstances/, (route) => route.fulfill({ status: 500 }));
     await rowOf(page, 'unread').locator('.state-cell .state-waiting').waitFor();
+    expect(await page.locator('.state-cell .state-succeeded').count()).toBe(0);
     for (const { task_id: task } of [good, bad])
       await cluster.client.schedules.delete({ node_group: 'demo', task_id: task });
   });
