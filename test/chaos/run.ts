@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import type { Queue__Output } from '../../shared/grpc/generated/lts/v1/Queue.js';
 import { packageRoot } from '../../shared/package-root.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { readHistory, record } from '../checker/history.js';
@@ -38,11 +39,9 @@ const pollMs = 100;
 const checkMs = 5_000;
 const restartAfterMs = 500;
 const startTimeoutMs = 90_000;
-/**
- * Maximum time from the end of the load until all jobs have ended and all results are delivered. Retries and delayed
- * jobs take far less.
- */
-const emptyTimeoutMs = 180_000;
+
+const backlogOf = ({ waiting, ready, executing, feedback }: Queue__Output): number =>
+  waiting + ready + executing + feedback;
 
 /** One run: load, faults, quiet time, check of the guarantees. */
 export class ChaosRun {
@@ -158,29 +157,36 @@ export class ChaosRun {
   /** Waits until all jobs have ended, then records the state of the store and the registry. */
   async #settle(): Promise<void> {
     const { history, registry } = this.#topology;
-    const { say } = this.#options;
+    await this.#drain();
+    const [admin] = await this.#owners();
+    if (admin !== undefined)
+      await recordStored(history, admin, ({ state, attempt }) => state !== 'INSTANCE_STATE_SUCCEEDED' || attempt !== 1);
+    await recordElection(history, registry, this.#topology.trackers.filter((tracker) => tracker.alive).length);
+  }
+
+  /** Waits until the backlog is gone or stops shrinking, so that a stall fails the run and a slow machine does not. */
+  async #drain(): Promise<void> {
     let left = '';
-    const empty = async (): Promise<boolean> => {
+    let least = Infinity;
+    const hasShrunk = async (): Promise<boolean> => {
       const queues = (await Promise.all((await this.#owners()).map((admin) => admin.queues()))).flat();
-      const busy = queues.filter(
-        ({ waiting, ready, executing, feedback }) => waiting + ready + executing + feedback > 0,
-      );
+      const busy = queues.filter((queue) => backlogOf(queue) > 0);
       left = busy
         .map(
           ({ node_group: name, waiting, ready, executing, feedback }) =>
             `${name} ${waiting}+${ready}+${executing}+${feedback}`,
         )
         .join(', ');
-      return busy.length === 0 && (await this.#unknown()) === 0;
+      const backlog = busy.length > 0 ? busy.reduce((sum, queue) => sum + backlogOf(queue), 0) : await this.#unknown();
+      if (backlog >= least) return false;
+      least = backlog;
+      return true;
     };
-    await eventually(empty, { timeoutMs: emptyTimeoutMs, everyMs: 1_000, what: 'the queues are empty' }).catch(
-      (error: unknown) =>
-        say(`the queues do not get empty (waiting + ready + executing + owed): ${left}; ${String(error)}`),
-    );
-    const [admin] = await this.#owners();
-    if (admin !== undefined)
-      await recordStored(history, admin, ({ state, attempt }) => state !== 'INSTANCE_STATE_SUCCEEDED' || attempt !== 1);
-    await recordElection(history, registry, this.#topology.trackers.filter((tracker) => tracker.alive).length);
+    try {
+      while (least > 0) await eventually(hasShrunk, { everyMs: 1_000, what: 'the backlog shrinks' });
+    } catch (error) {
+      this.#options.say(`the queues do not get empty (waiting + ready + executing + owed): ${left}; ${String(error)}`);
+    }
   }
 
   async #checkKeys(): Promise<string[]> {
