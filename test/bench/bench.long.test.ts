@@ -18,6 +18,7 @@ test('throughput: every job runs once, and the last line carries the figures', a
     trackers: 1,
     groups: 1,
     jobs_per_s: positive,
+    processor_us_per_job: positive,
     submit_to_start_ms: { p50: positive, p99: positive },
     fdatasync_ms: positive,
     lost: 0,

@@ -98,7 +98,7 @@ test('sleepers: what waiting costs, and that all workflows outlive their worker'
     '--jobs',
     '200',
     '--minutes',
-    '0.02',
+    '0.05',
     '--json',
   ]);
   expect({ code, stderr }).toMatchObject({ code: 0 });
