@@ -18,6 +18,12 @@ export interface CallDeps {
   namespace?: string | undefined;
 }
 
+/** A call to the owner of a group. */
+export interface OwnerCall extends UnaryCall {
+  /** Whether its job has a field that this process does not know either. No update of the tracker is awaited then. */
+  isNewer?: boolean;
+}
+
 /**
  * Calls the owner of the request's group, or any owner. Follows NOT_OWNER and retries elsewhere until the timeout, so
  * the call must be idempotent. Throws LtsError.
@@ -44,7 +50,7 @@ export function callOwner<Name extends UnaryName>(
 export async function sendToOwner(
   { router, clients, clock }: CallDeps,
   nodeGroup: string,
-  call: UnaryCall,
+  call: OwnerCall,
   timeoutMs: number,
   heldMs = 0,
 ): Promise<unknown> {
@@ -60,6 +66,7 @@ export async function sendToOwner(
       } catch (error) {
         last = toCallError(error, address, router.advice);
         if (!isTransient(last.reason) || call.signal?.aborted) throw last;
+        if (last.reason === 'OLDER_TRACKER' && call.isNewer === true) throw last;
         if (last.reason === 'NOT_OWNER') progress = search.follow(nodeGroup, address, last.owner ?? '');
         else search.failed(address, last.reason);
       }
