@@ -7,8 +7,8 @@ import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import { findInstance, type FindDeps } from './find-instance.js';
 
 /**
- * Returns the workers that may run the shards of an instance, including those that may reconnect. Throws LOADING while
- * the workers of an earlier owner are not all known.
+ * Returns the workers that may run the shards of an instance, including those that may reconnect, one for each node
+ * id. Throws LOADING while the workers of an earlier owner are not all known.
  */
 export async function fittingWorkers(
   deps: FindDeps & { directory: WorkerDirectory },
@@ -21,8 +21,18 @@ export async function fittingWorkers(
     throw new LtsError('LOADING', 'workers may still come back, because the group has a new owner');
   const job = readJob(row.job ?? Buffer.alloc(0), true);
   const rule = placementOf({ ...job, sharding: null, shard: { index: 0, count: 1, parameter: '' } });
-  return [...directory.ofGroup(row.nodeGroup).all].filter(
+  const fitting = [...directory.ofGroup(row.nodeGroup).all].filter(
     (worker) =>
       !worker.drained && !worker.leaving && worker.runs(row.type) && (rule === undefined || mayRun(rule, worker)),
   );
+  return onePerNode(fitting);
+}
+
+/**
+ * Keeps the newest worker of each node, a connected one if there is any. A node has several during the grace time after
+ * a restart, or if it polls with different offers. Shards are placed by node id, so it would get a share for each.
+ */
+function onePerNode(workers: readonly Worker[]): Worker[] {
+  const connected = workers.filter(({ session }) => session !== undefined);
+  return [...new Map([...workers, ...connected].map((worker) => [worker.identity.nodeId, worker])).values()];
 }

@@ -22,6 +22,7 @@ function open(answers: SubmitResult[] = [], states: string[] = [], more: Partial
     message: `result ${i + 1}`,
   }));
   const tracker = {
+    'AdminService/ListNodes': () => ({ nodes: ['a', 'b', 'a'].map((id, running) => ({ node_id: id, running })) }),
     'AdminService/ListInstances': ({ states: asked = [] }: { states?: string[] }) => ({
       instances: instances.filter(({ state }) => asked.length === 0 || asked.includes(state)).toReversed(),
       next_page_token: '',
@@ -58,6 +59,13 @@ function open(answers: SubmitResult[] = [], states: string[] = [], more: Partial
 const names = (sent: { name: string }[][]): string[][] => sent.map((batch) => batch.map(({ name }) => name));
 
 describe('RunParts', () => {
+  it('counts a node once that an older tracker lists with two processes', async () => {
+    expect(await open().parts.fittingWorkers()).toEqual([
+      { nodeId: 'a', running: 2 },
+      { nodeId: 'b', running: 1 },
+    ]);
+  });
+
   it('names parts by their order, the same in every attempt, and those of a part after it', async () => {
     const { parts, sent, instanceId } = open();
     expect(await parts.add([{}, { name: 'Berlin' }, {}])).toBe(3);

@@ -296,11 +296,12 @@ export class RunParts {
     }
   }
 
-  /** The workers that may run the shards of the run. */
+  /** The workers that may run the shards of the run, one for each node id. */
   async fittingWorkers(): Promise<ShardWorker[]> {
     const { instanceId, signal } = this.#owner;
     const { nodes } = await this.#calls.call(signal, 'AdminService/ListNodes', { may_run: instanceId });
-    return nodes.map(({ node_id: nodeId, running }) => ({ nodeId, running }));
+    // An older tracker also lists the ended process of a node that has restarted.
+    return [...new Map(nodes.map(({ node_id: nodeId, running }) => [nodeId, { nodeId, running }])).values()];
   }
 
   /** Returns which of these workers ran each shard in the previous run of the job. */
