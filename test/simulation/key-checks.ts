@@ -22,8 +22,7 @@ export class KeyChecks {
   readonly #violate: (message: string) => void;
   /** Limits by group and key. */
   readonly #limits = new Map<string, KeyLimits>();
-  /** Times of the starts since the last change of limits, by group and key. */
-  readonly #starts = new Map<string, number[]>();
+  readonly #rates: RateChecks;
   /** Runs that were due when they were accepted. */
   readonly #dueAtOnce = new Set<number>();
   /** Runs that are ready under earlier limits. A change of one key takes them back within its commit. */
@@ -33,17 +32,19 @@ export class KeyChecks {
 
   constructor(violate: (message: string) => void) {
     this.#violate = violate;
+    this.#rates = new RateChecks(violate);
   }
 
   applied(t: Transition, outcome: Outcome, tables: Tables): void {
     if (outcome.kind === 'admit' && 'placement' in outcome && outcome.placement === 'heldByKey')
       this.#dueAtOnce.add(outcome.seq);
     if (t.kind === 'hurry' && outcome.kind === 'hurry' && outcome.left !== undefined) this.#hurried.add(t.id);
+    if (t.kind === 'promote') this.#rates.clockShows(t.partition, t.now);
     if (t.kind === 'start' && outcome.kind === 'start' && outcome.started)
       this.#started(tables.rows.get(t.seq) as Row, t.at, tables);
     if (t.kind !== 'limitKey') return;
     this.#limits.set(`${t.nodeGroup} ${t.key}`, t.limits);
-    this.#starts.clear();
+    this.#rates.forgetStarts();
     for (const { seq, nodeGroup } of tables.in('READY'))
       if (nodeGroup === t.nodeGroup && this.#released.get(seq) !== 'forAll')
         this.#released.set(seq, t.key === allKeys ? 'forAll' : 'forKey');
@@ -75,7 +76,7 @@ export class KeyChecks {
     if (running > (max ?? Infinity))
       this.#violate(`${running} runs of key ${name} run with ${id}, its limit is ${max}`);
     if (limits.inOrder) this.#checkOrder(row, others);
-    if (limits.startsPerSecond !== undefined) this.#checkRate(name, at, limits.startsPerSecond);
+    if (limits.startsPerSecond !== undefined) this.#rates.started(name, row.partition, at, limits.startsPerSecond);
   }
 
   #checkOrder({ id, seq, priority }: Row, others: readonly Row[]): void {
@@ -84,15 +85,42 @@ export class KeyChecks {
     );
     if (earlier !== undefined) this.#violate(`${id} started before ${earlier.id} of its key in order had ended`);
   }
+}
 
-  #checkRate(name: string, at: number, perSecond: number): void {
-    const before = this.#starts.get(name) ?? [];
-    // A clock was set back.
-    const starts = at < (before.at(-1) ?? 0) ? [at] : [...before.slice(-50), at];
+/**
+ * Compares the starts of keys with their rates, in the time by which the store's clock has advanced. Differences of
+ * timestamps would not do: if the clock is set back, starts that are seconds apart get almost the same one.
+ */
+export class RateChecks {
+  readonly #violate: (message: string) => void;
+  /** By partition: the last time that its owner has read, and the sum of the steps forward up to it. */
+  readonly #clocks = new Map<number, { at: number; elapsedMs: number }>();
+  /** Elapsed time at each start since the last change of limits, by group and key. */
+  readonly #starts = new Map<string, number[]>();
+
+  constructor(violate: (message: string) => void) {
+    this.#violate = violate;
+  }
+
+  /** Takes a reading of the clock, and returns the elapsed time. */
+  clockShows(partition: number, at: number): number {
+    const last = this.#clocks.get(partition) ?? { at, elapsedMs: 0 };
+    const elapsedMs = last.elapsedMs + Math.max(0, at - last.at);
+    this.#clocks.set(partition, { at, elapsedMs });
+    return elapsedMs;
+  }
+
+  started(name: string, partition: number, at: number, perSecond: number): void {
+    const now = this.clockShows(partition, at);
+    const starts = [...(this.#starts.get(name) ?? []).slice(-50), now];
     this.#starts.set(name, starts);
     const isBurst = (from: number, i: number): boolean =>
-      starts.length - i > Math.max(1, perSecond) + (perSecond * (at - from + 1)) / 1_000;
+      starts.length - i > Math.max(1, perSecond) + (perSecond * (now - from + 1)) / 1_000;
     if (starts.some(isBurst))
-      this.#violate(`key ${name} started runs at ${starts.join()}, its limit is ${perSecond} per second`);
+      this.#violate(`key ${name} started runs after ${starts.join()} ms, its limit is ${perSecond} per second`);
+  }
+
+  forgetStarts(): void {
+    this.#starts.clear();
   }
 }
