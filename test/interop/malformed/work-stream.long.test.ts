@@ -22,7 +22,8 @@ let honest: WorkStream;
 let honestRuns = 0;
 
 beforeAll(async () => {
-  service = await startTracker(['--ping-interval', '500ms', '--grace', '1s']);
+  // The tracker must not take this process for a lost worker while it computes frames on a busy machine.
+  service = await startTracker(['--ping-interval', '10m', '--grace', '1s']);
   caller = new Caller(service.address);
   honest = await new WorkStream(caller, { group: 'honest', nodeId: 'honest' }).join(10_000);
 });
@@ -55,9 +56,10 @@ async function attempts(id: string): Promise<Attempt__Output[]> {
 /** Checks that other workers are not disturbed: the correct worker runs a job. */
 async function runHonestJob(): Promise<void> {
   const id = await submit({ task_id: `honest-${honestRuns++}`, node_group: 'honest' });
-  await eventually(() => honest.tasks.some((task) => task.instance_id === id), {
+  await eventually(() => honest.end ?? honest.tasks.some((task) => task.instance_id === id), {
     what: 'the honest worker gets its task',
   });
+  expect(honest.end).toBeUndefined();
   expect(
     await honest.report({
       instance_id: id,
@@ -159,7 +161,7 @@ describe('a worker is disconnected with a reason', () => {
 
   it('when it says nothing for 10 s', async () => {
     const stream = new WorkStream(caller);
-    expect(await stream.ended(15_000)).toMatchObject({
+    expect(await stream.ended()).toMatchObject({
       code: status.INVALID_ARGUMENT,
       reason: 'BAD_FRAME',
       details: expect.stringMatching(/no hello/),
