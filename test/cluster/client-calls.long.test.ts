@@ -93,6 +93,12 @@ it.each(storesFor('postgres'))(
           else reject(error ?? new Error('no answer'));
         });
       });
+    // A step that takes long ends before its page is full, so only an empty token says that all jobs are done.
+    const stepsFrom = async (start: string, take: typeof step): Promise<void> => {
+      let token = start;
+      do token = (await take({ page_token: token })).next_page_token;
+      while (token !== '');
+    };
     // Two users retry at the same time, and each job runs again once.
     const [first, second] = await Promise.all([step({ page_size: 100 }), step({ page_size: 100 })]);
     const retried = [first, second].flatMap(({ jobs }) => jobs);
@@ -100,7 +106,7 @@ it.each(storesFor('postgres'))(
     expect(retried.map(({ instance }) => instance?.job?.task_id)).toContain('t299');
     const waited = client.run({ task_id: 'slow', node_group: 'g', payload: 'slow' });
     await eventually(() => runs.has('slow'));
-    const cut = step({ page_token: first.next_page_token }).catch(() => undefined);
+    const cut = stepsFrom(first.next_page_token, step).catch(() => undefined);
     await eventually(() => runs.get('t150')?.length === 2);
     const changes = [{ cron_expression: '30 7 * * *' }, { execution_timeout: 9_000 }, { time_zone: null }].map(
       (change) => ({ ...name, instance_id: newId(), ...change }),
@@ -123,10 +129,7 @@ it.each(storesFor('postgres'))(
       job: { ...kept, payload: Buffer.from(payload), cron_expression: '30 7 * * *', time_zone: '' },
     });
     // The progress of the retry is unknown, so all of it is repeated.
-    for (let token: string | undefined = ''; token !== undefined;) {
-      const { next_page_token: next } = await eventually(() => step({ page_token: token as string }));
-      token = next === '' ? undefined : next;
-    }
+    await stepsFrom('', (request) => eventually(() => step(request)));
     await eventually(async () => (await listed('--state', 'SUCCEEDED')).length === 301);
     const attempts = failing.map(({ task_id }) => [...new Set(runs.get(task_id))]);
     expect(attempts).toEqual(failing.map(() => ['bad', 'good']));
