@@ -215,7 +215,7 @@ describe.each(['gateway', 'tracker'] as const)('at the %s', (node) => {
     expect((await run('hook', 'job', 'signal', id, 'late')).err).toContain('has ended SUCCEEDED; it takes no signal');
   });
 
-  it('only a worker of the group reaches a checkpoint, and only at the tracker', async () => {
+  it('only a worker of the group reaches a checkpoint, and only while its attempt runs', async () => {
     const id = await submit('saved', { type: 'order' });
     await until(id, (each) => each.attempt === 1 && each.state === 'INSTANCE_STATE_WAITING');
     const authority = credentials.createSsl(readFileSync(join(access, 'admin/ca.crt')));
@@ -234,8 +234,8 @@ describe.each(['gateway', 'tracker'] as const)('at the %s', (node) => {
     };
     for (const person of ['ada', 'hook', 'admin', 'outsider'] as const)
       expect([person, await refusal(person, group)]).toEqual([person, 'NOT_PERMITTED']);
-    const reason = node === 'gateway' ? 'UNSUPPORTED' : 'ATTEMPT_OVER';
-    expect([await refusal('runner', group), await refusal('outsider', 'other')]).toEqual([reason, reason]);
+    expect(await refusal('runner', group)).toBe('ATTEMPT_OVER');
+    expect(await refusal('outsider', 'other')).toBe('ATTEMPT_OVER');
     expect((await ada.get({ instance_id: id })).run_state?.checkpoint).toBe('{"page":7}');
   });
 
