@@ -107,6 +107,28 @@ it.each(views)('has forms without faults at $width px, $theme, in $language', as
   await tab.context.close();
 });
 
+it.each([390, 1_024])('scrolls the focused control clear of the bar of the form at %i px', async (width) => {
+  const { page, context } = await openPage(desk.browser, { ...usualView, width });
+  await page.goto(desk.url + pages.workflow);
+  await placeOf(page, 'workflow.steps.0.name');
+  await unfold(page);
+  const { count, covered } = await page.evaluate<{ count: number; covered: string[] }>(`(() => {
+    const bar = document.querySelector('.form-foot');
+    const controls = [...document.querySelectorAll('form :is(input, select, button, summary):not(:disabled)')]
+      .filter((control) => control.checkVisibility() && !bar.contains(control));
+    const covered = controls.filter((control) => {
+      scrollBy(0, control.getBoundingClientRect().top - bar.getBoundingClientRect().top);
+      control.focus();
+      const [own, ofBar] = [control, bar].map((each) => each.getBoundingClientRect());
+      return own.bottom > ofBar.top && own.top < ofBar.bottom;
+    });
+    return { count: controls.length, covered: covered.map((control) => control.outerHTML.slice(0, 100)) };
+  })()`);
+  expect(count).toBeGreaterThan(20);
+  expect(covered).toEqual([]);
+  await context.close();
+});
+
 it.each(['en', 'zh-CN'] as const)(
   'has the form of a step beside the drawing, and no label twice, in %s',
   async (language) => {
