@@ -144,8 +144,8 @@ describe('a store with a limit by size', () => {
     await forgotten(first, other);
     await eventually(async () => (await size()) <= limit, { everyMs: 1_000, what: 'the store is below its limit' });
     owner.process.resume();
-    // The tracker may or may not own the group again by then.
-    const ways = ['INVALID_ARGUMENT', 'NOT_OWNER'];
+    // The tracker may own the group again by then, be taking it over, or not own it.
+    const ways = ['INVALID_ARGUMENT', 'LOADING', 'NOT_OWNER'];
     expect(ways).toContain((told(await late) as { reason: string }).reason);
     await cluster.evenly();
     for (const tracker of cluster.trackers)

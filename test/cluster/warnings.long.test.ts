@@ -53,7 +53,8 @@ it('the first command that reaches a starting tracker succeeds', async () => {
   const first = await eventually(
     async () => {
       const ended = await lts(['job', 'submit', '--task-id', 't', '--group', 'g', '--target', address]);
-      return ended.err.includes('nothing answers') ? undefined : ended;
+      // The check for a free port listens for a moment, and resets a connection that it gets.
+      return /nothing answers|it closes the connection/.test(ended.err) ? undefined : ended;
     },
     { everyMs: 1 },
   );
