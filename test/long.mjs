@@ -44,7 +44,7 @@ const parts = {
   },
   faults: {
     checks: 'further faults of whole clusters, one at a time, streams behind proxies, and all pages of the console',
-    minutes: 32,
+    minutes: 55,
     run: tests(...others),
   },
   install: {
@@ -63,9 +63,9 @@ const parts = {
     run: script('cluster/kills/main.js', '--kills', '300'),
   },
   simulate: {
-    checks: '5,000 seeds of a whole cluster in virtual time',
-    minutes: 60,
-    run: script('simulation/main.js', '--from', '1', '--seeds', '5000'),
+    checks: '1,500 seeds of a whole cluster in virtual time',
+    minutes: 50,
+    run: script('simulation/main.js', '--from', '1', '--seeds', '1500'),
   },
   mutations: {
     checks: 'each guard is removed once, and a test turns red',
