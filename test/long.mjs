@@ -25,7 +25,7 @@ const others = readdirSync(join(root, 'test'), { recursive: true })
   .concat(growing.map((name) => `${name}.test.`))
   .filter((name) => !named.some((part) => name.includes(part)));
 
-/** Each can run alone, in any order, and takes an hour at most. */
+/** Each can run alone, in any order. */
 const parts = {
   chaos: {
     checks: 'a whole cluster under load while a fault comes every few seconds, on PostgreSQL',
@@ -63,9 +63,9 @@ const parts = {
     run: script('cluster/kills/main.js', '--kills', '300'),
   },
   simulate: {
-    checks: '1,500 seeds of a whole cluster in virtual time',
-    minutes: 50,
-    run: script('simulation/main.js', '--from', '1', '--seeds', '1500'),
+    checks: '5,000 seeds of a whole cluster in virtual time',
+    minutes: 120,
+    run: script('simulation/main.js', '--from', '1', '--seeds', '5000'),
   },
   mutations: {
     checks: 'each guard is removed once, and a test turns red',

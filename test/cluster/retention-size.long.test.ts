@@ -144,9 +144,14 @@ describe('a store with a limit by size', () => {
     await forgotten(first, other);
     await eventually(async () => (await size()) <= limit, { everyMs: 1_000, what: 'the store is below its limit' });
     owner.process.resume();
-    // The tracker may own the group again by then, be taking it over, or not own it.
-    const ways = ['INVALID_ARGUMENT', 'LOADING', 'NOT_OWNER'];
-    expect(ways).toContain((told(await late) as { reason: string }).reason);
+    // The tracker may or may not own the group again by then. LOADING asks for the same call again.
+    const ways = ['INVALID_ARGUMENT', 'NOT_OWNER'];
+    let { reason } = told(await late) as { reason: string };
+    await eventually(async () => {
+      if (reason === 'LOADING') ({ reason } = (await submit(owner, first)) as { reason: string });
+      return reason !== 'LOADING';
+    });
+    expect(ways).toContain(reason);
     await cluster.evenly();
     for (const tracker of cluster.trackers)
       expect(ways).toContain(((await submit(tracker, first)) as { reason: string }).reason);
