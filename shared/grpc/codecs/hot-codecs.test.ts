@@ -149,6 +149,10 @@ const tried = <T>(work: () => T): T | 'threw' => {
     return 'threw';
   }
 };
+/** Asks Node.js first: `toEqual` walks a buffer byte by byte, which takes most of the time of a property. */
+function expectEqual(found: unknown, expected: unknown): void {
+  if (!isDeepStrictEqual(found, expected)) expect(found).toEqual(expected);
+}
 /** Bytes with some changed, cut or repeated: what no encoder writes. */
 const damage = fc.record({ at: fc.nat(), byte: fc.nat({ max: 255 }), cut: fc.nat({ max: 3 }), again: fc.boolean() });
 type Damage = { at: number; byte: number; cut: number; again: boolean };
@@ -180,9 +184,9 @@ describe('the quick codecs', () => {
     fc.assert(
       fc.property(job, damage, (each, how) => {
         const content = encodeSlowly(each as Job);
-        expect(read(readGivenFields, content)).toEqual(read(readSlowly, content));
+        expectEqual(read(readGivenFields, content), read(readSlowly, content));
         const other = damaged(content, how);
-        expect(read(readGivenFields, other)).toEqual(read(readSlowly, other));
+        expectEqual(read(readGivenFields, other), read(readSlowly, other));
       }),
       runs,
     );
@@ -197,7 +201,7 @@ describe('the quick codecs', () => {
         const slow = tried(() => readSlowly(some));
         const found = tried(() => readGivenFields(some));
         if (slow === 'threw' || found === 'threw') expect(found).toBe(slow);
-        else for (const name of jobFieldNames as (keyof Job)[]) expect(found[name]).toEqual(slow[name]);
+        else for (const name of jobFieldNames as (keyof Job)[]) expectEqual(found[name], slow[name]);
       }
     });
     fc.assert(parts, runs);
@@ -252,10 +256,13 @@ describe('the quick codecs', () => {
       fc.assert(
         fc.property(messages, damage, (message, how) => {
           const content = writeSlowly(message);
-          expect(read(content)).toEqual(readSlow(content));
-          expect(readSlow(write(message))).toEqual(readSlow(content));
+          expectEqual(read(content), readSlow(content));
+          expectEqual(readSlow(write(message)), readSlow(content));
           const other = damaged(content, how);
-          expect(tried(() => read(other))).toEqual(tried(() => readSlow(other)));
+          expectEqual(
+            tried(() => read(other)),
+            tried(() => readSlow(other)),
+          );
         }),
         runs,
       );
