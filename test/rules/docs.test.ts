@@ -113,12 +113,11 @@ describe('the states in docs/guides/concepts.md', () => {
   });
 });
 
-describe('the figures in README.md', () => {
-  it('are in docs/reference/benchmarks.md', () => {
+describe('the measured figures', () => {
+  it('stand in docs/reference/benchmarks.md, to which README.md points without repeating them', () => {
     const section = /^## Speed$([\s\S]*?)^##/m.exec(readPage('README.md'))?.[1] ?? '';
-    const figures = all(section, /(\d[\d.,]*\d)/g);
-    expect(figures.length).toBeGreaterThan(2);
-    expect(figures.filter((figure) => !readPage('docs/reference/benchmarks.md').includes(figure))).toEqual([]);
+    expect(section).toContain('(docs/reference/benchmarks.md)');
+    expect(all(section, /(\d[\d.,]*)/g)).toEqual([]);
   });
 });
 
