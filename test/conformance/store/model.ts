@@ -3,6 +3,7 @@ import { deepStrictEqual as same } from 'node:assert';
 import { expect, it } from 'vitest';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
+import { systemClock } from '../../../shared/time/clock.js';
 import type { GroupLimits } from '../../../services/job-tracker/store/group-limits.js';
 import type { LoadedGroup } from '../../../services/job-tracker/store/queue-rows.js';
 import type { Bounded, Enroll, ScheduleRow } from '../../../services/job-tracker/store/schedule-store.js';
@@ -145,42 +146,41 @@ const stepWithKeys: fc.Arbitrary<Step> = fc.oneof(
   { weight: 2, arbitrary: stateStep },
 );
 
+/** Maximum time for shrinking a failure, so that it is reported before the test times out. */
+const maxShrinkMs = 120_000;
+
 /** Applies random transitions to two stores: the tested one, and the one in memory that the simulation uses. */
 export function model(fixture: () => StoreFixture): void {
   it.each([
     ['random transitions in random batches', false],
     ['the same with keys', true],
-  ])(
-    'behaves like the store in memory for %s',
-    async (_name, hasKeys) => {
-      const db = new MemoryDatabase('test', allPartitions.length, '00000000-0000-4000-8000-000000000000');
-      const [tested, reference] = await Promise.all([
-        OpenStore.of(fixture().connect()),
-        OpenStore.of(new MemoryStore(db, { cluster: 'test', partitions: allPartitions.length })),
-      ]);
-      let runs = 0;
-      const property = fc.asyncProperty(runOf(hasKeys ? stepWithKeys : step), async (batches) => {
-        const test = new Comparison(tested, reference, `group-${++runs}`, hasKeys);
-        try {
-          for (const batch of batches) await test.commit(batch);
-          await test.resendAll();
-        } finally {
-          await test.endAll();
-        }
-      });
-      // Limits the search for the smallest failure, so that it is reported before the test times out.
-      await expect(
-        fc.assert(property, {
-          numRuns: sized(hasKeys ? 10 : 20, 100),
-          ...sized({ seed: 1 }, {}),
-          interruptAfterTimeLimit: 150_000,
-          markInterruptAsFailure: true,
-        }),
-      ).resolves.toBeUndefined();
-      // About 20,000 calls, each a round trip to a server.
-    },
-    180_000,
-  );
+  ])('behaves like the store in memory for %s', async (_name, hasKeys) => {
+    const db = new MemoryDatabase('test', allPartitions.length, '00000000-0000-4000-8000-000000000000');
+    const [tested, reference] = await Promise.all([
+      OpenStore.of(fixture().connect()),
+      OpenStore.of(new MemoryStore(db, { cluster: 'test', partitions: allPartitions.length })),
+    ]);
+    let runs = 0;
+    let failedAt: number | undefined;
+    const property = fc.asyncProperty(runOf(hasKeys ? stepWithKeys : step), async (batches) => {
+      // Interrupts the shrinking. fast-check then reports the smallest failure so far.
+      if (failedAt !== undefined && systemClock.monotonic() - failedAt > maxShrinkMs)
+        throw new fc.PreconditionFailure(true);
+      const test = new Comparison(tested, reference, `group-${++runs}`, hasKeys);
+      try {
+        for (const batch of batches) await test.commit(batch);
+        await test.resendAll();
+      } catch (error) {
+        failedAt ??= systemClock.monotonic();
+        throw error;
+      } finally {
+        await test.endAll();
+      }
+    });
+    await expect(
+      fc.assert(property, { numRuns: sized(hasKeys ? 10 : 20, 100), ...sized({ seed: 1 }, {}) }),
+    ).resolves.toBeUndefined();
+  });
 }
 
 /** A job or schedule that was sent, and its first answer. */
