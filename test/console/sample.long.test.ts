@@ -44,9 +44,10 @@ it('has two days of history after a start that was killed, and keeps them over a
   const target = await start(folder, '--sample', '--grace', '1s').address();
   expect((await json<typeof runs>(target, ...hourly)).at(-1)).toEqual(runs.at(-1));
   // The group without a worker is a problem only when the grace time is over, in which gone workers would be found too.
+  // On a busy machine the other groups have no worker yet at that time.
   const kinds = await eventually(async () => {
     const found = (await json<{ kind: string }[]>(target, 'problem', 'list')).map(({ kind }) => kind);
-    return found.includes('NO_WORKER') && found;
+    return found.filter((kind) => kind === 'NO_WORKER').length === 1 && found;
   });
   expect(kinds.filter((kind) => kind !== 'TRACKER_SLOW')).toEqual(['NO_WORKER', 'SCHEDULE_FAILING', 'APPROVAL_WAITS']);
 });

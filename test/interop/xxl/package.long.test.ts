@@ -107,8 +107,10 @@ describe.concurrent('executors with the package xxl-job', () => {
     const executors = await Promise.all([xxl.startPackage('dies', bridge), xxl.startPackage('dies', bridge)]);
     const [first, last] = executors.toSorted((a, b) => a.port - b.port) as typeof executors;
     const job = { placement: { order: 'FIRST' }, on_worker_loss: 'FAIL' } as const;
+    // A worker is listed before it has granted slots. Until then the jobs go to the other one.
+    await eventually(async () => (await portOf(await xxl.submit('dies', { ...job, type: 'echo' }))) === first.port);
     const id = await xxl.submit('dies', { ...job, type: 'hold', payload: 'never' });
-    await eventually(() => first.events().length > 0);
+    await eventually(() => first.events().includes('begun never'));
     await first.signal('SIGKILL');
     expect(await portOf(await xxl.submit('dies', { ...job, type: 'echo' }))).toBe(last.port);
     const { state, message } = await xxl.ended(id);
