@@ -149,7 +149,7 @@ const tried = <T>(work: () => T): T | 'threw' => {
     return 'threw';
   }
 };
-/** Asks Node.js first: `toEqual` walks a buffer byte by byte, which takes most of the time of a property. */
+/** Asks Node.js first: `toEqual` walks a buffer byte by byte, which nearly doubles the time of a property. */
 function expectEqual(found: unknown, expected: unknown): void {
   if (!isDeepStrictEqual(found, expected)) expect(found).toEqual(expected);
 }
