@@ -13,7 +13,9 @@ describe(`${count} receivers with groups of their own behind one gateway`, () =>
   const clients: JobClient[] = [];
 
   beforeAll(async () => {
-    services = await startTrackerAndGateway();
+    // Each receiver is the master of its group. By default its lease is renewed every 2 s, and a busy machine cannot
+    // keep up with thousands of them.
+    services = await startTrackerAndGateway(['--ping-interval', '1m', '--grace', '5m']);
   });
 
   afterAll(async () => {
