@@ -39,27 +39,27 @@ const parts = {
   },
   'chaos-sqlite': {
     checks: 'the same on SQLite, where one tracker owns everything at a time',
-    minutes: 18,
+    minutes: 25,
     run: script('chaos/main.js', '--minutes', '15', '--store', 'sqlite'),
   },
   faults: {
     checks: 'further faults of whole clusters, one at a time, streams behind proxies, and all pages of the console',
-    minutes: 55,
+    minutes: 60,
     run: tests(...others),
   },
   install: {
     checks: 'npm install from a folder, a tarball and a git address, and the unit tests on each supported Node.js',
-    minutes: 25,
+    minutes: 12,
     run: tests(...files.install),
   },
   postgres: {
     checks: 'the store on PostgreSQL while the server has faults, behind PgBouncer, and as former releases left it',
-    minutes: 5,
+    minutes: 8,
     run: tests(...files.postgres),
   },
   kills: {
     checks: '300 kills of trackers while 500 schedules fire every second: each time runs once',
-    minutes: 15,
+    minutes: 16,
     run: script('cluster/kills/main.js', '--kills', '300'),
   },
   simulate: {
@@ -69,18 +69,18 @@ const parts = {
   },
   mutations: {
     checks: 'each guard is removed once, and a test turns red',
-    minutes: 15,
+    minutes: 22,
     run: script('mutations/main.js'),
   },
   churn: {
     checks: 'workers and owners come and go over 30,000 jobs: nothing is lost, no memory, file or watch is kept',
-    minutes: 6,
+    minutes: 3,
     run: tests(...files.churn),
   },
   volume: {
     checks:
       '100,000 timed jobs, 100,000 jobs without a write to the registry, floods of large batches, 5,000 receivers',
-    minutes: 6,
+    minutes: 2,
     run: tests(...files.volume),
   },
   timers: {
@@ -90,7 +90,7 @@ const parts = {
   },
   peers: {
     checks: 'the comparison with other job systems and the scenarios of the benchmark work',
-    minutes: 4,
+    minutes: 6,
     run: tests(...files.peers),
   },
 };
@@ -98,7 +98,7 @@ const parts = {
 const usage = `npm run test:long [-- PART…]
 
   PART     only these parts (default: all, one after the other)
-  --list   what the parts check and about how long each takes
+  --list   what the parts check and about how long each takes on two cores
 `;
 
 function table(rows) {
