@@ -158,9 +158,18 @@ function tryWriteIdentity(folder: string, identity: FolderIdentity, log: Logger)
   }
 }
 
-function prepareFolder(folder: string): void {
+/** Tries twice, because mkdir fails with ENOENT if a neighbour removes the emptied folder during the call. */
+function makeFolder(folder: string): void {
   try {
     mkdirSync(folder, { recursive: true });
+  } catch {
+    mkdirSync(folder, { recursive: true });
+  }
+}
+
+function prepareFolder(folder: string): void {
+  try {
+    makeFolder(folder);
   } catch (error) {
     requireWritable(folder);
     throw new LtsError(

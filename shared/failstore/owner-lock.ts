@@ -24,12 +24,13 @@ export function takeOwnerLock(folder: string): OwnerLock | undefined {
   try {
     if (!existsSync(path)) new Sqlite(path).close();
     before = fileAt(path);
+    if (before === undefined) return undefined;
     database = new Sqlite(path, { timeout: 0, fileMustExist: true });
     database.pragma('locking_mode = EXCLUSIVE');
     database.exec('BEGIN EXCLUSIVE');
     // The process that empties a folder deletes its lock file, and a lock on a deleted file excludes nobody. Only the
     // holder of the current file's lock deletes it, so this check stays valid.
-    if (before !== undefined && fileAt(path) === before) return releaseOf(database);
+    if (fileAt(path) === before) return releaseOf(database);
     database.close();
     return undefined;
   } catch (error) {
