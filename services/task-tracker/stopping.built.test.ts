@@ -87,6 +87,20 @@ describe('a cancel', () => {
 });
 
 describe('a shutdown', () => {
+  it('is announced before the results that follow it, so that the tracker sends no run back', async () => {
+    const tracker = await fakeTracker();
+    const held = gate();
+    // On one thread, the shutdown and the end of the run are certain to arrive together.
+    const worker = await startWorker(tracker, held.runner, { streamThread: false });
+    tracker.session.tasks([taskOf({})]);
+    await eventually(() => held.started.length === 1);
+    const left = worker.drain(3_600_000);
+    held.open();
+    await left;
+    const order = tracker.session.order.filter((kind) => kind === 'slots' || kind === 'results');
+    expect([order.slice(-2), tracker.session.leaving]).toEqual([['slots', 'results'], true]);
+  });
+
   it('does not wait for a run that waits for its parts, which goes on elsewhere', async () => {
     const tracker = await fakeTracker();
     const held = gate();
