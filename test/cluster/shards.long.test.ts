@@ -200,12 +200,13 @@ it('runs a broadcast once on each worker, and passes over one that leaves before
   const run = async (): Promise<{ instance_id: string; task_tracker: string } | undefined> =>
     (await admin.instances()).find(({ job }) => job?.task_id === 'some');
   const shardOfW2 = async (): Promise<boolean> => {
-    const parent = (await run())?.instance_id ?? '';
+    const parent = (await run())?.instance_id;
+    if (parent === undefined) return false;
     return (await lts(['job', 'list', '--parent', parent, '--target', address, ...succeeded])).out.includes(parent);
   };
   await eventually(shardOfW2, { everyMs: 100, what: 'the shard of w2 has ended' });
   // The worker that waits for the shards is lost, too. The next one finds what was added.
   for (const name of [(await run())?.task_tracker ?? '', 'w3']) workers.get(name)?.kill();
   const { out, err } = await some;
-  expect(out + err).toContain('1 of 1 shards succeeded; 1 worker had left');
+  expect(out + err).toContain('1 of 1 shards succeeded; 1 worker had left: w3');
 });
