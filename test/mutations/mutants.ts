@@ -78,8 +78,8 @@ export const mutants: readonly Mutant[] = [
   {
     guard: 'only the current attempt ends an instance (PostgreSQL)',
     file: `${postgresFunctions}/commit/finish.sql`,
-    from: '> 0 AND l.state >= 3 AND l.attempts = e.attempt',
-    to: '> 0 AND l.state >= 3',
+    from: '> ${NO_STATE} AND l.state >= ${EXECUTING} AND l.attempts = e.attempt',
+    to: '> ${NO_STATE} AND l.state >= ${EXECUTING}',
     proof: onPostgres('ends only the current attempt'),
   },
   {
@@ -113,8 +113,8 @@ export const mutants: readonly Mutant[] = [
   {
     guard: 'what is being cancelled is not tried again (PostgreSQL)',
     file: `${postgresFunctions}/commit/go_on.sql`,
-    from: '= 0 AND l.state = 3 AND l.attempts',
-    to: '= 0 AND l.state >= 3 AND l.attempts',
+    from: '= ${NO_STATE} AND l.state = ${EXECUTING} AND l.attempts',
+    to: '= ${NO_STATE} AND l.state >= ${EXECUTING} AND l.attempts',
     proof: onPostgres('does not retry a job that is being cancelled'),
   },
   {

@@ -4,6 +4,7 @@ import { basename, join } from 'node:path';
 import { packageRoot } from '../../../../shared/package-root.js';
 import { version } from '../../../../shared/version.js';
 import type { Connection } from './connections/connection.js';
+import { fillCodes } from './sql-codes.js';
 
 /** The functions of one release, which run in the server. */
 export interface FunctionTexts {
@@ -23,7 +24,7 @@ export const functionFiles: readonly string[] = readdirSync(folder, { recursive:
 /** The functions of this release. */
 export const functionTexts: FunctionTexts = {
   release: version,
-  sql: functionFiles.map((file) => readFileSync(file, 'utf8')).join('\n'),
+  sql: functionFiles.map((file) => fillCodes(readFileSync(file, 'utf8'), file)).join('\n'),
 };
 
 /**

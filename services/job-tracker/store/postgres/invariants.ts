@@ -1,4 +1,5 @@
 import type { Connection } from './connections/connection.js';
+import { sqlCodes } from './sql-codes.js';
 
 /** Conditions that must always be true. Each select returns rows that violate its condition. */
 const invariants: readonly { what: string; broken: string }[] = [
@@ -13,8 +14,7 @@ const invariants: readonly { what: string; broken: string }[] = [
   },
   {
     what: 'is executing without a worker',
-    broken:
-      'SELECT l.id::text FROM lts.live l WHERE l.state >= 3 AND NOT EXISTS (SELECT 1 FROM lts.worker w WHERE w.worker_id = l.worker_id)',
+    broken: `SELECT l.id::text FROM lts.live l WHERE l.state >= ${sqlCodes.EXECUTING} AND NOT EXISTS (SELECT 1 FROM lts.worker w WHERE w.worker_id = l.worker_id)`,
   },
   {
     what: 'is of another partition than its group',
@@ -23,13 +23,11 @@ const invariants: readonly { what: string; broken: string }[] = [
   },
   {
     what: 'has more than one current instance',
-    broken:
-      "SELECT 'task ' || min(task_id) FROM lts.live WHERE state > 0 GROUP BY group_id, task_id HAVING count(*) > 1",
+    broken: `SELECT 'task ' || min(task_id) FROM lts.live WHERE state > ${sqlCodes.BLOCKED} GROUP BY group_id, task_id HAVING count(*) > 1`,
   },
   {
     what: 'waits behind a task that has no current instance',
-    broken:
-      'SELECT n.id::text FROM lts.live n WHERE n.state = 0 AND NOT EXISTS (SELECT 1 FROM lts.live c WHERE c.state > 0 AND c.group_id = n.group_id AND c.task_id = n.task_id)',
+    broken: `SELECT n.id::text FROM lts.live n WHERE n.state = ${sqlCodes.BLOCKED} AND NOT EXISTS (SELECT 1 FROM lts.live c WHERE c.state > ${sqlCodes.BLOCKED} AND c.group_id = n.group_id AND c.task_id = n.task_id)`,
   },
   {
     what: 'is a schedule without its next time, or of another partition than its group',
@@ -38,8 +36,7 @@ const invariants: readonly { what: string; broken: string }[] = [
   },
   {
     what: 'is a schedule that is suspended and fires, or the other way round',
-    broken:
-      'SELECT s.id::text FROM lts.schedule s JOIN lts.schedule_next n USING (sched) WHERE (s.state = 2) IS DISTINCT FROM (n.next_at IS NULL)',
+    broken: `SELECT s.id::text FROM lts.schedule s JOIN lts.schedule_next n USING (sched) WHERE (s.state = ${sqlCodes.SCHEDULE_SUSPENDED}) IS DISTINCT FROM (n.next_at IS NULL)`,
   },
   {
     what: 'is a schedule of a task that lives without it',

@@ -5,6 +5,7 @@ import { type Alter, type EndRuns, type Enroll, type Fire, heldUntil, type Relea
 import type { Transition } from '../../transitions.js';
 import { leftCodes, outcomeCodes, stateCodes } from '../../common/codes.js';
 import { policyText } from '../../common/policy-text.js';
+import { changeCodes, sqlCodes } from '../sql-codes.js';
 import { numbersBytes } from './array-bytes.js';
 import { ArrayText, numbersText } from './array-text.js';
 import { Places } from './places.js';
@@ -41,7 +42,7 @@ export const aloneCodes = {
   save: 13,
   signal: 14,
 } as const;
-const changeCodes: Record<Alter['change'], number> = { suspend: 1, resume: 2, next: 3, delete: 4 };
+const { CLIENT_MADE_ID, REPLACES, FROM_FAILSTORE, WANTS_JOB, REASSIGNS } = sqlCodes;
 
 /** Turns a batch into a few arrays, which cost little to build and to parse. */
 export class BatchPacker {
@@ -85,10 +86,19 @@ export class BatchPacker {
       case 'admit':
         return this.#admit(t, ord);
       case 'start':
-        this.#hand(t.seq, ord, t.partition, t.attempt, t.fence, this.#worker(t.worker, t.at), t.at, t.wantJob ? 1 : 0);
+        this.#hand(
+          t.seq,
+          ord,
+          t.partition,
+          t.attempt,
+          t.fence,
+          this.#worker(t.worker, t.at),
+          t.at,
+          t.wantJob ? WANTS_JOB : 0,
+        );
         return;
       case 'reassign':
-        this.#hand(t.seq, ord, t.partition, t.attempt, 0, this.#worker(t.worker, t.at), t.at, 3);
+        this.#hand(t.seq, ord, t.partition, t.attempt, 0, this.#worker(t.worker, t.at), t.at, WANTS_JOB | REASSIGNS);
         return;
       case 'finish':
         return this.#end(t, ord);
@@ -210,7 +220,7 @@ export class BatchPacker {
       t.priority,
       t.dueAt,
       t.createdAt,
-      (t.clientId ? 1 : 0) | (t.replaceOnExist ? 4 : 0) | (t.fromFailStore ? 8 : 0),
+      (t.clientId ? CLIENT_MADE_ID : 0) | (t.replaceOnExist ? REPLACES : 0) | (t.fromFailStore ? FROM_FAILSTORE : 0),
       this.#jobBytes + 1,
       t.job.length,
       start === undefined ? -1 : start.fence,

@@ -23,6 +23,7 @@ import type {
 import { policyOf } from '../../common/policy-text.js';
 import { runStateOf } from '../../common/run-state-columns.js';
 import { signalResults } from '../../run-state-store.js';
+import { alterResults, placements } from '../sql-codes.js';
 import { sameJob } from '../../common/same-job.js';
 
 /** A row that `lts.commit` returns. `what` is the code of its kind. */
@@ -73,15 +74,7 @@ export const outcomeKinds = [
 
 const kindOf = ({ what }: OutcomeRow): (typeof outcomeKinds)[number] | undefined => outcomeKinds[what - 1];
 
-const placements = ['blocked', 'waiting', 'ready', 'started', 'heldByKey'] as const satisfies readonly Placement[];
 const firstAnswers = ['accepted', 'replaced', 'duplicate', 'accepted', 'replaced'] as const;
-const alterResults = [
-  'unknown',
-  'done',
-  'unchanged',
-  'stale',
-  'many',
-] as const satisfies readonly AlterOutcome['result'][];
 
 /** Whether the id or the task of an admit was in use. */
 export function isClash(row: OutcomeRow): boolean {

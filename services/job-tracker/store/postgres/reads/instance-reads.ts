@@ -14,6 +14,7 @@ import { isOpen, page, pageByTask } from '../../page.js';
 import { codesOf, findRuns } from '../search/find-runs.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 import { byteLimited } from './page-bytes.js';
+import { sqlCodes } from '../sql-codes.js';
 
 /** Maximum number of instances that one page of a list checks. */
 const scanRows = 5_000;
@@ -51,7 +52,7 @@ const joins = `JOIN lts.node_group g USING (group_id)
   LEFT JOIN lts.worker k ON k.worker_id = l.worker_id AND l.state >= ${stateCodes.EXECUTING}`;
 
 /** Rows with a higher answer are not instances, but ids of ignored duplicates and of ended schedules. */
-const isInstance = 'i.answer < 2';
+const isInstance = `i.answer < ${sqlCodes.ANSWER_DUPLICATE}`;
 
 const oneSelect = `SELECT ${columns}, i.job, l.is_asleep AS "isAsleep", l.signals::text, l.checkpoint
   FROM lts.instance i ${joins} WHERE ${isInstance} AND i.id =`;
@@ -64,8 +65,8 @@ const groupOf = '(SELECT group_id FROM lts.node_group WHERE name = $1)';
 
 /** The newest live instance of a task. */
 const liveSelect = `SELECT l.id FROM (
-    SELECT id, seq FROM lts.live WHERE group_id = ${groupOf} AND task_id = $2 AND state = 0
-    UNION ALL SELECT id, seq FROM lts.live WHERE group_id = ${groupOf} AND task_id = $2 AND state > 0
+    SELECT id, seq FROM lts.live WHERE group_id = ${groupOf} AND task_id = $2 AND state = ${sqlCodes.BLOCKED}
+    UNION ALL SELECT id, seq FROM lts.live WHERE group_id = ${groupOf} AND task_id = $2 AND state > ${sqlCodes.BLOCKED}
     UNION ALL SELECT id, seq FROM lts.runs_of(${groupOf}, $2)) l ORDER BY l.seq DESC LIMIT 1`;
 
 const pageSelect = (where: string, limit: string, order: 'seq' | 'id' = 'seq'): string =>
@@ -110,10 +111,10 @@ const jobsSelect = byteLimited(
 
 /** The current instance of each task of a group, and the one that is blocked behind it. */
 const liveOfGroup = `WITH now AS MATERIALIZED (
-    SELECT id, seq, task_id FROM lts.live WHERE group_id = ${groupOf} AND state > 0 AND task_id > $2 ORDER BY task_id LIMIT $3)
+    SELECT id, seq, task_id FROM lts.live WHERE group_id = ${groupOf} AND state > ${sqlCodes.BLOCKED} AND task_id > $2 ORDER BY task_id LIMIT $3)
   SELECT ${columns}, NULL::bytea AS job, v.task_id AS "taskKey"
   FROM (SELECT id, task_id FROM now UNION ALL
-      SELECT b.id, b.task_id FROM now JOIN lts.live b ON b.group_id = ${groupOf} AND b.task_id = now.task_id AND b.state = 0) v
+      SELECT b.id, b.task_id FROM now JOIN lts.live b ON b.group_id = ${groupOf} AND b.task_id = now.task_id AND b.state = ${sqlCodes.BLOCKED}) v
     CROSS JOIN LATERAL (SELECT * FROM lts.instance WHERE id = v.id OFFSET 0) i ${joins} ORDER BY v.task_id, i.seq`;
 
 /** Reads of instances and their attempts. Each is one statement, so its rows are from one moment. */

@@ -18,6 +18,7 @@ import { demandSql } from './demand-sql.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 import { PgFailure } from '../pg-errors.js';
 import { loadSchedules } from './schedule-reads.js';
+import { sqlCodes } from '../sql-codes.js';
 
 /**
  * Reads of an owner, in the order of its commits. They find rows of `live` by an index, and fetch the rest of each row
@@ -53,7 +54,7 @@ const instanceOf = `LATERAL (SELECT type, policy, job, due_at FROM lts.instance 
 const readySelect = `SELECT l.seq, l.id, l.task_id AS "taskId", i.type, l.priority, l.due_at AS "dueAt", i.due_at AS "scheduledAt", l.attempts, l.retry_times AS "retryTimes", l.lost_times AS "lostTimes",
     i.policy, CASE WHEN octet_length(i.job) <= ${smallJobBytes} THEN i.job END AS job`;
 
-const readyBehind = `FROM lts.live WHERE group_id = (SELECT group_id FROM lts.node_group WHERE name = $1) AND state = 2 AND (priority, due_at, seq) > ($2, $3, $4)`;
+const readyBehind = `FROM lts.live WHERE group_id = (SELECT group_id FROM lts.node_group WHERE name = $1) AND state = ${sqlCodes.READY} AND (priority, due_at, seq) > ($2, $3, $4)`;
 const readyOrder = 'ORDER BY priority, due_at, seq';
 
 const readyText = `SELECT * FROM lts.next_ready($1, $2, $3, $4, $5, ${smallJobBytes})`;
@@ -67,13 +68,13 @@ const chosenText = `${readySelect} FROM (SELECT * ${readyBehind} AND (priority, 
  */
 const seekText = `SELECT l.priority, l.due_at AS "dueAt", l.seq FROM lts.node_group g, unnest($5::text[]) t (name), LATERAL (
     SELECT job_type, group_id, priority, due_at, seq FROM lts.live
-    WHERE state = 2 AND (job_type, group_id, priority, due_at, seq) > (t.name, g.group_id, $2, $3, $4)
+    WHERE state = ${sqlCodes.READY} AND (job_type, group_id, priority, due_at, seq) > (t.name, g.group_id, $2, $3, $4)
     ORDER BY job_type, group_id, priority, due_at, seq LIMIT 1) l
   WHERE g.name = $1 AND l.job_type = t.name AND l.group_id = g.group_id ORDER BY 1, 2, 3 LIMIT 1`;
 
 const executingText = `SELECT l.seq, l.id, g.name AS "nodeGroup", l.task_id AS "taskId", i.type, l.priority, l.due_at AS "dueAt", i.due_at AS "scheduledAt", l.attempts AS attempt, l.fence,
-    w.node_id AS "nodeId", w.incarnation, l.assigned_at AS "assignedAt", l.state = 4 AS cancelling, l.retry_times AS "retryTimes", l.lost_times AS "lostTimes", i.policy
-  FROM unnest($1::int[]) p (part), LATERAL (SELECT * FROM lts.live WHERE part = p.part AND state >= 3 AND seq > $2 ORDER BY part, seq LIMIT $3) l
+    w.node_id AS "nodeId", w.incarnation, l.assigned_at AS "assignedAt", l.state = ${sqlCodes.CANCELLING} AS cancelling, l.retry_times AS "retryTimes", l.lost_times AS "lostTimes", i.policy
+  FROM unnest($1::int[]) p (part), LATERAL (SELECT * FROM lts.live WHERE part = p.part AND state >= ${sqlCodes.EXECUTING} AND seq > $2 ORDER BY part, seq LIMIT $3) l
     JOIN lts.node_group g USING (group_id) LEFT JOIN lts.worker w USING (worker_id), ${instanceOf}
   ORDER BY l.seq`;
 
@@ -140,11 +141,11 @@ export async function nextDue(query: RunStatement, partition: number): Promise<n
  */
 export async function recount(query: RunStatement, nodeGroup: string, max: number): Promise<GroupCounts> {
   const { rows } = await query<{ seen: number; waiting: number; blocked: number; ready: number }>(
-    `SELECT w.seen, w.waiting, (SELECT count(*) FROM (SELECT 1 FROM lts.live WHERE group_id = g.group_id AND state = 0 LIMIT $2) b) AS blocked,
-       (SELECT count(*) FROM (SELECT 1 FROM lts.live WHERE group_id = g.group_id AND state = 2 ORDER BY priority, due_at, seq LIMIT $2) r) AS ready
+    `SELECT w.seen, w.waiting, (SELECT count(*) FROM (SELECT 1 FROM lts.live WHERE group_id = g.group_id AND state = ${sqlCodes.BLOCKED} LIMIT $2) b) AS blocked,
+       (SELECT count(*) FROM (SELECT 1 FROM lts.live WHERE group_id = g.group_id AND state = ${sqlCodes.READY} ORDER BY priority, due_at, seq LIMIT $2) r) AS ready
      FROM lts.node_group g, LATERAL (
        SELECT count(*) AS seen, count(*) FILTER (WHERE l.group_id = g.group_id) AS waiting
-       FROM (SELECT group_id FROM lts.live WHERE part = g.part AND state = 1 ORDER BY due_at, seq LIMIT $2) l) w
+       FROM (SELECT group_id FROM lts.live WHERE part = g.part AND state = ${sqlCodes.WAITING} ORDER BY due_at, seq LIMIT $2) l) w
      WHERE g.name = $1`,
     [nodeGroup, max + 1],
   );
@@ -163,7 +164,7 @@ const groupsText = `SELECT p.part AS partition, g.name AS "nodeGroup", coalesce(
   FROM unnest($1::int[]) p (part) CROSS JOIN lts.next_due(p.part) d
     JOIN lts.node_group g ON g.part = p.part
     LEFT JOIN (SELECT group_id, count(*) AS rows, count(*) FILTER (WHERE due_at = ${heldByKeyUntil}) AS held
-      FROM lts.live WHERE part = ANY ($1::int[]) AND state = 1 GROUP BY group_id) w USING (group_id)
+      FROM lts.live WHERE part = ANY ($1::int[]) AND state = ${sqlCodes.WAITING} GROUP BY group_id) w USING (group_id)
     LEFT JOIN (${countsOf(2)}) r USING (group_id) LEFT JOIN (${countsOf(0)}) b USING (group_id)
   ORDER BY g.name`;
 

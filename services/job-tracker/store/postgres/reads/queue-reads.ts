@@ -6,6 +6,7 @@ import { page } from '../../page.js';
 import { demandSql } from './demand-sql.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 import { byteLimited } from './page-bytes.js';
+import { sqlCodes } from '../sql-codes.js';
 
 interface LogData extends Omit<LogRow, 'level'> {
   line: number;
@@ -19,10 +20,9 @@ const logSelect = byteLimited(
 );
 
 const beforeSelect = `SELECT count(*) AS rows FROM (
-  SELECT 1 FROM lts.live WHERE state = 2 AND group_id = (SELECT group_id FROM lts.node_group WHERE name = $1) AND (priority, due_at, seq) < ($2, $3, $4) LIMIT $5) r`;
+  SELECT 1 FROM lts.live WHERE state = ${sqlCodes.READY} AND group_id = (SELECT group_id FROM lts.node_group WHERE name = $1) AND (priority, due_at, seq) < ($2, $3, $4) LIMIT $5) r`;
 
-const readyOfGroup =
-  'FROM lts.live WHERE state = 2 AND group_id = (SELECT group_id FROM lts.node_group WHERE name = $1)';
+const readyOfGroup = `FROM lts.live WHERE state = ${sqlCodes.READY} AND group_id = (SELECT group_id FROM lts.node_group WHERE name = $1)`;
 
 /** Skips through the index from one priority to the next. */
 const oldestSelect = `WITH RECURSIVE p (priority, n) AS (
@@ -40,7 +40,7 @@ ORDER BY r.due_at, r.seq LIMIT 1`;
  */
 const demandsSelect = `WITH l AS MATERIALIZED (
   SELECT id, priority, due_at, seq, group_id FROM lts.live
-  WHERE state = 2 AND group_id = (SELECT group_id FROM lts.node_group WHERE name = $1) AND (priority, due_at, seq) > ($2, $3, $4)
+  WHERE state = ${sqlCodes.READY} AND group_id = (SELECT group_id FROM lts.node_group WHERE name = $1) AND (priority, due_at, seq) > ($2, $3, $4)
   ORDER BY priority, due_at, seq LIMIT $5
 ), s AS MATERIALIZED (
   SELECT count(*) AS rows, min(group_id) AS group_id, min(seq) AS first, CASE WHEN max(seq) - min(seq) < 2 * $5 THEN max(seq) END AS last FROM l

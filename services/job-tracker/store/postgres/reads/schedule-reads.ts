@@ -19,6 +19,7 @@ import { smallJobBytes } from '../../queue-rows.js';
 import { numbersText } from '../commit/array-text.js';
 import { findRuns } from '../search/find-runs.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
+import { sqlCodes } from '../sql-codes.js';
 
 /** Reads of schedules. They find rows by an index, and fetch the rest of each row behind OFFSET 0. */
 
@@ -74,7 +75,7 @@ const nextText = `SELECT ${columns}, NULL::bytea AS job
   ORDER BY n.next_at, n.sched`;
 
 const guardedText = `SELECT l.seq, l.id, g.name AS "nodeGroup", l.task_id AS "taskKey", l.state, l.is_asleep AS asleep, l.due_at AS "dueAt"
-  FROM lts.node_group g, LATERAL (SELECT * FROM lts.live WHERE group_id = g.group_id AND task_id >= '#' AND task_id < '$' AND state > 0 OFFSET 0) l
+  FROM lts.node_group g, LATERAL (SELECT * FROM lts.live WHERE group_id = g.group_id AND task_id >= '#' AND task_id < '$' AND state > ${sqlCodes.BLOCKED} OFFSET 0) l
   WHERE g.part = ANY ($1::int[]) ORDER BY l.seq`;
 
 /** Approximate number of rows that one step of the search for an ended schedule reads. */
@@ -82,14 +83,14 @@ const stepRows = 2_000;
 
 /** Whether a run is for a scheduled time, not manually: see task-key.ts. */
 const isScheduled = `(i.task_id >= '#' || $2::text || '#' AND i.task_id < '#' || $2::text || '#m' OR i.task_id >= '$' || $2::text || '#' AND i.task_id < '$' || $2::text || '#m')
-  AND i.answer < 2`;
+  AND i.answer < ${sqlCodes.ANSWER_DUPLICATE}`;
 const ranAtAll = `NOT EXISTS (SELECT 1 FROM lts.ended WHERE id = i.id AND state IN (${instanceStates.MISSED}, ${instanceStates.DISCARDED}))`;
 
 /** A column of the newest matching run. */
 const pastOf = (column: string, where: string): string => `(SELECT i.${column} FROM lts.instance i
     WHERE i.seq = ANY ($3::bigint[]) AND i.group_id = (SELECT group_id FROM lts.node_group WHERE name = $1) AND ${where} ORDER BY i.seq DESC LIMIT 1)`;
 
-const pastText = `WITH s AS (SELECT ${pastOf('id', 'i.task_id = $2::text AND i.answer IN (3, 4)')} AS id)
+const pastText = `WITH s AS (SELECT ${pastOf('id', `i.task_id = $2::text AND i.answer IN (${sqlCodes.ANSWER_SCHEDULE_ACCEPTED}, ${sqlCodes.ANSWER_SCHEDULE_REPLACED})`)} AS id)
   SELECT s.id, (SELECT ended_at FROM lts.ended WHERE id = s.id) AS "endedAt", (SELECT job FROM lts.instance WHERE id = s.id) AS job,
     ${pastOf('due_at', `${isScheduled} AND ${ranAtAll}`)} AS "lastAt", ${pastOf('created_at', isScheduled)} AS "answeredAt" FROM s`;
 
@@ -102,7 +103,7 @@ interface PastData {
 }
 
 const freeText = `SELECT l.seq, l.id, $1::text AS "nodeGroup", l.task_id AS "taskKey", l.state, l.is_asleep AS asleep, l.due_at AS "dueAt"
-  FROM (SELECT * FROM lts.live WHERE group_id = (SELECT group_id FROM lts.node_group WHERE name = $1::text) AND task_id >= $2 AND task_id < $3 AND state > 0
+  FROM (SELECT * FROM lts.live WHERE group_id = (SELECT group_id FROM lts.node_group WHERE name = $1::text) AND task_id >= $2 AND task_id < $3 AND state > ${sqlCodes.BLOCKED}
     ORDER BY group_id, task_id LIMIT $4) l`;
 
 const leftText = `SELECT g.name AS "nodeGroup", l.task_id AS "taskId", l.change FROM lts.left_runs l JOIN lts.node_group g USING (group_id) WHERE l.part = ANY ($1::int[]) ORDER BY l.last_seq`;

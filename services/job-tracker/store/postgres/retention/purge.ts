@@ -6,6 +6,7 @@ import type { PartitionMaker } from './partition-maker.js';
 import { keptParts } from './kept-parts.js';
 import { renewTimePartition } from './renew-time-partition.js';
 import { dayMs, dropTimePartition, readTimePartitions } from './time-partitions.js';
+import { sqlCodes } from '../sql-codes.js';
 
 /** Maximum number of instances that one statement deletes. */
 const stepInstances = 500;
@@ -119,7 +120,7 @@ export class Purge {
   async #forgetWorkers(before: number): Promise<void> {
     const now = this.#clock.now();
     await this.#background(
-      'UPDATE lts.worker SET used_at = $1 WHERE used_at < $1 - $2::bigint AND worker_id = ANY (ARRAY(SELECT worker_id FROM lts.live WHERE state >= 3))',
+      `UPDATE lts.worker SET used_at = $1 WHERE used_at < $1 - $2::bigint AND worker_id = ANY (ARRAY(SELECT worker_id FROM lts.live WHERE state >= ${sqlCodes.EXECUTING}))`,
       [now, dayMs],
     );
     await this.#background('DELETE FROM lts.worker WHERE used_at < $1', [before - workerGraceMs]);

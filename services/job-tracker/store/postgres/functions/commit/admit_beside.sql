@@ -14,7 +14,7 @@ BEGIN
   SELECT * INTO v_schedule FROM lts.schedule WHERE id = p_id;
   IF FOUND THEN
     DELETE FROM lts.instance WHERE id = p_id;
-    RETURN NEXT lts.outcome(lts.outcome_kind('repeated'), v_admit.ord, ARRAY[CASE WHEN v_schedule.related_id IS NULL THEN 3 ELSE 4 END], v_schedule.related_id,
+    RETURN NEXT lts.outcome(lts.outcome_kind('repeated'), v_admit.ord, ARRAY[CASE WHEN v_schedule.related_id IS NULL THEN ${ANSWER_SCHEDULE_ACCEPTED} ELSE ${ANSWER_SCHEDULE_REPLACED} END], v_schedule.related_id,
       job => CASE WHEN v_schedule.job <> substring(p_jobs FROM v_admit.job_offset FOR v_admit.job_length) THEN v_schedule.job END);
     RETURN;
   END IF;
@@ -26,37 +26,37 @@ BEGIN
     RETURN;
   END IF;
 
-  v_state := CASE WHEN v_admit.due_at > v_admit.created_at OR v_mine.limit_key IS NOT NULL THEN 1 WHEN v_admit.fence >= 0 THEN 3 ELSE 2 END;
+  v_state := CASE WHEN v_admit.due_at > v_admit.created_at OR v_mine.limit_key IS NOT NULL THEN ${WAITING} WHEN v_admit.fence >= 0 THEN ${EXECUTING} ELSE ${READY} END;
   v_due_at := CASE WHEN v_admit.due_at <= v_admit.created_at AND v_mine.limit_key IS NOT NULL THEN lts.held_by_key() ELSE v_admit.due_at END;
   SELECT * INTO v_schedule FROM lts.schedule WHERE group_id = p_group AND task_id = p_task;
-  SELECT * INTO v_old FROM lts.live WHERE group_id = p_group AND task_id = p_task AND state = 0;
+  SELECT * INTO v_old FROM lts.live WHERE group_id = p_group AND task_id = p_task AND state = ${BLOCKED};
   IF NOT FOUND THEN
-    SELECT * INTO v_old FROM lts.live WHERE group_id = p_group AND task_id = p_task AND state > 0;
+    SELECT * INTO v_old FROM lts.live WHERE group_id = p_group AND task_id = p_task AND state > ${BLOCKED};
   END IF;
-  IF v_schedule.sched IS NULL AND (v_old.seq IS NULL OR v_old.state >= 3) THEN
+  IF v_schedule.sched IS NULL AND (v_old.seq IS NULL OR v_old.state >= ${EXECUTING}) THEN
     -- The task is free, or its current instance runs and nothing waits behind it yet.
     IF v_old.seq IS NOT NULL THEN
-      v_state := 0;
+      v_state := ${BLOCKED};
       v_due_at := v_admit.due_at;
     END IF;
     RETURN NEXT lts.outcome(lts.outcome_kind('admittedBeside'), v_admit.ord, ARRAY[p_seq, lts.placement(v_state, v_due_at)]);
-  ELSIF v_schedule.sched IS NOT NULL OR v_admit.flags & 4 = 0 OR (v_admit.flags & 8 <> 0 AND p_id < v_old.id) THEN
+  ELSIF v_schedule.sched IS NOT NULL OR v_admit.flags & ${REPLACES} = 0 OR (v_admit.flags & ${FROM_FAILSTORE} <> 0 AND p_id < v_old.id) THEN
     -- Only an id that the client made can be sent again. It is stored in an ended row that is not an instance.
-    IF v_admit.flags & 1 = 0 THEN
+    IF v_admit.flags & ${CLIENT_MADE_ID} = 0 THEN
       DELETE FROM lts.instance WHERE id = p_id;
     ELSE
-      UPDATE lts.instance SET answer = 2, related_id = coalesce(v_schedule.id, v_old.id) WHERE id = p_id;
-      INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, message) VALUES (p_seq, v_admit.created_at, p_id, 10, 0, 0, 0, '');
+      UPDATE lts.instance SET answer = ${ANSWER_DUPLICATE}, related_id = coalesce(v_schedule.id, v_old.id) WHERE id = p_id;
+      INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, message) VALUES (p_seq, v_admit.created_at, p_id, ${IGNORED}, 0, 0, 0, '');
     END IF;
     RETURN NEXT lts.outcome(lts.outcome_kind('duplicate'), v_admit.ord, NULL, coalesce(v_schedule.id, v_old.id));
     RETURN;
   ELSE
-    UPDATE lts.instance SET answer = 1, related_id = v_old.id WHERE id = p_id;
+    UPDATE lts.instance SET answer = ${ANSWER_REPLACED}, related_id = v_old.id WHERE id = p_id;
     DELETE FROM lts.live WHERE seq = v_old.seq;
     INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, message)
-    VALUES (v_old.seq, v_admit.created_at, v_old.id, 8, v_old.attempts, v_old.retry_times, v_old.lost_times, 'replaced by ' || p_id);
-    IF v_old.state = 0 THEN
-      v_state := 0;
+    VALUES (v_old.seq, v_admit.created_at, v_old.id, ${REPLACED}, v_old.attempts, v_old.retry_times, v_old.lost_times, 'replaced by ' || p_id);
+    IF v_old.state = ${BLOCKED} THEN
+      v_state := ${BLOCKED};
       v_due_at := v_admit.due_at;
     ELSIF v_old.limit_key IS NOT NULL THEN
       PERFORM lts.note_keys(ARRAY[lts.key_note(p_part, p_group, v_old.limit_key)]);
@@ -64,8 +64,8 @@ BEGIN
     RETURN NEXT lts.outcome(lts.outcome_kind('replaced'), v_admit.ord, ARRAY[p_seq, lts.placement(v_state, v_due_at), v_old.seq, lts.placement(v_old.state, v_old.due_at)], v_old.id);
   END IF;
   INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type, limit_key)
-  VALUES (p_seq, v_due_at, p_id, p_part, p_group, v_mine.priority, v_mine.client_id, v_state, CASE WHEN v_state = 3 THEN 1 ELSE 0 END, 0, 0,
-    CASE WHEN v_state = 3 THEN p_worker END, CASE WHEN v_state = 3 THEN v_admit.fence END, CASE WHEN v_state = 3 THEN v_admit.created_at END, p_task, v_mine.type, v_mine.limit_key);
+  VALUES (p_seq, v_due_at, p_id, p_part, p_group, v_mine.priority, v_mine.client_id, v_state, CASE WHEN v_state = ${EXECUTING} THEN 1 ELSE 0 END, 0, 0,
+    CASE WHEN v_state = ${EXECUTING} THEN p_worker END, CASE WHEN v_state = ${EXECUTING} THEN v_admit.fence END, CASE WHEN v_state = ${EXECUTING} THEN v_admit.created_at END, p_task, v_mine.type, v_mine.limit_key);
   IF v_due_at = lts.held_by_key() THEN
     PERFORM lts.note_keys(ARRAY[lts.key_note(p_part, p_group, v_mine.limit_key)]);
   END IF;

@@ -15,7 +15,7 @@ BEGIN
     WHEN 'cancelTask' THEN
       IF t.second_number = 0 THEN
         RETURN QUERY SELECT * FROM lts.cancel(t.ord, t.part, t.group_id,
-          p_id => NULL, p_task => v_text, p_at => t.first_number, p_owed => t.owed, p_state => 0, p_message => NULL);
+          p_id => NULL, p_task => v_text, p_at => t.first_number, p_owed => t.owed, p_state => ${NO_STATE}, p_message => NULL);
       ELSE
         RETURN QUERY SELECT * FROM lts.cancel_task(t.ord, t.part, t.group_id,
           p_task => v_text, p_at => t.first_number, p_owed => t.owed, p_most => t.second_number::int, p_halted => v_more = 'halted');

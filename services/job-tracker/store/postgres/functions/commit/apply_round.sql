@@ -33,7 +33,7 @@ BEGIN
     IF v_placed IS NULL THEN
       WITH taken AS (
         INSERT INTO lts.instance (seq, created_at, due_at, id, group_id, priority, client_id, answer, task_id, type, policy, job)
-        SELECT v_seqs[k], a.created_at, a.due_at, p_ids[p_admit + k], p_group_ids[a.group_index], a.priority, p_client_ids[a.client_index], 0,
+        SELECT v_seqs[k], a.created_at, a.due_at, p_ids[p_admit + k], p_group_ids[a.group_index], a.priority, p_client_ids[a.client_index], ${ANSWER_ACCEPTED},
           p_tasks[p_admit + k], p_texts[a.type_index], p_texts[a.policy_index], substring(p_jobs FROM a.job_offset FOR a.job_length)
         FROM generate_subscripts(v_seqs, 1) k, lts.admit_row(p_admits, p_admit + k) a
         ON CONFLICT (id) DO NOTHING
@@ -41,7 +41,7 @@ BEGIN
       ), placed AS (
         INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type, limit_key)
         SELECT seq, CASE WHEN due_at > created_at OR limit_key IS NULL THEN due_at ELSE lts.held_by_key() END, id, p_group_parts[group_index], group_id, priority, client_id,
-          CASE WHEN due_at > created_at OR limit_key IS NOT NULL THEN 1 WHEN fence < 0 THEN 2 ELSE 3 END,
+          CASE WHEN due_at > created_at OR limit_key IS NOT NULL THEN ${WAITING} WHEN fence < 0 THEN ${READY} ELSE ${EXECUTING} END,
           CASE WHEN starts THEN 1 ELSE 0 END, 0, 0,
           CASE WHEN starts THEN p_worker_ids[worker_index] END, CASE WHEN starts THEN fence END, CASE WHEN starts THEN created_at END, task_id, type, limit_key
         FROM (
@@ -89,7 +89,7 @@ BEGIN
       -- A blocked instance starts only after the changes of this round to the one before it.
       SELECT v_ordered || lts.live_among(array_agg(b.group_id), array_agg(b.task_id)) INTO v_ordered
       FROM unnest(v_hands) k, lts.hand_row(p_hands, k) h, LATERAL (SELECT group_id, task_id, state FROM lts.live WHERE seq = h.seq OFFSET 0) b
-      WHERE b.state = 0;
+      WHERE b.state = ${BLOCKED};
     END IF;
   END IF;
   IF p_end_count > 0 THEN

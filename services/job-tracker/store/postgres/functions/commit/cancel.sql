@@ -8,26 +8,26 @@ DECLARE
   v_schedule record;
 BEGIN
   IF p_id IS NOT NULL THEN
-    SELECT i.task_id INTO v_task FROM lts.instance i, lts.node_group g WHERE i.id = p_id AND i.group_id = p_group AND i.answer < 2 AND g.group_id = p_group AND g.part = p_part;
+    SELECT i.task_id INTO v_task FROM lts.instance i, lts.node_group g WHERE i.id = p_id AND i.group_id = p_group AND i.answer < ${ANSWER_DUPLICATE} AND g.group_id = p_group AND g.part = p_part;
     IF v_task IS NULL THEN
       RETURN;
     END IF;
   END IF;
-  SELECT * INTO v_live FROM lts.live WHERE group_id = p_group AND task_id = v_task AND state = 0 AND part = p_part;
+  SELECT * INTO v_live FROM lts.live WHERE group_id = p_group AND task_id = v_task AND state = ${BLOCKED} AND part = p_part;
   IF FOUND AND (p_id IS NULL OR p_id = v_live.id) THEN
     RETURN NEXT lts.cancel_waiting(v_live, p_ord, p_at, p_owed, p_state, p_message);
     IF p_id IS NOT NULL THEN
       RETURN;
     END IF;
   END IF;
-  SELECT * INTO v_live FROM lts.live WHERE group_id = p_group AND task_id = v_task AND state > 0 AND part = p_part;
+  SELECT * INTO v_live FROM lts.live WHERE group_id = p_group AND task_id = v_task AND state > ${BLOCKED} AND part = p_part;
   IF NOT FOUND OR (p_id IS NOT NULL AND p_id <> v_live.id) THEN
     IF p_id IS NOT NULL THEN
       RETURN NEXT lts.outcome(lts.outcome_kind('alreadyEnded'), p_ord, NULL, p_id);
     END IF;
-  ELSIF v_live.state >= 3 THEN
-    IF p_state = 0 THEN
-      UPDATE lts.live SET state = 4 WHERE seq = v_live.seq;
+  ELSIF v_live.state >= ${EXECUTING} THEN
+    IF p_state = ${NO_STATE} THEN
+      UPDATE lts.live SET state = ${CANCELLING} WHERE seq = v_live.seq;
       RETURN NEXT lts.outcome(lts.outcome_kind('cancelling'), p_ord, ARRAY[v_live.seq, v_live.attempts], v_live.id);
     END IF;
   ELSE
@@ -44,10 +44,10 @@ BEGIN
     RETURN NEXT lts.outcome(lts.outcome_kind('scheduleCancelled'), p_ord, NULL, v_schedule.id);
   END IF;
   FOR v_live IN SELECT * FROM lts.runs_of(p_group, p_task) LOOP
-    IF v_live.state < 3 THEN
-      RETURN NEXT lts.cancel_waiting(v_live, p_ord, p_at, nextval('lts.commits') * 8192, 0, NULL);
+    IF v_live.state < ${EXECUTING} THEN
+      RETURN NEXT lts.cancel_waiting(v_live, p_ord, p_at, nextval('lts.commits') * 8192, ${NO_STATE}, NULL);
     ELSE
-      UPDATE lts.live SET state = 4 WHERE seq = v_live.seq;
+      UPDATE lts.live SET state = ${CANCELLING} WHERE seq = v_live.seq;
       RETURN NEXT lts.outcome(lts.outcome_kind('cancelling'), p_ord, ARRAY[v_live.seq, v_live.attempts], v_live.id);
     END IF;
   END LOOP;

@@ -10,15 +10,15 @@ BEGIN
     RETURN;
   END IF;
   FOR v_id IN
-    SELECT id FROM lts.live WHERE group_id = p_group AND task_id = p_task AND state = 0 AND part = p_part
-    UNION ALL SELECT id FROM lts.live WHERE group_id = p_group AND task_id = p_task AND state > 0 AND part = p_part
+    SELECT id FROM lts.live WHERE group_id = p_group AND task_id = p_task AND state = ${BLOCKED} AND part = p_part
+    UNION ALL SELECT id FROM lts.live WHERE group_id = p_group AND task_id = p_task AND state > ${BLOCKED} AND part = p_part
   LOOP
-    RETURN QUERY SELECT * FROM lts.cancel(p_ord, p_part, p_group, v_id, NULL, p_at, p_owed, 0, NULL);
+    RETURN QUERY SELECT * FROM lts.cancel(p_ord, p_part, p_group, v_id, NULL, p_at, p_owed, ${NO_STATE}, NULL);
   END LOOP;
   SELECT sched, id INTO v_schedule FROM lts.schedule WHERE group_id = p_group AND task_id = p_task AND part = p_part;
   IF FOUND THEN
     PERFORM lts.retire(v_schedule.sched, p_at);
     RETURN NEXT lts.outcome(lts.outcome_kind('scheduleCancelled'), p_ord, NULL, v_schedule.id);
   END IF;
-  RETURN QUERY SELECT * FROM lts.stop_runs(p_ord, p_part, p_group, p_task, 3, p_at, p_most);
+  RETURN QUERY SELECT * FROM lts.stop_runs(p_ord, p_part, p_group, p_task, ${BY_CANCEL}, p_at, p_most);
 END $$;

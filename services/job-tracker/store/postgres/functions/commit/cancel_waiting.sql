@@ -4,12 +4,12 @@ DECLARE
   v_owed CONSTANT bigint := CASE WHEN p_live.client_id IS NOT NULL THEN p_owed END;
 BEGIN
   DELETE FROM lts.live WHERE seq = p_live.seq;
-  IF p_live.limit_key IS NOT NULL AND p_live.state > 0 THEN
+  IF p_live.limit_key IS NOT NULL AND p_live.state > ${BLOCKED} THEN
     PERFORM lts.note_keys(ARRAY[lts.key_note(p_live.part, p_live.group_id, p_live.limit_key)]);
   END IF;
   INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, owed, message)
-  VALUES (p_live.seq, p_at, p_live.id, CASE p_state WHEN 0 THEN 7 ELSE p_state END, p_live.attempts, p_live.retry_times, p_live.lost_times, v_owed,
-    CASE WHEN p_state > 0 THEN p_message WHEN p_live.attempts = 0 THEN 'cancelled before it ran'
+  VALUES (p_live.seq, p_at, p_live.id, CASE p_state WHEN ${NO_STATE} THEN ${CANCELLED} ELSE p_state END, p_live.attempts, p_live.retry_times, p_live.lost_times, v_owed,
+    CASE WHEN p_state > ${NO_STATE} THEN p_message WHEN p_live.attempts = 0 THEN 'cancelled before it ran'
       WHEN p_live.is_asleep THEN 'cancelled while it slept' ELSE 'cancelled before its retry' END);
   IF v_owed IS NOT NULL THEN
     INSERT INTO lts.feedback (owed, next_at, id, client_id, part, deliveries, dead, last_error)

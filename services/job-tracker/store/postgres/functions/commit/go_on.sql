@@ -10,16 +10,16 @@ DECLARE
   v_notes text[];
 BEGIN
   WITH found AS (
-    SELECT k, e.ord, l.ctid AS at, e.outcome = 8 AS sleeps, CASE WHEN e.outcome = 8 AND l.has_unseen THEN e.ended_at ELSE e.due_at END AS due_at,
-      CASE WHEN l.is_last AND e.final_state < 0
+    SELECT k, e.ord, l.ctid AS at, e.outcome = ${OUTCOME_SLEEPS} AS sleeps, CASE WHEN e.outcome = ${OUTCOME_SLEEPS} AND l.has_unseen THEN e.ended_at ELSE e.due_at END AS due_at,
+      CASE WHEN l.is_last AND e.final_state < ${NO_STATE}
         THEN NOT EXISTS (SELECT FROM lts.schedule s WHERE s.group_id = l.group_id AND s.task_id = split_part(substr(l.task_id, 2), '#', 1) OFFSET 0)
         ELSE l.is_last IS TRUE END AS is_last
     FROM unnest(p_rows) k, lts.end_row(p_ends, k) e,
       LATERAL (SELECT ctid, part, state, attempts, is_last, has_unseen, group_id, task_id FROM lts.live WHERE seq = e.seq OFFSET 0) l
-    WHERE e.final_state <= 0 AND l.state = 3 AND l.attempts = e.attempt AND l.part = e.part
+    WHERE e.final_state <= ${NO_STATE} AND l.state = ${EXECUTING} AND l.attempts = e.attempt AND l.part = e.part
   ), moved AS (
     UPDATE lts.live l SET due_at = f.due_at, is_asleep = nullif(f.sleeps, false), retry_times = e.retry_times, lost_times = e.lost_times,
-      state = CASE WHEN f.due_at <= e.ended_at THEN 2 ELSE 1 END
+      state = CASE WHEN f.due_at <= e.ended_at THEN ${READY} ELSE ${WAITING} END
     FROM found f, lts.end_row(p_ends, f.k) e WHERE l.ctid = f.at AND NOT f.is_last
     RETURNING f.k, e.ord, e.outcome, e.truncated, e.started_at, e.ended_at, l.seq, l.id, l.due_at, l.state, l.attempts, l.worker_id, l.fence, l.assigned_at,
       l.part, l.group_id, l.limit_key
@@ -28,7 +28,7 @@ BEGIN
     SELECT id, attempts, outcome, truncated, worker_id, fence, assigned_at, started_at, ended_at, coalesce(p_messages[k], '')
     FROM moved
   )
-  SELECT array_agg(ord), array_agg(seq), array_agg(due_at), array_agg(state = 2), (SELECT array_agg(ord) FROM found WHERE is_last),
+  SELECT array_agg(ord), array_agg(seq), array_agg(due_at), array_agg(state = ${READY}), (SELECT array_agg(ord) FROM found WHERE is_last),
     array_agg(lts.key_note(part, group_id, limit_key)) FILTER (WHERE limit_key IS NOT NULL)
   INTO v_ords, v_seqs, v_dues, v_ready, v_over, v_notes FROM moved;
   IF v_notes IS NOT NULL THEN

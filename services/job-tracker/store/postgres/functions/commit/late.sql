@@ -14,7 +14,7 @@ BEGIN
   WHERE id = p_id AND attempts = p_attempt AND late_outcome IS NULL AND outcome <> p_outcome;
   IF EXISTS (SELECT 1 FROM lts.attempt WHERE id = p_id AND attempt = p_attempt)
     OR EXISTS (SELECT 1 FROM lts.ended WHERE id = p_id AND attempts = p_attempt AND outcome IS NOT NULL)
-    OR EXISTS (SELECT 1 FROM lts.live l WHERE l.seq = v_seq AND l.attempts = p_attempt AND l.state + 0 >= 3) THEN
+    OR EXISTS (SELECT 1 FROM lts.live l WHERE l.seq = v_seq AND l.attempts = p_attempt AND l.state + 0 >= ${EXECUTING}) THEN
     RETURN NEXT lts.outcome(lts.outcome_kind('lateKnown'), p_ord, NULL);
   END IF;
 END $$;

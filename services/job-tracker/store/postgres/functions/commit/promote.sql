@@ -4,9 +4,9 @@ DECLARE
   v_seqs bigint[];
 BEGIN
   WITH due AS (
-    SELECT ctid AS at FROM lts.live WHERE part = p_part AND state = 1 AND due_at <= p_now ORDER BY due_at, seq LIMIT p_limit
+    SELECT ctid AS at FROM lts.live WHERE part = p_part AND state = ${WAITING} AND due_at <= p_now ORDER BY due_at, seq LIMIT p_limit
   ), moved AS (
-    UPDATE lts.live l SET state = 2 FROM due d WHERE l.ctid = d.at RETURNING l.seq
+    UPDATE lts.live l SET state = ${READY} FROM due d WHERE l.ctid = d.at RETURNING l.seq
   )
   SELECT array_agg(seq) INTO v_seqs FROM moved;
   IF v_seqs IS NOT NULL THEN

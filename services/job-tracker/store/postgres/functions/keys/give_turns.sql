@@ -44,7 +44,7 @@ BEGIN
         UNION ALL SELECT *, false FROM lts.key_runs(s.group_id, s.name, 'held', s.held)) c) r
     WHERE NOT s.is_plain AND CASE WHEN r.is_ready THEN NOT r.is_first AND (s.holds_urgent OR r.priority > -2147483648) ELSE r.is_first END
   ), moved AS (
-    UPDATE lts.live l SET state = CASE WHEN m.is_ready THEN 1 ELSE 2 END, due_at = CASE WHEN m.is_ready THEN lts.held_by_key() ELSE p_release_at END
+    UPDATE lts.live l SET state = CASE WHEN m.is_ready THEN ${WAITING} ELSE ${READY} END, due_at = CASE WHEN m.is_ready THEN lts.held_by_key() ELSE p_release_at END
     FROM moves m WHERE l.ctid = m.at RETURNING l.seq, l.id, l.group_id, m.is_ready
   )
   SELECT array_agg(seq) FILTER (WHERE NOT is_ready),

@@ -17,7 +17,7 @@ BEGIN
   END IF;
   PERFORM lts.note_keys(v_notes);
   RETURN QUERY WITH held AS (
-    UPDATE lts.live l SET state = 1, due_at = lts.held_by_key()
+    UPDATE lts.live l SET state = ${WAITING}, due_at = lts.held_by_key()
     FROM generate_subscripts(p_seqs, 1) k, LATERAL (SELECT ctid AS at, limit_key FROM lts.live WHERE seq = p_seqs[k] OFFSET 0) f
     WHERE l.ctid = f.at AND f.limit_key IS NOT NULL
     RETURNING p_ords[k] AS ord, l.seq, l.id, l.group_id

@@ -13,8 +13,8 @@ BEGIN
   DELETE FROM lts.limit_key WHERE group_id = p_group AND name = '' AND num_nonnulls(max_running, starts_per_second, in_order, paused) = 0;
   UPDATE lts.limit_key SET wake_at = 0 WHERE group_id = p_group AND wake_at > 0;
   INSERT INTO lts.limit_key (group_id, name, part, wake_at) SELECT DISTINCT p_group, limit_key, p_part, 0 FROM (
-    (SELECT group_id, limit_key FROM lts.live WHERE part = p_part AND state >= 3 OFFSET 0)
-    UNION ALL (SELECT group_id, limit_key FROM lts.live WHERE group_id = p_group AND state = 2 ORDER BY priority, due_at, seq LIMIT 10000)) l
+    (SELECT group_id, limit_key FROM lts.live WHERE part = p_part AND state >= ${EXECUTING} OFFSET 0)
+    UNION ALL (SELECT group_id, limit_key FROM lts.live WHERE group_id = p_group AND state = ${READY} ORDER BY priority, due_at, seq LIMIT 10000)) l
   WHERE group_id = p_group AND limit_key IS NOT NULL
   ON CONFLICT (group_id, name) DO UPDATE SET wake_at = 0;
 END $$;

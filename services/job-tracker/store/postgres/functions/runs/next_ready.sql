@@ -11,7 +11,7 @@ BEGIN
   RETURN QUERY SELECT l.seq, l.id, l.task_id, i.type, l.priority, l.due_at, i.due_at, l.attempts, l.retry_times, l.lost_times, i.policy,
       CASE WHEN octet_length(i.job) <= p_job_bytes THEN i.job END
     FROM (
-        SELECT * FROM lts.live WHERE group_id = v_group AND state = 2 AND (priority, due_at, seq) > (p_priority, p_due_at, p_seq)
+        SELECT * FROM lts.live WHERE group_id = v_group AND state = ${READY} AND (priority, due_at, seq) > (p_priority, p_due_at, p_seq)
         ORDER BY priority, due_at, seq LIMIT p_limit) l
       CROSS JOIN LATERAL (SELECT type, policy, job, due_at FROM lts.instance WHERE id = l.id OFFSET 0) i
     ORDER BY l.priority, l.due_at, l.seq;

@@ -5,7 +5,7 @@ DECLARE
   v_run record;
 BEGIN
   SELECT seq, part, group_id, state, fence, last_save INTO v_run FROM lts.live WHERE seq = (SELECT seq FROM lts.instance WHERE id = p_id);
-  IF NOT FOUND OR v_run.part <> p_part OR v_run.group_id IS DISTINCT FROM p_group OR v_run.state < 3 OR v_run.fence <> p_fence THEN
+  IF NOT FOUND OR v_run.part <> p_part OR v_run.group_id IS DISTINCT FROM p_group OR v_run.state < ${EXECUTING} OR v_run.fence <> p_fence THEN
     RETURN;
   END IF;
   IF p_sequence > coalesce(v_run.last_save, 0) THEN

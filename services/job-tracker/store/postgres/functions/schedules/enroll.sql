@@ -10,19 +10,19 @@ DECLARE
 BEGIN
   WITH free AS MATERIALIZED (
     SELECT nextval('lts.sched') AS sched, e.*, CASE WHEN (
-        SELECT 1 FROM lts.live WHERE group_id = p_group_ids[e."group"] AND task_id >= '$' || e.task || '#' AND task_id < '$' || e.task || '$' AND state > 0 LIMIT 1
+        SELECT 1 FROM lts.live WHERE group_id = p_group_ids[e."group"] AND task_id >= '$' || e.task || '#' AND task_id < '$' || e.task || '$' AND state > ${BLOCKED} LIMIT 1
       ) IS NULL THEN 1 ELSE 2 END AS version
     FROM (
       SELECT * FROM unnest(v_all) f
       WHERE (SELECT 1 FROM lts.instance WHERE id = f.id LIMIT 1) IS NULL
         AND (SELECT 1 FROM lts.schedule WHERE id = f.id LIMIT 1) IS NULL
         AND (SELECT 1 FROM lts.schedule WHERE group_id = p_group_ids[f."group"] AND task_id = f.task LIMIT 1) IS NULL
-        AND (SELECT 1 FROM lts.live WHERE group_id = p_group_ids[f."group"] AND task_id = f.task AND state > 0 LIMIT 1) IS NULL
+        AND (SELECT 1 FROM lts.live WHERE group_id = p_group_ids[f."group"] AND task_id = f.task AND state > ${BLOCKED} LIMIT 1) IS NULL
       OFFSET 0
     ) e
   ), made AS (
     INSERT INTO lts.schedule (sched, version, created_at, updated_at, id, part, group_id, priority, client_id, needs_feedback, state, task_id, type, policy, plan, job)
-    SELECT sched, version, created, created, id, part, p_group_ids["group"], priority, v_client_ids[client], feedback, CASE WHEN suspended THEN 2 ELSE 1 END,
+    SELECT sched, version, created, created, id, part, p_group_ids["group"], priority, v_client_ids[client], feedback, CASE WHEN suspended THEN ${SCHEDULE_SUSPENDED} ELSE ${SCHEDULE_ACTIVE} END,
       task, type, policy, plan, decode(job, 'base64')
     FROM free
   ), timed AS (

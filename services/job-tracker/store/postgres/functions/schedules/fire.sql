@@ -27,24 +27,24 @@ BEGIN
   ), due AS MATERIALIZED (
     -- Numbers the arrivals in the order of the batch.
     SELECT nextval('lts.seq') AS seq, q.* FROM (
-      SELECT f.ord, f.at, f.part, f.group_id, f.priority, f.client_id, f.type, f.policy, CASE WHEN t.state < 5 THEN coalesce(decode(t.job, 'base64'), f.job) ELSE '' END AS job,
+      SELECT f.ord, f.at, f.part, f.group_id, f.priority, f.client_id, f.type, f.policy, CASE WHEN t.state < ${SUCCEEDED} THEN coalesce(decode(t.job, 'base64'), f.job) ELSE '' END AS job,
         t.id, t.key, t.time, t.state, v_worker_ids[t.worker] AS worker_id, t.fence, t.message,
-        lts.key_of(f.policy) AS limit_key, t.state = 2 AND lts.key_of(f.policy) IS NOT NULL AS is_held
+        lts.key_of(f.policy) AS limit_key, t.state = ${READY} AND lts.key_of(f.policy) IS NOT NULL AS is_held
       FROM found f, ROWS FROM (json_to_recordset(f.times)
         AS (id uuid, key text, "time" bigint, state int, worker int, fence bigint, job text, message text)) WITH ORDINALITY t
       WHERE NOT f.again ORDER BY f.ord, t.ordinality OFFSET 0
     ) q
   ), taken AS (
     INSERT INTO lts.instance (seq, created_at, due_at, id, group_id, priority, client_id, answer, task_id, type, policy, job)
-    SELECT seq, at, time, id, group_id, priority, CASE WHEN state < 5 THEN client_id END, 0, key, type, policy, job FROM due
+    SELECT seq, at, time, id, group_id, priority, CASE WHEN state < ${SUCCEEDED} THEN client_id END, ${ANSWER_ACCEPTED}, key, type, policy, job FROM due
   ), placed AS (
     INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type, limit_key)
-    SELECT seq, CASE WHEN state = 1 THEN lts.end_of_time() WHEN is_held THEN lts.held_by_key() ELSE time END, id, part, group_id, priority, client_id,
-      CASE WHEN is_held THEN 1 ELSE state END, CASE WHEN state = 3 THEN 1 ELSE 0 END, 0, 0,
-      worker_id, fence, CASE WHEN state = 3 THEN at END, key, type, limit_key
-    FROM due WHERE state < 5
+    SELECT seq, CASE WHEN state = ${WAITING} THEN lts.end_of_time() WHEN is_held THEN lts.held_by_key() ELSE time END, id, part, group_id, priority, client_id,
+      CASE WHEN is_held THEN ${WAITING} ELSE state END, CASE WHEN state = ${EXECUTING} THEN 1 ELSE 0 END, 0, 0,
+      worker_id, fence, CASE WHEN state = ${EXECUTING} THEN at END, key, type, limit_key
+    FROM due WHERE state < ${SUCCEEDED}
   ), passed AS (
-    INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, message) SELECT seq, at, id, state, 0, 0, 0, message FROM due WHERE state > 5
+    INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, message) SELECT seq, at, id, state, 0, 0, 0, message FROM due WHERE state > ${SUCCEEDED}
   ), moved AS (
     UPDATE lts.schedule_next n SET next_at = coalesce(f.next, lts.end_of_time()), fires = n.fires + f.counted,
       last_at = CASE WHEN f.ran IS NULL THEN greatest(n.last_at, f.last) ELSE f.ran_last END, ran = coalesce(f.ran, n.ran),
@@ -53,7 +53,7 @@ BEGIN
   )
   SELECT array_agg(f.ord) FILTER (WHERE NOT f.again), array_agg(f.ord) FILTER (WHERE f.again),
     array_agg(f.sched) FILTER (WHERE f."over" AND f.was IS NOT NULL), array_agg(f.at) FILTER (WHERE f."over" AND f.was IS NOT NULL),
-    (SELECT array_agg(d.ord::bigint) || array_agg(d.seq) || array_agg(CASE WHEN d.is_held THEN 4 ELSE d.state END::bigint) FROM due d WHERE d.state < 5),
+    (SELECT array_agg(d.ord::bigint) || array_agg(d.seq) || array_agg(CASE WHEN d.is_held THEN ${HELD_BY_KEY} ELSE d.state END::bigint) FROM due d WHERE d.state < ${SUCCEEDED}),
     (SELECT array_agg(lts.key_note(d.part, d.group_id, d.limit_key)) FROM due d WHERE d.is_held)
   INTO v_fired, v_again, v_over, v_over_at, v_runs, v_notes FROM found f;
   IF v_notes IS NOT NULL THEN

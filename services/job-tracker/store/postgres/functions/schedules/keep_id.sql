@@ -7,6 +7,6 @@ BEGIN
   INSERT INTO lts.instance (seq, created_at, due_at, id, group_id, priority, answer, related_id, task_id, type, job)
   VALUES (v_seq, p_at, p_at, p_id, p_group, p_priority, p_answer, p_related, p_task, p_type, p_job) ON CONFLICT (id) DO NOTHING;
   IF FOUND THEN
-    INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, message) VALUES (v_seq, p_at, p_id, 10, 0, 0, 0, '');
+    INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, message) VALUES (v_seq, p_at, p_id, ${IGNORED}, 0, 0, 0, '');
   END IF;
 END $$;

@@ -3,8 +3,8 @@ CREATE OR REPLACE FUNCTION lts.runs_of(p_group int, p_task text) RETURNS SETOF l
 BEGIN
   RETURN QUERY
   SELECT * FROM (
-    SELECT * FROM lts.live WHERE group_id = p_group AND task_id >= '#' || p_task || '#' AND task_id < '#' || p_task || '$' AND state > 0
+    SELECT * FROM lts.live WHERE group_id = p_group AND task_id >= '#' || p_task || '#' AND task_id < '#' || p_task || '$' AND state > ${BLOCKED}
     UNION ALL
-    SELECT * FROM lts.live WHERE group_id = p_group AND task_id >= '$' || p_task || '#' AND task_id < '$' || p_task || '$' AND state > 0) l
+    SELECT * FROM lts.live WHERE group_id = p_group AND task_id >= '$' || p_task || '#' AND task_id < '$' || p_task || '$' AND state > ${BLOCKED}) l
   ORDER BY l.seq;
 END $$;

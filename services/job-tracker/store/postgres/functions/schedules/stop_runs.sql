@@ -9,10 +9,10 @@ BEGIN
       SELECT * FROM lts.runs_of(p_group, p_task) WHERE NOT v_many UNION ALL SELECT * FROM lts.running_of(p_part, p_group, p_task) WHERE v_many) r
     WHERE NOT lts.is_spared(p_task, r.task_id, p_by) ORDER BY r.seq
   LOOP
-    IF v_run.state < 3 THEN
+    IF v_run.state < ${EXECUTING} THEN
       RETURN NEXT lts.end_run(v_run, p_ord, p_by, p_at);
     ELSE
-      UPDATE lts.live SET state = CASE WHEN p_by = 3 THEN 4 ELSE state END, is_last = CASE WHEN p_by < 3 THEN true ELSE is_last END WHERE seq = v_run.seq;
+      UPDATE lts.live SET state = CASE WHEN p_by = ${BY_CANCEL} THEN ${CANCELLING} ELSE state END, is_last = CASE WHEN p_by < ${BY_CANCEL} THEN true ELSE is_last END WHERE seq = v_run.seq;
       RETURN NEXT lts.outcome(lts.outcome_kind('cancelling'), p_ord, ARRAY[v_run.seq, v_run.attempts], v_run.id);
     END IF;
   END LOOP;

@@ -8,7 +8,7 @@ DECLARE
   v_groups CONSTANT int[] := lts.chosen_groups(p_group);
   v_workers CONSTANT int[] := ARRAY(SELECT worker_id FROM lts.worker WHERE node_id = p_worker);
   v_hash CONSTANT bigint := lts.task_hash(p_task);
-  v_ended CONSTANT smallint[] := ARRAY(SELECT state FROM unnest(p_states) state WHERE state >= 5);
+  v_ended CONSTANT smallint[] := ARRAY(SELECT state FROM unnest(p_states) state WHERE state >= ${SUCCEEDED});
   -- The queues of live runs have no type, so these runs are found by index entries.
   v_open boolean := p_task = '' AND p_type <> '' AND cardinality(v_ended) < cardinality(p_states);
   -- Whether runs in any state match.
@@ -26,12 +26,12 @@ BEGIN
   END IF;
   IF p_task = '' AND p_type = '' THEN
     -- Live runs are found by their own indexes. Waiting ones have no worker.
-    FOREACH v_state IN ARRAY ARRAY[0, 1, 2, 3, 4]::smallint[] LOOP
-      CONTINUE WHEN NOT greatest(v_state, 1::smallint) = ANY (p_states) OR (v_state < 3 AND p_worker <> '');
-      IF v_state = 1 AND p_until < 9007199254740991 THEN
+    FOREACH v_state IN ARRAY ARRAY[${BLOCKED}, ${WAITING}, ${READY}, ${EXECUTING}, ${CANCELLING}]::smallint[] LOOP
+      CONTINUE WHEN NOT greatest(v_state, ${WAITING}::smallint) = ANY (p_states) OR (v_state < ${EXECUTING} AND p_worker <> '');
+      IF v_state = ${WAITING} AND p_until < 9007199254740991 THEN
         -- Waiting runs are in the order of their due times.
         seqs := seqs || ARRAY(
-          SELECT seq FROM lts.live WHERE state = 1 AND part = ANY (ARRAY(SELECT part FROM lts.ownership)) AND due_at >= p_from AND due_at < p_until
+          SELECT seq FROM lts.live WHERE state = ${WAITING} AND part = ANY (ARRAY(SELECT part FROM lts.ownership)) AND due_at >= p_from AND due_at < p_until
             AND seq < p_before LIMIT 20000);
         CONTINUE WHEN cardinality(seqs) < 20000;
       END IF;
@@ -84,7 +84,7 @@ BEGIN
     END IF;
     IF v_open THEN
       SELECT n.seqs, n.reached INTO v_some, v_reached FROM lts.noted_runs_of(
-        ARRAY[0]::smallint[], NULL, CASE WHEN p_group <> '' THEN v_groups END, p_type, NULL, p_from, p_until, p_before, p_want) n;
+        ARRAY[${NO_STATE}]::smallint[], NULL, CASE WHEN p_group <> '' THEN v_groups END, p_type, NULL, p_from, p_until, p_before, p_want) n;
       seqs := seqs || v_some;
       reached := greatest(reached, v_reached);
     END IF;

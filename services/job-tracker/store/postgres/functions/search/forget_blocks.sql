@@ -5,7 +5,7 @@ SET enable_seqscan = off SET enable_hashjoin = off SET enable_mergejoin = off SE
     SELECT block FROM unnest(p_blocks) block
     WHERE NOT EXISTS (SELECT 1 FROM lts.instance WHERE seq >= block * 4096 AND seq < (block + 1) * 4096)),
   kinds AS (
-    DELETE FROM lts.block_kind k USING gone, unnest(ARRAY[0, 5, 6, 7, 8, 9, 11, 12]::smallint[]) AS s(ended) WHERE k.state = s.ended AND k.block = gone.block),
+    DELETE FROM lts.block_kind k USING gone, unnest(ARRAY[${NO_STATE}, ${SUCCEEDED}, ${FAILED}, ${CANCELLED}, ${REPLACED}, ${LOST}, ${MISSED}, ${DISCARDED}]::smallint[]) AS s(ended) WHERE k.state = s.ended AND k.block = gone.block),
   workers AS (DELETE FROM lts.block_worker w USING gone, lts.worker k WHERE w.worker_id = k.worker_id AND w.block = gone.block),
   tasks AS (DELETE FROM lts.block_task t USING gone, generate_series(0, 63) AS p(number) WHERE t.part = p.number AND t.block = gone.block),
   chapters AS (

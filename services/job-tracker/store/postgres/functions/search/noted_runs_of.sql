@@ -6,7 +6,7 @@ CREATE OR REPLACE FUNCTION lts.noted_runs_of(
 SET enable_seqscan = off SET enable_hashjoin = off SET enable_mergejoin = off SET max_parallel_workers_per_gather = 0 SET jit = off AS $$
 DECLARE
   -- Index entries have no time for runs that had not ended.
-  v_timed CONSTANT boolean := NOT 0 = ANY (p_states);
+  v_timed CONSTANT boolean := NOT ${NO_STATE} = ANY (p_states);
   v_by text;
   v_enough int := p_want;
   v_last bigint := (p_before - 1) / 4096;
@@ -37,7 +37,7 @@ BEGIN
       -- Few of these may have run on the worker.
       v_enough := least(2 * v_enough, 20000);
     END IF;
-    IF v_blocks = 1 AND v_last_at >= p_until AND v_timed AND 5 = ANY (p_states) THEN
+    IF v_blocks = 1 AND v_last_at >= p_until AND v_timed AND ${SUCCEEDED} = ANY (p_states) THEN
       -- Most runs of this block may have ended too late. Skipping them here costs a quarter of what it would cost the
       -- caller.
       v_some := ARRAY(

@@ -4,10 +4,10 @@ SET enable_bitmapscan = off AS $$
 BEGIN
   IF p_type = '' AND p_groups IS NULL THEN
     -- The index entries of workers have no states, so they suffice only if nearly all runs match.
-    RETURN CASE WHEN p_workers IS NOT NULL AND p_states @> '{5,6}' THEN 'worker' ELSE 'state' END;
+    RETURN CASE WHEN p_workers IS NOT NULL AND p_states @> '{${SUCCEEDED},${FAILED}}' THEN 'worker' ELSE 'state' END;
   END IF;
   -- Several groups can have most of all index entries, while states other than SUCCEEDED often have few.
-  IF NOT 5 = ANY (p_states) AND (
+  IF NOT ${SUCCEEDED} = ANY (p_states) AND (
     (p_type = '' AND cardinality(p_groups) > 1) OR NOT EXISTS (SELECT 1 FROM lts.block_kind WHERE state = ANY (p_states) OFFSET 5000)
   ) THEN
     RETURN 'state';
