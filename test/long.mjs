@@ -1,11 +1,14 @@
-// `npm run test:long`: what takes too long for every change. For before a release, and after changes to the heart.
+// `npm run test:long`: the tests that take too long for every change. CONTRIBUTING.md says when to run which.
 import { spawnSync } from 'node:child_process';
-import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { growing } from './growing.mjs';
+import { parseArgs } from 'node:util';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const succeeds = (...args) => spawnSync(process.execPath, args, { cwd: root, stdio: 'inherit' }).status === 0;
+if (!succeeds('deploy/ensure-built.mjs')) process.exit(1);
+const { filterOf, longFiles, sliceOf } = await import('../dist/test/kit/test-levels.js');
+
 const script = (path, ...args) => [join(root, 'dist/test', path), ...args];
 const tests = (...paths) => [join(root, 'test/run.mjs'), '--project', 'long', ...paths];
 
@@ -18,12 +21,8 @@ const files = {
   peers: ['bench/'],
 };
 const named = Object.values(files).flat();
-/** All others. */
-const others = readdirSync(join(root, 'test'), { recursive: true })
-  .filter((name) => name.endsWith('.long.test.ts'))
-  .map((name) => name.replace(/ts$/, ''))
-  .concat(growing.map((name) => `${name}.test.`))
-  .filter((name) => !named.some((part) => name.includes(part)));
+const allFiles = longFiles(root).map(filterOf);
+const others = allFiles.filter((name) => !named.some((part) => name.includes(part)));
 
 /** Each can run alone, in any order. */
 const parts = {
@@ -65,7 +64,7 @@ const parts = {
   simulate: {
     checks: '5,000 seeds of a whole cluster in virtual time',
     minutes: 120,
-    run: script('simulation/main.js', '--from', '1', '--seeds', '5000'),
+    run: script('simulation/main.js', '--seeds', '5000'),
   },
   mutations: {
     checks: 'each guard is removed once, and a test turns red',
@@ -95,11 +94,49 @@ const parts = {
   },
 };
 
-const usage = `npm run test:long [-- PART…]
+const usage = `npm run test:long [-- PART… | core [PATH…] | --slice K/8]
 
-  PART     only these parts (default: all, one after the other)
-  --list   what the parts check and about how long each takes on two cores
+  PART           only these parts (default: all, one after the other)
+  core [PATH…]   after a change of the core: 300 seeds, 5 minutes of chaos, and the long files with PATH in their path
+  --slice K/8    every eighth of the long files, from the Kth on
+  --from SEED    the first seed of the simulation (default 1)
+  --list         what the parts check and about how long each takes on two cores
+  --json         the names of the parts, as JSON
 `;
+
+const options = {
+  slice: { type: 'string' },
+  from: { type: 'string', default: '1' },
+  list: { type: 'boolean' },
+  json: { type: 'boolean' },
+  help: { type: 'boolean', short: 'h' },
+};
+
+function coreParts(paths) {
+  const chosen = paths.flatMap((path) => {
+    const matches = allFiles.filter((name) => `${name}ts`.includes(path.replace(/^\.\//, '')));
+    if (matches.length === 0) throw new Error(`no long test file has ${path} in its path`);
+    return matches;
+  });
+  return {
+    simulate: { checks: '300 seeds of a whole cluster', run: script('simulation/main.js', '--seeds', '300') },
+    chaos: { checks: parts.chaos.checks, run: script('chaos/main.js', '--minutes', '5') },
+    ...(chosen.length > 0 && { files: { checks: paths.join(', '), run: tests(...chosen) } }),
+  };
+}
+
+/** Returns the parts to run by their names. Throws for bad arguments. */
+function choose(words, slice) {
+  if (slice !== undefined) {
+    const chosen = sliceOf(allFiles, slice);
+    if (chosen === undefined || words.length > 0) throw new Error('--slice takes a value such as 3/8, and no part');
+    return { [`slice ${slice}`]: { checks: `${chosen.length} of ${allFiles.length} files`, run: tests(...chosen) } };
+  }
+  if (words[0] === 'core') return coreParts(words.slice(1));
+  const unknown = words.find((name) => !Object.hasOwn(parts, name));
+  if (unknown !== undefined) throw new Error(`there is no part ${unknown}; there are ${Object.keys(parts).join(', ')}`);
+  return words.length === 0 ? parts : Object.fromEntries(words.map((name) => [name, parts[name]]));
+}
 
 function table(rows) {
   const widths = rows[0].map((_, column) => Math.max(...rows.map((row) => row[column].length)));
@@ -113,28 +150,30 @@ function table(rows) {
     .join('\n');
 }
 
-function main(args) {
-  if (args.includes('--help') || args.includes('-h')) return void process.stdout.write(usage);
-  if (args.includes('--list')) {
+function main() {
+  const { values, positionals } = parseArgs({ options, allowPositionals: true });
+  if (values.help) return void process.stdout.write(usage);
+  if (values.json) return void process.stdout.write(`${JSON.stringify(Object.keys(parts))}\n`);
+  if (values.list) {
     const rows = Object.entries(parts).map(([name, { checks, minutes }]) => [name, `${minutes} min`, checks]);
     return void process.stdout.write(`${table(rows)}\n`);
   }
-  const unknown = args.find((name) => !Object.hasOwn(parts, name));
-  if (unknown !== undefined) {
-    process.stderr.write(`there is no part ${unknown}; there are ${Object.keys(parts).join(', ')}\n\n${usage}`);
-    return 2;
-  }
-  for (const [needed, ...words] of [['deploy/ensure-built.mjs'], ['deploy/install-test-parts.mjs', 'long tests']]) {
-    if (spawnSync(process.execPath, [join(root, needed), ...words], { stdio: 'inherit' }).status !== 0) return 1;
-  }
-  const results = (args.length > 0 ? args : Object.keys(parts)).map((name) => {
-    process.stdout.write(`\n── ${name}: ${parts[name].checks}\n`);
+  const chosen = choose(positionals, values.slice);
+  if (!succeeds('deploy/install-test-parts.mjs', 'long tests')) return 1;
+  const results = Object.entries(chosen).map(([name, { checks, run }]) => {
+    const from = name === 'simulate' ? ['--from', values.from] : [];
+    process.stdout.write(`\n── ${[name, ...from].join(' ')}: ${checks}\n`);
     const began = Date.now();
-    const { status } = spawnSync(process.execPath, parts[name].run, { cwd: root, stdio: 'inherit' });
-    return [status === 0 ? 'passed' : 'FAILED', name, `${((Date.now() - began) / 60_000).toFixed(1)} min`];
+    const verdict = succeeds(...run, ...from) ? 'passed' : 'FAILED';
+    return [verdict, name, `${((Date.now() - began) / 60_000).toFixed(1)} min`];
   });
   process.stdout.write(`\n${table(results)}\n`);
   return results.every(([verdict]) => verdict === 'passed') ? 0 : 1;
 }
 
-process.exitCode = main(process.argv.slice(2));
+try {
+  process.exitCode = main();
+} catch (error) {
+  process.stderr.write(`${error.message}\n\n${usage}`);
+  process.exitCode = 2;
+}

@@ -1,5 +1,6 @@
 // `npm test` and, with --unit, `npm run test:unit`: gets ready what the chosen tests need and gives the rest of the
 // arguments to vitest. A file may be named by its source, by its tests, or by a part of either path.
+// Without --all, a project or a file, it runs the short level of kit/test-levels.ts.
 import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readdirSync, rmSync, statfsSync } from 'node:fs';
 import { freemem } from 'node:os';
@@ -42,13 +43,16 @@ function asFilter(arg) {
 
 const [first, ...others] = process.argv.slice(2);
 const unit = first === '--unit';
-const args = (unit ? others : process.argv.slice(2)).map(asFilter);
+const args = (unit ? others : process.argv.slice(2)).filter((arg) => arg !== '--all').map(asFilter);
 const isLong = args.some((arg, at) => arg === '--project' && args[at + 1] === 'long');
+const hasProject = args.some((arg) => /^--project(=|$)/.test(arg));
 
 /** Parts of the paths of the chosen files. A word after an option without `=` is the value of that option. */
 const filters = args.filter(
   (arg, at) => !arg.startsWith('-') && !/^(--project|--reporter|--testNamePattern|-t)$/.test(args[at - 1]),
 );
+
+const isShort = !unit && !hasProject && filters.length === 0 && !process.argv.includes('--all');
 
 /** Whether one of the chosen unit tests starts threads or processes, which need the compiled output. */
 function needsBuild() {
@@ -60,15 +64,25 @@ function needsBuild() {
 
 /** Returns the parts of the paths of the files that the configuration may leave out. Long tests are never left out. */
 function chosenPaths() {
-  if (isLong) return [];
+  if (isLong || isShort) return [];
   if (filters.length > 0) return filters;
   return unit ? ['services/', 'shared/'] : [''];
 }
 
+/** Returns the filters of the short level, and names the other tests in the last line of the run. */
+async function chooseShort() {
+  const { ciFiles, filterOf, shortFiles } = await import('../dist/test/kit/test-levels.js');
+  const [short, all] = [shortFiles(root), ciFiles(root)];
+  const leftOut = `${all.length - short.length} of ${all.length} test files (PostgreSQL, ZooKeeper, the browser, other languages, slower tests)`;
+  process.once('exit', () => process.stdout.write(`Left out ${leftOut}. To run them too: npm test -- --all\n`));
+  return short.map(filterOf);
+}
+
 run('deploy/ensure-built.mjs', unit && !needsBuild() ? ['types'] : []);
-if (!unit) run('deploy/install-test-parts.mjs');
+if (isShort) args.unshift(...(await chooseShort()));
+else if (!unit) run('deploy/install-test-parts.mjs');
 const usual = unit ? ['--project', 'unit', '--project', 'built'] : ['--project', '!long'];
-const projects = args.includes('--project') ? [] : usual;
+const projects = hasProject ? [] : usual;
 const folder = unit ? undefined : memoryFolder();
 run('node_modules/vitest/vitest.mjs', ['run', '--config', 'test/vitest.config.mjs', ...projects, ...args], {
   // With this variable, each start of Node.js parses all root certificates. Only npm needs them: see `npmEnv`.

@@ -1,22 +1,20 @@
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
-import { growing } from './growing.mjs';
-import { describeMissing, missingByFile, testFiles } from './kit/needed-parts.ts';
+import { describeMissing, missingByFile } from './kit/needed-parts.ts';
 import { findPart } from './kit/system-parts.ts';
+import { ciFiles, longFiles, unitFolders } from './kit/test-levels.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const dist = fileURLToPath(new URL('../dist', import.meta.url));
 
-/** Below these folders lie unit tests; a `*.built.test.ts` among them starts threads or processes. */
-const unitFolders =
-  '{services,shared,test/{bench,chaos/unit,checker,cluster/kills,demo,import,kit,metrics,repair,rules,schedules}}';
+const units = `{${unitFolders.join()}}`;
 
 /** Returns the chosen files that lack a system part, and names them in the last lines of the run. */
 function leaveOut() {
   // run.mjs passes on the parts of paths by which files were chosen. Without it, nothing is left out.
   const filters = JSON.parse(process.env.TEST_FILTERS ?? '[]');
-  const chosen = testFiles(root).filter((file) => filters.some((filter) => file.includes(filter)));
+  const chosen = ciFiles(root).filter((file) => filters.some((filter) => file.includes(filter)));
   const missing = missingByFile(root, chosen, (name) => findPart(name) !== undefined);
   if (missing.size === 0) return [];
   if (process.env.CI === 'true') {
@@ -65,23 +63,27 @@ export default defineConfig({
     passWithNoTests: leftOut.length > 0,
     projects: [
       // From the source. All others run as compiled, since worker threads cannot load TypeScript on Node 20.
-      suite('unit', [`${unitFolders}/**/*.test.ts`], {
+      suite('unit', [`${units}/**/*.test.ts`], {
         root,
         exclude: ['**/*.{built,long}.test.ts', ...leftOut],
         setupFiles: ['test/kit/declare-parts.ts', 'test/kit/seed-properties.ts'],
       }),
-      suite('built', [`${unitFolders}/**/*.built.test.js`]),
+      suite('built', [`${units}/**/*.built.test.js`]),
       suite('conformance', ['test/{conformance,upgrade}/**/*.test.js']),
       suite('simulation', ['test/simulation/**/*.test.js']),
       suite('interop', ['test/{interop,clients,deploy,console}/**/*.test.js']),
       suite('cluster', ['test/{cluster,embedded,kinds}/*.test.js']),
       // Only with `npm run test:long`.
-      suite('long', ['test/**/*.long.test.js', ...growing.map((name) => `${name}.test.js`)], {
-        exclude: [],
-        setupFiles: [],
-        testTimeout: 1_800_000,
-        env: { TESTS_IN_FULL: '1' },
-      }),
+      suite(
+        'long',
+        longFiles(root).map((file) => file.replace(/ts$/, 'js')),
+        {
+          exclude: [],
+          setupFiles: [],
+          testTimeout: 1_800_000,
+          env: { TESTS_IN_FULL: '1' },
+        },
+      ),
     ],
   },
 });

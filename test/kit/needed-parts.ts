@@ -1,5 +1,5 @@
 // Finds the test files that need system parts. Like system-parts.ts, vitest's configuration loads it from the source.
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { howToGet, type PartName, partNames, systemParts } from './system-parts.js';
 
@@ -18,29 +18,25 @@ export function declaredParts(file: string): PartName[] | undefined {
   return list === undefined ? undefined : checked(list === 'none' ? [] : list.split(', '), file);
 }
 
-/** Returns the declared parts of a test file, or else all that it and its imports from test/ ask `systemPart` for. */
-export function neededParts(root: string, file: string): PartName[] {
-  const sources = new Set([join(root, file)]);
-  const names: string[] = [];
-  for (const path of sources) {
-    const text = readFileSync(path, 'utf8');
-    for (const [, name = ''] of text.matchAll(/\bsystemPart\('(\w+)'\)/g)) names.push(name);
+/** Returns the texts of a test file and of all that it imports from test/, by their absolute paths. */
+export function sourcesOf(root: string, file: string): Map<string, string> {
+  const sources = new Map([[join(root, file), readFileSync(join(root, file), 'utf8')]]);
+  for (const [path, text] of sources) {
     for (const [, specifier] of text.matchAll(/^import (?!type )[^;]*?'(\.[^']*)\.js';/gm)) {
       const imported = join(dirname(path), `${specifier}.ts`);
-      if (imported.startsWith(join(root, 'test/')) && existsSync(imported)) sources.add(imported);
+      if (!sources.has(imported) && imported.startsWith(join(root, 'test/')) && existsSync(imported))
+        sources.set(imported, readFileSync(imported, 'utf8'));
     }
   }
-  return declaredParts(join(root, file)) ?? checked(names, file);
+  return sources;
 }
 
-/** Lists the test files of `npm test` by their path from the root. */
-export function testFiles(root: string): string[] {
-  return ['services', 'shared', 'test']
-    .flatMap((folder) =>
-      readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((name) => join(folder, name)),
-    )
-    .filter((path) => path.endsWith('.test.ts') && !path.endsWith('.long.test.ts'))
-    .toSorted();
+/** Returns the declared parts of a test file, or else all that it and its imports from test/ ask `systemPart` for. */
+export function neededParts(root: string, file: string): PartName[] {
+  const names = [...sourcesOf(root, file).values()].flatMap((text) =>
+    Array.from(text.matchAll(/\bsystemPart\('(\w+)'\)/g), ([, name = '']) => name),
+  );
+  return declaredParts(join(root, file)) ?? checked(names, file);
 }
 
 /** Returns the missing parts of each file that has some. */
