@@ -70,8 +70,6 @@ function serve(settings: ThreadSettings, clock: Clock, post: Post): ServedWorker
         .then(end)
         .catch(failed)
         .then(() => post({ kind: 'left' }));
-      // Announces the leave at once. Results go first in a later pump, and the tracker would send their runs back.
-      node.pump();
     },
     pump: () => node.pump(),
     abandon() {

@@ -211,7 +211,8 @@ export class WorkerNode implements SessionHost {
   }
 
   nextFrame(session: WorkSession): WorkRequest | undefined {
-    const frame = this.results.nextFrame(session);
+    // The leave goes before the results, or the tracker would send their runs back to this worker.
+    const frame = (this.#leaving ? this.#nextGrant(session) : undefined) ?? this.results.nextFrame(session);
     if (frame?.results && session.joinsGrants && !this.#leaving)
       frame.results.granted = this.#nextGrant(session)?.slots?.granted ?? 0;
     return (
