@@ -14,6 +14,9 @@ export const releasesWithFeatures: string[] = releases.filter((name) =>
   existsSync(join(folder, name, 'features-sqlite')),
 );
 
+/** The releases that also have the fixtures of scenario-state.ts. */
+export const releasesWithState: string[] = releases.filter((name) => existsSync(join(folder, name, 'state-sqlite')));
+
 /** The data of a release, unpacked into a new folder, and the output of its commands. */
 export interface Left {
   folder: string;
@@ -21,7 +24,7 @@ export interface Left {
   printed: Record<string, unknown>;
 }
 
-export function unpack(release: string, store: `${'' | 'features-'}${'sqlite' | 'postgres'}`): Left {
+export function unpack(release: string, store: `${'' | 'features-' | 'state-'}${'sqlite' | 'postgres'}`): Left {
   const from = join(folder, release, store);
   const to = mkdtempSync(join(tmpdir(), 'lts-upgrade-'));
   for (const path of readdirSync(from, { recursive: true, encoding: 'utf8' })) {

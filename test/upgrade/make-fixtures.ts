@@ -10,14 +10,16 @@ import { postgresPrograms, startPostgres } from '../kit/postgres.js';
 import { Release } from './release.js';
 import { playBasics } from './scenario.js';
 import { playFeatures } from './scenario-features.js';
+import { playState } from './scenario-state.js';
 import { Services } from './services.js';
 
 const [root, name, only] = process.argv.slice(2);
 if (root === undefined || name === undefined) {
-  process.stderr.write('usage: node dist/test/upgrade/make-fixtures.js CHECKOUT NAME [basics|features]\n');
+  process.stderr.write('usage: node dist/test/upgrade/make-fixtures.js CHECKOUT NAME [basics|features|state]\n');
   process.exit(2);
 }
 
+const scenarios = { basics: playBasics, features: playFeatures, state: playState };
 const work = mkdtempSync(join(tmpdir(), 'lts-fixtures-'));
 const target = join(packageRoot, 'test/upgrade/fixtures', name);
 const gates = join(work, 'gates');
@@ -42,14 +44,14 @@ function pack(folder: string, to: string): void {
 
 /** Dumps plain SQL without psql commands, for any client, role and newer server. */
 function dump(url: string): string {
-  const options = ['--schema=lts', '--no-owner', '--no-privileges', '--inserts', '--rows-per-insert=100'];
+  const options = ['--no-owner', '--no-privileges', '--inserts', '--rows-per-insert=100'];
   return execFileSync(join(postgresPrograms(), 'pg_dump'), [...options, url], { encoding: 'utf8' })
     .split('\n')
     .filter((line) => !/^\\(un)?restrict /.test(line))
     .join('\n');
 }
 
-async function make(scenario: 'basics' | 'features', kind: 'sqlite' | 'postgres'): Promise<void> {
+async function make(scenario: keyof typeof scenarios, kind: 'sqlite' | 'postgres'): Promise<void> {
   const [folder, kept] = [join(work, 'data'), join(work, 'kept')];
   const server = kind === 'postgres' ? await startPostgres() : undefined;
   const services = new Services({
@@ -61,13 +63,12 @@ async function make(scenario: 'basics' | 'features', kind: 'sqlite' | 'postgres'
     ...(scenario === 'features' ? { access: join(folder, 'access') } : {}),
   });
   try {
-    const play = scenario === 'basics' ? playBasics : playFeatures;
-    const printed = await play(services);
+    const printed = await scenarios[scenario](services);
     await services.killAll();
     cpSync(folder, kept, { recursive: true, filter: (path) => !isPassing(path) });
     writeFileSync(join(kept, 'printed.json'), JSON.stringify(printed, null, 1));
     if (server !== undefined) writeFileSync(join(kept, 'store.sql'), dump(server.url));
-    const to = join(target, scenario === 'basics' ? kind : `features-${kind}`);
+    const to = join(target, scenario === 'basics' ? kind : `${scenario}-${kind}`);
     rmSync(to, { recursive: true, force: true });
     pack(kept, to);
   } finally {
@@ -78,7 +79,7 @@ async function make(scenario: 'basics' | 'features', kind: 'sqlite' | 'postgres'
 }
 
 try {
-  for (const scenario of ['basics', 'features'] as const)
+  for (const scenario of ['basics', 'features', 'state'] as const)
     if (only === undefined || only === scenario)
       for (const kind of ['sqlite', 'postgres'] as const) await make(scenario, kind);
 } finally {

@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { startNoticeReceiver } from '../kit/channels/notice-receiver.js';
 import { eventually } from '../kit/eventually.js';
 import { lastingPort } from '../kit/ports.js';
 import type { Facts } from './promises.js';
@@ -8,7 +9,8 @@ import { parseOutput, type Release } from './release.js';
 
 /**
  * Commands in an order in which each has something to print. {worker} is the id of the only worker, {folder} the data
- * folder, {lonely} a gateway without a tracker, {nobody} an address without a listener.
+ * folder, {lonely} a gateway without a tracker, {nobody} an address without a listener, {hook} a receiver of notices,
+ * {workflow} the id of a workflow whose steps wait for decisions.
  */
 const tour = [
   'job submit --task-id a --group demo --type echo --param a=b --need-feedback --submit-group shop --wait',
@@ -75,6 +77,38 @@ const tour = [
   'store migrate --data-dir {folder}',
   'store adopt --data-dir {folder}',
   'config job-tracker',
+  'apply {folder}/catalog.json',
+  'apply {folder}/owned.json --owner shop --revision 1',
+  'schedule get --task-id owned --group demo',
+  'calendar month plant 2020-10',
+  'import calendar {folder}/holidays.csv --name holidays',
+  'key limit demo acme --max-running 2 --starts-per-second 10',
+  'key pause demo acme',
+  'job submit --task-id k --group demo --type echo --limit-key acme',
+  'job signal --task-id k --group demo paid --value receipt',
+  'job get --task-id k --group demo',
+  'job explain --task-id k --group demo',
+  'key list demo',
+  'key resume demo acme',
+  'job run-now --task-id e --group demo',
+  'job get --task-id decided --group demo',
+  'problem list',
+  'step approve {workflow} yes --comment fine',
+  'step reject {workflow} no',
+  'workflow hold {workflow}',
+  'step retry {workflow} retried',
+  'step succeed {workflow} passed',
+  'step skip {workflow} skipped',
+  'workflow release {workflow}',
+  'alert setup ops --format webhook --url {hook}',
+  'alert test ops',
+  'alert history',
+  'alert silence NO_WORKER --group demo --for 1h --reason moving',
+  ...['calendar', 'handler', 'silence', 'alert', 'channel'].flatMap((noun) => [
+    `${noun} list`,
+    `${noun} get spare`,
+    `${noun} delete spare`,
+  ]),
 ];
 
 /** Lines of the batch: a job, a duplicate that is refused, and a schedule. */
@@ -100,6 +134,37 @@ const files = {
   'definitions.json': JSON.stringify({
     jobs: [{ task_id: 'applied', node_group: 'demo', type: 'echo', cron_expression: '@daily' }],
   }),
+  'catalog.json': JSON.stringify({
+    calendars: ['plant', 'spare'].map((name) => ({ name, rules: [{ days: ['SAT-SUN'], note: 'weekend' }] })),
+    failure_handlers: [{ name: 'spare', node_group: 'demo', type: 'nothing', handler_type: 'echo' }],
+    channels: [{ name: 'spare', format: 'webhook', url: '{{secret.unused}}' }],
+    alerts: [{ name: 'spare', on: ['RUNS_LONG'], after: '1h' }],
+    silences: [{ name: 'spare', until: 4_000_000_000_000 }],
+  }),
+  'owned.json': JSON.stringify({
+    jobs: [
+      {
+        task_id: 'owned',
+        node_group: 'demo',
+        cron_expression: '@yearly',
+        time_zone: 'UTC',
+        calendar: { name: 'plant' },
+        data_period: { unit: 'DAY' },
+      },
+    ],
+  }),
+  'decided.jsonl': JSON.stringify({
+    task_id: 'decided',
+    node_group: 'demo',
+    workflow: {
+      on_failure: 'HOLD',
+      steps: [
+        ...['yes', 'no'].map((name) => ({ name, job: { wait: { approval: true, text: 'Pay?' } } })),
+        ...['retried', 'passed', 'skipped'].map((name) => ({ name, job: { type: 'fail' } })),
+      ],
+    },
+  }),
+  'holidays.csv': 'date,note\n2090-10-01,National Day\n',
   crontab: '0 0 1 1 * true\n',
 };
 
@@ -112,6 +177,22 @@ function addFields(facts: Facts, place: string, value: unknown): void {
       if (!names.includes(name)) names.push(name);
       addFields(facts, `${place} .${name}`, inner);
     }
+}
+
+/** Submits the workflow `decided`, and returns its id when its steps wait for decisions. */
+async function startWorkflow(lts: Release, folder: string, gateway: string): Promise<string> {
+  await lts.json('job', 'submit', '--file', join(folder, 'decided.jsonl'), '--target', gateway);
+  type Shown = { instance: { instance_id: string }; steps: { state: string; instance_id: string }[] };
+  return eventually(
+    async () => {
+      const { instance, steps } = await lts.json<Shown>(
+        ...`job get --task-id decided --group demo --target ${gateway}`.split(' '),
+      );
+      const failed = steps.filter(({ state }) => state.endsWith('FAILED'));
+      return failed.length === 3 && steps.every((step) => step.instance_id) && instance.instance_id;
+    },
+    { everyMs: 300, what: 'the steps wait for decisions' },
+  );
 }
 
 /** Returns the exit code of each command, and the fields of its JSON with `-o json`. */
@@ -129,6 +210,7 @@ export async function outputFacts(lts: Release): Promise<Facts> {
       ),
     ),
   ];
+  const receiver = await startNoticeReceiver('webhook');
   const facts: Facts = {};
   try {
     const worker = await eventually(
@@ -139,16 +221,24 @@ export async function outputFacts(lts: Release): Promise<Facts> {
       { everyMs: 500, what: 'the worker is connected' },
     );
     await started[1]?.address();
-    const places: Record<string, string> = { folder, worker, lonely, nobody };
+    const workflow = await startWorkflow(lts, folder, gateway);
+    const places: Record<string, string> = { folder, worker, lonely, nobody, workflow, hook: receiver.url };
     for (const command of tour) {
       const words = command.replaceAll(/\{(\w+)\}/g, (_, name: string) => places[name] ?? '').split(' ');
-      const asksServer = !/^(store|config|schedule preview|access|token create)|--target|--self/.test(command);
+      const asksServer = !/^(store|config|schedule preview|access|token create|import calendar)|--target|--self/.test(
+        command,
+      );
       // These lists are filled in the background.
       if (/^(type|failure|audit) list/.test(command))
         await eventually(async () => (await lts.json<unknown[]>(...words, '--target', gateway)).length > 0, {
           everyMs: 300,
           what: command,
         });
+      if (command === 'problem list')
+        await eventually(
+          async () => (await lts.lts(...words, '--target', gateway, '-o', 'json')).out.includes('APPROVAL_WAITS'),
+          { everyMs: 300, what: command },
+        );
       const { code, out } = await lts.lts(...words, ...(asksServer ? ['--target', gateway] : []), '-o', 'json');
       const subject = `output of ${command.replaceAll(/[{}]/g, '')}`;
       facts[subject] = [`exit=${code}`];
@@ -157,6 +247,7 @@ export async function outputFacts(lts: Release): Promise<Facts> {
   } finally {
     for (const process of started) process.kill();
     await Promise.all(started.map((process) => process.exited()));
+    await receiver.stop();
     rmSync(folder, { recursive: true });
   }
   return facts;

@@ -5,6 +5,7 @@ import { commandFacts, settingFacts } from './command-facts.js';
 import { libraryExports } from './library-exports.js';
 import { outputFacts } from './output-facts.js';
 import type { Facts } from './promises.js';
+import { pythonFacts } from './python-facts.js';
 import { Release } from './release.js';
 
 /** Collects all names that users of a built checkout rely on, except those of the contract. */
@@ -14,6 +15,7 @@ export async function factsOf(root: string): Promise<Facts> {
   try {
     return {
       ...libraryExports(root),
+      ...pythonFacts(root),
       ...(await commandFacts(release)),
       ...(await settingFacts(root, folder)),
       ...(await outputFacts(release)),

@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { packageRoot } from '../../shared/package-root.js';
 import { brokenPromises, readFacts, writeFacts } from './promises.js';
 import { factsOf } from './promises-of.js';
+import { pythonSourceFacts } from './python-facts.js';
 
 it('keeps every name that users of former releases rely on', async () => {
   const promised = readFacts(readFileSync(join(packageRoot, 'test/upgrade/fixtures/promises.txt'), 'utf8'));
@@ -21,6 +22,33 @@ it('reports names that are gone or have changed, and accepts new ones', () => {
     'type Job: a? is gone or has changed',
     'settings of x: there is none any more',
   ]);
+});
+
+const python = `__all__ = ["Task"]
+
+class Task(Base):
+    def __init__(
+        self, url: dict[str, int], name: str = "a, b", *, lease: float = 1.0
+    ) -> None:
+        self.url, self._name = url, name
+
+    @property
+    def stopped(self) -> bool:
+        return False
+`;
+
+it.each([
+  ['["Task"]', '[]', 'exports: Task'],
+  ['(Base)', '', 'class Task: base=Base'],
+  ['self.url', 'self._url', 'class Task: url'],
+  ['@property', '', 'class Task: stopped'],
+  ['lease', 'term', 'def Task.__init__: lease'],
+  [' = 1.0', '', 'def Task.__init__: lease='],
+  ['name:', 'other: int = 0, name:', 'def Task.__init__: 1:name'],
+  ['*,', '*, other: int,', 'def Task.__init__: required=1'],
+])('reports a Python library in which %j becomes %j', (before, after, fact) => {
+  const broken = brokenPromises(pythonSourceFacts(python), pythonSourceFacts(python.replace(before, after)));
+  expect(broken).toContain(`python ${fact} is gone or has changed`);
 });
 
 it('reads the file as it was written, also long lines', () => {

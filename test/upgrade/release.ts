@@ -42,6 +42,11 @@ export class Release {
   start(...args: readonly string[]): ServiceProcess {
     return new ServiceProcess(args, this.#env, this.root);
   }
+
+  /** Returns the same release with more environment variables. */
+  withEnv(env: Record<string, string>): Release {
+    return new Release(this.root, { ...this.#env, ...env });
+  }
 }
 
 /** Parses one document, or one for each line. Returns an empty list for no output. */

@@ -1,6 +1,6 @@
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterEach, expect, it } from 'vitest';
 import type { NewJob } from '../../services/job-client/index.js';
 import { packageRoot } from '../../shared/package-root.js';
 import { systemClock } from '../../shared/time/clock.js';
@@ -15,12 +15,12 @@ import { Release } from './release.js';
 import { groups, type Node, RollingCluster } from './rolling-cluster.js';
 import type { Witnessed } from './runners.js';
 
-// Follows "Rolling upgrade" of docs/operations/upgrading.md, from release 0.14.1 to this code.
+// Follows "Rolling upgrade" of docs/operations/upgrading.md, from former releases to this code.
 
 const succeeded = 'INSTANCE_STATE_SUCCEEDED';
 const { version } = JSON.parse(readFileSync(join(packageRoot, 'package.json'), 'utf8')) as { version: string };
-const ledger = new Ledger();
-const applications: Application[] = [];
+let ledger: Ledger;
+let applications: Application[];
 let cluster: RollingCluster;
 let former: Release;
 let present: Release;
@@ -145,14 +145,15 @@ async function expectEachOnce(lastAt: number): Promise<void> {
   process.stdout.write(`${ledger.submitted} submits, ${fired.length + flowRows.length} times, ${flows} workflows\n`);
 }
 
-beforeAll(async () => {
+async function startUnderLoad(commit: string, shopRoles: readonly string[]): Promise<void> {
+  [ledger, applications] = [new Ledger(), []];
   cluster = await RollingCluster.prepare();
   writeFileSync(inFolder('witness.jsonl'), '');
   const env = { UPGRADE_WITNESS: inFolder('witness.jsonl'), UPGRADE_GATES: cluster.folder, PATH: pathWithPostgres() };
-  [former, present] = [new Release(buildRelease('7087944e'), env), new Release(packageRoot, env)];
+  [former, present] = [new Release(buildRelease(commit), env), new Release(packageRoot, env)];
   await former.json('access', 'init', '--dir', cluster.access());
   await createToken('worker', 'work', 'submit:other');
-  await createToken('shop', 'submit:work', 'submit:other');
+  await createToken('shop', 'submit:work', 'submit:other', ...shopRoles);
   await createToken('accounts', 'submit:accounts');
   await cluster.trackers[0]?.start(former);
   await Promise.all(cluster.nodes.slice(1).map((node) => node.start(former)));
@@ -174,37 +175,46 @@ beforeAll(async () => {
     { name: 'gate', job: { type: 'gated' }, after: ['before'] },
   ];
   await client?.submit({ task_id: 'across', node_group: 'work', workflow: { steps } });
-}, 900_000);
+}
 
-afterAll(async () => {
+afterEach(async () => {
   admin.close();
   await Promise.all(applications.map((application) => application.close()));
   await cluster.stop();
 });
 
-it('a cluster of 0.14.1 under load is upgraded node by node: no submit fails, and each time fires once', async () => {
-  await eventually(() => witnessed().some(({ payload }) => payload === 'before'));
-  await goesOn();
+const releases = [
+  { name: '0.14.1', commit: '7087944e', shopRoles: [] },
+  { name: '0.22.0', commit: 'f7e2bae0', shopRoles: ['submit:accounts'] },
+];
 
-  // 1. The changelog: the shop sends its results to another group, for which it now needs a role.
-  await createToken('shop', 'submit:work', 'submit:other', 'submit:accounts');
-  await systemClock.sleep(10_000);
-  // 2.
-  const backup = await former.lts('store', 'backup', ...cluster.store, '--file', inFolder('backup.dump'));
-  expect(backup).toMatchObject({ code: 0 });
-  expect(statSync(inFolder('backup.dump')).size).toBeGreaterThan(0);
-  // 3. and 4.
-  await upgrade([...cluster.trackers, ...cluster.gateways], { check: true });
-  await upgrade(cluster.consoles, { check: false });
-  // 5.
-  await upgrade(cluster.workers, { check: false });
-  for (const [index, application] of applications.entries()) {
-    await application.close();
-    await startApplication(present, index);
+it.each(releases)(
+  'a cluster of $name under load is upgraded node by node: no submit fails, and each time fires once',
+  async ({ commit, shopRoles }) => {
+    await startUnderLoad(commit, shopRoles);
+    await eventually(() => witnessed().some(({ payload }) => payload === 'before'));
     await goesOn();
-  }
-  // 6.
-  await expectUpgraded();
 
-  await expectEachOnce(await endLoad());
-});
+    // 1. The changelog: the shop sends its results to another group, for which it needs a role after 0.14.1.
+    await createToken('shop', 'submit:work', 'submit:other', 'submit:accounts');
+    await systemClock.sleep(10_000);
+    // 2.
+    const backup = await former.lts('store', 'backup', ...cluster.store, '--file', inFolder('backup.dump'));
+    expect(backup).toMatchObject({ code: 0 });
+    expect(statSync(inFolder('backup.dump')).size).toBeGreaterThan(0);
+    // 3. and 4.
+    await upgrade([...cluster.trackers, ...cluster.gateways], { check: true });
+    await upgrade(cluster.consoles, { check: false });
+    // 5.
+    await upgrade(cluster.workers, { check: false });
+    for (const [index, application] of applications.entries()) {
+      await application.close();
+      await startApplication(present, index);
+      await goesOn();
+    }
+    // 6.
+    await expectUpgraded();
+
+    await expectEachOnce(await endLoad());
+  },
+);

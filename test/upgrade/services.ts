@@ -60,8 +60,9 @@ export class Services {
     return this.start(`task-tracker ${options}`, ['--runners', runnersFile, ...more, ...this.#access('worker')]);
   }
 
-  start(command: string, more: readonly string[] = []): ServiceProcess {
-    const process = this.options.release.start(...command.split(' '), ...more, '--data-dir', this.options.folder);
+  start(command: string, more: readonly string[] = [], env: Record<string, string> = {}): ServiceProcess {
+    const release = this.options.release.withEnv(env);
+    const process = release.start(...command.split(' '), ...more, '--data-dir', this.options.folder);
     this.#processes.push(process);
     return process;
   }
