@@ -11,6 +11,7 @@ import { systemClock } from '../../shared/time/clock.js';
 import { withDeadline } from '../../shared/time/deadline.js';
 import { openBoard } from './board.js';
 import { check, type Verdict } from './check.js';
+import { demonstrateCluster } from './cluster/demonstrate.js';
 import { countDirectly, type Totals } from './count.js';
 import { makeJobs, resultGroup } from './jobs.js';
 import { openInbox, runNightly } from './nightly.js';
@@ -142,13 +143,27 @@ async function demonstrate(folder: string): Promise<boolean> {
   }
 }
 
+const options = process.argv.slice(2);
+if (!['', '--cluster', '--cluster --keep'].includes(options.toSorted().join(' '))) {
+  process.stderr.write('usage: npm run demo [-- --cluster [--keep]]\n');
+  process.exit(2);
+}
 const folder = mkdtempSync(join(tmpdir(), 'lts-demo-'));
-const removeFolder = (): void => rmSync(folder, { recursive: true, force: true });
+const removeFolder = (): void => rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
 process.once('exit', removeFolder);
-for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1));
+let onSignal = (): void => {
+  // Removes the folder last, after the listeners that kill the processes.
+  process.off('exit', removeFolder).once('exit', removeFolder).exit(1);
+};
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => onSignal());
+const untilSignal = (): Promise<void> => new Promise((resolve) => (onSignal = resolve));
 try {
-  process.exitCode = (await demonstrate(folder)) ? 0 : 1;
+  const isGood = options.includes('--cluster')
+    ? await demonstrateCluster(folder, options.includes('--keep') ? untilSignal : undefined)
+    : await demonstrate(folder);
+  process.exitCode = isGood ? 0 : 1;
 } catch (error) {
   say(`WRONG: ${error instanceof Error ? error.message : String(error)}`);
-  process.exitCode = 1;
+  // A server that started before the failure would keep this process alive.
+  process.exit(1);
 }
