@@ -13,7 +13,7 @@ import { ServiceProcess } from '../kit/service-process.js';
 import { ZooKeeperServer } from '../kit/zookeeper.js';
 import { Admin } from './admin.js';
 
-// Follows "Change the registry" of docs/operations/cluster.md, and the store's commands with --registry postgres.
+// Follows "Change the registry" of docs/operations/registry.md, and the store's commands with --registry postgres.
 
 const onPostgres = ['--registry', 'postgres'];
 const storeAt = (url: string): string[] => ['--store', 'postgres', '--postgres-url', url];

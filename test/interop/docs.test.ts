@@ -16,7 +16,8 @@ import { readCommands, type ShellCommand } from './shell-commands.js';
 /** Commands that start the services. The tests skip them, since the services already run. */
 const starters = ['npm start', 'npx lts standalone'];
 const examples = allBlocks.filter(({ notRun, language }) => notRun === undefined && !pictures.includes(language));
-const all = [...new Set(examples.map(({ page }) => page))];
+/** All pages but the one that starts services of its own, which docs-cluster.test.ts runs. */
+const all = [...new Set(examples.map(({ page }) => page))].filter((page) => page !== 'docs/operations/cluster.md');
 /** The pages that everybody tries first. The others are for `npm run test:long`. */
 const firstPages = ['README.md', 'docs/guides/getting-started.md', 'docs/guides/jobs.md', 'docs/guides/schedules.md'];
 const pages = sized(firstPages, all);

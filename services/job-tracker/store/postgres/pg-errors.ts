@@ -65,7 +65,7 @@ const table: readonly { codes: RegExp; kind: PgFailureKind; reason: Reason; hint
     codes: /^42501$/,
     kind: 'denied',
     reason: 'CONFIG_INVALID',
-    hint: 'grant the user of postgresUrl the right, or name another user',
+    hint: 'the user of postgresUrl needs GRANT CONNECT, CREATE ON DATABASE <database> TO <user>; if the schema lts exists, name its owner as the user',
   },
   {
     codes: /^(3F000|42P01|42883|42703)$/,
