@@ -40,7 +40,7 @@ function membersOf(checker: Checker, type: Type): string[] {
   const made = checker.getSignaturesOfType(type, 1).length > 0 ? ['new()'] : [];
   const members = checker
     .getPropertiesOfType(type)
-    .filter(({ name }) => !name.startsWith('__') && !common.includes(name))
+    .filter(({ name }) => !name.startsWith('__') && name !== '_private' && !common.includes(name))
     .map(({ name, flags }) => `${name}${flags & SymbolFlags.Optional ? '?' : ''}`);
   return [...called, ...made, ...members];
 }

@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { packageRoot } from '../../shared/package-root.js';
 import { startNoticeReceiver } from '../kit/channels/notice-receiver.js';
 import { eventually } from '../kit/eventually.js';
 import { lastingPort } from '../kit/ports.js';
@@ -10,7 +11,7 @@ import { parseOutput, type Release } from './release.js';
 /**
  * Commands in an order in which each has something to print. {worker} is the id of the only worker, {folder} the data
  * folder, {lonely} a gateway without a tracker, {nobody} an address without a listener, {hook} a receiver of notices,
- * {workflow} the id of a workflow whose steps wait for decisions.
+ * {workflow} the id of a workflow whose steps wait for decisions, {sources} the files of other schedulers.
  */
 const tour = [
   'job submit --task-id a --group demo --type echo --param a=b --need-feedback --submit-group shop --wait',
@@ -82,6 +83,10 @@ const tour = [
   'schedule get --task-id owned --group demo',
   'calendar month plant 2020-10',
   'import calendar {folder}/holidays.csv --name holidays',
+  'import xxl-job {sources}/xxl-job.sql --zone UTC --group demo',
+  'import quartz {sources}/quartz.sql --zone UTC --group demo',
+  'import lts {sources}/lts_cron_job_queue.csv --zone UTC',
+  'import elasticjob {folder}/application.yml --zone UTC --group demo',
   'key limit demo acme --max-running 2 --starts-per-second 10',
   'key pause demo acme',
   'job submit --task-id k --group demo --type echo --limit-key acme',
@@ -90,7 +95,6 @@ const tour = [
   'job explain --task-id k --group demo',
   'key list demo',
   'key resume demo acme',
-  'job run-now --task-id e --group demo',
   'job get --task-id decided --group demo',
   'problem list',
   'step approve {workflow} yes --comment fine',
@@ -109,7 +113,12 @@ const tour = [
     `${noun} get spare`,
     `${noun} delete spare`,
   ]),
+  // Without a worker, the answer always has a cause.
+  'job submit --task-id later --group idle --trigger-time +1h',
+  'job run-now --task-id later --group idle',
 ];
+
+const sources = join(packageRoot, 'test/import/sources');
 
 /** Lines of the batch: a job, a duplicate that is refused, and a schedule. */
 const batch = [
@@ -165,14 +174,18 @@ const files = {
     },
   }),
   'holidays.csv': 'date,note\n2090-10-01,National Day\n',
+  'application.yml':
+    'elasticjob: { jobs: { bill: { elasticJobClass: shop.Bill, cron: 0 0 2 * * ?, shardingTotalCount: 2 } } }',
   crontab: '0 0 1 1 * true\n',
 };
 
 /** Adds the field names of each object in a document by its path. All objects of a list count as one. */
-function addFields(facts: Facts, place: string, value: unknown): void {
+export function addFields(facts: Facts, place: string, value: unknown): void {
   if (Array.isArray(value)) for (const one of value) addFields(facts, place, one);
   else if (typeof value === 'object' && value !== null)
     for (const [name, inner] of Object.entries(value)) {
+      // A name with a space is a key of the user's data.
+      if (name.includes(' ')) continue;
       const names = (facts[place] ??= []);
       if (!names.includes(name)) names.push(name);
       addFields(facts, `${place} .${name}`, inner);
@@ -222,12 +235,11 @@ export async function outputFacts(lts: Release): Promise<Facts> {
     );
     await started[1]?.address();
     const workflow = await startWorkflow(lts, folder, gateway);
-    const places: Record<string, string> = { folder, worker, lonely, nobody, workflow, hook: receiver.url };
+    const places: Record<string, string> = { folder, worker, lonely, nobody, workflow, sources, hook: receiver.url };
     for (const command of tour) {
       const words = command.replaceAll(/\{(\w+)\}/g, (_, name: string) => places[name] ?? '').split(' ');
-      const asksServer = !/^(store|config|schedule preview|access|token create|import calendar)|--target|--self/.test(
-        command,
-      );
+      const asksServer =
+        !/^(store|config|schedule preview|access|token create|import (?!crontab))|--target|--self/.test(command);
       // These lists are filled in the background.
       if (/^(type|failure|audit) list/.test(command))
         await eventually(async () => (await lts.json<unknown[]>(...words, '--target', gateway)).length > 0, {

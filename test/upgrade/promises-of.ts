@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { accessFacts } from './access-facts.js';
 import { commandFacts, settingFacts } from './command-facts.js';
 import { libraryExports } from './library-exports.js';
 import { outputFacts } from './output-facts.js';
@@ -19,6 +20,7 @@ export async function factsOf(root: string): Promise<Facts> {
       ...(await commandFacts(release)),
       ...(await settingFacts(root, folder)),
       ...(await outputFacts(release)),
+      ...(await accessFacts(release, folder)),
     };
   } finally {
     rmSync(folder, { recursive: true });
