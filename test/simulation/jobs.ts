@@ -17,6 +17,8 @@ export interface RunPlan {
   message?: string;
   /** Whether it continues when it is asked to stop. */
   stubborn: boolean;
+  /** Set if it kills its worker instead of ending. */
+  kills?: true;
 }
 
 /** A job of the load, with everything that its client knows. */

@@ -104,7 +104,7 @@ export class SimRunner {
     const end = this.#world.scheduler.after(
       plan.durationMs,
       `run ${instanceId}/${attempt} ends`,
-      () => this.#end(handle, plan.outcome),
+      () => (plan.kills ? this.#world.crashWorker(this.#process) : this.#end(handle, plan.outcome)),
       this.#process,
     );
     // One that waits on after a cancel would wait for parts that are never added.

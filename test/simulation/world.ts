@@ -161,6 +161,17 @@ export class World {
     site.running = new SimWorker(this, site.place);
   }
 
+  /** Kills the process of a worker, and starts it again like a service manager. */
+  crashWorker(process: Process): void {
+    const site = this.workers.find(({ running }) => running?.process === process);
+    if (site === undefined) return;
+    site.running?.crash(false);
+    site.running = undefined;
+    this.scheduler.after(500, `${site.place.nodeId} restarts`, () => {
+      if (site.running === undefined) this.startWorker(site);
+    });
+  }
+
   startReceiver(site: ReceiverSite): void {
     site.running = new SimReceiver(this, site.place);
   }

@@ -19,6 +19,8 @@ export interface EndHints {
   retryAt?: number;
   /** INTERRUPTED: the attempt has certainly not begun. */
   neverBegan?: boolean;
+  /** LOST: the run was on its last chance, but had to share its worker with a later suspect. */
+  wasJoined?: boolean;
   /** The schedule was deleted or suspended, so the instance gets no further attempt. */
   scheduleStopped?: boolean;
   /** Whether the run only coordinates, while its steps, shards or parts do the work. */
@@ -35,6 +37,7 @@ const maxRetryDelayMs = 366 * 86_400_000;
  * - An instance that is being cancelled ends SUCCEEDED or FAILED if the runner reports SUCCESS or FAILED, otherwise
  *   CANCELLED.
  * - LATER and EXCEPTION use up a retry. A loss counts against max_lost. An interruption or a sleep uses up nothing.
+ * - The last loss is not counted if the attempt was not kept apart (`dispatch/separation.ts`).
  * - A job that must not run twice ends LOST unless the attempt has certainly not begun.
  * - An instance whose schedule has stopped gets no further attempt: LATER and EXCEPTION end it FAILED, a loss LOST, an
  *   interruption or a sleep CANCELLED. But a suspension lets a run that only coordinates continue after a loss or an interruption.
@@ -59,9 +62,11 @@ export function decide(run: FinishedRun, outcome: AttemptOutcome, hints: EndHint
     case 'SLEEPS':
       if (hints.scheduleStopped) return { state: 'CANCELLED' };
       return { dueAt: Math.max(retryAt || now + maxSleepMs, now), retryTimes, lostTimes };
-    case 'LOST':
-      if (policy.failOnLoss || lostTimes + 1 >= policy.maxLost || hints.scheduleStopped) return { state: 'LOST' };
-      return { dueAt: now, retryTimes, lostTimes: lostTimes + 1, ...goesOn };
+    case 'LOST': {
+      const losses = hints.wasJoined ? lostTimes : lostTimes + 1;
+      if (policy.failOnLoss || losses >= policy.maxLost || hints.scheduleStopped) return { state: 'LOST' };
+      return { dueAt: now, retryTimes, lostTimes: losses, ...goesOn };
+    }
     case 'CANCELLED':
     case 'INTERRUPTED':
       if (policy.failOnLoss && !hints.neverBegan) return { state: 'LOST' };

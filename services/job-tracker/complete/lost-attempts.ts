@@ -115,7 +115,7 @@ export class LostAttempts {
     this.#settlement.finish(
       execution,
       { outcome, message, truncated: isTruncated(message), startedAt: 0 },
-      { neverBegan },
+      { neverBegan, wasJoined: this.#workers.find(execution.worker)?.executions.wasJoined(execution) === true },
       (_applied, error) => {
         if (error === undefined) return;
         this.#clock.after(

@@ -19,10 +19,17 @@ const singleNodeOrders: ReadonlySet<NodeOrder> = new Set([
  * Returns the worker on which a job with this rule starts now, or undefined if the job has to wait.
  *
  * @param workers workers with a runner for the job, the next one in turn first
+ * @param allows further condition; a worker that fails it counts as busy
  */
-export function chooseWorker(rule: PlacementRule, workers: readonly Worker[], usage: NodeUsage): Worker | undefined {
+export function chooseWorker(
+  rule: PlacementRule,
+  workers: readonly Worker[],
+  usage: NodeUsage,
+  allows?: (worker: Worker) => boolean,
+): Worker | undefined {
   const hasRoom = (worker: Worker): boolean =>
     worker.credits > 0 &&
+    allows?.(worker) !== false &&
     !isFull(rule, worker, usage) &&
     (rule.resources === undefined || usage.resources.hasRoom(rule.resources, worker));
   const fitting = workers.filter((worker) => worker.available && mayRun(rule, worker));

@@ -11,7 +11,7 @@ import type { GroupWorkers } from './group-workers.js';
 
 /** Takes the first row that can start, after the rows before it have made their claims. */
 export function shiftClaiming(workers: GroupWorkers, ready: ReadySet): ReadyRow | undefined {
-  const first = workers.claimUntilStart(ready.firstRows());
+  const first = workers.claimUntilStart(ready.firstRows(), ready.aside.firstRows());
   if (first !== undefined) return ready.shiftWhere((demand) => demand === demandOf(first));
   const { further } = ready;
   further.unpinAll();

@@ -34,7 +34,7 @@ const row = (seq: number): ReadyRow => ({
 });
 
 const noParts = { check: () => undefined, hasParts: () => false, findParts: () => undefined };
-const job = { type: 'default', policy: {} };
+const job = { type: 'default', policy };
 
 /** A dispatcher with one worker that always has free slots, on a store that accepts everything. */
 class Fixture {

@@ -1,16 +1,15 @@
 import type { Clock } from '../../../shared/time/clock.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
-import type { DemandsRead } from '../queue/further-rows.js';
+import { riskOf, type RunAtRisk } from '../queue/loss-risk.js';
 import { busyOf, type Execution, type GroupQueue, type OwnedGroups } from '../queue/owned-groups.js';
 import { type Demanding, readDemand } from '../store/placement-rule.js';
 import type { ReadyRow, RunPolicy } from '../store/queue-rows.js';
-import type { QueueStore } from '../store/queue-store.js';
 import type { RunState } from '../store/run-state-store.js';
-import { justBefore } from '../store/ready-key.js';
-import { shiftClaiming, wantedDemands } from './claiming-rows.js';
+import { shiftClaiming } from './claiming-rows.js';
 import type { GroupWorkers } from './group-workers.js';
 import { isTooLate, type LateRunDeps, LateRuns } from './late-runs.js';
+import { hasPlacement, ReadyReads, type ReadyStore } from './ready-reads.js';
 import { Reservation } from './reservation.js';
 import type { Worker } from './worker.js';
 import type { WorkerDirectory } from './worker-directory.js';
@@ -25,6 +24,9 @@ interface PartChecks {
 
 /** Pause of a group after the store refused a start. */
 const restMs = 500;
+
+/** Interval at which rows aside are tried again, because attempts give way with time. */
+const asideRetryMs = 5_000;
 
 /** Size from which a group is dispatched once for all frames of a turn, because each dispatch looks at every worker. */
 const manyWorkers = 16;
@@ -42,12 +44,14 @@ export class Dispatcher {
   readonly #workers: WorkerDirectory;
   readonly #pipeline: CommitPipeline;
   readonly #follow: FollowCommits;
-  readonly #store: Pick<QueueStore, 'readReady' | 'seekReady' | 'readDemands'>;
+  readonly #reads: ReadyReads;
   readonly #clock: Clock;
   readonly #runParts: PartChecks;
   readonly #resting = new Set<string>();
   /** Large groups whose slots have changed in this turn of the event loop. */
   readonly #changed = new Set<GroupQueue>();
+  /** Groups with a timer for their rows aside. */
+  readonly #retrying = new Set<GroupQueue>();
   #onSlotsLeft: (group: GroupQueue) => void = () => undefined;
   #stopped = false;
 
@@ -56,7 +60,7 @@ export class Dispatcher {
     workers: WorkerDirectory,
     pipeline: CommitPipeline,
     follow: FollowCommits,
-    store: Pick<QueueStore, 'readReady' | 'seekReady' | 'readDemands'> & LateRunDeps['store'],
+    store: ReadyStore & LateRunDeps['store'],
     clock: Clock,
     runParts: PartChecks,
   ) {
@@ -64,7 +68,7 @@ export class Dispatcher {
     this.#workers = workers;
     this.#pipeline = pipeline;
     this.#follow = follow;
-    this.#store = store;
+    this.#reads = new ReadyReads(groups, store, clock, (group) => this.dispatch(group));
     this.#clock = clock;
     this.#runParts = runParts;
     this.lateRuns = new LateRuns({ pipeline, follow, store, clock });
@@ -108,23 +112,23 @@ export class Dispatcher {
     }
     const refused = new Set<string>();
     while (!this.#isAtLimit(group)) {
-      const row = this.#nextFor(workers, group, refused);
+      const row = this.#nextAside(workers, group) ?? this.#nextFor(workers, group, refused);
       if (row === undefined) break;
       const check = this.#runParts.check({ partition: group.partition, nodeGroup: group.name }, row.policy);
       if (check !== undefined) return this.#rest(group, row, (wake) => void check.then(wake));
       if (this.#endIfLate(group, row)) continue;
       const reservation = this.#take(group, workers, row, row.job?.length ?? group.largeJobBytes);
-      if (reservation === undefined) {
+      if (reservation !== undefined) this.#start(group, row, reservation);
+      else if (riskOf(row) === undefined) {
         this.place(group, row);
         break;
-      }
-      this.#start(group, row, reservation);
+      } else if (!group.ready.aside.add(row)) return this.place(group, row);
     }
-    this.#refill(group);
+    this.#reads.refill(group);
     if (group.held > 0) this.#onSlotsLeft(group);
     const isIdle = workers.selective || workers.peek('') !== undefined;
     if (isIdle && group.gate.reachedLimit(busyOf(group), this.#clock) === undefined)
-      this.#searchFurther(group, workers);
+      this.#reads.searchFurther(group, workers);
   }
 
   /** Whether the row may have passed its `start_within`. It comes back if it has not. */
@@ -135,6 +139,29 @@ export class Dispatcher {
       () => this.#rest(group, row, (wake) => this.#clock.after(restMs, wake, { unref: true })),
     );
     return ending !== undefined;
+  }
+
+  /** Takes the first row aside that can start now. These rows go first, because their turn has already come. */
+  #nextAside(workers: GroupWorkers, group: GroupQueue): ReadyRow | undefined {
+    const { aside } = group.ready;
+    if (aside.size === 0) {
+      workers.separation.dropClaims();
+      return undefined;
+    }
+    this.#retryLater(group);
+    const row = workers.firstAside(aside.firstRows());
+    if (row !== undefined) aside.remove(row.seq);
+    return row;
+  }
+
+  #retryLater(group: GroupQueue): void {
+    if (this.#retrying.has(group)) return;
+    this.#retrying.add(group);
+    const retry = (): void => {
+      this.#retrying.delete(group);
+      this.dispatch(group);
+    };
+    this.#clock.after(asideRetryMs, retry, { unref: true });
   }
 
   /**
@@ -170,7 +197,7 @@ export class Dispatcher {
    */
   reserve(
     group: GroupQueue,
-    job: Demanding & { policy: Pick<RunPolicy, 'limitKey'> },
+    job: Demanding & RunAtRisk & { policy: Pick<RunPolicy, 'limitKey'> },
     bytes: number,
     held = group.held,
   ): Reservation | undefined {
@@ -196,14 +223,15 @@ export class Dispatcher {
    */
   servesInOrder(group: GroupQueue): boolean {
     const { selective, differ } = this.#workers.ofGroup(group.name);
-    if (differ || group.gate.isLimited || this.#groups.hasHalted(group.name)) return false;
+    if (differ || group.ready.aside.size > 0 || group.gate.isLimited || this.#groups.hasHalted(group.name))
+      return false;
     if (group.readyCount === 0) return true;
     return !selective && !some(group.ready.demands, (demand) => readDemand(demand).policy.placement !== undefined);
   }
 
-  #take(group: GroupQueue, workers: GroupWorkers, job: Demanding, bytes: number): Reservation | undefined {
+  #take(group: GroupQueue, workers: GroupWorkers, job: Demanding & RunAtRisk, bytes: number): Reservation | undefined {
     const partition = this.#groups.partitions.get(group.partition);
-    const taken = partition === undefined ? undefined : workers.take(job);
+    const taken = partition === undefined ? undefined : workers.take(job, riskOf(job));
     if (partition === undefined || taken?.worker.session === undefined) return undefined;
     return new Reservation(group, taken, taken.worker.session, bytes, this.#groups.nextFence(partition));
   }
@@ -214,21 +242,7 @@ export class Dispatcher {
    */
   place(group: GroupQueue, row: ReadyRow): void {
     if (!this.#groups.hasHalted(group.name)) return group.ready.insert(row);
-    const { seq } = row;
-    this.#store.readReady(group.name, justBefore(row), 1).then(
-      ([found]) => {
-        if (found?.seq !== seq || this.#groups.groups.get(group.name) !== group || this.#isHalted(group, found)) return;
-        // Another read may have brought the row meanwhile.
-        group.ready.remove(seq);
-        group.ready.insert(row);
-        this.dispatch(group);
-      },
-      () => undefined,
-    ); // The end of the halt reads the row again.
-  }
-
-  #isHalted({ name }: GroupQueue, { taskId = '' }: ReadyRow): boolean {
-    return this.#groups.isHalted(name, taskId);
+    this.#reads.placeUnlessHalted(group, row);
   }
 
   /**
@@ -236,7 +250,7 @@ export class Dispatcher {
    * `dispatch` again.
    */
   #isAtLimit(group: GroupQueue): boolean {
-    if (group.ready.size + group.ready.further.size === 0) return false;
+    if (group.ready.size + group.ready.further.size + group.ready.aside.size === 0) return false;
     const { gate } = group;
     const limit = gate.reachedLimit(busyOf(group), this.#clock);
     if (limit === 'startsPerSecond') {
@@ -367,78 +381,11 @@ export class Dispatcher {
       if (current !== undefined) this.dispatch(current);
     });
   }
-
-  #refill(group: GroupQueue): void {
-    const { ready } = group;
-    const { wanted, boundary, generation } = ready;
-    if (wanted === 0 || group.refilling) return;
-    this.#read(group, this.#store.readReady(group.name, boundary, wanted), (rows) => {
-      ready.refill(rows, wanted, generation, (row) => this.#isHalted(group, row));
-      if (rows.length > 0 || ready.wanted > 0) this.dispatch(group);
-    });
-  }
-
-  /**
-   * Called when no free worker can run the ready rows in memory. Searches the rows behind them in the store for demands
-   * that free workers meet, and records which demands occur there.
-   */
-  #searchFurther(group: GroupQueue, workers: GroupWorkers): void {
-    const { name, ready, refilling } = group;
-    if (refilling || ready.whole || ready.wanted > 0) return;
-    const demands = wantedDemands(workers, ready);
-    if (demands.length === 0 && !workers.differ && !hasPlacement(ready.first())) return;
-    const read = ready.further.next(demands);
-    if (read?.kind === 'demands') this.#indexDemands(group, read);
-    else if (read?.kind === 'seek') {
-      this.#read(group, this.#store.seekReady(name, read.after, read.types), (first) => {
-        ready.further.applySeek(read, first);
-        this.dispatch(group);
-      });
-    } else if (read !== undefined) {
-      this.#read(group, this.#store.readReady(name, read.after, read.limit, read.only), (rows) => {
-        ready.further.applyRows(read, rows, (row) => this.#isHalted(group, row));
-        this.dispatch(group);
-      });
-    }
-  }
-
-  /** Indexes the demands of the next ready rows in the store. This read is slow, so other reads do not wait for it. */
-  #indexDemands(group: GroupQueue, read: DemandsRead): void {
-    const { further } = group.ready;
-    this.#store.readDemands(group.name, read.after, read.rows).then(
-      (demands) => {
-        further.applyDemands(read, demands);
-        this.dispatch(group);
-      },
-      () => {
-        further.applyDemands(read, undefined);
-        this.#clock.after(restMs, () => this.dispatch(group), { unref: true });
-      },
-    );
-  }
-
-  #read<T>(group: GroupQueue, found: Promise<T>, take: (rows: T) => void): void {
-    group.refilling = true;
-    found.then(
-      (rows) => {
-        group.refilling = false;
-        if (this.#groups.groups.get(group.name) === group) take(rows);
-      },
-      () => {
-        group.refilling = false;
-        this.#clock.after(restMs, () => this.dispatch(group), { unref: true });
-      },
-    );
-  }
 }
 
 function some(demands: Iterable<string>, accepts: (demand: string) => boolean): boolean {
   for (const demand of demands) if (accepts(demand)) return true;
   return false;
-}
-
-function hasPlacement(row: ReadyRow | undefined): boolean {
-  return row?.policy.placement !== undefined;
 }
 
 /** Estimates the size of large jobs, for which space is reserved. The estimate rises at once and falls slowly. */

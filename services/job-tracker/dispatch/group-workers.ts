@@ -1,9 +1,15 @@
+import { type Clock, systemClock } from '../../../shared/time/clock.js';
+import { type LossRisk, riskOf } from '../queue/loss-risk.js';
 import type { Execution } from '../queue/owned-groups.js';
 import { type Demanding, type PlacementRule, readDemand } from '../store/placement-rule.js';
 import type { ReadyRow } from '../store/queue-rows.js';
 import { chooseWorker, claimableWorkers } from './choose-worker.js';
 import { type EndStart, NodeUsage } from './node-usage.js';
+import { Separation } from './separation.js';
 import type { Worker } from './worker.js';
+
+/** A further condition for the worker of a job. */
+type Allows = (worker: Worker) => boolean;
 
 /** A worker that was chosen for a start. */
 export interface Taken {
@@ -18,6 +24,7 @@ export class GroupWorkers {
   /** The workers that may have attempts to get again. */
   readonly resending = new Set<Worker>();
   readonly usage = new NodeUsage(this.all);
+  readonly separation: Separation;
   #order: Worker[] = [];
   #next = 0;
 
@@ -25,6 +32,10 @@ export class GroupWorkers {
   selective = false;
   /** Whether some workers run types that others do not. Then one may be free while the first jobs wait for others. */
   differ = false;
+
+  constructor(clock: Pick<Clock, 'now'> = systemClock) {
+    this.separation = new Separation(this.all, clock);
+  }
 
   add(worker: Worker): void {
     this.all.add(worker);
@@ -47,6 +58,7 @@ export class GroupWorkers {
   changed(): void {
     this.#order = [...this.all];
     this.usage.resources.changed(this.#order);
+    this.separation.changed();
     this.selective = this.#order.some((worker) => worker.types.size > 0);
     const types = this.#order[0]?.types ?? new Set<string>();
     this.differ = this.#order.some(
@@ -60,9 +72,11 @@ export class GroupWorkers {
   }
 
   /** Whether a worker with a free slot can start the job now. */
-  canStart(job: Demanding): boolean {
+  canStart(job: Demanding, allows?: Allows): boolean {
     const { placement } = job.policy;
-    return (placement === undefined ? this.peek(job.type) : this.#choose(job.type, placement)) !== undefined;
+    return (
+      (placement === undefined ? this.#find(job.type, allows) : this.#choose(job.type, placement, allows)) !== undefined
+    );
   }
 
   /**
@@ -70,9 +84,11 @@ export class GroupWorkers {
    * earlier claims.
    *
    * @param rows the first ready row of each demand, in their order
+   * @param aside the first rows that were set aside, which claim before all others
    */
-  claimUntilStart(rows: Iterable<ReadyRow>): ReadyRow | undefined {
+  claimUntilStart(rows: Iterable<ReadyRow>, aside: readonly ReadyRow[] = []): ReadyRow | undefined {
     this.usage.resources.dropClaims();
+    for (const row of aside) this.claim(row, this.#allowing(row));
     for (const row of rows) {
       if (this.canStart(row)) return row;
       this.claim(row);
@@ -80,10 +96,32 @@ export class GroupWorkers {
     return undefined;
   }
 
+  /** Returns the first of the rows aside that can start now. Each before it that is on its last chance claims a worker. */
+  firstAside(rows: readonly ReadyRow[]): ReadyRow | undefined {
+    this.separation.dropClaims();
+    this.usage.resources.dropClaims();
+    for (const row of rows) {
+      if (this.canStart(row, this.#allowing(row))) return row;
+      if (riskOf(row) === 'lastChance') this.separation.claim(row.id, this.candidates(row));
+    }
+    return undefined;
+  }
+
+  /** Returns the workers on which a job can start as soon as they have room for it. */
+  candidates({ type, policy: { placement } }: Demanding): readonly Worker[] {
+    const able = this.#order.filter((worker) => worker.available && worker.runs(type, placement));
+    return placement === undefined ? able : claimableWorkers(placement, able, this.usage);
+  }
+
+  #allowing(row: ReadyRow): Allows {
+    const risk = riskOf(row);
+    return (worker) => risk === undefined || this.separation.allows(risk, worker);
+  }
+
   /** Lets a row that cannot start claim a node, if it needs resources. */
-  claim(row: ReadyRow): void {
+  claim(row: ReadyRow, allows: Allows = () => true): void {
     const needs = row.policy.placement?.resources;
-    if (needs !== undefined) this.usage.resources.claim({ runId: row.id, needs }, this.#unclaimed(row));
+    if (needs !== undefined) this.usage.resources.claim({ runId: row.id, needs }, this.#unclaimed(row).filter(allows));
   }
 
   canClaim(job: Demanding): boolean {
@@ -101,14 +139,32 @@ export class GroupWorkers {
   }
 
   /** Takes the worker that starts the job. Without a placement, workers take turns. */
-  take({ type, policy: { placement } }: Demanding): Taken | undefined {
+  take(job: Demanding, risk?: LossRisk): Taken | undefined {
+    return risk === undefined ? this.#take(job) : this.#takeApart(job, risk);
+  }
+
+  #takeApart(job: Demanding, risk: LossRisk): Taken | undefined {
+    const { separation } = this;
+    const taken =
+      this.#take(job, (worker) => separation.isClear(risk, worker)) ??
+      this.#take(job, (worker) => separation.allows(risk, worker));
+    if (taken === undefined) return undefined;
+    const endApart = separation.begin(risk, taken.worker);
+    const end: EndStart = (started) => {
+      endApart();
+      taken.end?.(started);
+    };
+    return { worker: taken.worker, end };
+  }
+
+  #take({ type, policy: { placement } }: Demanding, allows?: Allows): Taken | undefined {
     if (placement === undefined) {
-      const found = this.#find(type);
+      const found = this.#find(type, allows);
       if (found === undefined) return undefined;
       this.#next = found.index + 1;
       return { worker: found.worker };
     }
-    const worker = this.#choose(type, placement);
+    const worker = this.#choose(type, placement, allows);
     if (worker === undefined) return undefined;
     if (placement.order === 'ANY') this.#next = this.#order.indexOf(worker) + 1;
     return { worker, end: this.usage.begin(placement, worker.identity.nodeId, this.#order) };
@@ -141,17 +197,23 @@ export class GroupWorkers {
     return this.#order.some((worker) => worker.available && worker.runs(type, rule));
   }
 
-  #choose(type: string, rule: PlacementRule): Worker | undefined {
+  #choose(type: string, rule: PlacementRule, allows?: Allows): Worker | undefined {
     const inTurn = [...this.#order.slice(this.#next), ...this.#order.slice(0, this.#next)];
-    return chooseWorker(rule, this.selective ? inTurn.filter((worker) => worker.runs(type, rule)) : inTurn, this.usage);
+    return chooseWorker(
+      rule,
+      this.selective ? inTurn.filter((worker) => worker.runs(type, rule)) : inTurn,
+      this.usage,
+      allows,
+    );
   }
 
-  #find(type: string): { worker: Worker; index: number } | undefined {
+  #find(type: string, allows?: Allows): { worker: Worker; index: number } | undefined {
     const count = this.#order.length;
     for (let step = 0; step < count; step++) {
       const index = (this.#next + step) % count;
       const worker = this.#order[index] as Worker;
-      if (worker.credits > 0 && (!this.selective || type === '' || worker.runs(type))) return { worker, index };
+      if (worker.credits > 0 && (!this.selective || type === '' || worker.runs(type)) && allows?.(worker) !== false)
+        return { worker, index };
     }
     return undefined;
   }

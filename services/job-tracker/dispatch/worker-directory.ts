@@ -63,7 +63,7 @@ export class WorkerDirectory {
 
   ofGroup(group: string): GroupWorkers {
     let workers = this.#byGroup.get(group);
-    if (workers === undefined) this.#byGroup.set(group, (workers = new GroupWorkers()));
+    if (workers === undefined) this.#byGroup.set(group, (workers = new GroupWorkers(this.#clock)));
     return workers;
   }
 

@@ -1,4 +1,5 @@
 import type { Amounts } from '../../../shared/job/resources.js';
+import { type LossRisk, riskOf } from '../queue/loss-risk.js';
 import type { Execution } from '../queue/owned-groups.js';
 
 /** Sums of amounts in thousandths, by name. */
@@ -18,13 +19,19 @@ export class Totals {
   }
 }
 
-/** The attempts of a worker, and the resources that they need together. */
+/** The attempts of a worker, the resources that they need together, and their risks in a crash. */
 export class WorkerExecutions extends Set<Execution> {
   readonly booked = new Totals();
   /** The attempts that count in `booked`. */
   readonly #booking = new Set<Execution>();
+  /** The attempts that have any risk. */
+  readonly atRisk = new Set<Execution>();
+  readonly onLastChance = new Set<Execution>();
+  readonly #joined = new WeakSet<Execution>();
 
   override add(execution: Execution): this {
+    const risk = riskOf(execution);
+    if (risk !== undefined) this.#addAtRisk(execution, risk);
     const needs = execution.policy.placement?.resources;
     if (needs !== undefined && !execution.waitsForParts && !this.has(execution)) {
       this.#booking.add(execution);
@@ -35,12 +42,31 @@ export class WorkerExecutions extends Set<Execution> {
 
   override delete(execution: Execution): boolean {
     this.unbook(execution);
+    if (this.atRisk.size > 0 && this.atRisk.delete(execution)) this.onLastChance.delete(execution);
     return super.delete(execution);
   }
 
   override clear(): void {
     for (const execution of this.#booking) this.unbook(execution);
+    this.atRisk.clear();
+    this.onLastChance.clear();
     super.clear();
+  }
+
+  /** Whether a run that was lost before has started beside this attempt on its last chance. */
+  wasJoined(execution: Execution): boolean {
+    return this.#joined.has(execution);
+  }
+
+  #addAtRisk(execution: Execution, risk: LossRisk): void {
+    this.atRisk.add(execution);
+    if (risk === 'fragile') return;
+    for (const other of this.onLastChance) if (other.fence < execution.fence) this.#joined.add(other);
+    if (risk !== 'lastChance') return;
+    this.onLastChance.add(execution);
+    // A new owner loads the attempts in any order.
+    for (const other of this.atRisk)
+      if (other.lostTimes > 0 && other.fence > execution.fence) this.#joined.add(execution);
   }
 
   /** Frees the resources of an attempt. One that only waits for its parts would otherwise keep them from starting. */

@@ -5,6 +5,7 @@ import type { GroupWorkers } from '../dispatch/group-workers.js';
 import type { Worker } from '../dispatch/worker.js';
 import { oldestReadyAt } from '../queue/oldest-ready.js';
 import type { GroupQueue } from '../queue/owned-groups.js';
+import { explainSeparation } from '../status/explain/explain-separation.js';
 import { explainReady, holdingLimit } from '../status/explain/explain.js';
 import { stateOf } from '../status/node-list.js';
 import { splitPause } from '../store/group-limits.js';
@@ -27,9 +28,11 @@ export function queueFindings(group: GroupQueue, workers: GroupWorkers, clock: C
   if (isPaused || maxRunning === 0) return [{ kind: 'PAUSED', node_group: name, count }];
   const since = oldestReadyAt(group);
   if (since === undefined || clock.now() - since <= stuckMs) return [];
-  const first = group.ready.first();
+  const [aside] = group.ready.aside.firstRows();
+  const first = group.ready.first() ?? aside;
   const causes = first && explainReady({ ...first, nodeGroup: name }, first.policy.placement, workers);
-  const { reason = '', message = '' } = causes?.[0] ?? holdingLimit(group, clock) ?? {};
+  const { reason = '', message = '' } =
+    causes?.[0] ?? holdingLimit(group, clock) ?? explainSeparation(aside, workers) ?? {};
   const found = {
     node_group: name,
     count,

@@ -171,7 +171,7 @@ export class FollowCommits {
     }
     const { placement } = execution.policy;
     const lets = group.gate.limits.maxRunning ?? placement?.maxPerNode ?? placement?.resources;
-    if (lets !== undefined) this.#listener.dispatch(group);
+    if (lets !== undefined || group.ready.aside.size > 0) this.#listener.dispatch(group);
   }
 
   /**

@@ -1,4 +1,5 @@
 import { FurtherRows, type FurtherSizes } from './further-rows.js';
+import { RowsAside } from './ready-aside.js';
 import { demandOf } from '../store/placement-rule.js';
 import type { ReadyKey, ReadyRow } from '../store/queue-rows.js';
 import { compareReady, endOfOrder } from '../store/ready-key.js';
@@ -23,6 +24,8 @@ export class ReadySet {
   #capacity: number;
   #generation = 0;
   readonly further: FurtherRows;
+  /** Rows that were taken and could not start. `size` does not count them. */
+  readonly aside = new RowsAside();
 
   /**
    * @param max highest possible capacity
@@ -91,6 +94,8 @@ export class ReadySet {
   ): void {
     if (generation !== this.#generation) return;
     for (const row of rows) {
+      // The boundary may have moved back before a row that was set aside.
+      if (this.aside.size > 0) this.aside.remove(row.seq);
       if (!isHalted(row)) this.#place(row);
     }
     const last = rows[rows.length - 1];
@@ -101,9 +106,9 @@ export class ReadySet {
     } else if (last !== undefined) this.further.begin(last);
   }
 
-  /** Returns the rows in memory, in their order. */
+  /** Returns the rows in memory: those aside, then the others in their order. */
   rows(): ReadyRow[] {
-    return this.#rows.slice(this.#head);
+    return [...this.aside.rows(), ...this.#rows.slice(this.#head)];
   }
 
   first(): ReadyRow | undefined {
@@ -126,6 +131,7 @@ export class ReadySet {
       oldest = Math.min(oldest ?? row.dueAt, row.dueAt);
       row = this.#rows[this.#position({ ...endOfOrder, priority: row.priority })];
     }
+    for (const { dueAt } of this.aside.rows()) oldest = Math.min(oldest ?? dueAt, dueAt);
     return oldest;
   }
 
@@ -151,7 +157,8 @@ export class ReadySet {
   /** Removes a row. Returns false if it is not in memory. */
   remove(seq: number): boolean {
     const at = this.#rows.findIndex((row, index) => index >= this.#head && row.seq === seq);
-    if (at < 0) return this.further.remove(seq);
+    const wasAside = this.aside.remove(seq);
+    if (at < 0) return this.further.remove(seq) || wasAside;
     this.#cut(at, 1);
     return true;
   }
@@ -161,6 +168,7 @@ export class ReadySet {
     this.#rows = [];
     this.#head = 0;
     this.#demands.clear();
+    this.aside.clear();
     this.#boundary = undefined;
     this.#complete = false;
     this.further.reset(false);

@@ -16,6 +16,7 @@ const pagesByReason: Readonly<Record<string, string>> = {
   NODE_BUSY: 'nodes',
   RESOURCES_IN_USE: 'nodes',
   RESOURCES_CLAIMED: 'nodes',
+  WORKERS_BLOCKED: 'nodes',
   MAX_RUNNING: 'groups',
   PAUSED: 'groups',
   START_RATE: 'groups',

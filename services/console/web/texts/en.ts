@@ -173,6 +173,8 @@ export const en = {
     NODE_BUSY: 'The chosen worker is busy',
     RESOURCES_IN_USE: 'Its resources are in use',
     RESOURCES_CLAIMED: 'Resources are kept for an earlier job',
+    KEPT_APART: 'Kept apart after the loss of a worker',
+    WORKERS_BLOCKED: 'Its workers are blocked',
     SLEEPS: 'Waits for a time or a signal',
     APPROVAL: 'Waits for an approval',
     KEY_RUNNING: 'Its key has reached its limit',

@@ -173,6 +173,8 @@ export const zhCN = {
     NODE_BUSY: '选定的执行节点在忙',
     RESOURCES_IN_USE: '所需资源正被占用',
     RESOURCES_CLAIMED: '资源已为排在前面的任务预留',
+    KEPT_APART: '执行节点丢失后隔离运行',
+    WORKERS_BLOCKED: '执行节点已阻塞',
     SLEEPS: '等待指定时间或信号',
     APPROVAL: '等待审批',
     KEY_RUNNING: '所属键已达并发上限',

@@ -19,6 +19,7 @@ import type { Calendars } from '../../schedule/calendars.js';
 import { explainCalendar } from './explain-calendar.js';
 import { explainKey } from './explain-key.js';
 import { explainParts, explainShardLimit } from './explain-parts.js';
+import { explainSeparation } from './explain-separation.js';
 import { explainWorkflow } from './explain-workflow.js';
 import { explain, holdingLimit, maxCountedJobs } from './explain.js';
 import {
@@ -138,6 +139,7 @@ export async function explainInstance(
     instance,
     byKey: keyRow && explainKey(nodeGroup, keyRow, group?.keyLimits ?? {}, clock.now()),
     placement: instance.job && placementOf(readGivenFields(instance.job)),
+    apart: explainSeparation(group?.ready.aside.find(instance.seq), workers),
     workers,
     limit,
     before,

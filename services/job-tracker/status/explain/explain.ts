@@ -24,6 +24,8 @@ export interface ExplainInput {
   limit?: WaitCause | undefined;
   /** The cause for which its key holds it. */
   byKey?: WaitCause | undefined;
+  /** The cause for which it may not share a worker. */
+  apart?: WaitCause | undefined;
   /** Whether it runs and only waits for its parts. */
   waitsForParts?: boolean | undefined;
   /** Number of ready instances before it. */
@@ -72,7 +74,7 @@ export function explain(input: ExplainInput): WaitCause[] {
     return [input.byKey, ...explain({ ...input, byKey: undefined, instance: { ...instance, state: 'READY' } })];
   if (instance.state === 'WAITING') return [whyWaiting(instance, unheldRuns, now)];
   if (instance.state !== 'READY') return [];
-  const causes = explainReady(instance, placement, workers, input.ahead);
+  const causes = input.apart ? [input.apart] : explainReady(instance, placement, workers, input.ahead);
   if (limit !== undefined) causes.push(limit);
   if (before > 0)
     causes.push({
