@@ -61,9 +61,10 @@ spec:
             # Samples; yours are part of an image of their own (FROM light-task-scheduler), or mounted.
             - { name: LTS_RUNNERS, value: /app/dist/services/standalone/sample-runners.js }
             - { name: LTS_GRACE, value: 40s }
+            - { name: LTS_MAX_BLOCKED, value: 10m }
           ports:
             - { name: metrics, containerPort: 7490 }
-          # Alive also without a tracker and with a blocked runner: a restart would mend neither, and cost the runs.
+          # Alive also without a tracker, which a restart would not mend. Not alive when blocked beyond LTS_MAX_BLOCKED.
           startupProbe:
             exec: { command: [node, /app/dist/services/cli/main.js, node, check, --self] }
             periodSeconds: 5

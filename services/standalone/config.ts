@@ -89,6 +89,7 @@ export const standaloneSettings = defineSettings(
         'Grace time. Sets how long the attempts of a worker are kept after its stream is lost (default: 15s), and how long runs may continue at shutdown before they are aborted (default: 10s).',
     },
     stopWait: taskTrackerSettings.fields.stopWait,
+    maxBlocked: taskTrackerSettings.fields.maxBlocked,
     submitTimeout: jobClientSettings.fields.submitTimeout,
     failStoreSize: {
       schema: size({ min: 1024 * 1024 }),

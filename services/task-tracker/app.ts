@@ -68,6 +68,7 @@ export async function startTaskTracker(config: WorkerConfig, { log }: { log: Log
     ...(nodeId === undefined ? {} : { nodeId }),
     graceMs: config.grace,
     ...(config.stopWait === undefined ? {} : { stopWaitMs: config.stopWait }),
+    ...(config.maxBlocked === undefined ? {} : { maxBlockedMs: config.maxBlocked }),
     log,
   });
   await worker.start();

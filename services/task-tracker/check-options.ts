@@ -33,6 +33,7 @@ export type CheckedOptions = Required<Pick<TaskTrackerOptions, Defaulted | 'node
   access: string | undefined;
   nodeId: string | undefined;
   stopWaitMs: number | undefined;
+  maxBlockedMs: number | undefined;
   log: TaskTrackerOptions['log'] | undefined;
   tracing: TaskTrackerOptions['tracing'] | undefined;
 };
@@ -65,6 +66,7 @@ export function checkOptions(options: TaskTrackerOptions): CheckedOptions {
     nodeId: options.nodeId,
     graceMs: options.graceMs ?? 10_000,
     stopWaitMs: options.stopWaitMs,
+    maxBlockedMs: options.maxBlockedMs,
     deliverMs: options.deliverMs ?? 5_000,
     log: options.log,
     tracing: options.tracing,
@@ -104,6 +106,8 @@ function problemsOf(checked: CheckedOptions): string[] {
   checkNumber('failStoreBytes', checked.failStoreBytes, mebibyte, 1024 * 1024 * mebibyte, problems);
   checkNumber('graceMs', checked.graceMs, 0, 7 * 86_400_000, problems);
   if (checked.stopWaitMs !== undefined) checkNumber('stopWaitMs', checked.stopWaitMs, 0, 366 * 86_400_000, problems);
+  if (checked.maxBlockedMs !== undefined)
+    checkNumber('maxBlockedMs', checked.maxBlockedMs, 1_000, 366 * 86_400_000, problems);
   checkNumber('deliverMs', checked.deliverMs, 0, 3_600_000, problems);
   return problems;
 }

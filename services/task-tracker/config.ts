@@ -103,6 +103,11 @@ export const taskTrackerSettings = defineSettings(
       description:
         'Maximum time to wait for the end of a run that was asked to stop, by its time limit or a cancel. After that, its attempt ends although its code still runs, and the next run of the task may start. Default: the same as its time limit, at least 1m.',
     },
+    maxBlocked: {
+      schema: duration({ min: 1_000 }),
+      description:
+        'Time for which code may block the thread of the runners before the liveness check (lts node check --self) fails. Default: no limit.',
+    },
   },
   checkZookeeper,
   checkOffer,

@@ -67,6 +67,11 @@ export interface TaskTrackerOptions {
    * its code continues, and the next run of the task may start. Default: the job's timeout, at least 60,000.
    */
   stopWaitMs?: number;
+  /**
+   * Time for which code may block the thread of the runners before `lts node check --self` fails, in milliseconds, at
+   * least 1,000. Needs `dataDir`. Default: no limit.
+   */
+  maxBlockedMs?: number;
   /** Maximum wait at shutdown for results to be acknowledged, in milliseconds. Default 5,000. */
   deliverMs?: number;
   /** Logger from `createLogger` or pino. Default: nothing is logged. */

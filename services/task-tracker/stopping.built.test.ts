@@ -5,6 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { toGrpcStatus } from '../../shared/errors/grpc-status.js';
+import { type Logger, silentLogger } from '../../shared/log/logger.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { eventually } from '../../test/kit/eventually.js';
 import { taskOf } from '../../test/kit/fake-tracker-for-workers.js';
@@ -271,6 +272,23 @@ describe('a worker that drains', () => {
       { outcome: 'ATTEMPT_OUTCOME_INTERRUPTED', message: expect.stringContaining('shut down') },
     ]);
     expect(tracker.session.goodbye).toBe(true);
+  });
+
+  it('has one deadline for all stop hooks that hang', async () => {
+    const file = join(folder(), 'runners.mjs');
+    writeFileSync(
+      file,
+      `import { withHooks } from ${JSON.stringify(new URL('index.js', import.meta.url).href)};
+      export const runners = withHooks({ own: { thread: true, run: () => 1 } }, { stop: () => new Promise(() => {}) });`,
+    );
+    const errors: string[] = [];
+    const log: Logger = { ...silentLogger, warn: (_event, fields) => void errors.push(String(fields?.error)) };
+    const tracker = await fakeTracker();
+    const worker = await startWorker(tracker, file, { log, deliverMs: 0 });
+    tracker.session.tasks([taskOf({ type: 'own' })]);
+    await eventually(() => tracker.results.length === 1);
+    await worker.drain(0);
+    expect(errors.at(-1)).toContain('the clean-up of the worker did not finish');
   });
 
   it('reports runs that do not stop', async () => {

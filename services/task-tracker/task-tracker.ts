@@ -26,7 +26,14 @@ import { type CheckedOptions, checkOptions } from './check-options.js';
 import { WorkerMetrics } from './metrics.js';
 import type { TaskTrackerOptions } from './options.js';
 import type { ThreadSettings, ToMain } from './session/messages.js';
+import { directLogOf } from './session/port-logger.js';
 import { type StreamListener, type StreamSide, StreamThread } from './session/stream-thread.js';
+import { TaskClaims } from './session/task-claims.js';
+
+/** Time of a shutdown beyond `graceMs` and `deliverMs`. With it, the sum stays below the 60 s of the deploy files. */
+const shutdownReserveMs = 12_000;
+/** Minimum time for stop hooks and the export of spans, however late the shutdown is. */
+const minCleanUpMs = 5_000;
 
 /**
  * A worker, which gets the jobs of its group from JobTrackers and runs them.
@@ -149,23 +156,23 @@ export class TaskTracker {
     // The time of a test does not reach other threads.
     const threads =
       url && !clock.test ? new ThreadRunners({ ...shared, url, onStopError: this.#onStopError }) : undefined;
-    const table = makeRunnerTable(
-      runners,
-      clock.test ? onThisThread : threads && ((type) => threads.perform(type)),
-      builtInRunners(allow, {
-        secrets,
-        connections: connections === undefined ? [] : readConnections(connections),
-        clock: systemClock,
-      }),
-    );
+    const builtIn = builtInRunners(allow, {
+      secrets,
+      connections: connections === undefined ? [] : readConnections(connections),
+      clock: systemClock,
+    });
+    const inThread = clock.test ? onThisThread : threads?.perform.bind(threads);
+    const table = makeRunnerTable(runners, inThread, builtIn);
     const api = tracing ?? (url === undefined ? undefined : await loadTracing(url));
     const open = await openStream();
     await this.#startHooks(runners);
     this.#threads = threads;
     this.#accessWatch = watchFolder(settings.access, this.#log, systemClock);
+    const claims = new TaskClaims();
     const pool = (this.#pool = new RunnerPool({
       ...shared,
       runners: withCuts(table, settings.cutTypes),
+      claims,
       calls: this.#calls,
       tracer: api && new Tracer(api),
       log: this.#log,
@@ -173,8 +180,9 @@ export class TaskTracker {
       onEnd: (run) => this.#metrics.count(run),
     }));
     this.#testWatch = clock.test?.watch(() => pool.busy());
+    const links = { claims: claims.shared, directLog: directLogOf(this.#log) };
     this.#thread = open(
-      { ...settings, tags, incarnation: this.incarnation, types: table.types, version },
+      { ...settings, ...links, tags, incarnation: this.incarnation, types: table.types, version },
       { take: (message) => this.#take(message), died: (error) => this.#died(error) },
     );
     await this.#started.promise;
@@ -273,12 +281,15 @@ export class TaskTracker {
   }
 
   async #drain(graceMs: number): Promise<void> {
+    const endsAt = systemClock.monotonic() + graceMs + this.#options.deliverMs + shutdownReserveMs;
     this.#connected.reject(new LtsError('CANCELLED', 'the worker left before a JobTracker took it'));
     if (this.#thread !== undefined && this.#failure === undefined) {
       this.#thread.post({ kind: 'leave', graceMs });
       await this.#left.promise;
     }
-    await this.#end();
+    // Hooks and exporters may wait for servers that are unreachable, and their own timeouts add up.
+    const leftMs = Math.max(Math.round(endsAt - systemClock.monotonic()), minCleanUpMs);
+    await withDeadline(this.#end(), leftMs, 'the clean-up of the worker').catch(this.#onStopError);
     this.#closed.resolve();
   }
 

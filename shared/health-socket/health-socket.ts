@@ -16,6 +16,8 @@ export interface ProcessState {
   leaving: boolean;
   /** The reason why a process without a port accepts no work. '' if it does. */
   unready: string;
+  /** The reason why the process needs a restart although it answers. Missing or '' if it does not. */
+  failure?: string;
   /** Access folder of a server with TLS. */
   access?: string | undefined;
 }

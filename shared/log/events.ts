@@ -92,7 +92,8 @@ export const events = {
   'executor.left': 'An executor gets no more runs; `why` has the reason.',
   'executor.failed': 'The worker of an executor has failed; the bridge starts another within 10 s.',
   'runner.failed': 'User code failed outside of any run.',
-  'runner.blocked': 'User code blocks the thread that runs tasks; heartbeats continue.',
+  'runner.blocked':
+    'User code blocks the thread that runs tasks. Heartbeats continue; the worker takes no jobs, and returns those that have not begun.',
   'master.changed': 'Another node is now the master of the group, or this one no longer is.',
   'task.refused': 'The worker refused a task because its epoch is old.',
 } as const;

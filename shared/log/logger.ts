@@ -24,20 +24,37 @@ export interface PinoLogger extends Record<'debug' | 'info' | 'warn' | 'error', 
 /** Log level. */
 export type LogLevelName = 'silent' | 'error' | 'warn' | 'info' | 'debug';
 
-function wrap(target: PinoLogger): Logger {
+/** The arguments of `createLogger`. */
+export interface LoggerSettings {
+  service: string;
+  level: LogLevelName;
+  fields: LogFields;
+}
+
+const knownSettings = new WeakMap<Logger, LoggerSettings>();
+
+/** Returns the settings with which another thread creates the same logger. Undefined for a logger of the application. */
+export function settingsOfLogger(log: Logger): LoggerSettings | undefined {
+  return knownSettings.get(log);
+}
+
+function wrap(target: PinoLogger, settings?: LoggerSettings): Logger {
   const line =
     (level: 'debug' | 'info' | 'warn' | 'error') =>
     (event: LogEvent, fields: LogFields = {}): void => {
       const { error, ...rest } = fields;
       target[level]({ event, ...rest, ...(error === undefined ? {} : { err: error }) });
     };
-  return {
+  const logger: Logger = {
     debug: line('debug'),
     info: line('info'),
     warn: line('warn'),
     error: line('error'),
-    child: (fields) => wrap(target.child(fields)),
+    child: (fields) =>
+      wrap(target.child(fields), settings && { ...settings, fields: { ...settings.fields, ...fields } }),
   };
+  if (settings !== undefined) knownSettings.set(logger, settings);
+  return logger;
 }
 
 /** Creates the root logger of a process, which writes JSON lines to standard error. */
@@ -47,11 +64,12 @@ export function createLogger(service: string, level: LogLevelName, fields: LogFi
       { level, base: { service, pid: process.pid, ...fields }, timestamp: pino.stdTimeFunctions.isoTime },
       pino.destination(2),
     ),
+    { service, level, fields },
   );
 }
 
 /** A logger that writes nothing. */
-export const silentLogger: Logger = wrap(pino({ level: 'silent' }));
+export const silentLogger: Logger = wrap(pino({ level: 'silent' }), { service: '', level: 'silent', fields: {} });
 
 /** The logger for the option `log` of the libraries. pino takes the fields first, and would drop them after a text. */
 export function loggerOf(given: Logger | PinoLogger | undefined): Logger {

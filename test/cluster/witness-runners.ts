@@ -64,9 +64,16 @@ export const runners: Runners = {
     const until = systemClock.monotonic() + Number(job.text());
     while (systemClock.monotonic() < until);
   }),
-  /** Kills its worker. */
-  crash: (context) => {
+  /** Blocks the thread until the file in the payload exists. */
+  freeze: witnessed(({ job }) => {
+    while (!existsSync(job.text())) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+  }),
+  /** Runs until its worker dies in the first two attempts, and for a second in later ones. */
+  bystander: witnessed(({ attempt, signal }) => systemClock.sleep(attempt < 3 ? 3_600_000 : 1_000, signal)),
+  /** Kills its worker, after as many milliseconds as the payload says. */
+  crash: async (context) => {
     witness('start', context);
+    if (context.job.text() !== '') await systemClock.sleep(Number(context.job.text()));
     process.kill(process.pid, 'SIGKILL');
     return new Promise(() => undefined);
   },

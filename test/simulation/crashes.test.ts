@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { callOwner } from '../../services/job-client/discover/call-owner.js';
+import { explainTarget } from '../../services/job-tracker/status/explain/explain-instance.js';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
 import { AlertFixture, minute } from './alert-fixture.js';
 import type { Settings } from './settings.js';
@@ -150,8 +151,9 @@ describe('the jobs of a full worker', () => {
     expect(statesOf(cluster, fresh)).toEqual(times(30, 'SUCCEEDED'));
     expect(statesOf(cluster, ids)).toEqual(['EXECUTING', ...times(7, 'READY')]);
     const [first, second] = ids.map((id) => ({ instance_id: id, node_group: 'group-1' }));
-    const { causes } = await cluster.answer(callOwner(deps, 'AdminService/ExplainInstance', { ...second }, minute));
-    expect(causes[0]).toMatchObject({
+    const target = { instance_id: ids[1] ?? '', task_id: '', node_group: '' };
+    const { causes } = await cluster.answer(explainTarget(cluster.ownerOf(0).parts, target));
+    expect(causes?.[0]).toMatchObject({
       reason: 'WAIT_REASON_KEPT_APART',
       message: expect.stringContaining(`node worker-1-1 has run ${ids[0]}`),
     });

@@ -1,6 +1,7 @@
 import { EndedBatchWriter } from '../../services/task-tracker/report/ended-batch.js';
 import type { AbortReason, ToMain, ToStream } from '../../services/task-tracker/session/messages.js';
 import { readTasks } from '../../services/task-tracker/session/task-batch.js';
+import { TaskClaims } from '../../services/task-tracker/session/task-claims.js';
 import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import type { TaskFacts } from '../../services/task-tracker/run/run.js';
 import type { NodeClock } from './node-clock.js';
@@ -30,6 +31,7 @@ const later: RunPlan = { durationMs: 5, outcome: 'SUCCESS', retryInMs: 0, stubbo
 
 /** The thread of a worker that runs tasks. It spends virtual time, records starts and ends, and reports results. */
 export class SimRunner {
+  readonly claims = new TaskClaims();
   readonly #world: World;
   readonly #process: Process;
   readonly #clock: NodeClock;
@@ -79,6 +81,7 @@ export class SimRunner {
 
   #begin(facts: TaskFacts, bytes: Buffer): void {
     const { handle, instanceId, attempt, fencingToken } = facts;
+    if (!this.claims.begin(handle)) return;
     const job = decodeJob(bytes);
     const schedule = this.#world.scheduleHistory.madeBy.get(instanceId);
     if (job.instance_id !== instanceId && job.instance_id !== schedule?.id && !job.parent)

@@ -90,6 +90,7 @@ export class SimWorker {
       owners: this.#router,
       results: resultsOn(place.disk),
       lines: linesInMemory(),
+      claims: this.runner.claims,
       open: (address) => this.#open(address),
       post: (message) => this.#toMain(message),
       clock: this.#clock,

@@ -26,8 +26,6 @@ export class LostAttempts {
   readonly #leases: Leases;
   readonly #clock: Clock;
   readonly #log: Logger;
-  /** Time since which the owner knows an attempt. It is monotonic, because setting a clock must not end runs. */
-  readonly #knownSince = new WeakMap<Execution, number>();
   #sweptAt: number;
 
   constructor(
@@ -85,14 +83,13 @@ export class LostAttempts {
     const sweptAt = this.#sweptAt;
     this.#sweptAt = now;
     for (const execution of this.#groups.executions.values()) {
+      const since = (execution.knownSince ??= now);
       const lease = execution.finishing ? undefined : this.#leases.of(execution);
       // Nobody could extend during a pause. Otherwise calls that came in time have had one round to be read.
       if (lease !== undefined && now - sweptAt > pauseMs) this.#leases.renew(lease);
       else if (lease !== undefined && lease.until < sweptAt) this.#leaseOver(execution, lease);
       const { timeoutMs } = execution.policy;
       if (timeoutMs === 0 || execution.finishing) continue;
-      const since = this.#knownSince.get(execution) ?? now;
-      this.#knownSince.set(execution, since);
       const stopsBy = execution.stopping?.until ?? since + timeoutMs + Math.max(timeoutMs, minStopWaitMs);
       if (now < stopsBy + overdueMs) continue;
       this.#timedOut(execution);

@@ -340,11 +340,11 @@ export class Dispatcher {
   #resend(worker: Worker): void {
     const { session } = worker;
     if (session === undefined) return;
-    while (worker.resend.length > 0 && worker.ownCredits > 0) {
+    while (worker.resend.length > 0 && (worker.ownCredits > 0 || worker.isBlocked)) {
       const execution = worker.resend.shift() as Execution;
       // If a commit for an earlier session is about to send it, the outcome of that commit puts it back here if needed.
       if (!worker.executions.has(execution) || execution.finishing || execution.resending) continue;
-      if (isTooLate(execution, this.#clock)) {
+      if (worker.isBlocked || isTooLate(execution, this.#clock)) {
         this.#workers.giveUp(execution);
         continue;
       }

@@ -33,7 +33,7 @@ export class GroupWorkers {
   /** Whether some workers run types that others do not. Then one may be free while the first jobs wait for others. */
   differ = false;
 
-  constructor(clock: Pick<Clock, 'now'> = systemClock) {
+  constructor(clock: Pick<Clock, 'monotonic'> = systemClock) {
     this.separation = new Separation(this.all, clock);
   }
 

@@ -19,7 +19,7 @@ export const maxSeparationMs = 600_000;
  */
 export class Separation {
   readonly #workers: ReadonlySet<Worker>;
-  readonly #clock: Pick<Clock, 'now'>;
+  readonly #clock: Pick<Clock, 'monotonic'>;
   /** Starts with a risk that are being committed. */
   readonly #starting = new WeakMap<Worker, { all: number; lastChance: number }>();
   /** The id of the waiting run for which a worker is kept. */
@@ -27,7 +27,7 @@ export class Separation {
   /** The workers that poll, by node id. One process is several workers if its polls differ. */
   #pollers = new Map<string, Worker[]>();
 
-  constructor(workers: ReadonlySet<Worker>, clock: Pick<Clock, 'now'>) {
+  constructor(workers: ReadonlySet<Worker>, clock: Pick<Clock, 'monotonic'>) {
     this.#workers = workers;
     this.#clock = clock;
   }
@@ -51,11 +51,10 @@ export class Separation {
 
   /** Returns the attempts that keep a run from the worker. */
   obstacles(risk: LossRisk, worker: Worker): Execution[] {
-    const now = this.#clock.now();
-    // The age is negative after the clock was set back.
+    const now = this.#clock.monotonic();
     return this.#processOf(worker)
       .flatMap((each) => [...rivalsOn(each, risk)])
-      .filter(({ waitsForParts, assignedAt }) => !waitsForParts && Math.abs(now - assignedAt) < maxSeparationMs);
+      .filter(({ waitsForParts, knownSince = now }) => !waitsForParts && now - knownSince < maxSeparationMs);
   }
 
   /** Counts a start that is being committed. Returns the callback for the end of the commit. */

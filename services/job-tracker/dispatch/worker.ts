@@ -12,6 +12,11 @@ import type { WorkerSession } from './worker-session.js';
 /** Maximum length of a worker's descriptive texts. */
 const maxNameLength = 256;
 
+/** Time without an answer from the thread of its runners after which a worker is blocked. */
+const blockedFromMs = 1_000;
+/** Time after which a blocked worker counts as absent, so that jobs stop waiting for its node. */
+const absentFromMs = 30_000;
+
 /** Descriptive facts about a worker, for status calls. */
 export interface WorkerInfo {
   workThreads: number;
@@ -143,9 +148,14 @@ export class Worker {
     this.grace = undefined;
   }
 
+  /** Whether the thread of its runners does not answer. */
+  get isBlocked(): boolean {
+    return (this.session?.blockedMs ?? 0) >= blockedFromMs;
+  }
+
   /** Number of tasks that may be started for it now. */
   get credits(): number {
-    return this.drained || this.leaving ? 0 : this.ownCredits;
+    return this.drained || this.leaving || this.isBlocked ? 0 : this.ownCredits;
   }
 
   /** Number of tasks that may be sent to it again. A drained worker still completes what it was given. */
@@ -155,7 +165,7 @@ export class Worker {
 
   /** Whether it is connected and may get jobs. */
   get available(): boolean {
-    return this.confirmed && !this.drained && !this.leaving;
+    return this.confirmed && !this.drained && !this.leaving && (this.session?.blockedMs ?? 0) < absentFromMs;
   }
 
   /**
@@ -172,8 +182,8 @@ export class Worker {
 }
 
 /** Counts the free slots of a worker. Attempts that only wait for their parts need none. */
-export function freeSlotsOf({ session, available, info, executions }: Worker): number {
-  if (session === undefined || !available) return 0;
+export function freeSlotsOf({ session, available, isBlocked, info, executions }: Worker): number {
+  if (session === undefined || !available || isBlocked) return 0;
   let busy = session.givenUp;
   for (const { waitsForParts } of executions) if (!waitsForParts) busy++;
   return Math.max(0, info.workThreads - busy);

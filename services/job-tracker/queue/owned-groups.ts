@@ -75,6 +75,8 @@ export interface Execution extends Omit<ExecutingRow, 'taskId'> {
   cancelReason: string;
   /** Whether the worker has the attempt, as far as is known: it was sent or listed, and was in all later lists. */
   onWorker: boolean;
+  /** Monotonic time of the first sweep of this owner that saw the attempt. Setting a clock must not change its age. */
+  knownSince?: number | undefined;
   progress: number;
   progressText: string;
   /**
@@ -185,6 +187,7 @@ export class OwnedGroups {
       resending: false,
       cancelReason: '',
       onWorker: false,
+      knownSince: undefined,
       progress: 0,
       progressText: '',
       stopping: undefined,

@@ -50,9 +50,11 @@ export class RowsAside {
     return this.#bySeq.values();
   }
 
-  /** Returns the first row of each risk and demand, in their order. */
+  /** Returns the first row of each risk and demand, the oldest first. By priority, one could starve beside free slots. */
   firstRows(): ReadyRow[] {
-    return Array.from(this.#queues.values(), ([first]) => first as ReadyRow).sort(compareReady);
+    return Array.from(this.#queues.values(), ([first]) => first as ReadyRow).sort(
+      (a, b) => a.dueAt - b.dueAt || a.seq - b.seq,
+    );
   }
 
   clear(): void {

@@ -165,8 +165,11 @@ class WorkStream {
         return this.#progress(worker, frame.progress as NonNullable<typeof frame.progress>);
       case 'logs':
         return logs.take(worker.group, this.#session, frame.logs as NonNullable<typeof frame.logs>);
-      case 'pong':
-        return directory.clocks.pong(worker, this.#session, frame.pong as NonNullable<typeof frame.pong>);
+      case 'pong': {
+        const wasBlocked = worker.isBlocked;
+        directory.clocks.pong(worker, this.#session, frame.pong as NonNullable<typeof frame.pong>);
+        return wasBlocked || worker.isBlocked ? this.#deps.dispatcher.slotsChanged(worker.group) : undefined;
+      }
       case 'goodbye':
         this.#graceful = true;
         this.#session.end();

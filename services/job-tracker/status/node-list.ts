@@ -12,9 +12,6 @@ import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { ClientMasters } from '../masters/client-masters.js';
 import type { FeedbackDelivery } from '../feedback/feedback-delivery.js';
 
-/** Time without an answer from the running thread after which a worker is shown as BLOCKED. */
-const blockedFromMs = 1_000;
-
 /** The facts about a tracker. More are known about this one than about the others. */
 export type TrackerFacts = {
   nodeId: string;
@@ -101,7 +98,7 @@ export function stateOf(worker: Worker): NonNullable<Node['state']> {
   if (worker.session === undefined && !worker.polls) return 'NODE_STATE_LOST';
   if (worker.leaving) return 'NODE_STATE_DRAINING';
   if (worker.drained) return 'NODE_STATE_DRAINED';
-  return (worker.session?.blockedMs ?? 0) >= blockedFromMs ? 'NODE_STATE_BLOCKED' : 'NODE_STATE_ONLINE';
+  return worker.isBlocked ? 'NODE_STATE_BLOCKED' : 'NODE_STATE_ONLINE';
 }
 
 export interface TrackerFactsDeps {

@@ -7,6 +7,7 @@ import type { OwnerCalls } from '../parts/owner-calls.js';
 import type { Outbox } from '../report/outbox.js';
 import type { AbortReason } from '../session/messages.js';
 import { readTasks, type TaskBatch } from '../session/task-batch.js';
+import type { TaskClaims } from '../session/task-claims.js';
 import { runJob, type RunJobDeps } from './run-job.js';
 import type { RunnerTable } from './runner-table.js';
 import { Run } from './run.js';
@@ -18,6 +19,7 @@ const flushTimeoutMs = 5_000;
 export interface RunnerPoolDeps {
   runners: RunnerTable;
   outbox: Outbox;
+  claims: TaskClaims;
   clock: Clock;
   mastership: () => Mastership;
   namespace?: string | undefined;
@@ -32,10 +34,12 @@ export interface RunnerPoolDeps {
 
 /**
  * The runs of this worker. Each has a slot: tasks come only as slots are granted (session/credits.ts), so all that arrive
- * begin at once. The pool owns a run from its arrival to its report.
+ * begin at once, unless the stream thread has withdrawn them. The pool owns a run from its arrival to its report.
  */
 export class RunnerPool {
   readonly #active = new Map<number, Run>();
+  /** The runs that `start` is beginning, in the order of their handles. */
+  #starting: Run[] | undefined;
   readonly #deps: RunnerPoolDeps;
   readonly #runDeps: RunJobDeps;
 
@@ -67,16 +71,25 @@ export class RunnerPool {
   }
 
   start(tasks: TaskBatch): void {
-    const runs: Run[] = [];
+    const runs = this.#starting ?? [];
     readTasks(tasks, (facts, job) => {
       const run = new Run(facts, job);
       runs.push(run);
       this.#active.set(facts.handle, run);
     });
-    const last = runs.at(-1);
-    for (const run of runs) {
-      runJob(run, this.#runDeps);
-      if (run !== last) this.#deps.catchUp();
+    // `catchUp` has brought these tasks, and the outer call begins them in their order.
+    if (this.#starting !== undefined) return;
+    this.#starting = runs;
+    let next = 0;
+    try {
+      while (next < runs.length) {
+        const run = runs[next++] as Run;
+        if (this.#deps.claims.begin(run.facts.handle)) runJob(run, this.#runDeps);
+        else this.#active.delete(run.facts.handle);
+        if (next < runs.length) this.#deps.catchUp();
+      }
+    } finally {
+      this.#starting = undefined;
     }
   }
 

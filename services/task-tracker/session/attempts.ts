@@ -41,6 +41,11 @@ export class Attempts {
     return this.#byHandle.size;
   }
 
+  /** Handle of the newest task. */
+  get lastHandle(): number {
+    return this.#lastHandle;
+  }
+
   /** Registers an accepted task. The caller has checked that it is new. */
   accept(key: string, instanceId: string, attempt: number, now: number): Attempt {
     const accepted = newAttempt(++this.#lastHandle, key, instanceId, attempt, now);

@@ -1,6 +1,7 @@
 import type { EndedStep__Output } from '../../../shared/grpc/generated/lts/v1/EndedStep.js';
 import type { LogLevel__Output } from '../../../shared/grpc/generated/lts/v1/LogLevel.js';
 import type { LogEvent } from '../../../shared/log/events.js';
+import type { LoggerSettings } from '../../../shared/log/logger.js';
 import type { Reason } from '../../../shared/errors/reasons.js';
 import type { Mastership } from '../../../shared/master/master-lease.js';
 import type { EndedBatch } from '../report/ended-batch.js';
@@ -69,6 +70,12 @@ export type ToMain =
   /** Last message: all results are delivered or stored. */
   | { kind: 'left' };
 
+/** A log on standard error. */
+export interface DirectLog extends LoggerSettings {
+  /** Whether the worker's own logger writes elsewhere, and needs the lines too. */
+  isCopy: boolean;
+}
+
 /** Settings of a worker in the stream thread. */
 export interface ThreadSettings {
   /** host:port of JobTrackers. */
@@ -98,4 +105,10 @@ export interface ThreadSettings {
   stopWaitMs: number | undefined;
   /** Maximum wait for acks at shutdown, in milliseconds. */
   deliverMs: number;
+  /** Time for which the runners may be blocked before the liveness check fails. Undefined means no limit. */
+  maxBlockedMs: number | undefined;
+  /** The shared memory of `TaskClaims`. */
+  claims: Int32Array;
+  /** The log that is written while the main thread is blocked. */
+  directLog: DirectLog;
 }

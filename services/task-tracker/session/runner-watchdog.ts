@@ -1,5 +1,6 @@
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
+import type { BlockedRunners } from './blocked-runners.js';
 
 const pulseIntervalMs = 500;
 /** Time without an answer that is still normal. */
@@ -10,12 +11,14 @@ export class RunnerWatchdog {
   readonly #clock: Clock;
   readonly #ask: () => void;
   readonly #log: Logger;
+  readonly #listener: BlockedRunners;
   #timer: Timer | undefined;
   /** Monotonic time of the unanswered ping. */
   #askedAt: number | undefined;
   #logged = false;
 
-  constructor(clock: Clock, log: Logger, ask: () => void) {
+  constructor(clock: Clock, log: Logger, ask: () => void, listener: BlockedRunners) {
+    this.#listener = listener;
     this.#clock = clock;
     this.#log = log;
     this.#ask = ask;
@@ -32,6 +35,7 @@ export class RunnerWatchdog {
   answered(): void {
     const { blockedMs } = this;
     this.#askedAt = undefined;
+    this.#listener.answered(blockedMs > 0);
     if (blockedMs === 0) return;
     this.#logged = false;
     this.#log.info('runner.blocked', { what: 'it answers again', blockedMs });
@@ -63,5 +67,6 @@ export class RunnerWatchdog {
         blockedMs: this.blockedMs,
       });
     }
+    if (this.blockedMs > 0) this.#listener.blocked();
   }
 }

@@ -5,12 +5,17 @@ import type { Logger } from '../../../shared/log/logger.js';
 import { ZooKeeperRegistry } from '../../../shared/registry/registries/zookeeper/zookeeper-registry.js';
 import { openHealthSocket } from '../../../shared/health-socket/health-socket.js';
 import type { Clock } from '../../../shared/time/clock.js';
+import { withDeadline } from '../../../shared/time/deadline.js';
 import { leave } from './leave.js';
 import type { ThreadSettings, ToMain, ToStream } from './messages.js';
 import { type NodeStore, openNodeStore } from './node-store.js';
-import { portLogger } from './port-logger.js';
+import { streamLogger } from './port-logger.js';
+import { TaskClaims } from './task-claims.js';
 import { openWorkCall } from './work-call.js';
 import { WorkerNode } from './worker-node.js';
+
+/** Maximum wait at shutdown for the registry, in which a worker has nothing to remove. */
+const registryCloseTimeoutMs = 2_000;
 
 /** Sends a message to the side of the runners. The last one is 'left'. */
 export type Post = (message: ToMain, transfer?: readonly ArrayBuffer[]) => void;
@@ -38,10 +43,12 @@ export function serveWorker(settings: ThreadSettings, clock: Clock, post: Post):
 }
 
 function serve(settings: ThreadSettings, clock: Clock, post: Post): ServedWorker {
-  const log = portLogger(post);
+  let isBlocked = (): boolean => false;
+  const log = streamLogger(post, settings.directLog, () => isBlocked());
   const { store, node, owners, stop } = open(settings, clock, post, log);
+  isBlocked = () => node.blockedMs > 0;
   const { nodeId } = store;
-  const { dataDir } = settings;
+  const { dataDir, maxBlockedMs = Infinity } = settings;
   const takingOver = store.keepTakingOver(clock, (afterSeq) => node.takeStored(afterSeq));
   let leaving = false;
   const state = () => ({
@@ -49,6 +56,7 @@ function serve(settings: ThreadSettings, clock: Clock, post: Post): ServedWorker
     address: '',
     leaving,
     unready: whyUnready(settings.nodeGroup, node, owners, leaving),
+    failure: node.blockedMs > maxBlockedMs ? `${whyBlocked(node)}, longer than --max-blocked; restart it` : '',
   });
   const self = dataDir === false ? undefined : openHealthSocket({ dataDir, service: 'task-tracker', state, log });
   let ended: Promise<void> | undefined;
@@ -132,6 +140,7 @@ function open(settings: ThreadSettings, clock: Clock, post: Post, log: Logger): 
     trackers,
     results: store.results,
     lines: store.lines,
+    claims: new TaskClaims(settings.claims),
     open: (address) => openWorkCall(address, access),
     stopWaitMs: settings.stopWaitMs,
     hostLoad,
@@ -142,14 +151,19 @@ function open(settings: ThreadSettings, clock: Clock, post: Post, log: Logger): 
   const stop = async (): Promise<void> => {
     owners.close();
     store.close();
-    await registry?.close();
+    if (registry !== undefined) await closeRegistry(registry, log);
   };
   return { store, node, owners, stop };
 }
 
+function closeRegistry(registry: ZooKeeperRegistry, log: Logger): Promise<void> {
+  return withDeadline(registry.close(), registryCloseTimeoutMs, 'leaving ZooKeeper').catch((error: unknown) =>
+    log.warn('registry.failed', { error }),
+  );
+}
+
 /** Returns the reason why the worker accepts no tasks now, or '' if it does. */
 function whyUnready(nodeGroup: string, node: WorkerNode, owners: ClusterWatcher, leaving: boolean): string {
-  const { blocked } = node.pong();
   if (leaving) return 'it is shutting down';
   if (node.link.owned === undefined) {
     const why = owners.connected
@@ -157,7 +171,11 @@ function whyUnready(nodeGroup: string, node: WorkerNode, owners: ClusterWatcher,
       : `no JobTracker answers (${owners.tried.join('; ')})`;
     return `no owner of group ${nodeGroup} is connected: ${why}`;
   }
-  return blocked > 0 ? `a runner has blocked the thread of the runners for ${blocked} ms` : '';
+  return node.blockedMs > 0 ? whyBlocked(node) : '';
+}
+
+function whyBlocked({ blockedMs }: WorkerNode): string {
+  return `a runner has blocked the thread of the runners for ${blockedMs} ms`;
 }
 
 /** The larger of the CPU load per core in the last minute and the used part of the memory, with two decimals. */

@@ -101,6 +101,12 @@ export class WorkSession {
     this.owned = true;
   }
 
+  /** Sends a Pong that no Ping has asked for. */
+  sendPong(): void {
+    this.#pongNonce ??= 0;
+    this.pump();
+  }
+
   /** Writes pending frames while the peer keeps reading. */
   pump(): void {
     while (this.#writer.ready) {

@@ -5,6 +5,7 @@ import { silentLogger } from '../../../shared/log/logger.js';
 import { VirtualClock } from '../../../test/kit/virtual-clock.js';
 import { MemoryLines } from '../report/line-store.js';
 import { noResultStore } from '../report/result-store.js';
+import { TaskClaims } from './task-claims.js';
 import type { WorkCall } from './work-call.js';
 import { WorkerNode } from './worker-node.js';
 
@@ -14,6 +15,7 @@ const ignore = (): void => undefined;
 class Fixture {
   readonly clock = new VirtualClock();
   readonly frames: WorkRequest[] = [];
+  readonly claims = new TaskClaims();
   isFull = false;
   readonly stream = Object.assign(new EventEmitter(), {
     write: (frame: WorkRequest): boolean => this.frames.push(frame) > 0 && !this.isFull,
@@ -32,6 +34,7 @@ class Fixture {
     results: noResultStore,
     lines: new MemoryLines(1_000),
     open: () => ({ stream: this.stream as unknown as WorkCall['stream'], close: ignore }),
+    claims: this.claims,
     post: ignore,
     clock: this.clock,
     log: silentLogger,
@@ -40,6 +43,14 @@ class Fixture {
   constructor() {
     this.stream.emit('data', { welcome: { grace: 15_000, ping_interval: 3_600_000 } });
     this.stream.emit('data', { owns: { store_id: 's', partitions: [{ partition: 0, epoch: 1 }], question: 1 } });
+  }
+
+  get results(): unknown[] {
+    return this.frames.flatMap(({ results }) => results?.results ?? []);
+  }
+
+  get granted(): unknown {
+    return this.frames.findLast(({ slots }) => slots)?.slots?.granted;
   }
 
   sendTasks(...ids: string[]): void {
@@ -62,5 +73,57 @@ describe('a worker that stops', () => {
     fixture.isFull = false;
     stream.emit('drain');
     expect(frames).toMatchObject([{ slots: { leaving: true } }, { results: { results: [{ instance_id: 'a' }] } }]);
+  });
+});
+
+describe('a worker whose runners are blocked', () => {
+  const eight = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'];
+
+  it('says so, and then returns the tasks that have not begun, which can no longer begin', async () => {
+    const fixture = new Fixture();
+    const { claims, clock, frames } = fixture;
+    fixture.sendTasks('a', 'b');
+    claims.begin(1);
+    await clock.advance(2_000);
+    expect(frames.at(-1)).toMatchObject({ pong: { blocked: 1_500 } });
+    await clock.advance(3_000);
+    // An older tracker uses up its credits.
+    fixture.sendTasks('c');
+    await clock.advance(500);
+    expect(fixture.results).toMatchObject(
+      ['b', 'c'].map((id) => ({ instance_id: id, outcome: 'ATTEMPT_OUTCOME_INTERRUPTED', started_at: 0 })),
+    );
+    fixture.sendTasks('d');
+    expect([2, 3, 4].map((handle) => claims.begin(handle))).toEqual([false, false, true]);
+  });
+
+  it('keeps its tasks while one after the other begins', async () => {
+    const fixture = new Fixture();
+    fixture.sendTasks(...eight);
+    for (let handle = 1; handle <= 8; handle++) {
+      expect(fixture.claims.begin(handle)).toBe(true);
+      await fixture.clock.advance(2_000);
+    }
+  });
+
+  it('grants no slots meanwhile, and afterwards in steps', async () => {
+    const fixture = new Fixture();
+    fixture.sendTasks(...eight);
+    await fixture.clock.advance(10_000);
+    const grants = [fixture.granted];
+    for (let answers = 0; answers < 3; answers++) {
+      fixture.node.take({ kind: 'alive' });
+      fixture.node.pump();
+      grants.push(fixture.granted);
+    }
+    expect(grants).toEqual([8, 9, 12, 16]);
+  });
+
+  it.each([2 ** 31, 2 ** 32])('tells begun tasks from returned ones around task number %d', (edge) => {
+    const claims = new TaskClaims();
+    claims.shared[0] = edge - 2;
+    expect(claims.begin(edge - 1)).toBe(true);
+    expect(claims.withdraw(edge + 1)).toEqual([edge, edge + 1]);
+    expect([0, 1, 2].map((more) => claims.begin(edge + more))).toEqual([false, false, true]);
   });
 });

@@ -1,5 +1,4 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
 import type { Cancels__Output } from '../../../shared/grpc/generated/lts/v1/Cancels.js';
 import type { EndedStep__Output } from '../../../shared/grpc/generated/lts/v1/EndedStep.js';
 import type { GroupMaster__Output } from '../../../shared/grpc/generated/lts/v1/GroupMaster.js';
@@ -15,25 +14,23 @@ import { MasterLease } from '../../../shared/master/master-lease.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 import { transferList } from '../../../shared/transfer.js';
 import { BizLogs } from '../report/biz-logs.js';
-import { type EndedBatch, readEnded } from '../report/ended-batch.js';
 import type { LineStore } from '../report/line-store.js';
-import { ProgressBoard } from '../report/progress-board.js';
 import type { ResultStore } from '../report/result-store.js';
 import { Results } from '../report/results.js';
 import { TakenOver } from '../report/taken-over.js';
 import { type Attempt, Attempts, keyOf } from './attempts.js';
-import { Deadlines } from './deadlines.js';
+import { BlockedRunners } from './blocked-runners.js';
 import { Epochs, staleEpoch } from './epochs.js';
 import { inventoryFrames } from './inventory.js';
-import type { AbortReason, BegunRun, RunLine, RunProgress, ToMain, ToStream } from './messages.js';
+import type { AbortReason, ToMain, ToStream } from './messages.js';
 import { OwnerLink, type OwnerMap } from './owner-link.js';
+import { RunReports } from './run-reports.js';
 import { RunnerWatchdog } from './runner-watchdog.js';
 import { idSeparator, TaskBatchWriter } from './task-batch.js';
-import { StoppingRuns } from './stopping-runs.js';
+import type { TaskClaims } from './task-claims.js';
 import { WaitingRuns } from './waiting-runs.js';
 import type { WorkCall } from './work-call.js';
 import type { RawTask, SessionHost, WorkSession } from './work-session.js';
-import { timedOut } from '../../../shared/job/failure-output.js';
 
 export interface WorkerNodeDeps {
   /** The identity that the Hello contains. */
@@ -45,6 +42,7 @@ export interface WorkerNodeDeps {
   trackers?: readonly string[];
   results: ResultStore;
   lines: LineStore;
+  claims: TaskClaims;
   open: (address: string) => WorkCall;
   /** Maximum wait for the end of a run that was asked to stop. Undefined if it depends on the run. */
   stopWaitMs?: number | undefined;
@@ -77,9 +75,8 @@ export class WorkerNode implements SessionHost {
   readonly results: Results;
   readonly lines: BizLogs;
   readonly link: OwnerLink;
-  readonly #progress: ProgressBoard;
-  readonly #deadlines: Deadlines<Attempt>;
-  readonly #stopping: StoppingRuns;
+  readonly #reports: RunReports;
+  readonly #blocked: BlockedRunners;
   readonly waiting = new WaitingRuns();
   readonly #watchdog: RunnerWatchdog;
   readonly #master: MasterLease;
@@ -97,13 +94,18 @@ export class WorkerNode implements SessionHost {
     this.results = new Results({ attempts: this.attempts, store: deps.results, clock, log, onWaiting });
     this.#takenOver = new TakenOver(deps.predecessors, (incarnation) => this.results.owes(incarnation));
     this.lines = new BizLogs({ store: deps.lines, clock, onWaiting });
-    this.#progress = new ProgressBoard(clock, onWaiting);
-    this.#deadlines = new Deadlines(clock, (passed) => this.#outOfTime(passed));
-    this.#stopping = new StoppingRuns(clock, deps.stopWaitMs, (attempt, { outcome, message }) => {
-      if (attempt.result === undefined) this.#finish(attempt, outcome, message);
-      this.pump();
+    this.#reports = new RunReports(this, deps);
+    this.#blocked = new BlockedRunners({
+      attempts: this.attempts,
+      claims: deps.claims,
+      workThreads: hello.work_threads,
+      busy: () => this.attempts.running - this.waiting.size,
+      announce: () => this.link.owned?.sendPong(),
+      giveBack: (attempts) => this.#reports.giveBack(attempts),
+      clock,
+      log,
     });
-    this.#watchdog = new RunnerWatchdog(clock, log, () => deps.post({ kind: 'pulse' }));
+    this.#watchdog = new RunnerWatchdog(clock, log, () => deps.post({ kind: 'pulse' }), this.#blocked);
     this.#master = new MasterLease(clock, (mastership) => deps.post({ kind: 'master', mastership }));
     this.link = new OwnerLink(this, {
       nodeGroup: hello.node_group,
@@ -124,11 +126,8 @@ export class WorkerNode implements SessionHost {
 
   /** Handles a message of the main thread. Call pump() after the last of several. */
   take(message: ToStream): void {
-    if (message.kind === 'report') {
-      if (message.lines !== undefined) this.#takeLines(message.lines);
-      if (message.progress !== undefined) this.#takeProgress(message.progress);
-      if (message.ended !== undefined) this.#takeEnded(message.ended);
-    } else if (message.kind === 'begun') this.#begun(message.run);
+    if (message.kind === 'report') this.#reports.take(message);
+    else if (message.kind === 'begun') this.#reports.begun(message.run);
     else if (message.kind === 'waits') this.waiting.add(this.attempts.byHandle(message.handle));
     else if (message.kind === 'alive') this.#watchdog.answered();
   }
@@ -156,6 +155,11 @@ export class WorkerNode implements SessionHost {
     return this.#master.token;
   }
 
+  /** Time for which the thread of the runners has not answered, in milliseconds. 0 while it answers. */
+  get blockedMs(): number {
+    return this.#watchdog.blockedMs;
+  }
+
   /** Gives up the mastership and ignores later ones. */
   resign(): void {
     this.#master.close();
@@ -171,8 +175,8 @@ export class WorkerNode implements SessionHost {
   giveUpRunning(message: string): void {
     for (const attempt of this.attempts.runningAttempts)
       if (attempt.result === undefined) {
-        const end = this.#stopping.endOf(attempt);
-        this.#finish(attempt, end?.outcome ?? 'ATTEMPT_OUTCOME_INTERRUPTED', end?.message ?? message);
+        const end = this.#reports.stopping.endOf(attempt);
+        this.#reports.finish(attempt, end?.outcome ?? 'ATTEMPT_OUTCOME_INTERRUPTED', end?.message ?? message);
       }
     this.pump();
   }
@@ -182,10 +186,8 @@ export class WorkerNode implements SessionHost {
     this.link.stop();
     for (const session of this.link.sessions) session.close(new LtsError('CANCELLED', 'the worker has left'));
     this.#lostTimer?.cancel();
-    this.#deadlines.close();
-    this.#stopping.close();
+    this.#reports.close();
     this.#watchdog.close();
-    this.#progress.close();
     this.results.close();
     this.lines.close();
   }
@@ -205,7 +207,7 @@ export class WorkerNode implements SessionHost {
       blocked: this.#watchdog.blockedMs,
       clock: this.#deps.clock.now(),
       monotonic: this.#master.time,
-      given_up: this.#stopping.givenUp,
+      given_up: this.#reports.stopping.givenUp,
       load: this.#deps.hostLoad?.() ?? 0,
     };
   }
@@ -222,7 +224,7 @@ export class WorkerNode implements SessionHost {
       this.lines.nextFrame(session) ??
       (session.retired
         ? undefined
-        : (this.waiting.nextFrame() ?? this.#stopping.nextFrame() ?? this.#progress.nextFrame()))
+        : (this.waiting.nextFrame() ?? this.#reports.stopping.nextFrame() ?? this.#reports.progress.nextFrame()))
     );
   }
 
@@ -247,7 +249,7 @@ export class WorkerNode implements SessionHost {
     this.#lostTimer = undefined;
     session.sendInventory(inventoryFrames(this.attempts, owns.question, this.masterToken));
     if (again) return;
-    this.#stopping.reportAgain();
+    this.#reports.stopping.reportAgain();
     this.waiting.reportAgain();
     this.results.setHome(session);
     this.lines.setHome(session);
@@ -283,14 +285,14 @@ export class WorkerNode implements SessionHost {
     for (const { instance_id, attempt } of cancels.attempts) {
       const known = this.attempts.byKey(keyOf(instance_id, attempt));
       if (known === undefined)
-        this.#finish(
+        this.#reports.finish(
           this.attempts.addWithoutRun(instance_id, attempt),
           'ATTEMPT_OUTCOME_CANCELLED',
           'not on this worker',
         );
       else if (known.result === undefined) {
         handles.push(known.handle);
-        this.#stopping.add(known, { outcome: 'ATTEMPT_OUTCOME_CANCELLED', message: 'cancelled' });
+        this.#reports.stopping.add(known, { outcome: 'ATTEMPT_OUTCOME_CANCELLED', message: 'cancelled' });
       } else this.results.sendAgain(known);
     }
     if (handles.length > 0) this.#deps.post({ kind: 'abort', handles, why: 'cancelled' });
@@ -338,7 +340,7 @@ export class WorkerNode implements SessionHost {
     const { credits } = session;
     if (this.#leaving) return credits.close() ? { slots: { granted: credits.granted, leaving: true } } : undefined;
     if (this.results.overloaded) return undefined;
-    const granted = credits.grant(this.#deps.hello.work_threads, this.attempts.running - this.waiting.size);
+    const granted = credits.grant(this.#blocked.slots, this.attempts.running - this.waiting.size);
     return granted === undefined ? undefined : { slots: { granted } };
   }
 
@@ -358,7 +360,7 @@ export class WorkerNode implements SessionHost {
       const known = this.attempts.byKey(key);
       if (known !== undefined) this.results.sendAgain(known);
       else if (this.#leaving)
-        this.#finish(
+        this.#reports.finish(
           this.attempts.addWithoutRun(instance_id, attempt),
           'ATTEMPT_OUTCOME_INTERRUPTED',
           'the worker is shut down; the run had not begun',
@@ -372,76 +374,5 @@ export class WorkerNode implements SessionHost {
     const { log } = this.#deps;
     log.error('task.refused', { address, storeId, partition, epoch, remembered });
     return staleEpoch(partition, epoch, remembered);
-  }
-
-  #begun(run: BegunRun): void {
-    const attempt = this.attempts.byHandle(run.handle);
-    if (attempt === undefined || attempt.result !== undefined) return;
-    attempt.limit = run;
-    this.#deadlines.add(attempt, run.limitMs);
-  }
-
-  #outOfTime(passed: readonly Attempt[]): void {
-    for (const attempt of passed)
-      this.#stopping.add(attempt, { outcome: 'ATTEMPT_OUTCOME_EXCEPTION', message: timedOut(attempt.limit?.limitMs) });
-    this.#deps.post({ kind: 'abort', handles: passed.map(({ handle }) => handle), why: 'timeout' });
-    this.pump();
-  }
-
-  #finish(attempt: Attempt, outcome: AttemptOutcome__Output, message: string): void {
-    this.results.add(attempt, {
-      instance_id: attempt.instanceId,
-      attempt: attempt.attempt,
-      incarnation: this.#deps.hello.incarnation,
-      outcome,
-      message,
-      // 0 means that the run has certainly not started.
-      started_at: attempt.limit?.startedAt ?? attempt.acceptedAt,
-      ended_at: this.#deps.clock.now(),
-    });
-  }
-
-  #takeEnded(ended: EndedBatch): void {
-    const { incarnation } = this.#deps.hello;
-    readEnded(ended, (handle, startedAt, endedAt, { outcome, message, truncated, retryAt }) => {
-      const attempt = this.attempts.byHandle(handle);
-      if (attempt === undefined) return;
-      this.attempts.ended(attempt);
-      this.#progress.ended(handle);
-      if (attempt.limit !== undefined) this.#deadlines.remove(attempt);
-      const stopped = this.#stopping.endOf(attempt);
-      this.#stopping.ended(attempt);
-      this.waiting.ended(attempt);
-      // The result was reported earlier, because the run did not stop in time.
-      if (attempt.result !== undefined) return;
-      const { instanceId } = attempt;
-      this.results.add(attempt, {
-        instance_id: instanceId,
-        attempt: attempt.attempt,
-        incarnation,
-        outcome: stopped?.outcome ?? outcome,
-        message: stopped?.message ?? message,
-        truncated: stopped === undefined && truncated,
-        retry_at: stopped === undefined ? retryAt : 0,
-        started_at: startedAt,
-        ended_at: endedAt,
-      });
-    });
-  }
-
-  #takeLines(lines: readonly RunLine[]): void {
-    for (const { handle, at, level, text, truncated } of lines) {
-      const attempt = this.attempts.byHandle(handle);
-      if (attempt !== undefined)
-        this.lines.add({ instance_id: attempt.instanceId, attempt: attempt.attempt, at, level, text, truncated });
-    }
-  }
-
-  #takeProgress(entries: readonly RunProgress[]): void {
-    for (const { handle, progress, text } of entries) {
-      const attempt = this.attempts.byHandle(handle);
-      if (attempt !== undefined && attempt.result === undefined)
-        this.#progress.set(handle, { instance_id: attempt.instanceId, attempt: attempt.attempt, progress, text });
-    }
   }
 }

@@ -40,8 +40,8 @@ interface CheckParams {
 
 /**
  * lts node check: checks liveness or readiness. A node is live if it answers, whatever it waits for, since a restart
- * helps only a silent node. It is ready if it accepts work or was drained by hand. A node that shuts down is live but
- * not ready.
+ * helps only a silent node, or a worker that is blocked beyond its limit. It is ready if it accepts work or was drained by hand.
+ * A node that shuts down is live but not ready.
  */
 export const checkNode: ClientHandler<CheckOptions> = async ({ options, target, timeoutMs, output }) => {
   const params = {
@@ -97,8 +97,9 @@ async function checkProcess({ service, pid, answer }: AskedProcess, params: Chec
     case 'gone':
       return { ...finding, problem: 'it has shut down' };
     case 'state': {
-      const { nodeId: node, address, leaving, unready } = answer.state;
+      const { nodeId: node, address, leaving, unready, failure = '' } = answer.state;
       const known = { ...finding, node, address };
+      if (failure !== '') return { ...known, problem: failure };
       // A server that shuts down closes its port before it exits.
       if (leaving) return { ...known, problem: params.ready ? 'it is shutting down' : '' };
       return address === ''

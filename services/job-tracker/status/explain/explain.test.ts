@@ -60,6 +60,7 @@ describe('explain', () => {
       identity: { nodeId: 'w1' },
       leaving: false,
       available: confirmed,
+      runs: () => true,
       confirmed,
       session: { granted },
       executions: new Set(Array.from({ length: running }, (_, i) => i)),

@@ -3,6 +3,7 @@ import type { Clock } from '../../../../shared/time/clock.js';
 import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
 import { counted } from '../../../../shared/text/counted.js';
 import { roughDuration } from '../../../../shared/time/duration.js';
+import { mayRun } from '../../dispatch/choose-worker.js';
 import type { GroupWorkers } from '../../dispatch/group-workers.js';
 import type { Worker } from '../../dispatch/worker.js';
 import { splitPause } from '../../store/group-limits.js';
@@ -95,7 +96,13 @@ export function explainReady(
   const connected = all.filter((worker) => worker.confirmed);
   const online = connected.filter((worker) => worker.available);
   const causes: WaitCause[] = [];
-  if (connected.length > 0 && online.length === 0) causes.push(allDrained(instance.nodeGroup, connected));
+  const able = connected.filter(
+    (worker) => !worker.drained && worker.runs(instance.type, placement) && mayRun(placement ?? {}, worker),
+  );
+  if (able.length > 0 && able.every(({ isBlocked }) => isBlocked)) return [allBlocked(able)];
+  const undrained = connected.filter(({ drained }) => !drained);
+  if (undrained.length > 0 && online.length === 0) causes.push(allBlocked(undrained));
+  else if (connected.length > 0 && online.length === 0) causes.push(allDrained(instance.nodeGroup, connected));
   else if (online.length === 0) causes.push(noWorker(instance.nodeGroup, all));
   else if (!workers.canRun(instance.type, placement)) {
     const agent = placement?.cut ? undefined : agentCommand(instance, placement);
@@ -172,6 +179,14 @@ function whyWaiting(instance: InstanceRow, unheldRuns: readonly string[], now: n
     };
   }
   return { reason: 'WAIT_REASON_NOT_DUE', message: `it is due in ${roughDuration(inMs)}`, until: instance.dueAt };
+}
+
+function allBlocked(workers: readonly Worker[]): WaitCause {
+  const names = workers.slice(0, 20).map(({ identity }) => identity.nodeId);
+  return {
+    reason: 'WAIT_REASON_WORKERS_BLOCKED',
+    message: `a runner blocks the thread of all runners on ${names.join(', ')}; start another worker, restart one that stays blocked, or give the runner a thread of its own (thread: true)`,
+  };
 }
 
 function allDrained(nodeGroup: string, workers: { identity: { nodeId: string } }[]): WaitCause {

@@ -1,0 +1,144 @@
+import type { Clock } from '../../../shared/time/clock.js';
+import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
+import { timedOut } from '../../../shared/job/failure-output.js';
+import { type EndedBatch, readEnded } from '../report/ended-batch.js';
+import { ProgressBoard } from '../report/progress-board.js';
+import { Deadlines } from './deadlines.js';
+import { StoppingRuns } from './stopping-runs.js';
+import type { BizLogs } from '../report/biz-logs.js';
+import type { Results } from '../report/results.js';
+import type { Attempt, Attempts } from './attempts.js';
+import type { BegunRun, RunLine, RunProgress, ToMain, ToStream } from './messages.js';
+import type { WaitingRuns } from './waiting-runs.js';
+
+/** The parts of a worker that reports change. */
+interface ReportingNode {
+  attempts: Attempts;
+  results: Results;
+  lines: BizLogs;
+  waiting: WaitingRuns;
+  pump(): void;
+}
+
+interface RunReportsDeps {
+  hello: { incarnation: string };
+  stopWaitMs?: number | undefined;
+  post(message: ToMain): void;
+  clock: Clock;
+}
+
+/** Follows each run from its start to its result: its time limit, progress, log lines and end. */
+export class RunReports {
+  readonly progress: ProgressBoard;
+  readonly stopping: StoppingRuns;
+  readonly #deadlines: Deadlines<Attempt>;
+  readonly #node: ReportingNode;
+  readonly #deps: RunReportsDeps;
+
+  constructor(node: ReportingNode, deps: RunReportsDeps) {
+    this.#node = node;
+    this.#deps = deps;
+    this.progress = new ProgressBoard(deps.clock, () => node.pump());
+    this.#deadlines = new Deadlines(deps.clock, (passed) => this.#outOfTime(passed));
+    this.stopping = new StoppingRuns(deps.clock, deps.stopWaitMs, (attempt, { outcome, message }) => {
+      if (attempt.result === undefined) this.finish(attempt, outcome, message);
+      node.pump();
+    });
+  }
+
+  take({ lines, progress, ended }: Extract<ToStream, { kind: 'report' }>): void {
+    if (lines !== undefined) this.#takeLines(lines);
+    if (progress !== undefined) this.#takeProgress(progress);
+    if (ended !== undefined) this.#takeEnded(ended);
+  }
+
+  /** Ends attempts that were withdrawn from a blocked thread. */
+  giveBack(attempts: readonly Attempt[]): void {
+    for (const attempt of attempts) {
+      this.#node.attempts.ended(attempt);
+      this.stopping.ended(attempt);
+      if (attempt.result === undefined)
+        this.finish(attempt, 'ATTEMPT_OUTCOME_INTERRUPTED', 'the worker is blocked; the run had not begun', false);
+    }
+    this.#node.pump();
+  }
+
+  close(): void {
+    this.#deadlines.close();
+    this.stopping.close();
+    this.progress.close();
+  }
+
+  /** Starts the time limit of a run. */
+  begun(run: BegunRun): void {
+    const attempt = this.#node.attempts.byHandle(run.handle);
+    if (attempt === undefined || attempt.result !== undefined) return;
+    attempt.limit = run;
+    this.#deadlines.add(attempt, run.limitMs);
+  }
+
+  #outOfTime(passed: readonly Attempt[]): void {
+    for (const attempt of passed)
+      this.stopping.add(attempt, { outcome: 'ATTEMPT_OUTCOME_EXCEPTION', message: timedOut(attempt.limit?.limitMs) });
+    this.#deps.post({ kind: 'abort', handles: passed.map(({ handle }) => handle), why: 'timeout' });
+    this.#node.pump();
+  }
+
+  /** Reports an end that does not come from the runner. */
+  finish(attempt: Attempt, outcome: AttemptOutcome__Output, message: string, hasBegun = true): void {
+    this.#node.results.add(attempt, {
+      instance_id: attempt.instanceId,
+      attempt: attempt.attempt,
+      incarnation: this.#deps.hello.incarnation,
+      outcome,
+      message,
+      // 0 means that the run has certainly not started.
+      started_at: hasBegun ? (attempt.limit?.startedAt ?? attempt.acceptedAt) : 0,
+      ended_at: this.#deps.clock.now(),
+    });
+  }
+
+  #takeEnded(ended: EndedBatch): void {
+    const { incarnation } = this.#deps.hello;
+    readEnded(ended, (handle, startedAt, endedAt, { outcome, message, truncated, retryAt }) => {
+      const attempt = this.#node.attempts.byHandle(handle);
+      if (attempt === undefined) return;
+      this.#node.attempts.ended(attempt);
+      this.progress.ended(handle);
+      if (attempt.limit !== undefined) this.#deadlines.remove(attempt);
+      const stopped = this.stopping.endOf(attempt);
+      this.stopping.ended(attempt);
+      this.#node.waiting.ended(attempt);
+      // The result was reported earlier, because the run did not stop in time.
+      if (attempt.result !== undefined) return;
+      const { instanceId } = attempt;
+      this.#node.results.add(attempt, {
+        instance_id: instanceId,
+        attempt: attempt.attempt,
+        incarnation,
+        outcome: stopped?.outcome ?? outcome,
+        message: stopped?.message ?? message,
+        truncated: stopped === undefined && truncated,
+        retry_at: stopped === undefined ? retryAt : 0,
+        started_at: startedAt,
+        ended_at: endedAt,
+      });
+    });
+  }
+
+  #takeLines(lines: readonly RunLine[]): void {
+    for (const { handle, at, level, text, truncated } of lines) {
+      const attempt = this.#node.attempts.byHandle(handle);
+      if (attempt !== undefined)
+        this.#node.lines.add({ instance_id: attempt.instanceId, attempt: attempt.attempt, at, level, text, truncated });
+    }
+  }
+
+  #takeProgress(entries: readonly RunProgress[]): void {
+    for (const { handle, progress, text } of entries) {
+      const attempt = this.#node.attempts.byHandle(handle);
+      if (attempt !== undefined && attempt.result === undefined)
+        this.progress.set(handle, { instance_id: attempt.instanceId, attempt: attempt.attempt, progress, text });
+    }
+  }
+}
