@@ -16,4 +16,4 @@ resources:
 images:
   - name: light-task-scheduler
     newName: registry.example.com/light-task-scheduler
-    newTag: 0.22.0
+    newTag: 0.23.0

@@ -24,7 +24,7 @@ import { type Clock, systemClock } from '../../shared/time/clock.js';
 import { withDeadline } from '../../shared/time/deadline.js';
 import { noticeSender } from './channels/send-notice.js';
 import { type JobTrackerConfig, registryOf } from './config.js';
-import { adoptStore, refuseOlderTrackers, refuseTrackers, registeredTrackers } from './lead/adopt-store.js';
+import { adoptAbove, adoptStore, refuseOlderTrackers, refuseTrackers, registeredTrackers } from './lead/adopt-store.js';
 import { refuseSecondStore } from './lead/store-identity.js';
 import { admitRegistry } from './store/named-registry.js';
 import type { QueueStore } from './store/queue-store.js';
@@ -37,7 +37,7 @@ import { PostgresRegistry } from './store/postgres/registry/postgres-registry.js
 import { readRegistryFile, writeRegistryFile } from './store/sqlite/registry-file.js';
 import { createSqliteStore } from './store/sqlite/sqlite-store.js';
 import { SqliteTools } from './store/sqlite/sqlite-tools.js';
-import type { StoreTools } from './store/store-tools.js';
+import type { AdoptedStore, StoreTools } from './store/store-tools.js';
 import { inlineThreads } from './store/sqlite/threads/inline-threads.js';
 import type { StartThread } from './store/sqlite/threads/store-thread.js';
 import { type Endpoint, inProcessEndpoint, portEndpoint } from './rpc/endpoint.js';
@@ -77,6 +77,7 @@ export interface RunningJobTracker {
 }
 
 const flushTimeoutMs = 1_000;
+const closeTimeoutMs = 5_000;
 const registryTimeoutMs = 15_000;
 
 /** Starts a JobTracker. Rejects with CONFIG_INVALID, or with the STORE_ reason, when it cannot. */
@@ -172,8 +173,8 @@ async function open(
   const warnings = access && logWarnings(access.warnings, log, clock);
   const close = async (): Promise<void> => {
     warnings?.cancel();
-    await registry.close();
-    await store.close();
+    const left = withDeadline(registry.close(), closeTimeoutMs, 'closing the registry', clock).catch(() => undefined);
+    await Promise.all([left, store.close()]);
     lock?.release();
   };
   try {
@@ -307,7 +308,7 @@ export async function migrateStore(config: JobTrackerConfig, log: Logger): Promi
 }
 
 /** Result of an adoption. */
-export interface Adopted {
+export interface Adopted extends AdoptedStore {
   storeId: string;
   /** Id of the cluster's previous store. Undefined if there was none, or without ZooKeeper. */
   before: string | undefined;
@@ -317,18 +318,23 @@ export interface Adopted {
  * Makes the configured store the cluster's, and raises its epochs so that workers that remember a later state follow
  * it. Throws TRACKERS_RUNNING.
  */
-export async function adoptStoreOf(config: JobTrackerConfig, force: boolean, log: Logger): Promise<Adopted> {
+export async function adoptStoreOf(
+  config: JobTrackerConfig,
+  { force, paused }: { force: boolean; paused: boolean },
+  log: Logger,
+): Promise<Adopted> {
   const tools = openStoreTools(config);
   const { storeId } = (await tools.check()).identity;
   if (!force) refuseTrackers(await tools.trackers());
-  if (config.zookeeper === undefined) await tools.raiseEpochs();
-  const before = await withZooKeeper(config, log, async (registry) => {
-    if (!force) refuseTrackers(await registeredTrackers(registry, systemClock));
+  const adopt = async (registry?: Registry): Promise<Adopted> => {
+    if (registry && !force) refuseTrackers(await registeredTrackers(registry, systemClock));
     // A tracker that starts from now on takes its partitions under the raised epochs.
-    await tools.raiseEpochs();
-    return adoptStore(registry, storeId);
-  });
-  return { storeId, before };
+    const adopted = await adoptAbove(config.dataDir, (seenEpoch) =>
+      tools.adopt({ seenEpoch, paused, now: systemClock.now() }),
+    );
+    return { ...adopted, storeId, before: registry && (await adoptStore(registry, storeId)) };
+  };
+  return (await withZooKeeper(config, log, adopt)) ?? adopt();
 }
 
 /**

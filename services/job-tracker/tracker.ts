@@ -8,6 +8,7 @@ import { GroupMasters } from './masters/group-masters.js';
 import { Lead } from './lead/lead.js';
 import type { PartitionListener } from './lead/ownership-ports.js';
 import { agreeOnStore } from './lead/store-identity.js';
+import { StoreReach } from './lead/store-reach.js';
 import type { TrackerPorts } from './tracker-ports.js';
 import { storeCountsMs } from './statistics/run-counter.js';
 import { type TrackerDeps, wireTracker } from './wire-tracker.js';
@@ -18,6 +19,8 @@ const askAgainMs = 2_000;
 const accessRoundMs = 10_000;
 /** Maximum wait for the next owners in a graceful shutdown. */
 const handOverTimeoutMs = 3_000;
+/** Maximum wait for each of the last writes to the store and the registry. All fit into a grace time of 30 s. */
+const lastWriteTimeoutMs = 3_000;
 
 /**
  * The life cycle of a tracker: it joins the election, takes and loses partitions, ticks, and shuts down. Its server is
@@ -39,22 +42,28 @@ export class Tracker {
   #emptied: () => void = () => undefined;
   #stopped = false;
   #checking = false;
+  #probing = false;
+  readonly #reach: StoreReach;
 
   constructor(ports: TrackerPorts) {
     this.#ports = ports;
+    const isRegistered = (incarnation: string): boolean => this.#lead?.isLive(incarnation) ?? false;
+    const onChange = (): void => {
+      this.#lead?.reassign();
+      this.#servingChanged();
+    };
+    const sessionTimeoutMs = ports.config.sessionTimeout;
+    this.#reach = new StoreReach({ ...ports, sessionTimeoutMs, tickMs, isRegistered, onChange });
     this.deps = wireTracker(ports, {
       member: () => this.#member,
-      isLive: (incarnation) => this.#lead?.isLive(incarnation) ?? false,
+      isLive: (incarnation) => isRegistered(incarnation) && !this.#reach.isExcluded(incarnation),
       clockJumped: (byMs) => this.#clockJumped(byMs),
+      rewound: () => this.#rewound(),
       adopted: (partition, schedules) => {
         for (const listener of this.#listeners) listener.adopted(partition, schedules);
         this.#servingChanged();
       },
-      dropped: (partitions, notOwner) => {
-        for (const listener of this.#listeners.toReversed()) listener.dropped?.(partitions, notOwner);
-        if (this.deps.groups.partitions.size === 0) this.#emptied();
-        this.#servingChanged();
-      },
+      dropped: (partitions, notOwner) => this.#dropped(partitions, notOwner),
       fenced: () => void ports.clock.after(askAgainMs, () => void this.#askAgain(), { unref: true }),
     });
     const { directory, delivery, clientMasters, dueTimer, scheduler, runParts, dispatcher, problems, alerts } =
@@ -68,7 +77,8 @@ export class Tracker {
     const { ownership, view, drained, directory, clock } = this.deps;
     this.#member = member;
     ownership.standAs(member.nodeId);
-    const settings = { member, partitions: config.partitions, spread };
+    const isExcluded = (incarnation: string): boolean => this.#reach.isExcluded(incarnation);
+    const settings = { member, partitions: config.partitions, spread, isExcluded };
     const assigned = (partitions: number[]): void => ownership.assign(partitions);
     const lead = (this.#lead = new Lead(registry, { assigned }, settings, view, drained, clock, log));
     drained.follow(() => {
@@ -77,6 +87,7 @@ export class Tracker {
       this.#servingChanged();
     });
     this.deps.openServers.follow();
+    if (this.#hasServer) this.#reach.follow();
     registry.onState(() => this.#judgeMap());
     const agreed = agreeOnStore(
       registry,
@@ -142,7 +153,8 @@ export class Tracker {
     if (this.deps.groups.partitions.size === 0 || !isGood(registry.state)) return;
     try {
       const empty = new Promise<void>((resolve) => (this.#emptied = resolve));
-      if (await this.#lead?.announceLeave()) await withDeadline(empty, handOverTimeoutMs, 'handing over', clock);
+      const moved = Promise.resolve(this.#lead?.announceLeave()).then((hasHeirs) => (hasHeirs ? empty : undefined));
+      await withDeadline(moved, handOverTimeoutMs, 'handing over', clock);
     } catch (error) {
       log.warn('registry.failed', { operation: 'leave', error });
     }
@@ -167,15 +179,24 @@ export class Tracker {
     const { ownership, delivery } = this.deps;
     this.#stopped = true;
     for (const timer of this.#timers) timer.cancel();
-    await Promise.all([
+    const { store, clock, log } = this.#ports;
+    const inTime = (event: 'store.failed' | 'registry.failed', write: unknown): Promise<unknown> =>
+      withDeadline(Promise.resolve(write), lastWriteTimeoutMs, 'a write of the shutdown', clock).catch(
+        (error: unknown) => log.warn(event, { operation: 'leave', error }),
+      );
+    const saved = Promise.all([
       this.deps.audit.saveCounts(Number.POSITIVE_INFINITY),
       this.deps.counter.save(),
       this.deps.problems.saveDepartures(),
       new Promise<void>((resolve) => delivery.whenSettled(resolve)),
     ]);
-    await ownership.release();
+    await inTime('store.failed', saved);
+    await inTime(
+      'store.failed',
+      ownership.release().then(() => store.continuity?.probe(true)),
+    );
     delivery.dropAll(ownership.notOwner(''));
-    await this.#lead?.leave();
+    await inTime('registry.failed', this.#lead?.leave());
   }
 
   /**
@@ -201,6 +222,7 @@ export class Tracker {
 
   #tick(): void {
     const { lost, delivery, repair, dueTimer, scheduler } = this.deps;
+    if (this.#hasServer) this.#reach.tick();
     if (!this.#checking) void this.#checkStore();
     lost.sweep();
     this.deps.pollers.sweep();
@@ -212,6 +234,22 @@ export class Tracker {
     scheduler.timer.arm();
   }
 
+  #dropped(partitions: readonly number[], notOwner: (nodeGroup: string) => LtsError): void {
+    for (const listener of this.#listeners.toReversed()) listener.dropped?.(partitions, notOwner);
+    if (this.deps.groups.partitions.size === 0) this.#emptied();
+    this.#servingChanged();
+  }
+
+  /** Starts over like a new owner of the same partitions, to which workers and receivers connect again. */
+  #rewound(): void {
+    const { ownership, groups, catalog, admission, releases, users } = this.deps;
+    ownership.takeAgain();
+    this.#dropped([...Array(groups.total).keys()], (nodeGroup) => ownership.notOwner(nodeGroup));
+    for (const cache of [catalog, admission.knownResults, releases, users.loginKeys]) cache.invalidate();
+    // The raised epochs may have fenced some partitions already.
+    ownership.assign(this.#lead?.assigned() ?? []);
+  }
+
   #clockJumped(byMs: number): void {
     this.#ports.log.warn('clock.jumped', { byMs });
     // A takeover records its clock, and corrects the times that a clock that was ahead has postponed.
@@ -221,8 +259,13 @@ export class Tracker {
   async #checkStore(): Promise<void> {
     const { ownership, clock, disk, forecast, store } = this.deps;
     this.#checking = true;
+    const askedAt = clock.monotonic();
     await ownership.checkEpochs();
     const health = await clock.measure(store);
+    if (health.state === 'OK' && this.#hasServer && !this.#stopped) {
+      this.#reach.reached(askedAt);
+      this.#probe();
+    }
     if (disk.update(health)) this.#servingChanged();
     forecast.sample(health);
     this.deps.metrics.sample(health);
@@ -230,8 +273,23 @@ export class Tracker {
     this.#checking = false;
   }
 
+  /** The probe waits behind the commits, so nothing waits for it. The health of the store shows why it fails. */
+  #probe(): void {
+    if (this.#probing) return;
+    this.#probing = true;
+    void this.deps.rewinds
+      .check()
+      .catch((error: unknown) => this.#ports.log.debug('store.failed', { operation: 'probe', error }))
+      .then(() => (this.#probing = false));
+  }
+
+  /** Whether the store is on a server, which can change and which one tracker alone can lose. */
+  get #hasServer(): boolean {
+    return this.#ports.store.continuity !== undefined;
+  }
+
   get #isServing(): boolean {
-    return this.deps.ownership.serving && !this.deps.disk.isLow;
+    return this.deps.ownership.serving && !this.deps.disk.isLow && !this.#reach.isLost;
   }
 
   #servingChanged(): void {
@@ -240,6 +298,6 @@ export class Tracker {
   }
 
   #judgeMap(): void {
-    this.deps.view.judge(isGood(this.#ports.registry.state), this.deps.groups.partitions.size > 0);
+    this.deps.view.judge(isGood(this.#ports.registry.state), this.deps.groups.partitions.size > 0, !this.#reach.isLost);
   }
 }

@@ -35,6 +35,7 @@ import { DrainedNodes } from './lead/drained-nodes.js';
 import { NodeDrain } from './manage/node-drain.js';
 import { Ownership } from './lead/ownership.js';
 import type { OwnershipEvents } from './lead/ownership-ports.js';
+import { RewindWatch } from './lead/rewind-watch.js';
 import { LogThrottle } from '../../shared/log/log-throttle.js';
 import { Backlog } from './queue/backlog.js';
 import { CommitPipeline } from './queue/commit-pipeline.js';
@@ -67,6 +68,8 @@ export interface TrackerLife extends OwnershipEvents {
   /** Whether the process with this incarnation is in the registry. */
   isLive(incarnation: string): boolean;
   clockJumped(byMs: number): void;
+  /** Called when the store has gone back in time, or may have. */
+  rewound(): void;
 }
 
 /**
@@ -84,6 +87,7 @@ export interface TrackerDeps {
   groups: OwnedGroups;
   view: ClusterView;
   ownership: Ownership;
+  rewinds: RewindWatch;
   pipeline: CommitPipeline;
   repairs: Repairs;
 
@@ -179,11 +183,14 @@ function wireOwnership(deps: TrackerDeps, ports: TrackerPorts, life: TrackerLife
       await Promise.all([deps.pipeline.barrier(), deps.logs.flush(), settled]);
     },
     outcomesApplied: () => deps.pipeline.outcomesApplied(),
+    checkRewind: (taken) => deps.rewinds.check(taken),
     events: life,
     displaceAfterMs: config.sessionTimeout,
     clock: deps.clock,
     log,
   });
+  const storeId = (): string => deps.ownership.storeId;
+  deps.rewinds = new RewindWatch({ ...deps, storeId, onRewind: () => life.rewound(), log });
   const refusals = new LogThrottle(deps.clock);
   deps.pipeline = new CommitPipeline(
     store,

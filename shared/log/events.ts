@@ -20,6 +20,7 @@ export const events = {
   'registry.failed': 'A registry operation failed and is retried.',
   'lead.gained': 'This tracker is now the leader, which assigns partitions.',
   'lead.lost': 'This tracker is no longer the leader.',
+  'lead.withdrawn': 'This tracker alone has lost the store, and leaves its partitions and the lead to others.',
   'lead.same_name':
     'Another live tracker has the same node id as this one: the one that started later gets all partitions of both.',
   'lead.assigned': 'The leader wrote a new assignment.',
@@ -32,6 +33,8 @@ export const events = {
   'store.opened': 'The store is open.',
   'store.locked': 'Another process holds the store.',
   'store.failed': 'The store failed.',
+  'store.rewound':
+    'The store was restored or has moved to another server, and its epochs were raised. `loss` says whether commits are missing.',
   'store.too_large':
     'The store is larger than `--retention-size`, and nothing more can be deleted now: the rest lives, has an undelivered result, is too young or cannot be deleted yet.',
   'store.disk_low': 'Submits are refused: the disk is nearly full.',

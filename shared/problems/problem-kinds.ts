@@ -25,6 +25,7 @@ const countsEnds = true;
 /** All kinds of problems. A test compares this table with the one in docs/operations/alerts.md. */
 export const problemKinds = {
   STORE_AWAY: critical(30_000),
+  STORE_REWOUND: critical(0),
   REGISTRY_AWAY: critical(minuteMs),
   PARTITION_UNOWNED: critical(minuteMs),
   PARTITION_SILENT: warning(90_000),

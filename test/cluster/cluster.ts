@@ -38,6 +38,8 @@ export interface ClusterOptions {
   trackerEnv?: (name: string) => Record<string, string>;
   /** More environment of PostgreSQL. */
   postgresEnv?: Record<string, string>;
+  /** Returns the address at which a tracker finds PostgreSQL, such as that of a proxy. Default: the server's. */
+  storeUrl?: (postgres: Postgres, name: string) => Promise<string>;
 }
 
 /** Session time of the trackers in the registry, in milliseconds. */
@@ -180,7 +182,13 @@ export class Cluster {
       ...trackerArgs,
     ];
     if (partitions !== undefined) args.push('--partitions', `${partitions}`);
-    if (this.postgres !== undefined) args.push('--store', 'postgres', '--postgres-url', this.postgres.url);
+    if (this.postgres !== undefined)
+      args.push(
+        '--store',
+        'postgres',
+        '--postgres-url',
+        (await this.#options.storeUrl?.(this.postgres, name)) ?? this.postgres.url,
+      );
     const tracker = new Tracker(
       name,
       `127.0.0.1:${await lastingPort()}`,

@@ -1,56 +1,93 @@
-import { execFile } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { copyFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { afterEach, describe, expect, it } from 'vitest';
-import { packageRoot } from '../../shared/package-root.js';
+import { describe, expect, it } from 'vitest';
 import { eventually } from '../kit/eventually.js';
-import { Cluster } from './cluster.js';
-import { Load } from './load.js';
+import { lts } from '../kit/lts.js';
+import { pathWithPostgres, postgresPrograms } from '../kit/postgres.js';
+import { runSql } from '../kit/replica-pair.js';
+import type { Cluster } from './cluster.js';
+import { RewindScene } from './rewind-scene.js';
 
-const run = promisify(execFile);
+const dataOf = ({ folder }: Cluster): string => join(folder, 'store');
+const backupOf = ({ folder }: Cluster): string => join(folder, 'backup');
 
-describe('an older backup of the store is restored while a worker stays', () => {
-  let cluster: Cluster;
-  let load: Load;
+/** Runs `lts store`, and returns its JSON. */
+async function store(cluster: Cluster, ...words: string[]): Promise<unknown> {
+  const server = cluster.postgres ? ['--store', 'postgres', '--postgres-url', cluster.postgres.url] : [];
+  const all = ['store', ...words, '--output', 'json', '--data-dir', dataOf(cluster), ...server];
+  const { code, out, err } = await lts(all, { env: { PATH: pathWithPostgres() } });
+  if (code !== 0) throw new Error(err);
+  return JSON.parse(out);
+}
 
-  afterEach(async () => {
-    await load.close();
-    await cluster.stop();
+/** Kills the tracker, and puts the backup in place as the manual says. */
+async function restore(cluster: Cluster): Promise<void> {
+  await cluster.tracker('a').kill();
+  if (cluster.postgres === undefined) {
+    for (const end of ['', '-wal', '-shm']) rmSync(join(dataOf(cluster), `queue.db${end}`), { force: true });
+    return copyFileSync(backupOf(cluster), join(dataOf(cluster), 'queue.db'));
+  }
+  const { url } = cluster.postgres;
+  await runSql(url, 'DROP SCHEMA lts CASCADE; CREATE SCHEMA lts');
+  const options = ['--dbname', url, '--schema=lts', '--no-owner', '--no-privileges', '--single-transaction'];
+  execFileSync(join(postgresPrograms(), 'pg_restore'), [...options, backupOf(cluster)]);
+}
+
+describe.each(['sqlite', 'postgres'] as const)('an older backup is restored on %s while a worker stays', (kind) => {
+  it('starts paused, repeats no attempt, and lets the tokens grow over further restores', async () => {
+    const scene = await RewindScene.start({ store: kind });
+    const { cluster } = scene;
+    const tracker = cluster.tracker('a');
+    const from = Date.now();
+    await scene.beginRuns();
+    await store(cluster, 'backup', '--file', backupOf(cluster));
+    const until = Date.now();
+    await tracker.restart([]);
+    await scene.endInGap();
+
+    await restore(cluster);
+    expect(await store(cluster, 'adopt', '--paused')).toMatchObject({ executing: 3, due_runs: 0, paused: ['work'] });
+    await tracker.start();
+    await scene.expectProblem(from, until);
+    await scene.until('mail', ({ state }) => state === 'INSTANCE_STATE_READY');
+    expect(cluster.witness.starts('mail')).toHaveLength(1);
+    await lts(['queue', 'resume', 'work', '--target', tracker.address]);
+    await scene.expectNoAttemptRepeated();
+    await scene.expectGreaterToken('restored');
+    expect(cluster.workers[0]?.logged('task.refused')).toEqual([]);
+
+    // On another host only the worker knows of the earlier restores: first it has the same epoch, then a higher one.
+    for (const task of ['same-epoch', 'lower-epoch']) {
+      await restore(cluster);
+      rmSync(join(dataOf(cluster), 'adopted-epoch'));
+      await store(cluster, 'adopt');
+      await tracker.start();
+      await scene.expectGreaterToken(task);
+    }
+
+    // Now only the data folder knows of them.
+    cluster.workers[0]?.kill();
+    await restore(cluster);
+    await store(cluster, 'adopt');
+    await tracker.start();
+    await cluster.startWorker('w2');
+    await scene.expectGreaterToken('new-worker');
+    expect(await store(cluster, 'acknowledge')).toMatchObject({ acknowledged: [{}] });
+    await eventually(async () => (await scene.rewindProblems()).length === 0, { everyMs: 500 });
   });
 
-  it('the worker, which remembers newer epochs, continues with the restored store without a restart', async () => {
-    cluster = await Cluster.start();
-    const a = cluster.tracker('a');
-    const worker = await cluster.startWorker('w1');
-    load = new Load(cluster);
-    const folder = join(cluster.folder, 'store');
-    const store = (...args: string[]): Promise<unknown> =>
-      run(process.execPath, [join(packageRoot, 'dist/services/cli/main.js'), 'store', ...args, '--data-dir', folder]);
-    const copy = join(cluster.folder, 'copy.db');
-    await store('backup', '--file', copy);
-    for (let restarts = 0; restarts < 3; restarts++) {
-      await a.kill();
-      await a.start();
-      await load.submitted({ task_id: `later-${restarts}` });
-      await eventually(() => cluster.witness.ends().length > restarts, { what: 'the worker follows the next owner' });
-    }
-    await a.kill();
-    for (const end of ['', '-wal', '-shm']) rmSync(join(folder, `queue.db${end}`), { force: true });
-    copyFileSync(copy, join(folder, 'queue.db'));
-
-    await store('adopt');
-    await a.start();
-    const id = await load.submitted({ task_id: 'restored' });
-    await eventually(
-      async () =>
-        (await a.admin.instances()).some(
-          (each) => each.instance_id === id && each.state === 'INSTANCE_STATE_SUCCEEDED',
-        ),
-      { what: 'the worker runs a job of the restored store' },
-    );
-    expect((await a.admin.instances()).length).toBe(1);
-    expect(worker.ended).toBeUndefined();
-    expect(worker.logged('task.refused')).toEqual([]);
+  it('notices the restore although nobody has adopted the store', async () => {
+    const scene = await RewindScene.start({ store: kind });
+    const { cluster } = scene;
+    const from = Date.now();
+    await scene.beginRuns();
+    await store(cluster, 'backup', '--file', backupOf(cluster));
+    const until = Date.now();
+    await scene.endInGap();
+    await restore(cluster);
+    await cluster.tracker('a').start();
+    await scene.expectNoAttemptRepeated();
+    await scene.expectProblem(from, until);
   });
 });

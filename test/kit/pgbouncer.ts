@@ -18,7 +18,7 @@ export interface PgBouncer {
  *
  * @param more further lines of its section [pgbouncer]
  */
-export async function startPgBouncer(server: Postgres, ...more: string[]): Promise<PgBouncer> {
+export async function startPgBouncer(server: Pick<Postgres, 'port' | 'url'>, ...more: string[]): Promise<PgBouncer> {
   const user = serverUser();
   const folder = serverFolder('pgbouncer', undefined, user);
   const port = await lastingPort();

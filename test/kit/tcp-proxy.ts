@@ -13,7 +13,7 @@ interface Pair {
  * `heal()`.
  */
 export class TcpProxy {
-  readonly #target: number;
+  #target: number;
   readonly #server: Server;
   readonly #pairs = new Set<Pair>();
   #mode: 'pass' | 'refuse' | 'blackhole' = 'pass';
@@ -38,6 +38,11 @@ export class TcpProxy {
       proxy.#server.listen(0, '127.0.0.1', resolve);
     });
     return proxy;
+  }
+
+  /** Sends new connections to another port. */
+  redirect(target: number): void {
+    this.#target = target;
   }
 
   get port(): number {

@@ -64,6 +64,7 @@ export class FakeWorker {
       workflows: true,
       acks_in_tasks: false,
       cut_types: [],
+      known_epochs: [],
       work_threads: slots,
       host: '',
       pid: 0,
@@ -112,7 +113,12 @@ export class FakeWorker {
     }
     for (const { parent = '', instance_id: step } of frame.ended_steps?.steps ?? []) if (!step) this.woken.push(parent);
     if (frame.owns === undefined || frame.owns === null) return;
-    const held = [...this.has].map(([instance_id, attempt]) => ({ instance_id, attempt, finished: false }));
+    const held = [...this.has].map(([instance_id, attempt]) => ({
+      instance_id,
+      attempt,
+      finished: false,
+      added_parts: false,
+    }));
     this.#parts.directory.inventory(this.worker, held, true, Number(frame.owns.question));
   }
 }

@@ -34,6 +34,8 @@ export interface Settings {
   workThreads?: number;
   /** Whether each group also has a worker that polls. */
   hasPollers: boolean;
+  /** Whether the store goes back in time, or single trackers lose it. */
+  storeFault: 'rewind' | 'cut-off' | undefined;
   /** Very small sizes, so that trackers have most ready rows only in the store. */
   fewRows: TestSizes | undefined;
 }
@@ -42,6 +44,9 @@ export interface Settings {
 const dayMs = 86_000_000;
 
 export const firstSeedWithPollers = 200;
+
+/** Of each hundred seeds, ten from each of these on have that fault of the store. */
+export const firstSeedWith = { rewind: 80, 'cut-off': 90 } as const;
 
 export function settingsOf(seed: number): Settings {
   const random = new Random(seed);
@@ -52,6 +57,7 @@ export function settingsOf(seed: number): Settings {
   return {
     seed,
     heals,
+    storeFault: (['cut-off', 'rewind'] as const).find((fault) => seed % 100 >= firstSeedWith[fault]),
     hasPollers: seed >= firstSeedWithPollers,
     partitions,
     groups,

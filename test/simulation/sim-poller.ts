@@ -60,6 +60,8 @@ class SimPoller {
       return this.#fails(0.05) ? undefined : reply;
     } catch (error) {
       const { reason, message } = toLtsError(error);
+      // A rewind may have lost the attempt, and then its result is discarded.
+      if (reason === 'INSTANCE_NOT_FOUND' && this.#world.settings.storeFault === 'rewind') return {} as Reply;
       if (!mayRepeat(reason)) this.#world.history.violate(0, `${this.#node.node_id} was refused: ${reason} ${message}`);
       return undefined;
     }

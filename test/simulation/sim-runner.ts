@@ -116,6 +116,7 @@ export class SimRunner {
     this.#runs.set(handle, run);
     if (!waits) return;
     end.cancel();
+    if (!job.workflow) this.#send({ kind: 'addsParts', handle });
     if (isCut) return this.#runSteps(run, job);
     addParts(this.#world, this.#process, this.#ownerOf, facts, job, parts);
     this.#send({ kind: 'waits', handle });

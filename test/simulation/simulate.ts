@@ -6,6 +6,7 @@ import { Operators } from './operators.js';
 import { settingsOf } from './settings.js';
 import { startPollers } from './sim-poller.js';
 import { sessionMs } from './sim-registry.js';
+import { startStoreFaults } from './store-faults.js';
 import { World } from './world.js';
 
 /** Result of a seed. */
@@ -61,6 +62,7 @@ async function play(seed: number, write?: (line: string) => void): Promise<Run> 
   const faults = new Faults(world);
   const operators = new Operators(world);
   if (settings.hasPollers) startPollers(world);
+  if (settings.storeFault !== undefined) startStoreFaults(world);
   compareNow(world);
   await scheduler.runUntil(settings.faultsUntilMs);
   if (settings.heals && history.violations.length === 0) await recover(world, faults, operators);
@@ -162,7 +164,8 @@ function compareNow(world: World): void {
   for (const tracker of world.runningTrackers) {
     if (tracker.process.paused) continue;
     void tracker.tracker.flushed().then(() => {
-      if (tracker.process.alive && tracker.lane.pending === 0) compareMemory(world, tracker);
+      if (tracker.process.alive && tracker.lane.pending === 0 && !world.db.tables.hasMoved)
+        compareMemory(world, tracker);
     });
   }
   world.scheduler.after(compareEveryMs, 'compare', () => compareNow(world));

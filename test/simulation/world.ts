@@ -8,6 +8,7 @@ import type { SimJob } from './jobs.js';
 import { Network } from './network/network.js';
 import { WallClock } from './node-clock.js';
 import { Random } from './random.js';
+import { RewindHistory } from './rewind-history.js';
 import { type Process, Scheduler } from './scheduler.js';
 import { ScheduleHistory } from './schedule-history.js';
 import type { SimSchedule } from './make-schedule.js';
@@ -79,7 +80,11 @@ export class World {
     this.settings = settings;
     this.#write = write;
     this.random = new Random(settings.seed + 1_000_003);
-    this.history = new History(settings.graceMs, (incarnation) => this.incarnations.get(incarnation)?.alive ?? false);
+    const rewinds = settings.storeFault === 'rewind';
+    this.history = new (rewinds ? RewindHistory : History)(
+      settings.graceMs,
+      (incarnation) => this.incarnations.get(incarnation)?.alive ?? false,
+    );
     this.scheduler = new Scheduler(this.random.fork(), new Random(settings.seed + 7));
     this.scheduler.onEvent = write;
     this.scheduler.onThrown = (error, what) =>
@@ -93,18 +98,20 @@ export class World {
     this.db.onCommit = (batch, outcomes) =>
       this.history.committed(this.#committer, batch, outcomes, this.db.tables, this.scheduler.now);
     this.scheduleHistory = new ScheduleHistory(this.schedules, settings.stepMs <= 5_000, (promise, message) =>
-      this.history.violate(promise, message),
+      // A rewind revives scheduled times.
+      rewinds ? undefined : this.history.violate(promise, message),
     );
     this.scheduleHistory.record = (id, attempt) =>
       this.db.tables.byId.get(id)?.records.find((record) => record.attempt === attempt)?.outcome ??
       'which the store has running';
     this.db.onApplied = (t, outcome) => {
-      this.history.keys.applied(t, outcome, this.db.tables);
+      if (!rewinds) this.history.keys.applied(t, outcome, this.db.tables);
       this.scheduleHistory.applied(t, outcome, this.db.tables);
       for (const { id } of t.kind === 'fire' && outcome.kind === 'fire' && outcome.applied ? t.runs : [])
         this.history.owed(id, this.scheduleHistory.madeBy.get(id));
     };
     this.storeWall = this.#wall();
+    this.db.now = () => this.storeWall.now();
     this.db.onSetBack = (schedule) => this.scheduleHistory.setBack(schedule);
     this.db.onTake = (partition) => this.history.taken(partition, this.scheduler.now);
     this.groups = Array.from({ length: settings.groups }, (_, i) => `group-${i + 1}`);

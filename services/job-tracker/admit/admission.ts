@@ -57,7 +57,7 @@ export class Admission {
   readonly #calendars: Calendars;
   readonly #backlog: Backlog;
   readonly #instances: WithStatus<'findInstance' | 'findSchedule'>;
-  readonly #knownResults: KnownResults;
+  readonly knownResults: KnownResults;
   readonly #smallKeys: SmallKeys;
   readonly #retentionMs: () => number;
   readonly #clock: Clock;
@@ -98,7 +98,7 @@ export class Admission {
     this.#calendars = deps.calendars;
     this.#backlog = deps.backlog;
     this.#instances = deps.store;
-    this.#knownResults = new KnownResults(deps.store);
+    this.knownResults = new KnownResults(deps.store);
     this.#smallKeys = new SmallKeys(deps.store);
     this.#retentionMs = deps.retentionMs;
     this.#clock = deps.clock;
@@ -254,7 +254,7 @@ export class Admission {
   async #admitKnownPart(job: Job__Output, bytes: Buffer, settle: (result: SubmitResult) => void): Promise<void> {
     try {
       const group = this.#groups.groups.get(job.node_group);
-      const earlier = job.parent?.repeats ? await this.#knownResults.of(job) : undefined;
+      const earlier = job.parent?.repeats ? await this.knownResults.of(job) : undefined;
       const result = earlier ?? (await earlySignal(this.#instances, job));
       if (group !== undefined && !this.#isOpen(group)) throw this.#ownership.notOwner(group.name);
       // The group may have moved meanwhile, and the attempt may be over.

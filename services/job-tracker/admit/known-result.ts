@@ -45,6 +45,10 @@ export class KnownResults {
     return answer;
   }
 
+  invalidate(): void {
+    this.#runs.clear();
+  }
+
   #run(runId: string): EarlierRun {
     const run = this.#runs.get(runId) ?? {};
     this.#runs.set(runId, run);

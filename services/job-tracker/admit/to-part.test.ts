@@ -15,7 +15,10 @@ function add(part: Job, fence: number, ...runs: object[]): Admit {
   const executions = new Map(runs.map((each) => [(each as Execution).id, each as Execution]));
   const parent = { instance_id: runId, fencing_token: fence, ...part.parent };
   const bytes = encodeJob({ task_id: '1', node_group: 'g', ...part, parent });
-  return toPart(readJob(bytes), bytes, 0, 1, { executions } as unknown as Pick<OwnedGroups, 'executions'>);
+  return toPart(readJob(bytes), bytes, 0, 1, { executions, isInDoubt: () => false } as unknown as Pick<
+    OwnedGroups,
+    'executions' | 'isInDoubt'
+  >);
 }
 
 describe('toPart', () => {

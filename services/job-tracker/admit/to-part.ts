@@ -1,6 +1,7 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { asPartOf, decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import { requireConfirmed } from '../dispatch/require-confirmed.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import { ownsParts } from '../queue/running-parts.js';
 import type { RunPolicy } from '../store/queue-rows.js';
@@ -24,7 +25,7 @@ export function toPart(
   bytes: Buffer,
   partition: number,
   now: number,
-  groups: Pick<OwnedGroups, 'executions'>,
+  groups: Pick<OwnedGroups, 'executions' | 'isInDoubt'>,
   knownResult?: string,
 ): Admit {
   const adder = adderOf(job, groups);
@@ -84,13 +85,14 @@ function partPolicy(own: RunPolicy, parent: string, step: true | undefined): Run
 
 function adderOf(
   { parent, node_group: group }: Job__Output,
-  { executions }: Pick<OwnedGroups, 'executions'>,
+  groups: Pick<OwnedGroups, 'executions' | 'isInDoubt'>,
 ): Execution {
   const id = parent?.instance_id ?? '';
-  const adder = executions.get(id);
+  const adder = groups.executions.get(id);
   const isCurrent = adder?.fence === parent?.fencing_token && adder?.finishing === false && !adder.cancelling;
   if (adder === undefined || !isCurrent)
     throw new LtsError('PARENT_OVER', `the attempt of run ${id} that adds the part is over, or is told to stop`);
+  requireConfirmed(groups, adder);
   if (adder.nodeGroup !== group)
     throw new LtsError(
       'INVALID_ARGUMENT',

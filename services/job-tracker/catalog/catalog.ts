@@ -51,6 +51,11 @@ export class Catalog {
     }));
   }
 
+  /** Makes the next refresh read all entries. After a rewind, the same stamp can stand for other ones. */
+  invalidate(): void {
+    for (const known of this.#kinds.values()) known.stamp = '';
+  }
+
   /** Reads one entry from the store. */
   async find<Value>(kind: DocumentKind<Value>, name: string): Promise<Entry<Value> | undefined> {
     const row = await this.#store.findEntry(kind, name);
@@ -71,20 +76,27 @@ export class Catalog {
     const body = JSON.stringify(value);
     if (body === before?.body) return before;
     const row = { kind, name, body, revision: (before?.revision ?? 0) + 1, changedAt: this.#clock.now() };
-    if (!(await this.#store.putEntry(row, fence && { partition: fence.partition, epoch: fence.epoch })))
-      return undefined;
+    const isStored = await this.#store.putEntry(row, fence && { partition: fence.partition, epoch: fence.epoch });
+    const entries = this.#written(kind);
+    if (!isStored) return undefined;
     const entry = { ...row, value };
-    const known = this.#kinds.get(kind) ?? { stamp: '', entries: new Map<string, Entry<unknown>>() };
-    this.#kinds.set(kind, known);
-    known.entries.set(name, entry);
+    entries.set(name, entry);
     return entry;
   }
 
   /** Deletes an entry. Returns false if it has changed since. */
   async delete({ kind, name, revision }: CatalogRow): Promise<boolean> {
     const isDeleted = await this.#store.deleteEntry(kind, name, revision);
-    if (isDeleted) this.#kinds.get(kind)?.entries.delete(name);
+    const entries = this.#written(kind);
+    if (isDeleted) entries.delete(name);
     return isDeleted;
+  }
+
+  /** Returns the entries of a kind after a write. Whether that was stored or refused, their stamp does not describe them. */
+  #written(kind: string): Map<string, Entry<unknown>> {
+    const entries = this.#kinds.get(kind)?.entries ?? new Map<string, Entry<unknown>>();
+    this.#kinds.set(kind, { stamp: '', entries });
+    return entries;
   }
 
   async #read(): Promise<void> {

@@ -67,8 +67,10 @@ export class LostAttempts {
     }
   }
 
-  /** Requeues an attempt that never started. Neither a retry nor a loss is counted. */
+  /** Requeues an attempt that never started, or whose record a rewind has lost. Neither a retry nor a loss is counted. */
   unstarted(execution: Execution): void {
+    if (this.#groups.isInDoubt(execution) || this.#workers.find(execution.worker)?.hasStray(execution))
+      return this.#end(execution, 'INTERRUPTED', 'the store went back in time; the attempt may have done its work');
     this.#end(execution, 'INTERRUPTED', `worker ${execution.worker.nodeId} left before it began`, true);
   }
 

@@ -90,6 +90,8 @@ function heldAttempt({ groups, leases }: PolledDeps, report: AttemptReport): Hel
   const { instance_id: id, attempt, node_id: nodeId, fencing_token: fence } = report;
   const execution = groups.executions.get(id);
   if (execution?.attempt !== attempt || execution.nodeGroup !== report.node_group) return undefined;
+  // A rewind has lost the caller's attempt, and its number was given again.
+  if (fence > 0 && fence < execution.fence && groups.isInDoubt({ fence, onWorker: false })) return undefined;
   const foreign = (why: string): LtsError => new LtsError('ATTEMPT_FOREIGN', `attempt ${attempt} of run ${id} ${why}`);
   const lease = leases.of(execution);
   if (lease === undefined) throw foreign(`runs on ${execution.worker.nodeId}, which has a stream`);

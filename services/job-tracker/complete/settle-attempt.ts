@@ -44,7 +44,13 @@ export class AttemptSettlement {
 
   /** Ends the attempt. The caller has made sure that it is the current one and that nothing else is ending it. */
   finish(execution: Execution, end: AttemptEnd, hints: SettleHints, settled: Settled): void {
-    const { pipeline, follow, runParts, clock, view } = this.#deps;
+    const { pipeline, follow, runParts, clock, view, groups } = this.#deps;
+    // After a rewind, the number of a run that was loaded before can be that of another.
+    if (groups.executions.get(execution.id) !== execution)
+      return settled(
+        false,
+        new LtsError('LOADING', `the partition of run ${execution.id} was released before its end`),
+      );
     const at = hints.endedAt ?? clock.now();
     const refusal = end.outcome === 'SLEEPS' && refuseSleep(execution.attempt, (hints.retryAt ?? 0) - at, view.older);
     if (refusal) return this.finish(execution, { ...end, ...refusal }, { ...hints, retryAt: 0 }, settled);
@@ -86,12 +92,11 @@ export class AttemptSettlement {
    * Ends the run after its parts have stopped. A new owner starts over, with the result that the worker still keeps.
    */
   async #afterParts(execution: Execution, end: AttemptEnd, hints: SettleHints, settled: Settled): Promise<void> {
-    const { executions, runningParts } = this.#deps.groups;
+    const { runningParts } = this.#deps.groups;
     const { id } = execution;
     if (runningParts.has(id)) hints.onDelayed?.();
     await runningParts.stopped(id);
-    if (executions.get(id) === execution) this.finish(execution, end, { ...hints, partsStopped: true }, settled);
-    else settled(false, new LtsError('LOADING', `the partition of run ${id} was released while its parts stopped`));
+    this.finish(execution, end, { ...hints, partsStopped: true }, settled);
   }
 
   /** Starts the followers of the run before its end is stored, so that none is lost. */

@@ -104,6 +104,9 @@ export class ResultIntake {
     const speaks = this.#workers.speaksFor(worker, execution);
     if (speaks === 'no') return settle('REFUSAL_REASON_UNKNOWN');
     if (speaks === 'later' || execution.finishing) return settle('REFUSAL_REASON_LOADING');
+    // The inventory decides whether an attempt survives a rewind.
+    if (this.#groups.isInDoubt(execution) && worker.executions.has(execution) && !worker.polls)
+      return settle('REFUSAL_REASON_LOADING');
     let isAnswered = false;
     // The ack of the whole frame must not wait for the parts of one run.
     const onDelayed = (): void => {

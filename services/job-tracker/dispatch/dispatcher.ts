@@ -295,7 +295,8 @@ export class Dispatcher {
 
   /** Sends the task of a stored attempt. */
   sendTask(execution: Execution, { worker, session }: Reservation, job: Buffer, state?: RunState): void {
-    if (!session.closed && worker.session === session) this.#send(worker, execution, job, state);
+    if (worker.hasStray(execution)) this.#workers.giveUp(execution);
+    else if (!session.closed && worker.session === session) this.#send(worker, execution, job, state);
     else this.#workers.notSent(worker, execution);
   }
 

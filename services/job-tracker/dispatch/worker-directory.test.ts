@@ -91,6 +91,7 @@ class Fixture {
       workflows: true,
       acks_in_tasks: false,
       cut_types: [],
+      known_epochs: [],
       work_threads: 4,
       host: '',
       pid: 0,
@@ -107,10 +108,11 @@ const kinds = (frames: RawWorkResponse[]): string[] => frames.flatMap((frame) =>
 const held = (
   id: string,
   more: { attempt?: number; finished?: boolean } = {},
-): { instance_id: string; attempt: number; finished: boolean } => ({
+): { instance_id: string; attempt: number; finished: boolean; added_parts: boolean } => ({
   instance_id: id,
   attempt: 1,
   finished: false,
+  added_parts: false,
   ...more,
 });
 const ids = (executions: Iterable<Execution>): string[] => [...executions].map(({ id }) => id);

@@ -9,6 +9,7 @@ import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import type { ExecutingRow, WorkerIdentity } from '../store/queue-rows.js';
 import type { DirectoryEvents, DirectorySettings } from './directory-ports.js';
 import { GroupWorkers } from './group-workers.js';
+import { lostBy, takeHeld } from './inventory.js';
 import { Worker } from './worker.js';
 import { WorkerClocks } from './worker-clocks.js';
 import type { WorkerSession } from './worker-session.js';
@@ -24,8 +25,9 @@ const inventoryIntervalMs = 60_000;
  *
  * The store knows which attempts a worker has (`executions`); the Inventory says which of them the worker knows. No
  * attempt is declared lost before that answer or the end of the grace time. An attempt that its own incarnation does
- * not list has certainly not started and is sent again under its number. Predecessors (ended incarnations of the same
- * node, or of a dead neighbour) lose what the new incarnation does not list as finished.
+ * not list has certainly not started and is sent again under its number, unless the store has gone back in time
+ * since. Predecessors (ended incarnations of the same node,
+ * or of a dead neighbour) lose what the new incarnation does not list as finished.
  *
  * When a stream fails, its credits are void and the grace time starts. After a takeover or reload, all workers are
  * asked again under the new epoch. Connected workers are asked again every minute: frames keep their order, so anything
@@ -164,12 +166,7 @@ export class WorkerDirectory {
   inventory(worker: Worker, held: readonly HeldAttempt__Output[], end: boolean, question = 0, masterToken = 0): void {
     // Attempts that are missing in the answer to an earlier request may have been sent since.
     const isOld = question !== 0 && question !== worker.question;
-    for (const { instance_id, attempt, finished } of held) {
-      // Keeps only attempts that the store knows, so that an endless list cannot fill the memory.
-      if (this.#groups.executions.get(instance_id)?.attempt === attempt) {
-        if (!isOld) worker.inventory.set(instance_id, { attempt, finished });
-      } else if (!finished) worker.session?.cancel({ instance_id, attempt });
-    }
+    for (const each of held) takeHeld(this.#groups, worker, each, isOld);
     if (worker.session === undefined) return;
     if (!end || isOld) return worker.session.flush();
     const { inventory: listed, questioned } = worker;
@@ -216,7 +213,8 @@ export class WorkerDirectory {
     worker.resend = [];
     for (const execution of worker.executions) {
       execution.onWorker = listed.get(execution.id)?.attempt === execution.attempt;
-      if (!execution.onWorker && !execution.finishing) {
+      if (this.#groups.isInDoubt(execution) && !execution.finishing) this.giveUp(execution);
+      else if (!execution.onWorker && !execution.finishing) {
         this.#sendAgain(worker, execution);
         this.#log.info('run.resent', {
           instanceId: execution.id,
@@ -381,7 +379,9 @@ export class WorkerDirectory {
     worker.askedAt = this.#clock.monotonic();
     worker.questioned = working ? new Set([...worker.executions].filter(({ onWorker }) => onWorker)) : undefined;
     return (
-      partition !== undefined && worker.session?.owns(this.#settings.storeId(), [partition], ++worker.question) === true
+      partition !== undefined &&
+      worker.session?.owns(this.#settings.storeId(), [partition], ++worker.question, this.#groups.rewind.noticedAt) ===
+        true
     );
   }
 
@@ -430,15 +430,4 @@ export class WorkerDirectory {
     workers.remove(worker);
     if (workers.all.size === 0) this.#byGroup.delete(worker.group);
   }
-}
-
-/**
- * Returns the attempts that the worker had at the request and does not list in its answer, without those that have
- * ended, are ending or were given up since.
- */
-function lostBy(worker: Worker, questioned: ReadonlySet<Execution>, listed: Worker['inventory']): Execution[] {
-  return [...questioned].filter((execution) => {
-    const { id, attempt, finishing, onWorker } = execution;
-    return worker.executions.has(execution) && !finishing && onWorker && listed.get(id)?.attempt !== attempt;
-  });
 }

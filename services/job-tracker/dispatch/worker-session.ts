@@ -138,12 +138,13 @@ export class WorkerSession {
    * Sends the owned partitions with an inventory request. Returns false if the worker does not read now, so nothing was
    * sent.
    */
-  owns(storeId: string, partitions: readonly HeldEpoch[], question: number): boolean {
+  owns(storeId: string, partitions: readonly HeldEpoch[], question: number, rewoundAt: number): boolean {
     return this.#now({
       owns: {
         store_id: storeId,
         partitions: partitions.map(({ partition, epoch }) => ({ partition, epoch })),
         question,
+        rewound_at: rewoundAt,
       },
     });
   }

@@ -1,6 +1,7 @@
 import type { Hello__Output } from '../../../shared/grpc/generated/lts/v1/Hello.js';
 import type { TakeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/TakeTasksRequest.js';
 import { amountsOf } from '../../../shared/job/resources.js';
+import { isId } from '../../../shared/ids.js';
 import type { Timer } from '../../../shared/time/clock.js';
 import type { Execution } from '../queue/owned-groups.js';
 import type { StoredRule } from '../store/placement-rule.js';
@@ -27,6 +28,8 @@ export interface WorkerInfo {
   release: string;
   address: string;
 }
+
+const maxStrays = 20_000;
 
 type Offer = Pick<Hello__Output, 'types' | 'tags' | 'resources'>;
 
@@ -78,6 +81,10 @@ export class Worker {
   drained = false;
   /** Whether it has announced that it will leave. */
   leaving = false;
+  /** The epoch that it remembers, if it refuses this owner for it. Otherwise 0. */
+  laterEpoch = 0;
+  /** Attempts that it has listed and the store does not have. After a rewind, their numbers are given again. */
+  readonly #strays = new Set<string>();
 
   constructor(identity: WorkerIdentity, group: string, since: number) {
     this.identity = identity;
@@ -141,6 +148,15 @@ export class Worker {
     this.resend = [];
     this.confirmed = false;
     this.endGrace();
+  }
+
+  addStray(id: string, attempt: number): void {
+    if (!this.confirmed && this.#strays.size < maxStrays && isId(id)) this.#strays.add(`${id}/${attempt}`);
+  }
+
+  /** Whether it would take this attempt for one that it has already, and answer with the result of that. */
+  hasStray({ id, attempt }: Execution): boolean {
+    return this.#strays.size > 0 && this.#strays.has(`${id}/${attempt}`);
   }
 
   endGrace(): void {

@@ -1,8 +1,11 @@
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Member, Registry } from '../../../shared/registry/registry.js';
 import { withDeadline } from '../../../shared/time/deadline.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { isOlder } from '../../../shared/older-releases.js';
+import type { AdoptedStore } from '../store/store-tools.js';
 import { storeDocument, storeNamedBy } from './store-identity.js';
 
 const answerTimeoutMs = 10_000;
@@ -40,6 +43,21 @@ export async function adoptStore(registry: Registry, storeId: string): Promise<s
   const before = known === null ? undefined : storeNamedBy(known.data);
   if (before !== storeId) await document.write(Buffer.from(storeId), known?.version ?? 'create');
   return before;
+}
+
+/**
+ * Adopts a store above the epoch of the last adoption, which a second restore erases from the store itself. The data
+ * folder remembers it. With PostgreSQL there may be none, and then only workers do.
+ */
+export async function adoptAbove(
+  dataDir: string,
+  adopt: (seenEpoch: number) => Promise<AdoptedStore>,
+): Promise<AdoptedStore> {
+  const file = join(dataDir, 'adopted-epoch');
+  const text = (await readFile(file, 'utf8').catch(() => '')).trim();
+  const adopted = await adopt(/^\d{1,7}$/.test(text) ? Number(text) : 0);
+  await writeFile(file, `${adopted.epoch}\n`).catch(() => undefined);
+  return adopted;
 }
 
 /** Refuses while a tracker of an older release is registered: it needs what a contracting migration takes away. */

@@ -6,6 +6,7 @@ export class ClusterView {
   #assignment: Assignment | undefined;
   #version = 0;
   #stale = false;
+  #isUnconfirmed = false;
   readonly #listeners = new Set<() => void>();
   /** Versions of the time zone rules of the registered trackers, by incarnation. Unknown ones are left out. */
   tzdata: ReadonlyMap<string, string> = new Map();
@@ -26,10 +27,17 @@ export class ClusterView {
     return this.#stale;
   }
 
+  /** Whether other trackers may have taken over, because this one reaches neither registry nor store. */
+  get isUnconfirmed(): boolean {
+    return this.#isUnconfirmed;
+  }
+
   /** Marks the map as stale while the tracker neither reaches the registry nor owns a partition. */
-  judge(reachesRegistry: boolean, ownsAny: boolean): void {
+  judge(reachesRegistry: boolean, ownsAny: boolean, reachesStore = true): void {
     const stale = this.#version > 0 && !reachesRegistry && !ownsAny;
-    if (stale === this.#stale) return;
+    const isUnconfirmed = !reachesRegistry && !reachesStore;
+    if (stale === this.#stale && isUnconfirmed === this.#isUnconfirmed) return;
+    this.#isUnconfirmed = isUnconfirmed;
     this.#stale = stale;
     for (const listener of this.#listeners) listener();
   }
@@ -67,7 +75,7 @@ export class ClusterView {
     };
   }
 
-  /** Calls the listener at each newer map and each change of `stale`. Returns a function that unsubscribes. */
+  /** Calls the listener at each newer map and each change of its state. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

@@ -30,6 +30,8 @@ export interface LeadSettings {
   partitions: number;
   /** Whether several trackers share the partitions. */
   spread: boolean;
+  /** Whether a tracker alone has lost the store (`store-reach.ts`). Default: none has. */
+  isExcluded?(incarnation: string): boolean;
 }
 
 const electionName = 'job-tracker';
@@ -103,11 +105,7 @@ export class Lead {
   start(): void {
     this.#registration = this.#registry.register(this.#settings.member);
     this.#registration.ready().catch(() => undefined);
-    this.#election = this.#registry.elect(electionName, this.#settings.member.nodeId);
-    this.#election.onChange((leading) => {
-      this.#log.info(leading ? 'lead.gained' : 'lead.lost', { sequence: this.#election?.sequence });
-      this.#decide();
-    });
+    this.#stand();
     this.#registry.watchMembers('job-tracker', (members) => {
       this.#members = assignable(members);
       this.#warnOfNamesakes();
@@ -120,9 +118,25 @@ export class Lead {
     this.#registry.onState((state) => this.#logState(state));
   }
 
-  /** Assigns the partitions again, after the drained nodes have changed. */
+  /** Assigns the partitions again, after the drained or the excluded nodes have changed. */
   reassign(): void {
+    if (this.#registration !== undefined && !this.#left) this.#stand();
     this.#decide();
+  }
+
+  /** Joins the election, or leaves it while this tracker is excluded. */
+  #stand(): void {
+    if (this.#settings.isExcluded?.(this.#settings.member.incarnation)) {
+      if (this.#election !== undefined) this.#log.warn('lead.withdrawn', {});
+      void this.#election?.close();
+      this.#election = undefined;
+    } else if (this.#election === undefined) {
+      this.#election = this.#registry.elect(electionName, this.#settings.member.nodeId);
+      this.#election.onChange((leading) => {
+        this.#log.info(leading ? 'lead.gained' : 'lead.lost', { sequence: this.#election?.sequence });
+        this.#decide();
+      });
+    }
   }
 
   /** Whether this incarnation is registered and no later one of its node is. */
@@ -260,8 +274,9 @@ export class Lead {
     this.#log.info('lead.assigned', { version, moved, trackers: next.trackers.length });
   }
 
-  /** Trackers that will leave get partitions last. */
+  /** Trackers that have no store or will leave get partitions last. */
   #reluctance({ nodeId, incarnation }: AssignedTracker): number {
+    if (this.#settings.isExcluded?.(incarnation)) return 3;
     if (this.#drained.isLeaving(incarnation)) return 2;
     return this.#drained.has(nodeId) ? 1 : 0;
   }

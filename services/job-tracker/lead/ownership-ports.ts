@@ -2,7 +2,7 @@ import type { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { DisplacementDeps } from './displacement.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { OwnerIdentity, QueueStore } from '../store/queue-store.js';
+import type { HeldEpoch, OwnerIdentity, QueueStore } from '../store/queue-store.js';
 import type { LoadedSchedules } from '../store/schedule-store.js';
 
 /** A component of the tracker that works on the owned partitions. */
@@ -31,6 +31,8 @@ export interface OwnershipDeps extends DisplacementDeps {
   flushed(): Promise<void>;
   /** Resolves when memory has followed every commit that the store has by now. */
   outcomesApplied(): Promise<void>;
+  /** Resolves when any rewind of the store before this take is known. */
+  checkRewind(taken: readonly HeldEpoch[]): Promise<void>;
   events: OwnershipEvents;
   log: Logger;
 }

@@ -97,6 +97,7 @@ class Node {
       reachesRegistry: () => this.hears,
       flushed: () => this.flushing,
       outcomesApplied: () => this.telling,
+      checkRewind: () => Promise.resolve(),
       events: {
         adopted: () => undefined,
         dropped: (partitions) => this.dropped.push([...partitions]),

@@ -357,6 +357,7 @@ export class Ownership {
       this.#epochs.set(partition, epoch);
       this.#displacement.over(partition);
     }
+    await this.#deps.checkRewind(held);
     // The load already contains older commits, so their outcomes must arrive first: applied later, they would count
     // twice.
     const [loaded] = await Promise.all([this.#store.load(partitions), this.#deps.outcomesApplied()]);

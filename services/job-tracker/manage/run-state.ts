@@ -17,6 +17,8 @@ import { requireVersion } from '../lead/require-updated.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import { partPages } from '../queue/part-pages.js';
+import { requireConfirmed } from '../dispatch/require-confirmed.js';
+import type { OwnedGroups } from '../queue/owned-groups.js';
 import { type FindDeps, findInstance } from '../status/find-instance.js';
 import type { Save, Signal, SignalOutcome } from '../store/run-state-store.js';
 import { heldUntil } from '../store/schedule-store.js';
@@ -25,6 +27,7 @@ import type { OutcomeOf } from '../store/transitions.js';
 
 export type RunStateDeps = FindDeps & {
   store: WithStatus<'listByIds'>;
+  groups: Pick<OwnedGroups, 'executions' | 'isInDoubt'>;
   pipeline: CommitPipeline;
   follow: FollowCommits;
   admission: Pick<Admission, 'waitsAdmitted'>;
@@ -43,6 +46,7 @@ export async function saveCheckpoint(deps: RunStateDeps, request: SaveCheckpoint
   checkStateValue(value, 'value');
   const partition = deps.ownership.require(nodeGroup);
   requireVersion('a checkpoint', runStateSince, deps.view.older);
+  requireConfirmed(deps.groups, deps.groups.executions.get(id));
   const { isCurrent } = await commit(deps, { kind: 'save', partition, nodeGroup, id, fence, sequence, value });
   if (!isCurrent)
     throw new LtsError(

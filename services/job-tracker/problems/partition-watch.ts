@@ -6,6 +6,8 @@ import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { Worker } from '../dispatch/worker.js';
 import type { OwnedPartition } from '../queue/owned-groups.js';
 import type { StoreChores } from '../recover/store-chores.js';
+import { rewindWarnings } from '../status/rewind-warnings.js';
+import type { CatalogStore } from '../store/catalog-store.js';
 import { type PartitionReport, partitionReports } from './documents.js';
 import { type Departure, goneFindings, nextRecord, noWorkers, toKnown } from './gone-workers.js';
 import { queueFindings, workerFindings } from './group-problems.js';
@@ -19,6 +21,7 @@ export type PartitionWatchDeps = LiveRunDeps &
   ApprovalDeps &
   StoreProblemDeps & {
     catalog: Catalog;
+    store: { catalog: CatalogStore };
     directory: WorkerDirectory;
     chores: Pick<StoreChores, 'warnings'>;
     failureHandlers: Pick<FailureHandlers, 'held'>;
@@ -131,7 +134,9 @@ export class PartitionWatch {
 
   async #storeFindings(before: readonly Problem[]): Promise<Finding[]> {
     const deps = this.#deps;
+    const rewinds = await rewindWarnings(deps.store.catalog);
     return [
+      ...rewinds.map(({ reason, subject, message }) => ({ kind: reason, subject, cause: message })),
       ...warningFindings(deps.chores.warnings),
       ...calendarFindings(deps.catalog, deps.clock.now()),
       ...(await overdueFindings(deps, deps.clock.now())),

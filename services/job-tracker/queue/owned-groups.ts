@@ -4,6 +4,7 @@ import type { GroupLimits } from '../store/group-limits.js';
 import type { KeyLimits } from '../store/key-store.js';
 import type { ExecutingRow, ReadyKey } from '../store/queue-rows.js';
 import type { HeldEpoch, LoadedPartition } from '../store/queue-store.js';
+import { type RewindRecord, rewindRecordOf } from '../store/rewinds.js';
 import { ReadySet } from './ready-set.js';
 import { RunningParts } from './running-parts.js';
 import { StartGate } from './start-gate.js';
@@ -119,6 +120,8 @@ export class OwnedGroups {
   readonly runningParts = new RunningParts();
   /** Number of partitions of the store. Known once it is open. */
   total = 1;
+  /** The last rewind of the store. Known before a partition is adopted. */
+  rewind: RewindRecord = rewindRecordOf(undefined);
   readonly #readyInMemory: number;
   readonly #few: TestSizes | undefined;
   /** Halted tasks with their numbers of halts, by group. Loading the partition does not change them. */
@@ -295,6 +298,11 @@ export class OwnedGroups {
    */
   isOf(partition: number, fence: number): boolean {
     return this.partitions.get(partition)?.epoch === Math.floor(fence / fencesPerEpoch);
+  }
+
+  /** Whether an attempt is from before a rewind, and its worker has not confirmed it. It may have ended long ago. */
+  isInDoubt({ fence, onWorker }: Pick<Execution, 'fence' | 'onWorker'>): boolean {
+    return !onWorker && fence < this.rewind.doubtedBelow * fencesPerEpoch;
   }
 
   /** Returns the fence of the next attempt, which is greater than all earlier ones of the partition. */

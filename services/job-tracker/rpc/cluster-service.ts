@@ -9,6 +9,8 @@ import type { ClusterView } from '../lead/cluster-view.js';
 
 /** Interval between repeated maps. Proxies close silent streams, HAProxy after 50 s in its examples. */
 const keepAliveMs = 20_000;
+/** Time for which an unconfirmed map is served. It is the best one if all trackers are cut off, but another may know more. */
+const unconfirmedForMs = 2_000;
 
 /**
  * Serves ClusterService: sends the map to watchers, and repeats it when nothing changes for long. A slow watcher gets
@@ -25,15 +27,18 @@ export function clusterService(
       (call: ServerWritableStream<WatchClusterRequest__Output, WatchClusterResponse>) => {
         let full = false;
         let missed = false;
+        const sendAway = (): void => {
+          stop();
+          failStream(call as never, stale(), log);
+        };
         const send = (): void => {
-          if (view.stale) {
-            stop();
-            return failStream(call as never, stale(), log);
-          }
+          if (view.stale) return sendAway();
           missed = full;
           if (!full) full = !call.write({ map: view.map });
           next?.cancel();
-          next = clock.after(keepAliveMs, send, { unref: true });
+          next = view.isUnconfirmed
+            ? clock.after(unconfirmedForMs, sendAway, { unref: true })
+            : clock.after(keepAliveMs, send, { unref: true });
         };
         if (view.stale) throw stale();
         let next: Timer | undefined;
@@ -58,6 +63,6 @@ export function clusterService(
 function stale(): LtsError {
   return new LtsError(
     'REGISTRY_UNAVAILABLE',
-    'this tracker does not reach the registry and owns nothing: its map may be old; watch another tracker',
+    'this tracker does not reach the registry, and owns nothing or has lost the store too: its map may be old; watch another tracker',
   );
 }

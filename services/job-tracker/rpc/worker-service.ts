@@ -23,6 +23,7 @@ import type { Releases } from '../statistics/releases.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import { type RawWorkResponse, WorkerSession } from '../dispatch/worker-session.js';
 import type { Ownership } from '../lead/ownership.js';
+import type { RewindWatch } from '../lead/rewind-watch.js';
 import { LogThrottle } from '../../../shared/log/log-throttle.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 
@@ -33,6 +34,7 @@ export interface WorkerDeps {
   logs: LogIntake;
   groups: OwnedGroups;
   ownership: Ownership;
+  rewinds: RewindWatch;
   runParts: RunParts;
   dispatcher: Dispatcher;
   clock: Clock;
@@ -203,6 +205,7 @@ class WorkStream {
     this.#helloTimer.cancel();
     if (hello.acks_in_tasks) this.#session.putAcksInTasks(this.#deps.clock);
     this.#worker = this.#deps.directory.open(hello, this.#call.getPeer(), this.#session);
+    this.#worker.laterEpoch = this.#deps.rewinds.claimed(hello.node_group, hello.known_epochs);
     this.#deps.releases.seen(hello.node_group, this.#worker.info.release);
   }
 

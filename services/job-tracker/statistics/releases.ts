@@ -15,6 +15,10 @@ export class Releases {
     this.#deps = deps;
   }
 
+  invalidate(): void {
+    this.#stored.clear();
+  }
+
   /** Records the release of a worker that has connected. An empty name is ignored. */
   seen(nodeGroup: string, name: string): void {
     const key = `${nodeGroup}\n${name}`;

@@ -8,6 +8,7 @@ import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { Worker } from '../dispatch/worker.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import type { OpenServers } from './open-servers.js';
+import { rewindWarnings } from './rewind-warnings.js';
 import type { DrainedNodes } from '../lead/drained-nodes.js';
 import type { Ownership } from '../lead/ownership.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
@@ -67,7 +68,9 @@ export async function clusterStatus(deps: ClusterDeps): Promise<GetClusterRespon
   const health = await store.health();
   const holders = health.state === 'AWAY' ? [] : await holdersOf(store);
   const { state, message, hasTrouble } = storeStateOf(deps, health);
-  const { ofStore: storeWarnings, ofCluster: warnings } = await warningsOf(deps, health);
+  const { ofStore, ofCluster: warnings } = await warningsOf(deps, health);
+  const rewinds = health.state === 'AWAY' ? [] : await rewindWarnings(store.catalog).catch(() => []);
+  const storeWarnings = [...rewinds, ...ofStore];
   return {
     cluster,
     map: view.map,
@@ -103,6 +106,8 @@ export function storeStateOf(
   health: StoreHealth,
 ): Pick<StoreHealth, 'state' | 'message'> & { hasTrouble: boolean } {
   const trouble = ownership.trouble ?? pipeline.trouble;
+  // Timeouts and locks follow from an outage, and would hide its cause.
+  if (health.state === 'AWAY') return { state: 'AWAY', message: health.message, hasTrouble: trouble !== undefined };
   const state = trouble?.reason === 'STORE_LOCKED' ? 'LOCKED' : health.state;
   return { state, message: trouble?.message ?? health.message, hasTrouble: trouble !== undefined };
 }

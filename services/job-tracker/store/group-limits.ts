@@ -18,6 +18,10 @@ export function pausedLimit(maxRunning: number | undefined): number {
   return maxRunning === undefined ? pausedWithoutLimit : pausedWithoutLimit - 1 - maxRunning;
 }
 
+/** The rest of an UPDATE of either store that pauses all groups like `pausedLimit`, and returns those that it has changed. */
+export const pauseAllSql = `SET max_running = coalesce(${pausedLimit(0)} - max_running, ${pausedWithoutLimit})
+  WHERE coalesce(max_running, 0) >= 0 RETURNING name`;
+
 /** The reverse of `pausedLimit`, also for groups that are not paused. */
 export function splitPause({ maxRunning }: GroupLimits): { isPaused: boolean; maxRunning: number | undefined } {
   if (maxRunning === undefined || maxRunning >= 0) return { isPaused: false, maxRunning };

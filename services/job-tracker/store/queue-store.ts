@@ -10,6 +10,7 @@ import type {
   ReadyRow,
 } from './queue-rows.js';
 import type { FeedbackRow, FeedbackSettlement, LogRow } from './log-and-feedback-rows.js';
+import type { Continuity } from './rewinds.js';
 import type { LoadedSchedules, ScheduleReads } from './schedule-store.js';
 import type { StatisticsStore } from './statistics-store.js';
 import type { StatusStore } from './status-store.js';
@@ -37,6 +38,8 @@ export interface QueueStore extends ScheduleReads {
   readonly users: UserStore;
   readonly catalog: CatalogStore;
   readonly statistics: StatisticsStore;
+  /** Undefined if the store cannot go back in time while it is open. */
+  readonly continuity?: Continuity;
   /**
    * Opens the store, or creates it. Rejects with STORE_LOCKED, STORE_FOREIGN, STORE_NEWER, STORE_DAMAGED, STORE_UNSAFE,
    * CONFIG_INVALID or STORE_FAILED.
@@ -51,6 +54,8 @@ export interface QueueStore extends ScheduleReads {
   take(partitions: readonly number[], owner: OwnerIdentity, now: number): Promise<HeldEpoch[]>;
   /** Releases partitions in a planned hand-over. A partition with a higher epoch stays as it is. */
   release(held: readonly HeldEpoch[]): Promise<void>;
+  /** Raises all lower epochs to this one, which fences their owners. */
+  raiseEpochs(epoch: number): Promise<void>;
   /** Returns the present owner of each partition. */
   owners(): Promise<StoredOwner[]>;
   /** Returns the partitions whose epoch is outdated. */
@@ -128,7 +133,7 @@ export interface QueueStore extends ScheduleReads {
   shrink(maxBytes: number, until: number, limit: number): Promise<number>;
   /** Returns the health of the store. */
   health(): Promise<StoreHealth>;
-  /** Waits for running calls, then closes the store. */
+  /** Waits for running calls, then closes the store. A server that does not answer gets a few seconds. */
   close(): Promise<void>;
 }
 

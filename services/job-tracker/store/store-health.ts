@@ -24,6 +24,7 @@ export interface StoreWarning {
     | 'CLOCK_OFFSET'
     | 'CLOCK_JUMPED'
     | 'DISK_FILLS'
+    | 'STORE_REWOUND'
     | 'DISK_LOW';
   message: string;
 }

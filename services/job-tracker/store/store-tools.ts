@@ -1,5 +1,6 @@
 import type { Member, RegistryKind } from '../../../shared/registry/registry.js';
 import type { StoreIdentity } from './queue-store.js';
+import type { Loss } from './rewinds.js';
 
 /** Result of a check. */
 export interface StoreReport {
@@ -14,11 +15,26 @@ export interface StoreReport {
   problems: string[];
 }
 
-/**
- * Amount that a restore adds to all epochs. There are fewer changes of owner between a backup and its restore. Epochs
- * stay below 2^21, so there is room for some 200 restores.
- */
-export const restoredEpochs = 10_000;
+export interface AdoptOptions {
+  /** An epoch that workers may have seen, although the store has only lower ones. */
+  seenEpoch: number;
+  /** Whether to pause all groups. */
+  paused: boolean;
+  now: number;
+}
+
+/** The state of a store after its adoption. */
+export interface AdoptedStore {
+  epoch: number;
+  /** Time of its last commit. 0 if it has none. */
+  lastCommitAt: number;
+  /** Numbers of the runs that it shows on workers, and of the runs and schedules that are due. */
+  executing: number;
+  dueRuns: number;
+  dueSchedules: number;
+  /** The groups that the adoption has paused, without those that were paused before. */
+  pausedGroups: string[];
+}
 
 /** Tools for operators. They work beside a running tracker. Each call opens and closes the store itself. */
 export interface StoreTools {
@@ -29,11 +45,12 @@ export interface StoreTools {
   /** Runs all migrations, including those that remove what older releases need. Returns their names. */
   migrate(): Promise<string[]>;
   /**
-   * Raises the epoch of every partition by `restoredEpochs`, so that workers and clients that remember a later state of
-   * the store follow it again. An active owner is fenced and takes its partitions again. A registry in the store
-   * forgets its trackers.
+   * Records a rewind and raises all epochs, so that workers and clients that remember a later state of the store follow
+   * it again. An active owner is fenced and takes its partitions again. A registry in the store forgets its trackers.
    */
-  raiseEpochs(): Promise<void>;
+  adopt(options: AdoptOptions): Promise<AdoptedStore>;
+  /** Ends the problem STORE_REWOUND. Returns the losses that were open. */
+  acknowledge(): Promise<Loss[]>;
   /** Returns the live trackers of a registry in the store itself. Empty if there is no such registry, or no store. */
   trackers(): Promise<readonly Member[]>;
   /**

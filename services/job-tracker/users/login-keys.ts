@@ -15,6 +15,7 @@ export class LoginKeys {
   readonly #log: Logger;
   #tokens: Pick<TokenChecks, 'setSessionKeys'> | undefined;
   #secret: JWK | undefined;
+  #isStale = true;
 
   constructor({ store, log }: { store: { users: Pick<UserStore, 'keepKey'> }; log: Logger }) {
     this.#store = store.users;
@@ -39,12 +40,18 @@ export class LoginKeys {
     return this.refresh();
   }
 
+  /** Makes the next refresh read the key again. */
+  invalidate(): void {
+    this.#isStale = true;
+  }
+
   /** Reads or makes the key, unless it is known. */
   async refresh(): Promise<void> {
-    if (this.#tokens === undefined || this.#secret !== undefined) return;
+    if (this.#tokens === undefined || !this.#isStale) return;
     try {
       const stored = await this.#store.keepKey('');
       this.#secret = JSON.parse(stored === '' ? await this.#make() : stored) as JWK;
+      this.#isStale = false;
       this.#tokens.setSessionKeys(this.publicKeys);
     } catch (error) {
       this.#log.warn('access.no_login_key', { error });

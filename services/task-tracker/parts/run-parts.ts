@@ -13,6 +13,7 @@ import type { FixedPeriod } from '../../../shared/calendar/data-period.js';
 import { Outcome } from '../run/outcome.js';
 import type { EndedParts, PartInput, PartResult } from '../run/runner.js';
 import type { ShardWorker } from '../shards/balance-shards.js';
+import { findInstance } from './find-instance.js';
 import { NewsWatch } from './news-watch.js';
 import { oldestFirst, type ReadPage } from './oldest-first.js';
 import type { OwnerCalls } from './owner-calls.js';
@@ -71,6 +72,8 @@ export interface PartsOwner {
   signal: AbortSignal;
   /** Called when the run no longer needs its slot. */
   onWaiting(): void;
+  /** Called before the first parts are added. Steps do not count, since a workflow adds again those that it misses. */
+  onFirstAdd?(): void;
   /** Writes a line to the log of the run. */
   warn(text: string): void;
 }
@@ -103,6 +106,8 @@ export class RunParts {
   readonly #cursors: string[] = [];
   /** Encoded fields that make a job a part. Appending them is the fastest way to set them. */
   #parent: Buffer | undefined;
+  /** Id of the part whose storing was confirmed last. */
+  #newestId: string | undefined;
 
   constructor(owner: PartsOwner, calls: OwnerCalls) {
     this.#owner = owner;
@@ -110,8 +115,10 @@ export class RunParts {
   }
 
   add(parts: Iterable<PartInput> | AsyncIterable<PartInput>): Promise<number> {
+    if (this.#added === 0) this.#owner.onFirstAdd?.();
     this.#adds++;
     const onStored = (name: string, id: string): void => {
+      this.#newestId = id;
       const page = Number(name) / resultsPerPage;
       if (!this.#hasNames && Number.isInteger(page) && page > 0) this.#cursors[page - 1] = id;
     };
@@ -199,8 +206,17 @@ export class RunParts {
     await this.#untilEnded(poll);
     let failures = 0;
     for await (const part of this.list(failed)) if (counts?.(part) ?? true) failures++;
+    await this.#requireStored();
     this.#waited = { adds, failures };
     return { failed: failures, results: () => this.#results(counts) };
+  }
+
+  /** Parts that a rewind of the store has lost would pass for ended ones. The newest is lost first. */
+  async #requireStored(): Promise<void> {
+    const { signal, nodeGroup } = this.#owner;
+    if (!this.#newestId) return;
+    if (await findInstance(this.#calls, signal, { instance_id: this.#newestId, node_group: nodeGroup })) return;
+    throw new LtsError('PARENT_OVER', 'the store has lost parts of this run; its next attempt adds them again');
   }
 
   /**

@@ -29,6 +29,10 @@ export class Outbox {
     this.#post({ kind: 'begun', run });
   }
 
+  addsParts(handle: number): void {
+    this.#post({ kind: 'addsParts', handle });
+  }
+
   /** Reports that the run now only waits for its parts. */
   waits(handle: number): void {
     this.#post({ kind: 'waits', handle });

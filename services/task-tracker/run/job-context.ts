@@ -190,6 +190,7 @@ export class JobContext implements RunnerContext {
         trace: run.trace,
         signal,
         onWaiting,
+        onFirstAdd: () => outbox.addsParts(handle),
         warn: (text) => log.warn(text),
       },
       calls,

@@ -23,6 +23,7 @@ export interface Attempt {
   stored: boolean;
   /** Whether a tracker has settled the result. */
   settled: boolean;
+  addedParts: boolean;
 }
 
 /** Returns the map key of an attempt. */
@@ -70,6 +71,11 @@ export class Attempts {
     return this.#byKey.get(key);
   }
 
+  addsParts(handle: number): void {
+    const attempt = this.#byHandle.get(handle);
+    if (attempt !== undefined) attempt.addedParts = true;
+  }
+
   /** Frees the slot of an attempt whose runner has ended. */
   ended(attempt: Attempt): void {
     attempt.running = false;
@@ -106,5 +112,6 @@ function newAttempt(handle: number, key: string, instanceId: string, attempt: nu
     finishedAt: 0,
     stored: false,
     settled: false,
+    addedParts: false,
   };
 }

@@ -1,28 +1,40 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
+import type { KnownEpoch } from '../../../shared/grpc/generated/lts/v1/KnownEpoch.js';
 
 /**
  * The highest epoch that this process has seen, by store and partition. It only grows and outlives every stream, so a
  * displaced tracker cannot assign work even before it knows that it was displaced.
  */
 export class Epochs {
-  readonly #epochsByStore = new Map<string, Map<number, number>>();
+  readonly #epochsByStore = new Map<string, Map<number, { epoch: number; rewoundAt: number }>>();
 
-  /** Raises the remembered epoch. Returns the remembered one if it is higher. */
-  raise(storeId: string, partition: number, epoch: number): number | undefined {
+  /** Raises the remembered epoch. Returns the remembered one if it is higher, or the same from another rewind. */
+  raise(storeId: string, partition: number, epoch: number, rewoundAt = 0): number | undefined {
     let partitions = this.#epochsByStore.get(storeId);
     if (partitions === undefined) {
       partitions = new Map();
       this.#epochsByStore.set(storeId, partitions);
     }
-    const remembered = partitions.get(partition) ?? 0;
-    if (epoch < remembered) return remembered;
-    partitions.set(partition, epoch);
+    const remembered = partitions.get(partition);
+    if (remembered === undefined || epoch > remembered.epoch) partitions.set(partition, { epoch, rewoundAt });
+    else if (epoch < remembered.epoch || rewoundAt !== remembered.rewoundAt) return remembered.epoch;
     return undefined;
   }
 
   /** Whether exactly this epoch was seen before. */
   knows(storeId: string, partition: number, epoch: number): boolean {
-    return this.#epochsByStore.get(storeId)?.get(partition) === epoch;
+    return this.#epochsByStore.get(storeId)?.get(partition)?.epoch === epoch;
+  }
+
+  all(): KnownEpoch[] {
+    return [...this.#epochsByStore].flatMap(([store_id, partitions]) =>
+      Array.from(partitions, ([partition, { epoch, rewoundAt }]) => ({
+        store_id,
+        partition,
+        epoch,
+        rewound_at: rewoundAt,
+      })),
+    );
   }
 }
 
@@ -30,6 +42,8 @@ export class Epochs {
 export function staleEpoch(partition: number, epoch: number, remembered: number): LtsError {
   return new LtsError(
     'STALE_EPOCH',
-    `epoch ${epoch} of partition ${partition} is below ${remembered}, the epoch of a later owner`,
+    epoch === remembered
+      ? `epoch ${epoch} of partition ${partition} was used before the store went back in time`
+      : `epoch ${epoch} of partition ${partition} is below ${remembered}, the epoch of a later owner`,
   );
 }

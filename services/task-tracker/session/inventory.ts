@@ -8,10 +8,11 @@ const maxAttemptsPerChunk = 1_000;
  * mark.
  */
 export function inventoryFrames(attempts: Attempts, question: number, masterToken: number): WorkRequest[] {
-  const held = Array.from(attempts.all, ({ instanceId, attempt, result }) => ({
+  const held = Array.from(attempts.all, ({ instanceId, attempt, result, addedParts }) => ({
     instance_id: instanceId,
     attempt,
     finished: result !== undefined,
+    ...(addedParts && { added_parts: true }),
   }));
   const frames: WorkRequest[] = [];
   for (let from = 0; from === 0 || from < held.length; from += maxAttemptsPerChunk) {

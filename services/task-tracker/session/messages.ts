@@ -41,6 +41,8 @@ export interface RunProgress {
 /** Messages from the thread that runs tasks. */
 export type ToStream =
   | { kind: 'begun'; run: BegunRun }
+  /** The run is about to add its first parts. */
+  | { kind: 'addsParts'; handle: number }
   /** The run only waits for its parts, and needs no slot. */
   | { kind: 'waits'; handle: number }
   /** The reports of one tick. Lines of a run come before its end. */

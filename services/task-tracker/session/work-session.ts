@@ -57,6 +57,8 @@ export class WorkSession {
   readonly credits = new StreamCredits();
   /** Identity of the tracker's store; empty before Owns. */
   storeId = '';
+  /** `rewound_at` of the last Owns. */
+  rewoundAt = 0;
   /** Whether the tracker has this worker's inventory. */
   owned = false;
   retired = false;

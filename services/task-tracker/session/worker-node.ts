@@ -128,6 +128,7 @@ export class WorkerNode implements SessionHost {
   take(message: ToStream): void {
     if (message.kind === 'report') this.#reports.take(message);
     else if (message.kind === 'begun') this.#reports.begun(message.run);
+    else if (message.kind === 'addsParts') this.attempts.addsParts(message.handle);
     else if (message.kind === 'waits') this.waiting.add(this.attempts.byHandle(message.handle));
     else if (message.kind === 'alive') this.#watchdog.answered();
   }
@@ -196,6 +197,7 @@ export class WorkerNode implements SessionHost {
     return {
       ...this.#deps.hello,
       predecessors: this.#takenOver.named(),
+      known_epochs: this.#epochs.all(),
       master_token: this.masterToken,
       monotonic: this.#master.time,
     };
@@ -241,8 +243,9 @@ export class WorkerNode implements SessionHost {
       session.storeId === owns.store_id &&
       owns.partitions.every(({ partition, epoch }) => this.#epochs.knows(owns.store_id, partition, epoch));
     session.storeId = owns.store_id;
+    session.rewoundAt = owns.rewound_at;
     for (const { partition, epoch } of owns.partitions) {
-      const remembered = this.#epochs.raise(owns.store_id, partition, epoch);
+      const remembered = this.#epochs.raise(owns.store_id, partition, epoch, owns.rewound_at);
       if (remembered !== undefined) return session.close(this.#refusal(session, partition, epoch, remembered));
     }
     this.#lostTimer?.cancel();
@@ -350,7 +353,7 @@ export class WorkerNode implements SessionHost {
     const now = this.#deps.clock.now();
     for (const task of tasks) {
       const { instance_id, attempt, partition, epoch } = task;
-      const remembered = this.#epochs.raise(storeId, partition, epoch);
+      const remembered = this.#epochs.raise(storeId, partition, epoch, session.rewoundAt);
       if (remembered !== undefined) return this.#refusal(session, partition, epoch, remembered);
       if (++credits.received > credits.granted)
         return new LtsError('BAD_FRAME', `the tracker sent more tasks than the ${credits.granted} that were granted`);

@@ -39,23 +39,26 @@ export async function runElsewhere(context: WorkflowContext, run: Job__Output, s
   const { instanceId, attempt, root, signal, log } = context;
   const jobRef = jobRefOf(context, step);
   const calls = context.calls.elsewhere();
+  const find = (): Promise<Instance__Output | undefined> => findInstance(calls, signal, jobRef);
+  const submit = async (): Promise<void> => {
+    const job = checkJob({
+      ...withDataOf(run, step, undefined),
+      ...jobRef,
+      task_id: `${run.parent?.instance_id || instanceId}/${step.name}`,
+      inputs: run.inputs,
+      repeats: await earlierJobOf(context, calls, run, step),
+      root_run: root,
+      data_period: context.fixedPeriod,
+      ...traceFields(context.trace),
+    });
+    await sendParts(calls, signal, [{ name: step.name ?? '', bytes: encodeJob(job) }]);
+  };
   try {
-    if (attempt === 1 || (await findInstance(calls, signal, jobRef)) === undefined) {
-      const job = checkJob({
-        ...withDataOf(run, step, undefined),
-        ...jobRef,
-        task_id: `${run.parent?.instance_id || instanceId}/${step.name}`,
-        inputs: run.inputs,
-        repeats: await earlierJobOf(context, calls, run, step),
-        root_run: root,
-        data_period: context.fixedPeriod,
-        ...traceFields(context.trace),
-      });
-      await sendParts(calls, signal, [{ name: step.name ?? '', bytes: encodeJob(job) }]);
-    }
+    if (attempt === 1 || (await find()) === undefined) await submit();
     log.info(`the step runs in group ${jobRef.node_group} as ${jobRef.instance_id}`);
     context.idleWhen(() => true);
-    const ended = await endOf(calls, signal, () => findInstance(calls, signal, jobRef));
+    // A rewind of the store may lose the job. The id of one that the retention has deleted is refused.
+    const ended = await endOf(calls, signal, async () => (await find()) ?? submit().then(find));
     if (ended === undefined) return Outcome.failed(`its job ${jobRef.instance_id} is not kept any more`);
     return ended.state === 'INSTANCE_STATE_SUCCEEDED' ? Outcome.success(ended.message) : Outcome.failed(ended.message);
   } catch (error) {

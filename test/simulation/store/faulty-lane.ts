@@ -34,6 +34,7 @@ export class FaultyLane implements StatementLane {
   /** Until then no statement of this connection runs. */
   slowUntil = 0;
   refusing: Refusal | undefined;
+  isCutOff = false;
   /** Statements on their way take effect before this time, or not at all. */
   lateUntil = Number.POSITIVE_INFINITY;
 
@@ -68,6 +69,7 @@ export class FaultyLane implements StatementLane {
           this.#process,
         );
       };
+      if (this.isCutOff) return answer({ error: failure(name, 'STORE_FAILED', 'no connection', true) });
       if (this.refusing !== undefined)
         return answer({ error: failure(name, this.refusing, 'the store refuses', true) });
       const deadline = this.#scheduler.after(this.#deadlineMs, `store ${name} deadline`, () =>

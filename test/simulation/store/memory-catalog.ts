@@ -3,8 +3,8 @@ import type { HeldEpoch } from '../../../services/job-tracker/store/queue-store.
 
 /** The catalog, in memory. */
 export class MemoryCatalog {
-  readonly #rows = new Map<string, CatalogRow>();
-  readonly #stamps = new Map<string, number>();
+  #rows = new Map<string, CatalogRow>();
+  #stamps = new Map<string, number>();
   readonly #isFenced: (fence: HeldEpoch) => boolean;
 
   constructor(isFenced: (fence: HeldEpoch) => boolean) {
@@ -36,6 +36,12 @@ export class MemoryCatalog {
     if (this.findEntry(kind, name)?.revision !== revision) return false;
     this.#changed(kind);
     return this.#rows.delete(`${kind} ${name}`);
+  }
+
+  /** Returns a function that brings back the present entries. */
+  snapshot(): () => void {
+    const [rows, stamps] = [new Map(this.#rows), new Map(this.#stamps)];
+    return () => void ([this.#rows, this.#stamps] = [rows, stamps]);
   }
 
   #changed(kind: string): void {

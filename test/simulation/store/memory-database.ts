@@ -71,6 +71,9 @@ export class MemoryDatabase {
   readonly tables: Tables;
   /** Maximum number of runs that one transition handles, whatever its bound allows. */
   maxRuns = Number.POSITIVE_INFINITY;
+  /** Number of connections so far. */
+  writers = 0;
+  now: () => number = () => 0;
   readonly cluster: string;
   readonly storeId: string;
   /** Called directly after each change. */
@@ -144,6 +147,10 @@ export class MemoryDatabase {
       const owner = this.tables.owners[each.partition];
       if (owner?.epoch === each.epoch) Object.assign(owner, { epoch: owner.epoch + 1, nodeId: '', incarnation: '' });
     }
+  }
+
+  raiseEpochs(epoch: number): void {
+    for (const owner of this.tables.owners) owner.epoch = Math.max(owner.epoch, epoch);
   }
 
   fenced(held: readonly HeldEpoch[]): number[] {

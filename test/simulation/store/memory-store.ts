@@ -30,6 +30,7 @@ import type { Outcome } from '../../../services/job-tracker/store/transitions.js
 import type { UserStore } from '../../../services/job-tracker/store/user-store.js';
 import type { StatisticsStore } from '../../../services/job-tracker/store/statistics-store.js';
 import type { StatusStore } from '../../../services/job-tracker/store/status-store.js';
+import { MemoryContinuity } from './memory-continuity.js';
 import type { MemoryDatabase } from './memory-database.js';
 import { MemoryStatus } from './memory-status.js';
 
@@ -38,6 +39,8 @@ const stepLines = 200;
 
 /** The connection over which statements reach the database. */
 export interface StatementLane {
+  /** Whether the database cannot be reached. */
+  readonly isCutOff?: boolean;
   /** Runs a statement in the order of the calls. */
   run<T>(name: string, statement: () => T): Promise<T>;
 }
@@ -65,6 +68,7 @@ export class MemoryStore implements QueueStore {
   readonly audit: AuditStore = this.#facet('audit');
   readonly users: UserStore = this.#facet('users');
   readonly catalog: QueueStore['catalog'] = this.#facet('catalog');
+  readonly continuity: MemoryContinuity;
 
   /** @param clockOffsetMs the store's clock minus the clock of the host */
   constructor(
@@ -77,6 +81,7 @@ export class MemoryStore implements QueueStore {
     this.#wanted = wanted;
     this.#lane = lane;
     this.#clockOffsetMs = clockOffsetMs;
+    this.continuity = new MemoryContinuity(db, (name, statement) => this.#run(name, statement));
   }
 
   /** These numbers change nothing in the cluster, so they need no place in the order of the calls. */
@@ -103,6 +108,10 @@ export class MemoryStore implements QueueStore {
 
   release(held: readonly HeldEpoch[]): Promise<void> {
     return this.#run('release', (db) => db.release(held));
+  }
+
+  raiseEpochs(epoch: number): Promise<void> {
+    return this.#run('raiseEpochs', (db) => db.raiseEpochs(epoch));
   }
 
   owners(): Promise<StoredOwner[]> {
@@ -143,7 +152,7 @@ export class MemoryStore implements QueueStore {
 
   commit(batch: CommitBatch): Promise<Outcome[]> {
     if (!this.#open) return Promise.reject(new CommitFailed('STORE_FAILED', 'the store is not open', true));
-    return this.#run('commit', (db) => db.commit(batch));
+    return this.continuity.commit((db) => db.commit(batch));
   }
 
   async appendLogs(nodeGroup: string, lines: readonly LogRow[]): Promise<void> {
@@ -206,7 +215,7 @@ export class MemoryStore implements QueueStore {
 
   async health(): Promise<StoreHealth> {
     return {
-      state: this.#open ? 'OK' : 'CLOSED',
+      state: this.#lane.isCutOff ? 'AWAY' : this.#open ? 'OK' : 'CLOSED',
       message: '',
       freeBytes: undefined,
       clockOffsetMs: this.#clockOffsetMs(),

@@ -124,6 +124,11 @@ export class Tables {
   lastOwed = 0;
   /** Ids that were made before this time and are not stored are refused. */
   knownSince = 0;
+  /** Number of the last write of each connection, and the time of the newest. */
+  readonly marks = new Map<number, number>();
+  lastCommitAt = 0;
+  /** Whether the data is on another server, and no tracker has accepted that. */
+  hasMoved = false;
 
   constructor(partitions: number) {
     this.owners = Array.from({ length: partitions }, (_, partition) => ({

@@ -3,7 +3,7 @@ import { type StoreCommand, storeCommand } from './store-command.js';
 
 /** Help text of `lts store`. */
 export const storeNoun =
-  'The store itself: check, backup, migrate, copy, adopt, set-registry. Uses the settings of the JobTracker, but calls none.';
+  'The store itself: check, backup, migrate, copy, adopt, acknowledge, set-registry. Uses the settings of the JobTracker, but calls none.';
 
 /** Commands that open the store directly, with the settings of the JobTracker. */
 export const storeCommands: readonly StoreCommand[] = [
@@ -41,8 +41,19 @@ export const storeCommands: readonly StoreCommand[] = [
     description:
       'Use this after a restore. Makes this store the one of the cluster in ZooKeeper, if there is one, and lets workers accept it although they have seen a later state.',
     options: adoptOptions,
-    examples: ['lts store adopt --zookeeper 127.0.0.1:2181 --data-dir ./restored', 'lts store adopt --data-dir ./data'],
+    examples: [
+      'lts store adopt --zookeeper 127.0.0.1:2181 --data-dir ./restored',
+      'lts store adopt --data-dir ./data --paused',
+    ],
     handler: async () => (await import('./store.js')).runAdopt,
+  }),
+  storeCommand({
+    name: 'acknowledge',
+    description:
+      'Ends the problem STORE_REWOUND, once you have checked what a restore or a failover has lost. Trackers can keep running.',
+    options: {},
+    examples: ['lts store acknowledge --data-dir ./data', 'LTS_POSTGRES_URL=… lts store acknowledge --store postgres'],
+    handler: async () => (await import('./store.js')).runAcknowledge,
   }),
   storeCommand({
     name: 'set-registry',

@@ -44,6 +44,11 @@ export const backupOptions = {
 
 export const adoptOptions = {
   force: { schema: bool(), default: false, description: 'Adopts the store even if trackers are registered.' },
+  paused: {
+    schema: bool(),
+    default: false,
+    description: 'Pauses all groups of the store, so that no job starts until lts queue resume.',
+  },
 } as const satisfies SettingFields;
 
 export const setRegistryOptions = {

@@ -59,16 +59,46 @@ export const runCopy: StoreHandler<object> = async ({ config, output }) => {
 
 /** lts store adopt: makes this store the cluster's store, for trackers and workers. */
 export const runAdopt: StoreHandler<ValuesOf<typeof adoptOptions>> = async ({ config, options, output }) => {
-  const { storeId, before } = await adoptStoreOf(config, options.force, log);
+  const adopted = await adoptStoreOf(config, options, log);
+  const { storeId, before, lastCommitAt, executing, dueRuns, dueSchedules } = adopted;
+  const paused = adopted.pausedGroups.toSorted();
   const was =
     before === undefined ? 'it had none before' : before === storeId ? 'it did already' : `before, it used ${before}`;
   const said =
     config.zookeeper === undefined
       ? 'no ZooKeeper is configured, so nothing else had to change'
       : `cluster ${config.cluster} uses this store from now on; ${was}`;
-  output.data({ store_id: storeId, before: before ?? null }, () => `the epochs of ${storeId} are raised; ${said}`);
+  const next = options.paused
+    ? ['No job starts until you resume its group:', ...paused.map((group) => `  lts queue resume ${group}`)]
+    : ['They start with the first JobTracker. To look at them first, run this command again with --paused.'];
+  const counts = { executing, due_runs: dueRuns, due_schedules: dueSchedules };
+  output.data({ store_id: storeId, before: before ?? null, last_commit_at: lastCommitAt, ...counts, paused }, () =>
+    [
+      `the epochs of ${storeId} are raised; ${said}`,
+      formatRecord([
+        ['last commit', commitTime(lastCommitAt)],
+        ['runs on workers', executing],
+        ['due runs', dueRuns],
+        ['due schedules', dueSchedules],
+      ]),
+      ...next,
+    ].join('\n'),
+  );
   return 'ok';
 };
+
+/** lts store acknowledge: ends the problem STORE_REWOUND. */
+export const runAcknowledge: StoreHandler<object> = async ({ config, output }) => {
+  const losses = await openStoreTools(config).acknowledge();
+  const acknowledged = losses.map((loss) => ({ noticed_at: loss.noticedAt, last_commit_at: loss.lastCommitAt }));
+  const lines = losses.map((loss) => `acknowledged a rewind; last surviving commit: ${commitTime(loss.lastCommitAt)}`);
+  output.data({ acknowledged }, () => lines.join('\n') || 'the store has no rewind to acknowledge');
+  return 'ok';
+};
+
+function commitTime(at: number): string {
+  return at === 0 ? 'none' : new Date(at).toISOString();
+}
 
 /** lts store set-registry: makes the store name another registry. */
 export const runSetRegistry: StoreHandler<ValuesOf<typeof setRegistryOptions>> = async ({

@@ -124,6 +124,12 @@ export function explainReady(
  * Explains a group without workers. It names connected workers that get no tasks because their library omits a frame.
  */
 function noWorker(nodeGroup: string, silent: readonly Worker[]): WaitCause {
+  const ahead = silent.find(({ laterEpoch }) => laterEpoch > 0);
+  if (ahead !== undefined)
+    return {
+      reason: 'WAIT_REASON_NO_WORKER',
+      message: `worker ${ahead.identity.nodeId} refuses jobs, because it has seen epoch ${ahead.laterEpoch} and the store is behind that; after a restore, run: lts store adopt --force`,
+    };
   const names = silent.filter(({ session }) => session !== undefined).map(({ identity }) => identity.nodeId);
   const message =
     names.length === 0

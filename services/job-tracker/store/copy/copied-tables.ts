@@ -29,6 +29,7 @@ export const notFilled: Record<string, readonly string[]> = {
     'function_texts',
   ],
   'a store with unfinished cancels is refused': ['left_runs'],
+  'each process of a tracker writes its own': ['write_mark'],
   'it is numbered again': ['audit.seq'],
   'trackers register again': ['registry_session', 'registry_entry', 'registry_document'],
   'only runs that are with a worker have it': ['live.is_last'],

@@ -12,6 +12,7 @@ export type PgFailureKind =
   | 'denied'
   | 'damaged'
   | 'foreign'
+  | 'rewound'
   | 'other';
 
 /** A call that failed. */
@@ -46,6 +47,7 @@ const table: readonly { codes: RegExp; kind: PgFailureKind; reason: Reason; hint
   },
   { codes: /^LT001$/, kind: 'other', reason: 'STALE_EPOCH', hint: 'nothing of the commit is stored' },
   { codes: /^LT002$/, kind: 'other', reason: 'CONFIG_INVALID', hint: 'name one that it has' },
+  { codes: /^LT003$/, kind: 'rewound', reason: 'STORE_FAILED', hint: 'LTS loads it again' },
   { codes: /^(53100|53200)$/, kind: 'full', reason: 'DISK_LOW', hint: 'free disk space or memory on the server' },
   {
     codes: /^25006$/,

@@ -28,6 +28,7 @@ import type {
   StoredOwner,
   StoreIdentity,
 } from '../queue-store.js';
+import type { Continuity } from '../rewinds.js';
 import type { GuardedRun, ScheduleKey, ScheduleRow } from '../schedule-store.js';
 import type { StoreHealth } from '../store-health.js';
 import type { Outcome } from '../transitions.js';
@@ -60,6 +61,7 @@ import { IndexRebuilds } from './retention/rebuild-indexes.js';
 import { Shrinking, sizeOf } from './retention/shrink.js';
 import { dayMs, type RetentionLimits } from './retention/time-partitions.js';
 import { PostgresStatistics } from './statistics.js';
+import { WriteMarks } from './write-marks.js';
 import {
   findPastSchedule,
   findSchedule,
@@ -120,6 +122,7 @@ class PostgresStore implements QueueStore {
   readonly #shrinking: Shrinking;
   readonly #indexes: IndexRebuilds;
   readonly #clashes = new Clashes();
+  readonly #marks = new WriteMarks();
   #isOpen = false;
   #closed = false;
 
@@ -155,6 +158,10 @@ class PostgresStore implements QueueStore {
   readonly statistics: StatisticsStore = new PostgresStatistics(this.#read, this.#background);
   readonly users: UserStore = new PostgresUsers(this.#background);
   readonly catalog = new PostgresCatalog(this.#read, this.#background);
+  readonly continuity: Continuity = {
+    probe: (isLast) => this.#run('commit', (query) => this.#marks.probe(query, isLast)),
+    accept: (record, epoch) => this.#run('alone', (query) => this.#marks.accept(query, record, epoch)),
+  };
 
   readonly readDemands = this.#queues.readDemands;
   readonly readFeedback = this.#feedback.readFeedback;
@@ -207,6 +214,10 @@ class PostgresStore implements QueueStore {
     return this.#run('alone', (query) => release(query, held));
   }
 
+  async raiseEpochs(epoch: number): Promise<void> {
+    await this.#run('alone', (query) => query('SELECT lts.raise_epochs($1)', [epoch]));
+  }
+
   owners(): Promise<StoredOwner[]> {
     return owners(this.#read);
   }
@@ -242,7 +253,7 @@ class PostgresStore implements QueueStore {
 
   commit(batch: CommitBatch): Promise<Outcome[]> {
     if (!this.#isOpen) return Promise.reject(new CommitFailed('STORE_FAILED', this.#notOpen().message, true));
-    return this.#run('commit', (query) => commit(query, batch, this.#clashes));
+    return this.#run('commit', (query) => commit(query, batch, this.#clashes, this.#marks));
   }
 
   purge(before: number, limit: number): Promise<number> {

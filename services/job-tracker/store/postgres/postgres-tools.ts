@@ -4,14 +4,16 @@ import type { Member, RegistryKind } from '../../../../shared/registry/registry.
 import type { Clock } from '../../../../shared/time/clock.js';
 import { refuseHolders } from '../named-registry.js';
 import type { StoreIdentity } from '../queue-store.js';
-import { restoredEpochs, type StoreReport, type StoreTools } from '../store-tools.js';
+import type { Loss } from '../rewinds.js';
+import type { AdoptedStore, AdoptOptions, StoreReport, StoreTools } from '../store-tools.js';
 import { readAddress } from './connections/address.js';
 import type { Connection, Target } from './connections/connection.js';
 import { dump } from './dump.js';
 import { findProblems } from './invariants.js';
-import { migrations, presentVersions } from './migrate.js';
+import { alone, migrate, migrations, presentVersions } from './migrate.js';
 import { onConnection, openStore, type Wanted } from './open.js';
 import { forgetTrackers, holders, leasedTrackers, namedRegistry, replaceRegistry } from './registry/stored-registry.js';
+import { acknowledgeLosses, recordRestore } from './restore.js';
 
 /** Maximum time of a check, a backup or a contracting migration. */
 const timeoutMs = 3_600_000;
@@ -60,14 +62,21 @@ export class PostgresTools implements StoreTools {
     );
   }
 
-  /** Raises all epochs. Locks the rows in the same order as commits. */
-  raiseEpochs(): Promise<void> {
-    return this.#connected('adopt', async (connection) => {
-      await connection.query(
-        `WITH locked AS (SELECT part FROM lts.ownership ORDER BY part FOR UPDATE) UPDATE lts.ownership o SET epoch = epoch + $1 FROM locked WHERE o.part = locked.part`,
-        [restoredEpochs],
-      );
-      await forgetTrackers(connection);
+  adopt(options: AdoptOptions): Promise<AdoptedStore> {
+    return this.#connected('adopt', (connection, server) =>
+      alone(connection, async () => {
+        await migrate(connection, server, migrations, false);
+        await forgetTrackers(connection);
+        return recordRestore((text, values) => connection.query(text, values), options);
+      }),
+    );
+  }
+
+  acknowledge(): Promise<Loss[]> {
+    return this.#connected('acknowledge', async (connection, server) => {
+      if ((await presentVersions(connection, server, migrations)) === undefined)
+        throw new LtsError('NOT_FOUND', `${server} has no store; check postgresUrl`);
+      return acknowledgeLosses((text, values) => connection.query(text, values));
     });
   }
 

@@ -3,9 +3,11 @@ import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, statfsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { recogniseFullDisk } from '../../../../shared/disk/why-full.js';
+import { systemClock } from '../../../../shared/time/clock.js';
 import type { StoreIdentity } from '../queue-store.js';
 import { busyMs, type LockWait } from './lock-wait.js';
 import { migrate } from './migrate.js';
+import { recordUnadopted } from './restore.js';
 import { describeFailure, kindOf, reasonOfDriver } from './sqlite-errors.js';
 import { StoreFailure } from './store-failure.js';
 
@@ -33,6 +35,8 @@ export interface Wanted {
   partitions: number;
   /** Whether to open a store that was copied elsewhere. Commands may, trackers may not. */
   evenCopied?: boolean;
+  /** Whether the caller records the restore itself if the file is a backup. */
+  isAdopting?: boolean;
 }
 
 /** Opens the store for writing, creates it if the file is missing or empty, and checks its identity. */
@@ -45,11 +49,14 @@ export function openForWriting(wanted: Wanted, locks: LockWait): { db: Database.
     const opened = new Database(file, { timeout: busyMs });
     db = opened;
     const version = locks.run(() => refuseForeign(opened, file));
+    // Only a file of `lts store backup` has a schema and no write-ahead log.
+    const isBackup = version > 0 && opened.pragma('journal_mode', { simple: true }) !== 'wal';
     locks.run(() => setPragmas(opened, file));
     if (version > 0) refuseDamaged(opened, file);
     locks.run(() => opened.exec('BEGIN IMMEDIATE'), opened);
     migrate(opened, file);
     const identity = identify(opened, wanted);
+    if (isBackup && !wanted.isAdopting) recordUnadopted(opened, systemClock.now());
     opened.exec('COMMIT');
     return { db: opened, identity };
   } catch (thrown) {

@@ -101,6 +101,7 @@ class SqliteStore implements QueueStore {
 
   readonly take = this.#writes.take;
   readonly release = this.#writes.release;
+  readonly raiseEpochs = this.#writes.raiseEpochs;
   readonly readExecuting = this.#writes.readExecuting;
   readonly recount = this.#writes.recount;
   readonly nextDue = this.#writes.nextDue;

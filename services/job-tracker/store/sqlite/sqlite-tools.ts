@@ -7,11 +7,13 @@ import { LtsError } from '../../../../shared/errors/lts-error.js';
 import type { Member, RegistryKind } from '../../../../shared/registry/registry.js';
 import { refuseHolders } from '../named-registry.js';
 import type { StoreIdentity } from '../queue-store.js';
-import { restoredEpochs, type StoreReport, type StoreTools } from '../store-tools.js';
+import type { Loss } from '../rewinds.js';
+import type { AdoptedStore, AdoptOptions, StoreReport, StoreTools } from '../store-tools.js';
 import { openForReading, openForWriting, type Wanted } from './database.js';
 import { LockWait } from './lock-wait.js';
 import { latestVersion, schemaVersion } from './migrate.js';
 import { readRegistryFile, writeRegistryFile } from './registry-file.js';
+import { acknowledgeLosses, recordRestore } from './restore.js';
 import { describeFailure, reasonOfDriver } from './sqlite-errors.js';
 
 /** Maximum number of problems that are listed. */
@@ -90,14 +92,16 @@ export class SqliteTools implements StoreTools {
     return Array.from({ length: after - before }, (_, i) => `schema ${before + i + 1}`);
   }
 
-  async raiseEpochs(): Promise<void> {
-    const partitions = this.#reading((db) => db.prepare<[], number>('SELECT partitions FROM meta').pluck().get());
-    const wanted = { ...this.#wanted, partitions: partitions ?? this.#wanted.partitions, evenCopied: true };
-    const db = this.#openForWriting(wanted);
-    db.prepare('UPDATE ownership SET epoch = epoch + ?').run(restoredEpochs);
-    // Allows trackers to use a store that was copied.
-    db.prepare('UPDATE meta SET copied_to = NULL').run();
-    db.close();
+  async adopt(options: AdoptOptions): Promise<AdoptedStore> {
+    return this.#writing({ evenCopied: true, isAdopting: true }, (db) => {
+      // Allows trackers to use a store that was copied.
+      db.prepare('UPDATE meta SET copied_to = NULL').run();
+      return recordRestore(db, options);
+    });
+  }
+
+  async acknowledge(): Promise<Loss[]> {
+    return this.#writing({}, acknowledgeLosses);
   }
 
   async trackers(): Promise<readonly Member[]> {
@@ -119,6 +123,18 @@ export class SqliteTools implements StoreTools {
 
   #openForWriting(wanted: Wanted): Database.Database {
     return openForWriting(wanted, new LockWait(wanted.file, this.#lockWaitMs, () => undefined)).db;
+  }
+
+  /** Runs work in one transaction of an existing store. */
+  #writing<T>(more: Partial<Wanted>, work: (db: Database.Database) => T): T {
+    const partitions = this.#reading((db) => db.prepare<[], number>('SELECT partitions FROM meta').pluck().get());
+    const db = this.#openForWriting({ ...this.#wanted, partitions: partitions ?? this.#wanted.partitions, ...more });
+    try {
+      const locks = new LockWait(this.#wanted.file, this.#lockWaitMs, () => undefined);
+      return locks.run(() => db.transaction(work).immediate(db), db);
+    } finally {
+      db.close();
+    }
   }
 
   #schema(): number {

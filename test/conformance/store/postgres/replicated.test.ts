@@ -69,7 +69,7 @@ it.each(['pg_cancel_backend', 'pg_terminate_backend'] as const)(
     }
     const wanted = { cluster: 'test', partitions: 4, requireSyncReplica: false };
     const tools = new PostgresTools(primary.url, false, wanted, systemClock);
-    const adopted = tools.raiseEpochs().catch((error: unknown) => error);
+    const adopted = tools.adopt({ seenEpoch: 0, paused: false, now: Date.now() }).catch((error: unknown) => error);
     await endWaits(how, `lts/adopt/${process.pid}`);
     expect(await adopted).toMatchObject({ reason: 'STORE_FAILED' });
 

@@ -12,8 +12,9 @@ import { Places } from './places.js';
 import { WorkerPlaces } from './worker-places.js';
 import { EnrollSet, FireSet } from './schedule-codec.js';
 
-/** The call of `lts.commit`. functions/commit/commit.sql describes its arguments. */
-export const commitText = `SELECT * FROM lts.commit(${Array.from({ length: 19 }, (_, i) => `$${i + 1}`).join(', ')})`;
+/** The call of `lts.commit`. functions/commit/commit.sql describes its arguments. The last one marks the write first. */
+export const commitText = `SELECT * FROM lts.commit(${Array.from({ length: 18 }, (_, i) => `$${i + 1}`).join(', ')},
+  CASE WHEN lts.mark_write($20, $21, $22, false) THEN $19::boolean END)`;
 
 /** Maximum transitions of a commit. It has 8,192 numbers for owed results, two for each transition. */
 export const maxTransitions = 4_095;
@@ -72,7 +73,7 @@ export class BatchPacker {
   #usedAt = 0;
 
   /**
-   * The values of `commitText`.
+   * The values of `commitText`, without the mark.
    * @param careful an admit will probably find its id or its task in use
    */
   static values(batch: CommitBatch, careful: boolean): unknown[] {

@@ -7,14 +7,20 @@ import { isClash, outcomesOf, type OutcomeRow } from './commit-outcomes.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 import { refused } from '../../common/refused.js';
 import { PgFailure } from '../pg-errors.js';
+import type { WriteMarks } from '../write-marks.js';
 
 /**
  * Applies a batch in one statement. When its data make that fail, the batch is cut in halves, each a commit of its own,
  * until the faulty transition is alone and is refused. Rejects with CommitFailed.
  */
-export async function commit(query: RunStatement, batch: CommitBatch, clashes: Clashes): Promise<Outcome[]> {
+export async function commit(
+  query: RunStatement,
+  batch: CommitBatch,
+  clashes: Clashes,
+  marks: WriteMarks,
+): Promise<Outcome[]> {
   refuseUnfit(batch);
-  const work = new Commit(query, batch.epochs, clashes);
+  const work = new Commit(query, batch.epochs, clashes, marks);
   try {
     return await work.apply(batch);
   } catch (error) {
@@ -46,18 +52,23 @@ class Commit {
   readonly #query: RunStatement;
   readonly #epochs: CommitBatch['epochs'];
   readonly #clashes: Clashes;
+  readonly #marks: WriteMarks;
   /** Whether a half of the batch is stored. */
   #isStored = false;
 
-  constructor(query: RunStatement, epochs: CommitBatch['epochs'], clashes: Clashes) {
+  constructor(query: RunStatement, epochs: CommitBatch['epochs'], clashes: Clashes, marks: WriteMarks) {
     this.#query = query;
     this.#epochs = epochs;
     this.#clashes = clashes;
+    this.#marks = marks;
   }
 
   async apply(batch: CommitBatch): Promise<Outcome[]> {
     try {
-      const { rows } = await this.#query<OutcomeRow>(commitText, BatchPacker.values(batch, this.#clashes.areLikely));
+      const mark = this.#marks.next();
+      const values = [...BatchPacker.values(batch, this.#clashes.areLikely), ...mark];
+      const { rows } = await this.#query<OutcomeRow>(commitText, values);
+      this.#marks.confirm(mark);
       this.#isStored = true;
       this.#clashes.record(rows);
       return outcomesOf(batch, rows);
@@ -97,7 +108,8 @@ class Commit {
     const { reason, message } = error;
     const known =
       reason === 'STORE_LOCKED' || reason === 'STALE_EPOCH' || reason === 'DISK_LOW' ? reason : 'STORE_FAILED';
-    return new CommitFailed(known, message, error.rolledBack && !this.#isStored, error);
+    // After a rewind, the owner must reload as after an unknown outcome.
+    return new CommitFailed(known, message, error.rolledBack && !this.#isStored && error.kind !== 'rewound', error);
   }
 }
 

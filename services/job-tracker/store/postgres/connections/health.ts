@@ -7,7 +7,7 @@ import type { DurabilitySetting } from '../../durability-settings.js';
 import { acksNotDurable } from './durability.js';
 import type { Lanes } from './lanes.js';
 import { PgFailure } from '../pg-errors.js';
-import { acksNotReplicated } from './replication.js';
+import { acksNotReplicated, standbyMissing } from './replication.js';
 
 /** Limits beyond which there is a warning. */
 export interface WarningLimits {
@@ -54,11 +54,13 @@ export class ServerHealth {
   /** Never rejects. AWAY means that the server cannot be reached or accepts no writes; the store keeps trying. */
   async read(): Promise<StoreHealth> {
     let away = this.#lanes.away;
+    let stall: string | undefined;
     if (away === undefined) {
       try {
         // The first measurement may include the time to connect.
         if (this.#serverClock.offsetFrom(this.#clock) === undefined) await this.#measure();
         await this.#measure();
+        stall = await standbyMissing((text) => this.#lanes.read(text, undefined, readTimeoutMs));
         if (this.#clock.monotonic() - this.#warnedAt >= warningsEveryMs) await this.#checkSessions();
       } catch (error) {
         if (!(error instanceof PgFailure)) throw error;
@@ -66,7 +68,8 @@ export class ServerHealth {
       }
     }
     const known = { freeBytes: undefined, clockOffsetMs: this.#serverClock.offsetFrom(this.#clock) ?? 0 };
-    if (away !== undefined) return { state: 'AWAY', message: away.message, ...known, warnings: [] };
+    const message = stall === undefined ? away?.message : `store ${this.#lanes.server}: ${stall}`;
+    if (message !== undefined) return { state: 'AWAY', message, ...known, warnings: [] };
     return { state: 'OK', message: '', ...known, warnings: [...this.#clockWarning(), ...this.#warnings] };
   }
 

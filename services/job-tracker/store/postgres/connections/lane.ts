@@ -1,6 +1,7 @@
 import type pg from 'pg';
 import { backoffMs } from '../../../../../shared/time/backoff.js';
 import type { Clock, Timer } from '../../../../../shared/time/clock.js';
+import { withDeadline } from '../../../../../shared/time/deadline.js';
 import { Connection, type ConnectionOptions, requireWritable, serverName } from './connection.js';
 import { failureOf, PgFailure } from '../pg-errors.js';
 
@@ -46,6 +47,7 @@ const maxRepeats = 5;
 const maxWaitShare = 0.75;
 const firstPauseMs = 25;
 const maxPauseMs = 2_000;
+const closeTimeoutMs = 5_000;
 
 /**
  * Runs calls on one connection, one after the other. A call is one statement and one transaction. It is sent after the
@@ -119,12 +121,16 @@ export class Lane {
     if (connection !== undefined && !this.#runsOn(connection)) void connection.close();
   }
 
-  /** Waits for running calls, then closes. Calls that wait for a connection are rejected. */
+  /** Waits a few seconds for running calls, then closes. Calls that wait for a connection are rejected. */
   async close(): Promise<void> {
     this.#closing.abort();
-    await this.#work;
-    await this.#connection?.close();
-    this.#connection = undefined;
+    const closed = Promise.resolve(this.#work).then(async () => {
+      await this.#connection?.close();
+      this.#connection = undefined;
+    });
+    await withDeadline(closed, closeTimeoutMs, 'closing the store', this.#options.clock).catch((error: unknown) => {
+      for (const { on } of this.#waiting) on?.destroy(error);
+    });
   }
 
   async #run(): Promise<void> {

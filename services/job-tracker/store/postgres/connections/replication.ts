@@ -27,3 +27,18 @@ export async function acksNotReplicated(
   const what = names === '' ? 'synchronous_standby_names is empty' : `synchronous_commit is ${level}`;
   return `${what}, so a commit is confirmed before any of the ${replicas} replicas has it and a fail-over can lose it; name a stand-by there, with synchronous_commit = on`;
 }
+
+/** Explains why no commit is confirmed, if one has waited for a synchronous standby for two seconds. */
+export async function standbyMissing(
+  query: <R extends pg.QueryResultRow>(text: string) => Promise<pg.QueryResult<R>>,
+): Promise<string | undefined> {
+  const { rows } = await query<{ replicas: number; names: string }>(
+    `SELECT (SELECT count(*) FROM pg_stat_replication) AS replicas, names FROM current_setting('synchronous_standby_names') names
+     WHERE names <> '' AND EXISTS (
+       SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND starts_with(application_name, 'lts/') AND query_start < clock_timestamp() - interval '2 s')`,
+  );
+  const [stalled] = rows;
+  if (stalled === undefined) return undefined;
+  const why = stalled.replicas === 0 ? 'none is connected' : 'those that are connected do not confirm them';
+  return `commits wait for a synchronous standby, and ${why}; bring one back, or change synchronous_standby_names (now ${stalled.names})`;
+}

@@ -1,0 +1,41 @@
+import { pauseAllSql } from '../group-limits.js';
+import { acknowledged, afterRewind, epochSteps, type Loss, rewindEntry, rewindRecordOf } from '../rewinds.js';
+import type { AdoptedStore, AdoptOptions } from '../store-tools.js';
+import { PostgresCatalog } from './catalog.js';
+import type { RunStatement } from './connections/ordered-calls.js';
+import { sqlCodes } from './sql-codes.js';
+import { acceptRewind } from './write-marks.js';
+
+const { WAITING, READY, EXECUTING } = sqlCodes;
+
+/** A dump of a release before 0.23.0 has no marks, so the times of its rows count. */
+const factsText = `SELECT (SELECT max(epoch) FROM lts.ownership) AS epoch,
+  coalesce((SELECT max(at) FROM lts.write_mark), greatest(0,
+    (SELECT max(taken_at) FROM lts.ownership),
+    (SELECT created_at FROM lts.instance ORDER BY seq DESC LIMIT 1),
+    (SELECT max(assigned_at) FROM lts.live),
+    (SELECT max(ended_at) FROM lts.ended),
+    (SELECT max(updated_at) FROM lts.schedule))) AS "lastCommitAt",
+  (SELECT count(*) FROM lts.live WHERE state >= ${EXECUTING}) AS executing,
+  (SELECT count(*) FROM lts.live WHERE state IN (${WAITING}, ${READY}) AND due_at <= $1) AS "dueRuns",
+  (SELECT count(*) FROM lts.schedule_next WHERE next_at <= $1) AS "dueSchedules"`;
+
+/** Records that the database is a restored one. Runs inside a transaction. */
+export async function recordRestore(query: RunStatement, options: AdoptOptions): Promise<AdoptedStore> {
+  const { seenEpoch, paused, now } = options;
+  const before = await new PostgresCatalog(query, query).findEntry(rewindEntry.kind, rewindEntry.name);
+  const facts = (await query(factsText, [now])).rows[0] as Omit<AdoptedStore, 'pausedGroups'>;
+  const epoch = Math.max(facts.epoch, seenEpoch) + epochSteps.restore;
+  const record = afterRewind(before, { noticedAt: now, lastCommitAt: facts.lastCommitAt, epoch, loss: 'certain' });
+  if (!(await acceptRewind(query, record, epoch))) return recordRestore(query, options);
+  const groups = paused ? (await query<{ name: string }>(`UPDATE lts.node_group ${pauseAllSql}`)).rows : [];
+  return { ...facts, epoch, pausedGroups: groups.map(({ name }) => name) };
+}
+
+/** Removes the open losses, and returns them. */
+export async function acknowledgeLosses(query: RunStatement): Promise<Loss[]> {
+  const catalog = new PostgresCatalog(query, query);
+  const row = await catalog.findEntry(rewindEntry.kind, rewindEntry.name);
+  if (row !== undefined && !(await catalog.putEntry(acknowledged(row), null))) return acknowledgeLosses(query);
+  return rewindRecordOf(row).losses;
+}

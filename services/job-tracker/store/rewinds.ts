@@ -1,0 +1,92 @@
+import type { CatalogRow } from './catalog-store.js';
+
+/** A loss of commits, which is a problem until a user acknowledges it. */
+export interface Loss {
+  noticedAt: number;
+  /** Time of the last commit that survived. 0 if there is none. */
+  lastCommitAt: number;
+  /** False if nobody saw a commit that is missing now, and nobody can rule that out. */
+  isCertain: boolean;
+}
+
+/** The store's record of its last restore or change of server. lead/rewind-watch.ts describes the protocol. */
+export interface RewindRecord {
+  noticedAt: number;
+  lastCommitAt: number;
+  /** The epoch to which all partitions were raised. */
+  epoch: number;
+  /** An attempt of a lower epoch may have run although the store has no end of it. 0 if nothing was ever in doubt. */
+  doubtedBelow: number;
+  losses: Loss[];
+}
+
+/** The place of the record in the catalog. */
+export const rewindEntry = { kind: 'rewind', name: 'store' } as const;
+
+/** The findings of a probe that was refused. */
+export interface Discontinuity {
+  /** Whether the store is on another server, or was restored, and no tracker has accepted that yet. */
+  hasMoved: boolean;
+  /** The fate of the last write that the store confirmed to this process. */
+  ownWrite: 'kept' | 'lost' | 'none';
+  /** Whether the last surviving write waited for a standby, or was that of a tracker that shut down. */
+  wasSafe: boolean;
+  lastCommitAt: number;
+}
+
+/** The calls of a store that can go back in time while it is open. Both take effect in the order of the commits. */
+export interface Continuity {
+  /**
+   * Writes a mark, as each commit does. While this finds a discontinuity, commits fail too.
+   *
+   * @param isLast whether this process writes nothing more
+   */
+  probe(isLast: boolean): Promise<Discontinuity | undefined>;
+  /**
+   * Stores the next revision of the record, raises all epochs to `epoch`, and continues with the store as it is now.
+   * Returns false, and changes nothing, if the stored revision is not the one before.
+   */
+  accept(record: CatalogRow, epoch: number): Promise<boolean>;
+}
+
+/**
+ * Steps of the epochs, which exceed the number of takeovers that a restore or a failover can have lost. Epochs stay below
+ * 2^21, so there is room for some 200 restores or 2,000 failovers.
+ */
+export const epochSteps = { restore: 10_000, failover: 1_000 } as const;
+
+const maxLosses = 10;
+const noRewind: RewindRecord = { noticedAt: 0, lastCommitAt: 0, epoch: 0, doubtedBelow: 0, losses: [] };
+
+export function rewindRecordOf(row: Pick<CatalogRow, 'body'> | undefined): RewindRecord {
+  return row === undefined ? noRewind : (JSON.parse(row.body) as RewindRecord);
+}
+
+/** A restore or a change of server. */
+export interface RewindEvent extends Pick<RewindRecord, 'noticedAt' | 'lastCommitAt' | 'epoch'> {
+  /** Whether commits were lost. From `possible` on, attempts are in doubt; from `likely` on, users are told. */
+  loss: 'none' | 'possible' | 'likely' | 'certain';
+}
+
+/** Returns the next revision of the record after an event. */
+export function afterRewind(row: CatalogRow | undefined, { loss, ...event }: RewindEvent): CatalogRow {
+  const before = rewindRecordOf(row);
+  const { noticedAt, lastCommitAt } = event;
+  const others = before.losses.filter((each) => each.lastCommitAt !== lastCommitAt).slice(1 - maxLosses);
+  const isCertain = loss === 'certain';
+  return nextRevision(row, {
+    ...event,
+    doubtedBelow: loss === 'none' ? before.doubtedBelow : event.epoch,
+    losses: isCertain || loss === 'likely' ? [...others, { noticedAt, lastCommitAt, isCertain }] : before.losses,
+  });
+}
+
+/** Returns the next revision of the record, without its losses. */
+export function acknowledged(row: CatalogRow): CatalogRow {
+  return nextRevision(row, { ...rewindRecordOf(row), losses: [] });
+}
+
+function nextRevision(row: CatalogRow | undefined, record: RewindRecord): CatalogRow {
+  const revision = (row?.revision ?? 0) + 1;
+  return { ...rewindEntry, revision, changedAt: record.noticedAt, body: JSON.stringify(record) };
+}

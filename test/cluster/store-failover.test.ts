@@ -1,0 +1,148 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { eventually } from '../kit/eventually.js';
+import { lts } from '../kit/lts.js';
+import { startPgBouncer } from '../kit/pgbouncer.js';
+import type { Postgres } from '../kit/postgres.js';
+import { ReplicaPair } from '../kit/replica-pair.js';
+import { TcpProxy } from '../kit/tcp-proxy.js';
+import type { ClusterOptions } from './cluster.js';
+import { conclude } from './conclude.js';
+import { RewindScene } from './rewind-scene.js';
+
+interface Replicated {
+  scene: RewindScene;
+  pair: ReplicaPair;
+  failOver: () => Promise<void>;
+}
+
+/** Starts a cluster on a server with a replica. Trackers name both, or a pooler that is sent to the new primary. */
+async function start(options: ClusterOptions, isPooled = false): Promise<Replicated> {
+  let pair!: ReplicaPair;
+  let route: TcpProxy | undefined;
+  let url: Promise<string> | undefined;
+  const prepare = async (primary: Postgres): Promise<string> => {
+    pair = await ReplicaPair.start(primary);
+    onTestFinished(() => pair.stop());
+    if (!isPooled) return pair.url;
+    route = await TcpProxy.start(primary.port);
+    const pooler = await startPgBouncer({ port: route.port, url: primary.url }, 'server_login_retry = 1');
+    onTestFinished(() => pooler.stop().then(() => route?.stop()));
+    return pooler.urlOf(primary.url);
+  };
+  const scene = await RewindScene.start({
+    store: 'postgres',
+    partitions: 4,
+    trackerArgs: isPooled ? ['--postgres-pooled'] : [],
+    storeUrl: (primary) => (url ??= prepare(primary)),
+    ...options,
+  });
+  return { scene, pair, failOver: () => pair.failOver().then(() => route?.redirect(pair.standby.port)) };
+}
+
+const tasks = (name: string): string[] => Array.from({ length: 60 }, (_, i) => `${name}${i}`);
+
+describe('a replica that lags is promoted', () => {
+  it.each<[string, ClusterOptions, boolean]>([
+    ['two trackers with the registry in the store', { trackers: 2, registry: 'postgres' }, false],
+    ['a tracker behind a pooler', {}, true],
+  ])('%s: each job keeps its own result, and the loss is reported', async (_name, options, isPooled) => {
+    const { scene, pair, failOver } = await start(options, isPooled);
+    const { cluster } = scene;
+    const from = Date.now();
+    await scene.beginRuns();
+    await pair.lag();
+    const until = Date.now();
+    await scene.endInGap();
+    const [lost, later] = [cluster.gate('lost'), cluster.gate('later')];
+    await Promise.all(tasks('old').map((task) => scene.submit(task, { type: 'stubborn', payload: lost.path })));
+    await failOver();
+
+    await Promise.all(tasks('new').map((task) => scene.submit(task, { type: 'stubborn', payload: later.path })));
+    await scene.until('new59', ({ attempt }) => attempt > 0);
+    lost.open();
+    await scene.submit('behind-the-lost', { type: 'slow', payload: '200' });
+    await scene.ended('behind-the-lost');
+    later.open();
+    const ends = await Promise.all(tasks('new').map((task) => scene.ended(task)));
+    expect(ends.map(({ message }) => message.split(' ')[0])).toEqual(tasks('new'));
+    await scene.expectNoAttemptRepeated();
+    await scene.expectGreaterToken('after');
+    await scene.expectProblem(from, until);
+    expect((await cluster.tracker('a').admin.cluster()).degraded).toBe(true);
+
+    await lts(['store', 'acknowledge', '--store', 'postgres', '--postgres-url', pair.standby.url]);
+    await eventually(async () => (await scene.rewindProblems()).length === 0, { everyMs: 500 });
+  });
+
+  it('a tracker that has no memory of the former server reports it, and the worker follows', async () => {
+    const { scene, pair, failOver } = await start({});
+    const tracker = scene.cluster.tracker('a');
+    const from = Date.now();
+    await scene.beginRuns();
+    await pair.lag();
+    const until = Date.now();
+    await tracker.restart([]);
+    await scene.endInGap();
+    await tracker.kill();
+    await failOver();
+    await tracker.start();
+    await scene.expectGreaterToken('after');
+    await scene.expectNoAttemptRepeated();
+    await scene.expectProblem(from, until);
+  });
+
+  it('a run whose parts were lost adds them again, and sums up all of them once', async () => {
+    const { scene, pair, failOver } = await start({});
+    const { cluster } = scene;
+    const { admin } = cluster.tracker('a');
+    const [sums, parts] = [cluster.gate('sums'), cluster.gate('parts')];
+    await scene.submit('sum', { type: 'sum', payload: sums.path, ext_params: { partsGate: parts.path } });
+    const { instance_id: parent } = await scene.until('sum', ({ attempt }) => attempt === 1);
+    await pair.lag();
+    sums.open();
+    await eventually(
+      async () => (await admin.instances({ parent, states: ['INSTANCE_STATE_EXECUTING'] })).length === 3,
+    );
+    await failOver();
+    await scene.until('sum', ({ attempt, ended_at }) => attempt > 1 || ended_at > 0);
+    await scene.expectGreaterToken('after');
+    parts.open();
+    expect((await scene.ended('sum')).state).toBe('INSTANCE_STATE_SUCCEEDED');
+    expect(readFileSync(sums.path, 'utf8')).toBe('3\n');
+  });
+});
+
+it('names a missing synchronous standby; a restart and a synchronous failover lose nothing and are no problem', async () => {
+  const { scene, pair, failOver } = await start({ trackers: 2 });
+  const { cluster, load } = scene;
+  const workGoesOn = async (): Promise<void> => {
+    const ran = cluster.witness.ends().length;
+    await eventually(() => cluster.witness.ends().length > ran + 30, { what: 'work goes on' });
+  };
+  await pair.makeSynchronous();
+  await pair.standby.kill('SIGQUIT');
+  for (const { admin } of cluster.trackers)
+    await eventually(
+      async () => {
+        const { store, store_message: message } = await admin.cluster();
+        return store === 'AWAY' && message.includes('commits wait for a synchronous standby, and none is connected');
+      },
+      { everyMs: 200 },
+    );
+  await pair.standby.restart();
+
+  load.receive();
+  load.start(30, () => ({ on_worker_loss: 'FAIL' }));
+  await workGoesOn();
+  await pair.primary.kill('SIGQUIT');
+  await pair.primary.restart();
+  await workGoesOn();
+  await failOver();
+  await workGoesOn();
+  expect(await conclude(cluster, load)).toEqual([]);
+  expect(await (await cluster.owner()).admin.instances({ states: ['INSTANCE_STATE_LOST'] })).toEqual([]);
+  expect((await cluster.tracker('a').admin.cluster()).store_warnings.map(({ reason }) => reason)).not.toContain(
+    'STORE_REWOUND',
+  );
+});

@@ -1,0 +1,67 @@
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { eventually } from '../kit/eventually.js';
+import { lts } from '../kit/lts.js';
+import { TcpProxy } from '../kit/tcp-proxy.js';
+import { Cluster, type ClusterOptions, type Tracker } from './cluster.js';
+import { conclude } from './conclude.js';
+import { Load } from './load.js';
+
+const groups = ['g1', 'g2', 'g3', 'g4', 'g5', 'g6'];
+
+/** Starts two trackers under load. Tracker a leads, and reaches the store through the returned proxy. */
+async function start(options: ClusterOptions): Promise<{ cluster: Cluster; load: Load; link: TcpProxy }> {
+  let link!: TcpProxy;
+  const storeUrl: ClusterOptions['storeUrl'] = async ({ url, port }, name) =>
+    name === 'a' ? url.replace(`:${port}`, `:${(link = await TcpProxy.start(port)).port}`) : url;
+  const cluster = await Cluster.start({ trackers: 2, store: 'postgres', partitions: 4, storeUrl, ...options });
+  const load = new Load(cluster);
+  onTestFinished(async () => {
+    await load.close();
+    await link.stop();
+    await cluster.stop();
+  });
+  await cluster.startHost('h1', groups);
+  let sent = 0;
+  load.receive();
+  load.start(10, () => ({ node_group: groups[sent++ % groups.length] ?? '' }));
+  await allGroupsWork(load, 'first');
+  return { cluster, load, link };
+}
+
+async function allGroupsWork(load: Load, task: string): Promise<void> {
+  const ids = await Promise.all(groups.map((group) => load.submitted({ node_group: group, task_id: task })));
+  await eventually(() => ids.every((id) => load.results.has(id)), { what: `all groups run ${task}` });
+}
+
+async function isReady({ address }: Tracker): Promise<boolean> {
+  return (await lts(['node', 'check', '--ready', '--target', address])).code === 0;
+}
+
+describe.each<[string, ClusterOptions]>([
+  ['ZooKeeper', {}],
+  ['the registry in the store', { registry: 'postgres' }],
+])('one tracker loses the store, with %s', (_name, options) => {
+  it('hands over its partitions and the lead, comes back with the store, and stops without it', async () => {
+    const { cluster, load, link } = await start(options);
+    const [a, b] = [cluster.tracker('a'), cluster.tracker('b')];
+    link.refuse();
+    const hasAll = async (): Promise<boolean> => {
+      const { owned, map } = await b.admin.cluster();
+      return owned.length === 4 && map?.trackers.find(({ leader }) => leader)?.node_id === 'b';
+    };
+    await eventually(hasAll, { everyMs: 100, what: 'b leads and owns all partitions' });
+    await allGroupsWork(load, 'without-a');
+    await eventually(async () => !(await isReady(a)), { everyMs: 200, what: 'a is not ready' });
+
+    link.heal();
+    await cluster.evenly();
+    await eventually(() => isReady(a), { everyMs: 200, what: 'a is ready again' });
+
+    // Calls of the store have 30 s, which is the whole grace time of the deploy files.
+    link.blackhole();
+    expect(await a.process.stop()).toBe(0);
+    expect(a.process.output).toContain('a write of the shutdown');
+    await allGroupsWork(load, 'after-the-stop');
+    expect(await conclude(cluster, load)).toEqual([]);
+  });
+});
