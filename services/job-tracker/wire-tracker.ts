@@ -190,7 +190,7 @@ function wireOwnership(deps: TrackerDeps, ports: TrackerPorts, life: TrackerLife
     log,
   });
   const storeId = (): string => deps.ownership.storeId;
-  deps.rewinds = new RewindWatch({ ...deps, storeId, onRewind: () => life.rewound(), log });
+  deps.rewinds = new RewindWatch({ ...deps, incarnation, storeId, onRewind: () => life.rewound(), log });
   const refusals = new LogThrottle(deps.clock);
   deps.pipeline = new CommitPipeline(
     store,

@@ -46,8 +46,18 @@ describe('results', () => {
     await eventually(() => tracker.results.length === 1);
     await restart(tracker);
     const { session } = tracker;
-    expect(session.inventory).toContainEqual({ instance_id: long.instance_id, attempt: 1, finished: false });
-    expect(session.inventory).toContainEqual({ instance_id: quick.instance_id, attempt: 1, finished: true });
+    expect(session.inventory).toContainEqual({
+      instance_id: long.instance_id,
+      attempt: 1,
+      finished: false,
+      added_parts: false,
+    });
+    expect(session.inventory).toContainEqual({
+      instance_id: quick.instance_id,
+      attempt: 1,
+      finished: true,
+      added_parts: false,
+    });
     expect(session.results).toMatchObject([{ instance_id: quick.instance_id, message: 'q' }]);
     // The run went on all the time and occupies its slot.
     expect(session.granted).toBe(3);
@@ -86,7 +96,9 @@ describe('results', () => {
     const second = await startWorker(tracker, () => 'other', { dataDir, nodeId: 'n1' });
     const { session } = tracker;
     expect(session.hello?.predecessors).toEqual([first.incarnation]);
-    expect(session.inventory).toEqual([{ instance_id: task.instance_id, attempt: 1, finished: true }]);
+    expect(session.inventory).toEqual([
+      { instance_id: task.instance_id, attempt: 1, finished: true, added_parts: false },
+    ]);
     expect(session.results).toMatchObject([
       { instance_id: task.instance_id, incarnation: first.incarnation, message: 'mine' },
     ]);

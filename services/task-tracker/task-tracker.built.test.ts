@@ -311,8 +311,18 @@ describe('a worker', () => {
     await eventually(() => session.results.length === 1);
     session.owns(2);
     await eventually(() => session.inventories.length === 2 && session.results.length === 2);
-    expect(session.inventory).toContainEqual({ instance_id: running.instance_id, attempt: 1, finished: false });
-    expect(session.inventory).toContainEqual({ instance_id: finished.instance_id, attempt: 1, finished: true });
+    expect(session.inventory).toContainEqual({
+      instance_id: running.instance_id,
+      attempt: 1,
+      finished: false,
+      added_parts: false,
+    });
+    expect(session.inventory).toContainEqual({
+      instance_id: finished.instance_id,
+      attempt: 1,
+      finished: true,
+      added_parts: false,
+    });
     expect(session.resultFrames.map(({ sequence }) => sequence)).toEqual([1, 2]);
     held.open();
   });

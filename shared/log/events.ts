@@ -34,7 +34,7 @@ export const events = {
   'store.locked': 'Another process holds the store.',
   'store.failed': 'The store failed.',
   'store.rewound':
-    'The store was restored or has moved to another server, and its epochs were raised. `loss` says whether commits are missing.',
+    'The store was restored or has moved to another server, and its epochs were raised. `inDoubt` says whether commits may be missing.',
   'store.too_large':
     'The store is larger than `--retention-size`, and nothing more can be deleted now: the rest lives, has an undelivered result, is too young or cannot be deleted yet.',
   'store.disk_low': 'Submits are refused: the disk is nearly full.',

@@ -93,12 +93,41 @@ describe('a rewind', () => {
       await cluster.pass(10_000);
       return epochOf(cluster) - before;
     };
+    const promote = lagReplica(cluster.world);
     expect(await stepFor(30_000)).toBe(0);
-    lagReplica(cluster.world)('direct');
+    promote('direct');
     await cluster.pass(10_000);
     expect(await stepFor(2_000_000)).toBe(0);
     await stepFor(30_000);
     expect(epochOf(cluster)).toBeGreaterThan(30_000);
     expect(await stepFor(60_000)).toBe(0);
+  });
+});
+
+describe('a switchover without synchronous replication that loses nothing', () => {
+  /** Returns the problems, and the outcomes of a run with shards that is under way. */
+  async function switchOver(killsHolder: boolean): Promise<unknown[]> {
+    const cluster = await AlertFixture.start({ storeFault: 'rewind', workThreads: 4 });
+    cluster.plans.set('default', { durationMs: 40_000 });
+    const [id = ''] = await cluster.submit({
+      type: 'default',
+      sharding: { count: 2 },
+    });
+    await cluster.pass(3_000);
+    lagReplica(cluster.world)('direct');
+    if (killsHolder) cluster.kill(cluster.siteOf(1));
+    await cluster.pass(2 * minute);
+    return [
+      cluster.problems().map(({ kind }) => kind),
+      cluster.world.db.tables.byId.get(id)?.records.map(({ outcome }) => outcome),
+    ];
+  }
+
+  it('disturbs nothing, since each tracker finds its last write', async () => {
+    expect(await switchOver(false)).toEqual([[], ['SUCCESS']]);
+  });
+
+  it('counts as a rewind if a tracker has died with the server', async () => {
+    expect(await switchOver(true)).toEqual([['STORE_REWOUND'], ['INTERRUPTED', 'SUCCESS']]);
   });
 });

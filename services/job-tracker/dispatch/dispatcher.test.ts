@@ -83,6 +83,7 @@ class Fixture {
       confirmed: true,
       credits: 1_000,
       executions: new Set(),
+      hasStray: () => false,
       resend: [],
     } as unknown as Worker;
     const workers = new GroupWorkers();

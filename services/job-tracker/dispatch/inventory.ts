@@ -11,8 +11,10 @@ import type { Worker } from './worker.js';
 export function takeHeld(groups: OwnedGroups, worker: Worker, held: HeldAttempt__Output, isOld: boolean): void {
   const { instance_id, attempt, finished } = held;
   const execution = groups.executions.get(instance_id);
+  // Older workers do not say that a job with shards has parts.
+  const hasParts = held.added_parts || execution?.policy.placement?.cut === true;
   // Keeps only attempts that the store knows, so that an endless list cannot fill the memory.
-  if (execution?.attempt === attempt && !(held.added_parts && groups.isInDoubt(execution))) {
+  if (execution?.attempt === attempt && !(hasParts && groups.isInDoubt(execution))) {
     if (!isOld) worker.inventory.set(instance_id, { attempt, finished });
     return;
   }

@@ -128,7 +128,12 @@ describe('WorkerDirectory', () => {
     const { worker, frames } = fixture.connect('i1');
     fixture.directory.slots(worker, 4);
     expect(kinds(frames)).toEqual(['welcome', 'owns']);
-    expect(frames[1]?.owns).toEqual({ store_id: 'store', partitions: [{ partition: 0, epoch: 4 }], question: 1 });
+    expect(frames[1]?.owns).toEqual({
+      store_id: 'store',
+      partitions: [{ partition: 0, epoch: 4 }],
+      question: 1,
+      rewound_at: 0,
+    });
     expect(worker.credits).toBe(0);
     fixture.directory.inventory(worker, [], true);
     expect(worker.credits).toBe(4);

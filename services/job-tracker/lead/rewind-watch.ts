@@ -4,11 +4,13 @@ import { LogThrottle } from '../../../shared/log/log-throttle.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
+import type { CatalogRow } from '../store/catalog-store.js';
 import type { HeldEpoch, QueueStore } from '../store/queue-store.js';
 import {
   afterRewind,
   type Discontinuity,
   epochSteps,
+  nextRevision,
   rewindEntry,
   type RewindEvent,
   type RewindRecord,
@@ -18,6 +20,7 @@ import {
 export interface RewindWatchDeps {
   store: Pick<QueueStore, 'catalog' | 'continuity' | 'owners' | 'fenced' | 'raiseEpochs'>;
   groups: Pick<OwnedGroups, 'partitions' | 'partitionOf' | 'rewind'>;
+  incarnation: string;
   storeId(): string;
   /** Called when all memory of the store must be dropped, and the partitions taken again. */
   onRewind(): void;
@@ -37,7 +40,9 @@ const claimsForMs = 86_400_000;
  * probe is refused stores a record and raises all epochs in the same step, which fences everything that any tracker has
  * prepared from its old memory. `lts store adopt` does the same. A tracker that sees a new record drops its memory.
  *
- * Attempts from before the record are in doubt: one that its worker does not list may have run, so it is never sent again.
+ * A move alone is no loss. A loss is certain if a tracker misses its write. Without synchronous replication it is likely
+ * if a partition is taken from a holder that has not found its own, such as one that died with the server. Attempts from
+ * before a loss are in doubt: one that its worker does not list may have run, so it is never sent again.
  *
  * The step of the epochs can be too small if the store has also lost an earlier rewind. Workers then name the epoch
  * that they remember. That raises the epochs only within the limits above, so a worker cannot use up their range.
@@ -59,7 +64,7 @@ export class RewindWatch {
   /** Resolves when any rewind before the call is recorded and announced. Rejects if the store fails. */
   check(taken: readonly HeldEpoch[] = []): Promise<void> {
     const checked = this.#lastCheck.then(async () => {
-      await this.#check();
+      await this.#check(taken);
       for (const { epoch } of taken) this.#highestEpoch = Math.max(this.#highestEpoch, epoch);
     });
     this.#lastCheck = checked.catch(() => undefined);
@@ -95,44 +100,62 @@ export class RewindWatch {
     this.#deps.onRewind();
   }
 
-  async #check(): Promise<void> {
-    const { store, log } = this.#deps;
+  async #check(taken: readonly HeldEpoch[]): Promise<void> {
+    const { store } = this.#deps;
     for (;;) {
-      // The record is read first, so that `accept` fails if another tracker has recorded what the probe finds.
+      // The record is read first, so that a write fails if another tracker has recorded what the probe finds.
       const row = await store.catalog.findEntry(rewindEntry.kind, rewindEntry.name);
       const found = await store.continuity?.probe(false);
-      if (found === undefined) return this.#follow(rewindRecordOf(row));
+      if (found === undefined) {
+        const next = this.#confirmed(row, taken);
+        if (next === undefined) return this.#follow(rewindRecordOf(row));
+        await store.catalog.putEntry(next, null);
+        continue;
+      }
       const event = await this.#eventOf(found, rewindRecordOf(row));
       const next = afterRewind(row, event);
-      if (!(await store.continuity?.accept(next, event.epoch))) continue;
-      log[event.loss === 'none' ? 'info' : 'warn']('store.rewound', { ...event });
       this.#known ??= rewindRecordOf(row);
-      this.#follow(rewindRecordOf(next));
+      if (await store.continuity?.accept(next, event.epoch)) this.#follow(rewindRecordOf(next));
     }
+  }
+
+  /** Returns the next revision of the record after a probe has passed, or undefined if it stays. */
+  #confirmed(row: CatalogRow | undefined, taken: readonly HeldEpoch[]): CatalogRow | undefined {
+    const record = rewindRecordOf(row);
+    const { unconfirmed = [], noticedAt, lastCommitAt, epoch } = record;
+    const others = unconfirmed.map((holder) => (holder === this.#deps.incarnation ? '' : holder));
+    if (taken.some(({ partition }) => others[partition]))
+      return afterRewind(row, { noticedAt, lastCommitAt, epoch, loss: 'likely' });
+    return unconfirmed.includes(this.#deps.incarnation)
+      ? nextRevision(row, { ...record, unconfirmed: others })
+      : undefined;
   }
 
   async #eventOf(found: Discontinuity, stored: RewindRecord): Promise<RewindEvent> {
     const { store, clock } = this.#deps;
-    const loss = lossOf(found);
     // Another process has recorded this rewind, and its writes now hide the last surviving one.
     const isRecorded = !found.hasMoved && stored.noticedAt > (this.#known?.noticedAt ?? 0);
     const { noticedAt, lastCommitAt } = isRecorded ? stored : { ...found, noticedAt: clock.now() };
-    if (isRecorded && stored.epoch > this.#highestEpoch) return { noticedAt, lastCommitAt, loss, epoch: stored.epoch };
-    const highest = Math.max(this.#highestEpoch, ...(await store.owners()).map(({ epoch }) => epoch));
-    return { noticedAt, lastCommitAt, loss, epoch: highest + epochSteps.failover };
+    const owners = await store.owners();
+    const raised = Math.max(this.#highestEpoch, ...owners.map(({ epoch }) => epoch)) + epochSteps.failover;
+    const event = {
+      noticedAt,
+      lastCommitAt,
+      epoch: isRecorded && stored.epoch > this.#highestEpoch ? stored.epoch : raised,
+    };
+    if (found.ownWrite === 'lost') return { ...event, loss: 'certain' };
+    if (!found.wasSafe) return { ...event, loss: 'none', unconfirmed: owners.map(({ incarnation }) => incarnation) };
+    // A tracker that has just started cannot tell a synchronous failover from a restore.
+    return { ...event, loss: found.ownWrite === 'kept' ? 'none' : 'possible' };
   }
 
   #follow(record: RewindRecord): void {
     const before = this.#known ?? record;
     this.#known = this.#deps.groups.rewind = record;
-    if ((['noticedAt', 'epoch', 'doubtedBelow'] as const).some((field) => before[field] !== record[field]))
-      this.#deps.onRewind();
+    const { noticedAt, lastCommitAt, epoch, doubtedBelow } = record;
+    if (noticedAt === before.noticedAt && epoch === before.epoch && doubtedBelow === before.doubtedBelow) return;
+    const inDoubt = doubtedBelow === epoch;
+    this.#deps.log[inDoubt ? 'warn' : 'info']('store.rewound', { lastCommitAt, epoch, inDoubt });
+    this.#deps.onRewind();
   }
-}
-
-function lossOf({ ownWrite, wasSafe }: Discontinuity): RewindEvent['loss'] {
-  if (ownWrite === 'lost') return 'certain';
-  // A tracker that died with the former server may have written within the second since this one's last probe.
-  if (ownWrite === 'kept') return wasSafe ? 'none' : 'possible';
-  return wasSafe ? 'possible' : 'likely';
 }

@@ -6,7 +6,7 @@ import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { Worker } from '../dispatch/worker.js';
 import type { OwnedPartition } from '../queue/owned-groups.js';
 import type { StoreChores } from '../recover/store-chores.js';
-import { rewindWarnings } from '../status/rewind-warnings.js';
+import { rewindWarnings } from '../lead/rewind-warnings.js';
 import type { CatalogStore } from '../store/catalog-store.js';
 import { type PartitionReport, partitionReports } from './documents.js';
 import { type Departure, goneFindings, nextRecord, noWorkers, toKnown } from './gone-workers.js';

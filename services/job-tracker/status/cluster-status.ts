@@ -8,7 +8,7 @@ import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { Worker } from '../dispatch/worker.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import type { OpenServers } from './open-servers.js';
-import { rewindWarnings } from './rewind-warnings.js';
+import { rewindWarnings } from '../lead/rewind-warnings.js';
 import type { DrainedNodes } from '../lead/drained-nodes.js';
 import type { Ownership } from '../lead/ownership.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';

@@ -18,6 +18,11 @@ export interface RewindRecord {
   /** An attempt of a lower epoch may have run although the store has no end of it. 0 if nothing was ever in doubt. */
   doubtedBelow: number;
   losses: Loss[];
+  /**
+   * By partition: the incarnation that held it at a change of server without synchronous replication. That tracker
+   * empties its entries when it has found its last write.
+   */
+  unconfirmed?: string[];
 }
 
 /** The place of the record in the catalog. */
@@ -63,7 +68,7 @@ export function rewindRecordOf(row: Pick<CatalogRow, 'body'> | undefined): Rewin
 }
 
 /** A restore or a change of server. */
-export interface RewindEvent extends Pick<RewindRecord, 'noticedAt' | 'lastCommitAt' | 'epoch'> {
+export interface RewindEvent extends Pick<RewindRecord, 'noticedAt' | 'lastCommitAt' | 'epoch' | 'unconfirmed'> {
   /** Whether commits were lost. From `possible` on, attempts are in doubt; from `likely` on, users are told. */
   loss: 'none' | 'possible' | 'likely' | 'certain';
 }
@@ -86,7 +91,7 @@ export function acknowledged(row: CatalogRow): CatalogRow {
   return nextRevision(row, { ...rewindRecordOf(row), losses: [] });
 }
 
-function nextRevision(row: CatalogRow | undefined, record: RewindRecord): CatalogRow {
+export function nextRevision(row: CatalogRow | undefined, record: RewindRecord): CatalogRow {
   const revision = (row?.revision ?? 0) + 1;
   return { ...rewindEntry, revision, changedAt: record.noticedAt, body: JSON.stringify(record) };
 }

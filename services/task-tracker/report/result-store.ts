@@ -2,14 +2,17 @@ import type { FailStore } from '../../../shared/failstore/fail-store.js';
 import type { TaskResult } from '../../../shared/grpc/generated/lts/v1/TaskResult.js';
 import type { Logger } from '../../../shared/log/logger.js';
 
+/** A result, with what the inventory of the next incarnation must say about its attempt. */
+export type StoredResult = TaskResult & { addedParts?: true };
+
 /** Keeps results on this disk. */
 export interface ResultStore {
   /** Stores results durably. Returns false if the disk does not accept them now; they then stay in memory. */
-  keep(results: readonly TaskResult[]): boolean;
+  keep(results: readonly StoredResult[]): boolean;
   /** Deletes results that a tracker has settled. */
   forget(results: readonly TaskResult[]): void;
   /** Loads the results that other incarnations left in the FailStore after `afterSeq`, oldest first. */
-  load(afterSeq: number): TaskResult[];
+  load(afterSeq: number): StoredResult[];
 }
 
 /** The store of a worker without a disk. Its results stay in memory until they are acknowledged. */

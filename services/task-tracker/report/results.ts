@@ -6,7 +6,7 @@ import type { Logger } from '../../../shared/log/logger.js';
 import { backoffMs } from '../../../shared/time/backoff.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 import { type Attempt, type Attempts, keyOf } from '../session/attempts.js';
-import type { ResultStore } from './result-store.js';
+import type { ResultStore, StoredResult } from './result-store.js';
 
 /** Time after which an unacknowledged result goes to the FailStore, in milliseconds. */
 const storeAfterMs = 1_000;
@@ -172,13 +172,14 @@ export class Results {
     this.storeAll();
   }
 
-  #restore(result: TaskResult): void {
+  #restore({ addedParts, ...result }: StoredResult): void {
     const { instance_id: id = '', attempt: number = 0 } = result;
     // The run in this process reports the attempt itself; the stored copy stays in the FailStore.
     if (this.#deps.attempts.byKey(keyOf(id, number)) !== undefined) return;
     const attempt = this.#deps.attempts.addWithoutRun(id, number);
     attempt.result = result;
     attempt.stored = true;
+    attempt.addedParts = addedParts === true;
     this.#unacked.add(attempt);
     this.#unackedChars += sizeOf(result);
     this.#waiting.push(attempt);
@@ -239,7 +240,10 @@ export class Results {
 
   #store(attempts: readonly Attempt[]): boolean {
     if (attempts.length === 0) return true;
-    if (!this.#deps.store.keep(attempts.flatMap(({ result }) => result ?? []))) return false;
+    const results = attempts.flatMap(({ result, addedParts }) =>
+      result ? { ...result, ...(addedParts && { addedParts }) } : [],
+    );
+    if (!this.#deps.store.keep(results)) return false;
     for (const attempt of attempts) attempt.stored = true;
     return true;
   }

@@ -145,7 +145,7 @@ describe('lts store on SQLite', () => {
     });
     const again = createSqliteStore({ file: join(dataDir, 'queue.db'), cluster: 'default', partitions: 3 });
     await again.open();
-    expect((await again.owners()).map(({ epoch }) => epoch)).toEqual([10_000, 10_001, 10_000]);
+    expect((await again.owners()).map(({ epoch }) => epoch)).toEqual([10_001, 10_001, 10_001]);
     await again.close();
     expect(await lts('adopt', '--data-dir', folder())).toMatchObject({
       code: 3,

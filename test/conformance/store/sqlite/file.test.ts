@@ -77,7 +77,7 @@ describe('the SQLite file', () => {
   it('of the first schema is upgraded with its data when it is opened', async () => {
     const file = new Database(fixture.file);
     file.exec(readFileSync(join(packageRoot, 'services/job-tracker/store/sqlite/migrations/0001_initial.sql'), 'utf8'));
-    file.exec(`PRAGMA user_version = 1; PRAGMA application_id = ${0x4c545351};
+    file.exec(`PRAGMA journal_mode = WAL; PRAGMA user_version = 1; PRAGMA application_id = ${0x4c545351};
       INSERT INTO meta VALUES (1, 'old', 'test', 1); INSERT INTO ownership (part, epoch) VALUES (0, 7); INSERT INTO node_group VALUES (1, 'group', 0)`);
     file.close();
     const open = await OpenStore.of(fixture.connect({ partitions: 1 }));
