@@ -243,6 +243,39 @@ describe.each(nodes)('at the %s', (node) => {
     );
   });
 
+  it('lets no call about a step or an inner workflow start a later step in another group', async () => {
+    const inner = [
+      { name: 'signal', job: { type: 'lts.wait', wait: { signal: 'go' } } },
+      { name: 'pause', job: { type: 'lts.wait', wait: { timeout: 86_400_000 } } },
+    ];
+    const steps = [
+      { name: 'inner', job: { type: 'lts.workflow', workflow: { steps: inner } } },
+      { name: 'there', after: [{ step: 'inner' }], job: { node_group: linked, type: 'echo' } },
+    ];
+    const id = newId();
+    await scene.admin('JobService/SubmitJob', {
+      job: { instance_id: id, task_id: id, node_group: own, type: 'lts.workflow', workflow: { steps } },
+    });
+    const stepOf = (parent: string, name: string): Promise<string> =>
+      eventually(async () => {
+        const { instances } = await scene.admin('AdminService/ListInstances', { parent });
+        return instances.find(({ job }) => job?.task_id === name)?.instance_id;
+      });
+    const innerId = await stepOf(id, 'inner');
+    const calls: [MethodName, object][] = [
+      ['JobService/SignalJob', { instance_id: await stepOf(innerId, 'signal'), name: 'go', value: '1' }],
+      ['JobService/SignalJob', { instance_id: innerId, name: 'go', value: '1' }],
+      ['JobService/ChangeWorkflow', { instance_id: innerId, change: 'WORKFLOW_CHANGE_RELEASE' }],
+      ['JobService/RunNow', { instance_id: await stepOf(innerId, 'pause') }],
+    ];
+    const [address, token] = [scene.addresses[node], await scene.token(`operate:${granted}`)];
+    for (const [name, request] of calls)
+      expect(await answerText(address, token, name, { node_group: own, ...request })).toContain(
+        `needs the role operate:${linked}`,
+      );
+    await scene.admin('JobService/CancelJob', { node_group: own, instance_id: id });
+  });
+
   it('lets no cancel release a held workflow that has a step in another group', async () => {
     const [, id = ''] = (await scene.linkedThings(`hold-${node}`)).runs;
     await scene.admin('JobService/ChangeWorkflow', {

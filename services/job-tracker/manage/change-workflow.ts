@@ -25,6 +25,7 @@ import type { Ownership } from '../lead/ownership.js';
 import { isFinal } from '../store/instance-state.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import { decideApproval } from './decide-approval.js';
+import { requireStartAround } from './require-start-around.js';
 import { jobOf, type RunStateDeps } from './run-state.js';
 import type { Cancellation } from './cancellation.js';
 import { type StepPart, storedSteps } from '../status/stored-steps.js';
@@ -60,7 +61,10 @@ export async function changeWorkflow(
   const job = jobOf(row);
   if (!job.workflow) throw new LtsError('INVALID_ARGUMENT', `run ${id} is no workflow; it has no steps`);
   // A hold starts nothing.
-  if (request.change !== 'WORKFLOW_CHANGE_HOLD') deps.checkStart?.({ workflow: job.workflow });
+  if (request.change !== 'WORKFLOW_CHANGE_HOLD') {
+    deps.checkStart?.({ workflow: job.workflow });
+    await requireStartAround(deps, row);
+  }
   if (isFinal(row.state))
     throw new LtsError(
       'NOT_CHANGEABLE',
@@ -118,8 +122,7 @@ export function isChangePart({ parent, taskId, dueAt }: InstanceRow): boolean {
 /** Throws NOT_PERMITTED if a cancel of this instance would release a workflow that the caller may not start. */
 export async function requireNoRelease({ store, checkStart }: ChangeDeps, id: string): Promise<void> {
   const row = checkStart !== undefined && isId(id) ? await store.status.findInstance({ id }) : undefined;
-  if (row?.parent === undefined || !isHoldPart(row.taskId)) return;
-  checkStart?.({ workflow: jobOf(await store.status.findInstance({ id: row.parent })).workflow });
+  if (row !== undefined && isHoldPart(row.taskId)) await requireStartAround({ store, checkStart }, row);
 }
 
 /** Returns the parts that run a step again, or revoke a decision about it. None if that was done before. */

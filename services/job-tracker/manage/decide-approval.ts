@@ -6,6 +6,7 @@ import { type Decision, decisionSignal, readDecision } from '../../../shared/job
 import { withItemSteps } from '../../../shared/workflow/step-items.js';
 import { storedSteps } from '../status/stored-steps.js';
 import type { InstanceRow } from '../store/status-store.js';
+import { requireStartAround } from './require-start-around.js';
 import { jobOf, type RunStateDeps, storeSignal } from './run-state.js';
 
 /**
@@ -23,7 +24,7 @@ export async function decideApproval(
   const subject = step === '' ? `run ${row.id}` : `step ${step}`;
   if (!jobOf(row).wait?.approval)
     throw new LtsError('INVALID_ARGUMENT', `${subject} is no approval${step === '' ? '; name the step that is' : ''}`);
-  await requireStartOfAll(deps, row);
+  await requireStartAround(deps, row);
   const decision = change === 'WORKFLOW_CHANGE_APPROVE' ? 'approved' : 'rejected';
   const at = new Date(deps.clock.now()).toISOString();
   const value = JSON.stringify({ decision, by, at, comment } satisfies Decision);
@@ -53,13 +54,4 @@ async function runOfStep({ store }: RunStateDeps, run: InstanceRow, step: string
   const row = part && (await store.status.findInstance({ id: part.id }));
   if (row === undefined) throw new LtsError('NOT_CHANGEABLE', `step ${step} has not begun; decide when it waits`);
   return row;
-}
-
-/** A decision starts the steps after it, in all workflows around it. */
-async function requireStartOfAll({ store, checkStart }: RunStateDeps, { parent }: InstanceRow): Promise<void> {
-  for (let id = parent; checkStart !== undefined && id !== undefined;) {
-    const run = await store.status.findInstance({ id });
-    checkStart({ workflow: jobOf(run).workflow });
-    id = run?.parent;
-  }
 }

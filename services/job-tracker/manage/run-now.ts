@@ -10,6 +10,7 @@ import type { FollowCommits } from '../queue/follow-commits.js';
 import { type ExplainDeps, explainTarget } from '../status/explain/explain-instance.js';
 import { isFinal } from '../store/instance-state.js';
 import { waitText } from '../status/explain/explain-sleep.js';
+import { requireStartAround } from './require-start-around.js';
 import { jobOf } from './run-state.js';
 import { isChangePart, requireRun } from './change-workflow.js';
 
@@ -40,6 +41,7 @@ export async function runNow(
   if (job.wait && awaitedSignal(job.wait) !== undefined)
     throw new LtsError('NOT_CHANGEABLE', `run ${id} ${waitText(id, job.wait)}`);
   checkStart?.(job);
+  await requireStartAround({ store: deps.store, checkStart }, row);
   const partition = ownership.require(nodeGroup);
   const changed = await new Promise<boolean>((resolve, reject) => {
     pipeline.add({ kind: 'hurry', partition, nodeGroup, id, at: clock.now() }, (outcome, error) => {

@@ -24,6 +24,7 @@ import type { Save, Signal, SignalOutcome } from '../store/run-state-store.js';
 import { heldUntil } from '../store/schedule-store.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { OutcomeOf } from '../store/transitions.js';
+import { requireStartAround } from './require-start-around.js';
 
 export type RunStateDeps = FindDeps & {
   store: WithStatus<'listByIds'>;
@@ -74,6 +75,7 @@ export async function signalJob(deps: RunStateDeps, request: SignalJobRequest__O
     throw refusal(`waits behind another run of task ${taskId || row.taskId}; name that one by its id`);
   const job = jobOf(row);
   deps.checkStart?.(job);
+  await requireStartAround(deps, row);
   if (job.wait && awaitedSignal(job.wait) !== name)
     throw refusal(job.wait.signal ? `waits for the signal ${job.wait.signal}, not ${name}` : 'waits for no signal');
 
