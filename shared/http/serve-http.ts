@@ -1,6 +1,6 @@
 import { createServer, type RequestListener } from 'node:http';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
 import type { Identity } from '../access/access-folder.js';
 import type { LastGood } from '../access/last-good.js';
 import { type Address, formatAddress } from '../config/address.js';
@@ -34,6 +34,12 @@ export async function serveHttp(
 ): Promise<HttpServer> {
   const server = identity === undefined ? createServer(answer) : createTlsServer(identity.value, answer);
   server.keepAliveTimeout = idleTimeoutMs;
+  // The server's own list lacks the connections that have not finished their TLS handshake.
+  const sockets = new Set<Socket>();
+  server.on('connection', (socket: Socket) => {
+    sockets.add(socket);
+    socket.once('close', () => sockets.delete(socket));
+  });
   await new Promise<void>((resolve, reject) => {
     server.once('error', (error) => reject(cannotListen(host, port, error)));
     server.listen({ host, port }, resolve);
@@ -46,7 +52,7 @@ export async function serveHttp(
     close: async () => {
       renewal?.cancel();
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
-      server.closeAllConnections();
+      for (const socket of sockets) socket.destroy();
       await closed;
     },
   };
