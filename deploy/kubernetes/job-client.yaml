@@ -50,7 +50,7 @@ spec:
     metadata:
       labels: { app.kubernetes.io/name: lts, app.kubernetes.io/component: job-client }
     spec:
-      # The pause of preStop, then SIGTERM drains: calls are answered or stored within LTS_SUBMIT_TIMEOUT (3 s) and 2 s.
+      # The pause of preStop, then SIGTERM drains: calls are answered and stored jobs are sent, within 20 s.
       terminationGracePeriodSeconds: 30
       automountServiceAccountToken: false
       enableServiceLinks: false

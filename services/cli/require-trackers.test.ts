@@ -3,10 +3,11 @@ import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
 import { requireTrackersFor } from './require-trackers.js';
 import type { Target } from './target.js';
 
-function clusterWith(version: string): Target {
+function clusterWith(version: string, ...others: object[]): Target {
   const nodes = [
     { kind: 'NODE_KIND_TASK_TRACKER', node_id: 'worker', version: '0.1.0' },
     { kind: 'NODE_KIND_JOB_TRACKER', node_id: 'tracker', version },
+    ...others,
   ];
   return { call: () => Promise.resolve({ nodes }) } as unknown as Target;
 }
@@ -27,4 +28,10 @@ it.each<[string, Job]>([
 
 it('lets a job with the fields of 0.14.1 through', async () => {
   await expect(requireTrackersFor({ followers: ['next'] }, clusterWith('0.14.1'))).resolves.toBeUndefined();
+});
+
+it('leaves a tracker without a version to the gateway, which checks submits but not updates', async () => {
+  const cluster = (): Target => clusterWith('', { kind: 'NODE_KIND_GATEWAY' });
+  await expect(requireTrackersFor({ limit_key: 'k' }, cluster())).resolves.toBeUndefined();
+  await expect(requireTrackersFor({ limit_key: 'k' }, cluster(), 'update')).rejects.toThrow('limit_key needs');
 });

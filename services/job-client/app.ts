@@ -12,12 +12,13 @@ import { newId } from '../../shared/ids.js';
 import type { Logger } from '../../shared/log/logger.js';
 import { version } from '../../shared/version.js';
 import { ZooKeeperRegistry } from '../../shared/registry/registries/zookeeper/zookeeper-registry.js';
-import type { Registry } from '../../shared/registry/registry.js';
+import type { Member, Registry } from '../../shared/registry/registry.js';
 import { openHealthSocket, type ProcessState } from '../../shared/health-socket/health-socket.js';
 import { type Clock, systemClock } from '../../shared/time/clock.js';
 import { withDeadline } from '../../shared/time/deadline.js';
 import type { JobClientConfig } from './config.js';
 import { type ClientDeps, wireClient } from './wire-client.js';
+import { GatewayReports } from './gateway-reports.js';
 import { clientMetrics } from './metrics.js';
 import { watchReadiness } from './readiness.js';
 import { serve } from './rpc/serve.js';
@@ -38,11 +39,13 @@ export interface RunningJobClient {
   readonly address: string;
   /** Returns its metrics in the text format of Prometheus. */
   metrics(): string;
-  /** Shuts down gracefully: refuses new calls, answers the open ones, and closes. Never rejects. */
+  /** Shuts down gracefully: refuses new calls, answers the open ones, sends what is stored, and closes. Never rejects. */
   drain(): Promise<void>;
 }
 
 const callsTimeoutMs = 1_000;
+/** Time for sending at shutdown. With the other steps it stays within the grace time of the deploy files. */
+const sendingTimeoutMs = 10_000;
 
 /**
  * Starts the gateway, even if no tracker is reachable. Rejects with CONFIG_INVALID, or an error from opening the
@@ -59,7 +62,8 @@ export async function startJobClient(
   const access = openAccess(config);
   const deps = openDeps(config, registry, log, clock);
   const server = createServer();
-  const serving = serve(server, deps, config, log, access?.tokens);
+  const reports = new GatewayReports(deps);
+  const serving = serve(server, { ...deps, reports }, config, log, access?.tokens);
   const port = await serveAt(config, server, access?.credentials, log).catch(async (error: unknown) => {
     await deps.close();
     await own?.close();
@@ -67,16 +71,9 @@ export async function startJobClient(
   });
   const address = formatAddress({ host: config.listen.host, port });
   const nodeId = config.nodeId ?? `job-client-${port}`;
-  const registration = registry?.register({
-    kind: 'job-client',
-    nodeId,
-    incarnation: newId(),
-    nodeGroup: '',
-    address: config.advertise === undefined ? address : formatAddress(config.advertise),
-    version,
-    startedAt: clock.now(),
-    tls: tlsOf(config),
-  });
+  const member = memberOf(config, nodeId, address, clock);
+  const registration = registry?.register(member);
+  reports.start(member);
   own?.start().catch((error: unknown) => log.warn('registry.failed', { operation: 'start', error }));
   let leaving = false;
   const state = (): ProcessState => ({
@@ -97,15 +94,27 @@ export async function startJobClient(
       watch.cancel();
       warnings?.cancel();
       serving.health.setServing(false);
-      const receiversLeft = serving.stopTaking();
-      await registration?.close();
-      await waitForAnswers(deps, config, log, clock);
-      await receiversLeft;
-      await shutDown(server, callsTimeoutMs, clock);
+      // The end of the session removes a registration that could not be closed.
+      const unregistered = withDeadline(Promise.resolve(registration?.close()), callsTimeoutMs, 'leaving', clock);
+      await Promise.allSettled([serving.stopTaking(), unregistered, deps.finishSending(sendingTimeoutMs)]);
+      await Promise.all([shutDown(server, callsTimeoutMs, clock), reports.close()]);
       await deps.close();
       await own?.close();
       self.close();
     },
+  };
+}
+
+function memberOf(config: JobClientConfig, nodeId: string, address: string, clock: Clock): Member {
+  return {
+    kind: 'job-client',
+    nodeId,
+    incarnation: newId(),
+    nodeGroup: '',
+    address: config.advertise === undefined ? address : formatAddress(config.advertise),
+    version,
+    startedAt: clock.now(),
+    tls: tlsOf(config),
   };
 }
 
@@ -131,17 +140,4 @@ function openDeps(config: JobClientConfig, registry: Registry | undefined, log: 
     scope: { cluster: config.cluster, nodeGroup: '', endpoints: endpointsOf(trackers, config.zookeeper) },
     failStoreBytes: config.failStoreSize,
   });
-}
-
-/** Resolves when every submitted job has its answer, or after a timeout. */
-async function waitForAnswers(
-  { submitter }: ClientDeps,
-  config: JobClientConfig,
-  log: Logger,
-  clock: Clock,
-): Promise<void> {
-  const timeoutMs = config.submitTimeout + callsTimeoutMs;
-  await withDeadline(submitter.whenIdle(), timeoutMs, 'answering what was submitted', clock).catch((error: unknown) =>
-    log.warn('failstore.failed', { operation: 'drain', error }),
-  );
 }

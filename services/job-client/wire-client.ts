@@ -1,4 +1,4 @@
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { makeDataFolder } from '../../shared/disk/data-folder.js';
 import { type FailStore, openFailStore } from '../../shared/failstore/fail-store.js';
 import type { StoreScope } from '../../shared/failstore/folder-identity.js';
@@ -7,9 +7,12 @@ import { newId } from '../../shared/ids.js';
 import type { Logger } from '../../shared/log/logger.js';
 import type { Clock } from '../../shared/time/clock.js';
 import type { CallDeps } from './discover/call-owner.js';
+import { Cutoff } from './discover/cutoff.js';
+import { OldTrackers } from './discover/old-trackers.js';
 import type { Router } from './discover/router.js';
 import { TrackerClients } from './discover/tracker-clients.js';
 import { Drain } from './outbox/drain.js';
+import { orderKeyOfEntry } from './outbox/entries.js';
 import { Outbox } from './outbox/outbox.js';
 import { Canceller } from './submit/canceller.js';
 import { Submitter } from './submit/submitter.js';
@@ -45,6 +48,8 @@ export interface ClientDeps extends CallDeps {
   relays: Relays;
   /** Makes the drain start a pass soon. */
   wakeDrain(): void;
+  /** Answers the submitted jobs and sends the stored ones, for at most this time. Nothing is sent afterwards. */
+  finishSending(timeoutMs: number): Promise<void>;
   /**
    * Waits for the answers to submitted jobs, then closes all components. Jobs still unanswered are stored or refused.
    */
@@ -58,7 +63,9 @@ const maxBytes = 64 * 1024 * 1024;
 export function wireClient(options: WireClientOptions): ClientDeps {
   const { router, log, clock, submitTimeoutMs: timeoutMs } = options;
   const clients = new TrackerClients(clock, options.access, options.agent);
-  const deps: CallDeps = { router, clients, clock };
+  const cutoff = new Cutoff();
+  const oldTrackers = router.isGateway ? undefined : new OldTrackers(clients, clock);
+  const deps: CallDeps = { router, clients, clock, cutoff, oldTrackers };
   const store = openStore(options);
   const wakeDrain = (): void => drain?.wake();
   const outbox = store === undefined ? undefined : new Outbox(store, log, clock, () => drain?.stored());
@@ -75,6 +82,15 @@ export function wireClient(options: WireClientOptions): ClientDeps {
     outbox,
     relays,
     wakeDrain,
+    finishSending: async (limitMs) => {
+      const timer = clock.after(limitMs, () => cutoff.cut());
+      takingOver?.close();
+      wakeDrain();
+      await submitter.whenIdle();
+      await drain?.sendRest();
+      timer.cancel();
+      cutoff.cut();
+    },
     close: async () => {
       await relays.close();
       await submitter.whenIdle();
@@ -83,9 +99,15 @@ export function wireClient(options: WireClientOptions): ClientDeps {
       await drain?.close();
       router.close();
       clients.closeAll();
-      store?.close();
+      if (store !== undefined) closeStore(store, log);
     },
   };
+}
+
+function closeStore(store: FailStore, log: Logger): void {
+  const { entries, dead } = store.counts;
+  if (entries > 0) log.warn('failstore.left', { entries, dead, folder: resolve(store.folder) });
+  store.close();
 }
 
 function openStore({ dataDir, nodeId, scope, failStoreBytes, log, clock }: WireClientOptions): FailStore | undefined {
@@ -97,6 +119,7 @@ function openStore({ dataDir, nodeId, scope, failStoreBytes, log, clock }: WireC
     scope: { kind: 'job-client', ...scope },
     incarnation: newId(),
     maxBytes: failStoreBytes,
+    orderKeyOf: orderKeyOfEntry,
     log,
     clock,
   });

@@ -11,7 +11,7 @@ import { type Repairs, repairKinds } from './recover/repairs.js';
 import type { Scheduler } from './schedule/scheduler.js';
 import type { RunCounter } from './statistics/run-counter.js';
 import type { PairTotals } from './statistics/run-totals.js';
-import { stateOf } from './status/node-list.js';
+import { stateOf } from './status/nodes/node-list.js';
 import { splitPause } from './store/group-limits.js';
 import type { WithStatus } from './store/status-store.js';
 import type { StoreHealth } from './store/store-health.js';

@@ -137,6 +137,7 @@ const rows: RpcRows = {
     scope: { run: 'may_run', list: { nodes: (node) => node.node_group || undefined } },
     route: 'all',
   },
+  'AdminService/ReportGateway': { ...administerRow, effect: 'upkeep' },
   'AdminService/GetCluster': { ...readRow, scope: 'none' },
   'AdminService/ListFeedback': {
     ...readRow,

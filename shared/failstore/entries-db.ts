@@ -98,6 +98,7 @@ function openVerified(path: string): Database.Database {
     else addOrigin(database);
     const check = database.pragma('quick_check(1)', { simple: true }) as string;
     if (check !== 'ok') throw new Sqlite.SqliteError(check, 'SQLITE_CORRUPT');
+    addOrderKey(database);
     return database;
   } catch (error) {
     database.close();
@@ -128,10 +129,19 @@ function addOrigin(database: Database.Database): void {
   if (known === undefined) database.exec("ALTER TABLE entries ADD COLUMN origin TEXT NOT NULL DEFAULT ''");
 }
 
+/** Adds the column `order_key`. Earlier releases ignore it, and leave it NULL in the entries that they store. */
+function addOrderKey(database: Database.Database): void {
+  if (database.prepare("SELECT 1 FROM pragma_table_info('entries') WHERE name = 'order_key'").get()) return;
+  const change = `ALTER TABLE entries ADD COLUMN order_key TEXT;
+    CREATE INDEX entries_by_order_key ON entries (order_key) WHERE dead = 0 AND order_key IS NOT NULL`;
+  database.transaction(() => database.exec(change)).immediate();
+}
+
 function create(database: Database.Database): void {
   database
     .transaction(() => {
       database.exec(schema);
+      addOrderKey(database);
       database.pragma(`application_id = ${applicationId}`);
       database.pragma(`user_version = ${formatVersion}`);
     })

@@ -12,6 +12,9 @@ export interface NewEntry {
   body: Buffer;
 }
 
+/** Derives a second key from an entry, whose entries are sent in order too. Undefined means none. Never throws. */
+export type OrderKeyOf = (entry: Pick<NewEntry, 'kind' | 'body'>) => string | undefined;
+
 /** Facts about a stored entry, without its body. */
 export interface EntryInfo {
   /** Sequence number in the order of arrival. It only grows. */

@@ -4,7 +4,7 @@ import { LtsError } from '../errors/lts-error.js';
 import type { Logger } from '../log/logger.js';
 import type { Clock } from '../time/clock.js';
 import { isCorruptionError, openEntries, setAside, toStoreError } from './entries-db.js';
-import type { EntryInfo, EntryTry, FailStoreCounts, ListOptions, NewEntry, StoredEntry } from './entry.js';
+import type { EntryInfo, EntryTry, FailStoreCounts, ListOptions, NewEntry, OrderKeyOf, StoredEntry } from './entry.js';
 
 /** Approximate cost of an entry besides its body: row and indexes. */
 const overheadBytes = 300;
@@ -22,6 +22,7 @@ export interface FailStoreFileOptions {
   maxBytes: number;
   log: Logger;
   clock: Clock;
+  orderKeyOf?: OrderKeyOf | undefined;
 }
 
 /** The statements of a FailStore, on a folder whose owner lock the caller holds. */
@@ -68,11 +69,13 @@ export class FailStoreFile {
     }
     this.#change((counts) => {
       const insert =
-        this.#prepare(`INSERT INTO entries (id, kind, key, body, incarnation, stored_at, dead, tries, last_error, origin)
-        VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING`);
+        this.#prepare(`INSERT INTO entries (id, kind, key, body, incarnation, stored_at, dead, tries, last_error, origin, order_key)
+        VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING`);
       for (const { id, kind, key, body, incarnation, storedAt, dead, tries, lastError, origin } of entries) {
+        const orderKey = this.#options.orderKeyOf?.({ kind, body }) ?? null;
         const add = (): boolean =>
-          insert.run(id, kind, key, body, incarnation, storedAt, dead ? 1 : 0, tries, lastError, origin).changes === 1;
+          insert.run(id, kind, key, body, incarnation, storedAt, dead ? 1 : 0, tries, lastError, origin, orderKey)
+            .changes === 1;
         if (!add() && (dead || !this.#forget(counts, id, true) || !add())) continue;
         counts.entries++;
         counts.dead += dead ? 1 : 0;
@@ -168,6 +171,32 @@ export class FailStoreFile {
     );
   }
 
+  hasOrderKey(orderKey: string): boolean {
+    const sql = 'SELECT 1 FROM entries WHERE order_key = ? AND dead = 0 LIMIT 1';
+    return this.#run(() => this.#prepare(sql).get(orderKey) !== undefined);
+  }
+
+  /**
+   * Sorts the entries of these incarnations in among the others by the time of storing, if the two sides share an order
+   * key. Each side keeps its own order, also where the clock was set back.
+   */
+  mergeByTime(incarnations: readonly string[]): void {
+    const side = 'incarnation IN (SELECT value FROM json_each(?))';
+    const names = JSON.stringify(incarnations);
+    this.#change(() => {
+      const shared = this.#prepare(`SELECT 1 FROM entries WHERE dead = 0 AND order_key IS NOT NULL
+        GROUP BY order_key HAVING count(DISTINCT ${side}) = 2`);
+      if (shared.get(names) === undefined) return;
+      const sorted = this.#prepare(
+        `SELECT seq FROM entries ORDER BY max(stored_at) OVER (PARTITION BY ${side} ORDER BY seq), seq`,
+      );
+      const move = this.#prepare('UPDATE entries SET seq = ? WHERE seq = ?');
+      let last = this.#prepare("SELECT seq FROM sqlite_sequence WHERE name = 'entries'").pluck().get() as number;
+      for (const seq of sorted.pluck().all(names)) move.run(++last, seq);
+      this.#prepare("UPDATE sqlite_sequence SET seq = ? WHERE name = 'entries'").run(last);
+    });
+  }
+
   /** Adds ended incarnations from a folder that is merged into this one. */
   recordPredecessors(incarnations: readonly string[]): void {
     this.#change(() => this.#remember(incarnations));
@@ -182,6 +211,16 @@ export class FailStoreFile {
     this.#predecessors = this.#readPredecessors();
     this.#database.transaction(() => this.#remember([this.#options.incarnation])).immediate();
     this.#counts = this.#count();
+    this.#fillOrderKeys();
+  }
+
+  /** Gives the entries of earlier releases their order keys. */
+  #fillOrderKeys(): void {
+    const { orderKeyOf } = this.#options;
+    if (orderKeyOf === undefined || this.#counts.entries === 0) return;
+    this.#database.function('order_key_of', (kind: string, body: Buffer) => orderKeyOf({ kind, body }) ?? null);
+    this.#database.exec(`UPDATE entries SET order_key = order_key_of(kind, body)
+      WHERE order_key IS NULL AND order_key_of(kind, body) IS NOT NULL`);
   }
 
   #readPredecessors(): string[] {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { LtsError, messageOf } from '../errors/lts-error.js';
 import type { Logger } from '../log/logger.js';
 import { type Clock, systemClock } from '../time/clock.js';
-import type { EntryInfo, EntryTry, FailStoreCounts, ListOptions, NewEntry, StoredEntry } from './entry.js';
+import type { EntryInfo, EntryTry, FailStoreCounts, ListOptions, NewEntry, OrderKeyOf, StoredEntry } from './entry.js';
 import { FailStoreFile, type FailStoreFileOptions } from './fail-store-file.js';
 import { type FolderIdentity, readIdentity, sameNames, type StoreScope, writeIdentity } from './folder-identity.js';
 import { requireLocalDisk } from './local-disk.js';
@@ -60,6 +60,8 @@ export interface FailStore {
   revive(ids: readonly string[] | 'all'): number;
   /** Whether the key has a pending entry. */
   hasKey(key: string): boolean;
+  /** Whether the order key has a pending entry. */
+  hasOrderKey(orderKey: string): boolean;
   /**
    * Takes over one batch of entries from dead processes of this node or its neighbours. Call it about every 10 s, and
    * again at once while there is more. Never throws.
@@ -80,6 +82,7 @@ export interface FailStoreOptions {
   maxBytes: number;
   /** Identifies the neighbours. Without it, neighbours take nothing over from each other. */
   scope?: StoreScope;
+  orderKeyOf?: OrderKeyOf;
   log: Logger;
   clock?: Clock;
 }
@@ -89,7 +92,7 @@ export interface FailStoreOptions {
  * used), STORE_NEWER.
  */
 export function openFailStore(options: FailStoreOptions): FailStore {
-  const { dir, nodeId, incarnation, scope, log } = options;
+  const { dir, nodeId, incarnation, scope, orderKeyOf, log } = options;
   const name = encodeURIComponent(nodeId);
   for (const folder of [join(dir, name), join(dir, `${name}-${incarnation}`)]) {
     prepareFolder(folder);
@@ -109,7 +112,7 @@ export function openFailStore(options: FailStoreOptions): FailStore {
     }
     try {
       if (scope !== undefined) tryWriteIdentity(folder, { ...scope, nodeId }, log);
-      const file = { incarnation, maxBytes: options.maxBytes, log, clock: options.clock ?? systemClock };
+      const file = { incarnation, maxBytes: options.maxBytes, orderKeyOf, log, clock: options.clock ?? systemClock };
       return new OwnedFailStore(lock, file, { dir, name, own: folder, scope, log });
     } catch (error) {
       lock.release();

@@ -34,6 +34,8 @@ interface LockedFolder extends DeadFolder {
   lock: OwnerLock;
   from: FailStoreFile;
   moved: number;
+  /** Incarnations that stored the moved entries. */
+  writers: Set<string>;
 }
 
 /** The result of one takeover step. */
@@ -147,7 +149,7 @@ export class TakeOver {
         log: this.#location.log,
         clock: systemClock,
       });
-      this.#lockedFolder = { ...still, lock, from, moved: 0 };
+      this.#lockedFolder = { ...still, lock, from, moved: 0, writers: new Set() };
     } catch (error) {
       lock.release();
       throw error;
@@ -168,8 +170,10 @@ export class TakeOver {
       this.#target.putAs(fitting);
       from.remove(fitting.map(({ id }) => id));
       taking.moved += fitting.length;
+      for (const { incarnation } of fitting) taking.writers.add(incarnation);
     }
     if (from.counts.entries > 0) return;
+    this.#target.mergeByTime([...taking.writers]);
     // Records the predecessors only now, because naming an ended incarnation means having all of its results.
     this.#target.recordPredecessors(from.predecessors);
     this.#releaseFolder(true);

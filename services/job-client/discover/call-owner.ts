@@ -6,6 +6,8 @@ import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/meth
 import type { UnaryCall } from '../../../shared/grpc/unary-call.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { callInNamespace } from '../../../shared/namespace/calls.js';
+import type { Cutoff } from './cutoff.js';
+import type { OldTrackers } from './old-trackers.js';
 import { isSureRefusal, isTransient, OwnerSearch, toCallError } from './owner-search.js';
 import type { Router } from './router.js';
 import type { TrackerClients } from './tracker-clients.js';
@@ -14,6 +16,9 @@ export interface CallDeps {
   router: Router;
   clients: TrackerClients;
   clock: Clock;
+  cutoff?: Cutoff;
+  /** Undefined if jobs go to a gateway, which checks the trackers itself. */
+  oldTrackers?: OldTrackers | undefined;
   /** Namespace of `callOwner`. */
   namespace?: string | undefined;
 }

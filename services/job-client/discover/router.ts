@@ -12,6 +12,8 @@ export interface Router {
   readonly mapVersion: number;
   /** Advice for the error when an address does not answer. Default: the advice for JobTrackers. */
   readonly advice?: string;
+  /** Whether all calls go to a gateway. */
+  readonly isGateway?: boolean;
   ownerOf(nodeGroup: string): string | undefined;
   recordOwner(nodeGroup: string, address: string): void;
   recordUnreachable(address: string): void;
@@ -26,6 +28,7 @@ export function gatewayRouter(address: string): Router {
     live: [address],
     connected: false,
     mapVersion: 0,
+    isGateway: true,
     advice: 'start a gateway there, or check the option gateway',
     ownerOf: () => address,
     recordOwner: () => undefined,

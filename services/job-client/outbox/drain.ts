@@ -3,6 +3,7 @@ import { messageOf, toLtsError } from '../../../shared/errors/lts-error.js';
 import { reasons } from '../../../shared/errors/reasons.js';
 import type { EntryTry, StoredEntry } from '../../../shared/failstore/entry.js';
 import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
+import { versionedFields } from '../../../shared/job/job-tree.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import { backoffMs } from '../../../shared/time/backoff.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
@@ -10,8 +11,9 @@ import type { CallDeps } from '../discover/call-owner.js';
 import { isTransient } from '../discover/owner-search.js';
 import type { PendingJob } from '../submit/pending-job.js';
 import { sendBatch } from '../submit/send-batch.js';
-import { splitKey } from './entries.js';
+import { orderKeyOfEntry, splitKey, storedJob } from './entries.js';
 import type { Outbox } from './outbox.js';
+import { Pass } from './pass.js';
 import { sendCancel } from './send-cancel.js';
 import { PoisonSearch } from './poison-search.js';
 
@@ -23,27 +25,23 @@ const firstPauseMs = 50;
 const maxFaults = 10;
 /** Interval between checks while there is nothing to send. New entries wake it earlier. */
 const idlePollMs = 30_000;
-
-/** State of one pass over the entries. Held groups and keys, with all their later entries, wait for the next pass. */
-interface Pass {
-  heldGroups: Set<string>;
-  heldKeys: Set<string>;
-  sent: number;
-}
+/** Time without progress after which `sendRest` gives up. A connection is tried again within it. */
+const giveUpMs = 3_000;
+/** Reasons of a call that no owner has looked at, unless its connection broke. */
+const noOwnerReasons = new Set(['NO_TRACKER', 'NOT_OWNER', 'LOADING']);
 
 /** Outcome of one try to send an entry. */
 interface SendOutcome {
   entry: StoredEntry;
-  /** Kind of outcome. `unanswered` and `full` hold the group, `later` only the key. */
-  kind: 'taken' | 'unanswered' | 'full' | 'later' | 'refused';
+  /** Kind of outcome. `unreached` and `unanswered` hold the group, `full` and `later` the keys of the entry. */
+  kind: 'taken' | 'unreached' | 'unanswered' | 'full' | 'later' | 'refused';
   error: string;
 }
 
 /**
  * Empties the outbox in passes, in order of arrival. A pass tries the entries that existed at its start, so held
- * entries get their next try however many arrive meanwhile. A batch has each key once, so entries of a key keep their
- * order. Each entry has its own outcome: accepted → removed; refused permanently → dead; full backlog or no answer →
- * its group waits for the next pass. Passes without progress back off.
+ * entries get their next try however many arrive meanwhile. Each entry has its own outcome: accepted → removed;
+ * refused permanently → dead; otherwise it waits for the next pass (pass.ts). Passes without progress back off.
  */
 export class Drain {
   readonly #deps: CallDeps;
@@ -52,6 +50,8 @@ export class Drain {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #poison = new PoisonSearch();
+  /** Faults of the scheduler by entry. The stored number of tries also counts calls that reached nobody. */
+  readonly #faults = new Map<string, number>();
   #timer: Timer | undefined;
   #running: Promise<void> | undefined;
   #idlePasses = 0;
@@ -80,6 +80,20 @@ export class Drain {
     if (this.#running !== undefined || this.#woken) return;
     this.#woken = true;
     this.#arm(firstPauseMs);
+  }
+
+  /** Sends without backoff until nothing is pending, nothing has gone for a while, or the calls are cut off. */
+  async sendRest(): Promise<void> {
+    const { store } = this.#outbox;
+    const pending = (): number => store.counts.entries - store.counts.dead;
+    this.#poison.clear();
+    let progressAt = this.#clock.monotonic();
+    while (pending() > 0 && !this.#deps.cutoff?.isOver && this.#clock.monotonic() - progressAt < giveUpMs) {
+      const before = pending();
+      this.wake();
+      await (this.#running ?? this.#clock.sleep(firstPauseMs));
+      if (pending() < before) progressAt = this.#clock.monotonic();
+    }
   }
 
   /** Stops after the batch in flight. */
@@ -124,16 +138,16 @@ export class Drain {
   }
 
   async #pass(): Promise<number> {
-    const pass: Pass = { heldGroups: new Set(), heldKeys: new Set(), sent: 0 };
+    const pass = new Pass();
     let after = 0;
     const { entries: all, dead } = this.#outbox.store.counts;
-    for (let left = all - dead; left > 0 && !this.#closed;) {
+    for (let left = all - dead; left > 0 && !this.#closed && !this.#deps.cutoff?.isOver;) {
       const entries = this.#outbox.store.pending(after, maxBatchEntries, maxBatchBytes);
       const last = entries.at(-1);
       if (last === undefined) break;
       after = last.seq;
       left -= entries.length;
-      const batch = selectEntries(entries, pass, this.#poison, this.#clock.monotonic());
+      const batch = pass.select(entries, this.#poison, this.#clock.monotonic());
       if (batch.length === 0) await this.#clock.sleep(0);
       else this.#settle(await this.#send(batch), pass);
     }
@@ -143,6 +157,7 @@ export class Drain {
   #updateQuotas(outcomes: readonly SendOutcome[]): void {
     const groups = new Map<string, SendOutcome[]>();
     for (const outcome of outcomes) {
+      if (outcome.kind === 'unreached') continue;
       const { nodeGroup } = splitKey(outcome.entry.key);
       const of = groups.get(nodeGroup);
       if (of === undefined) groups.set(nodeGroup, [outcome]);
@@ -174,6 +189,7 @@ export class Drain {
       bytes: entry.body,
       ...splitKey(entry.key),
       instanceId: entry.id,
+      laterFields: versionedFields(storedJob(entry)),
       sink,
       index,
       late: true,
@@ -181,7 +197,10 @@ export class Drain {
     const { why } = await sendBatch(this.#deps, jobs, this.#timeoutMs);
     return entries.map((entry, index) => {
       const result = results[index];
-      if (result === undefined) return { entry, kind: 'unanswered', error: why.message };
+      if (result === undefined) {
+        const isUnreached = noOwnerReasons.has(why.reason) && jobs[index]?.mayBeStored !== true;
+        return { entry, kind: isUnreached ? 'unreached' : 'unanswered', error: why.message };
+      }
       if (result.outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED')
         this.#log.info('failstore.duplicate', {
           instanceId: entry.id,
@@ -191,18 +210,20 @@ export class Drain {
       if (result.outcome !== 'SUBMIT_OUTCOME_REJECTED') return { entry, kind: 'taken', error: '' };
       const error = `${result.reason}: ${result.message}`;
       if (result.reason === 'OLDER_TRACKER') return { entry, kind: 'later', error };
-      return outcomeOfRefusal(entry, result.code ?? status.INTERNAL, error);
+      return this.#outcomeOfRefusal(entry, result.code ?? status.INTERNAL, error);
     });
   }
 
   async #sendCancel(entry: StoredEntry): Promise<SendOutcome> {
     try {
-      await sendCancel(this.#deps, entry, this.#timeoutMs);
+      const send = (): Promise<void> => sendCancel(this.#deps, entry, this.#timeoutMs);
+      await (this.#deps.cutoff?.run(send) ?? send());
       return { entry, kind: 'taken', error: '' };
     } catch (error) {
       const known = toLtsError(error);
+      if (noOwnerReasons.has(known.reason)) return { entry, kind: 'unreached', error: known.message };
       if (isTransient(known.reason)) return { entry, kind: 'unanswered', error: known.message };
-      return outcomeOfRefusal(
+      return this.#outcomeOfRefusal(
         entry,
         reasons[known.reason].code,
         `${known.reason}: ${known.reason === 'INTERNAL' ? messageOf(known.cause) : known.message}`,
@@ -214,16 +235,24 @@ export class Drain {
     this.#updateQuotas(outcomes);
     const taken: string[] = [];
     const tries: EntryTry[] = [];
-    let unanswered = 0;
+    /** An error is recorded on the first entry of a group without an answer, and of an order key that must wait. */
+    const recorded = new Set<string>();
     for (const { entry, kind, error } of outcomes) {
       const { nodeGroup } = splitKey(entry.key);
-      if (kind === 'unanswered' || kind === 'full') pass.heldGroups.add(nodeGroup);
-      if (kind === 'later') pass.heldKeys.add(entry.key);
-      if (kind !== 'unanswered') this.#outbox.release(nodeGroup);
+      const isAnswered = kind !== 'unanswered' && kind !== 'unreached';
+      if (isAnswered) this.#outbox.release(nodeGroup);
+      else pass.holdGroup(nodeGroup);
+      if (kind === 'taken' || kind === 'refused') this.#faults.delete(entry.id);
       if (kind === 'taken') taken.push(entry.id);
-      // While no tracker answers, it is enough to record that error on one entry.
-      else if (kind !== 'unanswered' || unanswered++ === 0)
-        tries.push({ id: entry.id, error, dead: kind === 'refused' });
+      else if (kind === 'refused') tries.push({ id: entry.id, error, dead: true });
+      else {
+        const orderKey = orderKeyOfEntry(entry);
+        pass.hold(entry, orderKey);
+        if (kind === 'full') pass.holdFull(nodeGroup, orderKey);
+        const subject = isAnswered ? (orderKey ?? entry.id) : nodeGroup;
+        if (!recorded.has(subject)) tries.push({ id: entry.id, error, dead: false });
+        recorded.add(subject);
+      }
       if (kind === 'refused')
         this.#log.warn('failstore.dead', {
           entryId: entry.id,
@@ -236,37 +265,12 @@ export class Drain {
     if (tries.length > 0) this.#outbox.store.recordTries(tries);
     pass.sent += taken.length + tries.filter((one) => one.dead).length;
   }
-}
 
-/**
- * Selects the entries that may be sent now: those without an earlier entry of the same key, of groups that are not
- * held, up to each group's share.
- */
-function selectEntries(entries: readonly StoredEntry[], pass: Pass, poison: PoisonSearch, now: number): StoredEntry[] {
-  const keys = new Set<string>();
-  /** Number of selected entries and their limit, by group. */
-  const taken = new Map<string, { count: number; room: number }>();
-  const chosen = entries.filter((entry) => {
-    const { nodeGroup } = splitKey(entry.key);
-    if (pass.heldKeys.has(entry.key) || pass.heldGroups.has(nodeGroup)) return false;
-    const group = taken.get(nodeGroup) ?? { count: 0, room: Infinity };
-    taken.set(nodeGroup, group);
-    const room = Math.min(group.room, poison.room(nodeGroup, entry.id, group.count, now));
-    if (keys.has(entry.key) || room === 0) {
-      pass.heldKeys.add(entry.key);
-      return false;
-    }
-    keys.add(entry.key);
-    group.count++;
-    group.room = room - 1;
-    return true;
-  });
-  for (const [group, { count }] of taken) if (count === 0) poison.resume(group);
-  return chosen;
-}
-
-function outcomeOfRefusal(entry: StoredEntry, code: number, error: string): SendOutcome {
-  const full = code === status.RESOURCE_EXHAUSTED;
-  const fault = code === status.INTERNAL || code === status.UNKNOWN || code === status.DATA_LOSS;
-  return { entry, kind: full ? 'full' : fault && entry.tries + 1 < maxFaults ? 'later' : 'refused', error };
+  #outcomeOfRefusal(entry: StoredEntry, code: number, error: string): SendOutcome {
+    if (code === status.RESOURCE_EXHAUSTED) return { entry, kind: 'full', error };
+    const isFault = code === status.INTERNAL || code === status.UNKNOWN || code === status.DATA_LOSS;
+    const faults = (this.#faults.get(entry.id) ?? 0) + 1;
+    this.#faults.set(entry.id, faults);
+    return { entry, kind: isFault && faults < maxFaults ? 'later' : 'refused', error };
+  }
 }

@@ -16,6 +16,7 @@ import { cancelEntry, submitEntry } from './entries.js';
  * A job comes here when no tracker took it in time. From then on:
  * - its key (task and group) is held: later submits and cancels of the key through this process queue behind it, and are
  *   sent one after the other in their order;
+ * - its order key (`limit_key` and group) is held likewise, for later submits;
  * - its group goes straight here, without waiting for a tracker each time, until the drain (drain.ts) has an answer
  *   for the group.
  * A refusal (RESOURCE_EXHAUSTED too) is an answer and goes to the caller; it never comes here from a submit.
@@ -51,6 +52,7 @@ export class Outbox {
   #waitingBytes = 0;
   /** Keys of the entries in `#waiting`. */
   readonly #waitingKeys = new Set<string>();
+  readonly #waitingOrderKeys = new Set<string>();
   #timer: Timer | undefined;
 
   constructor(store: FailStore, log: Logger, clock: Clock, onStored: () => void) {
@@ -61,15 +63,18 @@ export class Outbox {
   }
 
   /** Whether a job must queue here instead of being sent. */
-  holds(nodeGroup: string, taskId: string): boolean {
+  holds(nodeGroup: string, taskId: string, orderKey?: string): boolean {
     if (this.#heldGroups.has(nodeGroup)) return true;
     const { entries, dead } = this.store.counts;
     if (entries === dead && this.#waiting.length === 0) return false;
+    if (orderKey !== undefined && (this.#waitingOrderKeys.has(orderKey) || this.store.hasOrderKey(orderKey)))
+      return true;
     return this.#holdsKey(keyOf(nodeGroup, taskId));
   }
 
   /** Stores a job and answers STORED_LOCALLY, or refuses it if there is no room. */
   add(job: PendingJob): void {
+    if (job.orderKey !== undefined) this.#waitingOrderKeys.add(job.orderKey);
     this.#enqueue(submitEntry(job), (error) =>
       job.sink.settle(job.index, error === undefined ? stored(job) : rejected(job, error)),
     );
@@ -109,6 +114,7 @@ export class Outbox {
     const batch = this.#waiting;
     this.#waiting = [];
     this.#waitingKeys.clear();
+    this.#waitingOrderKeys.clear();
     this.#waitingBytes = 0;
     if (batch.length === 0) return;
     if (!this.#put(batch)) for (const one of batch) this.#put([one], true);

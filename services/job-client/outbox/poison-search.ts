@@ -11,7 +11,7 @@ interface GroupQuota {
 /**
  * Isolates a poison entry, which breaks every call that contains it without an answer that identifies it. After a
  * failed call the next one takes half as many entries of the group, and an entry that failed alone lets the others go
- * first. This costs nothing while no tracker is reachable, because each pass makes one call of any size.
+ * first, except those of its own keys. Calls that reached no owner are not recorded here.
  */
 export class PoisonSearch {
   readonly #quotas = new Map<string, GroupQuota>();

@@ -12,6 +12,7 @@ import { callAt, type CallDeps, type OwnerCall, pollOwner, sendToOwner } from '.
 import { mergeNodes, mergeQueues } from './merge-status.js';
 import { passedMetadata } from './passed-metadata.js';
 import type { FailStore } from '../../../shared/failstore/fail-store.js';
+import type { GatewayReports } from '../gateway-reports.js';
 import { failStoreProblems } from '../outbox/old-entries.js';
 
 /*
@@ -37,6 +38,11 @@ export const merges: { [Name in MethodName]?: Merge<ResponseOf<Name>> } = {
   'AdminService/ListQueues': (answers) => ({ queues: mergeQueues(answers.map(({ queues }) => queues)) }),
 };
 
+export interface ForwardDeps extends CallDeps {
+  outbox?: { store: FailStore } | undefined;
+  reports: Pick<GatewayReports, 'node'>;
+}
+
 const same = (bytes: Buffer): Buffer => bytes;
 
 /**
@@ -44,12 +50,7 @@ const same = (bytes: Buffer): Buffer => bytes;
  *
  * @param accepting throws while the gateway is leaving
  */
-export function addForwarded(
-  server: Server,
-  handlers: Handlers,
-  deps: CallDeps & { outbox?: { store: FailStore } | undefined },
-  accepting: () => void,
-): void {
+export function addForwarded(server: Server, handlers: Handlers, deps: ForwardDeps, accepting: () => void): void {
   for (const rpc of rpcs) {
     if (rpc.route === 'tracker' || rpc.route === 'gateway' || rpc.route === 'both') continue;
     const forward = handlers.unary<Buffer, Buffer>((bytes, call) => {
@@ -86,7 +87,7 @@ function withId({ name, idField }: Rpc, request: Message, bytes: Buffer): Buffer
   return Buffer.concat([bytes, methodNamed(name).requestSerialize({ [idField]: newId() })]);
 }
 
-function pass(deps: CallDeps, rpc: Rpc, request: Message, call: OwnerCall): Promise<Buffer> {
+function pass(deps: ForwardDeps, rpc: Rpc, request: Message, call: OwnerCall): Promise<Buffer> {
   const { route, timeoutMs = defaultTimeoutMs, waitField } = rpc;
   const toOwner = (): Promise<Buffer> => {
     const key = typeof route === 'object' ? textIn(request, route.by) : groupIn(rpc, request);
@@ -96,14 +97,26 @@ function pass(deps: CallDeps, rpc: Rpc, request: Message, call: OwnerCall): Prom
     return (rpc.isPoll ? pollOwner : sendToOwner)(deps, key, call, timeoutMs, heldMs) as Promise<Buffer>;
   };
   if (route === 'node') return askTrackerOfNode(deps, call, textIn(request, rpc.target?.[0]));
+  if (rpc.name === 'AdminService/ListNodes' && request['with_gateways'] === true && !request['may_run'])
+    return askAllAndMerge(deps, call, toOwner, methodNamed(rpc.name).responseSerialize({ nodes: [deps.reports.node] }));
   return route === 'all' ? askAllAndMerge(deps, call, toOwner) : toOwner();
 }
 
-/** Asks all live trackers and names those that fail. Trackers without partitions know nothing. */
-async function askAllAndMerge(deps: CallDeps, call: UnaryCall, toOwner: () => Promise<Buffer>): Promise<Buffer> {
+/**
+ * Asks all live trackers and names those that fail. Trackers without partitions know nothing.
+ *
+ * @param own the answer of this gateway, which goes before those of the trackers
+ */
+async function askAllAndMerge(
+  deps: CallDeps,
+  call: UnaryCall,
+  toOwner: () => Promise<Buffer>,
+  own?: Buffer,
+): Promise<Buffer> {
   const method = methodNamed(call.name);
   const asked = await askAll(deps, call);
   const answers = asked.flatMap(({ answer }) => (answer ? [method.responseDeserialize(answer as Buffer)] : []));
+  if (own !== undefined) answers.unshift(method.responseDeserialize(own));
   // No owner was reached. That may be transient, so retry at an owner.
   if (answers.length === 0) return toOwner();
   const missing = asked.flatMap(({ address, error }) =>

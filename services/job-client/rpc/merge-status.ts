@@ -2,7 +2,7 @@ import type { Node__Output } from '../../../shared/grpc/generated/lts/v1/Node.js
 import type { Queue__Output } from '../../../shared/grpc/generated/lts/v1/Queue.js';
 
 const absentStates = ['NODE_STATE_LOST', 'NODE_STATE_GONE'];
-const nodeKindOrder = ['NODE_KIND_JOB_TRACKER', 'NODE_KIND_TASK_TRACKER', 'NODE_KIND_JOB_CLIENT'];
+const nodeKindOrder = ['NODE_KIND_JOB_TRACKER', 'NODE_KIND_TASK_TRACKER', 'NODE_KIND_JOB_CLIENT', 'NODE_KIND_GATEWAY'];
 
 /**
  * Merges the nodes that several trackers report. Each tracker knows most about itself. A moving worker may be reported
@@ -12,7 +12,9 @@ const nodeKindOrder = ['NODE_KIND_JOB_TRACKER', 'NODE_KIND_TASK_TRACKER', 'NODE_
 export function mergeNodes(lists: readonly (readonly Node__Output[])[], missing: readonly string[]): Node__Output[] {
   const byName = new Map<string, Node__Output>();
   for (const node of lists.flat()) {
-    const name = JSON.stringify([node.kind, node.incarnation, node.node_id, node.node_group]);
+    // A restarted gateway has the FailStore of its earlier process, and replaces it.
+    const origin = node.kind === 'NODE_KIND_GATEWAY' ? node.host : node.incarnation;
+    const name = JSON.stringify([node.kind, origin, node.node_id, node.node_group]);
     const known = byName.get(name);
     byName.set(name, known === undefined ? node : mergeNode(known, node));
   }

@@ -20,7 +20,7 @@ import { callOwner } from '../discover/call-owner.js';
 import { AccessSync } from './access-sync.js';
 import { failStoreService } from './fail-store-service.js';
 import { FeedbackRelays } from './feedback-relay.js';
-import { addForwarded } from './forward.js';
+import { addForwarded, type ForwardDeps } from './forward.js';
 import { jobService } from './job-service.js';
 
 const services = servedBy('gateway');
@@ -37,7 +37,7 @@ export interface RunningServices {
 /** Adds all services of the gateway to the server. */
 export function serve(
   server: Server,
-  deps: ClientDeps,
+  deps: ClientDeps & ForwardDeps,
   config: JobClientConfig,
   log: Logger,
   tokens?: TokenChecks,

@@ -25,6 +25,7 @@ describe('fromBytes', () => {
       index: 3,
       late: false,
       isNewer: false,
+      laterFields: [],
     });
   });
 

@@ -2,6 +2,8 @@ import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1
 import { encodeJob, withInstanceId } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import { checkJob } from '../../../shared/job/check-job.js';
+import type { AnyJob } from '../../../shared/job/job-field.js';
+import { versionedFields } from '../../../shared/job/job-tree.js';
 import { readJob } from '../../../shared/job/read-job.js';
 import { unknownField } from '../../../shared/job/unknown-field.js';
 import { joinTrace, type TraceContext } from '../../../shared/trace/trace-context.js';
@@ -18,6 +20,10 @@ export interface PendingJob {
   readonly nodeGroup: string;
   readonly taskId: string;
   readonly instanceId: string;
+  /** Group and `limit_key`, if the job has one. */
+  readonly orderKey?: string | undefined;
+  /** Fields of the job that the first trackers did not know. */
+  readonly laterFields?: readonly { name: string; since: string }[];
   readonly sink: ResultSink;
   readonly index: number;
   /** Whether the job comes from a FailStore. It must then not replace later submissions. */
@@ -44,16 +50,33 @@ export function fromValues(
   const checked = joinTrace(jobInNamespace(namespace, checkJob(job, submitNodeGroup)), trace);
   if (!checked.instance_id) checked.instance_id = newId();
   const { node_group: nodeGroup = '', task_id: taskId = '', instance_id: instanceId } = checked;
-  return { bytes: encodeJob(checked), nodeGroup, taskId, instanceId, sink, index, late: false };
+  const orderKey = orderKeyOf(checked);
+  const laterFields = versionedFields(checked);
+  return { bytes: encodeJob(checked), nodeGroup, taskId, instanceId, orderKey, laterFields, sink, index, late: false };
 }
 
 /** Checks an encoded job. Its bytes are forwarded unchanged, including unknown fields. Throws INVALID_ARGUMENT. */
 export function fromBytes(bytes: Buffer, sink: ResultSink, index: number, late = false): PendingJob {
   const isNewer = unknownField(bytes) !== undefined;
-  const { node_group: nodeGroup, task_id: taskId, instance_id: sent } = readJob(bytes, late);
-  if (sent !== '') return { bytes, nodeGroup, taskId, instanceId: sent, sink, index, late, isNewer };
-  const instanceId = newId();
-  return { bytes: withInstanceId(bytes, instanceId), nodeGroup, taskId, instanceId, sink, index, late, isNewer };
+  const job = readJob(bytes, late);
+  const instanceId = job.instance_id || newId();
+  return {
+    bytes: job.instance_id === '' ? withInstanceId(bytes, instanceId) : bytes,
+    nodeGroup: job.node_group,
+    taskId: job.task_id,
+    instanceId,
+    orderKey: orderKeyOf(job),
+    laterFields: versionedFields(job),
+    sink,
+    index,
+    late,
+    isNewer,
+  };
+}
+
+/** Returns the group and the `limit_key` of a job as one key, or undefined if it has no `limit_key`. */
+export function orderKeyOf(job: AnyJob): string | undefined {
+  return job.limit_key ? keyOf(job.node_group ?? '', job.limit_key) : undefined;
 }
 
 /** Returns the ordering key of a job's entries: its group and its task. */

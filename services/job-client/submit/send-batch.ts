@@ -4,6 +4,7 @@ import { mayRepeat, type Reason, reasons } from '../../../shared/errors/reasons.
 import type { SubmitJobsResponse__Output } from '../../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';
 import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { rejectedResult } from '../../../shared/grpc/submit-refusal.js';
+import { isOlder } from '../../../shared/older-releases.js';
 import type { CallDeps } from '../discover/call-owner.js';
 import { isTransient, OwnerSearch, toCallError } from '../discover/owner-search.js';
 import type { PendingJob } from './pending-job.js';
@@ -57,7 +58,7 @@ export async function sendBatch(deps: CallDeps, jobs: PendingJob[], timeoutMs: n
         : remainders.flatMap((left) => left.jobs);
     if (open.length === 0) return { jobs: open, why };
     why = remainders.findLast((left) => left.why !== undefined)?.why ?? why;
-    if (remainders.some((left) => left.isFinal === true)) return { jobs: open, why };
+    if (deps.cutoff?.isOver || remainders.some((left) => left.isFinal === true)) return { jobs: open, why };
     const progress = remainders.every((left) => left.progress || left.jobs.length === 0);
     if (!(await search.next(progress))) return { jobs: open, why };
   }
@@ -83,17 +84,40 @@ async function sendTo(deps: CallDeps, search: OwnerSearch, address: string, jobs
   if (address === '') return { jobs, progress: false };
   let response: SubmitJobsResponse__Output;
   try {
-    response = await submitJobs(deps, address, jobs, search.tryTimeoutMs);
-    if (response.results.length !== jobs.length)
-      throw new LtsError('INTERNAL', `${address} returned ${response.results.length} results for ${jobs.length} jobs`);
+    const send = (): Promise<SubmitJobsResponse__Output> => submitKnown(deps, search, address, jobs);
+    response = await (deps.cutoff?.run(send) ?? send());
   } catch (error) {
+    deps.oldTrackers?.forget(address);
     if (mayCallHaveStored(error)) for (const job of jobs) job.mayBeStored = true;
-    return onCallError(deps, search, address, jobs, toCallError(error, address, deps.router.advice));
+    const known = error instanceof LtsError ? error : toCallError(error, address, deps.router.advice);
+    return onCallError(deps, search, address, jobs, known);
   }
   return onAnswer(search, address, jobs, response);
 }
 
-function submitJobs(
+/** Submits the jobs, except those with a field that the tracker would ignore. They get the answer OLDER_TRACKER. */
+async function submitKnown(
+  deps: CallDeps,
+  search: OwnerSearch,
+  address: string,
+  jobs: PendingJob[],
+): Promise<SubmitJobsResponse__Output> {
+  const { oldTrackers } = deps;
+  const mustAsk = oldTrackers?.isCurrent(address) === false && jobs.some((job) => job.laterFields?.length);
+  const release = mustAsk ? await oldTrackers.releaseAt(address, search.tryTimeoutMs) : undefined;
+  if (release === undefined) return submitJobs(deps, address, jobs, search.tryTimeoutMs);
+  const refusals = jobs.map(({ instanceId, laterFields }) => {
+    const field = laterFields?.find(({ since }) => isOlder(release, since));
+    if (field === undefined) return undefined;
+    const message = `${field.name} needs all JobTrackers on version ${field.since} or newer; update ${address}, or stop it`;
+    return rejectedResult(instanceId, { reason: 'OLDER_TRACKER', message });
+  });
+  const known = jobs.filter((_, at) => refusals[at] === undefined);
+  const results = known.length === 0 ? [] : (await submitJobs(deps, address, known, search.tryTimeoutMs)).results;
+  return { results: refusals.flatMap((refusal) => refusal ?? results.shift() ?? []) };
+}
+
+async function submitJobs(
   deps: CallDeps,
   address: string,
   jobs: PendingJob[],
@@ -101,7 +125,9 @@ function submitJobs(
 ): Promise<SubmitJobsResponse__Output> {
   const { late = false, noFailStore = false } = jobs[0] ?? {};
   const request = { jobs: jobs.map((job) => job.bytes), from_fail_store: late, no_fail_store: noFailStore };
-  return deps.clients.at(address).submits.send(request, limitMs);
+  const response = await deps.clients.at(address).submits.send(request, limitMs);
+  if (response.results.length === jobs.length) return response;
+  throw new LtsError('INTERNAL', `${address} returned ${response.results.length} results for ${jobs.length} jobs`);
 }
 
 async function onCallError(
@@ -123,13 +149,9 @@ async function onCallError(
     if (search.isOver) return { jobs, progress: false, why: error };
     const half = jobs.length >> 1;
     const first = await sendTo(deps, search, address, jobs.slice(0, half));
-    const second = await sendTo(deps, search, address, jobs.slice(half));
-    const why = second.why ?? first.why;
-    return {
-      jobs: [...first.jobs, ...second.jobs],
-      progress: first.progress && second.progress,
-      ...(why === undefined ? {} : { why }),
-    };
+    // The second half must not overtake jobs that are sent again.
+    if (first.jobs.length > 0) return { ...first, jobs: [...first.jobs, ...jobs.slice(half)] };
+    return sendTo(deps, search, address, jobs.slice(half));
   }
   for (const job of jobs) job.sink.settle(job.index, rejected(job, error));
   return { jobs: [], progress: true };

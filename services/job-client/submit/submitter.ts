@@ -4,6 +4,7 @@ import { rejectedResult } from '../../../shared/grpc/submit-refusal.js';
 import type { CallDeps } from '../discover/call-owner.js';
 import type { Outbox } from '../outbox/outbox.js';
 import { Batcher } from './batcher.js';
+import { KeyLanes } from './key-lanes.js';
 import type { PendingJob, ResultSink } from './pending-job.js';
 import { rejected, sendBatch } from './send-batch.js';
 
@@ -38,6 +39,7 @@ export class Submitter {
   /** Batchers by owner, or '' while it is unknown. Late jobs have separate ones. */
   readonly #batchers = new Map<string, Batcher>();
   readonly #room: (() => void)[] = [];
+  readonly #lanes = new KeyLanes();
   #jobs = 0;
   #bytes = 0;
 
@@ -70,13 +72,16 @@ export class Submitter {
   submit(job: PendingJob): void {
     const { outbox } = this.#settings;
     try {
-      if (!job.noFailStore && outbox?.holds(job.nodeGroup, job.taskId)) return outbox.add(job);
+      // A job behind unanswered ones of its order key is not stored before them.
+      if (!job.noFailStore && outbox?.holds(job.nodeGroup, job.taskId, job.orderKey) && !this.#lanes.has(job))
+        return outbox.add(job);
     } catch (error) {
       return job.sink.settle(job.index, rejected(job, toLtsError(error)));
     }
+    if (outbox !== undefined) this.#lanes.join(job);
     this.#jobs++;
     this.#bytes += job.bytes.length;
-    this.#batcherTo(`${job.late ? 'late ' : ''}${this.#deps.router.ownerOf(job.nodeGroup) ?? ''}`).add(job);
+    this.#batcherOf(job).add(job);
   }
 
   /** Resolves when all submitted jobs have their answers. */
@@ -85,7 +90,8 @@ export class Submitter {
     this.#settings.outbox?.flush();
   }
 
-  #batcherTo(name: string): Batcher {
+  #batcherOf(job: PendingJob): Batcher {
+    const name = `${job.late ? 'late ' : ''}${this.#deps.router.ownerOf(job.nodeGroup) ?? ''}`;
     const known = this.#batchers.get(name);
     if (known !== undefined) return known;
     for (const [other, idle] of this.#batchers) if (idle.isIdle) this.#batchers.delete(other);
@@ -101,10 +107,24 @@ export class Submitter {
     return batcher;
   }
 
-  async #send(jobs: PendingJob[]): Promise<void> {
+  /** Stores the jobs of each order key of which the outbox holds a job, and returns the others. */
+  #storeHeld(jobs: PendingJob[]): PendingJob[] {
+    const { outbox } = this.#settings;
+    const held = new Set<string | undefined>();
+    for (const { nodeGroup, taskId, orderKey } of jobs)
+      if (orderKey !== undefined && outbox?.holds(nodeGroup, taskId, orderKey)) held.add(orderKey);
+    if (held.size === 0) return jobs;
+    const isHeld = (job: PendingJob): boolean => held.has(job.orderKey) && !job.noFailStore;
+    for (const job of jobs) if (isHeld(job)) outbox?.add(job);
+    return jobs.filter((job) => !isHeld(job));
+  }
+
+  async #send(batch: PendingJob[]): Promise<void> {
+    const hasKeys = !this.#lanes.isEmpty;
+    const jobs = hasKeys ? this.#lanes.begin(batch) : batch;
     const { outbox, timeoutMs } = this.#settings;
     try {
-      const unsent = await sendBatch(this.#deps, jobs, timeoutMs);
+      const unsent = await sendBatch(this.#deps, hasKeys ? this.#storeHeld(jobs) : jobs, timeoutMs);
       for (const job of unsent.jobs) {
         if (outbox === undefined || job.noFailStore) job.sink.settle(job.index, rejected(job, unsent.why));
         else outbox.addUnsent(job);
@@ -112,6 +132,7 @@ export class Submitter {
     } catch (error) {
       for (const job of jobs) job.sink.settle(job.index, rejectedResult(job.instanceId, toLtsError(error), true));
     } finally {
+      if (hasKeys) for (const job of this.#lanes.end(jobs, maxJobsPerCall)) this.#batcherOf(job).add(job);
       this.#jobs -= jobs.length;
       for (const job of jobs) this.#bytes -= job.bytes.length;
       if (this.hasRoom) for (const resolve of this.#room.splice(0)) resolve();

@@ -7,7 +7,7 @@ import { oldestReadyAt } from '../queue/oldest-ready.js';
 import type { GroupQueue } from '../queue/owned-groups.js';
 import { explainSeparation } from '../status/explain/explain-separation.js';
 import { explainReady, holdingLimit } from '../status/explain/explain.js';
-import { stateOf } from '../status/node-list.js';
+import { stateOf } from '../status/nodes/node-list.js';
 import { splitPause } from '../store/group-limits.js';
 import type { Finding } from './problem.js';
 

@@ -7,6 +7,8 @@ import type { RevokedTokens as RevokedTokensView } from '../../../shared/grpc/ge
 import type { ListAttemptsResponse } from '../../../shared/grpc/generated/lts/v1/ListAttemptsResponse.js';
 import type { ResendFeedbackRequest__Output } from '../../../shared/grpc/generated/lts/v1/ResendFeedbackRequest.js';
 import type { Handlers } from '../../../shared/grpc/handlers.js';
+import type { ListNodesResponse } from '../../../shared/grpc/generated/lts/v1/ListNodesResponse.js';
+import type { ReceivedOf } from '../../../shared/grpc/methods.js';
 import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
 import { isId } from '../../../shared/ids.js';
 import type { AuditTrail } from '../audit/audit-trail.js';
@@ -21,6 +23,7 @@ import { type ExplainDeps, explainTarget } from '../status/explain/explain-insta
 import { findInstance, getInstance } from '../status/find-instance.js';
 import { textLimit } from '../status/fit-texts.js';
 import { fittingWorkers } from '../status/fitting-workers.js';
+import { GatewayList } from '../status/nodes/gateway-list.js';
 import { toAttempt } from '../status/instance-views.js';
 import { toKeyLimitChange, toKeyLimits, toLimitChange } from '../status/limits/limit-views.js';
 import { listFeedback } from '../status/list-feedback.js';
@@ -28,7 +31,7 @@ import { listInstances } from '../status/list-instances.js';
 import { listKeys } from '../status/limits/list-keys.js';
 import { listLogs } from '../status/list-logs.js';
 import { listQueues, type QueueDeps } from '../status/list-queues.js';
-import { listNodes, trackerFacts } from '../status/node-list.js';
+import { listNodes, trackerFacts } from '../status/nodes/node-list.js';
 import type { ProblemWatch } from '../problems/problem-watch.js';
 import type { LoginKeys } from '../users/login-keys.js';
 
@@ -52,6 +55,7 @@ export interface AdminDeps extends ClusterDeps, ExplainDeps, QueueDeps {
  */
 export function adminService(handlers: Handlers, deps: AdminDeps): Record<string, UntypedHandleCall> {
   const { limits, drain } = deps;
+  const gateways = new GatewayList(deps.clock);
   /** Addresses of the other owners, whose facts are missing in this reply. */
   const missing = (): string[] => deps.view.ownersBeside(deps.member()?.nodeId ?? '');
   return unaryHandlers<'AdminService'>(handlers, {
@@ -70,12 +74,10 @@ export function adminService(handlers: Handlers, deps: AdminDeps): Record<string
       limits: toKeyLimits(await limits.setKey(request.node_group, request.limit_key, toKeyLimitChange(request))) ?? {},
     }),
     ListKeys: (request) => listKeys(deps, request),
-    ListNodes: async ({ may_run: instanceId, with_gone: withGone }) => {
-      const nodes = listNodes({ ...deps, trackers: trackerFacts(deps) });
-      if (instanceId === '')
-        return { nodes: [...nodes, ...(withGone ? deps.problems.goneNodes() : [])], missing: missing() };
-      const fitting = new Set((await fittingWorkers(deps, instanceId)).map(({ identity }) => identity.incarnation));
-      return { nodes: nodes.filter(({ incarnation = '' }) => fitting.has(incarnation)) };
+    ListNodes: (request) => answerNodes(deps, gateways, request, missing()),
+    ReportGateway: (request) => {
+      gateways.report(request);
+      return {};
     },
     DrainNode: async ({ node_id }) => ({ changed: await drain.drain(node_id) }),
     UndrainNode: async ({ node_id }) => ({ changed: await drain.undrain(node_id) }),
@@ -131,4 +133,19 @@ async function resendFeedback(
   const resent = isNothing ? 0 : await store.resendFeedback(ids, nodeGroup, clock.now());
   delivery.sweep();
   return resent;
+}
+
+async function answerNodes(
+  deps: AdminDeps,
+  gateways: GatewayList,
+  { may_run: instanceId, with_gone: withGone, with_gateways: withGateways }: ReceivedOf<'AdminService/ListNodes'>,
+  missing: string[],
+): Promise<ListNodesResponse> {
+  const nodes = listNodes({ ...deps, trackers: trackerFacts(deps) });
+  if (instanceId === '') {
+    const gone = withGone ? deps.problems.goneNodes() : [];
+    return { nodes: [...nodes, ...gone, ...(withGateways ? gateways.list(withGone) : [])], missing };
+  }
+  const fitting = new Set((await fittingWorkers(deps, instanceId)).map(({ identity }) => identity.incarnation));
+  return { nodes: nodes.filter(({ incarnation = '' }) => fitting.has(incarnation)) };
 }

@@ -604,6 +604,11 @@ export const requestRpcs: Record<string, RequestRpc> = {
     ],
   },
   'AdminService/ListNodes': { type: 'ListNodesRequest', valid: () => ({}), cases: [taken('nothing', {})] },
+  'AdminService/ReportGateway': {
+    type: 'ReportGatewayRequest',
+    valid: () => ({ node_id: 'gateway' }),
+    cases: [refused('an empty node_id', { node_id: '' }, /node_id/)],
+  },
   'AdminService/GetCluster': { type: 'GetClusterRequest', valid: () => ({}), cases: [taken('nothing', {})] },
   'AdminService/ListFeedback': {
     type: 'ListFeedbackRequest',

@@ -9,7 +9,7 @@ export const nodeCommands: CommandSet = {
   commands: [
     command({
       path: ['node', 'list'],
-      description: 'Lists trackers, workers and receivers of results.',
+      description: 'Lists trackers, workers, receivers of results and gateways.',
       arguments: [],
       options: listOptions,
       examples: [],

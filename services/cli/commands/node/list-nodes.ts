@@ -1,18 +1,39 @@
+import type { Node__Output } from '../../../../shared/grpc/generated/lts/v1/Node.js';
 import { tzdataDiffers } from '../../../../shared/schedule/tzdata.js';
 import type { ClientHandler } from '../../command.js';
 import { reportMissing } from '../../output/report-missing.js';
-import { formatTime, shortName } from '../../output/output.js';
+import { formatTime, type Output, shortName } from '../../output/output.js';
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { listOptions } from './options.js';
 
 /** Maximum clock offset from the store before a warning is printed. */
 const maxClockOffsetMs = 5_000;
 
-/** lts node list: lists trackers, workers and receivers of results. */
+/** lts node list: lists trackers, workers, receivers of results and gateways. */
 export const listNodes: ClientHandler<ValuesOf<typeof listOptions>> = async ({ options, target, output }) => {
   // Programs count the nodes of this list.
-  const withGone = options.gone ?? !(output.isJson || output.isCsv);
-  const { nodes, missing } = await target.call('AdminService/ListNodes', { with_gone: withGone });
+  const isTable = !(output.isJson || output.isCsv);
+  const request = { with_gone: options.gone ?? isTable, with_gateways: options.gateways ?? isTable };
+  let { nodes, missing } = await target.call('AdminService/ListNodes', request);
+  if (nodes.length > 0 && nodes.every(isGateway)) {
+    // The gateway reached no tracker. The plain call waits for one, or fails with the reason.
+    await target.call('AdminService/ListNodes', {}).catch((error: unknown) => {
+      if (isTable) printNodes(nodes, output);
+      throw error;
+    });
+    ({ nodes, missing } = await target.call('AdminService/ListNodes', request));
+  }
+  printNodes(nodes, output);
+  reportMissing(missing, output);
+  return 'ok';
+};
+
+function isGateway({ kind }: Node__Output): boolean {
+  return kind === 'NODE_KIND_GATEWAY';
+}
+
+function printNodes(nodes: Node__Output[], output: Output): void {
+  const hasGateways = nodes.some(isGateway);
   const hasOffers = nodes.some(({ resources }) => resources.length > 0);
   output.data(nodes, () => ({
     head: [
@@ -34,6 +55,7 @@ export const listNodes: ClientHandler<ValuesOf<typeof listOptions>> = async ({ o
       'release',
       'load',
       ...(hasOffers ? ['resources'] : []),
+      ...(hasGateways ? ['stored'] : []),
     ],
     rows: nodes.map((node) => [
       shortName(node.kind, 'NODE_KIND'),
@@ -54,6 +76,7 @@ export const listNodes: ClientHandler<ValuesOf<typeof listOptions>> = async ({ o
       node.release,
       node.load === 0 ? '' : node.load.toFixed(2),
       ...(hasOffers ? [node.resources.map(({ name, used, offered }) => `${name} ${used}/${offered}`).join(', ')] : []),
+      ...(hasGateways ? [node.stored ?? ''] : []),
     ]),
   }));
   for (const { node_id: id, clock_offset: offset = 0 } of nodes) {
@@ -64,9 +87,7 @@ export const listNodes: ClientHandler<ValuesOf<typeof listOptions>> = async ({ o
   }
   const apart = tzdataDiffers(nodes.map(({ node_id, tzdata }) => [node_id, tzdata]));
   if (apart !== undefined) output.message(apart);
-  reportMissing(missing, output);
-  return 'ok';
-};
+}
 
 function formatOffset(ms: number): string {
   return `${ms < 0 ? '' : '+'}${ms} ms`;

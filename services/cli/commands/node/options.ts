@@ -23,9 +23,14 @@ export const checkOptions = {
 } as const;
 
 export const listOptions = {
+  gateways: {
+    schema: bool(),
+    description:
+      'Also lists the gateways, with the number of entries in their FailStores. Default: in a table, but not in JSON or CSV.',
+  },
   gone: {
     schema: bool(),
     description:
-      'Also lists the workers that went without a Goodbye within the last day. Default: in a table, but not in JSON or CSV.',
+      'Also lists the workers that went without a Goodbye, and the gateways that went with stored entries, within the last day. Default: in a table, but not in JSON or CSV.',
   },
 } as const;

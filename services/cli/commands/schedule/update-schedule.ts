@@ -29,7 +29,7 @@ export const updateSchedule: ClientHandler<UpdateOptions> = async ({ options, ta
   const cleared = (options.clear ?? []).map(clearedField);
   const fields = [...Object.entries(job).flatMap(([field, value]) => pathsOf(field, value, options)), ...cleared];
   if (fields.length === 0) throw new UsageError('say what changes, such as --cron "30 7 * * *"');
-  await requireTrackersFor(change, target);
+  await requireTrackersFor(change, target, 'update');
   // The version keeps a call that is redirected to another owner from undoing later changes.
   const version = options.ifVersion ?? (merges && stored ? stored.version : 0);
   const request = { ...name, instance_id: newId(), job, fields, version };

@@ -1,16 +1,16 @@
 import { hostname } from 'node:os';
-import type { Member } from '../../../shared/registry/registry.js';
-import { capabilityTags } from '../../../shared/job/job-tree.js';
-import { formatAmount } from '../../../shared/job/resources.js';
-import type { ClusterView } from '../lead/cluster-view.js';
-import type { DrainedNodes } from '../lead/drained-nodes.js';
-import type { StoreClock } from '../queue/store-clock.js';
-import type { Node } from '../../../shared/grpc/generated/lts/v1/Node.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import type { Worker } from '../dispatch/worker.js';
-import type { WorkerDirectory } from '../dispatch/worker-directory.js';
-import type { ClientMasters } from '../masters/client-masters.js';
-import type { FeedbackDelivery } from '../feedback/feedback-delivery.js';
+import type { Member } from '../../../../shared/registry/registry.js';
+import { capabilityTags } from '../../../../shared/job/job-tree.js';
+import { formatAmount } from '../../../../shared/job/resources.js';
+import type { ClusterView } from '../../lead/cluster-view.js';
+import type { DrainedNodes } from '../../lead/drained-nodes.js';
+import type { StoreClock } from '../../queue/store-clock.js';
+import type { Node } from '../../../../shared/grpc/generated/lts/v1/Node.js';
+import type { Clock } from '../../../../shared/time/clock.js';
+import type { Worker } from '../../dispatch/worker.js';
+import type { WorkerDirectory } from '../../dispatch/worker-directory.js';
+import type { ClientMasters } from '../../masters/client-masters.js';
+import type { FeedbackDelivery } from '../../feedback/feedback-delivery.js';
 
 /** The facts about a tracker. More are known about this one than about the others. */
 export type TrackerFacts = {
@@ -121,6 +121,7 @@ export function trackerFacts({ view, drained, member, clock }: TrackerFactsDeps)
   };
   return (assignment?.trackers ?? []).map((tracker) => ({
     ...tracker,
+    version: view.versions.find(({ nodeId }) => nodeId === tracker.nodeId)?.version ?? '',
     tzdata: tzdata.get(tracker.incarnation) ?? '',
     ...(tracker.incarnation === self?.incarnation ? own : {}),
     leaving: drained.isLeaving(tracker.incarnation),
