@@ -1,4 +1,7 @@
 import pg from 'pg';
+import { JobClient } from '../../services/job-client/index.js';
+import { newId } from '../../shared/ids.js';
+import { record } from '../checker/history.js';
 import { eventually } from '../kit/eventually.js';
 import type { ZooKeeperServer } from '../kit/zookeeper.js';
 import { observerName } from './commit-order.js';
@@ -22,6 +25,13 @@ export async function inject(topology: Topology, fault: Fault): Promise<Heal> {
       return signalBackend(topology, detail, 'SIGKILL');
     case 'pause-backend':
       return signalBackend(topology, detail, 'SIGSTOP');
+    case 'block':
+      await eventually(() => topology.program(target).atWork);
+      topology.program(target).signal('SIGUSR2');
+      return () => undefined;
+    case 'deadly-job':
+      await submitDeadly(topology, target, detail);
+      return () => undefined;
     case 'clock':
       topology.program(target).setClock(detail);
       return () => topology.program(target).setClock(0);
@@ -32,6 +42,21 @@ export async function inject(topology: Topology, fault: Fault): Promise<Heal> {
       return kill(topology, target);
     default:
       return pause(topology, target);
+  }
+}
+
+/** Submits four jobs together, of which the one at `position` kills its worker. */
+async function submitDeadly({ admins, history }: Topology, group: string, position: number): Promise<void> {
+  const client = new JobClient({ trackers: [...admins.values()].map(({ address }) => address) });
+  const submit = async (type: string): Promise<void> => {
+    const id = newId();
+    await eventually(() => client.submit({ instance_id: id, task_id: id, node_group: group, type, payload: '2000' }));
+    record(history, 'deadly', { kind: 'acked', id, atMostOnce: false, needFeedback: false });
+  };
+  try {
+    await Promise.all([0, 1, 2, 3].map((at) => submit(at === position ? 'deadly' : 'slow')));
+  } finally {
+    await client.close();
   }
 }
 

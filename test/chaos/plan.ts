@@ -29,6 +29,10 @@ export type FaultKind =
   | 'slow'
   /** The caller's end of each connection is reset. The server notices it only at the end. */
   | 'half-open'
+  /** The thread of a worker's runners is blocked. */
+  | 'block'
+  /** A job kills its worker in every attempt, beside harmless jobs. */
+  | 'deadly-job'
   /** The wall clock is wrong by an hour. */
   | 'clock'
   /** The disk of its FailStore is full. */
@@ -78,6 +82,12 @@ const respiteMs = 3_000;
 /** Maximum number of simultaneous faults. */
 const maxConcurrent = 3;
 const hourMs = 3_600_000;
+/** Minimum interval between two blocks, and between two deadly jobs. */
+const harmfulApartMs = 45_000;
+/** Length of the fault `block`. */
+export const blockMs = 15_000;
+/** Name of the worker that deadly jobs kill, and of its group. It has no other faults, which would restart it too. */
+export const crashingWorker = 'crashing';
 
 interface Choice {
   weight: number;
@@ -112,7 +122,39 @@ export function planFaults({ seed, durationMs, sessionMs, targets }: PlanOptions
     for (const name of touched) freeAt.set(name, atMs + fault.forMs + respiteMs);
     faults.push(fault);
   }
-  return faults;
+  return withHarmfulJobs(faults, new Random(seed + 1), durationMs, targets.workers);
+}
+
+/** Adds the faults that jobs cause, in the gaps of a plan. They have their own random numbers, and move no other fault. */
+function withHarmfulJobs(
+  planned: readonly Fault[],
+  random: Random,
+  durationMs: number,
+  workers: readonly string[],
+): Fault[] {
+  const faults = [...planned];
+  const kinds: (() => Omit<Fault, 'n' | 'atMs'>)[] = [
+    () => ({ forMs: blockMs, kind: 'block', target: random.pick(workers), detail: 0 }),
+    () => ({ forMs: 1_000, kind: 'deadly-job', target: crashingWorker, detail: random.whole(0, 3) }),
+  ];
+  for (const make of kinds)
+    for (let atMs = random.whole(...apartMs); atMs + blockMs <= durationMs; atMs += random.whole(...apartMs)) {
+      const fault = { n: 0, atMs, ...make() };
+      if (!fitsInto(faults, fault)) continue;
+      faults.push(fault);
+      atMs += harmfulApartMs;
+    }
+  return faults.toSorted((a, b) => a.atMs - b.atMs).map((fault, at) => ({ ...fault, n: at + 1 }));
+}
+
+function fitsInto(faults: readonly Fault[], { atMs, forMs, target }: Fault): boolean {
+  const during = (from: number, to: number): Fault[] =>
+    faults.filter((other) => other.atMs <= to && other.atMs + other.forMs > from);
+  const starts = during(atMs, atMs + forMs).map((other) => Math.max(other.atMs, atMs));
+  return (
+    starts.every((start) => during(start, start).length < maxConcurrent) &&
+    during(atMs - respiteMs, atMs + forMs + respiteMs).every((other) => other.target !== target)
+  );
 }
 
 function choicesFor(targets: Targets, sessionMs: number): Choice[] {

@@ -12,7 +12,7 @@ import { CommitOrder } from './commit-order.js';
 import { FaultRunner } from './fault-runner.js';
 import { hostMs } from './host-clock.js';
 import { checkKeys } from './keys.js';
-import { planFaults } from './plan.js';
+import { crashingWorker, planFaults } from './plan.js';
 import { recordResent } from './record-resent.js';
 import { makeReport, type Report } from './report.js';
 import { graceMs, partitions, sessionMs, type StoreKind, Topology, type TopologyOptions } from './topology.js';
@@ -79,7 +79,7 @@ export class ChaosRun {
   /** Restarts a process that has ended by itself, like an init system. */
   #revive(name: string, how: string): void {
     if (this.#over) return;
-    this.#died.push(`${name}: ${how}`);
+    if (name !== crashingWorker || !how.includes('SIGKILL')) this.#died.push(`${name}: ${how}`);
     this.#faults.write({ event: 'died', name, how });
     void systemClock
       .sleep(restartAfterMs)

@@ -13,6 +13,7 @@ export function witnessRunners(folder: string): Runners {
     kind: 'start' | 'end',
     { job, instanceId, attempt, fencingToken }: RunnerContext,
     waits: boolean,
+    more: Pick<Started, 'kills'> & Pick<Ended, 'result'> = {},
   ): void => {
     const event: Started | (Ended & { fence: number }) = {
       kind,
@@ -23,6 +24,7 @@ export function witnessRunners(folder: string): Runners {
       group: job.nodeGroup,
       at: Math.round(hostMs()),
       waits,
+      ...more,
     };
     writeSync(file, `${JSON.stringify(event)}\n`);
   };
@@ -30,17 +32,25 @@ export function witnessRunners(folder: string): Runners {
     (run: (context: RunnerContext) => Promise<void> | void, waits = false) =>
     async (context: RunnerContext): Promise<string> => {
       tell('start', context, waits);
+      let result: string | undefined;
       try {
         await run(context);
+        result = `${context.instanceId} attempt ${context.attempt}`;
+        return result;
       } finally {
-        tell('end', context, waits);
+        tell('end', context, waits, { result });
       }
-      return `attempt ${context.attempt}`;
     };
   return {
     quick: witnessed(() => undefined),
     /** Takes as many milliseconds as the payload says. */
     slow: witnessed(({ job, signal }) => systemClock.sleep(Number(job.text()), signal)),
+    /** Kills its worker. */
+    deadly: async (context) => {
+      tell('start', context, false, { kills: true });
+      await systemClock.sleep(500);
+      process.kill(process.pid, 'SIGKILL');
+    },
     /** Fails in as many attempts as the payload says. */
     fail: witnessed(({ job, attempt }) => {
       if (attempt <= Number(job.text())) throw new Error(`attempt ${attempt} fails`);
@@ -66,9 +76,11 @@ export function witnessRunners(folder: string): Runners {
       after: async (context, shards) => {
         let succeeded = 0;
         for await (const shard of shards.results()) if (shard.succeeded) succeeded++;
-        tell('end', context, true);
-        if (shards.failed > 0 && context.job.text() === 'all') throw new DoNotRetry(`${shards.failed} shards failed`);
-        return `${succeeded} shards`;
+        const hasFailed = shards.failed > 0 && context.job.text() === 'all';
+        const result = `${context.instanceId} has ${succeeded} shards`;
+        tell('end', context, true, hasFailed ? {} : { result });
+        if (hasFailed) throw new DoNotRetry(`${shards.failed} shards failed`);
+        return result;
       },
     },
   };

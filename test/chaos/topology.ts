@@ -9,7 +9,7 @@ import { clocksCanBeSet } from '../kit/wall-clock.js';
 import { wallOffsetMs } from './host-clock.js';
 import { limitKeys } from './keys.js';
 import { Link } from './link.js';
-import type { Targets } from './plan.js';
+import { crashingWorker, type Targets } from './plan.js';
 import { Program } from './program.js';
 
 /** Session time of the trackers in ZooKeeper: six ticks of 500 ms. */
@@ -95,7 +95,7 @@ export class Topology {
       zookeepers: [...this.zookeepers.keys()],
       ...(this.postgres === undefined ? {} : { postgres: 'postgres' }),
       links: [...this.links.keys()],
-      clocks: clocksCanBeSet ? [...this.programs.keys()] : [],
+      clocks: clocksCanBeSet ? [...this.programs.keys()].filter((name) => name !== crashingWorker) : [],
       disks: [...this.disks.keys()],
     };
   }
@@ -214,6 +214,11 @@ export class Topology {
         `${slotsPerGroup}`,
       ]);
     }
+    this.#program(crashingWorker, 'test/chaos/worker.js', [
+      ...['--name', crashingWorker, '--groups', crashingWorker, '--trackers', trackers.join(',')],
+      ...['--data', join(this.#options.folder, 'data', crashingWorker)],
+      ...['--history', this.history, '--slots', `${slotsPerGroup}`],
+    ]);
     this.#program(
       'gateway',
       'services/cli/main.js',
@@ -255,7 +260,7 @@ export class Topology {
           caller: this.program(caller),
         });
     }
-    await Promise.all([...workerNames, 'gateway'].map((name) => this.program(name).start()));
+    await Promise.all([...workerNames, crashingWorker, 'gateway'].map((name) => this.program(name).start()));
     await Promise.all(this.clients.map((program) => program.start()));
   }
 

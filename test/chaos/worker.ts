@@ -1,6 +1,9 @@
+import { spawnSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { createLogger, TaskTracker } from '../../services/task-tracker/index.js';
 import { record } from '../checker/history.js';
+import { hostMs } from './host-clock.js';
+import { blockMs } from './plan.js';
 import { witnessRunners } from './runners.js';
 
 // One worker process of the chaos run: a TaskTracker for each of its groups.
@@ -26,6 +29,12 @@ const workers = groups.split(',').map((nodeGroup) => {
     graceMs: 2_000,
     log,
   });
+});
+// The fault `block`.
+process.on('SIGUSR2', () => {
+  const until = hostMs() + blockMs;
+  while (hostMs() < until) spawnSync('sleep', ['1'], { env: { PATH: process.env['PATH'] } });
+  record(history, 'workers', { kind: 'unblocked', pid: process.pid, at: Math.floor(hostMs()) });
 });
 const running = Promise.all(workers.map((worker) => worker.run()));
 process.stdout.write('at work\n');

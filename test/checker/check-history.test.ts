@@ -31,7 +31,42 @@ const stored = (state: string, attempts: { attempt: number; fence: number; outco
   attempts,
 });
 
+const lostTwice = (id: string, kills: boolean): Event[] => [
+  { kind: 'start', id, attempt: 2, fence: 2, pid: 2, kills },
+  {
+    kind: 'stored',
+    id,
+    state: 'LOST',
+    attempts: [1, 2].map((attempt) => ({ attempt, fence: attempt, outcome: 'LOST' })),
+  },
+];
+const succeeded: Event = {
+  kind: 'stored',
+  id: 'b',
+  state: 'SUCCEEDED',
+  success: { attempt: 1, result: 'of c' },
+  attempts: [],
+};
+const endOfB = { kind: 'end', id: 'b', attempt: 1, pid: 2 } as const;
+
 const broken: [number, string, Event[]][] = [
+  [7, 'the result of another run', [{ ...endOfB, result: 'of b' }, succeeded]],
+  [7, 'a success of a run that failed', [endOfB, succeeded]],
+  [
+    7,
+    'a failure of a run that succeeded',
+    [{ ...endOfB, id: 'a', result: '' }, stored('FAILED', [{ attempt: 1, fence: 1, outcome: 'FAILED' }])],
+  ],
+  [5, 'a job that ends LOST beside a known culprit', [...lostTwice('b', false), ...lostTwice('c', true)]],
+  [
+    18,
+    'a task that waits for the end of a block',
+    [
+      { kind: 'start', id: 'c', attempt: 1, fence: 2, pid: 3, at: 1_000 },
+      { kind: 'unblocked', pid: 2, at: 15_000 },
+      { kind: 'start', id: 'b', attempt: 1, fence: 1, pid: 2, at: 15_001 },
+    ],
+  ],
   [1, 'an acked job that the store does not know', without('stored')],
   [1, 'an acked job that never ended', [...without('stored'), stored('READY', [])]],
   [

@@ -16,6 +16,7 @@ class Facts {
   readonly stored: Map<string, Stored>;
   readonly runs: (Of<'start'> | Of<'end'>)[];
   readonly workers: Of<'worker'>[];
+  readonly unblocked: Of<'unblocked'>[];
   readonly results: Of<'result'>[];
   readonly elections: Of<'election'>[];
   readonly recoveries: Of<'recovered'>[];
@@ -33,6 +34,7 @@ class Facts {
       (event): event is Of<'start'> | Of<'end'> => event.kind === 'start' || event.kind === 'end',
     );
     this.workers = of('worker');
+    this.unblocked = of('unblocked');
     this.results = of('result');
     this.elections = of('election');
     this.recoveries = of('recovered');
@@ -135,6 +137,58 @@ const oneResult: Check = ({ stored, results, runs }) => {
   return broken;
 };
 
+/** 7: a stored success was returned by that very attempt, and no attempt that succeeded is stored as a failure. */
+const ownResults: Check = ({ stored, runs }) => {
+  const witnessed = new Set(runs.map(({ id }) => id));
+  const ends = new Map(runs.flatMap((run) => (run.kind === 'end' ? [[attemptOf(run), run] as const] : [])));
+  const broken: string[] = [];
+  for (const { id, success, attempts } of stored.values()) {
+    if (!witnessed.has(id)) continue;
+    const returned = success && ends.get(attemptOf({ id, ...success }))?.result;
+    if (success !== undefined && success.result !== returned)
+      broken.push(
+        `${id} has the result "${success.result}", its attempt ${success.attempt} returned ${returned ?? 'none'}`,
+      );
+    for (const { attempt, outcome } of attempts)
+      if ((outcome === 'FAILED' || outcome === 'LATER') && ends.get(attemptOf({ id, attempt }))?.result !== undefined)
+        broken.push(`${id} attempt ${attempt} is stored as ${outcome}, and its run succeeded`);
+  }
+  return broken;
+};
+
+/** 5: a job that has killed a worker before does not take the last attempt of another job with it. */
+const onlyCulpritsLost: Check = ({ stored, runs }) => {
+  const isRepeat = ({ id, attempt }: Of<'start'>): boolean =>
+    stored.get(id)?.attempts.some((each) => each.attempt < attempt && each.outcome === 'LOST') === true;
+  const starts = runs.filter((run) => run.kind === 'start');
+  const killers = new Map(starts.filter((run) => run.kills && isRepeat(run)).map((run) => [workerOf(run), run.id]));
+  const ended = new Set(runs.filter(({ kind }) => kind === 'end').map(attemptOf));
+  return starts.flatMap((run) => {
+    const killer = killers.get(workerOf(run));
+    if (killer === undefined || run.kills || ended.has(attemptOf(run)) || !isRepeat(run)) return [];
+    const { state, attempts = [] } = stored.get(run.id) ?? {};
+    return state === 'LOST' && attempts.at(-1)?.attempt === run.attempt
+      ? [`${run.id} ended LOST because ${killer} killed its worker again`]
+      : [];
+  });
+};
+
+/** Time within which a blocked worker returns a task, with room for a busy machine. */
+const returnTimeoutMs = 8_000;
+
+/** 18: after a block, a worker begins no attempt that is older than one which began long before the block ended. */
+const blockedHoldNothing: Check = ({ unblocked, runs, resent }) =>
+  unblocked.flatMap(({ pid, at: until }) => {
+    const starts = runs.filter((run) => run.kind === 'start');
+    const newest = new Map<string | undefined, number>();
+    for (const { group, fence, at = until } of starts)
+      if (at < until - returnTimeoutMs) newest.set(group, Math.max(fence, newest.get(group) ?? 0));
+    return starts
+      .filter((run) => run.pid === pid && (run.at ?? 0) >= until && run.fence < (newest.get(run.group) ?? 0))
+      .filter((run) => run.waits !== true && !resent.has(attemptOf(run)))
+      .map((run) => `${attemptOf(run)} waited on the blocked worker ${workerOf(run)}`);
+  });
+
 /** 10: after the ack of a cancel there is no new attempt, and the job ends as CANCELLED unless its result was first. */
 const cancelsHold: Check = ({ cancels, stored }) =>
   cancels.flatMap(({ id, done, attempts }) => {
@@ -217,12 +271,15 @@ const checks: readonly [number, Check][] = [
   [1, partsComplete],
   [6, atMostOnce],
   [7, oneResult],
+  [7, ownResults],
+  [5, onlyCulpritsLost],
   [10, cancelsHold],
   [13, slotsKept],
   [14, resultsDelivered],
   [16, resourcesBounded],
   [17, electionClean],
   [18, recovers],
+  [18, blockedHoldNothing],
 ];
 
 /** Finds every violated guarantee in a history. */

@@ -38,6 +38,8 @@ export interface Started {
   attempt: number;
   fence: number;
   pid: number;
+  /** Whether the run is going to kill its worker. */
+  kills?: boolean;
   /** It only waits for its parts, and needs no slot. */
   waits?: boolean;
   /** Group of the worker, if one process works for several, and the time, if it matters. */
@@ -51,6 +53,8 @@ export interface Ended {
   id: string;
   attempt: number;
   pid: number;
+  /** The beginning of the result. Missing unless the runner has succeeded. */
+  result?: string | undefined;
   /** It only waited for its parts, and needed no slot. */
   waits?: boolean;
   group?: string;
@@ -65,6 +69,13 @@ export interface WorkerStarted {
   workThreads: number;
 }
 
+/** The end of a long block of a worker's runners, at a time of the host. */
+export interface Unblocked {
+  kind: 'unblocked';
+  pid: number;
+  at: number;
+}
+
 /** A result that a JobClient handled. */
 export interface Delivered {
   kind: 'result';
@@ -77,6 +88,8 @@ export interface Stored {
   kind: 'stored';
   id: string;
   state: string;
+  /** The successful attempt and the beginning of its result, if the instance has SUCCEEDED. */
+  success?: { attempt: number; result: string };
   /** The parts that the run has found missing. */
   missing?: string;
   attempts: { attempt: number; fence: number; outcome: string }[];
@@ -130,6 +143,7 @@ export type Event =
   | Started
   | Ended
   | WorkerStarted
+  | Unblocked
   | Delivered
   | Stored
   | Election
@@ -137,6 +151,9 @@ export type Event =
   | Resent
   | Owners
   | Resources;
+
+/** Number of characters of a result that the history keeps. */
+export const resultLength = 100;
 
 /** Fencing tokens are the epoch times this, plus a counter. */
 const fencesPerEpoch = 2 ** 32;

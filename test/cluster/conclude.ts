@@ -6,7 +6,7 @@ import { silentLogger } from '../../shared/log/logger.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { PostgresRegistry } from '../../services/job-tracker/store/postgres/registry/postgres-registry.js';
 import { checkHistory, type Violation } from '../checker/check-history.js';
-import { readHistory, record } from '../checker/history.js';
+import { readHistory, record, resultLength } from '../checker/history.js';
 import { eventually } from '../kit/eventually.js';
 import type { Admin } from './admin.js';
 import { type Cluster, sessionMs } from './cluster.js';
@@ -93,6 +93,9 @@ export async function recordStored(
       ...(['map', 'cut'].includes(instance.job?.type ?? '') && instance.state === 'INSTANCE_STATE_FAILED'
         ? { missing: instance.message }
         : {}),
+      ...(instance.state === 'INSTANCE_STATE_SUCCEEDED' && {
+        success: { attempt: instance.attempt, result: instance.message.slice(0, resultLength) },
+      }),
       attempts: attempts.map(({ attempt, fencing_token: fence, outcome }) => ({
         attempt,
         fence,

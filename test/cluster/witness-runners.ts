@@ -2,6 +2,7 @@ import { existsSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { DoNotRetry, RetryLater, type RunnerContext, type Runners } from '../../services/task-tracker/index.js';
 import { systemClock } from '../../shared/time/clock.js';
+import { resultLength } from '../checker/history.js';
 
 /** The field of `ext_params` that names the folder of the history. */
 const folderParam = 'history';
@@ -12,7 +13,11 @@ const files = new Map<string, number>();
  * Adds a line to the witness file. Lines of several processes do not mix, because each is one small write to a file
  * that is open for appending.
  */
-function witness(kind: 'start' | 'end', { job, instanceId, attempt, fencingToken }: RunnerContext): void {
+function witness(
+  kind: 'start' | 'end',
+  { job, instanceId, attempt, fencingToken }: RunnerContext,
+  result?: string,
+): void {
   const folder = job.extParams[folderParam];
   if (folder === undefined) throw new DoNotRetry(`the job has no ext_params.${folderParam}`);
   let file = files.get(folder);
@@ -25,6 +30,7 @@ function witness(kind: 'start' | 'end', { job, instanceId, attempt, fencingToken
     pid: process.pid,
     task: job.taskId,
     at: systemClock.now(),
+    result: result?.slice(0, resultLength),
   };
   writeSync(file, `${JSON.stringify(line)}\n`);
 }
@@ -36,15 +42,15 @@ function witness(kind: 'start' | 'end', { job, instanceId, attempt, fencingToken
 function witnessed(run: (context: RunnerContext) => Promise<void> | void) {
   return async (context: RunnerContext): Promise<string> => {
     witness('start', context);
+    let result: string | undefined;
     try {
       await run(context);
+      const length = Number(context.job.extParams['message_length'] ?? 0);
+      result = `attempt ${context.attempt} on ${process.pid}`.padEnd(length, '.');
+      return result;
     } finally {
-      witness('end', context);
+      witness('end', context, result);
     }
-    return `attempt ${context.attempt} on ${process.pid}`.padEnd(
-      Number(context.job.extParams['message_length'] ?? 0),
-      '.',
-    );
   };
 }
 

@@ -34,6 +34,20 @@ const simulated = (file: string, name: string): Mutant['proof'] => ({
 
 export const mutants: readonly Mutant[] = [
   {
+    guard: 'a task that a blocked worker has returned does not begin',
+    file: 'dist/services/task-tracker/run/runner-pool.js',
+    from: 'this.#deps.claims.begin(run.facts.handle)',
+    to: 'this.#deps.claims.begin(run.facts.handle) || true',
+    proof: { project: 'cluster', test: 'dist/test/cluster/harmful-jobs.test.js', name: 'a blocked worker' },
+  },
+  {
+    guard: 'a run on its last chance is kept apart',
+    file: `dist/${tracker}/queue/loss-risk.js`,
+    from: 'lostTimes + 1 >= policy.maxLost',
+    to: 'false',
+    proof: simulated('crashes', 'alone ends LOST'),
+  },
+  {
     guard: 'a commit under an old epoch is refused (SQLite)',
     file: `${sqlite}/apply-batch.js`,
     from: 'if (stored === epoch)',

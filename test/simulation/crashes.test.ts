@@ -3,8 +3,11 @@ import { callOwner } from '../../services/job-client/discover/call-owner.js';
 import { explainTarget } from '../../services/job-tracker/status/explain/explain-instance.js';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
 import { AlertFixture, minute } from './alert-fixture.js';
-import type { Settings } from './settings.js';
+import type { SimJob } from './jobs.js';
+import { firstSeedWithHarmfulJobs, type Settings } from './settings.js';
 import type { SimClient } from './sim-client.js';
+import { partCount } from './sim-parts.js';
+import { simulate } from './simulate.js';
 
 const fewRows = { ready: 2, further: { held: 4, segment: 3, demands: 2, segments: 6 } };
 
@@ -34,6 +37,7 @@ async function crashAll(cluster: AlertFixture): Promise<void> {
 describe('a job that kills its worker', () => {
   it.each<[string, Partial<Settings>, number, Job, number]>([
     ['one worker', {}, 5, {}, 3],
+    ['three full workers', { workersPerGroup: 3 }, 23, {}, 3],
     ['three workers and a backlog', { workersPerGroup: 3 }, 150, {}, 3],
     ['a backlog that is only in the store', { fewRows }, 40, {}, 3],
     ['max_lost 2', {}, 40, { max_lost: 2 }, 2],
@@ -132,6 +136,20 @@ describe('a job that kills its worker', () => {
   });
 });
 
+it('a run that waits for its parts outlives a part that kills its worker, and does not hold it up', async () => {
+  const cluster = await start();
+  const { jobs, db, newId } = cluster.world;
+  let id = newId();
+  while (partCount(id) === 0) id = newId();
+  await cluster.submit({ instance_id: id, trigger_time: Math.round(cluster.world.storeWall.now()) + 2_000 });
+  const plan = { durationMs: 500, outcome: 'SUCCESS', retryInMs: 0, stubborn: false };
+  const isFirstPart = (run: string): boolean =>
+    [...db.tables.rows.values()].find(({ policy }) => policy.parent === id)?.id === run;
+  jobs.get = (run): SimJob => ({ plans: times(5, { ...plan, kills: isFirstPart(run) }) }) as unknown as SimJob;
+  await cluster.pass(minute);
+  expect([statesOf(cluster, [id]), lostTypes(cluster).length]).toEqual([['SUCCEEDED'], 1]);
+});
+
 describe('the jobs of a full worker', () => {
   it('all start again at once after one loss', async () => {
     const cluster = await start();
@@ -162,4 +180,9 @@ describe('the jobs of a full worker', () => {
     await cluster.pass(2_000);
     expect(statesOf(cluster, ids)).toEqual(['CANCELLED', 'CANCELLED', 'EXECUTING', ...times(5, 'READY')]);
   });
+});
+
+it('keeps every promise while jobs block and kill their workers', async () => {
+  for (let seed = firstSeedWithHarmfulJobs; seed < firstSeedWithHarmfulJobs + 3; seed++)
+    expect((await simulate(seed)).violations, `npm run simulate -- --seed ${seed} --verbose`).toEqual([]);
 });

@@ -121,8 +121,8 @@ export class History {
   }
 
   /** A run has ended with this outcome. */
-  ended(id: string, attempt: number, outcome: string, worker: number, waits: boolean): void {
-    this.record({ kind: 'end', id, attempt, pid: worker, waits });
+  ended(id: string, attempt: number, outcome: string, worker: number, waits: boolean, message = outcome): void {
+    this.record({ kind: 'end', id, attempt, pid: worker, waits, result: outcome === 'SUCCESS' ? message : undefined });
     this.#outcomes.set(`${id}/${attempt}`, outcome);
   }
 
@@ -201,6 +201,7 @@ export class History {
         kind: 'stored',
         id: row.id,
         state: row.state === 'BLOCKED' ? 'WAITING' : row.state,
+        ...(row.state === 'SUCCEEDED' && { success: { attempt: row.attempts, result: row.message } }),
         attempts: [...attempts, ...running],
       });
     }

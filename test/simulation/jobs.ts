@@ -101,3 +101,10 @@ export function makeJob(
 export function withSleeps(plan: RunPlan): RunPlan {
   return plan.outcome === 'LATER' && plan.retryInMs % 2 === 0 ? { ...plan, outcome: 'SLEEPS' } : plan;
 }
+
+/** Returns the message of an attempt. That of a success names the attempt, so that no other run can have produced it. */
+export function messageOf(id: string, attempt: number, outcome: string, stepType: string | undefined): string {
+  if (outcome !== 'SUCCESS') return outcome;
+  // Steps with `for_each` need a list.
+  return stepType === 'mail' ? '[0,1,2]' : `SUCCESS of ${id}/${attempt}`;
+}

@@ -36,6 +36,8 @@ export interface Settings {
   hasPollers: boolean;
   /** Whether the store goes back in time, or single trackers lose it. */
   storeFault: 'rewind' | 'cut-off' | undefined;
+  /** Whether jobs block and kill their workers. */
+  hasHarmfulJobs: boolean;
   /** Very small sizes, so that trackers have most ready rows only in the store. */
   fewRows: TestSizes | undefined;
 }
@@ -48,6 +50,9 @@ export const firstSeedWithPollers = 200;
 /** Of each hundred seeds, ten from each of these on have that fault of the store. */
 export const firstSeedWith = { rewind: 80, 'cut-off': 90 } as const;
 
+/** Of each hundred seeds, twenty from this one on have harmful jobs. */
+export const firstSeedWithHarmfulJobs = 55;
+
 export function settingsOf(seed: number): Settings {
   const random = new Random(seed);
   const heals = seed % 2 === 0;
@@ -59,6 +64,7 @@ export function settingsOf(seed: number): Settings {
     heals,
     storeFault: (['cut-off', 'rewind'] as const).find((fault) => seed % 100 >= firstSeedWith[fault]),
     hasPollers: seed >= firstSeedWithPollers,
+    hasHarmfulJobs: seed % 100 >= firstSeedWithHarmfulJobs && seed % 100 < firstSeedWithHarmfulJobs + 20,
     partitions,
     groups,
     workersPerGroup: partitions === 1 ? random.int(2, 4) : 1,

@@ -3,7 +3,7 @@ import { toLtsError } from '../../shared/errors/lts-error.js';
 import { mayRepeat } from '../../shared/errors/reasons.js';
 import type { Task__Output } from '../../shared/grpc/generated/lts/v1/Task.js';
 import type { ResponseOf } from '../../shared/grpc/methods.js';
-import type { RunPlan } from './jobs.js';
+import { messageOf, type RunPlan } from './jobs.js';
 import type { Random } from './random.js';
 import { planOfStep } from './sim-workflows.js';
 import type { World } from './world.js';
@@ -80,9 +80,8 @@ class SimPoller {
     if (this.#fails(0.03)) return;
     const plan = jobs.get(id)?.plans[attempt - 1] ?? (job?.parent?.step ? planOfStep(id) : quick);
     const outcome = await this.#work(named, plan);
-    history.ended(id, attempt, outcome, this.#number, false);
-    // Steps with `for_each` need a list.
-    const message = outcome === 'SUCCESS' && job?.parent?.step && job.type === 'mail' ? '[0,1,2]' : outcome;
+    const message = messageOf(id, attempt, outcome, job?.parent?.step ? job.type : undefined);
+    history.ended(id, attempt, outcome, this.#number, false, message);
     const end = { ...named, outcome: `ATTEMPT_OUTCOME_${outcome}`, message, delay: plan.retryInMs + 1 } as const;
     while ((await this.#reply(callOwner(this.#deps, 'TaskService/EndTask', end, callMs))) === undefined)
       await this.#deps.clock.sleep(300);

@@ -5,7 +5,7 @@ import { TaskClaims } from '../../services/task-tracker/session/task-claims.js';
 import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import type { TaskFacts } from '../../services/task-tracker/run/run.js';
 import type { NodeClock } from './node-clock.js';
-import type { RunPlan } from './jobs.js';
+import { messageOf, type RunPlan } from './jobs.js';
 import type { Job__Output } from '../../shared/grpc/generated/lts/v1/Job.js';
 import { StepNews } from '../../services/task-tracker/parts/step-news.js';
 import { endWait } from '../../services/task-tracker/run/end-wait.js';
@@ -32,6 +32,8 @@ const later: RunPlan = { durationMs: 5, outcome: 'SUCCESS', retryInMs: 0, stubbo
 /** The thread of a worker that runs tasks. It spends virtual time, records starts and ends, and reports results. */
 export class SimRunner {
   readonly claims = new TaskClaims();
+  /** Handle of the last run that has begun. */
+  lastBegun = 0;
   readonly #world: World;
   readonly #process: Process;
   readonly #clock: NodeClock;
@@ -64,6 +66,11 @@ export class SimRunner {
     return this.#runs.size;
   }
 
+  /** The runs that do not wait for parts. */
+  get atWork(): TaskFacts[] {
+    return [...this.#runs.values()].flatMap(({ waits, facts }) => (waits ? [] : facts));
+  }
+
   /** When one of at least this number of runs last ended, in virtual milliseconds. */
   hadUntil(runs: number): number {
     return this.#hadUntil.get(runs) ?? Number.NEGATIVE_INFINITY;
@@ -82,6 +89,7 @@ export class SimRunner {
   #begin(facts: TaskFacts, bytes: Buffer): void {
     const { handle, instanceId, attempt, fencingToken } = facts;
     if (!this.claims.begin(handle)) return;
+    this.lastBegun = handle;
     const job = decodeJob(bytes);
     const schedule = this.#world.scheduleHistory.madeBy.get(instanceId);
     if (job.instance_id !== instanceId && job.instance_id !== schedule?.id && !job.parent)
@@ -189,15 +197,15 @@ export class SimRunner {
     const endedAt = this.#clock.now();
     const row = this.#world.db.tables.byId.get(facts.instanceId);
     if (row !== undefined) this.#world.scheduleHistory.ended(row, facts.attempt);
-    this.#world.history.ended(facts.instanceId, facts.attempt, outcome, this.#number, run.waits);
+    const message = plan.message ?? messageOf(facts.instanceId, facts.attempt, outcome, row?.policy.step && row.type);
+    this.#world.history.ended(facts.instanceId, facts.attempt, outcome, this.#number, run.waits, message);
     const ended = new EndedBatchWriter();
     ended.add({
       handle,
       startedAt,
       endedAt,
       outcome: `ATTEMPT_OUTCOME_${outcome}`,
-      // Steps with `for_each` need a list.
-      message: plan.message ?? (outcome === 'SUCCESS' && row?.policy.step && row.type === 'mail' ? '[0,1,2]' : outcome),
+      message,
       truncated: false,
       retryAt: outcome === 'SLEEPS' || (outcome === 'LATER' && plan.retryInMs > 1_000) ? endedAt + plan.retryInMs : 0,
     });

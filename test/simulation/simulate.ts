@@ -1,6 +1,7 @@
 import { heldUntil } from '../../services/job-tracker/store/schedule-store.js';
 import type { Violation } from '../checker/check-history.js';
 import { Faults } from './faults.js';
+import { HarmfulJobs } from './harmful-jobs.js';
 import { compareMemory, leftovers } from './memory-checks.js';
 import { Operators } from './operators.js';
 import { settingsOf } from './settings.js';
@@ -63,6 +64,7 @@ async function play(seed: number, write?: (line: string) => void): Promise<Run> 
   const operators = new Operators(world);
   if (settings.hasPollers) startPollers(world);
   if (settings.storeFault !== undefined) startStoreFaults(world);
+  if (settings.hasHarmfulJobs) new HarmfulJobs(world).start();
   compareNow(world);
   await scheduler.runUntil(settings.faultsUntilMs);
   if (settings.heals && history.violations.length === 0) await recover(world, faults, operators);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type Fault, planFaults, type Targets } from '../plan.js';
+import { crashingWorker, type Fault, planFaults, type Targets } from '../plan.js';
 
 const targets: Targets = {
   trackers: ['a', 'b', 'c'],
@@ -71,13 +71,15 @@ describe('planFaults', () => {
       'one-way',
       'slow',
       'half-open',
+      'block',
+      'deadly-job',
       'clock',
       'disk-full',
     ];
     expect(new Set(faults.map(({ kind }) => kind))).toEqual(new Set(kinds));
     const { trackers, workers, clients, zookeepers, links } = targets;
     expect(new Set(faults.map(({ target }) => target))).toEqual(
-      new Set([...trackers, ...workers, ...clients, ...zookeepers, 'postgres', ...links]),
+      new Set([...trackers, ...workers, ...clients, ...zookeepers, 'postgres', crashingWorker, ...links]),
     );
     const pauses = faults.filter(({ kind }) => kind === 'pause').map(({ forMs }) => forMs);
     expect(new Set(pauses)).toEqual(new Set([0.5 * sessionMs, 1.5 * sessionMs, 5 * sessionMs]));

@@ -1,0 +1,33 @@
+import { expect, it } from 'vitest';
+import { silentLogger } from '../../../shared/log/logger.js';
+import { systemClock as clock } from '../../../shared/time/clock.js';
+import { OwnerCalls } from '../parts/owner-calls.js';
+import { Outbox } from '../report/outbox.js';
+import { type TaskBatch, TaskBatchWriter } from '../session/task-batch.js';
+import { TaskClaims } from '../session/task-claims.js';
+import type { RawTask } from '../session/work-session.js';
+import { RunnerPool } from './runner-pool.js';
+import { makeRunnerTable } from './runner-table.js';
+
+function batchOf(...handles: number[]): TaskBatch {
+  const writer = new TaskBatchWriter();
+  for (const handle of handles) writer.add(handle, { instance_id: `${handle}`, job: Buffer.alloc(0) } as RawTask);
+  return writer.finish();
+}
+
+it('begins every task in its order when more arrive between two of them', () => {
+  const begun: string[] = [];
+  const arriving = [batchOf(3, 4)];
+  const pool: RunnerPool = new RunnerPool({
+    runners: makeRunnerTable(({ instanceId }) => void begun.push(instanceId), undefined),
+    outbox: new Outbox(() => undefined, clock),
+    claims: new TaskClaims(),
+    calls: new OwnerCalls('', clock, undefined),
+    mastership: () => ({ master: false, nodeId: '', token: 0 }),
+    catchUp: () => arriving.splice(0).forEach((batch) => pool.start(batch)),
+    clock,
+    log: silentLogger,
+  });
+  pool.start(batchOf(1, 2));
+  expect([begun, pool.running]).toEqual([['1', '2', '3', '4'], 0]);
+});
