@@ -7,8 +7,10 @@ import type { TrackerClients } from './tracker-clients.js';
 /** The releases whose trackers ignore unknown fields of a job, newest first, each with a method that it lacks. */
 const ignoringReleases: readonly { release: string; lacks: UnaryName }[] = [
   { release: '0.14.1', lacks: 'ScheduleService/PreviewCalendar' },
-  { release: '0.1.0', lacks: 'ScheduleService/PreviewSchedule' },
+  { release: '0.1.0', lacks: 'ScheduleService/ListScheduleVersions' },
 ];
+/** Number of jobs after which asking the tracker is cheaper than searching further jobs for newer fields. */
+const maxPlainJobs = 1_000;
 
 /**
  * Recognises the trackers that would run a job without its newer fields. Later ones refuse such a job themselves. It asks
@@ -19,6 +21,7 @@ export class OldTrackers {
   readonly #clock: Clock;
   /** Addresses of trackers that ignore no field. */
   readonly #current = new Set<string>();
+  #plainJobs = 0;
 
   constructor(clients: TrackerClients, clock: Clock) {
     this.#clients = clients;
@@ -32,6 +35,14 @@ export class OldTrackers {
   /** Forgets an address after a failed call, because another release may return there. */
   forget(address: string): void {
     this.#current.delete(address);
+  }
+
+  /** Counts jobs that had no newer field, and asks in the background after many. */
+  countPlain(address: string, count: number, timeoutMs: number): void {
+    this.#plainJobs += count;
+    if (this.#plainJobs < maxPlainJobs) return;
+    this.#plainJobs = 0;
+    this.releaseAt(address, timeoutMs).catch(() => undefined);
   }
 
   /** Returns the release of the tracker if it ignores unknown fields. Rejects with the error of gRPC. */

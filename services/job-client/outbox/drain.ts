@@ -3,7 +3,6 @@ import { messageOf, toLtsError } from '../../../shared/errors/lts-error.js';
 import { reasons } from '../../../shared/errors/reasons.js';
 import type { EntryTry, StoredEntry } from '../../../shared/failstore/entry.js';
 import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { versionedFields } from '../../../shared/job/job-tree.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import { backoffMs } from '../../../shared/time/backoff.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
@@ -11,7 +10,7 @@ import type { CallDeps } from '../discover/call-owner.js';
 import { isTransient } from '../discover/owner-search.js';
 import type { PendingJob } from '../submit/pending-job.js';
 import { sendBatch } from '../submit/send-batch.js';
-import { orderKeyOfEntry, splitKey, storedJob } from './entries.js';
+import { orderKeyOfEntry, splitKey } from './entries.js';
 import type { Outbox } from './outbox.js';
 import { Pass } from './pass.js';
 import { sendCancel } from './send-cancel.js';
@@ -189,7 +188,6 @@ export class Drain {
       bytes: entry.body,
       ...splitKey(entry.key),
       instanceId: entry.id,
-      laterFields: versionedFields(storedJob(entry)),
       sink,
       index,
       late: true,

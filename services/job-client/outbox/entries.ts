@@ -1,9 +1,7 @@
 import type { EntryInfo, NewEntry, StoredEntry } from '../../../shared/failstore/entry.js';
 import type { CancelJobRequest } from '../../../shared/grpc/generated/lts/v1/CancelJobRequest.js';
 import { newId } from '../../../shared/ids.js';
-import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
-import type { AnyJob } from '../../../shared/job/job-field.js';
-import { keyOf, orderKeyOf, type PendingJob } from '../submit/pending-job.js';
+import { fieldsOf, keyOf, orderKeyOf, type PendingJob } from '../submit/pending-job.js';
 
 /** Kind of an entry: a job as bytes, or a cancel as JSON. */
 export type EntryKind = 'SUBMIT' | 'CANCEL';
@@ -35,18 +33,9 @@ export function cancelEntry(request: CancelJobRequest, key: string, at: number):
   return { id: newId(), kind: 'CANCEL' satisfies EntryKind, key, body: Buffer.from(JSON.stringify(stored)) };
 }
 
-/** Decodes the job in an entry. A cancel has no fields, nor has an unreadable job, which the tracker will refuse. */
-export function storedJob({ kind, body }: Pick<NewEntry, 'kind' | 'body'>): AnyJob {
-  try {
-    return kind === 'SUBMIT' ? readGivenFields(body) : {};
-  } catch {
-    return {};
-  }
-}
-
 /** Returns the order key of the job in an entry. */
 export function orderKeyOfEntry(entry: Pick<NewEntry, 'kind' | 'body'>): string | undefined {
-  return orderKeyOf(storedJob(entry));
+  return entry.kind === 'SUBMIT' ? orderKeyOf(fieldsOf(entry.body)) : undefined;
 }
 
 /** Parses the cancel in an entry. */

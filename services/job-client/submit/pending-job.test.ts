@@ -25,7 +25,6 @@ describe('fromBytes', () => {
       index: 3,
       late: false,
       isNewer: false,
-      laterFields: [],
     });
   });
 

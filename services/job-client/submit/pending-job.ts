@@ -1,9 +1,8 @@
 import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { encodeJob, withInstanceId } from '../../../shared/grpc/codecs/job-codec.js';
+import { encodeJob, readGivenFields, withInstanceId } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import { checkJob } from '../../../shared/job/check-job.js';
 import type { AnyJob } from '../../../shared/job/job-field.js';
-import { versionedFields } from '../../../shared/job/job-tree.js';
 import { readJob } from '../../../shared/job/read-job.js';
 import { unknownField } from '../../../shared/job/unknown-field.js';
 import { joinTrace, type TraceContext } from '../../../shared/trace/trace-context.js';
@@ -22,8 +21,6 @@ export interface PendingJob {
   readonly instanceId: string;
   /** Group and `limit_key`, if the job has one. */
   readonly orderKey?: string | undefined;
-  /** Fields of the job that the first trackers did not know. */
-  readonly laterFields?: readonly { name: string; since: string }[];
   readonly sink: ResultSink;
   readonly index: number;
   /** Whether the job comes from a FailStore. It must then not replace later submissions. */
@@ -51,8 +48,7 @@ export function fromValues(
   if (!checked.instance_id) checked.instance_id = newId();
   const { node_group: nodeGroup = '', task_id: taskId = '', instance_id: instanceId } = checked;
   const orderKey = orderKeyOf(checked);
-  const laterFields = versionedFields(checked);
-  return { bytes: encodeJob(checked), nodeGroup, taskId, instanceId, orderKey, laterFields, sink, index, late: false };
+  return { bytes: encodeJob(checked), nodeGroup, taskId, instanceId, orderKey, sink, index, late: false };
 }
 
 /** Checks an encoded job. Its bytes are forwarded unchanged, including unknown fields. Throws INVALID_ARGUMENT. */
@@ -66,12 +62,20 @@ export function fromBytes(bytes: Buffer, sink: ResultSink, index: number, late =
     taskId: job.task_id,
     instanceId,
     orderKey: orderKeyOf(job),
-    laterFields: versionedFields(job),
     sink,
     index,
     late,
     isNewer,
   };
+}
+
+/** Decodes a job without checks. An unreadable one has no fields, and the tracker will refuse it. */
+export function fieldsOf(bytes: Buffer): AnyJob {
+  try {
+    return readGivenFields(bytes);
+  } catch {
+    return {};
+  }
 }
 
 /** Returns the group and the `limit_key` of a job as one key, or undefined if it has no `limit_key`. */

@@ -4,10 +4,11 @@ import { mayRepeat, type Reason, reasons } from '../../../shared/errors/reasons.
 import type { SubmitJobsResponse__Output } from '../../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';
 import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { rejectedResult } from '../../../shared/grpc/submit-refusal.js';
+import { versionedFields } from '../../../shared/job/job-tree.js';
 import { isOlder } from '../../../shared/older-releases.js';
 import type { CallDeps } from '../discover/call-owner.js';
 import { isTransient, OwnerSearch, toCallError } from '../discover/owner-search.js';
-import type { PendingJob } from './pending-job.js';
+import { fieldsOf, type PendingJob } from './pending-job.js';
 import { mayCallHaveStored, mayResultBeStored } from './unknown-outcome.js';
 
 /** Jobs that no tracker accepted in time. Those with `mayBeStored` may have been accepted after all. */
@@ -103,11 +104,15 @@ async function submitKnown(
   jobs: PendingJob[],
 ): Promise<SubmitJobsResponse__Output> {
   const { oldTrackers } = deps;
-  const mustAsk = oldTrackers?.isCurrent(address) === false && jobs.some((job) => job.laterFields?.length);
+  if (oldTrackers === undefined || oldTrackers.isCurrent(address))
+    return submitJobs(deps, address, jobs, search.tryTimeoutMs);
+  const laterFields = jobs.map(({ bytes }) => versionedFields(fieldsOf(bytes)));
+  const mustAsk = laterFields.some((fields) => fields.length > 0);
+  if (!mustAsk) oldTrackers.countPlain(address, jobs.length, search.tryTimeoutMs);
   const release = mustAsk ? await oldTrackers.releaseAt(address, search.tryTimeoutMs) : undefined;
   if (release === undefined) return submitJobs(deps, address, jobs, search.tryTimeoutMs);
-  const refusals = jobs.map(({ instanceId, laterFields }) => {
-    const field = laterFields?.find(({ since }) => isOlder(release, since));
+  const refusals = jobs.map(({ instanceId }, at) => {
+    const field = laterFields[at]?.find(({ since }) => isOlder(release, since));
     if (field === undefined) return undefined;
     const message = `${field.name} needs all JobTrackers on version ${field.since} or newer; update ${address}, or stop it`;
     return rejectedResult(instanceId, { reason: 'OLDER_TRACKER', message });
