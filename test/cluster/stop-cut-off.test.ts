@@ -62,7 +62,7 @@ it.concurrent.for(faults)('gateway and bridge stop without tracker and ZooKeeper
     if (!isRunning) response.end('{"code":200}');
     isRunning ||= url === '/run';
   }).listen(0, '127.0.0.1');
-  test.onTestFinished(() => void executor.close().closeAllConnections());
+  test.onTestFinished(() => executor.close().closeAllConnections());
   await once(executor, 'listening');
   const at = `127.0.0.1:${(executor.address() as AddressInfo).port}`;
   writeFileSync(join(folder, 'token'), 'a-token-for-this-test-only\n', { mode: 0o600 });
