@@ -94,8 +94,8 @@ const rows: readonly (readonly [string, string, string, string, string])[] = [
   [
     'the cancel of a hold',
     `${manage}/change-workflow.js`,
-    '!isHoldPart(row.taskId)',
-    'true',
+    'row !== undefined && isHoldPart(row.taskId)',
+    'false',
     'gateway lets no cancel release',
   ],
   [

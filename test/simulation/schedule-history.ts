@@ -212,6 +212,12 @@ export class ScheduleHistory {
       );
   }
 
+  /** Returns a function that brings back the present schedules, for a store that goes back in time. */
+  snapshot(): () => void {
+    const tracks = Array.from(this.#tracks, ([sched, track]) => [sched, { ...track }] as const);
+    return () => tracks.forEach(([sched, track]) => this.#tracks.set(sched, track));
+  }
+
   #fired(t: Fire, tables: Tables): void {
     const track = this.#tracks.get(t.sched);
     if (track === undefined) return this.#violate(2, `schedule ${t.sched} fires and does not live`);

@@ -5,11 +5,11 @@ import type { World } from './world.js';
 /** Stops the replication of the store now. The returned function promotes the replica, once. */
 export function lagReplica(world: World): (how: 'direct' | 'pooled') => void {
   const { tables, catalog } = world.db;
-  const [copy, restoreCatalog] = [serialize(tables), catalog.snapshot()];
+  const [copy, restores] = [serialize(tables), [catalog.snapshot(), world.scheduleHistory.snapshot()]];
   return (how) => {
     world.trace(`FAULT store rewinds, ${how}`);
     Object.assign(tables, deserialize(copy), { hasMoved: true });
-    restoreCatalog();
+    for (const restore of restores) restore();
     // Behind a pooler, an idle connection notices nothing.
     for (const { lane } of world.runningTrackers)
       if (how === 'direct' || lane.pending > 0) lane.breakDown('the server has failed over');
