@@ -35,7 +35,7 @@ const claimsForMs = 86_400_000;
 /**
  * Notices that the store has gone back in time, by a restore or by a failover to a replica that lagged.
  *
- * A store that can do so while it is open refuses each commit and each probe if it has moved to another server, or lacks
+ * A store that can do so while it is open refuses each commit, take and probe if it has moved to another server, or lacks
  * the last write that it confirmed to the process. Every tracker probes once a second, and after each take. One whose
  * probe is refused stores a record and raises all epochs in the same step, which fences everything that any tracker has
  * prepared from its old memory. `lts store adopt` does the same. A tracker that sees a new record drops its memory.

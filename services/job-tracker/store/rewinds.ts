@@ -42,7 +42,7 @@ export interface Discontinuity {
 /** The calls of a store that can go back in time while it is open. Both take effect in the order of the commits. */
 export interface Continuity {
   /**
-   * Writes a mark, as each commit does. While this finds a discontinuity, commits fail too.
+   * Writes a mark, as each commit does. While this finds a discontinuity, commits and takes fail too.
    *
    * @param isLast whether this process writes nothing more
    */

@@ -17,8 +17,8 @@ export class MemoryContinuity implements Continuity {
     this.#writer = ++db.writers;
   }
 
-  commit<T>(apply: (db: MemoryDatabase) => T): Promise<T> {
-    return this.#write('commit', apply, () => {
+  write<T>(name: 'commit' | 'take', apply: (db: MemoryDatabase) => T): Promise<T> {
+    return this.#write(name, apply, () => {
       throw new CommitFailed('STORE_FAILED', 'the store was restored, or has moved to another server', false);
     });
   }

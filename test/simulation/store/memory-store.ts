@@ -103,7 +103,7 @@ export class MemoryStore implements QueueStore {
   }
 
   take(partitions: readonly number[], owner: OwnerIdentity, now: number): Promise<HeldEpoch[]> {
-    return this.#run('take', (db) => db.take(partitions, owner, now));
+    return this.continuity.write('take', (db) => db.take(partitions, owner, now));
   }
 
   release(held: readonly HeldEpoch[]): Promise<void> {
@@ -152,7 +152,7 @@ export class MemoryStore implements QueueStore {
 
   commit(batch: CommitBatch): Promise<Outcome[]> {
     if (!this.#open) return Promise.reject(new CommitFailed('STORE_FAILED', 'the store is not open', true));
-    return this.continuity.commit((db) => db.commit(batch));
+    return this.continuity.write('commit', (db) => db.commit(batch));
   }
 
   async appendLogs(nodeGroup: string, lines: readonly LogRow[]): Promise<void> {

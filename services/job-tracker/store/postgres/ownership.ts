@@ -1,17 +1,22 @@
 import type { HeldEpoch, OwnerIdentity, StoredOwner } from '../queue-store.js';
 import { numbersText } from './commit/array-text.js';
 import type { RunStatement } from './connections/ordered-calls.js';
+import type { Mark } from './write-marks.js';
 
-/** Raises the epochs of partitions for this owner. functions/ownership/take.sql describes how it ends a commit that blocks it. */
+/**
+ * Raises the epochs of partitions for this owner. functions/ownership/take.sql describes how it ends a commit that blocks it.
+ * Refused like a commit after a rewind, whose record must name the former holders.
+ */
 export async function take(
   query: RunStatement,
   partitions: readonly number[],
   owner: OwnerIdentity,
   now: number,
+  mark: Mark,
 ): Promise<HeldEpoch[]> {
-  const values = [numbersText(partitions), owner.nodeId, owner.incarnation, owner.pid, now];
+  const values = [numbersText(partitions), owner.nodeId, owner.incarnation, owner.pid, now, ...mark];
   const { rows } = await query<{ part: number; epoch: number }>(
-    'SELECT part, epoch FROM lts.take_at($1, $2, $3, $4, $5)',
+    'SELECT part, epoch FROM lts.take_at($1, $2, $3, $4, CASE WHEN lts.mark_write($6, $7, $8, false) THEN $5::bigint END)',
     values,
   );
   const epochs = new Map(rows.map(({ part, epoch }) => [part, epoch]));

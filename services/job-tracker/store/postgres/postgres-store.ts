@@ -207,7 +207,7 @@ class PostgresStore implements QueueStore {
   }
 
   take(partitions: readonly number[], owner: OwnerIdentity, now: number): Promise<HeldEpoch[]> {
-    return this.#run('alone', (query) => take(query, partitions, owner, now));
+    return this.#run('alone', (query) => take(query, partitions, owner, now, this.#marks.next()));
   }
 
   release(held: readonly HeldEpoch[]): Promise<void> {
