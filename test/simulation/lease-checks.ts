@@ -20,8 +20,7 @@ export class LeaseChecks {
   }
 
   /** An owner has put a task into a reply, which may never arrive. */
-  handedOut(id: string, attempt: number, now: number): void {
-    const name = `${id}/${attempt}`;
+  handedOut(id: string, attempt: number, now: number, name = `${id}/${attempt}`): void {
     if (this.#handedOut.has(name)) this.#violate(7, `${name} was handed out twice`);
     this.#handedOut.add(name);
     this.renewed(id, attempt, now);

@@ -16,6 +16,11 @@ export class RewindHistory extends History {
   /** The highest fencing token with which each run has begun. */
   readonly #highest = new Map<string, number>();
 
+  /** The jobs that have begun, since an acknowledgement is no promise here. */
+  override get acked(): ReadonlySet<string> {
+    return new Set(this.#highest.keys());
+  }
+
   override answered(): void {}
 
   override began(id: string, attempt: number, fence: number, worker: number): void {

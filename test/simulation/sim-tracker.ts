@@ -135,12 +135,14 @@ export class SimTracker {
 
   /** Records the tasks of a poll's reply. */
   #watchPoll(serve: (call: unknown, reply: PollReply) => void): (call: unknown, reply: PollReply) => void {
-    const { history, scheduler } = this.#world;
+    const { history, scheduler, settings } = this.#world;
     return (call, reply) =>
       serve(call, (error, response) => {
         for (const { instance_id: id = '', attempt = 0, fencing_token: fence, epoch } of response?.tasks ?? []) {
           history.taskSent({ id, attempt, fence: Number(fence) }, Number(epoch), scheduler.now);
-          history.leases.handedOut(id, attempt, scheduler.now);
+          // A store that has lost an attempt gives its number again, with another token.
+          const name = settings.storeFault === 'rewind' ? `${id} with the token ${Number(fence)}` : undefined;
+          history.leases.handedOut(id, attempt, scheduler.now, name);
         }
         reply(error, response);
       });
