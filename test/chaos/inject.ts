@@ -13,7 +13,7 @@ import type { Topology } from './topology.js';
 export type Heal = () => Promise<void> | void;
 
 /** Causes a fault, and returns the function that ends it. */
-export async function inject(topology: Topology, fault: Fault): Promise<Heal> {
+export async function inject(topology: Topology, fault: Pick<Fault, 'kind' | 'target' | 'detail'>): Promise<Heal> {
   const { kind, target, detail } = fault;
   if (target.includes('→')) return breakLink(topology, target, toLinkFault(fault));
   switch (kind) {
@@ -144,7 +144,7 @@ function breakLink(topology: Topology, name: string, fault: LinkFault): Heal {
   return () => heals.forEach((heal) => heal());
 }
 
-function toLinkFault({ kind, detail }: Fault): LinkFault {
+function toLinkFault({ kind, detail }: Pick<Fault, 'kind' | 'detail'>): LinkFault {
   if (kind === 'cut' || kind === 'half-open') return { kind };
   if (kind === 'slow') return { kind, delayMs: detail };
   const ways = { up: detail !== 1, down: detail !== 0 };

@@ -78,7 +78,7 @@ function jobTable(history: string, died: number): string {
       count(`ended ${event.state}`);
       count('attempts lost', event.attempts.filter(({ outcome }) => outcome === 'LOST').length);
     }
-    if (event.kind === 'recovered') recovered = `${event.afterMs} ms`;
+    if (event.kind === 'recovered') recovered ||= `${event.afterMs} ms`;
   }
   count('processes that ended by themselves', died);
   const table = new Table({ style: { head: [], border: [] } });

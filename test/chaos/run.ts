@@ -11,6 +11,7 @@ import { eventually } from '../kit/eventually.js';
 import { CommitOrder } from './commit-order.js';
 import { FaultRunner } from './fault-runner.js';
 import { hostMs } from './host-clock.js';
+import { inject } from './inject.js';
 import { checkKeys } from './keys.js';
 import { crashingWorker, planFaults } from './plan.js';
 import { recordResent } from './record-resent.js';
@@ -97,6 +98,7 @@ export class ChaosRun {
     const plan = planFaults({ seed, durationMs: minutes * 60_000, sessionMs, targets: this.#topology.targets });
     await this.#faults.run(plan);
     await this.#recover();
+    await this.#loseStore();
     say(`the faults are over; quiet for ${sessionMs + graceMs} ms, then the load ends`);
     await systemClock.sleep(sessionMs + graceMs);
     for (const client of this.#topology.clients) client.signal('SIGUSR2');
@@ -152,6 +154,21 @@ export class ChaosRun {
     await eventually(working, { everyMs: pollMs, what: 'all processes work' });
     const afterMs = Math.round(await this.#allWork(2 * recoverTimeoutMs));
     record(this.#topology.history, 'recovered', { kind: 'recovered', afterMs, limitMs: recoverTimeoutMs });
+  }
+
+  /** Cuts one owner off from the store until all groups work without it. No other fault may hinder that, so it comes last. */
+  async #loseStore(): Promise<void> {
+    const { admins, history, postgres } = this.#topology;
+    if (postgres === undefined) return;
+    const owners = await eventually(() => this.#owners(), { everyMs: 500, what: 'all partitions are owned' });
+    const [name] = [...admins].find(([, admin]) => admin === owners[this.#options.seed % owners.length]) ?? [];
+    const heal = await inject(this.#topology, { kind: 'cut', target: `${name}→postgres`, detail: 0 });
+    // Tasks that it has already sent prove nothing.
+    await systemClock.sleep(sessionMs);
+    const afterMs = sessionMs + Math.round(await this.#allWork(recoverTimeoutMs));
+    record(history, 'recovered', { kind: 'recovered', afterMs, limitMs: recoverTimeoutMs });
+    this.#options.say(`${name} alone lost the store; waited ${afterMs} ms for all groups to work without it`);
+    await heal();
   }
 
   /** Waits until all jobs have ended, then records the state of the store and the registry. */
