@@ -7,7 +7,7 @@ import { lts } from '../kit/lts.js';
 import { pathWithPostgres, postgresPrograms } from '../kit/postgres.js';
 import { runSql } from '../kit/replica-pair.js';
 import type { Cluster } from './cluster.js';
-import { RewindScene } from './rewind-scene.js';
+import { expectGreaterToken, expectNoAttemptRepeated, expectProblem, RewindScene } from './rewind-scene.js';
 
 const dataOf = ({ folder }: Cluster): string => join(folder, 'store');
 const backupOf = ({ folder }: Cluster): string => join(folder, 'backup');
@@ -49,12 +49,12 @@ describe.each(['sqlite', 'postgres'] as const)('an older backup is restored on %
     await restore(cluster);
     expect(await store(cluster, 'adopt', '--paused')).toMatchObject({ executing: 3, due_runs: 0, paused: ['work'] });
     await tracker.start();
-    await scene.expectProblem(from, until);
+    await expectProblem(scene, from, until);
     await scene.until('mail', ({ state }) => state === 'INSTANCE_STATE_READY');
     expect(cluster.witness.starts('mail')).toHaveLength(1);
     await lts(['queue', 'resume', 'work', '--target', tracker.address]);
-    await scene.expectNoAttemptRepeated();
-    await scene.expectGreaterToken('restored');
+    await expectNoAttemptRepeated(scene);
+    await expectGreaterToken(scene, 'restored');
     expect(cluster.workers[0]?.logged('task.refused')).toEqual([]);
 
     // On another host only the worker knows of the earlier restores: first it has the same epoch, then a higher one.
@@ -63,7 +63,7 @@ describe.each(['sqlite', 'postgres'] as const)('an older backup is restored on %
       rmSync(join(dataOf(cluster), 'adopted-epoch'));
       await store(cluster, 'adopt');
       await tracker.start();
-      await scene.expectGreaterToken(task);
+      await expectGreaterToken(scene, task);
     }
 
     // Now only the data folder knows of them.
@@ -72,7 +72,7 @@ describe.each(['sqlite', 'postgres'] as const)('an older backup is restored on %
     await store(cluster, 'adopt');
     await tracker.start();
     await cluster.startWorker('w2');
-    await scene.expectGreaterToken('new-worker');
+    await expectGreaterToken(scene, 'new-worker');
     expect(await store(cluster, 'acknowledge')).toMatchObject({ acknowledged: [{}] });
     await eventually(async () => (await scene.rewindProblems()).length === 0, { everyMs: 500 });
   });
@@ -87,7 +87,7 @@ describe.each(['sqlite', 'postgres'] as const)('an older backup is restored on %
     await scene.endInGap();
     await restore(cluster);
     await cluster.tracker('a').start();
-    await scene.expectNoAttemptRepeated();
-    await scene.expectProblem(from, until);
+    await expectNoAttemptRepeated(scene);
+    await expectProblem(scene, from, until);
   });
 });

@@ -8,7 +8,7 @@ async function opened(gate: string, signal: AbortSignal): Promise<void> {
 }
 
 export const runners: Runners = {
-  ...witnessed,
+  ...(witnessed as Exclude<Runners, CallableFunction>),
   /** Waits for the file in its payload, also when it is asked to stop. Its result names its task and its fencing token. */
   stubborn: async ({ job, fencingToken }: RunnerContext) => {
     await opened(job.text(), new AbortController().signal);

@@ -53,14 +53,6 @@ export class RewindScene {
     return this.until(task, ({ ended_at }) => ended_at > 0);
   }
 
-  /** Runs a quick job, and checks that its fencing token exceeds all before. */
-  async expectGreaterToken(task: string): Promise<void> {
-    const before = this.cluster.witness.starts().map(({ fence }) => fence);
-    await this.submit(task);
-    await this.ended(task);
-    expect(this.cluster.witness.starts(task)[0]?.fence).toBeGreaterThan(Math.max(...before));
-  }
-
   /** Begins the runs that the store will show on the worker: two that `endInGap` ends, and one that goes on. */
   async beginRuns(): Promise<void> {
     const { cluster } = this;
@@ -74,15 +66,7 @@ export class RewindScene {
     this.cluster.gate('gap').open();
     await Promise.all([this.ended('debit'), this.ended('mail')]);
     // The next task follows the acks, after which the worker has forgotten both.
-    await this.expectGreaterToken('in-gap');
-  }
-
-  async expectNoAttemptRepeated(): Promise<void> {
-    const attempts = (task: string): number[] => this.cluster.witness.starts(task).map(({ attempt }) => attempt);
-    expect([(await this.ended('debit')).state, attempts('debit')]).toEqual(['INSTANCE_STATE_LOST', [1]]);
-    expect([(await this.ended('mail')).state, attempts('mail')]).toEqual(['INSTANCE_STATE_SUCCEEDED', [1, 2]]);
-    this.cluster.gate('export').open();
-    expect([(await this.ended('export')).state, attempts('export')]).toEqual(['INSTANCE_STATE_SUCCEEDED', [1]]);
+    await expectGreaterToken(this, 'in-gap');
   }
 
   async rewindProblems(): Promise<ListedProblem[]> {
@@ -96,14 +80,30 @@ export class RewindScene {
     ]);
     return (JSON.parse(out) as ListedProblem[]).filter(({ kind }) => kind === 'STORE_REWOUND');
   }
+}
 
-  /** Waits for the problem, and checks that it names a time in this range. */
-  async expectProblem(from: number, until: number): Promise<void> {
-    const listed = (): Promise<ListedProblem[] | false> => this.rewindProblems().then((all) => all.length > 0 && all);
-    const problems = await eventually(listed, { everyMs: 500, what: 'STORE_REWOUND is listed' });
-    expect(problems).toMatchObject([{ severity: 'critical' }]);
-    const named = Date.parse(/commit is of (\S+Z)/.exec(problems[0]?.cause ?? '')?.[1] ?? '');
-    expect(named).toBeGreaterThanOrEqual(from);
-    expect(named).toBeLessThanOrEqual(until);
-  }
+/** Runs a quick job, and checks that its fencing token exceeds all before. */
+export async function expectGreaterToken(scene: RewindScene, task: string): Promise<void> {
+  const before = scene.cluster.witness.starts().map(({ fence }) => fence);
+  await scene.submit(task);
+  await scene.ended(task);
+  expect(scene.cluster.witness.starts(task)[0]?.fence).toBeGreaterThan(Math.max(...before));
+}
+
+export async function expectNoAttemptRepeated(scene: RewindScene): Promise<void> {
+  const attempts = (task: string): number[] => scene.cluster.witness.starts(task).map(({ attempt }) => attempt);
+  expect([(await scene.ended('debit')).state, attempts('debit')]).toEqual(['INSTANCE_STATE_LOST', [1]]);
+  expect([(await scene.ended('mail')).state, attempts('mail')]).toEqual(['INSTANCE_STATE_SUCCEEDED', [1, 2]]);
+  scene.cluster.gate('export').open();
+  expect([(await scene.ended('export')).state, attempts('export')]).toEqual(['INSTANCE_STATE_SUCCEEDED', [1]]);
+}
+
+/** Waits for the problem, and checks that it names a time in this range. */
+export async function expectProblem(scene: RewindScene, from: number, until: number): Promise<void> {
+  const listed = (): Promise<ListedProblem[] | false> => scene.rewindProblems().then((all) => all.length > 0 && all);
+  const problems = await eventually(listed, { everyMs: 500, what: 'STORE_REWOUND is listed' });
+  expect(problems).toMatchObject([{ severity: 'critical' }]);
+  const named = Date.parse(/commit is of (\S+Z)/.exec(problems[0]?.cause ?? '')?.[1] ?? '');
+  expect(named).toBeGreaterThanOrEqual(from);
+  expect(named).toBeLessThanOrEqual(until);
 }

@@ -8,7 +8,7 @@ import { ReplicaPair } from '../kit/replica-pair.js';
 import { TcpProxy } from '../kit/tcp-proxy.js';
 import type { ClusterOptions } from './cluster.js';
 import { conclude } from './conclude.js';
-import { RewindScene } from './rewind-scene.js';
+import { expectGreaterToken, expectNoAttemptRepeated, expectProblem, RewindScene } from './rewind-scene.js';
 
 interface Replicated {
   scene: RewindScene;
@@ -66,9 +66,9 @@ describe('a replica that lags is promoted', () => {
     later.open();
     const ends = await Promise.all(tasks('new').map((task) => scene.ended(task)));
     expect(ends.map(({ message }) => message.split(' ')[0])).toEqual(tasks('new'));
-    await scene.expectNoAttemptRepeated();
-    await scene.expectGreaterToken('after');
-    await scene.expectProblem(from, until);
+    await expectNoAttemptRepeated(scene);
+    await expectGreaterToken(scene, 'after');
+    await expectProblem(scene, from, until);
     expect((await cluster.tracker('a').admin.cluster()).degraded).toBe(true);
 
     await lts(['store', 'acknowledge', '--store', 'postgres', '--postgres-url', pair.standby.url]);
@@ -87,9 +87,9 @@ describe('a replica that lags is promoted', () => {
     await tracker.kill();
     await failOver();
     await tracker.start();
-    await scene.expectGreaterToken('after');
-    await scene.expectNoAttemptRepeated();
-    await scene.expectProblem(from, until);
+    await expectGreaterToken(scene, 'after');
+    await expectNoAttemptRepeated(scene);
+    await expectProblem(scene, from, until);
   });
 
   it('a run whose parts were lost adds them again, and sums up all of them once', async () => {
@@ -106,7 +106,7 @@ describe('a replica that lags is promoted', () => {
     );
     await failOver();
     await scene.until('sum', ({ attempt, ended_at }) => attempt > 1 || ended_at > 0);
-    await scene.expectGreaterToken('after');
+    await expectGreaterToken(scene, 'after');
     parts.open();
     expect((await scene.ended('sum')).state).toBe('INSTANCE_STATE_SUCCEEDED');
     expect(readFileSync(sums.path, 'utf8')).toBe('3\n');
