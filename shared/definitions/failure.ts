@@ -15,6 +15,10 @@ export interface Failure {
   message: string;
   /** Scheduled time of a run of a schedule, in milliseconds since 1970 UTC. Otherwise 0. */
   scheduled_time: number;
+  /** The last checkpoint as it was saved, which is JSON for `save`. Missing or empty if there is none. */
+  checkpoint?: string;
+  /** The signals of the run, by name. */
+  signals?: Record<string, string>;
 }
 
 /** Declares the job that follows each run which ends FAILED or LOST. */

@@ -146,7 +146,7 @@ export class Admission {
         const admit = toAdmit(job, id, bytes, partition, now, false);
         const retried: Admit = { ...admit, dueAt: dueAt + waitMsOf(job), clientId: false, replaceOnExist: false };
         const group = this.#groups.group(job.node_group, partition);
-        if (this.#backlog.room(group) > 0) this.#store(group, retried, resolve);
+        if (this.#backlog.room(group) > 0) this.#storeJob(group, job, retried, resolve);
         else throw this.#backlog.refusal(group);
       } catch (error) {
         resolve(refusal(id, toLtsError(error)));
@@ -182,7 +182,7 @@ export class Admission {
       const partition = this.#ownership.require(job.node_group);
       requireUpdated(job, this.#view.older);
       if (job.parent && job.wait?.signal) return this.#admitWait(job, bytes, settle);
-      if (job.parent?.repeats) return void this.#admitKnownPart(job, bytes, settle);
+      if (job.parent && (job.parent.repeats || job.repeats)) return void this.#admitKnownPart(job, bytes, settle);
       if (job.parent) return this.#admitPart(toPart(job, bytes, partition, now, this.#groups), now, settle);
       refuseSchedulerFields(job);
       if (id === '') id = this.#newId(now);
@@ -196,8 +196,8 @@ export class Admission {
       }
       const group = this.#groups.group(job.node_group, partition);
       countLateArrival(admit, job.trigger_time);
-      if (this.#backlog.room(group) > 0) this.#store(group, admit, settle);
-      else void this.#admitToFull(group, admit, settle);
+      if (this.#backlog.room(group) > 0) this.#storeJob(group, job, admit, settle);
+      else void this.#admitToFull(group, job, admit, settle);
     } catch (error) {
       settle(refusal(id, toLtsError(error)));
     }
@@ -250,27 +250,34 @@ export class Admission {
     this.#admittingWaits.add(admitting);
   }
 
-  /** Admits a part with the result that it had in the run that its run repeats, or with its early signal. */
+  /** Admits a part with its result or state from an earlier run, or with its early signal. */
   async #admitKnownPart(job: Job__Output, bytes: Buffer, settle: (result: SubmitResult) => void): Promise<void> {
     try {
       const group = this.#groups.groups.get(job.node_group);
-      const earlier = job.parent?.repeats ? await this.knownResults.of(job) : undefined;
-      const result = earlier ?? (await earlySignal(this.#instances, job));
+      const earlier = job.parent?.repeats || job.repeats ? await this.knownResults.of(job) : undefined;
+      const result = typeof earlier === 'string' ? earlier : await earlySignal(this.#instances, job);
       if (group !== undefined && !this.#isOpen(group)) throw this.#ownership.notOwner(group.name);
       // The group may have moved meanwhile, and the attempt may be over.
       const now = this.#clock.now();
       const partition = this.#ownership.require(job.node_group);
-      this.#admitPart(toPart(job, bytes, partition, now, this.#groups, result), now, settle);
+      const part = toPart(job, bytes, partition, now, this.#groups, result);
+      if (typeof earlier === 'object') part.runState = earlier;
+      this.#admitPart(part, now, settle);
     } catch (error) {
       settle(refusal('', toLtsError(error)));
     }
   }
 
   /** Admits a job to a full backlog if its key has few runs, or if it is a repeated one. */
-  async #admitToFull(group: GroupQueue, admit: Admit, settle: (result: SubmitResult) => void): Promise<void> {
+  async #admitToFull(
+    group: GroupQueue,
+    job: Job__Output,
+    admit: Admit,
+    settle: (result: SubmitResult) => void,
+  ): Promise<void> {
     const { limitKey: key } = admit.policy;
     const isSmall = key !== undefined && (await this.#smallKeys.mayAdd(group.name, key).catch(() => false));
-    if (isSmall && this.#isOpen(group) && this.#backlog.hasReserve(group)) this.#store(group, admit, settle);
+    if (isSmall && this.#isOpen(group) && this.#backlog.hasReserve(group)) this.#storeJob(group, job, admit, settle);
     else await this.#admitKnown(group, admit, () => this.#backlog.refusal(group), settle);
   }
 
@@ -290,11 +297,26 @@ export class Admission {
     }
   }
 
+  /** Stores a job with the state of the run that it repeats. */
+  #storeJob(group: GroupQueue, job: Job__Output, admit: Admit, settle: (result: SubmitResult) => void): void {
+    if (job.repeats === '') return this.#store(group, admit, settle);
+    group.admitting++;
+    this.knownResults
+      .of(job)
+      .finally(() => group.admitting--)
+      .then((earlier) => {
+        if (!this.#isOpen(group)) throw this.#ownership.notOwner(group.name);
+        if (typeof earlier === 'object') admit.runState = earlier;
+        this.#store(group, admit, settle);
+      })
+      .catch((error: unknown) => settle(refusal(admit.id, toLtsError(error))));
+  }
+
   #store(group: GroupQueue, admit: Admit, settle: (result: SubmitResult) => void): void {
     const isDue = admit.dueAt <= admit.createdAt && (admit.policy.startWithinMs ?? 0) >= 0;
     // A cancel of a run must find all its parts in the pipeline, so parts are not held.
     const isPart = admit.policy.parent !== undefined;
-    const mayStart = isDue && (isPart || group.held === 0);
+    const mayStart = isDue && admit.runState === undefined && (isPart || group.held === 0);
     const reservation = mayStart ? this.#dispatcher.reserve(group, admit, admit.job.length) : undefined;
     if (reservation !== undefined || isPart || !this.#hold(group, admit, settle))
       this.#commit(group, admit, reservation, settle);

@@ -53,7 +53,8 @@ export class HeldAdmits {
   hold(group: GroupQueue, admit: Admit, store: StoreAdmit): boolean {
     const queue = this.#queues.get(group);
     const { placement, limitKey, startWithinMs } = admit.policy;
-    const isPlain = admit.dueAt <= admit.createdAt && (placement ?? limitKey ?? startWithinMs) === undefined;
+    const isPlain =
+      admit.dueAt <= admit.createdAt && (placement ?? limitKey ?? startWithinMs ?? admit.runState) === undefined;
     const isAlike = admit.priority === (queue?.admits[0]?.admit ?? admit).priority;
     if (!isPlain || !isAlike || this.#bytes > maxHeldBytes || !this.#getsSlotSoon(group)) {
       this.#release(group, Infinity);

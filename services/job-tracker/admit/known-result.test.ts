@@ -43,7 +43,7 @@ const again = (sent: Job): ReturnType<typeof readJob> =>
   readJob(encodeJob({ ...sent, parent: { instance_id: newId(), fencing_token: 1, repeats: run } }));
 
 /** The known result of a part, if an earlier run had this one. */
-function known(sent: Job, earlier: Job, state?: InstanceRow['state']): Promise<string | undefined> {
+function known(sent: Job, earlier: Job, state?: InstanceRow['state']): Promise<unknown> {
   return resultsOf([earlier], state).of(again(sent));
 }
 

@@ -7,10 +7,15 @@ import { maxRepeats } from '../../../shared/job/repeats.js';
 import { partIdOf } from '../store/part-id.js';
 import { partPages } from '../queue/part-pages.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
+import type { RunState } from '../store/run-state-store.js';
+import { repeatedState, stateLeftBy } from './repeated-state.js';
 
 const contentFields = fieldsWhere(({ kind }) => kind === 'content');
 
 export type KnownResultStore = WithStatus<'findInstance' | 'listByIds' | 'findJobs'>;
+
+/** The result of a job that need not run again, or the state with which it begins. */
+export type Known = string | RunState | undefined;
 
 /** A run that others repeat. Its members are undefined until they are needed. */
 interface EarlierRun {
@@ -22,7 +27,7 @@ interface EarlierRun {
   answered?: Promise<unknown>;
 }
 
-/** Finds the result that a part had in an earlier run which its run repeats. */
+/** Finds what a job or part takes over from an earlier run. */
 export class KnownResults {
   readonly #store: KnownResultStore;
   readonly #runs = new LRUCache<string, EarlierRun>({ max: 10 * maxRepeats });
@@ -32,13 +37,13 @@ export class KnownResults {
   }
 
   /**
-   * Returns undefined if the part must run: it did not succeed there, had other content, or added parts, which only it
+   * Returns no result if the part must run: it did not succeed there, had other content, or added parts, which only it
    * can add again. The answers for one run come in the order of the calls, so that its parts are stored in that order.
    */
-  of(job: Job__Output): Promise<string | undefined> {
+  of(job: Job__Output): Promise<Known> {
     const runId = job.parent?.repeats ?? '';
     const run = this.#run(runId);
-    const found = this.#find(job, runId, 1);
+    const found = runId === '' ? repeatedState(this.#store, job) : this.#find(job, runId, 1);
     const answer = Promise.allSettled([run.answered, found]).then(() => found);
     // A failed read is not cached.
     run.answered = answer.catch(() => this.#runs.clear());
@@ -55,23 +60,24 @@ export class KnownResults {
     return run;
   }
 
-  async #find(job: Job__Output, runId: string, depth: number): Promise<string | undefined> {
+  async #find(job: Job__Output, runId: string, depth: number): Promise<Known> {
     const run = this.#run(runId);
     // The worker of a workflow names the run that has the result, and the parts that a step adds are its own.
     const isStep = job.parent?.step === true;
     const earlier = await this.#store.status.findInstance({ id: partIdOf(runId, job.task_id) });
     if (earlier !== undefined && earlier.nodeGroup !== job.node_group) return undefined;
     const stored = decodeJob(earlier?.job ?? Buffer.alloc(0));
-    if (earlier?.state !== 'SUCCEEDED') {
+    if (earlier === undefined || (earlier.state !== 'SUCCEEDED' && earlier.runState === undefined)) {
       const hasRun = earlier !== undefined && earlier.attempts > 0 && stored.known_result === undefined;
       if (hasRun || isStep || depth === maxRepeats) return undefined;
       const before = await (run.repeats ??= this.#repeatedBy(runId));
       return before === '' ? undefined : this.#find(job, before, depth + 1);
     }
     if (!contentFields.every((field) => isDeepStrictEqual(stored[field], job[field]))) return undefined;
-    if (isStep) return earlier.message;
-    const adders = await (run.adders ??= this.#addersOf({ id: runId, nodeGroup: earlier.nodeGroup }));
-    return adders.has(earlier.id) ? undefined : earlier.message;
+    const hasAddedParts = async (): Promise<boolean> =>
+      (await (run.adders ??= this.#addersOf({ id: runId, nodeGroup: earlier.nodeGroup }))).has(earlier.id);
+    if (earlier.state !== 'SUCCEEDED') return isStep ? undefined : stateLeftBy(earlier, hasAddedParts);
+    return !isStep && (await hasAddedParts()) ? undefined : earlier.message;
   }
 
   async #repeatedBy(id: string): Promise<string> {

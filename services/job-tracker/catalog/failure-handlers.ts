@@ -61,7 +61,7 @@ const lagMs = 2_000;
 const maxUnsavedMs = 3_600_000;
 /** Number of runs whose jobs are in memory at the same time. */
 const pageSize = 50;
-/** Maximum length of the message, with which the input stays below the size at which inputs count as truncated. */
+/** Maximum length of the message. */
 const maxMessageLength = 8_000;
 
 /** Returns the handlers by group and type. Of two entries for one type, the first by name counts. */
@@ -152,12 +152,11 @@ export class FailureHandlers {
     };
     this.#progress.set(group, progress);
     const from = Math.min(Math.max(progress.readUntil, Math.min(...since.values())), startedAt);
-    const handlerTypes = new Set(Array.from(handlers.values(), ({ value }) => value.handler_type));
     let admitted = 0;
     const handle = async (run: InstanceRow): Promise<void> => {
       const type = [run.type, '*'].find((each) => (since.get(each) ?? Infinity) <= run.endedAt);
       const handler = handlers.get(type ?? '')?.value;
-      if (!handler || handlerTypes.has(run.type) || progress.done.has(run.id)) return;
+      if (!handler || progress.done.has(run.id)) return;
       if (await this.#admit(run, handler)) admitted++;
       progress.done.set(run.id, run.endedAt);
     };
@@ -190,7 +189,7 @@ export class FailureHandlers {
     const { store, admission } = this.#deps;
     const id = derivedId(`failure of ${run.id}`, run.endedAt);
     if ((await store.status.findInstance({ id })) !== undefined) return false;
-    const bytes = (await store.status.findInstance({ id: run.id }))?.job;
+    const { job: bytes, runState } = (await store.status.findInstance({ id: run.id })) ?? {};
     const job = bytes && decodeJob(bytes);
     // A step in another group has no parent. A handler stays one after its entry has changed.
     if (!job || job.root_run || Object.hasOwn(job.inputs, failureInput)) return false;
@@ -202,14 +201,15 @@ export class FailureHandlers {
       attempt: run.attempts,
       message: run.message.slice(0, maxMessageLength),
       scheduled_time: run.scheduledAt,
+      ...runState,
     };
-    const { payload, content_type, ext_params, trace_parent, trace_state } = job;
+    const { payload, content_type, ext_params, trace_parent, trace_state, limit_key } = job;
     const { node_group, handler_type: type, max_retry_times, retry_policy } = handler;
     const inputs = { [failureInput]: JSON.stringify(failure) };
     const name = { instance_id: id, task_id: `failure:${run.id}`, node_group, type };
     const content = { payload, content_type, ext_params, inputs, trace_parent, trace_state };
     const [result = {}] = await admission.submit(
-      [encodeJob({ ...name, ...content, max_retry_times, retry_policy })],
+      [encodeJob({ ...name, ...content, limit_key, max_retry_times, retry_policy })],
       false,
     );
     const error = errorOf(result, ` (the failure handler of run ${run.id})`);

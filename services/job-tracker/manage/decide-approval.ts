@@ -30,7 +30,7 @@ export async function decideApproval(
   const value = JSON.stringify({ decision, by, at, comment } satisfies Decision);
   const { result, value: known } = await storeSignal(deps, row, { name: decisionSignal, value, endsWait: true });
   if (result === 'stored' || result === 'woke') return;
-  // The state of a run goes with its end, and the decision is then its result.
+  // The decision of an ended run is its result.
   const now = await deps.store.status.findInstance({ id: row.id });
   const first = readDecision(known ?? now?.message ?? '');
   if (first?.decision === decision && first.by === by && first.comment === comment) return;

@@ -35,6 +35,7 @@ import { resumedTime } from '../schedule/resumed-time.js';
 import { ScheduleEdits, type UpdateOrder } from './schedule-edits.js';
 import type { Scheduler } from '../schedule/scheduler.js';
 import type { WithStatus } from '../store/status-store.js';
+import { repeatedState } from '../admit/repeated-state.js';
 
 /** The name of a schedule: its group and task. */
 export interface ScheduleName {
@@ -82,7 +83,8 @@ export interface ScheduleControlDeps {
   guarded: GuardedRuns;
   groups: OwnedGroups;
   backlog: Backlog;
-  store: Pick<QueueStore, 'readSchedule'> & WithStatus<'findSchedule' | 'findPastSchedule' | 'findInstance'>;
+  store: Pick<QueueStore, 'readSchedule'> &
+    WithStatus<'findSchedule' | 'findPastSchedule' | 'findInstance' | 'listByIds'>;
   searches: Searches;
   disk: DiskGuard;
   retentionMs: () => number;
@@ -247,6 +249,8 @@ export class ScheduleControl {
         );
       await this.#requireStart(order);
       const job = await this.#jobOf(order);
+      const runState =
+        order.given && (await repeatedState(this.#deps.store, { ...order.given, node_group: nodeGroup }));
       const group = groups.group(nodeGroup, this.#require(order));
       if (backlog.room(group) <= 0) {
         if (instanceId !== '' && (await this.#deps.store.status.findInstance({ id })) !== undefined)
@@ -256,6 +260,7 @@ export class ScheduleControl {
       const made = await scheduler.runManually(this.#require(order), row, {
         id,
         scheduledAt: scheduledTime === 0 ? now : scheduledTime,
+        runState,
         job,
         ...(order.atOnce === undefined ? {} : { atOnce: order.atOnce }),
       });

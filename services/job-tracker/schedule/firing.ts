@@ -233,7 +233,10 @@ export class Firing {
   #reserve(group: GroupQueue, row: ScheduleRow, run: FireRun): Reservation | undefined {
     if (run.held) return undefined;
     const job = run.job ?? row.job;
-    const mayStart = job !== undefined && !isTooLate({ policy: row.policy, scheduledAt: run.scheduledAt }, this.#clock);
+    const mayStart =
+      job !== undefined &&
+      run.runState === undefined &&
+      !isTooLate({ policy: row.policy, scheduledAt: run.scheduledAt }, this.#clock);
     const reservation = mayStart ? this.#dispatcher.reserve(group, row, job.length) : undefined;
     if (reservation === undefined) group.admitting++;
     run.start = reservation?.start;

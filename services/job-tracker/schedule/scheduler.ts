@@ -35,7 +35,7 @@ export interface SchedulerDeps {
 }
 
 /** A manual run. */
-export interface ManualRun {
+export interface ManualRun extends Pick<FireRun, 'runState'> {
   id: string;
   scheduledAt: number;
   /** Job that replaces that of the schedule. */
@@ -165,7 +165,7 @@ export class Scheduler {
   async runManually(
     partition: number,
     row: ScheduleRow,
-    { id, scheduledAt, job, atOnce = 0 }: ManualRun,
+    { id, scheduledAt, job, runState, atOnce = 0 }: ManualRun,
   ): Promise<FireOutcome & { held: boolean }> {
     const owned = this.#groups.partitions.get(partition);
     const { plan } = this.plans.of(row);
@@ -184,6 +184,7 @@ export class Scheduler {
       scheduledAt,
       held,
       counts: false,
+      runState,
       ...(job === undefined ? {} : { job }),
     };
     return new Promise((resolve, reject) => {

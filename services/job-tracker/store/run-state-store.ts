@@ -1,5 +1,6 @@
 /*
- * The state of a run: its checkpoint and its signals. It lives as long as the run, and `start` and `reassign` return it.
+ * The state of a run: its checkpoint and its signals. `start` and `reassign` return it. It stays with the ended run,
+ * except for the checkpoint of a success, and a new run can begin with a state.
  *
  * A run sleeps as a waiting row whose last attempt ended with SLEEPS. A signal makes such a row due, and the next
  * `promote` makes it ready like any other. A signal that comes after the start of an attempt is unseen, and an unseen

@@ -3,6 +3,7 @@ import type { EndedQueued, NewlyReady, RunPolicy, WorkerIdentity } from './queue
 import type { Admit, Placement, QueuedPlacement } from './transitions.js';
 import type { RanRecord } from './ran-record.js';
 import type { TaskKey } from './task-key.js';
+import type { RunState } from './run-state-store.js';
 
 /*
  * Schedules in the store. One row for each task_id of a group that has a live schedule; its next fire time is a column.
@@ -145,6 +146,8 @@ export interface FireRun {
   counts: boolean;
   /** Starts the run in the same commit, unless it is held. Never with a key. */
   start?: { worker: WorkerIdentity; fence: number } | undefined;
+  /** The state with which the run begins. Never with `start`. */
+  runState?: RunState | undefined;
   /** Replaces the schedule's job for this run. */
   job?: Buffer | undefined;
 }

@@ -134,7 +134,7 @@ export interface InstanceRow {
   message: string;
   /** The job's bytes. Lists do not contain them. */
   job: Buffer | undefined;
-  /** Checkpoint and signals of a live run. Only `findInstance` returns them. */
+  /** Checkpoint and signals. Only `findInstance` returns them. */
   runState?: RunState | undefined;
   /** Whether it has gone to sleep and not started since. Only `findInstance` returns this. */
   isAsleep?: true | undefined;

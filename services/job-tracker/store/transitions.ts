@@ -57,6 +57,8 @@ export interface Admit {
   fromFailStore?: boolean;
   policy: RunPolicy;
   job: Buffer;
+  /** The state with which the run begins. Never with `start`. */
+  runState?: RunState | undefined;
   /** Starts the job in the same commit if it is due and not blocked. A slot is reserved for it. Never with a key. */
   start?: { worker: WorkerIdentity; fence: number } | undefined;
 }

@@ -68,14 +68,25 @@ export function runStates(fixture: () => StoreFixture): void {
     );
   });
 
-  it.each<[string, (seq: number) => Transition[]]>([
-    ['its result', (seq) => [finish(seq)]],
-    ['a cancel', (seq) => [sleep(seq, later), cancel({ id })]],
-    ['a replacement', (seq) => [sleep(seq, later), admit({ replaceOnExist: true })]],
-  ])('forgets the state of a run that ends by %s', async (_, end) => {
+  it('begins a job and a run of a schedule with a state, which a repeated admit does not set back', async () => {
+    const runState = { checkpoint: '"\\u0000 日本語"', signals: { paid: '7' } };
+    const seq = await open.admitted({ id, taskId: 'job', runState });
+    const [made = -1] = await open.made(await open.enrolled(), [fireRun(t0, { runState })]);
+    expect(await open.commit([start(seq), start(made)])).toMatchObject([{ runState }, { runState }]);
+    await open.commit([save(id, 1, 'further'), admit({ id, taskId: 'job', runState })]);
+    expect((await row())?.runState?.checkpoint).toBe('further');
+  });
+
+  it.each<[string, string, (seq: number) => Transition[]]>([
+    ['a success', '', (seq) => [finish(seq)]],
+    ['a failure', 'kept', (seq) => [finish(seq, { next: { state: 'FAILED' } })]],
+    ['a loss', 'kept', (seq) => [finish(seq, { next: { state: 'LOST' } })]],
+    ['a cancel', 'kept', (seq) => [sleep(seq, later), cancel({ id })]],
+    ['a replacement', 'kept', (seq) => [sleep(seq, later), admit({ replaceOnExist: true })]],
+  ])('leaves the state with a run that ends by %s', async (_, checkpoint, end) => {
     const seq = await open.running({ id });
     await open.commit([save(id, 1, 'kept'), signal(id, 'a', ''), ...end(seq), admit()]);
-    expect(await row()).not.toHaveProperty('runState');
+    expect((await row())?.runState).toEqual({ checkpoint, signals: { a: '' } });
     expect(await results(signal(id, 'b', ''))).toEqual(['refused']);
     const [next] = await open.store.readReady('group', undefined, 1);
     expect(await open.one(start(next?.seq ?? -1))).toEqual({ kind: 'start', started: true });

@@ -49,7 +49,8 @@ export function noteKey(tables: Tables, { partition, nodeGroup, policy: { limitK
 export function end(tables: Tables, row: Row, state: FinalState, at: number, message: string): string | undefined {
   if (row.state !== 'BLOCKED') noteKey(tables, row);
   if (row.dueAt === heldByKeyUntil) row.dueAt = row.scheduledAt;
-  Object.assign(row, { state, endedAt: at, message, kept: undefined, worker: { nodeId: '', incarnation: '' } });
+  Object.assign(row, { state, endedAt: at, message, worker: { nodeId: '', incarnation: '' } });
+  row.kept &&= { ...row.kept, isAsleep: false, ...(state === 'SUCCEEDED' && { checkpoint: '' }) };
   tables.live.delete(row.seq);
   if (row.owes === undefined || state === 'REPLACED') return undefined;
   const { id, taskId, nodeGroup, owes, outcome, attempts, key, scheduledAt } = row;

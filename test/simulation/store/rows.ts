@@ -61,7 +61,6 @@ export interface Row extends Answered {
   readonly records: AttemptRow[];
   message: string;
   outcome: AttemptOutcome | undefined;
-  /** The state of a live run. */
   kept?: KeptState | undefined;
 }
 

@@ -147,6 +147,7 @@ function makeRun(
   run: FireRun,
 ): FireOutcome['runs'][number] {
   const row = newRun(tables, schedule, at, run, run.job ?? schedule.job);
+  row.kept = run.runState;
   keep(tables, row);
   tables.tasks.set(taskKey({ nodeGroup: row.nodeGroup, taskId: row.key }), { current: row, next: undefined });
   if (run.counts && from !== undefined)

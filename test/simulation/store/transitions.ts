@@ -148,6 +148,7 @@ function newRow(seq: number, t: Admit): Row {
     records: [],
     message: '',
     outcome: undefined,
+    kept: t.runState,
   };
 }
 

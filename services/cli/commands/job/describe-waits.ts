@@ -36,7 +36,7 @@ export function waitEntries({ instance_id: id, job, state, due_at, message, run_
   ];
 }
 
-/** Returns the checkpoint and the signals of a live run. */
+/** Returns the checkpoint and the signals of a run. */
 export function stateEntries({ run_state: state }: Instance__Output): Entry[] {
   const signals = Object.entries(state?.signals ?? {}).filter(([name]) => name !== decisionSignal);
   return [

@@ -137,7 +137,7 @@ function confirmDecision(run: Run, wait: Wait, name: string, choice: 'approve' |
   });
 }
 
-/** Shows the checkpoint and the signals of a live run. Only viewers who may see payloads get them. */
+/** Shows the checkpoint and the signals of a run. Only viewers who may see payloads get them. */
 export function RunState({ run: { run_state: state } }: { run: Run }): JSX.Element | null {
   const words = waitTexts();
   const signals = Object.entries(state?.signals ?? {}).filter(([name]) => name !== decisionSignal);

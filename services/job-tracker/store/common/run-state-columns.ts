@@ -21,3 +21,8 @@ export function signalRefusal(t: Signal, signals: RunState['signals'], isNotDue:
   const isFull = values.length > maxSignals || Buffer.byteLength(values.join('')) > maxStateBytes;
   return isFull ? { kind: 'signal', result: 'full' } : undefined;
 }
+
+/** Returns the columns for a state. */
+export function runStateColumns({ checkpoint, signals }: RunState): Record<keyof RunStateColumns, string | null> {
+  return { checkpoint: checkpoint || null, signals: Object.keys(signals).length > 0 ? JSON.stringify(signals) : null };
+}

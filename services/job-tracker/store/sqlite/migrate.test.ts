@@ -29,6 +29,7 @@ const frozen: Record<string, string> = {
   '0019_last_runs.sql': '1f83bd99a52fd28f6764f30dfe71fc85fb83933d75bf946ef724fbd37f0487f5',
   '0020_keys.sql': 'bf861928d076bc0594f5cc43f94ac5cf302d049d1cc2bab361c7bb3397ea4a82',
   '0021_run_state.sql': '50a04029ce959db3ea957a02d810396c4737446094c17790b42a1328617e831e',
+  '0022_ended_state.sql': 'c976c6da3031c80be88e08c3e1bc1bf1cb20e57adc029f20ff4dc6842b889ed5',
 };
 
 describe('the migrations', () => {

@@ -1,6 +1,6 @@
 import type { WorkerIdentity } from '../../queue-rows.js';
 import type { CommitBatch } from '../../queue-store.js';
-import type { Save, Signal } from '../../run-state-store.js';
+import type { RunState, Save, Signal } from '../../run-state-store.js';
 import { type Alter, type EndRuns, type Enroll, type Fire, heldUntil, type Release } from '../../schedule-store.js';
 import type { Transition } from '../../transitions.js';
 import { leftCodes, outcomeCodes, stateCodes } from '../../common/codes.js';
@@ -11,6 +11,7 @@ import { ArrayText, numbersText } from './array-text.js';
 import { Places } from './places.js';
 import { WorkerPlaces } from './worker-places.js';
 import { EnrollSet, FireSet } from './schedule-codec.js';
+import { runStateColumns } from '../../common/run-state-columns.js';
 
 /** The call of `lts.commit`. functions/commit/commit.sql describes its arguments. The last one marks the write first. */
 export const commitText = `SELECT * FROM lts.commit(${Array.from({ length: 18 }, (_, i) => `$${i + 1}`).join(', ')},
@@ -42,6 +43,7 @@ export const aloneCodes = {
   hurry: 12,
   save: 13,
   signal: 14,
+  addState: 15,
 } as const;
 const { CLIENT_MADE_ID, REPLACES, FROM_FAILSTORE, WANTS_JOB, REASSIGNS } = sqlCodes;
 
@@ -232,6 +234,12 @@ export class BatchPacker {
     this.#jobs.push(t.job);
     this.#jobBytes += t.job.length;
     this.#round.admits++;
+    if (t.runState !== undefined) this.#addState(t, t.id, t.runState);
+  }
+
+  #addState({ partition, nodeGroup }: Pick<Fire, 'partition' | 'nodeGroup'>, id: string, state: RunState): void {
+    const columns = JSON.stringify(runStateColumns(state));
+    this.#single(0, aloneCodes.addState, partition, this.#group(nodeGroup, -1), 0, 0, id, columns);
   }
 
   #hand(
@@ -259,6 +267,7 @@ export class BatchPacker {
   #fire(t: Extract<Transition, { kind: 'fire' }>, ord: number): void {
     if (this.#enrolls.size > 0 || this.#fires.conflictsWith(t)) this.#closeRound();
     this.#fires.add(t, ord);
+    for (const { id, runState } of t.runs) if (runState !== undefined) this.#addState(t, id, runState);
   }
 
   #enroll(t: Extract<Transition, { kind: 'enroll' }>, ord: number): void {

@@ -54,7 +54,8 @@ const joins = `JOIN lts.node_group g USING (group_id)
 /** Rows with a higher answer are not instances, but ids of ignored duplicates and of ended schedules. */
 const isInstance = `i.answer < ${sqlCodes.ANSWER_DUPLICATE}`;
 
-const oneSelect = `SELECT ${columns}, i.job, l.is_asleep AS "isAsleep", l.signals::text, l.checkpoint
+const oneSelect = `SELECT ${columns}, i.job, l.is_asleep AS "isAsleep", coalesce(l.signals, e.signals)::text AS signals,
+  coalesce(l.checkpoint, e.checkpoint) AS checkpoint
   FROM lts.instance i ${joins} WHERE ${isInstance} AND i.id =`;
 
 /** Whether an instance belongs to a task: by the name of the task, or as a run of its schedule. */

@@ -10,12 +10,19 @@ import { scheduleOf } from './live-schedules.js';
 import { countsOf, leaveQueue } from './queued.js';
 import type { TaskRow } from './writer-sql.js';
 import { enqueue, factsOf, noCounts, type WriterState } from './writer-state.js';
+import { addState } from './run-states.js';
 
 /**
  * Accepts a job (step 1). A known id gets its first answer again. A task has at most one current and one next instance,
  * and none beside a live schedule.
  */
 export function admit(w: WriterState, t: Admit): AdmitOutcome {
+  const outcome = addRun(w, t);
+  if ('seq' in outcome) addState(w, outcome.seq, t.runState);
+  return outcome;
+}
+
+function addRun(w: WriterState, t: Admit): AdmitOutcome {
   if (isForgottenJob(w, t)) return { kind: 'admit', result: 'forgotten' };
   const facts = factsOfAdmit(w, t);
   const { groupId, clientId } = facts;

@@ -32,7 +32,7 @@ export function bulkLength(transitions: readonly Transition[], from: number): nu
 
 function isUsual(t: Transition): boolean {
   if (t.kind === 'finish') return 'state' in t.next && t.end.outcome !== 'LOST' && !t.end.truncated;
-  return t.kind === 'admit' || t.kind === 'start';
+  return (t.kind === 'admit' && t.runState === undefined) || t.kind === 'start';
 }
 
 /** Applies transitions that `bulkLength` has counted. Returns undefined if none of them was applied. */

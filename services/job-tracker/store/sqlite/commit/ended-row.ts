@@ -19,11 +19,11 @@ export function endWaiting(w: WriterState, seq: number, end: WaitingEnd): void {
 }
 
 /**
- * Deletes the state of a run, and records its end for later deletes and searches. Call this at each end. Retention deletes runs that outlived their
+ * Moves the state of a run to its end, and records that end for later deletes and searches. Call this at each end. Retention deletes runs that outlived their
  * range by the time of their end, and searches find ends that came after their block was indexed separately.
  */
 export function recordEnd(w: WriterState, seq: number, endedAt: number): void {
-  if (w.hasStates) w.states.remove.run(seq);
+  if (w.hasStates && w.states.keep.run(seq).changes > 0) w.states.remove.run(seq);
   if (seq <= w.purgedSeq) w.sql.outlive.run(endedAt, seq);
   const block = blockOf(seq);
   if (block >= w.nextBlock && block !== w.indexing) return;

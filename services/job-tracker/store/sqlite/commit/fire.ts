@@ -7,6 +7,7 @@ import { isForgotten } from './known-ids.js';
 import { endSchedule } from './live-schedules.js';
 import type { LiveSchedule } from './schedule-sql.js';
 import { enqueue, noCounts, type WriterState } from './writer-state.js';
+import { addState } from './run-states.js';
 
 type Made = FireOutcome['runs'][number];
 
@@ -59,6 +60,7 @@ function makeRun(w: WriterState, t: Fire, run: FireRun, { live, priority, client
   };
   w.facts.set(seq, facts);
   w.schedules.addLive.run(groupId, run.taskKey, seq, facts.dueAt);
+  addState(w, seq, run.runState);
   return { seq, placement: place(w, t, run, seq, facts) };
 }
 

@@ -1,5 +1,6 @@
 import type { Database, Statement } from 'better-sqlite3';
 import type { RunStateColumns } from '../../common/run-state-columns.js';
+import { stateCodes } from '../../common/codes.js';
 
 /** The statements for checkpoints, signals and sleep. */
 export interface RunStateSql {
@@ -10,6 +11,9 @@ export interface RunStateSql {
   signal: Statement<[seq: number, signals: string]>;
   /** Returns whether the run has an unseen signal. */
   sleep: Statement<[seq: number], number>;
+  add: Statement<[RunStateColumns & { seq: number }]>;
+  /** Copies the state to the row of the end. */
+  keep: Statement<[seq: number]>;
   remove: Statement<[seq: number]>;
 }
 
@@ -30,6 +34,12 @@ export function prepareRunStateSql(db: Database): RunStateSql {
         'INSERT INTO run_state (seq, is_asleep) VALUES (?, 1) ON CONFLICT DO UPDATE SET is_asleep = 1 RETURNING has_unseen',
       )
       .pluck(),
+    add: db.prepare('INSERT INTO run_state (seq, signals, checkpoint) VALUES (@seq, @signals, @checkpoint)'),
+    keep: db.prepare(
+      `UPDATE ended SET (unseen, signals, checkpoint) =
+         (SELECT s.unseen, s.signals, iif(ended.state = ${stateCodes.SUCCEEDED}, NULL, s.checkpoint) FROM run_state s WHERE s.seq = ended.seq)
+       WHERE seq = (SELECT seq FROM run_state WHERE seq = ?)`,
+    ),
     remove: db.prepare('DELETE FROM run_state WHERE seq = ?'),
   };
 }

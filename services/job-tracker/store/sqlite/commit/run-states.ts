@@ -1,8 +1,15 @@
-import { runStateOf, signalRefusal } from '../../common/run-state-columns.js';
+import { runStateColumns, runStateOf, signalRefusal } from '../../common/run-state-columns.js';
 import type { RunState, Save, SaveOutcome, Signal, SignalOutcome } from '../../run-state-store.js';
 import { heldUntil } from '../../schedule-store.js';
 import { leaveQueue } from './queued.js';
 import { factsOf, freshFactsOf, putInQueue, type WriterState } from './writer-state.js';
+
+/** Stores the state with which a new run begins, if it has one. */
+export function addState(w: WriterState, seq: number, state: RunState | undefined): void {
+  if (state === undefined) return;
+  w.states.add.run({ seq, ...runStateColumns(state) });
+  w.hasStates = 1;
+}
 
 /** Stores the checkpoint of the current attempt. */
 export function save(w: WriterState, t: Save): SaveOutcome {

@@ -7,6 +7,7 @@ import { finalStateOf, outcomeCodes, outcomeOf, stateCodes } from '../../common/
 import { JobPacker } from './packed-jobs.js';
 import { policyOf, policyText } from '../../common/policy-text.js';
 import { packSchedule, unpackSchedule } from './schedule-codec.js';
+import type { RunState } from '../../run-state-store.js';
 
 /**
  * A batch on its way to the writer's thread: a column of numbers, a column of strings, and all jobs in one transferred
@@ -79,6 +80,7 @@ export class BatchPacker {
         );
         this.job(t.job);
         this.start(t.start);
+        this.state(t.runState);
         break;
       case 'start':
         this.numbers.push(t.seq, t.attempt, t.fence, ...this.#worker(t.worker), t.at, t.wantJob ? 1 : 0);
@@ -150,6 +152,11 @@ export class BatchPacker {
   start(start: { worker: WorkerIdentity; fence: number } | undefined): void {
     if (start === undefined) this.numbers.push(-1);
     else this.numbers.push(start.fence, ...this.#worker(start.worker));
+  }
+
+  state(state: RunState | undefined): void {
+    this.numbers.push(state === undefined ? 0 : 1);
+    if (state !== undefined) this.#strings.push(JSON.stringify(state));
   }
 
   finish(): PackedBatch {
@@ -290,6 +297,10 @@ export class BatchReader {
     return fence === -1 ? undefined : { fence, worker: this.#worker() };
   }
 
+  state(): RunState | undefined {
+    return this.number() === 0 ? undefined : (JSON.parse(this.text()) as RunState);
+  }
+
   #limits(): GroupLimits {
     const given = limitNames.map((name) => [name, this.number()] as const).filter(([, value]) => value !== noLimit);
     return Object.fromEntries(given);
@@ -318,6 +329,7 @@ export class BatchReader {
       fromFailStore: (flags & 8) !== 0,
       policy: policyOf(policy),
       start: this.start(),
+      runState: this.state(),
     };
   }
 

@@ -62,11 +62,12 @@ export function packSchedule(packer: BatchPacker, t: OfSchedule): void {
   }
 }
 
-function packRun(packer: BatchPacker, { id, taskKey, scheduledAt, held, counts, start, job }: FireRun): void {
+function packRun(packer: BatchPacker, { id, taskKey, scheduledAt, held, counts, start, job, runState }: FireRun): void {
   packer.texts(id, taskKey);
   packer.numbers.push(scheduledAt, (held ? 1 : 0) | (counts ? 2 : 0));
   packer.start(start);
   packer.job(job);
+  packer.state(runState);
 }
 
 export function unpackSchedule(reader: BatchReader, kind: OfSchedule['kind'], partition: number): Transition {
@@ -164,6 +165,7 @@ function unpackRun(reader: BatchReader): FireRun {
     counts: (flags & 2) !== 0,
     start: reader.start(),
     job: reader.job(),
+    runState: reader.state(),
   };
 }
 

@@ -53,8 +53,9 @@ BEGIN
   ELSE
     UPDATE lts.instance SET answer = ${ANSWER_REPLACED}, related_id = v_old.id WHERE id = p_id;
     DELETE FROM lts.live WHERE seq = v_old.seq;
-    INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, message)
-    VALUES (v_old.seq, v_admit.created_at, v_old.id, ${REPLACED}, v_old.attempts, v_old.retry_times, v_old.lost_times, 'replaced by ' || p_id);
+    INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, message, unseen, signals, checkpoint)
+    VALUES (v_old.seq, v_admit.created_at, v_old.id, ${REPLACED}, v_old.attempts, v_old.retry_times, v_old.lost_times, 'replaced by ' || p_id,
+      v_old.unseen, v_old.signals, v_old.checkpoint);
     IF v_old.state = ${BLOCKED} THEN
       v_state := ${BLOCKED};
       v_due_at := v_admit.due_at;

@@ -59,5 +59,9 @@ BEGIN
       -- v_text: the id and the name, with a space between them.
       RETURN QUERY SELECT * FROM lts.signal(t.ord, t.part, t.group_id,
         p_id => left(v_text, 36)::uuid, p_name => substr(v_text, 38), p_value => v_more, p_ends_wait => t.second_number = 1, p_at => t.first_number);
+    WHEN 'addState' THEN
+      -- Follows the admit or fire of its run. If that was a repeated one, the run has a state already or has begun.
+      UPDATE lts.live SET checkpoint = v_more::json ->> 'checkpoint', signals = (v_more::json ->> 'signals')::jsonb
+      WHERE seq = (SELECT seq FROM lts.instance WHERE id = v_text::uuid) AND group_id + 0 = t.group_id AND attempts = 0 AND checkpoint IS NULL AND signals IS NULL;
   END CASE;
 END $$;

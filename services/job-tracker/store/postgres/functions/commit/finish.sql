@@ -13,17 +13,18 @@ BEGIN
   WITH gone AS (
     SELECT k, e.ord, e.outcome, e.truncated, e.started_at, e.ended_at, e.final_state, l.*
     FROM unnest(p_rows) k, lts.end_row(p_ends, k) e, LATERAL (
-      SELECT ctid AS at, seq, id, part, group_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, client_id, task_id, limit_key
+      SELECT ctid AS at, seq, id, part, group_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, client_id, task_id, limit_key, unseen, signals, checkpoint
       FROM lts.live WHERE seq = e.seq OFFSET 0) l
     WHERE e.final_state > ${NO_STATE} AND l.state >= ${EXECUTING} AND l.attempts = e.attempt AND l.part = e.part
   ), deleted AS (
     -- A join would start a scan for each row, and each scan asks the system for the size of the file.
     DELETE FROM lts.live WHERE ctid = ANY (ARRAY(SELECT at FROM gone))
   ), kept AS (
-    INSERT INTO lts.ended (seq, ended_at, id, state, outcome, truncated, attempts, retry_times, lost_times, worker_id, fence, assigned_at, started_at, owed, message)
+    INSERT INTO lts.ended (seq, ended_at, id, state, outcome, truncated, attempts, retry_times, lost_times, worker_id, fence, assigned_at, started_at, owed, message, unseen, signals, checkpoint)
     SELECT seq, ended_at, id, final_state, outcome, truncated, attempts, retry_times,
       lost_times + CASE WHEN outcome = ${OUTCOME_LOST} THEN 1 ELSE 0 END, worker_id, fence, assigned_at, started_at,
-      CASE WHEN client_id IS NOT NULL THEN p_owed + 2 * ord END, coalesce(p_messages[k], '')
+      CASE WHEN client_id IS NOT NULL THEN p_owed + 2 * ord END, coalesce(p_messages[k], ''),
+      unseen, signals, CASE WHEN final_state <> ${SUCCEEDED} THEN checkpoint END
     FROM gone
   ), owed AS (
     INSERT INTO lts.feedback (owed, next_at, id, client_id, part, deliveries, dead, last_error)

@@ -1,0 +1,28 @@
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
+import { hasParts } from '../queue/part-pages.js';
+import type { RunState } from '../store/run-state-store.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
+
+/** Returns the state with which a job begins: that of the run in `repeats`, unless steps are to begin anew. */
+export async function repeatedState(
+  store: WithStatus<'findInstance' | 'listByIds'>,
+  { repeats: id, node_group: group, rerun }: Pick<Job__Output, 'repeats' | 'node_group' | 'rerun'>,
+): Promise<RunState | undefined> {
+  if (id === '' || rerun?.from_steps.length) return undefined;
+  const earlier = await store.status.findInstance({ id });
+  return earlier?.nodeGroup === group ? stateLeftBy(earlier, () => hasParts(store, earlier)) : undefined;
+}
+
+/**
+ * Returns the state that a run without success leaves to its repetition. A wait leaves none, so a decision serves once.
+ * A runner that has added parts leaves no checkpoint: it would not add them again, and succeed without them.
+ */
+export async function stateLeftBy(
+  { runState, state, endedAt, type }: InstanceRow,
+  hasAddedParts: () => Promise<boolean>,
+): Promise<RunState | undefined> {
+  if (runState === undefined || endedAt === 0 || state === 'SUCCEEDED' || type === builtInTypes.wait) return undefined;
+  if (runState.checkpoint !== '' && type !== builtInTypes.workflow && !(await hasAddedParts())) return runState;
+  return Object.keys(runState.signals).length > 0 ? { ...runState, checkpoint: '' } : undefined;
+}
