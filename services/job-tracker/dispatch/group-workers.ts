@@ -59,10 +59,13 @@ export class GroupWorkers {
     this.#order = [...this.all];
     this.usage.resources.changed(this.#order);
     this.separation.changed();
-    this.selective = this.#order.some((worker) => worker.types.size > 0);
+    this.selective = this.#order.some((worker) => !worker.runsEveryType);
     const types = this.#order[0]?.types ?? new Set<string>();
     this.differ = this.#order.some(
-      (worker) => worker.types.size !== types.size || [...worker.types].some((type) => !types.has(type)),
+      (worker) =>
+        (this.selective && worker.runsEveryType) ||
+        worker.types.size !== types.size ||
+        [...worker.types].some((type) => !types.has(type)),
     );
   }
 

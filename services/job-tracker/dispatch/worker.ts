@@ -1,5 +1,6 @@
 import type { Hello__Output } from '../../../shared/grpc/generated/lts/v1/Hello.js';
 import type { TakeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/TakeTasksRequest.js';
+import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import { amountsOf } from '../../../shared/job/resources.js';
 import { isId } from '../../../shared/ids.js';
 import type { Timer } from '../../../shared/time/clock.js';
@@ -30,6 +31,8 @@ export interface WorkerInfo {
 }
 
 const maxStrays = 20_000;
+
+const builtIn: ReadonlySet<string> = new Set(Object.values(builtInTypes));
 
 type Offer = Pick<Hello__Output, 'types' | 'tags' | 'resources'>;
 
@@ -191,9 +194,15 @@ export class Worker {
     return nodeId === this.identity.nodeId || this.predecessors.has(incarnation) || this.delivers.has(incarnation);
   }
 
+  get runsEveryType(): boolean {
+    return this.types.size === 0 && this.runsWorkflows;
+  }
+
   /** Whether it has the code for a job of this type and rule. */
   runs(type: string, rule?: StoredRule): boolean {
-    return this.types.size === 0 || this.types.has(type) || (rule?.cut === true && this.cutTypes.has(type));
+    // A worker without the Node.js library would pass a script or a call to its own code, and report a success.
+    if (this.types.size === 0) return this.runsWorkflows || !builtIn.has(type);
+    return this.types.has(type) || (rule?.cut === true && this.cutTypes.has(type));
   }
 }
 

@@ -11,6 +11,7 @@ from lts.v1 import worker_service_pb2 as work
 from lts.v1.worker_service_pb2_grpc import WorkerServiceStub
 
 SLOTS = 4
+TYPES = ['default', 'echo', 'square', 'sum', 'wait']
 KEEP = (work.REFUSAL_REASON_NOT_OWNER, work.REFUSAL_REASON_LOADING)
 
 
@@ -62,7 +63,7 @@ class Worker:
         with self.lock:
             self.frames, self.flying, self.sequence = queue.SimpleQueue(), {}, 0
             self.granted = SLOTS - len(self.running.keys() - self.waiting)
-            self.send(hello=work.Hello(node_id='python-1', incarnation=self.incarnation, node_group=self.group, work_threads=SLOTS))
+            self.send(hello=work.Hello(node_id='python-1', incarnation=self.incarnation, node_group=self.group, types=TYPES, work_threads=SLOTS))
         for frame in WorkerServiceStub(channel).Work(iter(self.frames.get, None)):
             kind = frame.WhichOneof('frame')
             if kind == 'welcome':
