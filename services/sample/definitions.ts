@@ -97,7 +97,7 @@ export const schedules: readonly JobInput[] = [
     workflow: restock,
     ext_params: { supplier: 'open' },
   }),
-  schedule('finance/book-payments', 'Bookkeeping', '0 1 * * *', { type: 'payments/book', suspended: true }),
+  schedule('finance/book-payments', 'Bookkeeping', '@never', { type: 'payments/book' }),
   schedule('finance/collect-payments', 'Direct debits', '0 0 * * *', {
     type: 'payments/collect',
     max_retry_times: 3,

@@ -4,6 +4,7 @@ import { bothReadings, type CronDialect, dialectOf, splitFields } from './cron-d
 import type { Refuse, Shift } from './cron-fields.js';
 import { CronTimetable, type GapPolicy, type OverlapPolicy } from './cron-timetable.js';
 import { grid } from './grid.js';
+import { isNever, neverAt } from './never.js';
 import { parseNodeCron } from './node-cron.js';
 import { otherReadings } from './other-dialects.js';
 import { parseQuartzCron } from './quartz-cron.js';
@@ -104,6 +105,7 @@ function read({ expression, dialect, zone, gap, overlap, spread, shift }: CronSp
   const text = expression.trim().toUpperCase();
   if (text === '') throw refuse('', 'is empty; write something like "0 12 * * *" (UNIX, every day at 12:00)');
   const inZone = zoneOf(zone);
+  if (isNever(text)) return { next: (from) => (from <= neverAt ? neverAt : undefined) };
   if (text.startsWith('@EVERY')) return parseEvery(text, spread, refuse);
   const fields = fieldsOf(text, refuse);
   const parse = parsers[text.startsWith('@') ? 'UNIX' : dialectOf(fields, dialect, refuse)];
@@ -143,6 +145,6 @@ function fieldsOf(text: string, refuse: Refuse): string[] {
   if (!text.startsWith('@')) return splitFields(text);
   const expression = Object.hasOwn(macros, text) ? macros[text] : undefined;
   if (expression === undefined)
-    throw refuse(text, `there are ${Object.keys(macros).join(', ').toLowerCase()}, and @every 90s`);
+    throw refuse(text, `there are ${Object.keys(macros).join(', ').toLowerCase()}, @never, and @every 90s`);
   return expression.split(' ');
 }

@@ -4,6 +4,7 @@ import { formatDuration } from '../time/duration.js';
 import { cronDialects } from './cron-dialect.js';
 import { cron, type CronSpec } from './cron.js';
 import { formatInstant, parseInstant } from './instant.js';
+import { neverAt } from './never.js';
 import type { Timetable } from './timetable.js';
 import { type Zone, zoneOf } from './zone.js';
 
@@ -37,7 +38,7 @@ export function* eachFire(
   let fire: PreviewedFire | undefined;
   for (let left = count; left > 0; left--) {
     const at = timetable.next(fire === undefined ? from : fire.at + 1);
-    if (at === undefined) return;
+    if (at === undefined || at === neverAt) return;
     fire = { at, offset: zone.at(at).offset, remark: clockChangeRemark(zone, at, fire) };
     yield fire;
   }

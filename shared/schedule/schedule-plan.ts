@@ -7,6 +7,7 @@ import { cron, type CronDialect, type GapPolicy, type OverlapPolicy } from './cr
 import { dailyWindow } from './daily-window.js';
 import { grid } from './grid.js';
 import { formatInstant } from './instant.js';
+import { isNever } from './never.js';
 import { isSpread, spreadOf } from './spread.js';
 import type { Timetable } from './timetable.js';
 import { zoneOf } from './zone.js';
@@ -252,6 +253,9 @@ function blockingOf({ blocking_policy: policy, rely_on_prev_cycle: rely }: Sched
 
 function checkCron(job: ScheduleFields, interval: number, count: number): void {
   const { cron_expression: expression } = job;
+  const ofTimes = (['calendar', 'start_time', 'end_time', 'trigger_time'] as const).find((field) => isSet(job[field]));
+  if (ofTimes !== undefined && isNever(expression ?? ''))
+    refuse(`${ofTimes} is given, but @never has no times; leave it out`);
   if (interval !== 0)
     refuse(`both cron_expression "${expression}" and repeat_interval ${interval} are given; give one of them`);
   if (count !== 0)

@@ -9,6 +9,7 @@ import {
 } from '../../../shared/schedule/cron-dialect.js';
 import type { Refuse } from '../../../shared/schedule/cron-fields.js';
 import { dayNames, type FieldSpec, parseField } from '../../../shared/schedule/field-parser.js';
+import { isNever } from '../../../shared/schedule/never.js';
 import { quartzGrammar, quartzSpecs } from '../../../shared/schedule/quartz-cron.js';
 import { unixGrammar, unixSpecs } from '../../../shared/schedule/unix-cron.js';
 import { t } from './texts/texts.js';
@@ -39,6 +40,7 @@ function weekdaysOf(field: string): number[] | undefined {
  * @param spread the text that decides what H means. Without it, an expression with H has no words
  */
 export function cronInWords(expression: string, dialect: CronDialect = 'AUTO', spread?: string): string | undefined {
+  if (isNever(expression)) return t.fires.never;
   const text = macros[expression.trim().toLowerCase()] ?? expression.trim();
   try {
     if (text.startsWith('@')) return anyInWords([text.toLowerCase()], false, false);

@@ -2,6 +2,7 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { fieldReleases, versionedFields } from '../../../shared/job/job-tree.js';
 import { needsNodeDialect } from '../../../shared/schedule/cron-dialect.js';
+import { isNever, neverSince } from '../../../shared/schedule/never.js';
 import { cronTimes } from '../../../shared/schedule/schedule-plan.js';
 import type { ClusterView } from './cluster-view.js';
 import { isOlder } from '../../../shared/older-releases.js';
@@ -19,7 +20,7 @@ const nodeDialectSince = '0.20.0';
 /** Oldest tracker version that supports all job fields and keeps parts. Older ones are in `ClusterView.older`. */
 export const minTrackerVersion = fieldReleases.reduce(
   (newest, since) => (isOlder(newest, since) ? since : newest),
-  nodeDialectSince,
+  neverSince,
 );
 
 /** Refuses a job with a field, also in a step, that a registered tracker does not know. Throws OLDER_TRACKER. */
@@ -27,6 +28,7 @@ export function requireUpdated(job: Job__Output, older: ClusterView['older']): v
   if (older.length === 0) return;
   for (const { name, since } of versionedFields(job)) requireVersion(name, since, older);
   const { expression, dialect } = cronTimes(job);
+  if (isNever(expression)) requireVersion('@never', neverSince, older);
   if (needsNodeDialect(expression, dialect)) requireVersion('the cron dialect NODE', nodeDialectSince, older);
 }
 

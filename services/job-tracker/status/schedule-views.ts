@@ -5,6 +5,7 @@ import type { Schedule } from '../../../shared/grpc/generated/lts/v1/Schedule.js
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { withoutSecrets } from '../../../shared/job/built-in-jobs.js';
 import { groupForm, taskIdForm } from '../../../shared/job/job-names.js';
+import { neverAt } from '../../../shared/schedule/never.js';
 import { planFromText, type SchedulePlan } from '../../../shared/schedule/schedule-plan.js';
 import type { PastSchedule, ScheduleRow } from '../store/schedule-store.js';
 import type { LastRun } from '../recover/last-runs.js';
@@ -22,13 +23,13 @@ export function toSchedule(row: ScheduleRow, nextTimes: number[] = []): Schedule
         : withoutSecrets(decodeJob(job)),
     job_incomplete: job === undefined,
     state: `SCHEDULE_STATE_${row.state}`,
-    next_fire_time: row.nextAt ?? 0,
+    next_fire_time: row.nextAt === neverAt ? 0 : (row.nextAt ?? 0),
     last_fire_time: row.lastAt ?? 0,
     fire_count: row.fires + (plan.before?.fires ?? 0),
     created_at: plan.before?.createdAt ?? row.createdAt,
     updated_at: row.updatedAt,
     version: row.version,
-    next_fire_times: nextTimes,
+    next_fire_times: nextTimes.filter((at) => at !== neverAt),
   };
 }
 

@@ -129,6 +129,7 @@ export const en = {
   zone: 'Time zone',
   fires: {
     locale: 'en',
+    never: 'as a follower or by hand',
     everyMinute: 'every minute',
     everyMinutes: (minutes: number): string => `every ${counted(minutes, 'minute')}`,
     hourly: (minute: string): string => (minute === '00' ? 'every hour' : `every hour at :${minute}`),
@@ -317,7 +318,7 @@ export const en = {
   suspend: 'Suspend',
   suspendTitle: (task: string): string => `Suspend ${task}?`,
   suspendHelp:
-    'It does not fire until it is resumed. Waiting runs are cancelled; running ones continue and are not retried.',
+    'It does not fire at its own times until it is resumed, but still starts as a follower. Waiting runs are cancelled, sleeping ones wait for the resume; running ones continue and are not retried.',
   suspended: (task: string, running: string, cancelled: string): string =>
     `${task} is suspended. Runs that continue: ${running}, cancelled: ${cancelled}.`,
   resume: 'Resume',

@@ -129,6 +129,7 @@ export const zhCN = {
   zone: '时区',
   fires: {
     locale: 'zh_CN',
+    never: '仅作为后续任务或手动启动',
     everyMinute: '每分钟',
     everyMinutes: (minutes) => `每 ${minutes} 分钟`,
     hourly: (minute) => (minute === '00' ? '每小时整点' : `每小时的第 ${Number(minute)} 分`),
@@ -307,7 +308,8 @@ export const zhCN = {
   startsAfter: '将在当前运行结束后开始。',
   suspend: '暂停',
   suspendTitle: (task) => `暂停 ${task}？`,
-  suspendHelp: '恢复之前不再触发。等待中的运行会被取消，运行中的会继续，但不再重试。',
+  suspendHelp:
+    '恢复之前不再按自身时间触发，但仍会作为后续任务启动。等待中的运行会被取消，休眠中的会等到恢复，运行中的会继续，但不再重试。',
   suspended: (task, running, cancelled) => `${task} 已暂停。继续运行：${running}，已取消：${cancelled}。`,
   resume: '恢复',
   resumed: (task) => `${task} 已恢复触发。`,

@@ -1,3 +1,4 @@
+import { neverAt } from '../../../../shared/schedule/never.js';
 import type { ExplainInstanceResponse } from '../../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
 import type { WaitCause } from '../../../../shared/grpc/generated/lts/v1/WaitCause.js';
 import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.js';
@@ -112,11 +113,13 @@ export function explainSchedule(
             reason: 'WAIT_REASON_SAME_TASK_RUNNING',
             message: `schedule ${taskId} waits for the end of its current run, from which its next time counts`,
           }
-        : {
-            reason: 'WAIT_REASON_NOT_DUE',
-            message: `schedule ${taskId} fires next in ${roughDuration(Math.max(nextAt - now, 0))}`,
-            until: nextAt,
-          };
+        : nextAt === neverAt
+          ? { reason: 'WAIT_REASON_NOT_DUE', message: `schedule ${taskId} starts only as a follower or by hand` }
+          : {
+              reason: 'WAIT_REASON_NOT_DUE',
+              message: `schedule ${taskId} fires next in ${roughDuration(Math.max(nextAt - now, 0))}`,
+              until: nextAt,
+            };
   return { instance_id: id, state: 'INSTANCE_STATE_WAITING', causes: [cause] };
 }
 

@@ -1,0 +1,13 @@
+/*
+ * A schedule with @never starts only as a follower or by hand. Stores end a schedule that has no next time, so it gets one
+ * that never comes, and that is not shown.
+ */
+
+export const neverAt: number = Date.UTC(9999, 0);
+
+/** First release whose trackers can read the expression. */
+export const neverSince = '0.23.0';
+
+export function isNever(expression: string): boolean {
+  return expression.trim().toLowerCase() === '@never';
+}
