@@ -23,6 +23,7 @@ const groupScope = { group: 'node_group' } as const;
 const ofRun = { group: 'node_group', run: 'instance_id' } as const;
 const groupsScope = { group: 'node_group', groups: 'node_groups' } as const;
 const sumsScope = { ...groupsScope, list: 'sums' } as const;
+const forAll = (): undefined => undefined;
 const groupOfEntry = (entry: { node_group: string }): string => entry.node_group;
 const groupOfJob = ({ job }: { job: { node_group: string } | null }): string => job?.node_group ?? '';
 
@@ -138,7 +139,20 @@ const rows: RpcRows = {
     route: 'all',
   },
   'AdminService/ReportGateway': { ...administerRow, effect: 'upkeep' },
-  'AdminService/GetCluster': { ...readRow, scope: 'none' },
+  'AdminService/GetCluster': {
+    ...readRow,
+    scope: {
+      list: {
+        warnings: (warning) => warning.node_group || undefined,
+        drained: forAll,
+        holders: forAll,
+        owned: forAll,
+        repairs: forAll,
+        store_warnings: forAll,
+        tzdata: forAll,
+      },
+    },
+  },
   'AdminService/ListFeedback': {
     ...readRow,
     scope: {

@@ -14,6 +14,7 @@ export interface CatalogKind<Value = Record<string, unknown>> {
   plural: string;
   /** First release whose JobTrackers act on this kind. */
   since: string;
+  /** Maximum number of entries in each namespace, and outside them. */
   maxEntries: number;
   /** The roles of which a caller needs one, in all groups of an entry. */
   read: readonly Role[];

@@ -6,6 +6,12 @@
 export const namespaceForm = /^[A-Za-z0-9][A-Za-z0-9._-]{0,31}$/;
 export const namespaceRule = '1 to 32 of A-Z a-z 0-9 . _ -, with a letter or digit first';
 
+/** The namespace with which a name or pattern begins, or the empty text. */
+export function namespaceOf(name: string): string {
+  const prefix = name.slice(0, Math.max(0, name.indexOf(':')));
+  return namespaceForm.test(prefix) ? prefix : '';
+}
+
 export function isInNamespace(namespace: string, name: string): boolean {
   return namespace === '' || name.startsWith(`${namespace}:`);
 }

@@ -78,6 +78,7 @@ export type ProblemKindName = keyof typeof problemKinds;
 export interface Warning {
   reason: ProblemKindName;
   message: string;
+  node_group?: string;
 }
 
 /** Returns the row of a kind. One that only a later release knows counts as a warning. */

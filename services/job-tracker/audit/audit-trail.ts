@@ -44,7 +44,7 @@ async function formerUser(store: FormerUsers, request: Readonly<Record<string, u
 export interface AuditDeps {
   store: WithAudit<'appendAudit'> & WithStatus<'findSchedule' | 'findKeys'> & { users: FormerUsers };
   groups: Pick<OwnedGroups, 'groups'>;
-  catalogRequests: Pick<CatalogRequests, 'formerValue'>;
+  catalogRequests: Pick<CatalogRequests, 'formerValue' | 'auditedGroup'>;
   clock: Clock;
   log: Logger;
 }
@@ -65,13 +65,17 @@ export class AuditTrail {
 
   /** Called before each call is handled. */
   readonly observe = (call: IncomingCall): Promise<CallEnd> | undefined => {
-    const { clock } = this.#deps;
+    const { clock, catalogRequests } = this.#deps;
     const record = recordOf(call, clock.now());
     if (record === undefined) return undefined;
-    return this.#oldValue(record, call.request as Message).then((oldValue) => async (error) => {
+    const request = call.request as Message;
+    const group = record.method.endsWith('CatalogEntry')
+      ? catalogRequests.auditedGroup(request).catch(() => '')
+      : record.nodeGroup;
+    return Promise.all([this.#oldValue(record, request), group]).then(([oldValue, nodeGroup]) => async (error) => {
       if (error?.reason === 'NOT_PERMITTED') this.refused(call, error);
       else if (error !== undefined || !rpcAt(call.getPath())?.recordsItself)
-        await this.append([{ ...withOutcome(record, error, clock.now()), oldValue }]);
+        await this.append([{ ...withOutcome(record, error, clock.now()), nodeGroup, oldValue }]);
     });
   };
 

@@ -25,6 +25,7 @@ import { requireVersion } from '../lead/require-updated.js';
 import type { OwnedGroups, OwnedPartition } from '../queue/owned-groups.js';
 import { allApplied, type Applied, appliedEntries, type RecordedChange, type Step } from './applied.js';
 import type { Entry } from './catalog.js';
+import { requireRoom } from './entry-borders.js';
 import { handlerSteps } from './declared-handlers.js';
 import { checkedSchedules, type DeclaredScheduleDeps, DeclaredSchedules } from './declared-schedules.js';
 
@@ -135,10 +136,15 @@ export class Definitions {
         `${owner} would have ${schedules.length} schedules in group ${nodeGroup}, and at most 1,000 are possible; prune some`,
       );
     const all = isNew ? allApplied(this.#deps.catalog) : [];
-    if (all.length >= maxEntries || all.filter((each) => each.nodeGroup === nodeGroup).length >= maxOwnersOfGroup)
+    requireRoom(
+      { plural: 'owners in its groups', maxEntries },
+      all.map((each) => each.nodeGroup),
+      nodeGroup,
+    );
+    if (all.filter((each) => each.nodeGroup === nodeGroup).length >= maxOwnersOfGroup)
       throw new LtsError(
         'INVALID_ARGUMENT',
-        `a group can have ${maxOwnersOfGroup} owners, and all groups ${maxEntries} together; remove former ones by applying no jobs with force`,
+        `a group can have ${maxOwnersOfGroup} owners; remove former ones by applying no jobs with force`,
       );
   }
 }

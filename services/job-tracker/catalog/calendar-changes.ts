@@ -59,19 +59,58 @@ function changedDays(old: OpenTimes | undefined, changed: OpenTimes, now: number
   return near.filter((day) => old !== undefined && old.isOpen(day) !== changed.isOpen(day)).map(formatDate);
 }
 
-/** Throws NOT_CHANGEABLE if a schedule has the calendar. Reads all schedules. */
+/** Throws NOT_CHANGEABLE if a schedule has the calendar. */
 export async function requireUnusedCalendar(
-  { store }: CalendarChangeDeps,
+  deps: CalendarChangeDeps,
   name: string,
   rights: Rights | undefined,
 ): Promise<void> {
+  const user = await findUser(deps, (calendar) => calendar === name, rights);
+  if (user !== undefined)
+    throw new LtsError('NOT_CHANGEABLE', `${user} has calendar ${name}; change or delete it first`);
+}
+
+/** Throws NOT_PERMITTED if the calendar decides the times of a schedule, or the deadlines of a rule, that the caller may not change. */
+export async function requireCalendarUsers(
+  deps: CalendarChangeDeps,
+  name: string,
+  rights: Rights | undefined,
+): Promise<void> {
+  const allowed = rights?.groupsOf(['operate']);
+  if (allowed === undefined || allowed.isAll) return;
+  const { catalog } = deps;
+  await catalog.refresh();
+  const affected = new Set([name]);
+  for (const base of affected)
+    for (const each of catalog.entries('calendar').values())
+      if (each.value.bases.includes(base)) affected.add(each.name);
+  const isForeign = (calendar: string, group: string): boolean => affected.has(calendar) && !allowed.has(group);
+  const hasRule = [...catalog.entries('alert').values()].some(({ value }) =>
+    value.node_groups.some((group) => isForeign(value.calendar, group)),
+  );
+  const user = hasRule ? 'an alert rule of another group' : await findUser(deps, isForeign, rights);
+  if (user !== undefined)
+    throw new LtsError(
+      'NOT_PERMITTED',
+      `${user} uses calendar ${name}; to change it, a token needs the role operate in each group that uses it`,
+    );
+}
+
+/** Names the first schedule whose calendar and group match, as far as the caller may know it. Reads all schedules. */
+async function findUser(
+  { store }: CalendarChangeDeps,
+  matches: (calendar: string, group: string) => boolean,
+  rights: Rights | undefined,
+): Promise<string | undefined> {
   let rows: ScheduleRow[] = [];
   do {
     rows = await store.status.listSchedules({ nodeGroup: '', state: undefined, after: rows.at(-1), limit: pageRows });
-    const user = rows.find((row) => hasCalendar(row) && planFromText(row.plan).calendar?.name === name);
+    const user = rows.find(
+      (row) => hasCalendar(row) && matches(planFromText(row.plan).calendar?.name ?? '', row.nodeGroup),
+    );
     if (user === undefined) continue;
     const maySee = rights?.groupsOf(['read']).has(user.nodeGroup) ?? true;
-    const which = maySee ? `schedule ${user.taskId} of group ${user.nodeGroup}` : 'a schedule of another group';
-    throw new LtsError('NOT_CHANGEABLE', `${which} has calendar ${name}; change or delete it first`);
+    return maySee ? `schedule ${user.taskId} of group ${user.nodeGroup}` : 'a schedule of another group';
   } while (rows.length === pageRows);
+  return undefined;
 }

@@ -17,8 +17,14 @@ import type { Values } from '../../../shared/job/field-checks.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import { requireVersion } from '../lead/require-updated.js';
 import { allApplied, handlerOwner } from './applied.js';
-import { type CalendarChangeDeps, checkCalendarChange, requireUnusedCalendar } from './calendar-changes.js';
+import {
+  type CalendarChangeDeps,
+  checkCalendarChange,
+  requireCalendarUsers,
+  requireUnusedCalendar,
+} from './calendar-changes.js';
 import type { Catalog, Entry } from './catalog.js';
+import { countedGroups, coveringGroup, ownersOf, requireNamespace, requireRoom } from './entry-borders.js';
 import { keepHandlerStart } from './failure-handlers.js';
 
 const [maxPageEntries, maxPageBytes] = [1_000, 1024 * 1024];
@@ -85,6 +91,7 @@ export class CatalogRequests {
     if (before !== undefined) requireRight('write', kind, before, rights);
     requireRevision(kind, name, before, request.expected_revision);
     const value = checkedEntry(kind, name, withSecretsKept(kind, checked, before?.value));
+    await this.#requireBorders(kind, { name, value }, before?.value, rights);
     const changes = {
       created: before === undefined,
       changed_fields: before ? changedFields(before.value, value) : [],
@@ -94,11 +101,8 @@ export class CatalogRequests {
       return { ...changes, entry: before === undefined ? null : toCatalogEntry(kind, before) };
     requireVersion(`the ${kind.name}`, kind.since, this.#deps.view.versions);
     await this.#requireReferred(kind, value);
-    if (before === undefined && this.#catalog.documents(kind.name).size >= kind.maxEntries)
-      throw new LtsError(
-        'INVALID_ARGUMENT',
-        `there are ${kind.maxEntries} ${kind.plural}, which is the limit; delete some`,
-      );
+    const [group = ''] = ownersOf(kind, name, value);
+    if (before === undefined) requireRoom(kind, countedGroups(this.#catalog, kind), group);
     if (before && kind.name === 'handler') await keepHandlerStart(this.#catalog, before);
     const stored = await this.#catalog.put(kind.name, name, value, before);
     if (stored === undefined) throw changedMeanwhile(kind, name);
@@ -129,6 +133,34 @@ export class CatalogRequests {
     const kind = kindNamed(named ?? value?.kind ?? '');
     const entry = await this.#catalog.find<Values>(kind.name, name);
     return entry && { value: { [kind.name]: withSecretsHidden(kind, entry.value) } };
+  }
+
+  /** Returns the group for the audit of a request: one whose administrators may see both the old and the new value. */
+  async auditedGroup(request: Values): Promise<string> {
+    const { name, kind: named, value } = request as { name: string; kind?: string; value?: Values | null };
+    const kind = kindNamed(named ?? (value?.['kind'] as string | undefined) ?? '');
+    const values = [
+      (await this.#catalog.find<Values>(kind.name, name))?.value,
+      value?.[kind.name] as Values | undefined,
+    ];
+    return coveringGroup(values.flatMap((each) => (each ? ownersOf(kind, name, each) : [])));
+  }
+
+  /** Checks what a change does to other groups. Names and references that are already stored stay valid. */
+  async #requireBorders(
+    kind: NamedKind,
+    { name, value }: NamedValue,
+    before: Values | undefined,
+    rights: CallerRights,
+  ): Promise<void> {
+    const calendarsOf = (each: Values): string[] =>
+      referencesOf(kind, each).flatMap((other) => (other.kind === 'calendar' ? other.name : []));
+    const known = before ? calendarsOf(before) : [];
+    for (const each of calendarsOf(value))
+      if (!known.includes(each)) requireNamespace('refer to calendar', each, rights);
+    if (before === undefined) requireNamespace(`create ${kind.name}`, name, rights);
+    else if (kind.name === 'calendar' && changedFields(before, value).length > 0)
+      await requireCalendarUsers(this.#deps, name, rights);
   }
 
   async #stored(kind: NamedKind, name: string): Promise<Entry<Values>> {

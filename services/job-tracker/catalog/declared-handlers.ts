@@ -1,12 +1,13 @@
 import { createHash } from 'node:crypto';
 import { changedFields } from '../../../shared/catalog/entries.js';
-import { failureHandler } from '../../../shared/catalog/failure-handler.js';
+import { kindNamed } from '../../../shared/catalog/kinds.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { FailureHandler__Output } from '../../../shared/grpc/generated/lts/v1/FailureHandler.js';
 import type { ReceivedOf } from '../../../shared/grpc/methods.js';
 import type { OwnedPartition } from '../queue/owned-groups.js';
 import { allApplied, handlerOwner, type Step } from './applied.js';
 import type { Catalog, Entry } from './catalog.js';
+import { countedGroups, requireRoom } from './entry-borders.js';
 import { handlersByGroup, keepHandlerStart } from './failure-handlers.js';
 
 /**
@@ -34,11 +35,8 @@ export function handlerSteps(
     warnings: [],
   });
   const added = handlers.filter(({ type }) => !stored?.has(type)).length;
-  if (added > 0 && catalog.entries('handler').size + added > failureHandler.maxEntries)
-    throw new LtsError(
-      'INVALID_ARGUMENT',
-      `a cluster can have ${failureHandler.maxEntries} failure handlers; use the type *`,
-    );
+  const kind = kindNamed('handler');
+  if (added > 0) requireRoom(kind, countedGroups(catalog, kind), nodeGroup, added);
   const writes = handlers.map((value): Step => {
     const [before, other] = [stored?.get(value.type), handlerOwner(applied, nodeGroup, value.type)];
     if (other !== '' && other !== owner)

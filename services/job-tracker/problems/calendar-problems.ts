@@ -1,3 +1,4 @@
+import { namespaceOf } from '../../../shared/namespace/names.js';
 import { dayMs, parseDate } from '../../../shared/schedule/civil-date.js';
 import type { Catalog } from '../catalog/catalog.js';
 import type { Finding } from './problem.js';
@@ -9,6 +10,9 @@ export function calendarFindings(catalog: Pick<Catalog, 'entries'>, now: number)
   return [...catalog.entries('calendar').values()].flatMap(({ name, value: { valid_until: until } }): Finding[] => {
     if (now < ((parseDate(until) ?? Infinity) - warningDays) * dayMs) return [];
     const cause = 'its schedules will fire on later holidays; add these days, and move valid_until';
-    return [{ kind: 'CALENDAR_ENDS', subject: name, values: { until }, cause }];
+    const namespace = namespaceOf(name);
+    return [
+      { kind: 'CALENDAR_ENDS', node_group: namespace && `${namespace}:*`, subject: name, values: { until }, cause },
+    ];
   });
 }

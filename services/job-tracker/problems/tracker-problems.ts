@@ -6,12 +6,16 @@ import { tzdataDiffers } from '../../../shared/schedule/tzdata.js';
 import type { ClusterDeps } from '../status/cluster-status.js';
 import type { Finding } from './problem.js';
 
-/** Turns warnings into one finding for each reason. */
+/** Turns warnings into one finding for each reason and group. */
 export function warningFindings(warnings: readonly Warning[]): Finding[] {
-  return [...new Set(warnings.map(({ reason }) => reason))].map((kind) => {
-    const messages = warnings.filter(({ reason }) => reason === kind).map(({ message }) => message);
-    return { kind, cause: messages.slice(0, 5).join('\n') };
-  });
+  const keyOf = ({ reason, node_group: group }: Warning): string => `${reason} ${group}`;
+  return Array.from(
+    new Map(warnings.map((each) => [keyOf(each), each])),
+    ([key, { reason: kind, node_group = '' }]) => {
+      const messages = warnings.filter((each) => keyOf(each) === key).map(({ message }) => message);
+      return { kind, node_group, cause: messages.slice(0, 5).join('\n') };
+    },
+  );
 }
 
 /** Returns the problems of the registry and the map. */

@@ -37,6 +37,7 @@ function sharedNodeIds(workers: Iterable<Worker>): Warning[] {
     .slice(0, maxWarnings)
     .map(([name, same]) => ({
       reason: 'NODE_ID_SHARED',
+      node_group: same[0]?.group ?? '',
       message: `several workers have the node id ${name}: ${same.map(({ info }) => `process ${info.pid} on ${info.host}`).join(', ')}; give each its own --node-id`,
     }));
 }

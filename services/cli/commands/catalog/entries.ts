@@ -1,14 +1,20 @@
-import type { NamedKind } from '../../../../shared/catalog/kinds.js';
+import { unpacked } from '../../../../shared/catalog/entries.js';
+import { groupsOfEntry, type NamedKind } from '../../../../shared/catalog/kinds.js';
 import type { CatalogEntry__Output } from '../../../../shared/grpc/generated/lts/v1/CatalogEntry.js';
+import { inNamespace, isInNamespace } from '../../../../shared/namespace/names.js';
 import type { ClientHandler } from '../../command.js';
 import { formatTime } from '../../output/output.js';
 import type { Target } from '../../target.js';
 import { yamlOf } from '../../../../shared/definitions/yaml-text.js';
 import { toFileForm } from './file-form.js';
 
+type Caller = Pick<Target, 'call'>;
+
+const outside = (target: Target): Caller => ({ call: (name, request) => target.callOutside(name, request) });
+
 /** Reads the entries of a kind that the caller may see. */
 export async function allEntries(
-  target: Target,
+  target: Caller,
   { name: kind }: NamedKind,
   prefix = '',
 ): Promise<CatalogEntry__Output[]> {
@@ -22,11 +28,26 @@ export async function allEntries(
   return entries;
 }
 
+/** Reads the entries for the groups of the namespace whose names lack its prefix, such as those made in the console. */
+async function unprefixedEntries(target: Target, kind: NamedKind, prefix?: string): Promise<CatalogEntry__Output[]> {
+  if (target.namespace === '' || kind.groupField === undefined) return [];
+  const isOwn = (name: string): boolean => isInNamespace(target.namespace, name);
+  const entries = await allEntries(outside(target), kind, prefix);
+  return entries.filter(({ name, value }) => !isOwn(name) && groupsOfEntry(kind, unpacked(value).value)?.every(isOwn));
+}
+
+/** Returns the caller that reaches a listed entry by its name. One with the prefix of the namespace comes first. */
+async function callerFor(target: Target, kind: NamedKind, name: string): Promise<Caller> {
+  if (!(await unprefixedEntries(target, kind, name)).some((each) => each.name === name)) return target;
+  const full = inNamespace(target.namespace, name);
+  return (await allEntries(target, kind, name)).some((each) => each.name === full) ? target : outside(target);
+}
+
 /** lts KIND list: prints a column for each field that an entry has. */
 export const listEntries =
   (kind: NamedKind): ClientHandler<object> =>
   async ({ args: [prefix], target, output }) => {
-    const entries = await allEntries(target, kind, prefix);
+    const entries = [...(await allEntries(target, kind, prefix)), ...(await unprefixedEntries(target, kind, prefix))];
     const forms = entries.map((entry) => toFileForm(kind, entry));
     const fields = [
       'name',
@@ -52,7 +73,8 @@ function cellOf(value: unknown): string {
 export const getEntry =
   (kind: NamedKind): ClientHandler<object> =>
   async ({ args: [name = ''], target, output }) => {
-    const { entry } = await target.call('CatalogService/GetCatalogEntry', { kind: kind.name, name });
+    const caller = await callerFor(target, kind, name);
+    const { entry } = await caller.call('CatalogService/GetCatalogEntry', { kind: kind.name, name });
     output.data(entry, () => yamlOf({ [kind.list]: entry === null ? [] : [toFileForm(kind, entry)] }));
     return 'ok';
   };
@@ -61,7 +83,8 @@ export const getEntry =
 export const deleteEntry =
   (kind: NamedKind): ClientHandler<object> =>
   async ({ args: [name = ''], target, output }) => {
-    await target.call('CatalogService/DeleteCatalogEntry', { kind: kind.name, name });
+    const caller = await callerFor(target, kind, name);
+    await caller.call('CatalogService/DeleteCatalogEntry', { kind: kind.name, name });
     output.data({ deleted: name }, () => `${kind.name} ${name} is deleted`);
     return 'ok';
   };
