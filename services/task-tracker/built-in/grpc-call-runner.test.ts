@@ -61,6 +61,11 @@ describe('a gRPC call', () => {
     expect(calls[0]?.metadata['idempotency-key']).toMatch(/^[0-9a-f-]{36}$/);
   });
 
+  it('names its shard to the server', async () => {
+    await call({ address }, { payload: '{}', shard: { index: 1, count: 2, parameter: 'south' } });
+    expect(calls.at(-1)?.metadata).toMatchObject({ 'job-shard-index': '1', 'job-shard-parameter': 'south' });
+  });
+
   it('sends an encoded message to a server without reflection', async () => {
     const definition = contract.JobService.service['CancelJob'];
     const payload = definition?.requestSerialize({ task_id: 't' });

@@ -19,6 +19,7 @@ import { RunFailed } from './run-failed.js';
 import { requireSendable } from './sendable-headers.js';
 import type { Destination } from '../../../shared/calls/targets.js';
 import { timeValues } from './time-values.js';
+import { shardHeaders } from './shard-headers.js';
 
 /** Status codes for which a retry does not help. */
 const permanentCodes = new Set<status>([
@@ -140,6 +141,7 @@ async function answerOf(client: Client, call: GrpcCall__Output, context: RunnerC
   const ofRun = {
     'idempotency-key': instanceId,
     ...timeValues(context),
+    ...shardHeaders(context.shard),
     ...traceHeaders(trace, call.metadata),
   };
   for (const [name, value] of Object.entries(ofRun)) if (!Object.hasOwn(call.metadata, name)) metadata.set(name, value);

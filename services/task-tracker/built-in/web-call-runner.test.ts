@@ -278,3 +278,10 @@ describe('the guard of web calls', () => {
     expect(connected).toEqual(['93.184.215.14:8080']);
   });
 });
+
+it('names its shard to the server', async () => {
+  await call({ url: `http://127.0.0.1:${port}/` }, { job: { shard: { index: 1, count: 2, parameter: '南 1' } } });
+  expect(received).toMatchObject([
+    { headers: { 'job-shard-index': '1', 'job-shard-count': '2', 'job-shard-parameter': '%E5%8D%97%201' } },
+  ]);
+});

@@ -20,6 +20,7 @@ import { RunFailed } from './run-failed.js';
 import { requireSendable } from './sendable-headers.js';
 import { destinationOf } from '../../../shared/calls/targets.js';
 import { timeValues } from './time-values.js';
+import { shardHeaders } from './shard-headers.js';
 
 /** Characters of a response in the message of a failure. */
 const maxFailureCharacters = 2_000;
@@ -81,6 +82,7 @@ function requestOf(
       ...(job.contentType === '' ? {} : { 'content-type': job.contentType }),
       'idempotency-key': instanceId,
       ...timeValues(context),
+      ...shardHeaders(context.shard),
       ...traceHeaders(trace, headers),
       ...Object.fromEntries(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value])),
     },
