@@ -67,21 +67,24 @@ function held(): { process: (item: Item) => Promise<void>; begun: number[]; end:
 }
 
 describe('a stream', () => {
-  it.each(['empty', 'low'] as const)(
-    'ends when process records nothing, and says so once: refill %s',
-    async (refill) => {
-      const table = new Table(3);
-      const { ended, context } = begin({ fetch: table.fetch, process: () => undefined, key, refill });
-      expect(await ended).toBe('3 processed, 0 failed');
+  it.each([{ refill: 'empty' }, { refill: 'low' }, { fetchSize: 3 }] as const)(
+    'fails when process records nothing, and says so once: %j',
+    async (options) => {
+      const { ended, context, clock } = begin({ fetch: new Table(3).fetch, process: () => undefined, key, ...options });
+      const end = ended.catch(String);
+      await clock.advance(2_000);
+      expect(await end).toContain('3 processed, 0 failed; fetch has returned only items that were just');
       expect(context.lines).toEqual([
         expect.stringMatching(/^warn 0, 1, 2: fetch has returned only items that were just/),
       ]);
     },
   );
 
-  it('fails if items that were just processed fill a whole fetch, since they may hide others', async () => {
-    const { ended } = begin({ fetch: new Table(3).fetch, process: () => undefined, key, fetchSize: 2 });
-    await expect(ended).rejects.toThrow('2 processed, 0 failed; fetch has returned only items that were just');
+  it('ends if processed items are gone after a pause, as on a replica that lags', async () => {
+    const fetches = [[{ id: 1 }], [{ id: 1 }], []];
+    const { ended, clock } = begin({ fetch: () => fetches.shift(), process: () => undefined, key });
+    await clock.advance(2_000);
+    expect([await ended, fetches]).toEqual(['1 processed, 0 failed', []]);
   });
 
   it('rests before it takes items again that were just processed, if it waits', async () => {
@@ -97,6 +100,7 @@ describe('a stream', () => {
     [Outcome.failed('no stock'), 'DoNotRetry'],
     [Outcome.later('1s', 'no stock'), 'Error'],
     [new Error('no stock'), 'Error'],
+    [[Outcome.success(), Outcome.failed('no stock')], 'DoNotRetry'],
   ])('takes a failure that process returns for one: %s', async (failure, name) => {
     const { ended } = begin({ fetch: new Table(1).fetch, process: () => failure, key });
     await expect(ended).rejects.toMatchObject({

@@ -44,6 +44,8 @@ export class StreamRun {
   /** Keys of items that were processed, until a fetch comes without them. */
   #done = new Set<Entry['key']>();
   #hasWarned = false;
+  /** Whether the run has paused because a fetch had only processed items, and has had no new one since. */
+  #hasPausedForRepeats = false;
   #processed = 0;
   /** Whether a retry of the run may help. */
   #isRetryable = false;
@@ -163,11 +165,17 @@ export class StreamRun {
     const entries = newEntries(fetched, key, leftOut);
     if (entries.some((entry) => !done.has(entry.key))) {
       this.#pool = entries;
+      this.#hasPausedForRepeats = false;
       return;
     }
     if (entries.length > 0) this.#warnOfRepeats(entries);
-    // Further items may lie behind a full fetch, so the run must not end as if nothing were left.
-    if (entries.length >= fetchSize && idle === 'end' && wasIdle) throw new Error(`${this.#counts}; ${repeatWarning}`);
+    if (entries.length > 0 && idle === 'end' && wasIdle) {
+      // The source may lag behind. If it does not, the run must not end as if nothing were left.
+      if (this.#hasPausedForRepeats) throw new Error(`${this.#counts}; ${repeatWarning}`);
+      this.#hasPausedForRepeats = true;
+      this.#done = done;
+      return this.#pause(idleMs);
+    }
     // After an idle pause the items count as new again, because an item may come back with the same key.
     if (!wasIdle) for (const entry of entries) this.#done.add(entry.key);
     if (idle === 'end' && wasIdle) this.#isOver = true;
@@ -229,6 +237,7 @@ export class StreamRun {
 /** Throws a failure that `process` has returned, so that it counts like a thrown one. */
 function throwIfFailure(returned: unknown): void {
   if (returned instanceof Error) throw returned;
+  if (Array.isArray(returned)) for (const each of returned) if (each instanceof Outcome) throwIfFailure(each);
   if (!(returned instanceof Outcome) || returned.outcome === 'ATTEMPT_OUTCOME_SUCCESS') return;
   throw returned.outcome === 'ATTEMPT_OUTCOME_FAILED' ? new DoNotRetry(returned.message) : new Error(returned.message);
 }
