@@ -2,7 +2,13 @@ import { messageOf } from '../../shared/errors/lts-error.js';
 import type { Logger } from '../../shared/log/logger.js';
 import type { Clock, Timer } from '../../shared/time/clock.js';
 import { every } from '../../shared/time/every.js';
-import { RunAborted, type RunnerContext, TaskTracker, type TaskTrackerOptions } from '../task-tracker/index.js';
+import {
+  Outcome,
+  RunAborted,
+  type RunnerContext,
+  TaskTracker,
+  type TaskTrackerOptions,
+} from '../task-tracker/index.js';
 import type { Callbacks } from './callbacks.js';
 import type { ExecutorClient } from './executor-client.js';
 import type { JobIds } from './job-ids.js';
@@ -149,7 +155,7 @@ export class Executor {
     this.#onGone();
   }
 
-  async #run({ job, log, shard, period, signal }: RunnerContext): Promise<string> {
+  async #run({ job, log, shard, period, signal }: RunnerContext): Promise<Outcome> {
     const { callbacks, clock, worker, allowGlue } = this.#deps;
     const work = workOf(job, period, allowGlue);
     const stop = new AbortController();
@@ -168,7 +174,7 @@ export class Executor {
     );
     this.#runs.add(stop);
     try {
-      return await run.run(work);
+      return Outcome.success(await run.run(work));
     } finally {
       this.#runs.delete(stop);
     }

@@ -127,7 +127,7 @@ const rows: RpcRows = {
       search: { refused: 'in_payloads', forced: 'not_in_output' },
     },
   },
-  'AdminService/ListAttempts': { ...readRow, roles: senderRoles, scope: { run: 'instance_id' } },
+  'AdminService/ListAttempts': { ...readRow, roles: clientRoles, scope: { run: 'instance_id' } },
   'AdminService/ListLogs': { ...readRow, roles: ['inspect'], scope: { run: 'instance_id' } },
   'AdminService/ExplainInstance': { ...readRow, roles: senderRoles, scope: ofRun },
   'AdminService/ListQueues': { ...readRow, scope: { ...groupScope, list: { queues: groupOfEntry } }, route: 'all' },

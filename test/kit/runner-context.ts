@@ -33,6 +33,7 @@ export function contextOf(job: Job): TestContext {
     progress: () => undefined,
     instanceId: newId(),
     attempt: 1,
+    now: () => 1_700_000_000_000,
     scheduledTime: new Date(1_700_000_000_000),
     scheduled: false,
     rootTaskId: decoded.taskId,

@@ -11,6 +11,8 @@ import type { Ownership } from '../lead/ownership.js';
 import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
 import type { Cancel, CancelOutcome } from '../store/transitions.js';
 import type { Scheduler } from '../schedule/scheduler.js';
+import { capResult } from '../../../shared/text/cap-text.js';
+import { storable } from '../complete/storable.js';
 
 /** Cancels jobs: waiting runs end at once, running ones are asked to stop, and a schedule fires no more. */
 export class Cancellation {
@@ -41,7 +43,7 @@ export class Cancellation {
   }
 
   async cancel(request: CancelJobRequest__Output): Promise<CancelJobResponse> {
-    const { instance_id: id, task_id: taskId, node_group: nodeGroup } = request;
+    const { instance_id: id, task_id: taskId, node_group: nodeGroup, message } = request;
     if (!groupForm.test(nodeGroup))
       throw new LtsError('INVALID_ARGUMENT', `node_group is ${quoted(nodeGroup)}; name the group of the job`);
     if (id === '' && taskId === '')
@@ -50,6 +52,7 @@ export class Cancellation {
       throw new LtsError('INVALID_ARGUMENT', `instance_id is ${quoted(id)}; use the UUIDv7 that submit gave`);
     if (id === '' && !taskIdForm.test(taskId))
       throw new LtsError('INVALID_ARGUMENT', `task_id is ${quoted(taskId)}; use the task_id of the job`);
+    if (id === '' && message !== undefined) throw new LtsError('INVALID_ARGUMENT', 'message goes with instance_id');
     const partition = this.#ownership.require(nodeGroup);
     const cancel: Cancel = {
       kind: 'cancel',
@@ -57,6 +60,7 @@ export class Cancellation {
       nodeGroup,
       ...(id === '' ? { taskId } : { id }),
       at: this.#clock.now(),
+      ...(message !== undefined && { as: { state: 'CANCELLED', message: storable(capResult(message).text) } }),
     };
     const done = await this.apply(cancel);
     if (!hasFound(done)) {

@@ -20,7 +20,10 @@ export function maskedRunner(known: Secrets, run: SecretRunner): Runner {
     const masked = new Proxy(context, { get: (own, key): unknown => (key === 'log' ? log : Reflect.get(own, key)) });
     try {
       const result = await run(masked, secrets);
-      return result instanceof Outcome ? maskedOutcome(result, mask) : result && mask.hide(result);
+      if (result instanceof Outcome) return maskedOutcome(result, mask);
+      const shown = result && mask.hide(result);
+      // These runners throw if an abort cuts their work short.
+      return context.signal.aborted ? Outcome.success(shown) : shown;
     } catch (error) {
       throw context.signal.aborted && error === context.signal.reason ? error : maskedError(error, mask);
     }

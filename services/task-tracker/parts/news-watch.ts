@@ -24,9 +24,14 @@ export class NewsWatch {
     this.#signal = signal;
     this.close = news.listen(instanceId, (step) => {
       onNews(step);
-      this.#hasNews = true;
-      this.#wake();
+      this.wake();
     });
+  }
+
+  /** Ends the current or the next wait, as a report does. */
+  wake(): void {
+    this.#hasNews = true;
+    this.#wake();
   }
 
   /**

@@ -13,11 +13,12 @@ import type { FixedPeriod } from '../../../shared/calendar/data-period.js';
 import { Outcome } from '../run/outcome.js';
 import type { EndedParts, PartInput, PartResult } from '../run/runner.js';
 import type { ShardWorker } from '../shards/balance-shards.js';
-import { findInstance } from './find-instance.js';
+import { findInstance, unlessNotFound } from './find-instance.js';
 import { NewsWatch } from './news-watch.js';
 import { oldestFirst, type ReadPage } from './oldest-first.js';
 import type { OwnerCalls } from './owner-calls.js';
 import { type Part, sendParts } from './send-parts.js';
+import { refuseFromBeforeSleep } from './before-sleep.js';
 
 /** Limits of one call. Other jobs of the group wait for its commit. */
 const maxBatchParts = 125;
@@ -61,6 +62,8 @@ export interface PartsOwner {
   isPart: boolean;
   /** Whether the attempt goes on from a checkpoint, and earlier ones may have added parts. */
   isResumed?: boolean;
+  /** Whether an earlier attempt may have added parts and then slept. */
+  mayHaveSlept?: boolean;
   /** An earlier run whose succeeded parts do not run again. Empty if there is none. */
   repeats: string;
   /** The outermost run, which may be this one. */
@@ -108,6 +111,8 @@ export class RunParts {
   #parent: Buffer | undefined;
   /** Id of the part whose storing was confirmed last. */
   #newestId: string | undefined;
+  /** Name of the first part that got a number for lack of a name. */
+  #firstNumbered: string | undefined;
 
   constructor(owner: PartsOwner, calls: OwnerCalls) {
     this.#owner = owner;
@@ -117,14 +122,19 @@ export class RunParts {
   add(parts: Iterable<PartInput> | AsyncIterable<PartInput>): Promise<number> {
     if (this.#added === 0) this.#owner.onFirstAdd?.();
     this.#adds++;
+    let numberedId = '';
     const onStored = (name: string, id: string): void => {
       this.#newestId = id;
+      if (name === this.#firstNumbered) numberedId = id;
       const page = Number(name) / resultsPerPage;
       if (!this.#hasNames && Number.isInteger(page) && page > 0) this.#cursors[page - 1] = id;
     };
-    const adding: Promise<number> = this.#sendAll(parts, (part) => this.#partOf(part), onStored).finally(() =>
-      this.#adding.delete(adding),
-    );
+    const adding: Promise<number> = this.#sendAll(parts, (part) => this.#partOf(part), onStored)
+      .then(async (count) => {
+        if (numberedId && this.#owner.mayHaveSlept) await refuseFromBeforeSleep(this.#calls, this.#owner, numberedId);
+        return count;
+      })
+      .finally(() => this.#adding.delete(adding));
     this.#adding.add(adding);
     return adding;
   }
@@ -266,6 +276,7 @@ export class RunParts {
     this.#hasNames ||= name !== undefined && !('shard' in part);
     const { instanceId, fencingToken, nodeGroup, taskId, isPart, repeats, root, period, trace } = this.#owner;
     const unique = name ?? (isPart ? `${taskId}.${this.#added}` : String(this.#added));
+    if (name === undefined) this.#firstNumbered ??= unique;
     const job = checkJob({ ...part, task_id: unique, node_group: nodeGroup });
     const parent = { instance_id: instanceId, fencing_token: fencingToken };
     this.#parent ??= Buffer.concat([
@@ -341,10 +352,16 @@ export class RunParts {
     return nodes;
   }
 
-  /** Cancels one part. */
-  async cancel(partId: string): Promise<void> {
+  /** Cancels one part. With a message, only if it is not running. */
+  async cancel(partId: string, message?: string): Promise<void> {
     const { nodeGroup, signal } = this.#owner;
-    await this.#calls.call(signal, 'JobService/CancelJob', { instance_id: partId, node_group: nodeGroup });
+    await this.#calls
+      .call(signal, 'JobService/CancelJob', {
+        instance_id: partId,
+        node_group: nodeGroup,
+        ...(message !== undefined && { message }),
+      })
+      .catch(unlessNotFound);
   }
 
   /** Lists the parts in these states, or all. */

@@ -12,7 +12,7 @@ export class Checkpoints {
   readonly #calls: Pick<OwnerCalls, 'call'>;
   readonly #closed = new AbortController();
   #sequence = 0;
-  #value = '';
+  #value: string | undefined;
   /** The newest call, and whether it has not been sent yet. */
   #last: Promise<void> = Promise.resolve();
   #isQueued = false;
@@ -36,6 +36,11 @@ export class Checkpoints {
     return this.#last;
   }
 
+  /** The JSON of the last save. Undefined before the first. */
+  get text(): string | undefined {
+    return this.#value;
+  }
+
   /** Settles like the last save. */
   get last(): Promise<void> {
     return this.#last;
@@ -48,7 +53,7 @@ export class Checkpoints {
 
   async #send(): Promise<void> {
     this.#isQueued = false;
-    const request = { ...this.#attempt, sequence: ++this.#sequence, value: this.#value };
+    const request = { ...this.#attempt, sequence: ++this.#sequence, value: this.#value ?? '' };
     await this.#calls.call(this.#closed.signal, 'JobService/SaveCheckpoint', request);
   }
 }

@@ -29,6 +29,8 @@ export interface JobContextDeps {
 export class JobContext implements RunnerContext {
   readonly #run: Run;
   readonly #deps: JobContextDeps;
+  /** The parsed checkpoint, until the next save. */
+  #checkpoint: { value: unknown } | undefined;
 
   constructor(run: Run, deps: JobContextDeps) {
     this.#run = run;
@@ -120,8 +122,12 @@ export class JobContext implements RunnerContext {
   }
 
   get checkpoint(): unknown {
-    const text = this.#run.facts.state?.checkpoint;
-    return text ? JSON.parse(text) : undefined;
+    const text = this.#run.checkpoints?.text ?? this.#run.facts.state?.checkpoint;
+    return (this.#checkpoint ??= { value: text ? JSON.parse(text) : undefined }).value;
+  }
+
+  get now(): RunnerContext['now'] {
+    return () => this.#deps.clock.now();
   }
 
   get signals(): Readonly<Record<string, string>> {
@@ -137,7 +143,10 @@ export class JobContext implements RunnerContext {
       const attempt = { instance_id: this.instanceId, node_group: run.job.nodeGroup, fencing_token: this.fencingToken };
       run.checkpoints ??= new Checkpoints(attempt, calls);
       if (run.endedAt !== 0 || run.aborted === 'lost') run.checkpoints.close();
-      return run.checkpoints.save(value);
+      const saved = run.checkpoints.save(value);
+      // A runner that changes the checkpoint in place keeps its object.
+      if (value !== this.#checkpoint?.value) this.#checkpoint = undefined;
+      return saved;
     };
   }
 
@@ -184,6 +193,7 @@ export class JobContext implements RunnerContext {
         taskId,
         isPart,
         isResumed: Boolean(state?.checkpoint) && (hasParts || isPart),
+        mayHaveSlept: this.attempt > 1 && (hasParts || isPart),
         repeats,
         root,
         period: this.fixedPeriod,

@@ -3,6 +3,7 @@ import { parseDuration } from '../../../shared/time/duration.js';
 import { keepDelay } from '../../../shared/time/relative-time.js';
 import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
 import { shareClass } from './share-class.js';
+import { noteSleep } from './sleep-use.js';
 
 /** Time of a retry, or end of a sleep: a Date, milliseconds from now, or a duration such as "30s". */
 export type RetryWhen = Date | number | string;
@@ -75,10 +76,16 @@ export class Outcome {
 
   /**
    * Ends the attempt without using a retry. The run begins again from the top at `until`, at most 366 days from now, or
-   * earlier when it gets a signal that this attempt did not have. Default: only a signal, or that maximum.
+   * earlier when it gets a signal that this attempt did not have. Default: only a signal, or that maximum. Throws if its
+   * only argument is undefined, as from a missing header.
    */
   static sleep(until?: RetryWhen, message = 'asked to sleep'): Outcome {
-    return new Outcome('ATTEMPT_OUTCOME_SLEEPS', message, until, 1);
+    if (arguments.length === 1 && until === undefined)
+      throw new RangeError('the time of the sleep is undefined; to sleep until a signal, call Outcome.sleep()');
+    const sleep = new Outcome('ATTEMPT_OUTCOME_SLEEPS', message, until, 1);
+    noteSleep('made');
+    // `await` reads this member, and goes on at once.
+    return Object.defineProperty(sleep, 'then', { get: () => noteSleep('awaited') });
   }
 }
 
@@ -101,7 +108,7 @@ function timeOf(when: RetryWhen, holder: object, min = 0): number {
   const at =
     when instanceof Date
       ? when.getTime()
-      : now + (typeof when === 'number' ? when : (parseDuration(when) ?? Number.NaN));
+      : now + (typeof when === 'number' ? when : (parseDuration(String(when)) ?? Number.NaN));
   if (!Number.isFinite(at) || at < 0 || at > Number.MAX_SAFE_INTEGER)
     throw new RangeError(
       `${String(when)} is not a time for a retry or a sleep; give a Date, milliseconds from now, or a duration such as "30s"`,

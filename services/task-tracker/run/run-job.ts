@@ -10,6 +10,8 @@ import { ownRunners, type Perform, type RunnerTable } from './runner-table.js';
 import type { Run } from './run.js';
 import { settleReturned, settleThrown } from './settle.js';
 import { endAttemptSpan, startAttemptSpan } from './attempt-span.js';
+import { Postpone } from './outcome.js';
+import { sleepUse } from './sleep-use.js';
 
 export interface RunJobDeps {
   runners: RunnerTable;
@@ -54,19 +56,15 @@ export function runJob(run: Run, deps: RunJobDeps): void {
     }
     returned =
       deps.tracer === undefined
-        ? callRunner(run, context, perform, deps)
-        : deps.tracer.within(
-            run.span?.context ?? deps.tracer.contextOf(run.trace),
-            callRunner.bind(undefined, run, context, perform, deps),
+        ? sleepUse.run(run, callRunner, run, context, perform, deps)
+        : deps.tracer.within(run.span?.context ?? deps.tracer.contextOf(run.trace), () =>
+            sleepUse.run(run, callRunner, run, context, perform, deps),
           );
   } catch (error) {
-    settleThrown(run, error);
-    return report(run, deps);
+    return onThrown(run, error, deps);
   }
-  const later = isPromiseLike(returned) ? returned : run.parts?.finish(returned);
-  if (later !== undefined) return performLater(run, later, deps);
-  settleReturned(run, returned);
-  report(run, deps);
+  if (isPromiseLike(returned)) performLater(run, returned, deps);
+  else onReturned(run, returned, deps);
 }
 
 function callRunner(run: Run, context: JobContext, perform: Perform, { runners }: RunJobDeps): unknown {
@@ -105,17 +103,26 @@ function startTimeout(run: Run, { outbox }: RunJobDeps): void {
 
 function performLater(run: Run, returned: PromiseLike<unknown>, deps: RunJobDeps): void {
   returned.then(
-    (value) => {
-      const rest = run.parts?.finish(value);
-      if (rest !== undefined) return performLater(run, rest, deps);
-      settleReturned(run, value);
-      report(run, deps);
-    },
-    (error: unknown) => {
-      settleThrown(run, error);
-      report(run, deps);
-    },
+    (value) => onReturned(run, value, deps),
+    (error: unknown) => onThrown(run, error, deps),
   );
+}
+
+function onReturned(run: Run, value: unknown, deps: RunJobDeps): void {
+  const rest = run.parts?.finish(value);
+  if (rest !== undefined) return performLater(run, rest, deps);
+  settleReturned(run, value);
+  // A correct runner may make its sleep before it knows whether it needs it.
+  if (run.sleep === 'made' && run.outcome === 'ATTEMPT_OUTCOME_SUCCESS')
+    new JobContext(run, deps).log.warn('the runner called Outcome.sleep but did not return it, so it has not slept');
+  report(run, deps);
+}
+
+function onThrown(run: Run, error: unknown, deps: RunJobDeps): void {
+  // Like any sleep, it begins when the parts have ended.
+  if (error instanceof Postpone) return onReturned(run, error, deps);
+  settleThrown(run, error);
+  report(run, deps);
 }
 
 /** Reports the end, after the saves that the runner has not awaited. The next attempt must get their value. */

@@ -9,6 +9,8 @@ import type { AbortReason } from '../session/messages.js';
 import { DecodedJob } from './decoded-job.js';
 import type { RunLog } from './run-log.js';
 import { RunAborted } from './runner.js';
+import type { SleepUse } from './sleep-use.js';
+import { watchAbort } from './watch-abort.js';
 
 /** Metadata that arrives with a task. */
 export interface TaskFacts {
@@ -36,6 +38,9 @@ export class Run {
   #controller: AbortController | undefined;
   /** The first reason for which the run was asked to stop. */
   aborted: AbortReason | undefined;
+  /** Whether the runner's code has noticed a shutdown or a loss, and so may have left work undone. */
+  sawAbort = false;
+  sleep: SleepUse['sleep'];
   /** Log of the run, created lazily. */
   log: RunLog | undefined;
   /** Start as wall time in milliseconds since 1970 UTC. 0 before the start. */
@@ -90,7 +95,7 @@ export class Run {
   get signal(): AbortSignal {
     if (this.#controller === undefined) {
       this.#controller = new AbortController();
-      if (this.aborted !== undefined) this.#controller.abort(new RunAborted(this.aborted));
+      if (this.aborted !== undefined) this.#abortSignal(this.aborted);
     }
     return this.#controller.signal;
   }
@@ -108,6 +113,12 @@ export class Run {
     if (why === 'lost') this.checkpoints?.close(new RunAborted(why));
     if (this.aborted !== undefined) return;
     this.aborted = why;
-    this.#controller?.abort(new RunAborted(why));
+    this.#abortSignal(why);
+  }
+
+  #abortSignal(why: AbortReason): void {
+    if (this.#controller === undefined) return;
+    if (why === 'shutdown' || why === 'lost') watchAbort(this.#controller.signal, () => (this.sawAbort = true));
+    this.#controller.abort(new RunAborted(why));
   }
 }

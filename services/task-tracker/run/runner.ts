@@ -115,6 +115,8 @@ export interface RunnerContext {
   readonly log: RunnerLog;
   /** Reports progress from 0 to 1, with a text of at most 1,024 characters. The latest call wins. */
   progress(this: void, fraction: number, text?: string): void;
+  /** Returns the time like `Date.now()`, but follows the time of a test scheduler. */
+  now(this: void): number;
   /** Id of the run, the same in every attempt. */
   readonly instanceId: string;
   /** Number of this attempt, from 1. */
@@ -156,7 +158,7 @@ export interface RunnerContext {
    * succeed.
    */
   readonly waitForParts: () => Promise<EndedParts>;
-  /** The last value that an earlier attempt of this run has saved. Undefined if there is none. */
+  /** The last value that this run has saved, in this attempt or an earlier one. Undefined if there is none. */
   readonly checkpoint: unknown;
   /**
    * Saves a JSON value of at most 64 KiB for later attempts of this run, and resolves when it is durable. Rejects with

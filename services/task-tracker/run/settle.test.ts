@@ -53,6 +53,19 @@ describe('what a runner returns', () => {
     expect(returned('all', 'lost')).toBe('SUCCESS all');
   });
 
+  it.each([
+    ['all', true, 'ATTEMPT_OUTCOME_INTERRUPTED'],
+    ['all', false, 'ATTEMPT_OUTCOME_SUCCESS'],
+    [Outcome.success(), true, 'ATTEMPT_OUTCOME_SUCCESS'],
+  ])('%j after a loss that the runner saw (%s) is %s', (value, sees, outcome) => {
+    const settled = run();
+    expect(settled.signal.aborted).toBe(false);
+    settled.abort('lost');
+    expect(sees && settled.signal.aborted).toBe(sees);
+    settleReturned(settled, value);
+    expect(settled.outcome).toBe(outcome);
+  });
+
   it('is cut at 64 KiB', () => {
     const settled = run();
     settleReturned(settled, 'x'.repeat(70_000));

@@ -4,6 +4,7 @@ import { delayOf } from '../../../shared/time/relative-time.js';
 import { DoNotRetry, NotStarted, Outcome, Postpone, RetryLater } from './outcome.js';
 import type { Run } from './run.js';
 import { RunAborted } from './runner.js';
+import { type SleepUse, sleepUse } from './sleep-use.js';
 
 /** Sets the outcome from the runner's return value. */
 export function settleReturned(run: Run, value: unknown): void {
@@ -13,9 +14,34 @@ export function settleReturned(run: Run, value: unknown): void {
   if (run.aborted === 'cancelled') return settle(run, 'ATTEMPT_OUTCOME_CANCELLED', messageOfValue(value));
   // A returned error counts as a thrown one.
   if (value instanceof Error) return settleThrown(run, value);
-  if (value === undefined) run.outcome = 'ATTEMPT_OUTCOME_SUCCESS';
-  else if (value instanceof Outcome) settleUntil(run, value.outcome, value, value.retryAt);
-  else settle(run, 'ATTEMPT_OUTCOME_SUCCESS', messageOfValue(value));
+  if (value instanceof Outcome) return settleUntil(run, value.outcome, value, value.retryAt);
+  const message = messageOfValue(value);
+  if (run.sawAbort) return settle(run, 'ATTEMPT_OUTCOME_INTERRUPTED', message);
+  const slip = passedOver(run, message, value);
+  if (slip !== undefined) settle(run, 'ATTEMPT_OUTCOME_FAILED', slip);
+  else if (value === undefined) run.outcome = 'ATTEMPT_OUTCOME_SUCCESS';
+  else settle(run, 'ATTEMPT_OUTCOME_SUCCESS', message);
+}
+
+/** Returns the outcome or error with which the return value of a `before` hook ends its attempt, if it does. */
+export function endingOf(value: unknown): Outcome | Error | undefined {
+  if (value instanceof Error) return value;
+  if (value instanceof Outcome) return value.outcome === 'ATTEMPT_OUTCOME_SUCCESS' ? undefined : value;
+  const slip = passedOver(sleepUse.getStore(), messageOfValue(value), value);
+  return slip === undefined ? undefined : Outcome.failed(slip);
+}
+
+/** Returns the error of a plain result that hides a sleep or a failure. `text` is its message. */
+function passedOver(attempt: SleepUse | undefined, text: string, value: unknown): string | undefined {
+  if (attempt?.sleep === 'awaited')
+    return 'the runner awaited Outcome.sleep and went on without sleeping; return it, or throw Postpone';
+  if (!text.includes('"ATTEMPT_OUTCOME_')) return undefined;
+  let inner: Outcome | undefined;
+  JSON.stringify(value, (name, member: unknown) => {
+    if (member instanceof Outcome && member.outcome !== 'ATTEMPT_OUTCOME_SUCCESS') inner ??= member;
+    return toPlain(name, member);
+  });
+  return inner && `the result contains an Outcome that is no success; return it by itself: ${inner.message}`;
 }
 
 /** Sets the outcome from the runner's error. */
@@ -69,7 +95,7 @@ function toPlain(_name: string, value: unknown): unknown {
 /** Stack frames of this worker, which called the user's code. They and all below them say nothing about the job. */
 const ownFrame =
   /[/\\]services[/\\]task-tracker[/\\](?:run[/\\](?:run|run-job|runner-pool|runner-thread|thread-runners)|streams[/\\]stream-run)\.js:\d+/;
-const nodeFrame = /^\s+at .*\bnode:internal\//;
+const nodeFrame = /^\s+at .*\bnode:(?:internal\/|async_hooks)/;
 
 /** Returns the stack down to the runner. An error that only signals an outcome gives just its message. */
 function textOfError(error: Error): string {

@@ -12,6 +12,7 @@ import type { OwnerCalls } from '../parts/owner-calls.js';
 import { addInTurns } from './add-shards.js';
 import { dependsOnNodes, namedNodes, planShards, type PlannedShard } from './plan-shards.js';
 import type { RunParts, WaitHooks } from '../parts/run-parts.js';
+import { endingOf } from '../run/settle.js';
 
 const awayText = 'not run, because the worker is away or may not run the job';
 
@@ -27,7 +28,8 @@ export async function runShards(context: ShardedContext, job: Job__Output, steps
   const takesOver = earlier.some(({ count }) => needsWorkers || count === shardCount(sharding));
   // Shards that have run do not run again, so a second `before` would undo their work.
   const prepared = stored.length === 0 && !takesOver ? await steps.before?.(context) : undefined;
-  if (prepared instanceof Outcome && prepared.outcome !== 'ATTEMPT_OUTCOME_SUCCESS') return prepared;
+  const ending = endingOf(prepared);
+  if (ending !== undefined) return ending;
   // Shards of an earlier attempt stay as they are, even if there are other workers now.
   const known = needsWorkers ? stored : [];
   const workers = needsWorkers ? await parts.fittingWorkers() : [];
@@ -86,7 +88,7 @@ async function addedShards(parts: RunParts, limit: number, instanceId?: string):
  * unless a user asked for exactly these workers, by name or by repeating the run.
  */
 async function broadcastHooks(
-  { parts, attempt }: ShardedContext,
+  { parts }: ShardedContext,
   job: Job__Output,
   shards: readonly Shard[],
   earlierRun: string | undefined,
@@ -108,14 +110,16 @@ async function broadcastHooks(
     const presentNodes = new Set((await parts.fittingWorkers()).map(({ nodeId }) => nodeId));
     for (const { id } of waiting.filter(({ node }) => !presentNodes.has(node))) {
       cancelled.add(id);
-      await parts.cancel(id);
+      await parts.cancel(id, awayText);
     }
     return true;
   };
   const needsAll = earlierRun !== undefined || namedNodes(job.placement) !== undefined;
-  // A later attempt cannot tell the cancels of an earlier one from those of a user.
+  // Trackers before 0.23.0 do not store the message.
   const isSkipped = (part: Instance__Output): boolean =>
-    part.state === 'INSTANCE_STATE_CANCELLED' && part.attempt === 0 && (attempt > 1 || cancelled.has(part.instance_id));
+    part.state === 'INSTANCE_STATE_CANCELLED' &&
+    part.attempt === 0 &&
+    (part.message === awayText || cancelled.has(part.instance_id));
   return { poll, isSkipped, counts: (part) => needsAll || !isSkipped(part) };
 }
 
