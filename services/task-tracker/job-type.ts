@@ -13,6 +13,7 @@ import { systemClock } from '../../shared/time/clock.js';
 import { keepDelay } from '../../shared/time/relative-time.js';
 import { DoNotRetry } from './run/outcome.js';
 import type { Runner, RunnerContext } from './run/runner.js';
+import { stringItemType } from '../../shared/workflow/step-items.js';
 
 export type { Failure, NewFailureHandler };
 
@@ -135,7 +136,12 @@ function typedRunner<Output>(
   run: (payload: Output, context: RunnerContext) => unknown,
 ): Runner {
   return async (context) => {
-    const checked = await validate(readJson(context, type));
+    const [first, ...others] = readingsOf(context, type);
+    let checked = await validate(first);
+    if (checked.issues && others.length > 0) {
+      const other = await validate(others[0]);
+      if (!other.issues) checked = other;
+    }
     if (checked.issues) throw new DoNotRetry(issuesText(type, checked.issues));
     return run(checked.value, context);
   };
@@ -152,10 +158,14 @@ function failureIn({ inputs }: RunnerContext): Failure {
   return JSON.parse(text) as Failure;
 }
 
-function readJson({ job }: RunnerContext, type: string): unknown {
+/** Returns the values that the payload may mean, the likelier first. Strings from earlier steps come without quotes. */
+function readingsOf({ job, inputs }: RunnerContext, type: string): unknown[] {
+  const isString = job.contentType === stringItemType;
+  const isInput = job.payload.length > 0 && Object.values(inputs).some((result) => result === job.text());
   try {
-    return job.json();
+    return isString ? [job.text(), job.json()] : isInput ? [job.json(), job.text()] : [job.json()];
   } catch (error) {
+    if (isString || isInput) return [job.text()];
     throw new DoNotRetry(`the payload of ${type} is no JSON: ${messageOf(error)}`);
   }
 }

@@ -91,6 +91,7 @@ const schedulerField = { ...rootField, writer: 'attempt', inSteps: { refused: 'o
 
 /** A member that decides which steps or shards begin, and when. */
 export const flowMember = { since: '0.20.0', capability: 'flow' } as const;
+const laterFlowMember = { since: '0.23.0', capability: 'flow2' } as const;
 
 /** The fields of a job, in the order in which files have them. `job-field.ts` explains the columns. */
 export const jobFields: JobFields = {
@@ -228,7 +229,13 @@ export const jobFields: JobFields = {
     form: 'json',
     inShards: false,
     since: '0.10.0',
-    laterMembers: { max_parallel: flowMember, 'steps.for_each': flowMember, 'steps.on_any_failure': flowMember },
+    laterMembers: {
+      max_parallel: flowMember,
+      'steps.for_each': flowMember,
+      'steps.on_any_failure': flowMember,
+      total_timeout: laterFlowMember,
+      'steps.for_each.signal_suffix': laterFlowMember,
+    },
   },
 };
 

@@ -24,6 +24,7 @@ export const durationFields = [
   'threshold',
   'window',
   'timeout',
+  'total_timeout',
   'connect_timeout',
   'response_timeout',
 ] as const;
@@ -146,6 +147,8 @@ export interface NewForEach {
   step: string;
   /** Path of the list in the result, such as `report.files`. Default: the whole result. */
   path?: string;
+  /** Lets each item wait for the signal NAME.SUFFIX: `index`, `item`, or a value such as `item.order.id`. */
+  signal_suffix?: string;
   /** Maximum number of items that have begun and not ended. Default: no limit. */
   max_parallel?: number;
 }
@@ -159,7 +162,7 @@ export interface NewStep {
   after?: string | (string | NewEdge)[];
   /** Starts the step as soon as one dependency is met. */
   any?: boolean;
-  /** Ignores a failure of the step: the next steps start as after a success. */
+  /** Ignores a failure of the step: the next steps start as after a success, unless the step is a wait. */
   optional?: boolean;
   /** Disables the step. It counts as succeeded when it would start. */
   disabled?: boolean;
@@ -176,6 +179,8 @@ export interface NewWorkflow {
   steps: OrUndefined<NewStep>[];
   /** Action after an unhandled failure of a step. Default GO_ON. */
   on_failure?: EnumName<'FAILURE_ACTION', 'GO_ON' | 'STOP' | 'HOLD'>;
+  /** Milliseconds from the first step after which the steps are cancelled, and those for any failure run. */
+  total_timeout?: number;
   /** Maximum number of steps that have begun and not ended. Default: no limit. */
   max_parallel?: number;
 }

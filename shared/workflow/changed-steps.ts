@@ -1,5 +1,6 @@
 import type { InstanceState } from '../grpc/generated/lts/v1/InstanceState.js';
 import type { Rerun } from '../grpc/generated/lts/v1/Rerun.js';
+import type { Job } from '../grpc/generated/lts/v1/Job.js';
 import type { BegunStep } from './plan-steps.js';
 
 /*
@@ -13,10 +14,34 @@ import type { BegunStep } from './plan-steps.js';
  *   check@undecided@3  the decisions are taken back
  *   @hold1             no step begins until this part has ended
  *
+ * The worker of the workflow adds two more:
+ *
+ *   check@failed       the step keeps its failure from the run that this one repeats. It is cancelled with that error
+ *   @timeout           the total_timeout has passed
+ *
  * Only the first two do any work. The others wait for their time, or for the end of the run.
  */
 const mark = '@';
 const hold = `${mark}hold`;
+
+/** Name of the part that records the total timeout. Among the begun steps it is one that has failed. */
+export const timeoutPart = `${mark}timeout`;
+
+/** Message of a wait that its workflow has cancelled. It counts as not begun. */
+export const needlessMessage = 'skipped, because no step depends on this wait any more';
+
+export const lastValidTime = 253_402_300_799_999;
+
+/** Returns a part that only waits. When it is due, any worker that runs workflows ends it at once. */
+export function waitingPart(name: string, until: number = lastValidTime): Job {
+  const steps = [{ name: 'nothing', job: {}, disabled: true }];
+  return { task_id: name, type: 'lts.workflow', workflow: { steps }, trigger_time: until };
+}
+
+/** Name of the part that keeps the failure of a step. */
+export function failurePart(step: string): string {
+  return `${step}${mark}failed`;
+}
 
 /** A user's decision about a step. */
 export type Decision = (typeof decisions)[number];
@@ -78,10 +103,13 @@ export function readSteps<P extends PartState>(parts: Iterable<P>, before?: Reru
   for (const step of before?.succeeded_steps ?? []) decided.set(step, { decision: 'succeeded', count: 0 });
   for (const step of before?.skipped_steps ?? []) decided.set(step, { decision: 'skipped', count: 0 });
   const holds: P[] = [];
+  const recorded = new Map<string, BegunStep>();
   for (const part of parts) {
     const name = part.job?.task_id ?? '';
     const [step = '', change = '1', number = '1'] = name.split(mark);
     if (name.startsWith(hold)) holds.push(part);
+    else if (name === timeoutPart) recorded.set(name, { end: 'FAILED', result: '' });
+    else if (name === failurePart(step) && Number(part.ended_at) > 0) recorded.set(step, begunStep(part));
     else if (decisions.includes(change as Decision)) {
       // Trackers before 0.15.0 store two decisions under the first number, of which the skip counts.
       const rank = Number(number) - (decided.get(step)?.count ?? 0);
@@ -96,10 +124,11 @@ export function readSteps<P extends PartState>(parts: Iterable<P>, before?: Reru
   // A decision replaces a failure. A step that began at the moment of the decision counts as any other.
   const found = [...newest]
     .map(([step, { part }]) => [step, part] as const)
+    .filter(([, part]) => part.state !== 'INSTANCE_STATE_CANCELLED' || part.message !== needlessMessage)
     .filter(([step, part]) => !replaced.has(step) || begunStep(part).end !== 'FAILED');
   return {
     parts: new Map(found),
-    begun: new Map(found.map(([step, part]) => [step, begunStep(part)])),
+    begun: new Map([...recorded, ...found.map(([step, part]) => [step, begunStep(part)] as const)]),
     rerun,
     newest,
     decisionCounts: new Map([...decided].map(([step, { count }]) => [step, count])),

@@ -4,6 +4,7 @@ import { isEmptyValue } from '../grpc/empty-value.js';
 import { LtsError } from '../errors/lts-error.js';
 import { refuse } from '../job/field-checks.js';
 import { orderSteps } from './order-steps.js';
+import { signalsOf } from './item-signals.js';
 
 const maxEdges = 10_000;
 const maxWorkflowBytes = 1024 * 1024;
@@ -75,6 +76,8 @@ function checkForEach({ name = '', job, input, for_each: each }: Step, mayBeItem
   if (!each.step && !isItemRun) refuse(`for_each.step of step ${name}`, each.step, 'name one of the steps in after');
   if (each.step && each.count !== undefined)
     refuse(`for_each.count of step ${name}`, each.count, 'only the scheduler sets it');
+  if (each.signal_suffix && signalsOf(job ?? {}).length === 0)
+    refuse(`for_each.signal_suffix of step ${name}`, each.signal_suffix, 'its job has no wait for a signal');
   if (input || !isEmptyValue(job?.payload))
     refuse(`for_each of step ${name}`, each.step, 'each item is the payload; leave input and payload out');
 }

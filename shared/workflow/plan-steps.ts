@@ -5,7 +5,10 @@ import type { Workflow } from '../grpc/generated/lts/v1/Workflow.js';
 import { isTruncated } from '../text/truncated.js';
 import { meetsCondition } from './meets-condition.js';
 import { orderSteps } from './order-steps.js';
-import { inputError, truncatedError } from './step-inputs.js';
+import { inputError, resultError } from './step-inputs.js';
+import { timeoutPart } from './changed-steps.js';
+import { readDecision } from './decision.js';
+import { unknownEnd } from './step-elsewhere.js';
 
 /** The state of a step whose job has begun. */
 export interface BegunStep {
@@ -33,6 +36,8 @@ export interface StepPlan {
   failures: readonly string[];
   /** Whether all steps have ended, or will not run. */
   over: boolean;
+  /** Begun steps to cancel: waits on which nothing depends any more, and all steps after the total timeout. */
+  needless: readonly string[];
 }
 
 /**
@@ -40,7 +45,7 @@ export interface StepPlan {
  * - OPEN: it has not ended
  * - TAKEN, REFUSED: it has ended as the edge asks, or otherwise
  * - IGNORED: it does not run
- * - UNDECIDABLE: a condition needs its result, which is truncated
+ * - UNDECIDABLE: a condition needs its result, which is truncated or missing
  */
 type Verdict = 'OPEN' | 'TAKEN' | 'REFUSED' | 'IGNORED' | 'UNDECIDABLE';
 
@@ -50,8 +55,9 @@ type Failures = bigint;
 /** A planned step, as its successors see it. */
 interface PlannedStep {
   state: StepState;
-  isOptional: boolean;
-  /** Its own bit, if it has failed and is not optional. */
+  step: Step;
+  joined: JoinedEdges;
+  /** Its own bit, if it has failed in a way that cuts off the next steps. */
   failure: Failures;
   /** The failures that keep it from running. */
   cutBy: Failures;
@@ -95,9 +101,23 @@ export function planSteps(
   begun: ReadonlyMap<string, BegunStep>,
   rerun?: Rerun | null,
 ): StepPlan {
-  const plan = new Planner(begun, rerun, false).plan(steps);
-  const isStopped = onFailure === 'FAILURE_ACTION_STOP' && plan.failures.length > 0;
-  return isStopped ? new Planner(begun, rerun, true).plan(steps) : plan;
+  const limits: Limits = { isStopped: false, needlessWaits: new Set() };
+  // Each limit follows from a plan without it.
+  for (;;) {
+    const planner = new Planner(begun, rerun, limits);
+    const plan = planner.plan(steps);
+    const waits = planner.furtherNeedlessWaits(onFailure === 'FAILURE_ACTION_HOLD');
+    for (const name of waits) limits.needlessWaits.add(name);
+    if (waits.length > 0) continue;
+    if (limits.isStopped || onFailure !== 'FAILURE_ACTION_STOP' || plan.failures.length === 0) return plan;
+    limits.isStopped = true;
+  }
+}
+
+/** Reasons to leave out steps whose dependencies are met. */
+interface Limits {
+  isStopped: boolean;
+  needlessWaits: Set<string>;
 }
 
 /** The steps that can begin: those for which `max_parallel` has room, and those that it holds back. */
@@ -119,16 +139,18 @@ class Planner {
   readonly #ends: Map<string, BegunStep>;
   readonly #assumed: ReadonlySet<string>;
   readonly #skipped: ReadonlySet<string>;
-  readonly #isStopped: boolean;
+  readonly #limits: Limits;
+  readonly #isTimedOut: boolean;
   #lastFailure: Failures = stopFailure;
   /** Failures with a handler that has begun or may still begin. */
   #handled: Failures = 0n;
 
-  constructor(begun: ReadonlyMap<string, BegunStep>, rerun: Rerun | null | undefined, isStopped: boolean) {
+  constructor(begun: ReadonlyMap<string, BegunStep>, rerun: Rerun | null | undefined, limits: Limits) {
     this.#ends = new Map(begun);
     this.#assumed = new Set(rerun?.succeeded_steps);
     this.#skipped = new Set(rerun?.skipped_steps);
-    this.#isStopped = isStopped;
+    this.#limits = limits;
+    this.#isTimedOut = begun.has(timeoutPart);
   }
 
   plan(steps: readonly Step[]): StepPlan {
@@ -144,14 +166,50 @@ class Planner {
       ends: this.#ends,
       failures: planned.filter(([, { failure }]) => (failure & ~this.#handled) !== 0n).map(([name]) => name),
       over: planned.every(([, { state }]) => !isOpen(state)),
+      needless: planned.filter(([name, each]) => this.#isNeedless(name, each)).map(([name]) => name),
     };
+  }
+
+  #isNeedless(name: string, { state, step, joined }: PlannedStep): boolean {
+    if (state !== 'READY' || !this.#ends.has(name)) return false;
+    return this.#limits.needlessWaits.has(name) || ((this.#isTimedOut || isWait(step)) && this.#stops(step, joined));
+  }
+
+  /** Whether STOP or the total timeout keeps a step from running. */
+  #stops({ on_any_failure: onAnyFailure }: Step, { followsAnyEnd }: JoinedEdges): boolean {
+    return onAnyFailure !== true && (this.#isTimedOut || (this.#limits.isStopped && !followsAnyEnd));
+  }
+
+  /**
+   * Returns the waits whose next steps are all decided without them. One that has passed its deadline is among them only
+   * if it has lost a race, and a rejection never is.
+   *
+   * @param isRevocable whether a user is expected to take a failure back
+   */
+  furtherNeedlessWaits(isRevocable: boolean): string[] {
+    const isNeeded = new Map<string, boolean>();
+    for (const { step, joined } of this.#planned.values())
+      for (const [at, { step: name = '' }] of (step.after ?? []).entries()) {
+        const wait = this.#planned.get(name);
+        if (wait === undefined || !isWait(wait.step) || this.#limits.needlessWaits.has(name)) continue;
+        const { verdicts, missing, cutBy } = joined;
+        const isCut = verdicts.includes('REFUSED') || (missing & ~this.#handled) !== 0n;
+        const isDecided = step.any
+          ? verdicts[at] !== 'TAKEN' && verdicts.includes('TAKEN')
+          : wait.state === 'READY' && isCut && !(isRevocable && cutBy !== 0n);
+        const isExpired = wait.state === 'FAILED' && readDecision(this.#ends.get(name)?.result ?? '') === undefined;
+        // The failure that a wait handles depends on it.
+        const mayGo = (wait.state === 'READY' || isExpired) && wait.joined.awaits === 0n;
+        isNeeded.set(name, isNeeded.get(name) === true || !isDecided || !mayGo);
+      }
+    return [...isNeeded].flatMap(([name, needed]) => (needed ? [] : [name]));
   }
 
   /** The state that all other steps give a step for any failure. */
   #stateAfterFailure(): StepState {
     const others = [...this.#planned.values()];
     if (others.some(({ state }) => isOpen(state))) return 'WAITING';
-    return others.some(({ failure }) => (failure & ~this.#handled) !== 0n) ? 'READY' : 'SKIPPED';
+    return this.#isTimedOut || others.some(({ failure }) => (failure & ~this.#handled) !== 0n) ? 'READY' : 'SKIPPED';
   }
 
   #planStep(step: Step, afterFailure: StepState | undefined): PlannedStep {
@@ -168,11 +226,13 @@ class Planner {
     const state = planned === 'STOPPED' ? 'SKIPPED' : planned;
     const hasNoJob = state === 'FAILED' && own === undefined;
     if (state !== 'SKIPPED' && !hasNoJob) this.#handled |= awaits;
-    const isOptional = step.optional === true;
+    const failure = state === 'FAILED' && (!step.optional || step.job?.wait) ? (this.#lastFailure <<= 1n) : 0n;
+    if (step.optional || this.#limits.needlessWaits.has(name)) this.#handled |= failure;
     return {
       state,
-      isOptional,
-      failure: state === 'FAILED' && !isOptional ? (this.#lastFailure <<= 1n) : 0n,
+      step,
+      joined,
+      failure,
       cutBy: planned === 'STOPPED' ? stopFailure : state === 'SKIPPED' ? joined.cutBy : 0n,
       handles: state === 'SKIPPED' ? 0n : hasNoJob ? joined.inherits : handles,
       isSettled: joined.isSettled && !isOpen(state),
@@ -189,15 +249,11 @@ class Planner {
     const { name = '', after = [] } = step;
     const state = afterFailure ?? stateBy(joined, handles, step.any === true);
     if (state === 'WAITING' || state === 'SKIPPED') return state;
-    if (this.#skipped.has(name)) return 'SKIPPED';
+    if (this.#skipped.has(name) || this.#limits.needlessWaits.has(name)) return 'SKIPPED';
     if (this.#assumed.has(name) || (step.disabled === true && state === 'READY')) return 'ASSUMED';
     const before = after[joined.verdicts.indexOf('UNDECIDABLE')]?.step ?? '';
-    const error =
-      state === 'FAILED'
-        ? truncatedError('its condition', before, this.#ends.get(before)?.result ?? '')
-        : inputError(step, this.#ends);
-    const passesStop = joined.followsAnyEnd || afterFailure !== undefined;
-    if (error === undefined) return this.#isStopped && !passesStop ? 'STOPPED' : 'READY';
+    const error = state === 'FAILED' ? resultError('its condition', before, this.#ends) : inputError(step, this.#ends);
+    if (error === undefined) return this.#stops(step, joined) ? 'STOPPED' : 'READY';
     this.#ends.set(name, { end: 'FAILED', result: error });
     return 'FAILED';
   }
@@ -234,6 +290,10 @@ class Planner {
   }
 }
 
+function isWait({ job, for_each: each }: Step): boolean {
+  return Boolean(job?.wait) && !each;
+}
+
 function isOpen(state: StepState): boolean {
   return state === 'WAITING' || state === 'READY';
 }
@@ -249,15 +309,23 @@ function stateBy({ verdicts, missing, isSettled }: JoinedEdges, handles: Failure
   return verdicts.includes('TAKEN') ? 'READY' : 'SKIPPED';
 }
 
-function judge(edge: Edge, { state, isOptional }: PlannedStep, result: string): Verdict {
+/** Whether the end of a step meets an edge from it. */
+export function meetsEdge(edge: Edge, step: Step, { end, result }: BegunStep): boolean {
+  return judge(edge, { state: end ?? 'READY', step }, result) === 'TAKEN';
+}
+
+function judge(edge: Edge, { state, step }: Pick<PlannedStep, 'state' | 'step'>, result: string): Verdict {
   const { when = 'EDGE_WHEN_UNSPECIFIED', conditions = [] } = edge;
   if (isOpen(state)) return 'OPEN';
   if (state === 'SKIPPED') return when === 'EDGE_WHEN_ALWAYS' ? 'TAKEN' : 'IGNORED';
+  // A handler must not make up for work that may be done.
+  if (when === 'EDGE_WHEN_FAILURE' && result.startsWith(unknownEnd)) return 'REFUSED';
+  // A plain edge from a wait asks for its signal or approval.
+  const isOptional = step.optional === true && (!step.job?.wait || conditions.length > 0);
   const takesFailure =
     when === 'EDGE_WHEN_FAILURE' || when === 'EDGE_WHEN_ALWAYS' || (isOptional && when === 'EDGE_WHEN_UNSPECIFIED');
   if (state === 'FAILED' ? !takesFailure : when === 'EDGE_WHEN_FAILURE') return 'REFUSED';
-  // Without a result there is nothing to compare.
-  if (state === 'ASSUMED' || conditions.length === 0) return 'TAKEN';
-  if (isTruncated(result)) return 'UNDECIDABLE';
+  if (conditions.length === 0) return 'TAKEN';
+  if (state === 'ASSUMED' || isTruncated(result)) return 'UNDECIDABLE';
   return conditions.every((condition) => meetsCondition(condition, result)) ? 'TAKEN' : 'REFUSED';
 }

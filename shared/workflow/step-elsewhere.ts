@@ -22,5 +22,19 @@ export function onlyStepElsewhere({ workflow, node_group: group }: Job): Step | 
 export function proxiedStep(job: Job): Step | undefined {
   const step = onlyStepElsewhere(job);
   if (step === undefined || job.parent?.step !== true || step.name !== stepOfPart(job.task_id ?? '')) return undefined;
+  if (job.workflow?.total_timeout) return undefined;
   return step.disabled || step.optional || job.workflow?.on_failure === 'FAILURE_ACTION_HOLD' ? undefined : step;
 }
+
+/** The task id of a step or part as a job of its own: in another group, or when it is retried alone. */
+export function taskOfStep(runId: string, name: string): string {
+  return `${runId}/${name}`.slice(0, 128);
+}
+
+/** The id of the run in a task id of that form. */
+export function runNamedIn(taskId: string): string | undefined {
+  return /^([\da-f-]{36})\//.exec(taskId)?.[1];
+}
+
+/** Start of the error of a step whose job in another group was deleted before its workflow read its end. */
+export const unknownEnd = 'its end is unknown';

@@ -23,7 +23,9 @@ export function inputsOf({ after = [] }: Step, begun: ReadonlyMap<string, BegunS
 export function inputError(step: Step, begun: ReadonlyMap<string, BegunStep>): string | undefined {
   const { input = '' } = step;
   const payload = begun.get(input)?.result ?? '';
-  if (isTruncated(payload)) return truncatedError('its input', input, payload);
+  // A payload of its own is the default of the input.
+  const isMissing = input !== '' && !begun.has(input) && !step.job?.payload?.length;
+  if (isMissing || isTruncated(payload)) return resultError('its input', input, begun);
   const noItems = step.for_each ? itemsError(step.for_each, begun) : undefined;
   if (noItems !== undefined) return noItems;
   const results = Object.values(inputsOf(step, begun));
@@ -39,14 +41,16 @@ function itemsError({ step = '', path = '' }: ForEach, begun: ReadonlyMap<string
   const { end, result = '' } = begun.get(step) ?? {};
   if (end !== 'SUCCEEDED')
     return `its for_each needs the result of ${step}, which ${end === 'FAILED' ? 'has failed' : 'did not run'}`;
-  if (isTruncated(result)) return truncatedError('its for_each', step, result);
+  if (isTruncated(result)) return resultError('its for_each', step, begun);
   const count = listAt(result, path)?.length;
   const place = `${path === '' ? '' : `${path} in `}the result of ${step}`;
   if (count === undefined) return `its for_each needs a JSON list, and ${place} is none`;
   return count > maxItems ? `${place} has ${count} items, at most 1,000 are allowed; return batches` : undefined;
 }
 
-/** The error of a step that needs all of a truncated result. */
-export function truncatedError(user: string, step: string, result: string): string {
-  return `${user} needs the result of ${step}, which ${truncationOf(result)}; ${advice}`;
+/** The error of a step that needs a result which is missing or truncated. */
+export function resultError(user: string, step: string, begun: ReadonlyMap<string, BegunStep>): string {
+  const result = begun.get(step)?.result;
+  const why = result === undefined ? 'did not run' : `${truncationOf(result)}; ${advice}`;
+  return `${user} needs the result of ${step}, which ${why}`;
 }

@@ -12,6 +12,9 @@ import { jsonAt } from './meets-condition.js';
 
 export const maxItems = 1_000;
 
+/** Content type of an item that is a string, by which a typed runner tells "123" from 123. */
+export const stringItemType = 'text/plain; item=string';
+
 /** The `for_each` of an item run. Undefined for any other workflow. */
 export function forEachOfRun({ steps = [] }: Workflow): ForEach | undefined {
   const each = steps.length === 1 ? steps[0]?.for_each : undefined;

@@ -1,5 +1,16 @@
 import type { Condition } from '../grpc/generated/lts/v1/Condition.js';
-import { type FieldCheck, flag, matching, listOf, message, oneOf, refuse, text, whole } from '../job/field-checks.js';
+import {
+  type FieldCheck,
+  flag,
+  matching,
+  listOf,
+  message,
+  milliseconds,
+  oneOf,
+  refuse,
+  text,
+  whole,
+} from '../job/field-checks.js';
 import { maxInputBytes } from './step-inputs.js';
 import { maxItems } from './step-items.js';
 
@@ -40,6 +51,7 @@ const forEach = message({
   path: text(1_024),
   max_parallel: whole(0, maxItems, ''),
   count: whole(0, maxItems, ''),
+  signal_suffix: matching(/^(index|item(\..{1,1024})?)$/, 'give index, item, or a path such as item.order.id', true),
 });
 
 const stepNames = listOf(stepNameCheck, maxSteps);
@@ -69,6 +81,7 @@ export function workflowCheck(job: FieldCheck): FieldCheck {
     ),
     on_failure: oneOf(['GO_ON', 'STOP', 'HOLD'], 'FAILURE_ACTION_'),
     max_parallel: whole(0, maxSteps, ''),
+    total_timeout: milliseconds,
   });
 }
 

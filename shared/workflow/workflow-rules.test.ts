@@ -177,18 +177,22 @@ function fateOf(step: Step, steps: readonly Step[], failing: ReadonlySet<string>
         EDGE_WHEN_FAILURE: ['failure'],
         EDGE_WHEN_SUCCESS: ['success'],
       }[when as string] ?? (optional ? ['success', 'failure'] : ['success']);
-    const fits = wanted.includes(before.end) && !(before.runs && conditions.length > 0);
+    const fits = wanted.includes(before.end) && !((before.runs || before.end === 'failure') && conditions.length > 0);
     const own = before.end === 'failure' && !optional ? [name] : [];
     const needsSuccess = when !== 'EDGE_WHEN_FAILURE' && when !== 'EDGE_WHEN_ALWAYS';
     const handles = [...before.handles, ...(when === 'EDGE_WHEN_FAILURE' && !step.disabled ? own : [])];
-    return { fits, before, needsSuccess, cutBy: [...before.cutBy, ...(needsSuccess ? own : [])], handles };
+    const lacksResult = fits && before.end === 'success' && conditions.length > 0;
+    return { lacksResult, fits, before, needsSuccess, cutBy: [...before.cutBy, ...(needsSuccess ? own : [])], handles };
   });
-  const handles = edges.filter(({ fits }) => fits).flatMap((edge) => edge.handles);
+  const handles = edges.filter(({ fits, lacksResult }) => fits && !lacksResult).flatMap((edge) => edge.handles);
   const unfit = edges.filter(({ fits }) => !fits);
   const mayLack = ({ before, needsSuccess }: (typeof edges)[number]): boolean =>
     before.end === 'none' && (!needsSuccess || before.cutBy.every((name) => handles.includes(name)));
   if (edges.length > 0 && (unfit.length === edges.length || !(step.any || unfit.every(mayLack))))
     return { runs: false, end: 'none', cutBy: unfit.flatMap(({ cutBy }) => cutBy), handles: [] };
+  const met = edges.filter(({ fits, lacksResult }) => fits && !lacksResult);
+  if (edges.some(({ lacksResult }) => lacksResult) && !(step.any && met.length > 0))
+    return { runs: false, end: 'failure', cutBy: [], handles: met.flatMap(({ before }) => before.handles) };
   const runs = step.disabled !== true;
   return { runs, end: runs && failing.has(step.name ?? '') ? 'failure' : 'success', cutBy: [], handles };
 }

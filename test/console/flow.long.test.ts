@@ -9,10 +9,15 @@ import { type ConsoleCluster, startEmptyCluster } from './clusters.js';
 let browser: Browser;
 let cluster: ConsoleCluster;
 let worker: TaskTracker;
+let charges = 0;
 
 beforeAll(async () => {
   [browser, cluster] = await Promise.all([startBrowser(), startEmptyCluster()]);
-  const runners = { echo: ({ job }: { job: { text(): string } }): string => job.text() };
+  const runners = {
+    echo: ({ job }: { job: { text(): string } }): string => job.text(),
+    charge: () => ++charges,
+    fail: () => new Error('no'),
+  };
   worker = new TaskTracker({ trackers: [cluster.suite.trackerAddress], nodeGroup: 'etl', runners });
   await worker.start();
 });
@@ -42,4 +47,25 @@ it('shows the items of a step, also those that its limit holds back, and a step 
   await page.locator('.steps a', { hasText: 'each' }).click();
   await shows(/^0Ready/, /^1Ready/, /^2Waiting/);
   expect(await page.getByText('At most 2 at a time.').count()).toBe(1);
+});
+
+it('runs only the failed steps of all failed runs again, unless the user chooses everything', async () => {
+  const run = { task_id: 'order', node_group: 'etl' };
+  const steps = [
+    { name: 'charge', job: { type: 'charge' } },
+    { name: 'mail', job: { type: 'fail' }, after: 'charge' },
+  ];
+  await cluster.client.submit({ ...run, workflow: { steps } });
+  const hasFailed = (times: number): Promise<unknown> =>
+    eventually(async () => (await cluster.client.list({ ...run, states: ['FAILED'] })).instances.length === times);
+  await hasFailed(1);
+  const { page } = await openPage(browser);
+  for (const round of [1, 2]) {
+    await page.goto(`${cluster.url}failures`);
+    await page.getByRole('button', { name: 'Run all failed ones again' }).click();
+    if (round === 2) await page.getByLabel('Everything').check();
+    await page.getByRole('dialog').getByRole('button', { name: 'Run again' }).click();
+    await hasFailed(round + 1);
+    expect(charges).toBe(round);
+  }
 });

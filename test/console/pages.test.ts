@@ -108,7 +108,7 @@ describe('the console', () => {
     await shows('No worker is connected', '"accounts": "all"');
     await tab.page.getByText('4bf92f3577b34da6a3ce929d0e0e4736', { exact: true }).waitFor();
     await tab.page.goto(`${cluster.url}runs/${await idOf('warehouse', 'count-again')}`);
-    await shows('0 · Lisbon', 'scanner 4 does not answer', 'Run failed parts again');
+    await shows('0 · Lisbon', 'scanner 4 does not answer', 'Start over');
     expect(await tab.page.getByText('Failed for good').count()).toBe(1);
   });
 

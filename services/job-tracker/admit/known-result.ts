@@ -9,6 +9,7 @@ import { partPages } from '../queue/part-pages.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { RunState } from '../store/run-state-store.js';
 import { repeatedState, stateLeftBy } from './repeated-state.js';
+import { stringItemType } from '../../../shared/workflow/step-items.js';
 
 const contentFields = fieldsWhere(({ kind }) => kind === 'content');
 
@@ -64,7 +65,9 @@ export class KnownResults {
     const run = this.#run(runId);
     // The worker of a workflow names the run that has the result, and the parts that a step adds are its own.
     const isStep = job.parent?.step === true;
-    const earlier = await this.#store.status.findInstance({ id: partIdOf(runId, job.task_id) });
+    const earlier = await this.#store.status.findInstance({
+      id: (isStep && job.repeats) || partIdOf(runId, job.task_id),
+    });
     if (earlier !== undefined && earlier.nodeGroup !== job.node_group) return undefined;
     const stored = decodeJob(earlier?.job ?? Buffer.alloc(0));
     if (earlier === undefined || (earlier.state !== 'SUCCEEDED' && earlier.runState === undefined)) {
@@ -73,11 +76,12 @@ export class KnownResults {
       const before = await (run.repeats ??= this.#repeatedBy(runId));
       return before === '' ? undefined : this.#find(job, before, depth + 1);
     }
+    if (isStep) return earlier.state === 'SUCCEEDED' && isSameStep(stored, job) ? earlier.message : undefined;
     if (!contentFields.every((field) => isDeepStrictEqual(stored[field], job[field]))) return undefined;
     const hasAddedParts = async (): Promise<boolean> =>
       (await (run.adders ??= this.#addersOf({ id: runId, nodeGroup: earlier.nodeGroup }))).has(earlier.id);
-    if (earlier.state !== 'SUCCEEDED') return isStep ? undefined : stateLeftBy(earlier, hasAddedParts);
-    return !isStep && (await hasAddedParts()) ? undefined : earlier.message;
+    if (earlier.state !== 'SUCCEEDED') return stateLeftBy(earlier, hasAddedParts);
+    return (await hasAddedParts()) ? undefined : earlier.message;
   }
 
   async #repeatedBy(id: string): Promise<string> {
@@ -94,4 +98,15 @@ export class KnownResults {
       }
     return adders;
   }
+}
+
+/** Whether a step has the content that it had in an earlier run. */
+function isSameStep(stored: Job__Output, job: Job__Output): boolean {
+  return contentFields.every((field) => {
+    // A step with `any` gets the results that happen to be there.
+    if (field === 'inputs')
+      return Object.entries(job.inputs).every(([name, text]) => (stored.inputs[name] ?? text) === text);
+    // Workers before 0.23.0 do not mark items.
+    return job[field] === stringItemType || isDeepStrictEqual(stored[field], job[field]);
+  });
 }

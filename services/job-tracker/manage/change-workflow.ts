@@ -12,6 +12,9 @@ import {
   decisionPart,
   holdPart,
   isHoldPart,
+  lastValidTime,
+  timeoutPart,
+  waitingPart,
   repeatPart,
   type StoredSteps,
 } from '../../../shared/workflow/changed-steps.js';
@@ -30,6 +33,7 @@ import { jobOf, type RunStateDeps } from './run-state.js';
 import type { Cancellation } from './cancellation.js';
 import { type StepPart, storedSteps } from '../status/stored-steps.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
+import { obstacleOf } from './retry-plan.js';
 
 export interface ChangeDeps {
   ownership: Pick<Ownership, 'require'>;
@@ -41,9 +45,6 @@ export interface ChangeDeps {
   /** The check of the jobs that the caller may start. */
   checkStart?: StartCheck | undefined;
 }
-
-/** The last time that a request can name. */
-const lastValidTime = 253_402_300_799_999;
 
 /**
  * Changes a live run of a workflow. Each change is stored as a part of the run, so the worker that runs the workflow,
@@ -81,11 +82,13 @@ export async function changeWorkflow(
   if (run === undefined || run.finishing)
     throw new LtsError('LOADING', `run ${id} has no worker at this moment; repeat the call`);
   const steps = await storedSteps(deps.store, row, job.rerun);
+  if (steps.begun.has(timeoutPart))
+    throw new LtsError('NOT_CHANGEABLE', `run ${id} has passed its total_timeout; run it again when it has ended`);
   if (request.change === 'WORKFLOW_CHANGE_RELEASE')
     for (const hold of steps.holds.filter(({ ended_at: endedAt }) => endedAt === 0))
       await deps.cancellation.cancel({ instance_id: hold.id, node_group: group, task_id: '' });
   else if (request.change === 'WORKFLOW_CHANGE_HOLD') {
-    if (!steps.isHeld) await add(deps, run, waiting(holdPart(steps.holds.length), request.until || lastValidTime));
+    if (!steps.isHeld) await add(deps, run, waitingPart(holdPart(steps.holds.length), request.until || lastValidTime));
   } else {
     const workflow = withItemSteps(job.workflow);
     if (!workflow.steps.some(({ name }) => name === request.step))
@@ -135,8 +138,14 @@ async function partsToRun(
   const { part, count = 0 } = newest.get(step) ?? {};
   const decisions = decisionCounts.get(step) ?? 0;
   const isDecided = rerun.succeeded_steps.includes(step) || rerun.skipped_steps.includes(step);
-  const undone = isDecided ? [waiting(decisionPart(step, 'undecided', decisions), lastValidTime)] : [];
+  const undone = isDecided ? [waitingPart(decisionPart(step, 'undecided', decisions))] : [];
   if (part !== undefined && hasFailed(part)) {
+    const obstacle = await obstacleOf(store, part.id);
+    if (obstacle !== undefined)
+      throw new LtsError(
+        'NOT_CHANGEABLE',
+        `step ${step} cannot go on: ${obstacle}; use lts step succeed, or end the run and retry it with --from-step ${step}`,
+      );
     const job = jobOf(await store.status.findInstance({ id: part.id }));
     return [...undone, { ...job, task_id: repeatPart(step, count), repeats: part.id }];
   }
@@ -163,7 +172,7 @@ function partsToDecide(
     );
   const decision = change === 'WORKFLOW_CHANGE_SKIP_STEP' ? 'skipped' : 'succeeded';
   if (rerun[`${decision}_steps`].includes(step)) return [];
-  return [waiting(decisionPart(step, decision, decisionCounts.get(step) ?? 0), lastValidTime)];
+  return [waitingPart(decisionPart(step, decision, decisionCounts.get(step) ?? 0))];
 }
 
 function hasFailed({ state, ended_at: endedAt }: StepPart): boolean {
@@ -172,12 +181,6 @@ function hasFailed({ state, ended_at: endedAt }: StepPart): boolean {
 
 function stateText(part: StepPart | undefined): string {
   return part === undefined ? 'has not begun' : `is ${String(part.state).replace('INSTANCE_STATE_', '')}`;
-}
-
-/** Returns a part that only waits. When it is due, any worker that runs workflows ends it at once. */
-function waiting(name: string, until: number): Job {
-  const steps = [{ name: 'nothing', job: {}, disabled: true }];
-  return { task_id: name, type: 'lts.workflow', workflow: { steps }, trigger_time: until };
 }
 
 async function add({ admission }: ChangeDeps, run: Execution, job: Job): Promise<void> {

@@ -26,15 +26,18 @@ import type { Admission } from '../admit/admission.js';
 import { causeOf } from '../status/failure-cause.js';
 import { endedFilter } from '../status/ended-filter.js';
 import { LaterRuns } from './later-runs.js';
-import { choosesSteps, rerunOf } from './rerun-of.js';
+import { choosesSteps } from './rerun-of.js';
 import { retryIdOf } from '../status/retry-id.js';
-import { storedSteps } from '../status/stored-steps.js';
+import { taskOfStep } from '../../../shared/workflow/step-elsewhere.js';
+import { enclosingRunOf } from '../status/enclosing-run.js';
+import { RetryOrder, tokenForm } from './retry-order.js';
+import { planRetry, type RetryPlan } from './retry-plan.js';
 
 const failedStates: readonly FinalState[] = ['FAILED', 'LOST', 'CANCELLED'];
 
 export interface RetryDeps {
   ownership: Pick<Ownership, 'require'>;
-  store: WithStatus<'findInstance' | 'listInstances' | 'listByIds' | 'findSchedule'>;
+  store: WithStatus<'findInstance' | 'findJobs' | 'listInstances' | 'listByIds' | 'findSchedule'>;
   admission: Pick<Admission, 'retry'>;
   schedules: Pick<ScheduleControl, 'trigger'>;
   searches: Searches;
@@ -70,32 +73,31 @@ export async function retryMany(deps: RetryDeps, request: RetryJobsRequest__Outp
   deps.ownership.require(request.node_group);
   if (request.instance_id !== '') return retryOne(deps, request);
   const { store, clock, searches } = deps;
-  const filter = { ...endedFilter(request), nodeGroup: request.node_group, limit: chunkRows };
+  const filter = { ...endedFilter(request), nodeGroup: request.node_group, limit: maxRows };
   const max = request.page_size === 0 ? maxRows : request.page_size;
   const until = clock.monotonic() + stepMs;
   const later = new LaterRuns(store);
   const done: RetriedPage = { retried: [], skipped: 0, nextToken: request.page_token };
+  const order = new RetryOrder(
+    (before) => searches.run(() => store.status.listInstances({ ...filter, before })),
+    request.page_token,
+  );
   do {
-    const found = await searches.run(() => store.status.listInstances({ ...filter, before: placeOf(done.nextToken) }));
-    const page = { ...found, rows: found.rows.filter((row) => request.cause === '' || causeOf(row) === request.cause) };
-    // A part runs again with its run.
-    const isOpen = await Promise.all(
-      page.rows.map(async (row) => row.parent === undefined && (await isStillOwed(deps, later, row))),
-    );
-    const fitting = page.rows.filter((_row, i) => isOpen[i]);
-    const rows = fitting.slice(0, max - done.retried.length);
-    // Rows beyond the size limit of the reply are left for the next call.
-    const last = rows.length < fitting.length ? rows.at(-1)?.seq : page.nextBefore;
-    const isSkipped = (row: InstanceRow, i: number): boolean => row.parent === undefined && !isOpen[i];
-    done.skipped += page.rows.filter((row, i) => isSkipped(row, i) && (last === undefined || row.seq >= last)).length;
-    done.retried.push(...(request.dry_run ? rows.map((row) => ({ row })) : await retryAll(deps, rows, request)));
-    done.nextToken = last === undefined ? '' : String(last);
+    const found = await order.next(Math.min(chunkRows, max - done.retried.length));
+    const matching = found.filter((row) => request.cause === '' || causeOf(row) === request.cause);
+    // A step or part runs again with its run.
+    const outermost = await where(matching, async (row) => (await enclosingRunOf(store, row)) === undefined);
+    const rows = await where(outermost, (row) => isStillOwed(deps, later, row));
+    done.skipped += outermost.length - rows.length;
+    done.retried.push(...(await retryAll(deps, rows, request)));
+    done.nextToken = order.token;
   } while (done.nextToken !== '' && done.retried.length < max && clock.monotonic() < until && !isExhausted(done));
   return done;
 }
 
-function placeOf(token: string): number | undefined {
-  return token === '' ? undefined : Number(token);
+async function where(rows: InstanceRow[], test: (row: InstanceRow) => Promise<boolean>): Promise<InstanceRow[]> {
+  const passes = await Promise.all(rows.map(test));
+  return rows.filter((_row, i) => passes[i]);
 }
 
 /** Whether further jobs would be refused as well. */
@@ -130,9 +132,7 @@ async function retryOne(deps: RetryDeps, request: RetryJobsRequest__Output): Pro
   const [retried] =
     (await deps.store.status.findInstance({ id: retryId })) !== undefined
       ? [{ row, ...alreadyRetried(retryId) }]
-      : request.dry_run
-        ? [{ row }]
-        : await retryAll(deps, [row], request);
+      : await retryAll(deps, [row], request);
   if (retried?.outcome === 'RETRY_OUTCOME_REJECTED')
     throw new LtsError((retried.reason ?? 'INTERNAL') as Reason, retried.message ?? '');
   return { retried: retried === undefined ? [] : [retried], nextToken: '', skipped: 0 };
@@ -143,18 +143,32 @@ async function isStillOwed({ store }: RetryDeps, later: LaterRuns, row: Instance
   return (await store.status.findInstance({ id: retryIdOf(row) })) === undefined && !(await later.has(row));
 }
 
-/** Retries in the order of arrival, the reverse of the list. */
+/** Plans all retries, then starts them in the order of the rows. */
 async function retryAll(
   deps: RetryDeps,
   rows: readonly InstanceRow[],
   request: RetryJobsRequest__Output,
 ): Promise<Retried[]> {
-  const jobs = await Promise.all(rows.map(({ id }) => deps.store.status.findInstance({ id })));
-  const retried = rows
-    .map((row, i) => ({ row, job: jobs[i]?.job ?? Buffer.alloc(0) }))
-    .toReversed()
-    .map(async ({ row, job }) => ({ row, ...(await runAgain(deps, row, job, request)) }));
-  return (await Promise.all(retried)).toReversed();
+  if (request.dry_run && !request.only_failed && request.instance_id === '') return rows.map((row) => ({ row }));
+  const planned = await Promise.all(
+    rows.map(async (row) => {
+      const stored = (await deps.store.status.findInstance({ id: row.id })) ?? row;
+      const plan = await planRetry(deps.store, stored, request).catch((error: unknown) => toLtsError(error));
+      return { row, job: stored.job ?? Buffer.alloc(0), plan };
+    }),
+  );
+  const start = async ({ row, job, plan }: (typeof planned)[number]): Promise<Retried> => {
+    if (plan instanceof LtsError) return { row, ...refused(plan, retryIdOf(row)) };
+    const outcome = request.dry_run ? {} : await runAgain(deps, row, job, request.payload, plan.again);
+    return { row, ...(plan.warning && { message: plan.warning }), ...outcome };
+  };
+  const retried: Promise<Retried>[] = [];
+  for (const each of planned) {
+    retried.push(start(each));
+    // A run of a schedule is stored only after reads, which the next run would overtake.
+    if (each.row.scheduledAt > 0) await Promise.all(retried);
+  }
+  return Promise.all(retried);
 }
 
 type Outcome = Omit<RetriedJob, 'instance'>;
@@ -163,14 +177,13 @@ async function runAgain(
   deps: RetryDeps,
   row: InstanceRow,
   job: Buffer,
-  request: RetryJobsRequest__Output,
+  payload: Buffer | undefined,
+  again: InheritedFields,
 ): Promise<Outcome> {
-  const { payload } = request;
   const id = retryIdOf(row);
   try {
     // Earlier releases stored bytes that decode as another job once fields are cut out of them.
     unknownField(job);
-    const again = await inheritedFieldsOf(deps, row, job, request);
     if (row.scheduledAt > 0) {
       const { nodeGroup, taskId } = row;
       if ((await deps.store.status.findSchedule(nodeGroup, taskId)) !== undefined)
@@ -191,20 +204,7 @@ async function runAgain(
 }
 
 /** Fields that the new run inherits from the ended one. */
-type InheritedFields = Pick<Job__Output, 'repeats' | 'rerun'>;
-
-async function inheritedFieldsOf(
-  { store }: RetryDeps,
-  row: InstanceRow,
-  job: Buffer,
-  request: RetryJobsRequest__Output,
-): Promise<InheritedFields> {
-  const repeats = (request.only_failed || choosesSteps(request)) && row.parent === undefined ? row.id : '';
-  if (repeats === '') return { repeats, rerun: null };
-  const decoded = decodeJob(job);
-  const decided = decoded.workflow ? (await storedSteps(store, row, decoded.rerun)).rerun : {};
-  return { repeats, rerun: rerunOf(decoded, decided, request) };
-}
+type InheritedFields = RetryPlan['again'];
 
 /** Retries a run of a live schedule as a manual run for the same scheduled time, under the rules of the schedule. */
 async function trigger(
@@ -246,7 +246,7 @@ function givenIn(
 
 /** Gives a part that is retried alone a task of its own, because parts of different runs have the same names. */
 function withTaskOfPart({ parent, taskId }: InstanceRow, job: Buffer): Buffer {
-  return parent === undefined ? job : encodeJob({ ...decodeJob(job), task_id: `${parent}/${taskId}`.slice(0, 128) });
+  return parent === undefined ? job : encodeJob({ ...decodeJob(job), task_id: taskOfStep(parent, taskId) });
 }
 
 /** Builds the one-time job of a retry. Its runner sees the same scheduled time again. */
@@ -317,7 +317,7 @@ function check(request: RetryJobsRequest__Output): void {
   if (id === '' && choosesSteps(request)) refuse('steps are chosen for one run; give its instance_id');
   if (id !== '' && hasFilter) refuse('instance_id selects one job; leave out the filters');
   if (size < 0 || size > maxRows) refuse(`page_size is ${size}; use 1 to ${maxRows}, or 0 for ${maxRows}`);
-  if (!/^\d{0,15}$/.test(token)) refuse(`page_token is ${quoted(token)}; use next_page_token of the answer before`);
+  if (!tokenForm.test(token)) refuse(`page_token is ${quoted(token)}; use next_page_token of the answer before`);
   if (payload !== undefined && (request.only_failed || choosesSteps(request)))
     refuse('payload goes with the whole run: what succeeded had another one; leave only_failed or payload out');
   if (payload !== undefined) checkJob({ task_id: 'retry', node_group: nodeGroup, payload });

@@ -82,30 +82,33 @@ export async function signalJob(deps: RunStateDeps, request: SignalJobRequest__O
   const { result, value: known } = await storeSignal(deps, row, { name, value, endsWait: Boolean(job.wait) });
   if (result === 'refused') throw refusal(`has ${job.wait ? 'passed its deadline' : 'ended'}; it takes no signal`);
   if (result === 'known' && known !== value) throw refusal(`has the signal ${name} with another value, which stays`);
-  if (result === 'full')
+  // Steps that are admitted from now on find the signal themselves.
+  if (job.workflow) await deps.admission.waitsAdmitted();
+  const isTaken = Boolean(job.workflow) && (await passOn(deps, row, { name, value, endsWait: true }));
+  // A run has no room for the signals of all its items, and needs none for one that a wait has taken.
+  if (result === 'full' && !isTaken)
     throw new LtsError(
       'INVALID_ARGUMENT',
       `run ${id} has no room for the signal ${name}; a run can have ${maxSignals} signals with 64 KiB together`,
     );
-  if (job.workflow) {
-    // Steps that are admitted from now on find the signal themselves.
-    await deps.admission.waitsAdmitted();
-    await passOn(deps, row, { name, value, endsWait: true });
-  }
   return id;
 }
 
 type SignalContent = Pick<Signal, 'name' | 'value' | 'endsWait'>;
 
-/** Gives a signal to the steps that wait for it, also in inner workflows. */
-async function passOn(deps: RunStateDeps, workflow: InstanceRow, signal: SignalContent): Promise<void> {
+/** Gives a signal to the steps that wait for it, also in inner workflows. Returns whether one has it. */
+async function passOn(deps: RunStateDeps, workflow: InstanceRow, signal: SignalContent): Promise<boolean> {
+  let isTaken = false;
   for await (const steps of partPages(deps.store, workflow, liveStates))
     for (const step of steps) {
-      if (step.type === builtInTypes.workflow) await passOn(deps, step, signal);
+      if (step.type === builtInTypes.workflow && (await passOn(deps, step, signal))) isTaken = true;
       if (step.type !== builtInTypes.wait) continue;
       const { wait } = jobOf(await deps.store.status.findInstance({ id: step.id }));
-      if (wait?.signal === signal.name) await storeSignal(deps, step, signal);
+      if (wait?.signal !== signal.name) continue;
+      const { result, value } = await storeSignal(deps, step, signal);
+      isTaken ||= result === 'known' ? value === signal.value : result !== 'refused' && result !== 'full';
     }
+  return isTaken;
 }
 
 /** Commits a signal, and lets a run that it wakes become ready. */

@@ -12,9 +12,10 @@ import { causeOf, failedStates } from '../status/failure-cause.js';
 import { type Evidence, evidenceOf } from './release-evidence.js';
 import { toRelease } from './series.js';
 import { partAt, partsOfRange, type TimeRange, timeRange } from './time-range.js';
+import { enclosingRunOf } from '../status/enclosing-run.js';
 
 export interface FailureDeps {
-  store: WithStatus<'listInstances'> & { statistics: StatisticsStore };
+  store: WithStatus<'listInstances' | 'findJobs'> & { statistics: StatisticsStore };
   searches: Searches;
 }
 
@@ -65,7 +66,7 @@ export async function listFailures(
   let searchedAfter = 0;
   for (let pages = 1; ; pages++) {
     const page = await searches.run(() => store.status.listInstances({ ...filter, before }));
-    for (const row of page.rows) tally.add(row);
+    for (const row of page.rows) tally.add({ ...row, parent: await enclosingRunOf(store, row) });
     before = page.nextBefore;
     if (before === undefined) break;
     searchedAfter = page.rows.at(-1)?.createdAt ?? searchedAfter;

@@ -4,7 +4,7 @@ import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { checkJob } from '../../../shared/job/check-job.js';
 import { elsewhereId } from '../../../shared/workflow/elsewhere-id.js';
-import { onlyStepElsewhere, proxiedStep } from '../../../shared/workflow/step-elsewhere.js';
+import { onlyStepElsewhere, proxiedStep, taskOfStep, unknownEnd } from '../../../shared/workflow/step-elsewhere.js';
 import { traceFields } from '../../../shared/trace/trace-context.js';
 import { earlierRuns, findInstance, type JobRef, unlessNotFound } from '../parts/find-instance.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
@@ -12,6 +12,7 @@ import { sendParts } from '../parts/send-parts.js';
 import { Outcome } from '../run/outcome.js';
 import type { WorkflowContext } from './run-workflow.js';
 import { withDataOf } from './step-job.js';
+import { messageOf } from '../../../shared/errors/lts-error.js';
 
 const maxPollPauseMs = 1_000;
 /** Time for which a stopping run tries to reach the owner of the other group. */
@@ -44,7 +45,7 @@ export async function runElsewhere(context: WorkflowContext, run: Job__Output, s
     const job = checkJob({
       ...withDataOf(run, step, undefined),
       ...jobRef,
-      task_id: `${run.parent?.instance_id || instanceId}/${step.name}`,
+      task_id: taskOfStep(run.parent?.instance_id || instanceId, step.name ?? ''),
       inputs: run.inputs,
       repeats: await earlierJobOf(context, calls, run, step),
       root_run: root,
@@ -59,9 +60,10 @@ export async function runElsewhere(context: WorkflowContext, run: Job__Output, s
     context.idleWhen(() => true);
     // A rewind of the store may lose the job. The id of one that the retention has deleted is refused.
     const ended = await endOf(calls, signal, async () => (await find()) ?? submit().then(find));
-    if (ended === undefined) return Outcome.failed(`its job ${jobRef.instance_id} is not kept any more`);
+    if (ended === undefined) return forgotten(jobRef);
     return ended.state === 'INSTANCE_STATE_SUCCEEDED' ? Outcome.success(ended.message) : Outcome.failed(ended.message);
   } catch (error) {
+    if (attempt > 1 && messageOf(error).includes('a repeat could not be recognised')) return forgotten(jobRef);
     const why = signal.aborted ? (signal.reason as { why?: string }).why : undefined;
     // If only this worker stops, another attempt continues with the job.
     if (why === 'cancelled' || why === 'timeout') await cancelAndWait(calls, jobRef);
@@ -69,6 +71,10 @@ export async function runElsewhere(context: WorkflowContext, run: Job__Output, s
   } finally {
     await calls.close();
   }
+}
+
+function forgotten({ instance_id: id, node_group: group }: JobRef): Outcome {
+  return Outcome.failed(`${unknownEnd}: group ${group} does not keep its job ${id} any more, which may have succeeded`);
 }
 
 function jobRefOf(

@@ -6,20 +6,32 @@ import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Ins
 import type { RootRun } from '../../../shared/grpc/generated/lts/v1/RootRun.js';
 import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import { namedBy } from '../../../shared/job/job-tree.js';
-import { begunStep, readSteps } from '../../../shared/workflow/changed-steps.js';
+import {
+  begunStep,
+  failurePart,
+  needlessMessage,
+  readSteps,
+  repeatPart,
+  stepOfPart,
+  timeoutPart,
+  waitingPart,
+} from '../../../shared/workflow/changed-steps.js';
 import { type BegunStep, nextSteps, planSteps, type StepPlan } from '../../../shared/workflow/plan-steps.js';
-import { forEachOfRun, itemText, listAt, withItemSteps } from '../../../shared/workflow/step-items.js';
+import { forEachOfRun, listAt, withItemSteps } from '../../../shared/workflow/step-items.js';
 import type { FixedPeriod } from '../../../shared/calendar/data-period.js';
 import { earlierRuns } from '../parts/find-instance.js';
 import { NewsWatch } from '../parts/news-watch.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
-import type { RunParts } from '../parts/run-parts.js';
+import type { NewStep, RunParts } from '../parts/run-parts.js';
 import { Outcome } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
-import { jobOfStep } from './step-job.js';
+import { type Item, jobOfStep } from './step-job.js';
 import { runElsewhere, stepToPassOn } from './run-elsewhere.js';
-import { type EarlierSteps, takenOver, withSteps } from './steps-again.js';
+import { type EarlierSteps, withSteps } from './steps-again.js';
 import { resultOf, resultOfItems } from './workflow-result.js';
+import type { Timer } from '../../../shared/time/clock.js';
+import { suffixesOf } from '../../../shared/workflow/item-signals.js';
+import { planAgain } from '../../../shared/workflow/plan-again.js';
 
 /** Pause between polls for each run that waits on this worker, so that its workflows poll ten times a second together. */
 const pollPausePerRunMs = 100;
@@ -80,7 +92,7 @@ async function runSteps(context: WorkflowContext, job: Job__Output): Promise<unk
   const elsewhere = await stepToPassOn(context, job);
   if (elsewhere !== undefined) return runElsewhere(context, job, elsewhere);
   const each = forEachOfRun(job.workflow ?? {});
-  const items = each && listAt(Buffer.from(job.payload).toString())?.map(itemText);
+  const items = each && itemsOf(job, each.signal_suffix);
   // An item run can be retried by itself, with another payload.
   if (items?.length !== each?.count) return Outcome.failed(`its payload is no JSON list of ${each?.count} items`);
   // The job inherits its empty fields, so a copy would lack them.
@@ -96,12 +108,19 @@ async function runSteps(context: WorkflowContext, job: Job__Output): Promise<unk
   }
 }
 
+/** Returns the items of an item run. Undefined if its payload is no list. */
+function itemsOf({ payload, workflow }: Job__Output, suffix: string | undefined): Item[] | undefined {
+  const values = listAt(Buffer.from(payload).toString());
+  const suffixes = values && suffix ? suffixesOf(workflow?.steps[0]?.job ?? {}, suffix, values) : [];
+  return values?.map((value, index) => ({ value, signalSuffix: suffixes[index] }));
+}
+
 class WorkflowSteps {
   readonly #begun = new Map<string, BegunStep>();
   readonly #context: WorkflowContext;
   readonly #job: Job__Output;
-  /** The payloads of the steps, if this is an item run. */
-  readonly #items: readonly string[] | undefined;
+  /** The items of the steps, if this is an item run. */
+  readonly #items: readonly Item[] | undefined;
   /** Step names by run id. */
   readonly #names = new Map<string, string>();
   /** Reported ends, by run id of the step. A report can arrive before the answer that names the run. */
@@ -111,13 +130,21 @@ class WorkflowSteps {
   #decided: Rerun;
   #isHeld = false;
   #mustPoll: boolean;
+  /** Number of runs of each wait that was skipped, and may be needed again. */
+  #starts = new Map<string, number>();
+  /** Ids of the steps that this attempt has cancelled. */
+  readonly #cancelled = new Set<string>();
+  /** Time of the first step, from which the total timeout counts. */
+  #beganAt: number;
+  #timeout: Timer | undefined;
 
-  constructor(context: WorkflowContext, job: Job__Output, items: readonly string[] | undefined) {
+  constructor(context: WorkflowContext, job: Job__Output, items: readonly Item[] | undefined) {
     this.#context = context;
     this.#items = items;
     this.#job = job;
     this.#decided = job.rerun ?? {};
     this.#mustPoll = context.attempt > 1;
+    this.#beganAt = context.calls.clock.now();
     this.#watch = new NewsWatch(context.calls, context, (step) => {
       if (step === undefined) this.#mustPoll = true;
       else this.#ends.set(step.instance_id, begunStep({ ...step, ended_at: 1 }));
@@ -126,6 +153,7 @@ class WorkflowSteps {
 
   close(): void {
     this.#watch.close();
+    this.#timeout?.cancel();
   }
 
   /**
@@ -140,26 +168,73 @@ class WorkflowSteps {
       this.#takeEnds();
       const plan = planSteps(workflow, this.#begun, this.#decided);
       const { next } = nextSteps(workflow, plan);
-      const waitsForUser = workflow.on_failure === 'FAILURE_ACTION_HOLD' && plan.failures.length > 0;
-      if (next.length > 0 && !this.#isHeld) await this.#begin(next, plan, earlier);
+      const isTimedOut = this.#begun.has(timeoutPart);
+      const waitsForUser = workflow.on_failure === 'FAILURE_ACTION_HOLD' && plan.failures.length > 0 && !isTimedOut;
+      if (!isTimedOut && (!plan.over || waitsForUser) && this.#isLate()) await this.#record(timeoutPart);
+      else if (plan.needless.length > 0 && (await this.#cancel(plan.needless, isTimedOut))) this.#mustPoll = true;
+      else if (next.length > 0 && (!this.#isHeld || isTimedOut)) await this.#begin(next, plan, earlier);
       else if (plan.over && !waitsForUser) return plan;
       else if (!(await this.#watch.next(undefined, this.#context.calls.news.size * pollPausePerRunMs)))
         this.#mustPoll = true;
     }
   }
 
+  /** Whether the total timeout has passed. If not, the run wakes when it does. */
+  #isLate(): boolean {
+    const limitMs = this.#job.workflow?.total_timeout;
+    if (!limitMs) return false;
+    const { clock } = this.#context.calls;
+    const leftMs = this.#beganAt + limitMs - clock.now();
+    this.#timeout?.cancel();
+    if (leftMs > 0) this.#timeout = clock.after(leftMs, () => this.#watch.wake(), { exact: true });
+    return leftMs <= 0;
+  }
+
+  /** Stores a fact as a part that never runs, and ends that with the message. */
+  async #record(name: string, message = 'the total_timeout has passed'): Promise<void> {
+    const { parts } = this.#context;
+    const job = { ...waitingPart(name), node_group: this.#job.node_group };
+    const ids = await parts.addSteps([{ job, repeats: '', repeatsParts: '' }]);
+    await parts.cancel(ids.get(name) ?? '', message);
+    this.#mustPoll = true;
+  }
+
+  /** Cancels steps. Returns false if that was done before. */
+  async #cancel(names: readonly string[], isTimedOut: boolean): Promise<boolean> {
+    const open = [...this.#names].filter(([id, name]) => !this.#cancelled.has(id) && names.includes(name));
+    for (const [id] of open) {
+      await this.#context.parts.cancel(id, isTimedOut ? undefined : needlessMessage);
+      this.#cancelled.add(id);
+    }
+    return open.length > 0;
+  }
+
   async #begin(next: readonly Step[], plan: StepPlan, earlier: EarlierSteps): Promise<void> {
     const { workflow, rerun } = this.#job;
-    const kept = takenOver(workflow?.steps ?? [], earlier, rerun?.from_steps ?? [], plan.ends.keys());
-    const ids = await this.#context.parts.addSteps(
-      next.map((step) => ({
-        job: jobOfStep(this.#job, step, plan, this.#items?.[Number(step.name)]),
-        ...kept(step.name ?? ''),
-      })),
-    );
-    for (const [name, id] of ids) {
-      this.#names.set(id, name);
-      this.#begun.set(name, { end: undefined, result: '' });
+    const again = planAgain(workflow?.steps ?? [], earlier, rerun, this.#begun.keys());
+    const added: NewStep[] = [];
+    for (const step of next) {
+      const { name = '' } = step;
+      const before = again.get(name) === 'WHOLE' ? undefined : earlier.get(name);
+      const isKept = again.get(name) === 'KEEP';
+      if (isKept && before?.end === 'FAILED') {
+        await this.#record(failurePart(name), before.result);
+        continue;
+      }
+      const job = jobOfStep(this.#job, step, plan, this.#items?.[Number(name)]);
+      // A new result would make the tracker run a join with `any` again.
+      if (isKept && step.any && step.after?.length)
+        job.inputs = Object.fromEntries(
+          Object.entries(job.inputs ?? {}).filter(([from]) => again.get(from) === 'KEEP'),
+        );
+      const starts = this.#starts.get(name);
+      if (starts !== undefined) job.task_id = repeatPart(name, starts);
+      const { parent = '', instance_id: id = '' } = before?.part ?? {};
+      added.push({ job, repeats: isKept ? parent : '', repeatsParts: id });
+    }
+    for (const [part, id] of await this.#context.parts.addSteps(added)) {
+      this.#names.set(id, stepOfPart(part));
+      this.#begun.set(stepOfPart(part), { end: undefined, result: '' });
     }
   }
 
@@ -170,7 +245,7 @@ class WorkflowSteps {
       this.#begun.set(name, end);
       this.#ends.delete(id);
     }
-    const done = [...this.#begun.values()].filter(({ end }) => end !== undefined).length;
+    const done = [...this.#begun].filter(([name, { end }]) => end !== undefined && name !== timeoutPart).length;
     const all = this.#job.workflow?.steps.length ?? 1;
     const held = this.#isHeld ? '; held' : '';
     this.#context.progress(done / all, `${done} of ${all} ${this.#items ? 'items' : 'steps'} have ended${held}`);
@@ -179,7 +254,12 @@ class WorkflowSteps {
   /** Reads all steps that have begun, and the decisions of users. */
   async #poll(): Promise<void> {
     this.#mustPoll = false;
-    const { parts, begun, rerun, isHeld } = readSteps(await this.#partsOf(undefined), this.#job.rerun);
+    const all = await this.#partsOf(undefined);
+    const { parts, newest, begun, rerun, isHeld } = readSteps(all, this.#job.rerun);
+    this.#beganAt = all.reduce((first, part) => Math.min(first, part.created_at), this.#beganAt);
+    // Any other step keeps its name, so that it cannot be added twice.
+    const skipped = [...newest].filter(([, { part }]) => part.message === needlessMessage);
+    this.#starts = new Map(skipped.map(([name, { count }]) => [name, count]));
     this.#decided = rerun;
     this.#isHeld = isHeld;
     this.#begun.clear();

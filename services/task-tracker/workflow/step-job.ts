@@ -8,24 +8,40 @@ import { stringifyExactly } from '../../../shared/text/exact-json.js';
 import type { StepPlan } from '../../../shared/workflow/plan-steps.js';
 import { proxyOf } from '../../../shared/workflow/step-elsewhere.js';
 import { inputsOf, maxInputBytes } from '../../../shared/workflow/step-inputs.js';
-import { listAt } from '../../../shared/workflow/step-items.js';
+import { itemText, listAt, stringItemType } from '../../../shared/workflow/step-items.js';
+import { withSignalSuffix } from '../../../shared/workflow/item-signals.js';
 
 /** Maps whose entries a step inherits from its workflow. */
 const mergedFields = fieldsWhere(({ inSteps }) => inSteps === 'merged');
 
+/** An item of an item run. */
+export interface Item {
+  value: unknown;
+  signalSuffix: string | undefined;
+}
+
 /**
  * The job that a step adds to the run of its workflow.
  *
- * @param item the payload of a step of an item run
+ * @param item the item of a step of an item run
  */
-export function jobOfStep(run: Job__Output, step: Step, plan: StepPlan, item: string | undefined): Job {
+export function jobOfStep(run: Job__Output, step: Step, plan: StepPlan, item: Item | undefined): Job {
   const name = step.name ?? '';
   const job = step.for_each
     ? itemRunOf(run, step, plan)
-    : withDataOf(run, step, item ?? plan.ends.get(step.input ?? '')?.result);
+    : item
+      ? jobOfItem(run, step, item)
+      : withDataOf(run, step, plan.ends.get(step.input ?? '')?.result);
   const inputs = inputsOfStep(run, step, plan);
   const isElsewhere = (job.node_group || run.node_group) !== run.node_group;
   return { ...(isElsewhere ? proxyOf(name, job) : job), task_id: name, node_group: run.node_group, inputs };
+}
+
+function jobOfItem(run: Job__Output, step: Step, { value, signalSuffix }: Item): Job {
+  const job = withDataOf(run, step, itemText(value));
+  // A call would send the content type to its server.
+  if (typeof value === 'string' && !job.web_call && !job.grpc_call) job.content_type ||= stringItemType;
+  return signalSuffix === undefined ? job : withSignalSuffix(job, signalSuffix);
 }
 
 function inputsOfStep(run: Job__Output, step: Step, { ends, failures }: StepPlan): Record<string, string> {
@@ -51,7 +67,15 @@ function itemRunOf(
     after.some(({ step, when }) => step === name && when === 'EDGE_WHEN_FAILURE'),
   );
   const stops = run.workflow?.on_failure === 'FAILURE_ACTION_STOP' && !optional && !hasHandler;
-  const step: Step = { name, job, for_each: { count: items.length, max_parallel: each?.max_parallel ?? 0 } };
+  const step: Step = {
+    name,
+    job,
+    for_each: {
+      count: items.length,
+      max_parallel: each?.max_parallel ?? 0,
+      ...(each?.signal_suffix && { signal_suffix: each.signal_suffix }),
+    },
+  };
   const workflow: Workflow = { steps: [step], ...(stops && { on_failure: 'FAILURE_ACTION_STOP' }) };
   const payload = Buffer.from(stringifyExactly(items));
   return withDataOf(run, { job: { type: 'lts.workflow', workflow, payload } }, undefined);

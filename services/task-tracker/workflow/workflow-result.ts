@@ -5,6 +5,8 @@ import { jsonAt } from '../../../shared/workflow/meets-condition.js';
 import type { StepPlan } from '../../../shared/workflow/plan-steps.js';
 import { firstOf, maxErrorCharacters } from '../report/first-of.js';
 import { Outcome } from '../run/outcome.js';
+import { formatDuration } from '../../../shared/time/duration.js';
+import { timeoutPart } from '../../../shared/workflow/changed-steps.js';
 
 /**
  * Returns the result of a workflow whose steps have ended: that of its last step, if there is only one. Otherwise the
@@ -13,6 +15,10 @@ import { Outcome } from '../run/outcome.js';
 export function resultOf(plan: StepPlan, { workflow }: Pick<Job__Output, 'workflow'>): Outcome {
   const { states, ends } = plan;
   const steps = workflow?.steps ?? [];
+  if (ends.has(timeoutPart)) {
+    const text = `the workflow took longer than its total_timeout of ${formatDuration(workflow?.total_timeout ?? 0)}`;
+    return Outcome.failed(plan.failures.length > 0 ? `${text}\n${failureOf(plan, 'steps').message}` : text);
+  }
   if (plan.failures.length > 0) return failureOf(plan, 'steps');
   const followed = new Set(steps.flatMap(({ after }) => after.map(({ step }) => step)));
   const last = steps.filter(

@@ -68,12 +68,11 @@ export const retryOptions = {
   all: { schema: bool(), default: false, description: 'All jobs of the group that ended as FAILED or LOST.' },
   payload: { schema: verbatim({ max: 1_048_576 }), description: 'New payload, in place of the one that the jobs had.' },
   payloadFile: { schema: path('file'), description: 'File with the new payload. Use - for standard input.' },
-  limit: { schema: int({ min: 1 }), description: 'Maximum number of jobs to run again, newest first.' },
+  limit: { schema: int({ min: 1 }), description: 'Maximum number of jobs to run again, oldest first.' },
   onlyFailed: {
     schema: bool(),
     default: false,
-    description:
-      'Of jobs with parts or shards, runs only those again that did not succeed. The results of the others stay.',
+    description: 'Keeps the work that is done: checkpoints, signals, and succeeded steps, shards and parts.',
   },
   fromStep: {
     schema: list(text({ max: 64, word: 'step' })),

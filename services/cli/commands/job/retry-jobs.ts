@@ -70,6 +70,7 @@ async function retryOne(id: string, { options, target, output }: ClientCall<Retr
       head: columns.map(([heading]) => heading),
       rows: [columns.map(([, cell]) => cell(retried))],
     }));
+  if (waits && retried.message !== '') output.message(retried.message);
   if (options.dryRun) output.message('nothing was changed');
   if (retried.outcome === 'RETRY_OUTCOME_ALREADY_RETRIED')
     output.message(`it was already run again; to run it once more: lts job retry ${retried.new_instance_id}`);
@@ -113,25 +114,27 @@ async function retryMatching({ options, repeated, target, output }: ClientCall<R
     only_failed: options.onlyFailed,
     ...payloadOf(options),
   };
-  let [skipped, accepted] = [0, 0];
+  let [skipped, accepted, undecided] = [0, 0, 0];
   if (!dryRun) output.surviveClosedOutput();
   const count = await printPages(output, { columns, limit, toData }, async (place) => {
     const page = await callRetryJobs(target, { ...request, ...place });
     skipped += page.skipped;
     accepted += page.jobs.filter(({ outcome }) => outcome === 'RETRY_OUTCOME_ACCEPTED').length;
     const refused = page.jobs.filter(({ outcome }) => outcome === 'RETRY_OUTCOME_REJECTED');
+    undecided += refused.filter(({ reason }) => reason === 'NOT_CHANGEABLE').length;
     // Stop paging: further jobs would be refused as well.
     const isFull = refused.some(({ reason }) => ['BACKLOG_FULL', 'DISK_LOW', 'TOO_MANY_CALLS'].includes(reason));
     return { items: page.jobs, next_page_token: isFull ? '' : page.next_page_token };
   });
   output.message(
     dryRun
-      ? `${counted(count, 'job')} would run again, none was changed`
+      ? `${counted(count - undecided, 'job')} would run again, none was changed`
       : `${counted(accepted, 'job runs', 'jobs run')} again`,
   );
   if (skipped > 0) output.message(`${counted(skipped, 'was skipped: its', 'were skipped: their')} task has run since`);
   if (!dryRun && count > accepted) {
-    output.message(`${count - accepted} could not be run again; repeat the command later: it runs no job twice`);
+    const advice = undecided > 0 ? 'see their messages' : 'repeat the command later: it runs no job twice';
+    output.message(`${count - accepted} could not be run again; ${advice}`);
     return 'refused';
   }
   if (count > 0 || skipped > 0) return 'ok';
@@ -158,5 +161,5 @@ function outcomeOf({ outcome }: RetriedJob__Output): string {
 
 function messageOf({ reason, message, existing_instance_id: existing }: RetriedJob__Output): string {
   if (reason !== '') return `${reason}: ${message}`;
-  return existing === '' ? '' : `in place: ${existing}`;
+  return existing === '' ? message : `in place: ${existing}`;
 }

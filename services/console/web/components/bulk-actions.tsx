@@ -10,7 +10,7 @@ import { t } from '../texts/texts.js';
 import { ask, errorText } from './dialog.js';
 import { groupsOf, Names } from './names.js';
 import { type Notice, notify } from './notice.js';
-import { cancelEach, runSeveralAgain } from './run-actions.js';
+import { AgainChoice, cancelEach, runSeveralAgain } from './run-actions.js';
 import { minuteText } from './run-filters.js';
 import { type StateName, stateOf } from './state.js';
 import { prefixChoice } from './text-choice.js';
@@ -23,9 +23,9 @@ async function groupsFor(chosen: readonly string[]): Promise<readonly string[]> 
 }
 
 /** Returns the URL of the page that shows the results of a bulk retry. */
-export function rerunAddress({ groups, filter, endedFrom, endedBefore, since, count }: Rerun): string {
+export function rerunAddress({ groups, filter, endedFrom, endedBefore, since, count, isFromStart }: Rerun): string {
   const { task_id: task, type, task_tracker: worker, cause } = filter;
-  const numbers = { from: endedFrom, before: endedBefore, since, count };
+  const numbers = { from: endedFrom, before: endedBefore, since, count, whole: isFromStart ? 1 : 0 };
   const texts = Object.entries(numbers).map(([name, value]) => [name, value === 0 ? '' : String(value)]);
   return addressOf('again', { group: groups.join(','), task, type, worker, cause, ...Object.fromEntries(texts) });
 }
@@ -50,12 +50,15 @@ async function findUnretried(chosen: readonly string[], which: FailedRunsFilter)
   const found: Run[] = [];
   let [skipped, since] = [0, Infinity];
   for (const group of await groupsFor(chosen))
-    await eachPage({ ...requestOf(which, group), dry_run: true }, ({ jobs = [], skipped: passed, at }) => {
-      skipped += num(passed);
-      since = Math.min(since, num(at));
-      found.push(...jobs.flatMap(({ instance }) => (instance === undefined ? [] : [instance])));
-      return true;
-    });
+    await eachPage(
+      { ...requestOf(which, group), only_failed: false, dry_run: true },
+      ({ jobs = [], skipped: passed, at }) => {
+        skipped += num(passed);
+        since = Math.min(since, num(at));
+        found.push(...jobs.flatMap(({ instance }) => (instance === undefined ? [] : [instance])));
+        return true;
+      },
+    );
   return { found, skipped, since };
 }
 
@@ -76,9 +79,10 @@ export async function retryFound(
   const owed = listed.length === 0 ? [] : (await findUnretried(groupsOf(listed), which)).found;
   const runs = owed.filter(({ instance_id: id }) => ids.has(id));
   if (runs.length === 0) return notifyNothingToRetry(listed.length, which);
+  const isFromStart = signal(false);
   const askAgain = (): void => {
-    const { chosen, names } = choose(runs.toReversed());
-    runSeveralAgain(chosen, () => undefined, names);
+    const { chosen, names } = choose(runs);
+    runSeveralAgain(chosen, () => undefined, names, isFromStart);
   };
   const choose = prefixChoice(search.text ?? '', askAgain);
   askAgain();
@@ -91,17 +95,19 @@ export async function retryAll(chosen: readonly string[], which: FailedRunsFilte
   const groups = groupsOf(found);
   // Retry only the counted runs. The user has not confirmed runs that fail meanwhile.
   const endedBefore = justAfterLatest(found, 'ended_at');
-  const rerun = { ...which, groups, endedBefore, since, count: found.length };
+  const isFromStart = signal(false);
   ask({
     title: t.againTitle(found.length),
     body: (
       <>
         <Names of={found} />
         <p>{t.inGroups(groups)}</p>
+        <AgainChoice isFromStart={isFromStart} />
       </>
     ),
     button: t.runAgain,
     run: async () => {
+      const rerun = { ...which, groups, endedBefore, since, count: found.length, isFromStart: isFromStart.value };
       startRuns(rerun).catch((error: unknown) => notify({ text: errorText(error), isBad: true }));
       navigate(rerunAddress(rerun));
       return undefined;

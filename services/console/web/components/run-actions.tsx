@@ -1,11 +1,14 @@
+import { type Signal, signal } from '@preact/signals';
+import type { JSX } from 'preact';
 import { call } from '../state/call.js';
-import { type Request, type Response, type Run } from '../state/calls.js';
+import { num, type Request, type Response, type Run } from '../state/calls.js';
 import { runAddress } from '../state/address.js';
 import { t } from '../texts/texts.js';
-import { ask } from './dialog.js';
+import { ask, errorText } from './dialog.js';
 import { Names } from './names.js';
 import type { Notice } from './notice.js';
 import { reasonText } from './wait-causes.js';
+import { runNamedIn } from '../../../../shared/workflow/step-elsewhere.js';
 
 /** Cancels runs one after the other. */
 export async function cancelEach(runs: readonly Run[]): Promise<Notice> {
@@ -54,7 +57,8 @@ function noticeOf(retried: Retried | undefined): Notice {
   const outcome = retried?.outcome;
   const id = retried?.new_instance_id ?? retried?.existing_instance_id ?? '';
   const link = id === '' ? {} : { link: { href: runAddress(id), text: t.openRun } };
-  if (outcome === 'RETRY_OUTCOME_ACCEPTED') return { text: t.runsAgain(1), ...link };
+  if (outcome === 'RETRY_OUTCOME_ACCEPTED')
+    return { text: `${t.runsAgain(1)} ${retried?.message ?? ''}`.trim(), ...link };
   if (outcome === 'RETRY_OUTCOME_ALREADY_RETRIED') return { text: t.ranAgainBefore, ...link };
   if (outcome === 'RETRY_OUTCOME_DUPLICATE_IGNORED') return { text: t.taskWaits, isBad: true, ...link };
   return { text: retried?.message ?? t.nothingToRun, isBad: true };
@@ -67,16 +71,54 @@ export async function runAgain(run: Run, change: Partial<Request<'JobService/Ret
   return noticeOf(jobs?.[0]);
 }
 
-/** Runs several ended runs again after a confirmation. */
-export function runSeveralAgain(runs: readonly Run[], done: () => void, names = <Names of={runs} />): void {
+/** The choice between going on from the failure, and repeating all. */
+export function AgainChoice({ isFromStart }: { isFromStart: Signal<boolean> }): JSX.Element {
+  return (
+    <fieldset class="state-choice">
+      <legend>{t.rerun.extent}</legend>
+      {[false, true].map((value) => (
+        <label key={String(value)} class="check">
+          <input
+            type="radio"
+            name="extent"
+            checked={isFromStart.value === value}
+            onChange={() => (isFromStart.value = value)}
+          />
+          {value ? t.rerun.fromStart : t.rerun.onlyFailed}
+        </label>
+      ))}
+    </fieldset>
+  );
+}
+
+/** Runs ended runs again after a confirmation, oldest first. A step whose workflow is among them runs with that. */
+export function runSeveralAgain(
+  given: readonly Run[],
+  done: () => void,
+  names = <Names of={given} />,
+  isFromStart = signal(false),
+): void {
+  const ids = new Set(given.map(({ instance_id: id }) => id));
+  const runs = given
+    .filter(({ parent, job }) => !ids.has(parent ?? runNamedIn(job?.task_id ?? '')))
+    .toSorted((a, b) => num(a.created_at) - num(b.created_at));
+  const hasFailed = ({ state }: Run): boolean => state !== 'INSTANCE_STATE_SUCCEEDED';
   ask({
     key: 'again',
     title: t.againTitle(runs.length),
-    body: names,
+    body: (
+      <>
+        {names}
+        {runs.some(hasFailed) && <AgainChoice isFromStart={isFromStart} />}
+      </>
+    ),
     button: t.runAgain,
     run: async () => {
       const notices: Notice[] = [];
-      for (const run of runs) notices.push(await runAgain(run));
+      for (const run of runs) {
+        const retried = runAgain(run, { only_failed: hasFailed(run) && !isFromStart.value });
+        notices.push(await retried.catch((error: unknown) => ({ text: errorText(error), isBad: true })));
+      }
       done();
       const failures = notices.filter(({ isBad }) => isBad === true);
       const [first] = failures;

@@ -130,6 +130,7 @@ export const jobTable: readonly Field[] = [
   ...section('flow', isWorkflow, [
     ['workflow.on_failure', 'choice', { standard: 'FAILURE_ACTION_GO_ON' }],
     ['workflow.max_parallel', 'whole'],
+    ['workflow.total_timeout', 'duration'],
   ]),
   ...section('input', undefined, [
     ['payload', 'payload', { matters: hasOwnPayload }],
@@ -252,6 +253,7 @@ export const stepTable: readonly Field[] = [
     ['step.for_each.step', 'step', { matters: all(follows(1), not(has('input'))) }],
     ['step.for_each.path', 'exact', { applies: has('for_each.step') }],
     ['step.for_each.max_parallel', 'whole', { applies: has('for_each.step') }],
+    ['step.for_each.signal_suffix', 'text', { applies: has('for_each.step') }],
     ['step.input', 'step', { matters: all(follows(1), not(has('for_each.step'))) }],
     ['step.on_any_failure', 'flag', { matters: not(follows(1)) }],
     ['step.optional', 'flag'],

@@ -32,6 +32,7 @@ function readRerun(query: URLSearchParams): Rerun {
     endedBefore: num(text('before')),
     since: num(text('since')),
     count: num(text('count')),
+    isFromStart: query.has('whole'),
   };
 }
 

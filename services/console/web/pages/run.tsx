@@ -172,27 +172,31 @@ function Buttons({ run }: { run: RunData }): JSX.Element {
   const again = (change: Parameters<typeof runAgain>[1] = {}): void => {
     runAgain(run, change).then(notify, notifyFailure);
   };
-  const { sharding, workflow } = run.job ?? {};
-  // A part that is retried on its own reuses no results.
-  const hasParts = (sharding ?? workflow) !== undefined && run.parent === undefined && stateOf(run) !== 'SUCCEEDED';
+  const hasFailed = stateOf(run) !== 'SUCCEEDED';
   return (
     <div class="buttons">
-      {hasParts && (
+      <ActionButton
+        method="JobService/RetryJobs"
+        group={run.job?.node_group}
+        class="primary"
+        onClick={() => again({ only_failed: hasFailed })}
+        title={hasFailed ? t.rerun.onlyFailed : t.rerun.fromStart}
+      >
+        <Icon name="again" />
+        {t.runAgain}
+      </ActionButton>
+      {hasFailed && (
         <ActionButton
           method="JobService/RetryJobs"
           group={run.job?.node_group}
-          onClick={() => again({ only_failed: true })}
-          title={t.failedPartsHelp}
+          onClick={() => again()}
+          title={t.rerun.fromStart}
         >
-          {t.failedPartsAgain}
+          {t.rerun.startOver}
         </ActionButton>
       )}
       <ActionButton method="JobService/RetryJobs" group={run.job?.node_group} onClick={() => askPayload(run)}>
         {t.withOtherPayload}
-      </ActionButton>
-      <ActionButton method="JobService/RetryJobs" group={run.job?.node_group} class="primary" onClick={() => again()}>
-        <Icon name="again" />
-        {t.runAgain}
       </ActionButton>
     </div>
   );

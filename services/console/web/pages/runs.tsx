@@ -168,7 +168,7 @@ function SelectionBar({
     <div class="picked" role="region" aria-label={t.picked(runs.length)}>
       <strong>{t.picked(runs.length)}</strong>
       {ended.length > 0 && (
-        <ActionButton method="JobService/RetryJobs" onClick={() => runSeveralAgain(ended, clear)}>
+        <ActionButton method="JobService/RetryJobs" onClick={() => runSeveralAgain(ended.toReversed(), clear)}>
           {t.runAgain} ({ended.length})
         </ActionButton>
       )}

@@ -13,6 +13,8 @@ export interface Rerun {
   since: number;
   /** Number of failed runs that were found. */
   count: number;
+  /** Whether the runs also repeat the work that has succeeded. */
+  isFromStart?: boolean;
 }
 
 /** Number of refused retries, by reason. */
@@ -34,7 +36,7 @@ export const blockingReasons: readonly string[] = ['BACKLOG_FULL', 'DISK_LOW', '
 
 /** Builds the RetryJobs request for one group. */
 export function requestOf(
-  { filter, endedFrom, endedBefore }: Omit<Rerun, 'groups' | 'since' | 'count'>,
+  { filter, endedFrom, endedBefore, isFromStart }: Omit<Rerun, 'groups' | 'since' | 'count'>,
   group: string,
 ): Request<'JobService/RetryJobs'> {
   return {
@@ -43,6 +45,7 @@ export function requestOf(
     states: [...failedStates],
     ended_from: endedFrom,
     ended_before: endedBefore,
+    only_failed: isFromStart !== true,
   };
 }
 

@@ -4,6 +4,10 @@ import { counted } from './en-counted.js';
 export const enReruns = {
   rerun: {
     title: 'Run again',
+    extent: 'What runs again',
+    onlyFailed: 'Only what failed: keeps checkpoints and succeeded steps, shards and parts',
+    fromStart: 'Everything, also what has succeeded',
+    startOver: 'Start over',
     ofCause: 'Failed runs of this cause:',
     failedRunsAddress: 'The failed runs',
     shares: 'Whoever gets the address of this page sees the same.',
@@ -20,6 +24,7 @@ export const enReruns = {
       BACKLOG_FULL: 'the group has as many waiting jobs as its limit allows',
       DISK_LOW: 'the disk of the store is nearly full',
       TOO_MANY_CALLS: 'the cluster has too many calls at once',
+      NOT_CHANGEABLE: 'work may have been undone or done already; open the run and choose the step to begin with',
       NOT_FOUND: 'the schedule is gone, and nothing is kept of the job',
     } as Readonly<Record<string, string>>,
     noneYet: 'No run in this state.',

@@ -265,8 +265,6 @@ export const en = {
   taskWaits: 'A job of this task already waits.',
   nothingToRun: 'No failed run fits.',
   withOtherPayload: 'With another payload…',
-  failedPartsAgain: 'Run failed parts again',
-  failedPartsHelp: 'Results of the other parts are kept',
   binaryPayload: 'The payload is not text. What you write here replaces it.',
 
   // The log.

@@ -260,8 +260,6 @@ export const zhCN = {
   taskWaits: '同一任务已有一个在等待。',
   nothingToRun: '没有符合条件的失败运行。',
   withOtherPayload: '使用其他数据…',
-  failedPartsAgain: '重新运行失败的子任务',
-  failedPartsHelp: '保留其他子任务的结果',
   binaryPayload: '原数据不是文本。在此输入的内容将替换它。',
 
   log: '日志',

@@ -4,6 +4,10 @@ import type { enReruns } from './en-reruns.js';
 export const zhReruns = {
   rerun: {
     title: '重新运行',
+    extent: '重新运行的范围',
+    onlyFailed: '仅失败的部分：保留检查点及已成功的步骤、分片和子任务',
+    fromStart: '全部，包括已成功的部分',
+    startOver: '从头开始',
     ofCause: '由此原因失败的运行：',
     failedRunsAddress: '失败的运行',
     shares: '把本页地址发给他人，他们看到的内容相同。',
@@ -19,6 +23,7 @@ export const zhReruns = {
       BACKLOG_FULL: '该分组等待的任务已达上限',
       DISK_LOW: '存储所在磁盘空间不足',
       TOO_MANY_CALLS: '集群的并发调用过多',
+      NOT_CHANGEABLE: '工作可能已被撤销或已完成；请打开该运行并选择起始步骤',
       NOT_FOUND: '定时计划已不存在，且没有保留任务内容',
     },
     noneYet: '没有处于此状态的运行。',

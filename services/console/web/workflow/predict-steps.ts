@@ -1,20 +1,18 @@
 import type { Rerun } from '../../../../shared/grpc/generated/lts/v1/Rerun.js';
 import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
-import { withFollowers } from '../../../../shared/workflow/order-steps.js';
+import { planAgain } from '../../../../shared/workflow/plan-again.js';
 import { type BegunStep, planSteps } from '../../../../shared/workflow/plan-steps.js';
 
 type Begun = ReadonlyMap<string, BegunStep>;
 
-/**
- * Predicts the steps that run when an ended run is retried, assuming that each succeeds. A step keeps its result if it
- * succeeded and follows no step that runs again.
- */
+/** Predicts the steps that run when an ended run is retried, assuming that each succeeds. */
 export function stepsOfRetry(workflow: Workflow, begun: Begun, asked: Rerun, before: Rerun): string[] {
-  const failed = [...begun].filter(([, { end }]) => end !== 'SUCCEEDED').map(([name]) => name);
-  const { steps = [] } = workflow;
-  const afterFailure = steps.flatMap(({ name = '', on_any_failure: isSet }) => (isSet ? [name] : []));
-  const again = withFollowers(steps, [...(asked.from_steps ?? []), ...failed, ...afterFailure]);
-  return stepsThatRun(workflow, new Map([...begun].filter(([name]) => !again.has(name))), decisions(asked, before));
+  const again = planAgain(workflow.steps ?? [], begun, asked);
+  return stepsThatRun(
+    workflow,
+    new Map([...begun].filter(([name]) => again.get(name) === 'KEEP')),
+    decisions(asked, before),
+  );
 }
 
 /** Predicts the steps that still run in a live run, assuming that each succeeds, as do those that run now. */
@@ -49,12 +47,15 @@ function stepsThatRun(
 ): string[] {
   const running: string[] = [];
   for (;;) {
-    // Steps that count as succeeded meet every condition, since their future results are unknown.
     const decided = { succeeded_steps: [...succeeded, ...going, ...running], skipped_steps: skipped };
-    // A step that is still to run is assumed to return its list.
-    const steps = (workflow.steps ?? []).map((step) =>
-      [...going, ...running].includes(step.for_each?.step ?? '') ? { ...step, for_each: null } : step,
-    );
+    // A step that is still to run is assumed to return what the next steps need.
+    const coming = new Set<string | undefined>([...going, ...running]);
+    const steps = (workflow.steps ?? []).map((step) => ({
+      ...step,
+      after: (step.after ?? []).map((edge) => (coming.has(edge.step) ? { ...edge, conditions: [] } : edge)),
+      ...(coming.has(step.for_each?.step) && { for_each: null }),
+      ...(coming.has(step.input) && { input: '' }),
+    }));
     const { states } = planSteps({ ...workflow, steps }, kept, decided);
     const next = [...states].flatMap(([name, state]) => (state === 'READY' && !kept.has(name) ? [name] : []));
     if (next.length === 0) return running;

@@ -1,0 +1,116 @@
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
+import type { RetryJobsRequest__Output } from '../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
+import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
+import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
+import { planAgain } from '../../../shared/workflow/plan-again.js';
+import { proxiedStep, taskOfStep, unknownEnd } from '../../../shared/workflow/step-elsewhere.js';
+import { withItemSteps } from '../../../shared/workflow/step-items.js';
+import { hasParts } from '../queue/part-pages.js';
+import { enclosingRunOf } from '../status/enclosing-run.js';
+import { retryIdOf } from '../status/retry-id.js';
+import { storedSteps } from '../status/stored-steps.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
+import { choosesSteps, rerunOf } from './rerun-of.js';
+import { jobOf } from './run-state.js';
+
+type Store = WithStatus<'findInstance' | 'listByIds'>;
+
+/** The fields that tie a new run to the ended one, and a warning for the caller, which may be empty. */
+export interface RetryPlan {
+  again: Pick<Job__Output, 'repeats' | 'rerun'>;
+  warning: string;
+}
+
+/**
+ * Decides what the retry of an ended run keeps. Throws NOT_CHANGEABLE if it would build on work that was undone, or repeat
+ * work that may be done.
+ */
+export async function planRetry(
+  store: Store & WithStatus<'findJobs'>,
+  row: InstanceRow,
+  request: RetryJobsRequest__Output,
+): Promise<RetryPlan> {
+  const job = jobOf(row);
+  const around = await enclosingRunOf(store, row);
+  const warnings = around === undefined ? [] : [aloneWarning(around)];
+  // The parts that a shard or part has added belong to its run, so alone it has nothing to go on from.
+  const keeps = (request.only_failed || choosesSteps(request)) && (row.parent === undefined || job.parent?.step);
+  if (!keeps) return { again: { repeats: '', rerun: null }, warning: warnings.join() };
+  const decided = job.workflow ? (await storedSteps(store, row, job.rerun)).rerun : {};
+  const rerun = rerunOf(job, decided, request);
+  if (job.workflow) warnings.push(...(await checkSteps(store, row, rerun, choosesSteps(request))));
+  else if (row.runState?.checkpoint && (await hasParts(store, row)))
+    warnings.push('the runner begins without its checkpoint, because it must add its parts again');
+  return { again: { repeats: row.id, rerun }, warning: warnings.join('; ') };
+}
+
+function aloneWarning(runId: string): string {
+  return `it belongs to run ${runId}, which does not get the new result; to go on with that: lts job retry ${runId} --only-failed`;
+}
+
+/** Refuses a workflow that cannot go on from its failed steps. Returns warnings. */
+async function checkSteps(store: Store, row: InstanceRow, rerun: Rerun | null, isChosen: boolean): Promise<string[]> {
+  const { resumed, undoing } = await stepsOf(store, row, rerun);
+  const advice = 'name the first step to run again with --from-step, or run all of it again';
+  if (!isChosen && undoing !== undefined) throw new LtsError('NOT_CHANGEABLE', `${undoing}; ${advice}`);
+  if (!isChosen && row.state === 'SUCCEEDED' && resumed.size === 0)
+    throw new LtsError('NOT_CHANGEABLE', `run ${row.id} succeeded, and has gone on from its failures; ${advice}`);
+  for (const [name, id] of resumed) {
+    const obstacle = await obstacleOf(store, id);
+    if (obstacle !== undefined)
+      throw new LtsError(
+        'NOT_CHANGEABLE',
+        `step ${name} cannot go on: ${obstacle}; decide with --from-step ${name} or --succeeded-step ${name}`,
+      );
+  }
+  return undoing === undefined ? [] : [undoing];
+}
+
+/** Returns the runs of the steps that would go on by name, and a text if a step may have undone their work. */
+async function stepsOf(
+  store: Store,
+  row: InstanceRow,
+  rerun: Rerun | null,
+): Promise<{ resumed: Map<string, string>; undoing: string | undefined }> {
+  const job = jobOf(row);
+  const { steps = [] } = withItemSteps<Workflow>(job.workflow ?? {});
+  const { parts, begun } = await storedSteps(store, row, job.rerun);
+  const plan = planAgain(steps, begun, rerun);
+  const decided = new Set([...(rerun?.succeeded_steps ?? []), ...(rerun?.skipped_steps ?? [])]);
+  const resumed = [...parts].filter(([name]) => plan.get(name) === 'RESUME' && !decided.has(name));
+  const isForFailure = ({ after = [], on_any_failure: onAnyFailure }: Step): boolean =>
+    onAnyFailure === true || after.some(({ when }) => when === 'EDGE_WHEN_FAILURE');
+  // A handler that is kept or goes on still has the failure that it is for.
+  const undoing = steps.filter(isForFailure).find(({ name = '' }) => parts.has(name) && plan.get(name) === 'WHOLE');
+  return {
+    resumed: new Map(resumed.map(([name, { id }]) => [name, id])),
+    undoing:
+      undoing && `step ${undoing.name} of run ${row.id} has run after a failure, and may have undone earlier work`,
+  };
+}
+
+/** Returns why the failed run of a step cannot go on where it was, at any depth. Undefined if it can. */
+export async function obstacleOf(store: Store, id: string): Promise<string | undefined> {
+  const row = await store.status.findInstance({ id });
+  if (row === undefined) return undefined;
+  if (row.message.startsWith(unknownEnd)) return row.message;
+  for (let last: InstanceRow | undefined = row; last !== undefined;) {
+    if (last.endedAt === 0 || last.state === 'SUCCEEDED')
+      return `its work runs or has succeeded by itself, as ${last.id}`;
+    last = await store.status.findInstance({ id: retryIdOf(last) });
+  }
+  const job = jobOf(row);
+  const { name = '', job: elsewhere } = proxiedStep(job) ?? {};
+  if (elsewhere) {
+    const task = { nodeGroup: elsewhere.node_group ?? '', taskId: taskOfStep(row.parent ?? '', name) };
+    const there = await store.status.findInstance(task);
+    return there && obstacleOf(store, there.id);
+  }
+  if (!job.workflow) return undefined;
+  const { resumed, undoing } = await stepsOf(store, row, null);
+  let obstacle = undoing;
+  for (const inner of resumed.values()) obstacle ??= await obstacleOf(store, inner);
+  return obstacle;
+}

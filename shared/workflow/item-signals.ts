@@ -1,0 +1,33 @@
+import type { Job } from '../grpc/generated/lts/v1/Job.js';
+import { signalNameCheck } from '../job/run-state.js';
+import { refuse } from '../job/field-checks.js';
+import { stringifyExactly } from '../text/exact-json.js';
+import { jsonAt } from './meets-condition.js';
+import { itemText } from './step-items.js';
+import { withJobs } from './with-jobs.js';
+
+/** The signals that a job or its steps wait for, at any depth. */
+export function signalsOf({ wait, workflow }: Job): string[] {
+  return wait?.signal ? [wait.signal] : (workflow?.steps ?? []).flatMap(({ job }) => signalsOf(job ?? {}));
+}
+
+/** Returns the `signal_suffix` of each item. Throws INVALID_ARGUMENT unless each gets valid names of its own. */
+export function suffixesOf(job: Job, source: string, items: readonly unknown[]): string[] {
+  const signals = signalsOf(job);
+  const suffixes = new Set<string>();
+  for (const [index, item] of items.entries()) {
+    const suffix = itemText(jsonAt(stringifyExactly({ index, item }), source) ?? '');
+    if (suffix === '' || suffixes.has(suffix))
+      refuse(`${source} of item ${index}`, suffix, 'each item needs a signal_suffix of its own');
+    for (const name of signals) signalNameCheck(false)(`${name}.${suffix}`, `the signal of item ${index}`);
+    suffixes.add(suffix);
+  }
+  return [...suffixes];
+}
+
+/** The job with a suffix on each signal that it waits for. */
+export function withSignalSuffix(job: Job, suffix: string): Job {
+  const { wait, workflow } = job;
+  if (wait?.signal) return { ...job, wait: { ...wait, signal: `${wait.signal}.${suffix}` } };
+  return workflow ? { ...job, workflow: withJobs(workflow, (inner) => withSignalSuffix(inner, suffix)) } : job;
+}

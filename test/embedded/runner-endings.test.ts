@@ -1,0 +1,161 @@
+import { once } from 'node:events';
+import { setTimeout } from 'node:timers/promises';
+import { describe, expect, it } from 'vitest';
+import { z } from 'zod';
+import { Outcome, Postpone, type Runner } from '../../services/task-tracker/index.js';
+import { jobType } from '../../services/task-tracker/job-type.js';
+import { scene, step } from './scene.js';
+import { eventually } from '../kit/eventually.js';
+
+const job = { task_id: 't', node_group: 'g', type: 'work' };
+
+async function pollUntil(isOver: () => unknown): Promise<void> {
+  while (!isOver()) await setTimeout(1);
+}
+
+describe('a runner that returns when its worker stops', () => {
+  const ways: Record<string, (signal: AbortSignal) => Promise<unknown>> = {
+    'reads aborted': (signal) => pollUntil(() => signal.aborted),
+    'reads the reason': (signal) => pollUntil(() => signal.reason),
+    'has a listener': (signal) => once(signal, 'abort'),
+    'swallows the abort': (signal) => pollUntil(() => signal.throwIfAborted()).catch(() => undefined),
+    'combines signals': (signal) => {
+      const combined = AbortSignal.any([signal]);
+      return pollUntil(() => combined.aborted);
+    },
+  };
+
+  it.each(Object.entries(ways))('goes on elsewhere if it %s', async (_, untilAbort) => {
+    const { lts, effects, worker, startWorker, stateOf } = await scene((done) => ({
+      work: async ({ checkpoint, save, signal }) => {
+        if (checkpoint) return done.push('page 2');
+        await save(1);
+        done.push('page 1');
+        await untilAbort(signal);
+        return 'stopped';
+      },
+    }));
+    const { instance_id } = await lts.client.submit(job);
+    await eventually(() => effects.length > 0);
+    await worker.drain();
+    await startWorker();
+    expect([await stateOf({ instance_id, node_group: 'g' }), effects]).toEqual(['SUCCEEDED', ['page 1', 'page 2']]);
+  });
+});
+
+describe('a failure or sleep that is passed over', () => {
+  const slips: Record<string, Runner> = {
+    'an awaited sleep': async () => {
+      await setTimeout(1);
+      await (Outcome.sleep('1h') as unknown);
+    },
+    'a failure in a list': () => ['fine', { second: Outcome.failed('no stock') }],
+    'a returned error': () => new Error('no'),
+    'a sleep for a missing time': () => Outcome.sleep(undefined),
+  };
+
+  it.each(Object.entries(slips))('fails the run, and starts no shard: %s', async (_, slip) => {
+    const { effects, submit, stateOf } = await scene((done) => ({
+      work: slip,
+      cut: { before: slip, run: () => done.push('shard') },
+    }));
+    expect(await stateOf(await submit(job))).toBe('FAILED');
+    expect([await stateOf(await submit({ type: 'cut', sharding: { count: 2 } })), effects]).toEqual(['FAILED', []]);
+  });
+
+  it('is only a warning if the runner may have made the sleep in advance', async () => {
+    const { lts, submit, stateOf } = await scene(() => ({ work: () => void Outcome.sleep('1h') }));
+    const run = await submit(job);
+    expect([await stateOf(run), await lts.logs(run.instance_id)]).toEqual([
+      'SUCCEEDED',
+      [expect.stringContaining('did not return it')],
+    ]);
+  });
+});
+
+describe('a runner that sleeps', () => {
+  it('reads what it has saved, and the time of the scheduler', async () => {
+    const { lts, effects, submit, stateOf } = await scene((done) => ({
+      work: async (context) => {
+        const saved = (): Record<string, number> => (context.checkpoint ?? {}) as Record<string, number>;
+        for (const name of ['charge', 'mail'].filter((each) => !saved()[each])) {
+          done.push(name);
+          await context.save({ ...saved(), [name]: 1 });
+        }
+        return context.attempt === 1 ? Outcome.sleep('3d') : context.now();
+      },
+    }));
+    const run = await submit(job);
+    await lts.advance('3d');
+    expect([effects, await stateOf(run)]).toEqual([['charge', 'mail'], 'SUCCEEDED']);
+    expect((await lts.client.get(run)).message).toBe(String(lts.now.getTime()));
+  });
+
+  it.each([
+    [1, 'FAILED'],
+    [2, 'SUCCEEDED'],
+  ])('and adds an unnamed part in each attempt from number %i ends %s', async (from, state) => {
+    const { lts, effects, submit, stateOf } = await scene(() => ({
+      work: async ({ attempt, addParts }) => {
+        if (attempt >= from) await addParts([{ payload: 'remind' }]);
+        return attempt === 1 ? Outcome.sleep('1h') : 'done';
+      },
+    }));
+    const run = await submit(job);
+    await lts.advance('1h');
+    expect([await stateOf(run), effects]).toEqual([state, ['remind']]);
+  });
+
+  it('by Postpone keeps its key until its parts have ended', async () => {
+    const { lts, effects, submit } = await scene(() => ({
+      work: async ({ addParts, scheduledTime }) => {
+        await addParts([{ name: 'late', payload: 'part', trigger_time: scheduledTime.getTime() + 60_000 }]);
+        throw new Postpone('1d');
+      },
+    }));
+    await lts.client.limits.setGroup({ node_group: 'g', key_max_running: 1 });
+    await submit({ ...job, limit_key: 'k' });
+    await submit({ task_id: 'next', payload: 'next', limit_key: 'k' });
+    await lts.advance('1h');
+    expect(effects).toEqual(['part', 'next']);
+  });
+});
+
+it('a typed step gets items and inputs with their type', async () => {
+  const got: unknown[] = [];
+  const open = jobType({ type: 'open', node_group: 'g' });
+  const named = jobType({ type: 'named', node_group: 'g', payload: z.string() });
+  const { submit } = await scene(() => ({
+    ...open.runner((item) => got.push(item)),
+    ...named.runner((text) => got.push(text)),
+  }));
+  const items = ['a.csv', '123', '', 123, { a: 1 }];
+  const steps = [
+    step('find', [], { job: { type: 'echo', payload: JSON.stringify(items) } }),
+    step('load', 'find', { job: open.step(), for_each: { step: 'find', max_parallel: 1 } }),
+    step('code', 'load', { job: { type: 'echo', payload: '42' } }),
+    step('use', 'code', { job: named.step(), input: 'code' }),
+  ];
+  await submit({ workflow: { steps } });
+  expect(got).toEqual([...items, '42']);
+});
+
+it('a broadcast with a new coordinator fails if a user cancels the shard of a connected worker', async () => {
+  const { lts, worker, startWorker, submit, stateOf } = await scene(() => ({
+    work: {
+      before: ({ attempt }) => (attempt === 1 ? Outcome.sleep('1m') : pause(true)),
+      run: () => undefined,
+    },
+  }));
+  const pause = async (paused: boolean): Promise<void> =>
+    void (await lts.client.limits.setGroup({ node_group: 'g', paused }));
+  const run = await submit({ ...job, sharding: { broadcast: true } });
+  await worker.drain();
+  for (const name of ['w1', 'w2']) await startWorker('g', name);
+  await lts.advance('1m');
+  const { instances } = await lts.client.list({ parent: run.instance_id, states: ['READY'] });
+  expect(instances).toHaveLength(2);
+  await lts.client.cancel({ instance_id: instances[0]?.instance_id ?? '', node_group: 'g' });
+  await pause(false);
+  expect(await stateOf(run)).toBe('FAILED');
+});
