@@ -83,6 +83,10 @@ function checkConsistency(job: Job | Job__Output): void {
       job.submit_node_group ?? undefined,
       'name the JobClient group that receives the result',
     );
+  if (job.ignore_on_exist && job.replace_on_exist)
+    refuse('ignore_on_exist', true, 'the job has replace_on_exist; give only one');
+  if (job.max_debounce && (!job.replace_on_exist || job.parent || isSchedule(job)))
+    refuse('max_debounce', job.max_debounce, 'it needs replace_on_exist, and a job that is no schedule and no part');
   if (job.suspended && !isSchedule(job)) refuse('suspended', true, 'only schedules can be suspended');
   if (job.limit_key && job.priority === urgentPriority)
     refuse(

@@ -14,6 +14,8 @@ export const mapFields: ReadonlySet<string> = new Set([
 export const submissionFields: readonly string[] = [
   'instance_id',
   'replace_on_exist',
+  'ignore_on_exist',
+  'max_debounce',
   'suspended',
   'trace_parent',
   'trace_state',

@@ -135,6 +135,8 @@ export const jobFields: JobFields = {
     names: (group, job) => ({ groups: job.need_feedback ? [group] : [] }),
   },
   replace_on_exist: { ...rootField, kind: 'identity', check: flag, form: 'flag' },
+  ignore_on_exist: { ...rootField, kind: 'identity', check: flag, form: 'flag', since: '0.23.0' },
+  max_debounce: { ...rootField, kind: 'identity', check: milliseconds, form: 'number', since: '0.23.0' },
   suspended: { ...timetableField, kind: 'identity', check: flag, form: 'flag', since: '0.20.0' },
   execution_timeout: { ...attemptField, check: milliseconds, form: 'number' },
   on_worker_loss: { ...attemptField, check: oneOf(['REQUEUE', 'FAIL'], 'ON_WORKER_LOSS_'), form: 'text' },

@@ -17,6 +17,7 @@ export type Duration = number | string;
 export const durationFields = [
   'execution_timeout',
   'start_within',
+  'max_debounce',
   'repeat_interval',
   'delay',
   'delays',

@@ -81,6 +81,7 @@ type ConvenienceField =
   | 'trigger_time'
   | 'execution_timeout'
   | 'start_within'
+  | 'max_debounce'
   | 'retry_policy'
   | 'on_worker_loss'
   | 'task_id'
@@ -113,6 +114,8 @@ interface JobMembers extends Omit<Job, ConvenienceField | ConvenienceTimeField>,
   execution_timeout?: number;
   /** Milliseconds within which the run must begin. Later it fails without running. 0 means no limit. */
   start_within?: number;
+  /** With `replace_on_exist`: the most milliseconds from the first submission to the due time. 0 means no limit. */
+  max_debounce?: number;
   /** Backoff between attempts. Default: 30 s before each retry. */
   retry_policy?: NewRetryPolicy | null;
   /** Handling of a running attempt whose worker is lost. Default REQUEUE. */

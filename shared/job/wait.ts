@@ -22,6 +22,7 @@ export const waitCheck: FieldCheck = message({
 const refusedFields = [
   'trigger_time',
   'start_within',
+  'max_debounce',
   'limit_key',
   'max_retry_times',
   'execution_timeout',

@@ -52,6 +52,19 @@ describe.each(['sqlite', 'postgres'] as const)('a worker that polls with JSON on
     expect(stateOf(await suite.ended(id))).toBe('CANCELLED');
   });
 
+  it.each([
+    ['FAILED', false],
+    ['CANCELLED', true],
+  ])('ends %s if it reports a success while its parts have not run', async (state, isCancelled) => {
+    const [me, id] = [poller(state), await submit(state)];
+    const task = await me.take();
+    const parent = { instance_id: id, fencing_token: task.fencing_token };
+    await me.call('JobService/SubmitJobs', { jobs: [{ task_id: 'part', node_group: state, type: 'other', parent }] });
+    if (isCancelled) await me.call('JobService/CancelJob', { node_group: state, instance_id: id });
+    await me.end(task, 'SUCCESS');
+    expect(stateOf(await suite.ended(id))).toBe(state);
+  });
+
   it('gets no task in a poll that it has left', async () => {
     const slots = async (): Promise<string> => suite.lts('job', 'explain', probe);
     const probe = await submit('left', { type: 'other' });

@@ -2,7 +2,7 @@ import { isStuck } from '../../services/job-tracker/recover/check-keys.js';
 import { allKeys, heldByKeyUntil, type KeyLimits } from '../../services/job-tracker/store/key-store.js';
 import type { Outcome, Transition } from '../../services/job-tracker/store/transitions.js';
 import { Random } from './random.js';
-import { runs } from './store/changes.js';
+import { keepsPlace } from './store/changes.js';
 import { keyRow } from './store/keys.js';
 import type { Row, Tables } from './store/rows.js';
 
@@ -27,6 +27,8 @@ export class KeyChecks {
   readonly #dueAtOnce = new Set<number>();
   /** Runs that are ready under earlier limits. A change of one key takes them back within its commit. */
   readonly #released = new Map<number, 'forAll' | 'forKey'>();
+  /** Runs whose next attempt only continues on another worker. They count as running for the starts of others. */
+  readonly #handedOver = new Set<string>();
   /** Runs that were hurried. */
   readonly #hurried = new Set<string>();
 
@@ -39,6 +41,8 @@ export class KeyChecks {
     if (outcome.kind === 'admit' && 'placement' in outcome && outcome.placement === 'heldByKey')
       this.#dueAtOnce.add(outcome.seq);
     if (t.kind === 'hurry' && outcome.kind === 'hurry' && outcome.left !== undefined) this.#hurried.add(t.id);
+    if (t.kind === 'finish' && 'dueAt' in t.next && t.next.isHandOver)
+      this.#handedOver.add(`${t.seq} ${t.attempt + 1}`);
     if (t.kind === 'promote') this.#rates.clockShows(t.partition, t.now);
     if (t.kind === 'start' && outcome.kind === 'start' && outcome.started)
       this.#started(tables.rows.get(t.seq) as Row, t.at, tables);
@@ -63,6 +67,7 @@ export class KeyChecks {
   #started(row: Row, at: number, tables: Tables): void {
     const { id, nodeGroup, policy } = row;
     if (policy.limitKey === undefined || this.#released.delete(row.seq)) return;
+    if (this.#handedOver.has(`${row.seq} ${row.attempts}`)) return;
     const name = `${nodeGroup} ${policy.limitKey}`;
     const limits = { ...this.#limits.get(`${nodeGroup} ${allKeys}`), ...this.#limits.get(name) };
     const others = [...tables.live.values()].filter(
@@ -72,10 +77,10 @@ export class KeyChecks {
     if (this.#hurried.has(id)) return;
     const max = limits.inOrder ? 1 : limits.maxRunning;
     // A hurried run counts only from the next turn of its key.
-    const running = others.filter((other) => runs(other) && !this.#hurried.has(other.id)).length + 1;
+    const running = others.filter((other) => keepsPlace(other) && !this.#hurried.has(other.id)).length + 1;
     if (running > (max ?? Infinity))
       this.#violate(`${running} runs of key ${name} run with ${id}, its limit is ${max}`);
-    if (limits.inOrder) this.#checkOrder(row, others);
+    if (limits.inOrder && row.attempts === 1) this.#checkOrder(row, others);
     if (limits.startsPerSecond !== undefined) this.#rates.started(name, row.partition, at, limits.startsPerSecond);
   }
 

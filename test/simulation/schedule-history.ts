@@ -437,14 +437,15 @@ export class ScheduleHistory {
 
   /** Checks promise 10: waiting runs that remain to be ended do not start any more. */
   #left(t: Alter | Cancel, tables: Tables): void {
-    for (const { id, nodeGroup, taskId, key, state } of tables.live.values()) {
+    for (const { id, nodeGroup, taskId, key, state, kept } of tables.live.values()) {
       const waits =
         nodeGroup === t.nodeGroup &&
         taskId === t.taskId &&
         isRunKey(key) &&
         state !== 'EXECUTING' &&
         state !== 'CANCELLING';
-      if (waits && !(t.kind === 'alter' && t.change === 'suspend' && isManual(key))) this.#stopped.add(id);
+      const goesOn = isManual(key) || kept?.isHandedOver || kept?.isAsleep;
+      if (waits && !(t.kind === 'alter' && t.change === 'suspend' && goesOn)) this.#stopped.add(id);
     }
   }
 

@@ -79,6 +79,8 @@ export function jobFromOptions(options: SubmitOptions, nowMs: number): Job {
     need_feedback: options.needFeedback,
     submit_node_group: options.submitGroup,
     replace_on_exist: options.replace,
+    ignore_on_exist: options.ignoreOnExist,
+    max_debounce: options.maxDebounce,
     execution_timeout: options.timeoutRun,
     start_within: options.startWithin,
     limit_key: options.limitKey,

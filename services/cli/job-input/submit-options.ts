@@ -241,6 +241,14 @@ export const submitOptions = {
   needFeedback: { schema: bool(), description: 'Delivers the result to the --submit-group.' },
   submitGroup: { schema: text(), description: 'JobClient group that receives the result.' },
   replace: { schema: bool(), description: 'Replaces a waiting job of the same task and group.' },
+  ignoreOnExist: {
+    schema: bool(),
+    description: 'Ignores the job while any run of its task lives, even a running one.',
+  },
+  maxDebounce: {
+    schema: duration(),
+    description: 'With --replace: longest time from the first submit until the job is due. Default: no limit.',
+  },
   failOnDuplicate: {
     schema: bool(),
     default: false,

@@ -38,7 +38,14 @@ export interface NewTrigger extends ScheduleName {
   scheduled_time?: number | Date;
 }
 
-type Fixed = 'task_id' | 'node_group' | 'instance_id' | 'replace_on_exist' | 'suspended';
+type Fixed =
+  | 'task_id'
+  | 'node_group'
+  | 'instance_id'
+  | 'replace_on_exist'
+  | 'ignore_on_exist'
+  | 'max_debounce'
+  | 'suspended';
 
 /**
  * Changes to a schedule, with the fields of NewJob. An omitted field keeps its value, and null restores its default.

@@ -44,7 +44,7 @@ export class Workflows {
     this.#requireOpen();
     return listSteps(
       (request) => callOwner(this.#deps, 'AdminService/ListInstances', request, callTimeoutMs),
-      await readInstance(this.#deps, checkJobName(run)),
+      await readInstance(this.#deps, { ...checkJobName(run), prefer_begun: true }),
     );
   }
 
@@ -96,7 +96,11 @@ export class Workflows {
 
   async #change(run: JobName, change: ChangeWorkflowRequest): Promise<void> {
     this.#requireOpen();
-    const { instance_id: id, job } = await readInstance(this.#deps, { ...checkJobName(run), without_payload: true });
+    const { instance_id: id, job } = await readInstance(this.#deps, {
+      ...checkJobName(run),
+      without_payload: true,
+      prefer_begun: true,
+    });
     const request = { ...change, instance_id: id, node_group: job?.node_group ?? '' };
     await callOwner(this.#deps, 'JobService/ChangeWorkflow', request, callTimeoutMs).catch(throwChangeError);
   }

@@ -31,10 +31,10 @@ import { refuseCircle } from './follower-circle.js';
 import { HeldAdmits } from './held-admits.js';
 import { KnownResults, type KnownResultStore } from './known-result.js';
 import { keepsPartsSince, requireUpdated } from '../lead/require-updated.js';
-import type { WithStatus } from '../store/status-store.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { SmallKeys } from './small-keys.js';
 import { countLateArrival, toAdmit } from './to-admit.js';
-import { toPart } from './to-part.js';
+import { type Adder, toPart, toPartOf } from './to-part.js';
 
 /** Maximum transitions that may wait for a commit before callers are asked to back off. */
 const maxPipelineDepth = 50_000;
@@ -235,23 +235,37 @@ export class Admission {
     void this.#admitKnown(group, part, refusalOf, settle);
   }
 
+  /** Admits a part that an operator adds to a run between two workers. The caller checks afterwards that the run lives. */
+  addPartTo(run: InstanceRow, bytes: Buffer): Promise<SubmitResult> {
+    this.#requireRoom([bytes]);
+    const { root_run: root } = readJob(run.job ?? Buffer.alloc(0), true);
+    const [job, scheduledAt] = [readJob(bytes, true), root?.scheduled_time ?? (run.scheduledAt || run.createdAt)];
+    const adder: Adder = { ...run, scheduledAt, policy: {} };
+    return new Promise((resolve) => this.#admitWait(job, bytes, resolve, adder));
+  }
+
   /** Resolves when the parts that may have missed a signal which is stored now are stored too, or refused. */
   async waitsAdmitted(): Promise<void> {
     await Promise.all(this.#admittingWaits);
   }
 
-  #admitWait(job: Job__Output, bytes: Buffer, settle: (result: SubmitResult) => void): void {
-    const admitting = new Promise<SubmitResult>((resolve) => void this.#admitKnownPart(job, bytes, resolve)).then(
-      (result) => {
-        this.#admittingWaits.delete(admitting);
-        settle(result);
-      },
-    );
+  #admitWait(job: Job__Output, bytes: Buffer, settle: (result: SubmitResult) => void, adder?: Adder): void {
+    const admitting = new Promise<SubmitResult>(
+      (resolve) => void this.#admitKnownPart(job, bytes, resolve, adder),
+    ).then((result) => {
+      this.#admittingWaits.delete(admitting);
+      settle(result);
+    });
     this.#admittingWaits.add(admitting);
   }
 
   /** Admits a part with its result or state from an earlier run, or with its early signal. */
-  async #admitKnownPart(job: Job__Output, bytes: Buffer, settle: (result: SubmitResult) => void): Promise<void> {
+  async #admitKnownPart(
+    job: Job__Output,
+    bytes: Buffer,
+    settle: (result: SubmitResult) => void,
+    adder?: Adder,
+  ): Promise<void> {
     try {
       const group = this.#groups.groups.get(job.node_group);
       const earlier = job.parent?.repeats || job.repeats ? await this.knownResults.of(job) : undefined;
@@ -260,7 +274,9 @@ export class Admission {
       // The group may have moved meanwhile, and the attempt may be over.
       const now = this.#clock.now();
       const partition = this.#ownership.require(job.node_group);
-      const part = toPart(job, bytes, partition, now, this.#groups, result);
+      const part = adder
+        ? toPartOf(adder, job, bytes, partition, now, result)
+        : toPart(job, bytes, partition, now, this.#groups, result);
       if (typeof earlier === 'object') part.runState = earlier;
       this.#admitPart(part, now, settle);
     } catch (error) {

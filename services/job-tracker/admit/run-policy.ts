@@ -26,6 +26,7 @@ export function policyOf(job: Job__Output): RunPolicy {
   if (job.title !== '' || job.description !== '') policy.titled = true;
   if (job.limit_key !== '') policy.limitKey = job.limit_key;
   if (job.start_within > 0) policy.startWithinMs = job.start_within;
+  if (job.max_debounce > 0) policy.maxDebounceMs = job.max_debounce;
   const placement = placementOf(job);
   if (placement !== undefined) policy.placement = placement;
   return policy;

@@ -28,7 +28,21 @@ export function toPart(
   groups: Pick<OwnedGroups, 'executions' | 'isInDoubt'>,
   knownResult?: string,
 ): Admit {
-  const adder = adderOf(job, groups);
+  return toPartOf(adderOf(job, groups), job, bytes, partition, now, knownResult);
+}
+
+/** The run that adds a part. */
+export type Adder = Pick<Execution, 'id' | 'priority' | 'scheduledAt'> & { policy: Partial<RunPolicy> };
+
+/** Like `toPart`, without the check of the attempt. */
+export function toPartOf(
+  adder: Adder,
+  job: Job__Output,
+  bytes: Buffer,
+  partition: number,
+  now: number,
+  knownResult?: string,
+): Admit {
   const isStep = job.parent?.step === true;
   const runId = ownsParts(adder) ? adder.id : (adder.policy.parent ?? adder.id);
   const addedBy = runId === adder.id ? undefined : adder.id;
@@ -53,7 +67,7 @@ export function toPart(
  * Parts get a lower priority than their run, so that a large run does not hold up the group. Steps get a higher one, so
  * that a started workflow does not queue again for each step.
  */
-function priorityOf(adder: Execution, isStep: boolean): number {
+function priorityOf(adder: Adder, isStep: boolean): number {
   if (isStep) return Math.max(adder.priority - 1, firstPriority);
   return ownsParts(adder) ? Math.min(adder.priority + 1, lastPriority) : adder.priority;
 }
@@ -71,6 +85,7 @@ const ownFields = Object.keys({
   titled: true,
   limitKey: true,
   startWithinMs: true,
+  maxDebounceMs: true,
 } satisfies Record<Exclude<keyof RunPolicy, 'parent' | 'step'>, true>) as Exclude<keyof RunPolicy, 'parent' | 'step'>[];
 
 let lastPolicy: RunPolicy | undefined;

@@ -45,7 +45,14 @@ type Outcome = 'CREATED' | 'CHANGED' | 'DELETED' | 'UNCHANGED' | 'ENDED';
 export function checkedSchedules(nodeGroup: string, jobs: readonly Job__Output[]): Job__Output[] {
   checkDeclaredJobs(nodeGroup, jobs as never);
   return jobs.map((job) => {
-    const bytes = encodeJob({ ...job, instance_id: '', replace_on_exist: false, trace_parent: '', trace_state: '' });
+    const bytes = encodeJob({
+      ...job,
+      instance_id: '',
+      replace_on_exist: false,
+      ignore_on_exist: false,
+      trace_parent: '',
+      trace_state: '',
+    });
     refuseSchedulerFields(readJob(bytes));
     return decodeJob(bytes);
   });

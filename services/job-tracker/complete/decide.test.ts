@@ -6,6 +6,7 @@ import { decide, type EndHints, type FinishedRun } from './decide.js';
 const policy: RunPolicy = { maxRetryTimes: 2, timeoutMs: 0, maxLost: 3, failOnLoss: false };
 const run = (more: Partial<FinishedRun> = {}): FinishedRun => ({
   id: 'run',
+  attempt: 1,
   policy,
   retryTimes: 0,
   lostTimes: 0,
@@ -55,7 +56,7 @@ const cases: [string, FinishedRun, AttemptOutcome, EndHints, ReturnType<typeof d
     run({ retryTimes: 1 }),
     'LOST',
     {},
-    { dueAt: now, retryTimes: 1, lostTimes: 1 },
+    { dueAt: now, retryTimes: 1, lostTimes: 1, isHandOver: true },
   ],
   ['the last allowed loss ends', run({ lostTimes: 2 }), 'LOST', {}, { state: 'LOST' }],
   ['at most once: a loss ends', run({ policy: { ...policy, failOnLoss: true } }), 'LOST', {}, { state: 'LOST' }],
@@ -78,7 +79,7 @@ const cases: [string, FinishedRun, AttemptOutcome, EndHints, ReturnType<typeof d
     run({ retryTimes: 1, lostTimes: 1 }),
     'INTERRUPTED',
     {},
-    { dueAt: now, retryTimes: 1, lostTimes: 1 },
+    { dueAt: now, retryTimes: 1, lostTimes: 1, isHandOver: true },
   ],
 ];
 

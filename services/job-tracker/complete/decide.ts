@@ -7,6 +7,7 @@ import { retryDelay } from './retry-delay.js';
 /** The facts of a run that the decision depends on. */
 export interface FinishedRun {
   id: string;
+  attempt: number;
   policy: RunPolicy;
   retryTimes: number;
   lostTimes: number;
@@ -23,8 +24,6 @@ export interface EndHints {
   wasJoined?: boolean;
   /** The schedule was deleted or suspended, so the instance gets no further attempt. */
   scheduleStopped?: boolean;
-  /** Whether the run only coordinates, while its steps, shards or parts do the work. */
-  onlyCoordinates?: boolean;
   /** End time of a run whose followers have been started. */
   endedAt?: number;
 }
@@ -40,7 +39,7 @@ const maxRetryDelayMs = 366 * 86_400_000;
  * - The last loss is not counted if the attempt was not kept apart (`dispatch/separation.ts`).
  * - A job that must not run twice ends LOST unless the attempt has certainly not begun.
  * - An instance whose schedule has stopped gets no further attempt: LATER and EXCEPTION end it FAILED, a loss LOST, an
- *   interruption or a sleep CANCELLED. But a suspension lets a run that only coordinates continue after a loss or an interruption.
+ *   interruption or a sleep CANCELLED. But the store lets a hand-over and a sleep pass a suspension.
  */
 export function decide(run: FinishedRun, outcome: AttemptOutcome, hints: EndHints, now: number): Finish['next'] {
   const { policy, retryTimes, lostTimes } = run;
@@ -48,7 +47,7 @@ export function decide(run: FinishedRun, outcome: AttemptOutcome, hints: EndHint
   if (outcome === 'SUCCESS') return { state: 'SUCCEEDED' };
   if (outcome === 'FAILED') return { state: 'FAILED' };
   if (run.cancelling) return { state: 'CANCELLED' };
-  const goesOn = hints.onlyCoordinates ? ({ despiteSuspension: true } as const) : {};
+  const goesOn = hints.neverBegan && run.attempt === 1 ? {} : ({ isHandOver: true } as const);
   switch (outcome) {
     case 'LATER':
     case 'EXCEPTION': {

@@ -11,6 +11,7 @@ import { ownsParts } from '../queue/running-parts.js';
 import { partsTask } from '../store/task-key.js';
 import type { EndingRuns } from '../schedule/ending-runs.js';
 import type { WithStatus } from '../store/status-store.js';
+import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 
 const retryMs = 1_000;
 /** Maximum number of runs that are remembered as cleared. */
@@ -114,12 +115,20 @@ export class RunParts implements PartitionListener {
     this.#track(execution.id, execution.partition, execution.nodeGroup).hasWaited = true;
   }
 
-  /** Whether the steps, shards or parts of a run do its work, so that an attempt only coordinates. */
-  onlyCoordinates(execution: Execution, neverBegan: boolean): boolean {
-    const { id, attempt, policy } = execution;
-    if (this.#runs.get(id)?.hasWaited === true || this.#groups.runningParts.has(id)) return true;
-    const isCut = policy.placement?.workflows === true || (policy.placement?.shards === true && ownsParts(execution));
-    return isCut && (attempt > 1 || !neverBegan);
+  /**
+   * Asks the store whether a run that reports a success has parts that have not ended, or that its cancel has ended.
+   * Undefined if it cannot have any. A workflow has some by design, which only record its holds and decisions.
+   *
+   * @param stored resolves when the parts that were added so far are stored
+   */
+  hasUnfinished(execution: Execution, stored: () => Promise<unknown>): Promise<boolean> | undefined {
+    if (this.#runs.size === 0 || !this.#runs.has(execution.id) || execution.type === builtInTypes.workflow)
+      return undefined;
+    return stored().then(
+      async () =>
+        (await hasParts(this.#store, execution, ['WAITING', 'READY', 'EXECUTING'])) ||
+        (execution.cancelling && hasParts(this.#store, execution, ['CANCELLING', 'CANCELLED'])),
+    );
   }
 
   /** Whether a live run is known to have parts. After a takeover that needs one on a worker, or `findParts`. */

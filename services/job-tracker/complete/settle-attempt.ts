@@ -17,7 +17,9 @@ export type Settled = (applied: boolean, error?: LtsError) => void;
 export interface SettleHints extends EndHints {
   /** Called if the end has to wait for parts that are on workers, which may take as long as their stop wait. */
   onDelayed?: () => void;
-  /** Whether the parts of the run are cancelled and none is on a worker. */
+  /** Whether the parts of a run that reports a success have been read. */
+  partsChecked?: true;
+  /** Whether the end need not wait for parts to stop. */
   partsStopped?: true;
 }
 
@@ -25,7 +27,7 @@ interface SettlementDeps {
   pipeline: CommitPipeline;
   follow: FollowCommits;
   followers: Pick<Followers, 'before'>;
-  runParts: Pick<RunParts, 'onlyCoordinates' | 'cancelBeforeEnd'>;
+  runParts: Pick<RunParts, 'hasUnfinished' | 'cancelBeforeEnd'>;
   groups: Pick<OwnedGroups, 'executions' | 'runningParts'>;
   clock: Pick<Clock, 'now'>;
   view: Pick<ClusterView, 'older'>;
@@ -37,6 +39,7 @@ interface SettlementDeps {
  */
 export class AttemptSettlement {
   readonly #deps: SettlementDeps;
+  readonly #barrier = (): Promise<unknown> => this.#deps.pipeline.barrier();
 
   constructor(deps: SettlementDeps) {
     this.#deps = deps;
@@ -55,10 +58,13 @@ export class AttemptSettlement {
     const refusal = end.outcome === 'SLEEPS' && refuseSleep(execution.attempt, (hints.retryAt ?? 0) - at, view.older);
     if (refusal) return this.finish(execution, { ...end, ...refusal }, { ...hints, retryAt: 0 }, settled);
     const isOwnEnd = end.outcome === 'SUCCESS' || end.outcome === 'FAILED';
-    const onlyCoordinates = !isOwnEnd && runParts.onlyCoordinates(execution, hints.neverBegan === true);
-    const next = decide(execution, end.outcome, onlyCoordinates ? { ...hints, onlyCoordinates } : hints, at);
+    const next = decide(execution, end.outcome, hints, at);
     const { partition, seq, attempt } = execution;
     execution.finishing = true;
+    const isUnchecked =
+      end.outcome === 'SUCCESS' && !hints.partsChecked && !hints.partsStopped && hints.endedAt === undefined;
+    const unfinished = isUnchecked ? runParts.hasUnfinished(execution, this.#barrier) : undefined;
+    if (unfinished !== undefined) return this.#afterCheck(unfinished, execution, end, hints, settled);
     const cancelled =
       'state' in next && !hints.partsStopped ? runParts.cancelBeforeEnd(execution, isOwnEnd) : undefined;
     if (cancelled !== undefined) return void cancelled.then(() => this.#afterParts(execution, end, hints, settled));
@@ -86,6 +92,30 @@ export class AttemptSettlement {
       undefined,
       execution.nodeGroup,
     );
+  }
+
+  /**
+   * Turns a success over unfinished parts into a failure. That is stored before the parts are cancelled: a new owner that
+   * got the result again would find no live part.
+   */
+  #afterCheck(
+    unfinished: Promise<boolean>,
+    execution: Execution,
+    end: AttemptEnd,
+    hints: SettleHints,
+    settled: Settled,
+  ): void {
+    const onRead = (isUnfinished: boolean): void => {
+      if (!isUnfinished) return this.finish(execution, end, { ...hints, partsChecked: true }, settled);
+      const message = 'the runner reported a success before its parts had ended; wait for them, or sleep';
+      const refused = { ...end, message, truncated: false };
+      if (execution.cancelling) this.finish(execution, { ...refused, outcome: 'CANCELLED' }, hints, settled);
+      else this.finish(execution, { ...refused, outcome: 'FAILED' }, { ...hints, partsStopped: true }, settled);
+    };
+    unfinished.then(onRead, (error: unknown) => {
+      execution.finishing = false;
+      settled(false, toLtsError(error));
+    });
   }
 
   /**

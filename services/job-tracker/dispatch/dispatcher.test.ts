@@ -10,7 +10,6 @@ import { ruleOf } from '../store/placement-rule.js';
 import type { ReadyChoice, ReadyRow } from '../store/queue-rows.js';
 import type { CommitBatch, QueueStore } from '../store/queue-store.js';
 import type { Outcome } from '../store/transitions.js';
-import type { RunState } from '../store/run-state-store.js';
 import { Dispatcher } from './dispatcher.js';
 import { GroupWorkers } from './group-workers.js';
 import type { Reservation } from './reservation.js';
@@ -407,14 +406,14 @@ describe('Dispatcher that sends again', () => {
   const job = Buffer.from('job');
 
   /** A worker that has lost an attempt, and a store that answers on request. */
-  function fixture(runState?: RunState) {
+  function fixture(attempt = 1) {
     const clock = new VirtualClock();
     const groups = new OwnedGroups(1_000);
     const answers: (() => void)[] = [];
     const store = {
       commit: ({ transitions }: CommitBatch) =>
         new Promise<Outcome[]>((resolve) =>
-          answers.push(() => resolve(transitions.map(() => ({ kind: 'reassign', applied: true, job, runState })))),
+          answers.push(() => resolve(transitions.map(() => ({ kind: 'reassign', applied: true, job })))),
         ),
     } as unknown as QueueStore;
     const nothing = (): void => undefined;
@@ -445,7 +444,7 @@ describe('Dispatcher that sends again', () => {
       seq: 1,
       nodeGroup: 'g',
       partition: 0,
-      attempt: 1,
+      attempt,
       finishing: false,
       resending: false,
       policy: {},
@@ -517,18 +516,15 @@ describe('Dispatcher that sends again', () => {
     ['sends it', true, false, [['i1 by first'], []]],
     ['puts it back if the store fails', false, false, [[], ['i1']]],
     ['does not send it if it is cancelled meanwhile', true, true, [[], ['i1']]],
-  ])(
-    'searches for the parts of an attempt with a checkpoint, and then %s',
-    async (_, isKnown, cancelling, expected) => {
-      const { execution, sent, dispatch, answer, unsent, searches } = fixture({ checkpoint: '1', signals: {} });
-      dispatch();
-      await settle();
-      await answer();
-      expect(sent).toEqual([]);
-      execution.cancelling = cancelling;
-      searches[0]?.(isKnown);
-      await settle();
-      expect([sent, unsent]).toEqual(expected);
-    },
-  );
+  ])('searches for the parts of a later attempt, and then %s', async (_, isKnown, cancelling, expected) => {
+    const { execution, sent, dispatch, answer, unsent, searches } = fixture(2);
+    dispatch();
+    await settle();
+    await answer();
+    expect(sent).toEqual([]);
+    execution.cancelling = cancelling;
+    searches[0]?.(isKnown);
+    await settle();
+    expect([sent, unsent]).toEqual(expected);
+  });
 });

@@ -300,10 +300,10 @@ export class Dispatcher {
     else this.#workers.notSent(worker, execution);
   }
 
-  /** A runner that goes on from a checkpoint does not add its parts again, so its task must say whether there are any. */
+  /** A later attempt may not add its parts again, so its task must say whether there are any. */
   #send(worker: Worker, execution: Execution, job: Buffer, state: RunState | undefined): void {
     const session = worker.session as WorkerSession;
-    const found = state?.checkpoint ? this.#runParts.findParts(execution) : undefined;
+    const found = execution.attempt > 1 ? this.#runParts.findParts(execution) : undefined;
     if (found === undefined) return this.#write(session, execution, job, state);
     execution.resending = true;
     session.reserve(job.length);

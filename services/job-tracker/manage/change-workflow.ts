@@ -26,7 +26,7 @@ import { announceChange } from '../dispatch/announce-step.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { Ownership } from '../lead/ownership.js';
 import { isFinal } from '../store/instance-state.js';
-import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
+import type { OwnedGroups } from '../queue/owned-groups.js';
 import { decideApproval } from './decide-approval.js';
 import { requireStartAround } from './require-start-around.js';
 import { jobOf, type RunStateDeps } from './run-state.js';
@@ -39,7 +39,7 @@ export interface ChangeDeps {
   ownership: Pick<Ownership, 'require'>;
   groups: Pick<OwnedGroups, 'executions'>;
   store: WithStatus<'findInstance' | 'listByIds'>;
-  admission: Pick<Admission, 'submit'>;
+  admission: Pick<Admission, 'submit' | 'addPartTo'>;
   cancellation: Pick<Cancellation, 'cancel'>;
   directory: Pick<WorkerDirectory, 'find' | 'touched' | 'flush'>;
   /** The check of the jobs that the caller may start. */
@@ -79,7 +79,7 @@ export async function changeWorkflow(
   if (proxiedStep(job) !== undefined)
     throw new LtsError('NOT_CHANGEABLE', `run ${id} is a step in another group; change its workflow ${row.parent}`);
   const run = deps.groups.executions.get(id);
-  if (run === undefined || run.finishing)
+  if (run === undefined ? row.attempts === 0 : run.finishing)
     throw new LtsError('LOADING', `run ${id} has no worker at this moment; repeat the call`);
   const steps = await storedSteps(deps.store, row, job.rerun);
   if (steps.begun.has(timeoutPart))
@@ -88,7 +88,7 @@ export async function changeWorkflow(
     for (const hold of steps.holds.filter(({ ended_at: endedAt }) => endedAt === 0))
       await deps.cancellation.cancel({ instance_id: hold.id, node_group: group, task_id: '' });
   else if (request.change === 'WORKFLOW_CHANGE_HOLD') {
-    if (!steps.isHeld) await add(deps, run, waitingPart(holdPart(steps.holds.length), request.until || lastValidTime));
+    if (!steps.isHeld) await add(deps, row, waitingPart(holdPart(steps.holds.length), request.until || lastValidTime));
   } else {
     const workflow = withItemSteps(job.workflow);
     if (!workflow.steps.some(({ name }) => name === request.step))
@@ -97,9 +97,9 @@ export async function changeWorkflow(
       request.change === 'WORKFLOW_CHANGE_RUN_STEP'
         ? await partsToRun(deps, workflow, request.step, steps)
         : partsToDecide(request, steps);
-    for (const part of added) await add(deps, run, part);
+    for (const part of added) await add(deps, row, part);
   }
-  announceChange(deps.directory, run);
+  announceChange(deps.directory, deps.groups.executions.get(id));
   deps.directory.flush();
 }
 
@@ -183,11 +183,16 @@ function stateText(part: StepPart | undefined): string {
   return part === undefined ? 'has not begun' : `is ${String(part.state).replace('INSTANCE_STATE_', '')}`;
 }
 
-async function add({ admission }: ChangeDeps, run: Execution, job: Job): Promise<void> {
-  const parent = { instance_id: run.id, fencing_token: run.fence, step: true };
+async function add({ admission, groups, store, cancellation }: ChangeDeps, run: InstanceRow, job: Job): Promise<void> {
+  const attempt = groups.executions.get(run.id);
+  const parent = { instance_id: run.id, fencing_token: attempt?.fence ?? 0, step: true };
   const bytes = encodeJob({ ...job, instance_id: '', node_group: run.nodeGroup, parent });
-  const [result] = await admission.submit([bytes], false);
-  if (result?.outcome === 'SUBMIT_OUTCOME_ACCEPTED') return;
+  const [result] = attempt ? await admission.submit([bytes], false) : [await admission.addPartTo(run, bytes)];
+  if (result?.outcome === 'SUBMIT_OUTCOME_ACCEPTED') {
+    if (attempt || (await store.status.findInstance({ id: run.id }))?.endedAt === 0) return;
+    await cancellation.cancel({ instance_id: result.instance_id ?? '', node_group: run.nodeGroup, task_id: '' });
+    throw new LtsError('NOT_CHANGEABLE', `run ${run.id} has just ended`);
+  }
   const { reason = 'INTERNAL', message = '', owner = '' } = result ?? {};
   if (reason === 'PARENT_OVER')
     throw new LtsError('LOADING', `the worker of run ${run.id} has just changed; repeat the call`);

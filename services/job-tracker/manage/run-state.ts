@@ -19,7 +19,7 @@ import type { FollowCommits } from '../queue/follow-commits.js';
 import { partPages } from '../queue/part-pages.js';
 import { requireConfirmed } from '../dispatch/require-confirmed.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import { type FindDeps, findInstance } from '../status/find-instance.js';
+import { type FindDeps, findBegun } from '../status/find-instance.js';
 import type { Save, Signal, SignalOutcome } from '../store/run-state-store.js';
 import { heldUntil } from '../store/schedule-store.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
@@ -64,7 +64,7 @@ export async function signalJob(deps: RunStateDeps, request: SignalJobRequest__O
   checkStateValue(value, 'value');
   deps.ownership.require(group);
   requireVersion('a signal', runStateSince, deps.view.older);
-  const row = await findInstance(deps, request);
+  const row = await findBegun(deps, request);
   const { id } = row;
   if (row.nodeGroup !== group)
     throw new LtsError('INSTANCE_NOT_FOUND', `group ${group} has no instance ${id}; check the id and the group`);

@@ -69,6 +69,7 @@ export class FollowCommits {
   /** Follows the admission of a job. */
   admitted(group: GroupQueue, admit: Admit, outcome: AdmitOutcome, reservation: Reservation | undefined): void {
     if (outcome.result === 'replaced') {
+      admit = { ...admit, dueAt: outcome.dueAt ?? admit.dueAt };
       this.#left(group, outcome.existingSeq, outcome.existingPlacement);
       this.#listener.counter.count(group.name, undefined, 'cancelled');
       this.#listener.runs.ended(outcome.existingId);
@@ -245,7 +246,7 @@ export class FollowCommits {
     this.#enter(row);
   }
 
-  /** Follows a waiting run that a signal has made due. */
+  /** Follows a waiting run that a signal or a resume may have made due. */
   woke(partition: number, at: number): void {
     this.#listener.waitsUntil(partition, at);
   }

@@ -30,6 +30,6 @@ export class RunningParts {
 }
 
 /** Whether parts that an attempt adds belong to its own run, and not to the run of which it is a part. */
-export function ownsParts({ policy }: Pick<Execution, 'policy'>): boolean {
+export function ownsParts({ policy }: { policy: Pick<Execution['policy'], 'parent' | 'step'> }): boolean {
   return policy.parent === undefined || policy.step === true;
 }

@@ -61,12 +61,14 @@ export class Scheduler {
   readonly #held: HeldRuns;
   readonly #resting: RestingSchedules;
   readonly #clock: Clock;
+  readonly #follow: FollowCommits;
 
   constructor(deps: SchedulerDeps) {
     const { groups, pipeline, follow, guarded, store, clock, log } = deps;
     this.#groups = groups;
     this.#guarded = guarded;
     this.#clock = clock;
+    this.#follow = follow;
     this.#unguarded = new UnguardedRuns(deps);
     this.#firing = new Firing({ ...deps, unguarded: this.#unguarded, plans: this.plans });
     this.fires = this.#firing.totals;
@@ -136,6 +138,8 @@ export class Scheduler {
   changed(partition: number, row: ScheduleRow): void {
     this.#resting.remove(row.nodeGroup, row.taskId);
     this.timer.put(partition, row);
+    // It may have been suspended, with parked sleepers.
+    if (row.state === 'ACTIVE' && row.version > 1) this.#follow.woke(partition, row.updatedAt);
     if (row.state === 'ACTIVE' && row.nextAt === undefined) this.#resting.put(partition, row);
   }
 

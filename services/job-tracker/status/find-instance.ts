@@ -13,12 +13,14 @@ import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { toInstance } from './instance-views.js';
 import type { Searches } from './searches.js';
 import { stepCountsOf } from './step-counts.js';
+import { runPages } from '../store/find-runs.js';
+import { liveStates } from '../../../shared/job/run-states.js';
 
 /** The name of an instance in a request: its id, or a task whose newest instance is meant. */
 export type Target = Pick<GetInstanceRequest__Output, 'instance_id' | 'task_id' | 'node_group'>;
 
 export interface FindDeps {
-  store: WithStatus<'findInstance' | 'findSchedule' | 'findJobs' | 'listByIds'>;
+  store: WithStatus<'findInstance' | 'findSchedule' | 'listInstances' | 'findJobs' | 'listByIds'>;
   searches: Searches;
   ownership: Ownership;
   groups: OwnedGroups;
@@ -52,7 +54,7 @@ async function findEnded(deps: FindDeps, request: GetInstanceRequest__Output): P
     throw new LtsError('INVALID_ARGUMENT', `wait is ${wait}; use 0 to ${maxWaitMs} milliseconds`);
   const until = clock.monotonic() + wait;
   for (;;) {
-    const row = await findInstance(deps, request);
+    const row = await (request.prefer_begun ? findBegun : findInstance)(deps, request);
     // Only the owner knows the progress.
     if (row.state === 'EXECUTING' || row.state === 'CANCELLING') requireNoOtherOwner(deps, row.nodeGroup);
     if (isFinal(row.state) || clock.monotonic() >= until) return row;
@@ -85,6 +87,23 @@ export async function findInstance(
     'INSTANCE_NOT_FOUND',
     `there is no ${named}; check the id, or it was an ignored duplicate or ended too long ago to be kept (--retention, --retention-size)`,
   );
+}
+
+/** Like `findInstance`, but a task means the run that has begun, or else the one behind which its newest run waits. */
+export async function findBegun(
+  deps: Pick<FindDeps, 'store' | 'searches' | 'ownership'>,
+  request: Target,
+): Promise<InstanceRow> {
+  const newest = await findInstance(deps, request);
+  const { nodeGroup, taskId, attempts, endedAt, blocked, scheduledAt } = newest;
+  if (request.instance_id !== '' || attempts > 0 || endedAt > 0 || (!blocked && scheduledAt === 0)) return newest;
+  return deps.searches.run(async () => {
+    for await (const rows of runPages(deps.store, { nodeGroup, taskId, states: liveStates })) {
+      const begun = rows.find((row) => row.attempts > 0 || (blocked && !row.blocked));
+      if (begun !== undefined) return (await deps.store.status.findInstance({ id: begun.id })) ?? newest;
+    }
+    return newest;
+  });
 }
 
 /** Returns the newest instance of a task, live or ended. */

@@ -1,16 +1,17 @@
 import type { NewlyReady } from './queue-rows.js';
 import { heldUntil } from './schedule-store.js';
 import type { QueuedPlacement } from './transitions.js';
+import { parkedUntil } from './run-state-store.js';
 
 /*
  * Limits per key (`RunPolicy.limitKey`). A run that may not start is not ready: a keyed run that becomes due is held
  * among the waiting rows, so the ready set and the dispatcher know nothing of keys, and the owner keeps nothing per key.
  *
  * Every transition that holds, starts or ends a keyed run, or changes limits, notes the key. The next `promote` of the
- * partition gives each noted key a turn: `planTurn` says how many places it has, its first runs by (priority, arrival)
+ * partition gives each noted key a turn: `planTurn` says how many places it has, its first runs by (rank, arrival)
  * among the ready and held ones become or stay ready, and its other ready ones are held again. Runs are counted in an
  * index, so no counter can drift, and a turn can be repeated. Released runs join the back of the ready order, which
- * makes keys take turns.
+ * makes keys take turns. A run that is handed over to another worker counts as running, and is never held.
  *
  * The owner ends each commit of a group with keys by a `promote`. Keys that are still noted at the end of a commit are
  * stored as due, like those that wait for their rate, and `nextDue` reports them. So a kill loses no turn.
@@ -122,6 +123,7 @@ export function limitsInForce(own: KeyLimits, ofAll: KeyLimits): KeyLimits {
 }
 
 /** Returns the members of an instance row that tell its due time. */
-export function dueOf(dueAt: number, firstDueAt: number): { dueAt: number; heldByKey?: true } {
+export function dueOf(dueAt: number, firstDueAt: number): { dueAt: number; heldByKey?: true; isParked?: true } {
+  if (dueAt === parkedUntil) return { dueAt: firstDueAt, isParked: true };
   return dueAt === heldByKeyUntil ? { dueAt: firstDueAt, heldByKey: true } : { dueAt };
 }

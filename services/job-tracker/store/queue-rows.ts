@@ -54,6 +54,8 @@ export interface RunPolicy {
   limitKey?: string | undefined;
   /** Time after `scheduledAt` within which the run must begin, in milliseconds. Negative if it came too late. */
   startWithinMs?: number | undefined;
+  /** If it replaces runs that have not begun: the maximum time from the arrival of the first one to its due time. */
+  maxDebounceMs?: number | undefined;
 }
 
 /** Delays of retries, in milliseconds. `jitter` is the share by which each may be shortened. */

@@ -6,7 +6,13 @@
  * `promote` makes it ready like any other. A signal that comes after the start of an attempt is unseen, and an unseen
  * signal makes the sleep of that attempt end at once. Only `start` marks signals as seen: the worker of a reassigned
  * attempt may have its first task after all. So no signal is slept through, and a runner must bear a needless wake.
+ *
+ * A suspension spares the sleepers of its schedule. `promote` parks one that becomes due meanwhile, and the resume or an
+ * active replacement of the schedule makes it due again.
  */
+
+/** Due time of a parked sleeper. It follows `heldUntil` and `heldByKeyUntil`. */
+export const parkedUntil = 8_640_000_000_000_002;
 
 export interface RunState {
   /** Empty means none. */

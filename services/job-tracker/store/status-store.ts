@@ -116,6 +116,8 @@ export interface InstanceRow {
   blocked: boolean;
   /** Whether the instance is due and held by its key. `dueAt` is then its first due time. */
   heldByKey?: true | undefined;
+  /** Whether it has slept and waits for the resume of its schedule. `dueAt` is then its first due time. */
+  isParked?: true | undefined;
   /** Whether it is a run of a schedule that somebody has asked for, by a trigger or a backfill. */
   manual?: true | undefined;
   /** Whether its job has a title or a description. */

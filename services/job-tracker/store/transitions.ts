@@ -53,6 +53,8 @@ export interface Admit {
   needFeedback: boolean;
   submitNodeGroup: string;
   replaceOnExist: boolean;
+  /** Whether it is a duplicate even while the instance of its task runs. */
+  ignoreOnExist?: true | undefined;
   /** Whether the job comes from a FailStore. Then it replaces a waiting instance only if its own id is younger. */
   fromFailStore?: boolean;
   policy: RunPolicy;
@@ -98,8 +100,11 @@ export interface NextAttempt {
   dueAt: number;
   retryTimes: number;
   lostTimes: number;
-  /** A suspension of the schedule does not prevent this attempt. It still prevents later ones. */
-  despiteSuspension?: true | undefined;
+  /**
+   * The run only changes its worker, and is due at once. Until its next start it is ready, but counts as running for its
+   * key, for duplicates and for a suspension. That start spends nothing of the key's rate.
+   */
+  isHandOver?: true | undefined;
 }
 
 /** The record of a finished attempt. */
@@ -207,6 +212,8 @@ export type AdmitOutcome =
       existingId: string;
       existingSeq: number;
       existingPlacement: Placement;
+      /** The due time, if `RunPolicy.maxDebounceMs` has made it earlier. */
+      dueAt?: number;
     }
   | { kind: 'admit'; result: 'duplicate'; existingId: string }
   /**

@@ -61,10 +61,10 @@ export function alters(fixture: () => StoreFixture): void {
   it('lets a run go on despite a suspension, which still prevents its retry, but not despite a deletion', async () => {
     const { open, at } = await busy();
     const { seq } = at(3);
-    const again = (attempt: number, despiteSuspension?: true): Finish => ({
+    const again = (attempt: number, isHandOver?: true): Finish => ({
       ...retry(seq, t0),
       attempt,
-      next: { dueAt: t0, retryTimes: 0, lostTimes: 0, despiteSuspension },
+      next: { dueAt: t0, retryTimes: 0, lostTimes: 0, isHandOver },
     });
     await open.one(alter('suspend'));
     expect(await open.one(again(1, true))).toMatchObject({ applied: true, ready: { seq } });

@@ -153,6 +153,13 @@ export function sleep(seq: number, dueAt: number, values: Partial<Finish> = {}):
   return finish(seq, { end, next: { dueAt, retryTimes: 0, lostTimes: 0 }, ...values });
 }
 
+/** Ends an attempt because its worker stops. */
+export function handOver(seq: number, values: Partial<Finish> = {}): Finish {
+  const end = { outcome: 'INTERRUPTED', message: '', truncated: false, startedAt: t0 + 2 } as const;
+  const next = { dueAt: values.at ?? t0, retryTimes: 0, lostTimes: 0, isHandOver: true } as const;
+  return finish(seq, { end, next, ...values });
+}
+
 /** An enroll of a schedule: of task "task", first at t0 + 1,000, unless `values` differ. */
 export function enroll(values: Partial<Enroll> = {}): Enroll {
   const { kind: _kind, ...given } = values;

@@ -7,6 +7,7 @@ import {
   defaultPolicy,
   finish,
   fireRun,
+  handOver,
   hurry,
   limitKey,
   OpenStore,
@@ -77,6 +78,24 @@ export function keys(fixture: () => StoreFixture): void {
     expect((await turn([retry(await seqOf('a0'), t0 + 1_000)])).nextDueAt).toBe(t0 + 1_000);
     expect(await ready()).toEqual([]);
     await turn([], t0 + 1_000);
+    expect(await ready()).toEqual(['a0']);
+  });
+
+  it('counts a run between two workers as running, and spends no start on it', async () => {
+    await limited({ maxRunning: 1, startsPerSecond: 1 }, many('a', 1));
+    const seq = await seqOf('a0');
+    await turn([start(seq, { at: t0 }), keyed('a', 'urgent', { priority: 1 }), handOver(seq)]);
+    await turn([limitKey('a', { isPaused: true })]);
+    expect(await ready()).toEqual(['a0']);
+    expect(await open.one(admit({ taskId: 'a0', ignoreOnExist: true }))).toMatchObject({ result: 'duplicate' });
+    expect(await open.one(keyed('a', 'a0', { replaceOnExist: true }))).toMatchObject({ placement: 'blocked' });
+    await turn([limitKey('a', {}), ...(await startAll(t0 + 999)), finish(seq, { attempt: 2 })], t0 + 1_000);
+    expect(await ready()).toEqual(['urgent']);
+  });
+
+  it('has a run that has begun go first in its key', async () => {
+    await limited({ inOrder: true }, many('a', 1));
+    await turn([...(await startAll(t0)), keyed('a', 'urgent', { priority: 1 }), retry(await seqOf('a0'), t0)]);
     expect(await ready()).toEqual(['a0']);
   });
 

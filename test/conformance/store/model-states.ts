@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import type { InstanceRow } from '../../../services/job-tracker/store/status-store.js';
 import type { Transition } from '../../../services/job-tracker/store/transitions.js';
-import { save, signal, sleep } from './fixture.js';
+import { handOver, save, signal, sleep } from './fixture.js';
 
 /** One random step with checkpoints, signals or sleep. */
 export interface StateStep {
-  do: 'save' | 'signal' | 'sleep';
+  do: 'save' | 'signal' | 'sleep' | 'handOver';
   pick: number;
   wrong: boolean;
   /** The number of a save, the name of a signal, or the length of a sleep. */
@@ -14,7 +14,7 @@ export interface StateStep {
 }
 
 export const stateStep: fc.Arbitrary<StateStep> = fc.record({
-  do: fc.constantFrom('save', 'signal', 'sleep'),
+  do: fc.constantFrom('save', 'signal', 'sleep', 'handOver'),
   pick: fc.nat({ max: 1_000 }),
   wrong: fc.nat({ max: 4 }).map((n) => n === 0),
   choice: fc.nat({ max: 3 }),
@@ -30,5 +30,6 @@ export function stateTransition(
   const { wrong, choice, value } = each;
   if (each.do === 'save') return save(id, choice + 1, value, { nodeGroup, fence: wrong ? 2 : 1 });
   if (each.do === 'signal') return signal(id, `s${choice}`, value, { nodeGroup, at, endsWait: wrong });
+  if (each.do === 'handOver') return handOver(seq, { attempt: attempts, at });
   return sleep(seq, at + choice * 100, { attempt: attempts, at });
 }

@@ -433,6 +433,7 @@ class Comparison {
       case 'save':
       case 'signal':
       case 'sleep':
+      case 'handOver':
         return stateTransition(each, chosen, at);
       case 'hurry':
         return hurry(id, { nodeGroup: this.#group, at });

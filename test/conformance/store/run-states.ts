@@ -6,11 +6,13 @@ import { newId } from '../../../shared/ids.js';
 import { maxSignals, maxStateBytes } from '../../../shared/job/run-state.js';
 import {
   admit,
+  alter,
   cancel,
   defaultPolicy,
   finish,
   fire,
   fireRun,
+  handOver,
   limitKey,
   OpenStore,
   otherWorker,
@@ -156,6 +158,36 @@ export function runStates(fixture: () => StoreFixture): void {
     expect(await ready(start(seq), sleep(seq, later))).toEqual(whileAsleep);
     expect(await ready(signal(id, 'go', ''))).toEqual(['task']);
   });
+
+  it('lets a run between two workers outlive a suspension, and has sleepers wait for the resume', async () => {
+    const runs = [0, 1, 2].map((i) => fireRun(t0 + i, { start: { worker, fence: 1 } }));
+    const [moving = -1, early = -1, late = -1] = await open.made(await open.enrolled(), runs);
+    await open.commit([handOver(moving), sleep(early, later)]);
+    expect(await open.one(alter('suspend'))).toMatchObject({ cancelled: [] });
+    expect(await open.commit([sleep(late, t0), promote(later)])).toMatchObject([
+      {},
+      { ready: [], nextDueAt: undefined },
+    ]);
+    expect(await row(runs[1]?.id)).toMatchObject({ state: 'WAITING', isParked: true });
+    const retried = [start(moving, { attempt: 2 }), retry(moving, later, { attempt: 2 })];
+    expect(await open.commit(retried)).toMatchObject([{ started: true }, { scheduleStopped: true }]);
+    await open.one(alter('resume', { version: 2, nextAt: later, at: later }));
+    expect((await open.one(promote(later))).ready).toMatchObject([{ seq: early }, { seq: late }]);
+  });
+
+  it.each(['ready', 'blocked'])(
+    'postpones a replaced run up to its longest wait, until it is %s',
+    async (placement) => {
+      if (placement === 'blocked') await open.running();
+      const policy = { ...defaultPolicy, maxDebounceMs: 50 };
+      const at = (ms: number): Transition =>
+        admit({ policy, replaceOnExist: true, createdAt: t0 + ms, dueAt: t0 + ms + 30 });
+      const [, second, ...others] = await open.commit([at(0), at(10), at(30), at(60)]);
+      expect(second).not.toHaveProperty('dueAt');
+      expect(others).toMatchObject([{ dueAt: t0 + 50 }, { dueAt: t0 + 50, placement }]);
+      expect((await open.store.status.findInstance({ nodeGroup: 'group', taskId: 'task' }))?.dueAt).toBe(t0 + 50);
+    },
+  );
 
   it('tells a new owner that a run of a schedule sleeps', async () => {
     const schedule = await open.enrolled();

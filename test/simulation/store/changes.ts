@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { FinalState } from '../../../services/job-tracker/store/instance-state.js';
 import type { EndedQueued, NewlyReady } from '../../../services/job-tracker/store/queue-rows.js';
-import { isRunKey } from '../../../services/job-tracker/store/task-key.js';
+import { isManual, isRunKey } from '../../../services/job-tracker/store/task-key.js';
 import { heldByKeyUntil } from '../../../services/job-tracker/store/key-store.js';
 import type { Placement, QueuedPlacement } from '../../../services/job-tracker/store/transitions.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
@@ -22,8 +22,18 @@ export function runs({ state }: Row): boolean {
   return state === 'EXECUTING' || state === 'CANCELLING';
 }
 
+/** Whether the row runs or is between two workers. */
+export function keepsPlace(row: Row): boolean {
+  return runs(row) || row.kept?.isHandedOver === true;
+}
+
+/** Whether the row is a run for a scheduled time of a suspended schedule. */
+export function isSuspended(tables: Tables, row: Row): boolean {
+  return isRunKey(row.key) && !isManual(row.key) && tables.schedules.get(taskKey(row))?.state === 'SUSPENDED';
+}
+
 export function enqueue(tables: Tables, row: Row, now: number): QueuedPlacement {
-  const isHeld = row.dueAt <= now && row.policy.limitKey !== undefined;
+  const isHeld = row.dueAt <= now && row.policy.limitKey !== undefined && !row.kept?.isHandedOver;
   if (isHeld) row.dueAt = heldByKeyUntil;
   row.state = row.dueAt <= now ? 'READY' : 'WAITING';
   if (isHeld || row.attempts > 0) noteKey(tables, row);
@@ -48,7 +58,7 @@ export function noteKey(tables: Tables, { partition, nodeGroup, policy: { limitK
 /** Ends an instance for good and returns the group that gets its result. */
 export function end(tables: Tables, row: Row, state: FinalState, at: number, message: string): string | undefined {
   if (row.state !== 'BLOCKED') noteKey(tables, row);
-  if (row.dueAt === heldByKeyUntil) row.dueAt = row.scheduledAt;
+  if (row.dueAt >= heldByKeyUntil) row.dueAt = row.scheduledAt;
   Object.assign(row, { state, endedAt: at, message, worker: { nodeId: '', incarnation: '' } });
   row.kept &&= { ...row.kept, isAsleep: false, ...(state === 'SUCCEEDED' && { checkpoint: '' }) };
   tables.live.delete(row.seq);

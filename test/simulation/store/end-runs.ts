@@ -62,8 +62,8 @@ export function endRuns(tables: Tables, t: EndRuns): EndRunsOutcome {
   return { kind: 'endRuns', cancelled, left: next !== undefined };
 }
 
-function isSpared({ by }: LeftRuns, { key }: Row): boolean {
-  return by === 'suspend' && isManual(key);
+function isSpared({ by }: Pick<LeftRuns, 'by'>, { key, kept }: Row): boolean {
+  return by === 'suspend' && (isManual(key) || Boolean(kept?.isAsleep || kept?.isHandedOver));
 }
 
 function endIdle(tables: Tables, row: Row, { by, at }: LeftRuns & { at: number }): AlterOutcome['cancelled'][number] {

@@ -4,6 +4,7 @@ import {
   heldToRead,
   planHurry,
   planTurn,
+  rankInKey,
 } from '../../../services/job-tracker/store/common/key-turn.js';
 import type { keyPhases } from '../../../services/job-tracker/store/common/key-limit-columns.js';
 import {
@@ -22,7 +23,7 @@ import {
 import { compareReady } from '../../../services/job-tracker/store/ready-key.js';
 import { heldUntil } from '../../../services/job-tracker/store/schedule-store.js';
 import type { Promote, PromoteOutcome, QueuedPlacement } from '../../../services/job-tracker/store/transitions.js';
-import { noteKey, placementOf, runs } from './changes.js';
+import { keepsPlace, noteKey, placementOf } from './changes.js';
 import { newlyReady, type Row, type StoredKey, type Tables, taskKey } from './rows.js';
 
 /*
@@ -52,8 +53,12 @@ export function limitsOfKey(tables: Tables, nodeGroup: string, key: string): Key
   return limitsInForce(ownLimits(tables, nodeGroup, key), ownLimits(tables, nodeGroup, allKeys));
 }
 
+function ranked(row: Row): { row: Row; priority: number; seq: number } {
+  return { row, priority: rankInKey(row.priority, row.attempts), seq: row.seq };
+}
+
 function phaseOf(row: Row): Phase {
-  if (runs(row)) return 'running';
+  if (keepsPlace(row)) return 'running';
   if (row.state === 'READY') return 'ready';
   return row.dueAt === heldByKeyUntil ? 'held' : row.attempts > 0 ? 'retrying' : 'notDue';
 }
@@ -62,7 +67,7 @@ function phaseOf(row: Row): Phase {
 export function runsOfKey(tables: Tables, nodeGroup: string, key: string): Record<Phase, Row[]> {
   const byPhase: Record<Phase, Row[]> = { notDue: [], retrying: [], held: [], ready: [], running: [] };
   const rows = [...tables.live.values()].filter((row) => row.policy.limitKey === key && row.nodeGroup === nodeGroup);
-  for (const row of rows.sort((a, b) => a.priority - b.priority)) byPhase[phaseOf(row)].push(row);
+  for (const row of rows.sort((a, b) => ranked(a).priority - ranked(b).priority)) byPhase[phaseOf(row)].push(row);
   return byPhase;
 }
 
@@ -127,12 +132,12 @@ function giveTurn(tables: Tables, t: Promote, stored: StoredKey, outcome: Promot
   Object.assign(stored, times);
   if (times.wakeAt === undefined && !hasLimits(stored.limits)) tables.keys.delete(nameOf(nodeGroup, key));
   const first = held.slice(0, heldToRead(places, ready.length));
-  const { released, takenBack } = chooseMoves(ready, first, places, limits);
-  for (const row of takenBack) {
+  const { released, takenBack } = chooseMoves(ready.map(ranked), first.map(ranked), places, limits);
+  for (const { row } of takenBack) {
     Object.assign(row, { state: 'WAITING', dueAt: heldByKeyUntil });
     (outcome.held ??= []).push({ nodeGroup, id: row.id, seq: row.seq, wasReady: true });
   }
-  for (const row of released)
+  for (const { row } of released)
     outcome.ready.push(newlyReady(Object.assign(row, { state: 'READY', dueAt: t.releaseAt ?? t.now })));
 }
 
@@ -148,7 +153,10 @@ export function hurry(tables: Tables, t: Hurry): HurryOutcome {
   if ((row.state !== 'WAITING' && row.state !== 'READY') || row.dueAt === heldUntil) return { kind: 'hurry' };
   const { limitKey: key } = row.policy;
   const placement = placementOf(row) as QueuedPlacement;
-  const plan = planHurry({ ...row, placement }, key === undefined ? {} : limitsOfKey(tables, t.nodeGroup, key));
+  const plan = planHurry(
+    { ...row, placement },
+    key === undefined || keepsPlace(row) ? {} : limitsOfKey(tables, t.nodeGroup, key),
+  );
   if (plan === undefined) return { kind: 'hurry' };
   const isReady = plan.placement === 'ready';
   Object.assign(row, {

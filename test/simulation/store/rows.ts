@@ -70,6 +70,8 @@ export interface KeptState {
   lastSave?: number;
   hasUnseen?: boolean;
   isAsleep?: boolean;
+  isHandedOver?: boolean;
+  dueBy?: number;
 }
 
 /** A live schedule with all its stored data. */

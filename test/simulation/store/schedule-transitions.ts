@@ -15,9 +15,10 @@ import type { Cancel, CancelOutcome, RefusedOutcome } from '../../../services/jo
 import { newSeries, oneTime, replacedSeries } from '../../../services/job-tracker/store/ran-record.js';
 import { isGuarded, type TaskKey } from '../../../services/job-tracker/store/task-key.js';
 import { isId } from '../../../shared/ids.js';
-import { enqueue, enqueueFreed, keep, sameJob } from './changes.js';
+import { enqueue, enqueueFreed, keep, noteKey, sameJob } from './changes.js';
 import { areTooMany, runsOf, stopRuns } from './end-runs.js';
 import { type Row, type StoredSchedule, type Tables, taskKey } from './rows.js';
+import { parkedUntil } from '../../../services/job-tracker/store/run-state-store.js';
 
 const maxTimes = 1_001;
 
@@ -54,7 +55,7 @@ export function enroll(tables: Tables, t: Enroll): EnrollOutcome {
     ...replacedSeries(schedule, t),
   } as const;
   tables.schedules.set(taskKey(t), row);
-  if (!t.suspended) for (const run of runsOf(tables, t)) run.last = false;
+  if (!t.suspended) letGoOn(tables, t, t.createdAt);
   return {
     kind: 'enroll',
     result: 'replaced',
@@ -64,6 +65,13 @@ export function enroll(tables: Tables, t: Enroll): EnrollOutcome {
     lastAt: row.lastAt,
     ...(row.ran === undefined ? {} : { ran: row.ran }),
   };
+}
+
+function letGoOn(tables: Tables, t: Enroll | Alter, at: number): void {
+  for (const row of runsOf(tables, t)) {
+    row.last = false;
+    if (row.dueAt === parkedUntil) noteKey(tables, Object.assign(row, { dueAt: at }));
+  }
 }
 
 /** Keeps what was replaced, unless nothing but its id has changed. */
@@ -254,7 +262,7 @@ export function alter(tables: Tables, t: Alter): AlterOutcome {
   if (t.change === 'next' && t.nextAt !== undefined) schedule.ran = oneTime(t.nextAt);
   if (t.change === 'resume') {
     Object.assign(schedule, newSeries(schedule, t.at));
-    for (const row of runsOf(tables, t)) row.last = false;
+    letGoOn(tables, t, t.at);
   }
   return by === undefined ? outcome : { ...outcome, ...stopRuns(tables, { ...t, by }) };
 }

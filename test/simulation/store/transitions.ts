@@ -19,12 +19,26 @@ import type {
 } from '../../../services/job-tracker/store/transitions.js';
 import { isPartKey, taskIdOf } from '../../../services/job-tracker/store/task-key.js';
 import { isId } from '../../../shared/ids.js';
-import { advance, cancelIdle, end, enqueue, enqueueFreed, keep, placementOf, runs, sameJob } from './changes.js';
+import {
+  advance,
+  cancelIdle,
+  end,
+  enqueue,
+  enqueueFreed,
+  isSuspended,
+  keep,
+  keepsPlace,
+  noteKey,
+  placementOf,
+  runs,
+  sameJob,
+} from './changes.js';
 import { areTooMany, endRuns } from './end-runs.js';
 import { giveTurns, hurry, limitKey, startInKey } from './keys.js';
 import { attemptOf, newlyReady, type Row, type Tables, taskKey } from './rows.js';
 import { save, signal, keptStateOf } from './run-states.js';
 import { alter, cancelSchedule, enroll, fire, release } from './schedule-transitions.js';
+import { parkedUntil } from '../../../services/job-tracker/store/run-state-store.js';
 
 /** Applies one change in the simplest possible way. */
 export function applyTransition(tables: Tables, t: Transition): Outcome {
@@ -89,14 +103,15 @@ function admit(tables: Tables, t: Admit): AdmitOutcome {
     tables.tasks.set(taskKey(t), { current: row, next: undefined });
     return { kind: 'admit', result: 'accepted', seq: row.seq, placement: place(tables, row, t) };
   }
-  if (task.next === undefined && runs(task.current)) {
+  if (task.next === undefined && keepsPlace(task.current) && !t.ignoreOnExist) {
     keep(tables, row);
     task.next = row;
     return { kind: 'admit', result: 'accepted', seq: row.seq, placement: 'blocked' };
   }
   const existing = task.next ?? task.current;
   // A job from a FailStore comes late, so it does not replace a later submission.
-  if (!t.replaceOnExist || (t.fromFailStore === true && t.id < existing.id)) return ignore(tables, t, row, existing.id);
+  if (!t.replaceOnExist || t.ignoreOnExist || (t.fromFailStore === true && t.id < existing.id))
+    return ignore(tables, t, row, existing.id);
   keep(tables, row);
   Object.assign(row, { first: 'replaced', existingId: existing.id });
   const existingPlacement = placementOf(existing);
@@ -108,6 +123,7 @@ function admit(tables: Tables, t: Admit): AdmitOutcome {
     existingId: existing.id,
     existingSeq: existing.seq,
     existingPlacement,
+    ...limitDebounce(row, existing),
   } as const;
   if (existing === task.next) {
     task.next = row;
@@ -115,6 +131,16 @@ function admit(tables: Tables, t: Admit): AdmitOutcome {
   }
   task.current = row;
   return { ...outcome, placement: place(tables, row, t) };
+}
+
+function limitDebounce(row: Row, replaced: Row): { dueAt?: number } {
+  const { maxDebounceMs } = row.policy;
+  if (maxDebounceMs === undefined || replaced.attempts > 0) return {};
+  const dueBy = replaced.kept?.dueBy ?? replaced.createdAt + maxDebounceMs;
+  row.kept = { ...row.kept, dueBy };
+  if (row.dueAt <= dueBy) return {};
+  Object.assign(row, { dueAt: dueBy, scheduledAt: dueBy });
+  return { dueAt: dueBy };
 }
 
 function newRow(seq: number, t: Admit): Row {
@@ -163,7 +189,7 @@ function ignore(tables: Tables, t: Admit, row: Row, existingId: string): AdmitOu
 }
 
 function place(tables: Tables, row: Row, t: Admit): Placement {
-  if (t.start === undefined || t.dueAt > t.createdAt) return enqueue(tables, row, t.createdAt);
+  if (t.start === undefined || row.dueAt > t.createdAt) return enqueue(tables, row, t.createdAt);
   Object.assign(row, {
     state: 'EXECUTING',
     attempts: 1,
@@ -178,8 +204,8 @@ function start(tables: Tables, t: Start): StartOutcome {
   const row = tables.of(t.partition, t.seq);
   if (row?.state !== 'READY' || row.attempts !== t.attempt - 1) return { kind: 'start', started: false };
   Object.assign(row, { state: 'EXECUTING', attempts: t.attempt, fence: t.fence, worker: t.worker, assignedAt: t.at });
-  startInKey(tables, row, t.at);
-  row.kept &&= { ...row.kept, lastSave: 0, hasUnseen: false, isAsleep: false };
+  if (!row.kept?.isHandedOver) startInKey(tables, row, t.at);
+  row.kept &&= { ...row.kept, lastSave: 0, hasUnseen: false, isAsleep: false, isHandedOver: false };
   return { kind: 'start', started: true, job: t.wantJob ? row.job : undefined, ...keptStateOf(row) };
 }
 
@@ -195,16 +221,19 @@ function finish(tables: Tables, t: Finish): FinishOutcome {
   if (row === undefined || !runs(row) || row.attempts !== t.attempt) return { kind: 'finish', applied: false };
   // An instance that is being cancelled does not run again. Its owner decides again.
   if ('dueAt' in t.next && row.state === 'CANCELLING') return { kind: 'finish', applied: false };
-  if ('dueAt' in t.next && row.last && !(t.next.despiteSuspension && tables.schedules.has(taskKey(row))))
+  const suspended = isSuspended(tables, row);
+  if ('dueAt' in t.next && (suspended ? !t.next.isHandOver && t.end.outcome !== 'SLEEPS' : row.last))
     return { kind: 'finish', applied: false, scheduleStopped: true };
   const { outcome, message, truncated, startedAt } = t.end;
   row.records.push({ ...attemptOf(row), startedAt, endedAt: t.at, outcome, message, truncated });
   row.message = message;
   if ('dueAt' in t.next) {
     const { dueAt, retryTimes, lostTimes } = t.next;
-    Object.assign(row, { dueAt, retryTimes, lostTimes });
+    Object.assign(row, { dueAt, retryTimes, lostTimes, last: false });
+    if (t.next.isHandOver) row.kept = { ...row.kept, isHandedOver: true };
     if (outcome === 'SLEEPS') row.kept = { ...row.kept, isAsleep: true };
     if (outcome === 'SLEEPS' && row.kept?.hasUnseen) row.dueAt = t.at;
+    if (outcome === 'SLEEPS' && suspended) row.dueAt = Math.max(row.dueAt, t.at + 1);
     return { kind: 'finish', applied: true, ...enqueueFreed(tables, row, t.at) };
   }
   if (outcome === 'LOST') row.lostTimes++;
@@ -252,7 +281,8 @@ function promote(tables: Tables, t: Promote): PromoteOutcome {
   const due = tables.waiting(t.partition).filter((row) => row.dueAt <= t.now);
   const outcome: PromoteOutcome = { kind: 'promote', ready: [], nextDueAt: undefined };
   for (const row of due.slice(0, t.limit)) {
-    if (enqueue(tables, row, t.now) === 'ready') outcome.ready.push(newlyReady(row));
+    if (row.kept?.isAsleep && isSuspended(tables, row)) noteKey(tables, Object.assign(row, { dueAt: parkedUntil }));
+    else if (enqueue(tables, row, t.now) === 'ready') outcome.ready.push(newlyReady(row));
     else (outcome.held ??= []).push({ nodeGroup: row.nodeGroup, id: row.id, seq: row.seq, wasReady: false });
   }
   giveTurns(tables, t, outcome);

@@ -280,6 +280,8 @@ export const derivedFields: Readonly<Record<string, FieldName>> = {
 /** Fields that no form has, each with the reason. An edit leaves them as they are, and a duplicate drops them. */
 export const leftOut: Readonly<Record<string, string>> = {
   instance_id: 'names one submission',
+  ignore_on_exist: 'it is for programs that repeat their submits',
+  max_debounce: 'a form never replaces a job of the same name',
   replace_on_exist: 'a form never replaces a job of the same name',
   trace_parent: 'belongs to the trace of a program',
   trace_state: 'belongs to the trace of a program',

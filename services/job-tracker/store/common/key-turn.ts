@@ -18,6 +18,13 @@ const minSleepMs = 10;
 /** Maximum time for which a bucket stays below empty, such as after its rate was raised. */
 const maxDebtMs = 1_000;
 
+/** Returns the priority of a run within its key, where runs that have begun come first. */
+export function rankInKey(priority: number, attempts: number): number {
+  return attempts > 0 ? priority - 2 ** 32 : priority;
+}
+
+const urgentRanks = [rankInKey(urgentPriority, 0), rankInKey(urgentPriority, 1)];
+
 /** The stored facts of a key at its turn. */
 export interface KeyFacts {
   limits: KeyLimits;
@@ -59,7 +66,7 @@ export function heldToRead(places: number, ready: number): number {
   return Math.min(places, Math.max(0, places - ready) + 1);
 }
 
-/** Chooses the held runs that become ready, and the ready runs that are held again. */
+/** Chooses the held runs that become ready, and the ready runs that are held again. `priority` is `rankInKey`. */
 export function chooseMoves<Run extends Omit<ReadyKey, 'dueAt'>>(
   ready: readonly Run[],
   held: readonly Run[],
@@ -70,7 +77,7 @@ export function chooseMoves<Run extends Omit<ReadyKey, 'dueAt'>>(
   const first = new Set([...ready, ...held].sort((a, b) => a.priority - b.priority || a.seq - b.seq).slice(0, places));
   return {
     released: held.filter((run) => first.has(run)),
-    takenBack: ready.filter((run) => !first.has(run) && (isPaused || inOrder || run.priority !== urgentPriority)),
+    takenBack: ready.filter((run) => !first.has(run) && (isPaused || inOrder || !urgentRanks.includes(run.priority))),
   };
 }
 

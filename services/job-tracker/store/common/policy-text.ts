@@ -28,6 +28,7 @@ function textOf(policy: RunPolicy): string {
     titled === undefined &&
     limitKey === undefined &&
     startWithinMs === undefined &&
+    policy.maxDebounceMs === undefined &&
     retry === undefined &&
     policy.maxRetryTimes === 0 &&
     policy.timeoutMs === 0 &&
@@ -44,6 +45,8 @@ function textOf(policy: RunPolicy): string {
   // postgres/functions/keys/key_of.sql finds the key in this text.
   if (limitKey !== undefined) more.push({ limitKey });
   if (startWithinMs !== undefined) more.push({ startWithinMs });
+  // postgres/functions/commit/admit_beside.sql finds it in this text.
+  if (policy.maxDebounceMs !== undefined) more.push({ maxDebounceMs: policy.maxDebounceMs });
   if (placement !== undefined) more.push(placement.binds ? placement.text : [placement.text]);
   if (more.length > 0) return JSON.stringify([...head, retry ?? null, ...more]);
   return JSON.stringify(retry === undefined ? head : [...head, retry]);
@@ -57,6 +60,7 @@ type Further =
   | { titled: true }
   | { limitKey: string }
   | { startWithinMs: number }
+  | { maxDebounceMs: number }
   | string
   | [string];
 

@@ -1,5 +1,5 @@
 import { ignoredCode, leftCodes, outcomeCodes, stateCodes } from '../common/codes.js';
-import { signalResults } from '../run-state-store.js';
+import { parkedUntil, signalResults } from '../run-state-store.js';
 import type { Alter, AlterOutcome } from '../schedule-store.js';
 import type { Placement } from '../transitions.js';
 
@@ -32,6 +32,7 @@ export const sqlCodes = {
   /** In place of a final state: none is given, or the run has not ended. */
   NO_STATE: 0,
   HELD_BY_KEY: placements.indexOf('heldByKey'),
+  PARKED_UNTIL: parkedUntil,
   OUTCOME_LOST: outcomeCodes.LOST,
   OUTCOME_SLEEPS: outcomeCodes.SLEEPS,
 
@@ -46,6 +47,7 @@ export const sqlCodes = {
   CLIENT_MADE_ID: 1,
   REPLACES: 4,
   FROM_FAILSTORE: 8,
+  IGNORES: 16,
 
   // Flags of a hand-out.
   WANTS_JOB: 1,

@@ -45,7 +45,7 @@ export const aloneCodes = {
   signal: 14,
   addState: 15,
 } as const;
-const { CLIENT_MADE_ID, REPLACES, FROM_FAILSTORE, WANTS_JOB, REASSIGNS } = sqlCodes;
+const { CLIENT_MADE_ID, REPLACES, FROM_FAILSTORE, IGNORES, WANTS_JOB, REASSIGNS } = sqlCodes;
 
 /** Turns a batch into a few arrays, which cost little to build and to parse. */
 export class BatchPacker {
@@ -223,7 +223,10 @@ export class BatchPacker {
       t.priority,
       t.dueAt,
       t.createdAt,
-      (t.clientId ? CLIENT_MADE_ID : 0) | (t.replaceOnExist ? REPLACES : 0) | (t.fromFailStore ? FROM_FAILSTORE : 0),
+      (t.clientId ? CLIENT_MADE_ID : 0) |
+        (t.replaceOnExist ? REPLACES : 0) |
+        (t.fromFailStore ? FROM_FAILSTORE : 0) |
+        (t.ignoreOnExist ? IGNORES : 0),
       this.#jobBytes + 1,
       t.job.length,
       start === undefined ? -1 : start.fence,
@@ -258,7 +261,7 @@ export class BatchPacker {
     const { outcome, truncated, startedAt, message } = t.end;
     this.#ends.push(ord, t.partition, t.seq, t.attempt, outcomeCodes[outcome], truncated ? 1 : 0, startedAt, t.at);
     if ('state' in t.next) this.#ends.push(stateCodes[t.next.state], 0, 0, 0);
-    else this.#ends.push(t.next.despiteSuspension ? -1 : 0, t.next.dueAt, t.next.retryTimes, t.next.lostTimes);
+    else this.#ends.push(t.next.isHandOver ? -1 : 0, t.next.dueAt, t.next.retryTimes, t.next.lostTimes);
     this.#messages.add(message);
     if (message !== '') this.#hasMessages = true;
     this.#round.ends++;

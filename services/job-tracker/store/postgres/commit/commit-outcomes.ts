@@ -146,6 +146,7 @@ class Outcomes {
           existingId: id,
           existingSeq: third,
           existingPlacement: placements[fourth] ?? 'waiting',
+          ...(numbers[4] !== undefined && { dueAt: numbers[4] }),
         });
       case 'duplicate':
         return this.#put(row.ord, {

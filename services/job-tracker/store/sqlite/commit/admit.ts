@@ -9,7 +9,7 @@ import { answerAgain, answers, ignore, isForgotten, storedId } from './known-ids
 import { scheduleOf } from './live-schedules.js';
 import { countsOf, leaveQueue } from './queued.js';
 import type { TaskRow } from './writer-sql.js';
-import { enqueue, factsOf, noCounts, type WriterState } from './writer-state.js';
+import { enqueue, factsOf, marksOf, noCounts, type WriterState } from './writer-state.js';
 import { addState } from './run-states.js';
 
 /**
@@ -81,15 +81,20 @@ const replacedBy = (t: Admit) => ({
 
 /** Accepts a job whose task has a current instance. */
 function admitBeside(w: WriterState, t: Admit, seq: number, facts: Facts, task: TaskRow): AdmitOutcome {
-  if (task.nextSeq === null && w.sql.executing.get(task.seq) !== undefined) {
+  const isRunning = w.sql.executing.get(task.seq) !== undefined || marksOf(w, task.seq)?.isHandedOver;
+  if (task.nextSeq === null && isRunning && !t.ignoreOnExist) {
     w.sql.setNext.run(seq, facts.groupId, t.taskId);
     return { kind: 'admit', result: 'accepted', seq, placement: 'blocked' };
   }
   const existing = task.nextSeq ?? task.seq;
   const existingId = storedId(w, existing);
   // A job from a FailStore comes late, so it does not replace a later submission.
-  if (!t.replaceOnExist || (t.fromFailStore && t.id < existingId)) return duplicate(w, t, seq, existingId);
+  if (!t.replaceOnExist || t.ignoreOnExist || (t.fromFailStore && t.id < existingId))
+    return duplicate(w, t, seq, existingId);
   w.sql.answered.run(answers.replaced, idToBytes(existingId), seq);
+  const earlier = limitDebounce(w, t, seq, existing);
+  const moved = { ...facts, ...earlier };
+  w.facts.set(seq, moved);
   if (task.nextSeq !== null) {
     endWaiting(w, existing, { ...replacedBy(t), ...noCounts });
     w.facts.delete(existing);
@@ -102,9 +107,22 @@ function admitBeside(w: WriterState, t: Admit, seq: number, facts: Facts, task: 
       existingId,
       existingSeq: existing,
       existingPlacement: 'blocked',
+      ...earlier,
     };
   }
-  return replaceCurrent(w, t, seq, facts, task, existingId);
+  return { ...replaceCurrent(w, { ...t, ...earlier }, seq, moved, task, existingId), ...earlier };
+}
+
+/** Passes the longest wait of a replaced instance on to the new one. Returns the due time if that becomes earlier. */
+function limitDebounce(w: WriterState, t: Admit, seq: number, replaced: number): { dueAt?: number } {
+  const { maxDebounceMs } = t.policy;
+  if (maxDebounceMs === undefined || w.sql.knowsAttempt.get({ seq: replaced, attempt: 1 })) return {};
+  const dueBy = marksOf(w, replaced)?.dueBy ?? (w.schedules.createdAt.get(replaced) ?? 0) + maxDebounceMs;
+  w.states.setDueBy.run(seq, dueBy);
+  w.hasStates = 1;
+  if (t.dueAt <= dueBy) return {};
+  w.sql.setDue.run(dueBy, seq);
+  return { dueAt: dueBy };
 }
 
 function replaceCurrent(

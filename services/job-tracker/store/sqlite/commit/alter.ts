@@ -1,7 +1,7 @@
 import type { Alter, AlterOutcome } from '../../schedule-store.js';
 import { oneTime } from '../../ran-record.js';
 import { areTooMany, stopRuns } from './end-runs.js';
-import { endSchedule, allowRetries, newSeriesOf, scheduleOf } from './live-schedules.js';
+import { endSchedule, letGoOn, newSeriesOf, scheduleOf } from './live-schedules.js';
 import type { LiveSchedule } from './schedule-sql.js';
 import type { WriterState } from './writer-state.js';
 
@@ -31,7 +31,7 @@ export function alter(w: WriterState, t: Alter): AlterOutcome {
   if (t.change === 'resume') {
     const { ran, lastAt } = newSeriesOf(w, live, t.at);
     w.schedules.record.run(ran ?? null, lastAt ?? null, null, sched);
-    allowRetries(w, live.groupId, t.taskId);
+    letGoOn(w, live, t.taskId, t.at);
   }
   if (ends === undefined) return outcome;
   return {

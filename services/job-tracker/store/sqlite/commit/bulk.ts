@@ -89,17 +89,17 @@ function admitAll(w: WriterState, admits: readonly Admit[]): Outcome[] | undefin
 function startAll(w: WriterState, starts: readonly Start[]): Outcome[] | undefined {
   const attempts: number[] = [];
   const keys: number[] = [];
-  const keyed: [Facts, at: number][] = [];
+  const keyed: [Facts, Start][] = [];
   for (const t of starts) {
     const facts = factsOf(w, t.seq, t.partition);
     if (facts === undefined) return undefined;
     const { groupId, priority, dueAt } = facts;
     attempts.push(groupId, priority, dueAt, t.seq, t.attempt, t.fence, w.names.worker(t.worker, t.at), t.at);
     keys.push(groupId, priority, dueAt, t.seq);
-    if (facts.limitKey !== undefined) keyed.push([facts, t.at]);
+    if (facts.limitKey !== undefined) keyed.push([facts, t]);
   }
   if (!w.bulk.execute.changesAll(attempts) || !w.bulk.removeReady.changesAll(keys)) return undefined;
-  for (const [facts, at] of keyed) startInKey(w, facts, at);
+  for (const [facts, { seq, at }] of keyed) startInKey(w, seq, facts, at);
   return starts.map((t) => ({
     kind: 'start',
     started: true,

@@ -5,7 +5,7 @@ import { endCurrent } from './end-queued.js';
 import { storedId } from './known-ids.js';
 import { runningOf, runsFrom, runsUpTo } from './live-schedules.js';
 import type { LiveRun } from './schedule-sql.js';
-import { factsOf, type WriterState } from './writer-state.js';
+import { factsOf, marksOf, type WriterState } from './writer-state.js';
 
 /** The task whose runs must end, and the reason. */
 interface Stop extends Omit<LeftRuns, 'nodeGroup'> {
@@ -51,7 +51,7 @@ function endLeft(w: WriterState, stop: Stop, max: number): EndRunsOutcome {
   const next = runs[max];
   const cancelled: AlterOutcome['cancelled'] = [];
   for (const run of runs.slice(0, max).toSorted((a, b) => a.seq - b.seq)) {
-    if (run.seq > left.lastSeq || isSpared(stop, run) || w.sql.executing.get(run.seq) !== undefined) continue;
+    if (run.seq > left.lastSeq || isSpared(w, stop, run) || w.sql.executing.get(run.seq) !== undefined) continue;
     cancelled.push(endRun(w, stop, run));
   }
   if (next === undefined) w.schedules.removeLeft.run(partition, groupId, taskId, leftCodes[by]);
@@ -61,7 +61,7 @@ function endLeft(w: WriterState, stop: Stop, max: number): EndRunsOutcome {
 
 /** Ends a waiting run. A running one gets no further attempt, or must stop. */
 function stopRun(w: WriterState, stop: Stop, run: LiveRun, stopped: Stopped): void {
-  if (isSpared(stop, run)) return;
+  if (isSpared(w, stop, run)) return;
   const running = w.sql.executing.get(run.seq);
   if (running === undefined) {
     stopped.cancelled.push(endRun(w, stop, run));
@@ -72,8 +72,10 @@ function stopRun(w: WriterState, stop: Stop, run: LiveRun, stopped: Stopped): vo
   stopped.running.push({ id: storedId(w, run.seq), seq: run.seq, attempt: running.attempt });
 }
 
-function isSpared({ by }: Stop, { taskKey }: LiveRun): boolean {
-  return by === 'suspend' && isManual(taskKey);
+function isSpared(w: WriterState, { by }: Stop, { seq, taskKey }: LiveRun): boolean {
+  if (by !== 'suspend') return false;
+  const marks = marksOf(w, seq);
+  return isManual(taskKey) || Boolean(marks?.isAsleep || marks?.isHandedOver);
 }
 
 function endRun(w: WriterState, { partition, by, at }: Stop, run: LiveRun): AlterOutcome['cancelled'][number] {

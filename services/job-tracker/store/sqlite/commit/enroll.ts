@@ -3,7 +3,7 @@ import type { Enroll, EnrollOutcome } from '../../schedule-store.js';
 import { unguardedRunKeys } from '../../task-key.js';
 import { policyText } from '../../common/policy-text.js';
 import { answerAgain, answers, forget, ignore, isForgotten, keepIdOnly, storedId } from './known-ids.js';
-import { allowRetries, replacedSeriesOf, scheduleOf } from './live-schedules.js';
+import { letGoOn, replacedSeriesOf, scheduleOf } from './live-schedules.js';
 import type { LiveSchedule } from './schedule-sql.js';
 import type { WriterState } from './writer-state.js';
 
@@ -75,7 +75,7 @@ function enrollBeside(w: WriterState, t: Enroll, seq: number, submitId: number, 
     live.sched,
   );
   keepIdOnly(w, live.seq, t.createdAt);
-  if (!t.suspended) allowRetries(w, live.groupId, t.taskId);
+  if (!t.suspended) letGoOn(w, live, t.taskId, t.createdAt);
   return {
     kind: 'enroll',
     result: 'replaced',

@@ -3,7 +3,7 @@ import { heldByKeyUntil, type Hurry, type HurryOutcome } from '../../key-store.j
 import { heldUntil } from '../../schedule-store.js';
 import { limitsOfKey } from './key-turns.js';
 import { countsOf, leaveQueue } from './queued.js';
-import { freshFactsOf, newlyReady, putInQueue, type WriterState } from './writer-state.js';
+import { freshFactsOf, marksOf, newlyReady, putInQueue, type WriterState } from './writer-state.js';
 
 /** Moves a queued run to the front. */
 export function hurry(w: WriterState, t: Hurry): HurryOutcome {
@@ -18,7 +18,10 @@ export function hurry(w: WriterState, t: Hurry): HurryOutcome {
   const isReady = w.sql.readyCounts.get(groupId, priority, dueAt, seq) !== undefined;
   const placement = isReady ? 'ready' : dueAt === heldByKeyUntil ? 'heldByKey' : 'waiting';
   const counts = countsOf(w, seq, facts);
-  const limits = limitKey === undefined ? {} : limitsOfKey(w, groupId, w.keys.stored.get(groupId, limitKey));
+  const limits =
+    limitKey === undefined || marksOf(w, seq)?.isHandedOver
+      ? {}
+      : limitsOfKey(w, groupId, w.keys.stored.get(groupId, limitKey));
   const plan = planHurry({ placement, priority, attempts: counts.attempts }, limits);
   if (plan === undefined) return unchanged;
 

@@ -72,7 +72,9 @@ export function prepareKeySql(db: Database): KeySql {
     place: run(
       'UPDATE task SET limit_key = ?, key_phase = ?, key_priority = ?, due_at = ? WHERE group_id = ? AND task_id = ?',
     ),
-    setRunning: run(`UPDATE task SET key_phase = ${keyPhases.running} WHERE group_id = ? AND task_id = ?`),
+    setRunning: run(
+      `UPDATE task SET key_phase = ${keyPhases.running}, key_priority = ? WHERE group_id = ? AND task_id = ?`,
+    ),
     setTimes: run(
       `INSERT INTO limit_key (group_id, name, part, full_at, wake_at) VALUES (?, ?, ?, ?, ?)
        ON CONFLICT DO UPDATE SET full_at = excluded.full_at, wake_at = excluded.wake_at`,

@@ -1,5 +1,5 @@
 import { keyLimitsOf, keyPhases } from '../../common/key-limit-columns.js';
-import { afterStart, chooseMoves, heldToRead, planTurn } from '../../common/key-turn.js';
+import { afterStart, chooseMoves, heldToRead, planTurn, rankInKey } from '../../common/key-turn.js';
 import {
   allKeys,
   heldByKeyUntil,
@@ -14,7 +14,7 @@ import type { Facts } from './facts-cache.js';
 import type { KeyedRun, KeyFactsRow, NotedKey, StoredKey } from './key-sql.js';
 import { storedId } from './known-ids.js';
 import { countsOf, leaveQueue } from './queued.js';
-import { factsOf, freshFactsOf, newlyReady, noteKey, putInQueue, type WriterState } from './writer-state.js';
+import { factsOf, freshFactsOf, marksOf, newlyReady, noteKey, putInQueue, type WriterState } from './writer-state.js';
 
 /** Returns the limits in force for a key. */
 export function limitsOfKey(w: WriterState, groupId: number, own: StoredKey | undefined): KeyLimits {
@@ -24,10 +24,10 @@ export function limitsOfKey(w: WriterState, groupId: number, own: StoredKey | un
 }
 
 /** Records the start of a run in its key, if it has one. */
-export function startInKey(w: WriterState, facts: Facts, at: number): void {
+export function startInKey(w: WriterState, seq: number, facts: Facts, at: number): void {
   const { groupId, limitKey: key, partition } = facts;
-  if (key === undefined) return;
-  w.keys.setRunning.run(groupId, facts.taskId);
+  if (key === undefined || marksOf(w, seq)?.isHandedOver) return;
+  w.keys.setRunning.run(rankInKey(facts.priority, 1), groupId, facts.taskId);
   noteKey(w, facts);
   const stored = w.keys.stored.get(groupId, key);
   const rate = limitsOfKey(w, groupId, stored).startsPerSecond;

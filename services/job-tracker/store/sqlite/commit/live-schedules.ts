@@ -2,7 +2,9 @@ import { newSeries, type RanRecord, replacedSeries } from '../../ran-record.js';
 import { runKeyRanges } from '../../task-key.js';
 import { keepIdOnly } from './known-ids.js';
 import type { LiveRun, LiveSchedule } from './schedule-sql.js';
-import type { WriterState } from './writer-state.js';
+import { freshFactsOf, type WriterState } from './writer-state.js';
+import { moveWaiting } from './queued.js';
+import type { Facts } from './facts-cache.js';
 
 /** Number of runs above which those on workers are searched among all attempts. */
 const maxRunsByKey = 1_000;
@@ -56,8 +58,10 @@ export function runningOf(w: WriterState, groupId: number, taskId: string): Live
   return w.schedules.running.all(groupId, ...runKeyRanges(taskId).flat());
 }
 
-/** Allows the runs to wait for retries again. */
-export function allowRetries(w: WriterState, groupId: number, taskId: string): void {
+/** Allows the runs to wait for retries again, and makes parked sleepers due. */
+export function letGoOn(w: WriterState, { groupId, part }: LiveSchedule, taskId: string, at: number): void {
+  for (const seq of w.schedules.parked.all(part, groupId, ...runKeyRanges(taskId).flat()))
+    moveWaiting(w, seq, freshFactsOf(w, seq, part) as Facts, at);
   for (const { seq } of runsUpTo(w, groupId, taskId, maxRunsByKey) ?? runningOf(w, groupId, taskId))
     w.schedules.unmarkLast.run(seq);
 }

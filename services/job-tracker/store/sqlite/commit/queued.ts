@@ -2,7 +2,7 @@ import { heldByKeyUntil } from '../../key-store.js';
 import type { QueuedPlacement } from '../../transitions.js';
 import type { Facts } from './facts-cache.js';
 import type { Counts } from './writer-sql.js';
-import { noCounts, noteKey, type WriterState } from './writer-state.js';
+import { noCounts, noteKey, putInQueue, type WriterState } from './writer-state.js';
 
 /** Removes a current instance from its queue, unless it runs, and returns which queue it was. */
 export function leaveQueue(w: WriterState, seq: number, where: Facts): QueuedPlacement {
@@ -20,4 +20,14 @@ export function countsOf(w: WriterState, seq: number, where: Facts): Counts {
     w.sql.waitingCounts.get(where.partition, where.dueAt, seq) ??
     noCounts
   );
+}
+
+/** Gives a waiting instance another due time. */
+export function moveWaiting(w: WriterState, seq: number, where: Facts, dueAt: number): void {
+  const { groupId, taskId } = where;
+  const [counts, moved] = [countsOf(w, seq, where), { ...where, dueAt }];
+  leaveQueue(w, seq, where);
+  w.sql.setCurrent.run(seq, dueAt, w.sql.task.get(groupId, taskId)?.nextSeq ?? null, groupId, taskId);
+  w.facts.set(seq, moved);
+  putInQueue(w, seq, moved, 'waiting', counts);
 }

@@ -2,9 +2,19 @@ import type { Database, Statement } from 'better-sqlite3';
 import type { RunStateColumns } from '../../common/run-state-columns.js';
 import { stateCodes } from '../../common/codes.js';
 
+/** The columns of a state that decide about the place of its run. Flags are 0 or 1. */
+export interface RunMarks {
+  isAsleep: number;
+  isHandedOver: number;
+  dueBy: number | null;
+}
+
 /** The statements for checkpoints, signals and sleep. */
 export interface RunStateSql {
   stored: Statement<[seq: number], RunStateColumns & { isAsleep: number }>;
+  marks: Statement<[seq: number], RunMarks>;
+  handOver: Statement<[seq: number]>;
+  setDueBy: Statement<[seq: number, dueBy: number]>;
   begin: Statement<[seq: number]>;
   hasFence: Statement<[seq: number, fence: number]>;
   save: Statement<[seq: number, sequence: number, checkpoint: string]>;
@@ -20,7 +30,16 @@ export interface RunStateSql {
 export function prepareRunStateSql(db: Database): RunStateSql {
   return {
     stored: db.prepare('SELECT is_asleep AS isAsleep, signals, checkpoint FROM run_state WHERE seq = ?'),
-    begin: db.prepare('UPDATE run_state SET is_asleep = 0, has_unseen = 0, last_save = 0 WHERE seq = ?'),
+    marks: db.prepare(
+      'SELECT is_asleep AS isAsleep, is_handed_over AS isHandedOver, due_by AS dueBy FROM run_state WHERE seq = ?',
+    ),
+    handOver: db.prepare(
+      'INSERT INTO run_state (seq, is_handed_over) VALUES (?, 1) ON CONFLICT DO UPDATE SET is_handed_over = 1',
+    ),
+    setDueBy: db.prepare('INSERT INTO run_state (seq, due_by) VALUES (?, ?)'),
+    begin: db.prepare(
+      'UPDATE run_state SET is_asleep = 0, is_handed_over = 0, has_unseen = 0, last_save = 0 WHERE seq = ?',
+    ),
     hasFence: db.prepare('SELECT 1 FROM executing WHERE seq = ? AND fence = ?'),
     save: db.prepare(
       `INSERT INTO run_state (seq, last_save, checkpoint) VALUES (?, ?, ?)
@@ -34,7 +53,8 @@ export function prepareRunStateSql(db: Database): RunStateSql {
         'INSERT INTO run_state (seq, is_asleep) VALUES (?, 1) ON CONFLICT DO UPDATE SET is_asleep = 1 RETURNING has_unseen',
       )
       .pluck(),
-    add: db.prepare('INSERT INTO run_state (seq, signals, checkpoint) VALUES (@seq, @signals, @checkpoint)'),
+    add: db.prepare(`INSERT INTO run_state (seq, signals, checkpoint) VALUES (@seq, @signals, @checkpoint)
+       ON CONFLICT DO UPDATE SET signals = @signals, checkpoint = @checkpoint`),
     keep: db.prepare(
       `UPDATE ended SET (unseen, signals, checkpoint) =
          (SELECT s.unseen, s.signals, iif(ended.state = ${stateCodes.SUCCEEDED}, NULL, s.checkpoint) FROM run_state s WHERE s.seq = ended.seq)

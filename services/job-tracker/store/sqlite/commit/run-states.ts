@@ -1,8 +1,8 @@
 import { runStateColumns, runStateOf, signalRefusal } from '../../common/run-state-columns.js';
 import type { RunState, Save, SaveOutcome, Signal, SignalOutcome } from '../../run-state-store.js';
 import { heldUntil } from '../../schedule-store.js';
-import { leaveQueue } from './queued.js';
-import { factsOf, freshFactsOf, putInQueue, type WriterState } from './writer-state.js';
+import { moveWaiting } from './queued.js';
+import { factsOf, freshFactsOf, type WriterState } from './writer-state.js';
 
 /** Stores the state with which a new run begins, if it has one. */
 export function addState(w: WriterState, seq: number, state: RunState | undefined): void {
@@ -35,12 +35,7 @@ export function signal(w: WriterState, t: Signal): SignalOutcome {
   w.states.signal.run(seq, JSON.stringify({ ...signals, [t.name]: t.value }));
   w.hasStates = 1;
   if (notDue === undefined || !(t.endsWait || stored?.isAsleep)) return { kind: 'signal', result: 'stored' };
-
-  leaveQueue(w, seq, facts);
-  const moved = { ...facts, dueAt: t.at };
-  w.sql.setCurrent.run(seq, t.at, task.nextSeq, facts.groupId, facts.taskId);
-  w.facts.set(seq, moved);
-  putInQueue(w, seq, moved, 'waiting', notDue);
+  moveWaiting(w, seq, facts, t.at);
   return { kind: 'signal', result: 'woke' };
 }
 

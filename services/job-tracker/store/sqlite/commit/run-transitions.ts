@@ -23,13 +23,17 @@ import {
   advanceTask,
   enqueue,
   enqueueFreed,
-  type Freed,
   factsOf,
+  type Freed,
   freshFactsOf,
+  marksOf,
   newlyReady,
   noteKey,
+  putInQueue,
   type WriterState,
 } from './writer-state.js';
+import { moveWaiting } from './queued.js';
+import { parkedUntil } from '../../run-state-store.js';
 
 /** Step 3, dispatch: moves a ready row to the running ones. */
 export function start(w: WriterState, t: Start): StartOutcome {
@@ -53,7 +57,7 @@ function startFrom(w: WriterState, t: Start, facts: Facts | undefined): boolean 
   if (w.sql.execute.run(t.fence, worker, t.at, groupId, priority, dueAt, t.seq, t.attempt - 1).changes === 0)
     return false;
   w.sql.removeReady.run(groupId, priority, dueAt, t.seq);
-  startInKey(w, facts, t.at);
+  startInKey(w, t.seq, facts, t.at);
   return true;
 }
 
@@ -123,7 +127,8 @@ function isSuspended(w: WriterState, { groupId, taskId: key }: Facts): boolean {
 
 function runAgain(w: WriterState, t: Finish, facts: Facts, next: NextAttempt): FinishOutcome {
   // The mark of a suspension is in the row of an attempt, so one that began despite it has none yet.
-  if (isSuspended(w, facts)) w.schedules[next.despiteSuspension ? 'unmarkLast' : 'markLast'].run(t.seq);
+  const suspended = isSuspended(w, facts);
+  if (suspended) w.schedules[next.isHandOver || t.end.outcome === 'SLEEPS' ? 'unmarkLast' : 'markLast'].run(t.seq);
   const { outcome, message, startedAt, truncated } = t.end;
   const ended = w.sql.endAttempt.run(
     startedAt,
@@ -143,12 +148,18 @@ function runAgain(w: WriterState, t: Finish, facts: Facts, next: NextAttempt): F
   w.sql.removeExecuting.run(t.seq);
   const task = w.sql.task.get(facts.groupId, facts.taskId);
   if (task?.seq !== t.seq) throw new Error(`instance ${t.seq} executes but is not current of its task`);
-  const dueAt = outcome === 'SLEEPS' && fallAsleep(w, t.seq) ? t.at : next.dueAt;
+  const wantedAt = outcome === 'SLEEPS' && fallAsleep(w, t.seq) ? t.at : next.dueAt;
+  // Only `promote` parks a sleeper, so it must wait.
+  const dueAt = suspended && outcome === 'SLEEPS' ? Math.max(wantedAt, t.at + 1) : wantedAt;
   w.sql.setCurrent.run(t.seq, dueAt, task.nextSeq, facts.groupId, facts.taskId);
   const moved: Facts = { ...facts, dueAt };
   w.facts.set(t.seq, moved);
   const counts = { attempts: t.attempt, retryTimes: next.retryTimes, lostTimes: next.lostTimes };
-  return outcomeOf(enqueueFreed(w, t.seq, moved, t.at, counts), undefined);
+  if (!next.isHandOver) return outcomeOf(enqueueFreed(w, t.seq, moved, t.at, counts), undefined);
+  w.states.handOver.run(t.seq);
+  w.hasStates = 1;
+  putInQueue(w, t.seq, moved, 'ready', counts);
+  return outcomeOf({ ready: newlyReady(w, t.seq, moved, counts) }, undefined);
 }
 
 /** Step 2: makes waiting rows ready that are due, and gives keys their turns. */
@@ -159,6 +170,10 @@ export function promote(w: WriterState, t: Promote): PromoteOutcome {
     if (known === undefined) throw new Error(`instance ${row.seq} waits but is not stored`);
     const facts: Facts = known.dueAt === row.dueAt ? known : { ...known, dueAt: row.dueAt };
     w.facts.set(row.seq, facts);
+    if (row.attempts > 0 && marksOf(w, row.seq)?.isAsleep && isSuspended(w, facts)) {
+      moveWaiting(w, row.seq, facts, parkedUntil);
+      continue;
+    }
     w.sql.removeWaiting.run(t.partition, row.dueAt, row.seq);
     if (enqueue(w, row.seq, facts, t.now, row) === 'ready') outcome.ready.push(newlyReady(w, row.seq, facts, row));
     else (outcome.held ??= []).push(heldRun(w, row.seq, row.groupId, false));

@@ -1,4 +1,5 @@
 import type { Database, Statement } from 'better-sqlite3';
+import { parkedUntil } from '../../run-state-store.js';
 
 /** Columns of a live schedule that transitions need. */
 export interface LiveSchedule {
@@ -34,6 +35,8 @@ export interface ScheduleSql extends Record<RunName, Statement<unknown[]>> {
   runs: Statement<[number, string, string, number], LiveRun>;
   /** Runs on workers in two ranges of keys. */
   running: Statement<unknown[], LiveRun>;
+  /** Parked sleepers of a partition in two ranges of keys. */
+  parked: Statement<unknown[], number>;
   leftOf: Statement<[number, number, string, number], { lastSeq: number; nextKey: string }>;
   isLastAttempt: Statement<[number, number], number>;
 }
@@ -56,6 +59,9 @@ type RunName =
 
 const liveSelect =
   'SELECT sched, seq, part, group_id AS groupId, version, active, next_at AS nextAt, last_at AS lastAt, ran, plan FROM schedule';
+
+const parkedSelect = `SELECT w.seq FROM waiting w CROSS JOIN instance i ON i.seq = w.seq WHERE w.part = ? AND w.due_at = ${parkedUntil}
+  AND i.group_id = ? AND (i.task_id >= ? AND i.task_id < ? OR i.task_id >= ? AND i.task_id < ?)`;
 
 /** Inserts an instance with the members of its submission. The first value is its seq. */
 const instanceOf = (job: string) =>
@@ -98,6 +104,7 @@ export function prepareScheduleSql(db: Database): ScheduleSql {
       `SELECT x.seq, i.task_id AS taskKey, i.due_at AS dueAt FROM executing x CROSS JOIN instance i ON i.seq = x.seq
        WHERE i.group_id = ? AND (i.task_id >= ? AND i.task_id < ? OR i.task_id >= ? AND i.task_id < ?) ORDER BY x.seq`,
     ),
+    parked: db.prepare<unknown[], number>(parkedSelect).pluck(),
     leave: run(
       "INSERT OR REPLACE INTO left_runs (part, group_id, task_id, change, last_seq, next_key) VALUES (?, ?, ?, ?, ?, '')",
     ),

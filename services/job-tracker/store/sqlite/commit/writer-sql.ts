@@ -30,6 +30,7 @@ export function prepareWriterSql(db: Database): WriterSql {
     ),
     answered: run('UPDATE instance SET answer = ?, related_id = ? WHERE seq = ?'),
     setPriority: run('UPDATE instance SET priority = ? WHERE seq = ?'),
+    setDue: run('UPDATE instance SET due_at = ? WHERE seq = ?'),
     removeInstance: run('DELETE FROM instance WHERE seq = ?'),
     idOf: db.prepare<[number], Buffer>('SELECT id FROM instance WHERE seq = ?').pluck(),
     scheduledAt: db.prepare<[number], number>('SELECT due_at FROM instance WHERE seq = ?').pluck(),
@@ -160,6 +161,7 @@ type RunName =
   | 'addInstance'
   | 'answered'
   | 'setPriority'
+  | 'setDue'
   | 'removeInstance'
   | 'addTask'
   | 'setNext'

@@ -10,9 +10,10 @@ import type { KeySql, NotedKey } from './key-sql.js';
 import type { LateEnds } from '../search/late-ends.js';
 import type { Names } from './names.js';
 import { policyOf } from '../../common/policy-text.js';
-import type { RunStateSql } from './run-state-sql.js';
+import type { RunMarks, RunStateSql } from './run-state-sql.js';
 import type { ScheduleSql } from './schedule-sql.js';
 import type { Counts, WriterSql } from './writer-sql.js';
+import { rankInKey } from '../../common/key-turn.js';
 
 /** A connection with its statements and caches, on which transitions work. */
 export interface WriterState {
@@ -74,6 +75,10 @@ export function freshFactsOf(w: WriterState, seq: number, partition: number): Fa
   return factsOf(w, seq, partition);
 }
 
+export function marksOf(w: WriterState, seq: number): RunMarks | undefined {
+  return w.hasStates ? w.states.marks.get(seq) : undefined;
+}
+
 /** Puts the current instance of a task into its queue: waiting until it is due, then ready or held by its key. */
 export function enqueue(w: WriterState, seq: number, facts: Facts, now: number, counts: Counts): QueuedPlacement {
   const placement = queueOf(facts, now);
@@ -97,7 +102,8 @@ export function indexInKey(w: WriterState, seq: number, facts: Facts, queue: Que
   if (limitKey === undefined) return;
   const dueAt = dueIn(queue, facts);
   const phase = queue === 'ready' ? queue : queue === 'heldByKey' ? 'held' : attempts > 0 ? 'retrying' : 'notDue';
-  w.keys.place.run(limitKey, keyPhases[phase], priority, dueAt, groupId, facts.taskId);
+  const code = attempts > 0 && marksOf(w, seq)?.isHandedOver ? keyPhases.running : keyPhases[phase];
+  w.keys.place.run(limitKey, code, rankInKey(priority, attempts), dueAt, groupId, facts.taskId);
   w.facts.set(seq, { ...facts, dueAt });
   if (phase !== 'notDue') noteKey(w, facts);
 }

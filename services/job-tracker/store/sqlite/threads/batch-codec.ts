@@ -76,7 +76,11 @@ export class BatchPacker {
           t.priority,
           t.dueAt,
           t.createdAt,
-          (t.clientId ? 1 : 0) | (t.needFeedback ? 2 : 0) | (t.replaceOnExist ? 4 : 0) | (t.fromFailStore ? 8 : 0),
+          (t.clientId ? 1 : 0) |
+            (t.needFeedback ? 2 : 0) |
+            (t.replaceOnExist ? 4 : 0) |
+            (t.fromFailStore ? 8 : 0) |
+            (t.ignoreOnExist ? 16 : 0),
         );
         this.job(t.job);
         this.start(t.start);
@@ -96,7 +100,7 @@ export class BatchPacker {
           t.at,
         );
         if ('state' in t.next) this.numbers.push(stateCodes[t.next.state]);
-        else this.numbers.push(t.next.despiteSuspension ? -1 : 0, t.next.dueAt, t.next.retryTimes, t.next.lostTimes);
+        else this.numbers.push(t.next.isHandOver ? -1 : 0, t.next.dueAt, t.next.retryTimes, t.next.lostTimes);
         break;
       case 'reassign':
         this.numbers.push(t.seq, t.attempt, ...this.#worker(t.worker), t.at);
@@ -327,6 +331,7 @@ export class BatchReader {
       needFeedback: (flags & 2) !== 0,
       replaceOnExist: (flags & 4) !== 0,
       fromFailStore: (flags & 8) !== 0,
+      ignoreOnExist: (flags & 16) !== 0 || undefined,
       policy: policyOf(policy),
       start: this.start(),
       runState: this.state(),
@@ -356,7 +361,7 @@ export class BatchReader {
               dueAt: this.number(),
               retryTimes: this.number(),
               lostTimes: this.number(),
-              ...(state < 0 && { despiteSuspension: true }),
+              ...(state < 0 && { isHandOver: true }),
             }
           : { state: finalStateOf(state) },
     };

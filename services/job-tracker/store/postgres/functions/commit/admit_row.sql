@@ -8,7 +8,7 @@ CREATE OR REPLACE FUNCTION lts.admit_row(p_admits bigint[], p_row int) RETURNS T
   priority bigint,
   due_at bigint,
   created_at bigint,
-  flags bigint, -- 1: the client made the id, 4: replaces, 8: comes from a FailStore
+  flags bigint, -- 1: the client made the id, 4: replaces, 8: comes from a FailStore, 16: never waits behind a run
   job_offset int, -- in p_jobs
   job_length int,
   fence bigint, -- -1: not handed out

@@ -8,7 +8,7 @@ CREATE OR REPLACE FUNCTION lts.end_row(p_ends bigint[], p_row int) RETURNS TABLE
   truncated boolean,
   started_at bigint,
   ended_at bigint,
-  final_state bigint, -- 0: the run continues, -1: even if its schedule is suspended
+  final_state bigint, -- 0: the run continues, -1: it is handed over
   due_at bigint,
   retry_times bigint,
   lost_times bigint

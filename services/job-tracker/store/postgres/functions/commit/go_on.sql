@@ -1,5 +1,5 @@
 -- Ends attempts whose instance continues: it waits for its retry, sleeps, or is ready at once. An instance that is being
--- cancelled does not continue, nor does a run whose schedule was deleted, or suspended unless its end says so.
+-- cancelled does not continue, nor does a run whose schedule was deleted, or suspended unless it sleeps or is handed over.
 CREATE OR REPLACE FUNCTION lts.go_on(p_rows int[], p_ends bigint[], p_messages text[]) RETURNS SETOF lts.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_ords bigint[];
@@ -10,15 +10,17 @@ DECLARE
   v_notes text[];
 BEGIN
   WITH found AS (
-    SELECT k, e.ord, l.ctid AS at, e.outcome = ${OUTCOME_SLEEPS} AS sleeps, CASE WHEN e.outcome = ${OUTCOME_SLEEPS} AND l.has_unseen THEN e.ended_at ELSE e.due_at END AS due_at,
-      CASE WHEN l.is_last AND e.final_state < ${NO_STATE}
-        THEN NOT EXISTS (SELECT FROM lts.schedule s WHERE s.group_id = l.group_id AND s.task_id = split_part(substr(l.task_id, 2), '#', 1) OFFSET 0)
-        ELSE l.is_last IS TRUE END AS is_last
+    SELECT k, e.ord, l.ctid AS at, e.outcome = ${OUTCOME_SLEEPS} AS sleeps,
+      -- Only lts.promote parks a sleeper, so it must wait.
+      CASE WHEN e.outcome <> ${OUTCOME_SLEEPS} THEN e.due_at
+        ELSE greatest(CASE WHEN l.has_unseen THEN e.ended_at ELSE e.due_at END, CASE WHEN l.is_suspended THEN e.ended_at + 1 END) END AS due_at,
+      CASE WHEN l.is_suspended THEN e.final_state = ${NO_STATE} AND e.outcome <> ${OUTCOME_SLEEPS} ELSE l.is_last IS TRUE END AS is_last
     FROM unnest(p_rows) k, lts.end_row(p_ends, k) e,
-      LATERAL (SELECT ctid, part, state, attempts, is_last, has_unseen, group_id, task_id FROM lts.live WHERE seq = e.seq OFFSET 0) l
+      LATERAL (SELECT ctid, part, state, attempts, is_last, has_unseen, lts.is_suspended(group_id, task_id) FROM lts.live WHERE seq = e.seq OFFSET 0) l
     WHERE e.final_state <= ${NO_STATE} AND l.state = ${EXECUTING} AND l.attempts = e.attempt AND l.part = e.part
   ), moved AS (
     UPDATE lts.live l SET due_at = f.due_at, is_asleep = nullif(f.sleeps, false), retry_times = e.retry_times, lost_times = e.lost_times,
+      is_last = NULL, is_handed_over = nullif(e.final_state < ${NO_STATE}, false),
       state = CASE WHEN f.due_at <= e.ended_at THEN ${READY} ELSE ${WAITING} END
     FROM found f, lts.end_row(p_ends, f.k) e WHERE l.ctid = f.at AND NOT f.is_last
     RETURNING f.k, e.ord, e.outcome, e.truncated, e.started_at, e.ended_at, l.seq, l.id, l.due_at, l.state, l.attempts, l.worker_id, l.fence, l.assigned_at,

@@ -9,15 +9,15 @@ DECLARE
   v_states lts.outcome[];
 BEGIN
   WITH found AS (
-    SELECT k, l.ctid AS at, l.state FROM unnest(p_rows) k, lts.hand_row(p_hands, k) h,
-      LATERAL (SELECT ctid, part, state, attempts FROM lts.live WHERE seq = h.seq OFFSET 0) l
+    SELECT k, l.ctid AS at, l.state, l.is_handed_over FROM unnest(p_rows) k, lts.hand_row(p_hands, k) h,
+      LATERAL (SELECT ctid, part, state, attempts, is_handed_over FROM lts.live WHERE seq = h.seq OFFSET 0) l
     WHERE l.part = h.part AND CASE WHEN h.flags & ${REASSIGNS} = 0 THEN l.state = ${READY} AND l.attempts = h.attempt - 1 ELSE l.state >= ${EXECUTING} AND l.attempts = h.attempt END
   ), moved AS (
     UPDATE lts.live l SET attempts = h.attempt, worker_id = p_workers[h.worker_index], assigned_at = h.assigned_at,
       state = CASE WHEN f.state = ${READY} THEN ${EXECUTING} ELSE f.state END, fence = CASE WHEN f.state = ${READY} THEN h.fence ELSE l.fence END,
-      is_asleep = NULL, has_unseen = CASE WHEN f.state > ${READY} THEN l.has_unseen END, last_save = CASE WHEN f.state > ${READY} THEN l.last_save END
+      is_asleep = NULL, is_handed_over = NULL, has_unseen = CASE WHEN f.state > ${READY} THEN l.has_unseen END, last_save = CASE WHEN f.state > ${READY} THEN l.last_save END
     FROM found f, lts.hand_row(p_hands, f.k) h WHERE l.ctid = f.at
-    RETURNING h.ord, h.flags & ${WANTS_JOB} AS wants, l.id, l.assigned_at, l.part, l.group_id, CASE WHEN f.state = ${READY} THEN l.limit_key END AS started_key, l.checkpoint, l.signals
+    RETURNING h.ord, h.flags & ${WANTS_JOB} AS wants, l.id, l.assigned_at, l.part, l.group_id, CASE WHEN f.state = ${READY} AND f.is_handed_over IS NULL THEN l.limit_key END AS started_key, l.checkpoint, l.signals
   )
   SELECT array_agg(ord), array_agg(ord) FILTER (WHERE wants = ${WANTS_JOB}), array_agg(id) FILTER (WHERE wants = ${WANTS_JOB}),
     array_agg(lts.key_note(part, group_id, started_key)) FILTER (WHERE started_key IS NOT NULL), array_agg(assigned_at) FILTER (WHERE started_key IS NOT NULL),

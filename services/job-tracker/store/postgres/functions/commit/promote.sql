@@ -2,13 +2,19 @@
 CREATE OR REPLACE FUNCTION lts.promote(p_ord bigint, p_part int, p_now bigint, p_limit int, p_release_at bigint) RETURNS SETOF lts.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_seqs bigint[];
+  v_notes text[];
 BEGIN
   WITH due AS (
-    SELECT ctid AS at FROM lts.live WHERE part = p_part AND state = ${WAITING} AND due_at <= p_now ORDER BY due_at, seq LIMIT p_limit
+    SELECT ctid AS at, CASE WHEN is_asleep THEN lts.is_suspended(group_id, task_id) ELSE false END AS parks
+    FROM lts.live WHERE part = p_part AND state = ${WAITING} AND due_at <= p_now ORDER BY due_at, seq LIMIT p_limit
   ), moved AS (
-    UPDATE lts.live l SET state = ${READY} FROM due d WHERE l.ctid = d.at RETURNING l.seq
+    UPDATE lts.live l SET state = CASE WHEN d.parks THEN ${WAITING} ELSE ${READY} END, due_at = CASE WHEN d.parks THEN ${PARKED_UNTIL} ELSE l.due_at END
+    FROM due d WHERE l.ctid = d.at RETURNING l.seq, l.group_id, l.limit_key, d.parks
   )
-  SELECT array_agg(seq) INTO v_seqs FROM moved;
+  SELECT array_agg(seq) FILTER (WHERE NOT parks), array_agg(lts.key_note(p_part, group_id, limit_key)) FILTER (WHERE parks) INTO v_seqs, v_notes FROM moved;
+  IF v_notes IS NOT NULL THEN
+    PERFORM lts.note_keys(v_notes);
+  END IF;
   IF v_seqs IS NOT NULL THEN
     RETURN QUERY SELECT * FROM lts.hold_keyed(array_fill(p_ord::int, ARRAY[cardinality(v_seqs)]), v_seqs);
   END IF;

@@ -42,7 +42,7 @@ BEGIN
       SELECT *, row_number() OVER (ORDER BY priority, seq) <= s.places AS is_first FROM (
         SELECT *, true AS is_ready FROM lts.key_runs(s.group_id, s.name, 'ready', NULL)
         UNION ALL SELECT *, false FROM lts.key_runs(s.group_id, s.name, 'held', s.held)) c) r
-    WHERE NOT s.is_plain AND CASE WHEN r.is_ready THEN NOT r.is_first AND (s.holds_urgent OR r.priority > -2147483648) ELSE r.is_first END
+    WHERE NOT s.is_plain AND CASE WHEN r.is_ready THEN NOT r.is_first AND (s.holds_urgent OR r.priority NOT IN (-2147483648, -2147483648 - 4294967296)) ELSE r.is_first END
   ), moved AS (
     UPDATE lts.live l SET state = CASE WHEN m.is_ready THEN ${WAITING} ELSE ${READY} END, due_at = CASE WHEN m.is_ready THEN lts.held_by_key() ELSE p_release_at END
     FROM moves m WHERE l.ctid = m.at RETURNING l.seq, l.id, l.group_id, m.is_ready

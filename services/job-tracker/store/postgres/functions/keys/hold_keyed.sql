@@ -1,4 +1,4 @@
--- Returns the outcomes of rows that have just become ready. Those with a key are held by it instead.
+-- Returns the outcomes of rows that have just become ready. Those with a key are held by it instead, unless they are handed over.
 CREATE OR REPLACE FUNCTION lts.hold_keyed(p_ords int[], p_seqs bigint[]) RETURNS SETOF lts.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_ords int[];
@@ -8,7 +8,7 @@ BEGIN
   SELECT array_agg(p_ords[k]) FILTER (WHERE l.limit_key IS NULL), array_agg(p_seqs[k]) FILTER (WHERE l.limit_key IS NULL),
     array_agg(lts.key_note(l.part, l.group_id, l.limit_key)) FILTER (WHERE l.limit_key IS NOT NULL)
   INTO v_ords, v_seqs, v_notes
-  FROM generate_subscripts(p_seqs, 1) k, LATERAL (SELECT part, group_id, limit_key FROM lts.live WHERE seq = p_seqs[k] OFFSET 0) l;
+  FROM generate_subscripts(p_seqs, 1) k, LATERAL (SELECT part, group_id, CASE WHEN is_handed_over IS NULL THEN limit_key END AS limit_key FROM lts.live WHERE seq = p_seqs[k] OFFSET 0) l;
   IF v_seqs IS NOT NULL THEN
     RETURN QUERY SELECT * FROM lts.ready_rows(v_ords, v_seqs);
   END IF;
@@ -18,7 +18,7 @@ BEGIN
   PERFORM lts.note_keys(v_notes);
   RETURN QUERY WITH held AS (
     UPDATE lts.live l SET state = ${WAITING}, due_at = lts.held_by_key()
-    FROM generate_subscripts(p_seqs, 1) k, LATERAL (SELECT ctid AS at, limit_key FROM lts.live WHERE seq = p_seqs[k] OFFSET 0) f
+    FROM generate_subscripts(p_seqs, 1) k, LATERAL (SELECT ctid AS at, CASE WHEN is_handed_over IS NULL THEN limit_key END AS limit_key FROM lts.live WHERE seq = p_seqs[k] OFFSET 0) f
     WHERE l.ctid = f.at AND f.limit_key IS NOT NULL
     RETURNING p_ords[k] AS ord, l.seq, l.id, l.group_id
   )

@@ -11,7 +11,7 @@ BEGIN
     RETURN;
   END IF;
   SELECT v_run.limit_key IS NOT NULL AND in_order AND v_run.state <> ${READY}, paused INTO v_keeps_order, v_is_held FROM lts.key_limits(p_group, v_run.limit_key);
-  v_is_held := v_is_held OR v_keeps_order;
+  v_is_held := (v_is_held OR v_keeps_order) AND v_run.is_handed_over IS NULL;
   v_priority := CASE WHEN v_keeps_order AND v_run.attempts = 0 THEN v_run.priority ELSE -2147483648 END;
   IF v_priority = v_run.priority AND (CASE WHEN v_is_held THEN v_run.due_at = lts.held_by_key() ELSE v_run.state = ${READY} END) THEN
     RETURN;

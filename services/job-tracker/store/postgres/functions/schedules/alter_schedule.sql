@@ -44,6 +44,7 @@ BEGIN
     RETURN;
   ELSIF p_change = ${CHANGE_RESUME} THEN
     PERFORM lts.let_go_on(p_group, p_task);
+    PERFORM lts.wake_parked(p_part, p_group, p_task, p_at);
   ELSIF p_change IN (${CHANGE_SUSPEND}, ${CHANGE_DELETE}) THEN
     RETURN QUERY SELECT * FROM lts.stop_runs(p_ord, p_part, p_group, p_task, CASE p_change WHEN ${CHANGE_SUSPEND} THEN ${BY_SUSPEND} ELSE ${BY_DELETE} END, p_at, p_most);
   END IF;

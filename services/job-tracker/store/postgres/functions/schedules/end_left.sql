@@ -11,7 +11,7 @@ BEGIN
   END IF;
   SELECT task_id INTO v_next FROM lts.runs_from(p_group, p_task, v_note.next_key, p_most + 1) OFFSET p_most;
   FOR v_run IN SELECT * FROM lts.runs_from(p_group, p_task, v_note.next_key, p_most) r
-    WHERE r.seq <= v_note.last_seq AND r.state < ${EXECUTING} AND NOT lts.is_spared(p_task, r.task_id, p_by) ORDER BY r.seq
+    WHERE r.seq <= v_note.last_seq AND r.state < ${EXECUTING} AND NOT lts.is_spared(p_task, r.task_id, p_by, r.is_asleep OR r.is_handed_over) ORDER BY r.seq
   LOOP
     RETURN NEXT lts.end_run(v_run, p_ord, p_by, p_at);
   END LOOP;

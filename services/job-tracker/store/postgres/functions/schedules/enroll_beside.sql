@@ -39,6 +39,7 @@ BEGIN
   WHERE sched = v_old.sched RETURNING * INTO v_next;
   IF e.suspended IS NOT TRUE AND lts.has_runs(p_group, e.task) THEN
     PERFORM lts.let_go_on(p_group, e.task);
+    PERFORM lts.wake_parked(v_old.part, p_group, e.task, e.created);
   END IF;
   RETURN lts.outcome(lts.outcome_kind('enrolled'), e.ord, array_remove(ARRAY[v_old.sched, v_old.version + 1, v_next.last_at], NULL), v_old.id, v_next.ran);
 END $$;

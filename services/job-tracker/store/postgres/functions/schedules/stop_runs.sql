@@ -7,7 +7,7 @@ DECLARE
 BEGIN
   FOR v_run IN SELECT * FROM (
       SELECT * FROM lts.runs_of(p_group, p_task) WHERE NOT v_many UNION ALL SELECT * FROM lts.running_of(p_part, p_group, p_task) WHERE v_many) r
-    WHERE NOT lts.is_spared(p_task, r.task_id, p_by) ORDER BY r.seq
+    WHERE NOT lts.is_spared(p_task, r.task_id, p_by, r.is_asleep OR r.is_handed_over) ORDER BY r.seq
   LOOP
     IF v_run.state < ${EXECUTING} THEN
       RETURN NEXT lts.end_run(v_run, p_ord, p_by, p_at);
