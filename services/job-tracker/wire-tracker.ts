@@ -60,6 +60,8 @@ import { StoreClock } from './queue/store-clock.js';
 import { TrackerMetrics } from './metrics.js';
 import type { TrackerPorts } from './tracker-ports.js';
 import { type Users, wireUsers } from './users/wire-users.js';
+import { SignalRelay } from './catalog/signal-relay.js';
+import { stateForTask, type TaskSignalDeps } from './dispatch/task-signals.js';
 
 /** Callbacks of a tracker's life cycle for its components. */
 export interface TrackerLife extends OwnershipEvents {
@@ -126,6 +128,7 @@ export interface TrackerDeps {
   catalogRequests: CatalogRequests;
   definitions: Definitions;
   failureHandlers: FailureHandlers;
+  signalRelay: SignalRelay;
   audit: AuditTrail;
   revoked: RevokedTokens;
   users: Users;
@@ -317,6 +320,13 @@ function wireRequests(deps: TrackerDeps, { config, registry, newId, log }: Track
   deps.catalogRequests = new CatalogRequests(deps);
   deps.definitions = new Definitions({ ...deps, newId });
   deps.failureHandlers = new FailureHandlers({ ...deps, log });
+  deps.signalRelay = new SignalRelay(deps, log);
+  const signalDeps: TaskSignalDeps = {
+    store: deps.store,
+    groups,
+    see: ({ id, nodeGroup }, seen) => deps.signalRelay.send({ id, nodeGroup, seen }),
+  };
+  dispatcher.readSignalsWith((execution, job, own) => stateForTask(signalDeps, execution, job, own));
   deps.audit = new AuditTrail({ ...deps, log });
   deps.revoked = new RevokedTokens({ ...deps, log });
   deps.users = wireUsers({ ...deps, log });
@@ -353,5 +363,6 @@ function wireAlerts(deps: TrackerDeps, ports: TrackerPorts, life: TrackerLife): 
   deps.problems.onRound(() => {
     deps.alerts.round();
     void deps.failureHandlers.pass();
+    void deps.signalRelay.pass();
   });
 }

@@ -182,7 +182,11 @@ describe.each(['gateway', 'tracker'] as const)('at the %s', (node) => {
         reason: 'NOT_PERMITTED',
       });
     expect(await as('hook').signal({ instance_id: id }, 'packed', { card: '4111' })).toBe(id);
-    expect((await asleep(2)).run_state).toEqual({ checkpoint: '{"page":7}', signals: { packed: '{"card":"4111"}' } });
+    expect((await asleep(2)).run_state).toEqual({
+      checkpoint: '{"page":7}',
+      signals: { packed: '{"card":"4111"}' },
+      unseen_signals: [],
+    });
     const shown = (await run('ada', 'job', 'get', id)).out;
     expect(shown).toMatch(
       /checkpoint +\{"page":7\}\nsignal packed +\{"card":"4111"\}[^]*retries +0 of 0[^]*SLEEPS[^]*SLEEPS/,

@@ -24,9 +24,9 @@ class Scene {
   readonly world: World;
   readonly #calls: ReturnType<typeof ownerCalls>;
 
-  constructor(seed: number) {
+  constructor(seed: number, size: { partitions?: number; groups?: number } = {}) {
     const quiet = { partitions: 1, groups: 1, workersPerGroup: 1, workThreads: 4, loadUntilMs: 0, stepMs: 0 };
-    const world = (this.world = new World({ ...settingsOf(seed), ...quiet, storeHasClock: true }));
+    const world = (this.world = new World({ ...settingsOf(seed), ...quiet, ...size, storeHasClock: true }));
     const process = new Process('person', 'person');
     const clock = new NodeClock(world.scheduler, process, world.storeWall);
     const ownerOf = (): string | undefined => world.trackers.find(({ running }) => running !== undefined)?.address;
@@ -106,6 +106,20 @@ const withApproval = (timeout: number): Job => ({
 });
 
 describe('a signal', () => {
+  it('reaches waits in the groups of other trackers, and is seen there', async () => {
+    const scene = new Scene(2, { partitions: 8, groups: 6 });
+    const workflow = { steps: [{ name: 'wait', job: waitForPaid }] };
+    const steps = [2, 3, 4, 5].map((n) => ({ name: `s${n}`, job: { node_group: `group-${n}`, workflow } }));
+    const ids = await scene.play(8, async (index) => {
+      await scene.sleep(20_000);
+      const id = await scene.submit({ workflow: { steps: [steps[index % 4]] } });
+      await scene.sleep(index < 4 ? 0 : 5_000);
+      await scene.signal(id);
+      return scene.sleep(40_000).then(() => id);
+    });
+    expect(ids.map((id) => scene.row(id))).toMatchObject(ids.map(() => ({ state: 'SUCCEEDED', kept: { unseen: [] } })));
+  });
+
   it('ends a sleep at whatever point it comes', async () => {
     const scene = new Scene(2);
     const { db } = scene.world;

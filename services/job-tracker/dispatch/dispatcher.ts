@@ -22,6 +22,9 @@ interface PartChecks {
   findParts(execution: Execution): Promise<boolean> | undefined;
 }
 
+/** See `stateForTask` of task-signals.ts. */
+type StateForTask = (execution: Execution, job: Buffer, own?: RunState) => Promise<RunState | undefined> | undefined;
+
 /** Pause of a group after the store refused a start. */
 const restMs = 500;
 
@@ -53,6 +56,7 @@ export class Dispatcher {
   /** Groups with a timer for their rows aside. */
   readonly #retrying = new Set<GroupQueue>();
   #onSlotsLeft: (group: GroupQueue) => void = () => undefined;
+  #stateForTask: StateForTask = () => undefined;
   #stopped = false;
 
   constructor(
@@ -77,6 +81,11 @@ export class Dispatcher {
   /** Sets the listener that gets the slots which the ready rows of a group with held admits have left. */
   onSlotsLeft(listener: (group: GroupQueue) => void): void {
     this.#onSlotsLeft = listener;
+  }
+
+  /** Sets the source of the signals of tasks. */
+  readSignalsWith(stateForTask: StateForTask): void {
+    this.#stateForTask = stateForTask;
   }
 
   /** Prevents all further starts. */
@@ -304,14 +313,18 @@ export class Dispatcher {
   #send(worker: Worker, execution: Execution, job: Buffer, state: RunState | undefined): void {
     const session = worker.session as WorkerSession;
     const found = execution.attempt > 1 ? this.#runParts.findParts(execution) : undefined;
-    if (found === undefined) return this.#write(session, execution, job, state);
+    const read = this.#stateForTask(execution, job, state)?.then(
+      (full) => ((state = full), true),
+      () => this.#clock.sleep(restMs).then(() => false),
+    );
+    if (found === undefined && read === undefined) return this.#write(session, execution, job, state);
     execution.resending = true;
     session.reserve(job.length);
-    void found.then((isKnown) => {
+    void Promise.all([found, read]).then((reads) => {
       session.unreserve(job.length);
       execution.resending = false;
       if (this.#groups.executions.get(execution.id) !== execution || execution.finishing) return;
-      if (isKnown && !session.closed && worker.session === session && !execution.cancelling)
+      if (!reads.includes(false) && !session.closed && worker.session === session && !execution.cancelling)
         this.#write(session, execution, job, state);
       else this.#workers.notSent(worker, execution);
       this.#workers.flush();

@@ -7,7 +7,8 @@ import { withItemSteps } from '../../../shared/workflow/step-items.js';
 import { storedSteps } from '../status/stored-steps.js';
 import type { InstanceRow } from '../store/status-store.js';
 import { requireStartAround } from './require-start-around.js';
-import { jobOf, type RunStateDeps, storeSignal } from './run-state.js';
+import { jobOf, type RunStateDeps } from './run-state.js';
+import { storeSignal } from './pass-signals.js';
 
 /**
  * Approves or rejects a run that waits for it, or that step of a workflow. The first decision stays, and only the same

@@ -72,6 +72,8 @@ export interface Execution extends Omit<ExecutingRow, 'taskId'> {
   finishing: boolean;
   /** Whether the attempt is being sent again, so that nobody else may send it. */
   resending: boolean;
+  /** False if neither its run nor one around it has a signal. Undefined if that is not known. */
+  hasSignals: boolean | undefined;
   /** Beginning of its message if it ends CANCELLED. It names the run for which it was cancelled. */
   cancelReason: string;
   /** Whether the worker has the attempt, as far as is known: it was sent or listed, and was in all later lists. */
@@ -188,6 +190,7 @@ export class OwnedGroups {
       partition,
       finishing: false,
       resending: false,
+      hasSignals: undefined,
       cancelReason: '',
       onWorker: false,
       knownSince: undefined,

@@ -3,8 +3,8 @@
  * except for the checkpoint of a success, and a new run can begin with a state.
  *
  * A run sleeps as a waiting row whose last attempt ended with SLEEPS. A signal makes such a row due, and the next
- * `promote` makes it ready like any other. A signal that comes after the start of an attempt is unseen, and an unseen
- * signal makes the sleep of that attempt end at once. Only `start` marks signals as seen: the worker of a reassigned
+ * `promote` makes it ready like any other. A signal that comes after the start of an attempt sets `has_unseen`, which
+ * makes the sleep of that attempt end at once. Only `start` clears it: the worker of a reassigned
  * attempt may have its first task after all. So no signal is slept through, and a runner must bear a needless wake.
  *
  * A suspension spares the sleepers of its schedule. `promote` parks one that becomes due meanwhile, and the resume or an
@@ -62,4 +62,13 @@ export interface SignalOutcome {
   result: (typeof signalResults)[number];
   /** `known`: the stored value. */
   value?: string | undefined;
+}
+
+/** Removes names from the `unseenSignals` of a run, live or ended. A stored signal adds its name there. */
+export interface See {
+  kind: 'see';
+  partition: number;
+  nodeGroup: string;
+  id: string;
+  names: string[];
 }

@@ -138,6 +138,8 @@ export interface InstanceRow {
   job: Buffer | undefined;
   /** Checkpoint and signals. Only `findInstance` returns them. */
   runState?: RunState | undefined;
+  /** Names of the signals that no runner and no wait has got. Only `findInstance` returns them. */
+  unseenSignals?: string[] | undefined;
   /** Whether it has gone to sleep and not started since. Only `findInstance` returns this. */
   isAsleep?: true | undefined;
 }

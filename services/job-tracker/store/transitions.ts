@@ -2,7 +2,7 @@ import type { Limit, LimitOutcome } from './group-limits.js';
 import type { AttemptOutcome, FinalState } from './instance-state.js';
 import type { HeldRun, Hurry, HurryOutcome, LimitKey } from './key-store.js';
 import type { EndedQueued, NewlyReady, RunPolicy, WorkerIdentity } from './queue-rows.js';
-import type { RunState, Save, SaveOutcome, Signal, SignalOutcome } from './run-state-store.js';
+import type { RunState, Save, SaveOutcome, See, Signal, SignalOutcome } from './run-state-store.js';
 import type {
   Alter,
   AlterOutcome,
@@ -35,7 +35,8 @@ export type Transition =
   | LimitKey
   | Hurry
   | Save
-  | Signal;
+  | Signal
+  | See;
 
 /** Step 1: accepts a job. */
 export interface Admit {
@@ -185,6 +186,7 @@ export interface Outcomes {
   hurry: HurryOutcome;
   save: SaveOutcome;
   signal: SignalOutcome;
+  see: { kind: 'see' };
 }
 
 export type OutcomeOf<T extends Transition> = Outcomes[T['kind']];

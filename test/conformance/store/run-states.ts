@@ -120,6 +120,26 @@ export function runStates(fixture: () => StoreFixture): void {
     expect((await row())?.message).toBe('cancelled while it slept');
   });
 
+  it('lists signals as unseen until they are seen, also after the end', async () => {
+    const seq = await open.running({ id });
+    const see = (names: string[], nodeGroup = 'group'): Transition => ({
+      kind: 'see',
+      partition: 0,
+      nodeGroup,
+      id,
+      names,
+    });
+    await open.commit([
+      ...['c', '1', 'a'].map((name) => signal(id, name, '')),
+      see(['1']),
+      finish(seq),
+      see(['a'], 'b'),
+    ]);
+    expect((await row())?.unseenSignals).toEqual(['c', 'a']);
+    await open.one(see(['a', 'c']));
+    expect(await row()).not.toHaveProperty('unseenSignals');
+  });
+
   it('keeps the first value of a name, and refuses signals beyond the limits', async () => {
     const other = newId();
     await open.commit([admit({ id }), admit({ id: other, taskId: 'other' })]);

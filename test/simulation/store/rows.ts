@@ -69,6 +69,7 @@ export interface KeptState {
   signals?: Record<string, string>;
   lastSave?: number;
   hasUnseen?: boolean;
+  unseen?: string[];
   isAsleep?: boolean;
   isHandedOver?: boolean;
   dueBy?: number;

@@ -3,6 +3,7 @@ import type {
   RunState,
   Save,
   SaveOutcome,
+  See,
   Signal,
   SignalOutcome,
 } from '../../../services/job-tracker/store/run-state-store.js';
@@ -32,11 +33,23 @@ export function signal(tables: Tables, t: Signal): SignalOutcome {
   const isNotDue = row.state === 'WAITING' && row.dueAt > t.at && row.dueAt < heldUntil;
   const refusal = signalRefusal(t, row.kept?.signals ?? {}, isNotDue);
   if (refusal !== undefined) return refusal;
-  row.kept = { ...row.kept, hasUnseen: true, signals: { ...row.kept?.signals, [t.name]: t.value } };
+  row.kept = {
+    ...row.kept,
+    hasUnseen: true,
+    unseen: [...(row.kept?.unseen ?? []), t.name],
+    signals: { ...row.kept?.signals, [t.name]: t.value },
+  };
   if (!isNotDue || !(t.endsWait || row.kept.isAsleep)) return { kind: 'signal', result: 'stored' };
   row.dueAt = t.at;
   noteKey(tables, row);
   return { kind: 'signal', result: 'woke' };
+}
+
+export function see(tables: Tables, { id, nodeGroup, names }: See): { kind: 'see' } {
+  const row = tables.byId.get(id);
+  if (row?.nodeGroup === nodeGroup && row.kept?.unseen)
+    row.kept = { ...row.kept, unseen: row.kept.unseen.filter((name) => !names.includes(name)) };
+  return { kind: 'see' };
 }
 
 /** Returns the member for an outcome or a row. */

@@ -36,7 +36,7 @@ import {
 import { areTooMany, endRuns } from './end-runs.js';
 import { giveTurns, hurry, limitKey, startInKey } from './keys.js';
 import { attemptOf, newlyReady, type Row, type Tables, taskKey } from './rows.js';
-import { save, signal, keptStateOf } from './run-states.js';
+import { keptStateOf, save, see, signal } from './run-states.js';
 import { alter, cancelSchedule, enroll, fire, release } from './schedule-transitions.js';
 import { parkedUntil } from '../../../services/job-tracker/store/run-state-store.js';
 
@@ -77,6 +77,8 @@ export function applyTransition(tables: Tables, t: Transition): Outcome {
       return limitKey(tables, t);
     case 'hurry':
       return hurry(tables, t);
+    case 'see':
+      return see(tables, t);
     case 'save':
       return save(tables, t);
     case 'signal':

@@ -42,6 +42,7 @@ export function stateEntries({ run_state: state }: Instance__Output): Entry[] {
   return [
     ['checkpoint', state?.checkpoint ?? ''],
     ...signals.map(([name, value]): Entry => [`signal ${name}`, oneLine(value) || '(no value)']),
+    ['unseen signals', state?.unseen_signals.filter((name) => name !== decisionSignal).join(', ') ?? ''],
   ];
 }
 

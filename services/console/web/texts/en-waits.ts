@@ -18,4 +18,5 @@ export const enWaits = {
   rejected: (by: string): string => (by === '' ? 'Rejected' : `Rejected by ${by}`),
   checkpoint: 'Checkpoint',
   signals: 'Signals',
+  unseenSignal: (name: string): string => `${name} (not seen)`,
 };

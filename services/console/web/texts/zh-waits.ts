@@ -20,4 +20,5 @@ export const zhWaits: typeof enWaits = {
   rejected: (by) => (by === '' ? '已驳回' : `已由 ${by} 驳回`),
   checkpoint: '检查点',
   signals: '信号',
+  unseenSignal: (name) => `${name}（未被接收）`,
 };

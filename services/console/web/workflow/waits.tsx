@@ -157,7 +157,7 @@ export function RunState({ run: { run_state: state } }: { run: Run }): JSX.Eleme
           <dl class="pairs">
             {signals.map(([name, value]) => (
               <div key={name}>
-                <dt>{name}</dt>
+                <dt>{state?.unseen_signals?.includes(name) ? words.unseenSignal(name) : name}</dt>
                 <dd>{value && <Block text={value} />}</dd>
               </div>
             ))}

@@ -10,6 +10,8 @@ type Plain = 'seq' | 'nodeGroup' | 'taskId' | 'type' | 'priority' | 'attempts' |
 export interface InstanceColumns
   extends Pick<InstanceRow, Plain | 'createdAt' | 'dueAt' | 'scheduledAt' | 'endedAt'>, RunStateColumns {
   isAsleep?: number | boolean | null;
+  /** A JSON list. */
+  unseen?: string | null;
   policy: string | null;
   worker: string | null;
   /** Worker and start of the running attempt, or of the one with which the instance has ended. */
@@ -46,6 +48,7 @@ export function toInstanceRow(
     job: data.job ?? undefined,
   };
   if (data.lastWorker !== null) row.lastAttempt = { worker: data.lastWorker, assignedAt: data.assignedAt ?? 0 };
+  if (data.unseen && data.unseen !== '[]') row.unseenSignals = JSON.parse(data.unseen) as string[];
   if (data.isAsleep) row.isAsleep = true;
   return Object.assign(
     row,

@@ -1,6 +1,6 @@
 import type { WorkerIdentity } from '../../queue-rows.js';
 import type { CommitBatch } from '../../queue-store.js';
-import type { RunState, Save, Signal } from '../../run-state-store.js';
+import type { RunState, Save, See, Signal } from '../../run-state-store.js';
 import { type Alter, type EndRuns, type Enroll, type Fire, heldUntil, type Release } from '../../schedule-store.js';
 import type { Transition } from '../../transitions.js';
 import { leftCodes, outcomeCodes, stateCodes } from '../../common/codes.js';
@@ -44,6 +44,7 @@ export const aloneCodes = {
   save: 13,
   signal: 14,
   addState: 15,
+  see: 16,
 } as const;
 const { CLIENT_MADE_ID, REPLACES, FROM_FAILSTORE, IGNORES, WANTS_JOB, REASSIGNS } = sqlCodes;
 
@@ -142,6 +143,7 @@ export class BatchPacker {
         return this.#single(ord, aloneCodes.hurry, t.partition, this.#group(t.nodeGroup, -1), t.at, 0, t.id, '');
       case 'save':
       case 'signal':
+      case 'see':
         return this.#addOfState(t, ord);
       case 'late':
         return this.#single(
@@ -170,9 +172,10 @@ export class BatchPacker {
     }
   }
 
-  #addOfState(t: Save | Signal, ord: number): void {
+  #addOfState(t: Save | Signal | See, ord: number): void {
     const place = [ord, aloneCodes[t.kind], t.partition, this.#group(t.nodeGroup, -1)] as const;
     if (t.kind === 'save') this.#single(...place, t.fence, t.sequence, t.id, t.value);
+    else if (t.kind === 'see') this.#single(...place, 0, 0, t.id, t.names.join(' '));
     else this.#single(...place, t.at, Number(t.endsWait), `${t.id} ${t.name}`, t.value);
   }
 

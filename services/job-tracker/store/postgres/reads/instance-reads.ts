@@ -55,7 +55,7 @@ const joins = `JOIN lts.node_group g USING (group_id)
 const isInstance = `i.answer < ${sqlCodes.ANSWER_DUPLICATE}`;
 
 const oneSelect = `SELECT ${columns}, i.job, l.is_asleep AS "isAsleep", coalesce(l.signals, e.signals)::text AS signals,
-  coalesce(l.checkpoint, e.checkpoint) AS checkpoint
+  coalesce(l.checkpoint, e.checkpoint) AS checkpoint, coalesce(l.unseen, e.unseen)::text AS unseen
   FROM lts.instance i ${joins} WHERE ${isInstance} AND i.id =`;
 
 /** Whether an instance belongs to a task: by the name of the task, or as a run of its schedule. */

@@ -18,7 +18,9 @@ export interface RunStateSql {
   begin: Statement<[seq: number]>;
   hasFence: Statement<[seq: number, fence: number]>;
   save: Statement<[seq: number, sequence: number, checkpoint: string]>;
-  signal: Statement<[seq: number, signals: string]>;
+  signal: Statement<[{ seq: number; signals: string; name: string }]>;
+  /** For the live and for the ended run. The names are a JSON list. */
+  see: Statement<[names: string, seq: number]>[];
   /** Returns whether the run has an unseen signal. */
   sleep: Statement<[seq: number], number>;
   add: Statement<[RunStateColumns & { seq: number }]>;
@@ -46,7 +48,14 @@ export function prepareRunStateSql(db: Database): RunStateSql {
        ON CONFLICT DO UPDATE SET last_save = excluded.last_save, checkpoint = excluded.checkpoint WHERE last_save < excluded.last_save`,
     ),
     signal: db.prepare(
-      'INSERT INTO run_state (seq, has_unseen, signals) VALUES (?, 1, ?) ON CONFLICT DO UPDATE SET has_unseen = 1, signals = excluded.signals',
+      `INSERT INTO run_state (seq, has_unseen, signals, unseen) VALUES (@seq, 1, @signals, json_array(@name))
+       ON CONFLICT DO UPDATE SET has_unseen = 1, signals = @signals, unseen = json_insert(coalesce(unseen, '[]'), '$[#]', @name)`,
+    ),
+    see: ['run_state', 'ended'].map((table) =>
+      db.prepare<[string, number]>(
+        `UPDATE ${table} SET unseen = (SELECT json_group_array(value) FROM json_each(unseen) WHERE value NOT IN (SELECT value FROM json_each(?)))
+         WHERE seq = ?`,
+      ),
     ),
     sleep: db
       .prepare<[number], number>(

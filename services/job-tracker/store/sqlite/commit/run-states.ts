@@ -1,5 +1,5 @@
 import { runStateColumns, runStateOf, signalRefusal } from '../../common/run-state-columns.js';
-import type { RunState, Save, SaveOutcome, Signal, SignalOutcome } from '../../run-state-store.js';
+import type { RunState, Save, SaveOutcome, See, Signal, SignalOutcome } from '../../run-state-store.js';
 import { heldUntil } from '../../schedule-store.js';
 import { moveWaiting } from './queued.js';
 import { factsOf, freshFactsOf, type WriterState } from './writer-state.js';
@@ -32,11 +32,17 @@ export function signal(w: WriterState, t: Signal): SignalOutcome {
   const notDue = dueAt > t.at && dueAt < heldUntil ? w.sql.waitingCounts.get(t.partition, dueAt, seq) : undefined;
   const refusal = signalRefusal(t, signals, notDue !== undefined);
   if (refusal !== undefined) return refusal;
-  w.states.signal.run(seq, JSON.stringify({ ...signals, [t.name]: t.value }));
+  w.states.signal.run({ seq, name: t.name, signals: JSON.stringify({ ...signals, [t.name]: t.value }) });
   w.hasStates = 1;
   if (notDue === undefined || !(t.endsWait || stored?.isAsleep)) return { kind: 'signal', result: 'stored' };
   moveWaiting(w, seq, facts, t.at);
   return { kind: 'signal', result: 'woke' };
+}
+
+export function see(w: WriterState, t: See): { kind: 'see' } {
+  const seq = seqOf(w, t) ?? -1;
+  for (const statement of w.states.see) statement.run(JSON.stringify(t.names), seq);
+  return { kind: 'see' };
 }
 
 /** Returns the state for an attempt that starts, which thereby sees all signals. */
@@ -50,7 +56,7 @@ export function fallAsleep(w: WriterState, seq: number): boolean {
   return w.states.sleep.get(seq) === 1;
 }
 
-function seqOf(w: WriterState, { id, nodeGroup, partition }: Save | Signal): number | undefined {
+function seqOf(w: WriterState, { id, nodeGroup, partition }: Save | Signal | See): number | undefined {
   const found = w.sql.seqById.get(id);
   const isOwn = found !== undefined && found.groupId === w.names.knownGroup(nodeGroup);
   return isOwn && factsOf(w, found.seq, partition) !== undefined ? found.seq : undefined;

@@ -61,7 +61,7 @@ const joins = `JOIN node_group g ON g.group_id = i.group_id
 const isInstance = `i.answer < ${answers.duplicate}`;
 
 const oneSelect = `SELECT ${columns}, i.job, s.is_asleep AS isAsleep, coalesce(s.signals, e.signals) AS signals,
-  coalesce(s.checkpoint, e.checkpoint) AS checkpoint
+  coalesce(s.checkpoint, e.checkpoint) AS checkpoint, coalesce(s.unseen, e.unseen) AS unseen
   FROM instance i ${joins} LEFT JOIN run_state s ON s.seq = i.seq`;
 
 const allSelect = `SELECT ${columns}, NULL AS job FROM instance i ${joins} WHERE i.seq >= ? AND i.seq < ? AND ${isInstance} ORDER BY i.seq DESC LIMIT ?`;

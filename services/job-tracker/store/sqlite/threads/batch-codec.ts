@@ -40,6 +40,7 @@ const kinds = [
   'hurry',
   'save',
   'signal',
+  'see',
 ] as const;
 const kindCodes = Object.fromEntries(kinds.map((kind, code) => [kind, code])) as Record<Transition['kind'], number>;
 
@@ -120,6 +121,7 @@ export class BatchPacker {
       case 'hurry':
       case 'save':
       case 'signal':
+      case 'see':
         // These are rare, so they need no columns.
         this.#strings.push(JSON.stringify(t));
         break;
@@ -268,6 +270,7 @@ export class BatchReader {
       case 'hurry':
       case 'save':
       case 'signal':
+      case 'see':
         return JSON.parse(this.text()) as Transition;
       case 'late': {
         const [id, message, attempt] = [this.text(), this.text(), this.number()];

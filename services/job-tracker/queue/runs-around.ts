@@ -1,0 +1,27 @@
+import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
+import { isId } from '../../../shared/ids.js';
+import { withItemSteps } from '../../../shared/workflow/step-items.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
+
+/** Reads a run and the runs of which it is a part or a step, in any group, from the innermost one. */
+export async function runsAround(store: WithStatus<'findInstance'>, id: string): Promise<InstanceRow[]> {
+  const runs = new Map<string, InstanceRow>();
+  let run = await store.status.findInstance({ id });
+  while (run !== undefined && !runs.has(run.id)) {
+    runs.set(run.id, run);
+    run = await (run.parent === undefined ? workflowOf(store, run) : store.status.findInstance({ id: run.parent }));
+  }
+  return [...runs.values()];
+}
+
+/** Finds the workflow of a step in another group. The task id names it, and counts only if the workflow names the group. */
+async function workflowOf(
+  store: WithStatus<'findInstance'>,
+  { taskId, nodeGroup }: InstanceRow,
+): Promise<InstanceRow | undefined> {
+  const [id = '', step] = taskId.split('/');
+  const run = step !== undefined && isId(id) ? await store.status.findInstance({ id }) : undefined;
+  const workflow = run?.nodeGroup !== nodeGroup && run?.endedAt === 0 && run.job && readGivenFields(run.job).workflow;
+  const steps = workflow ? withItemSteps(workflow).steps : [];
+  return steps.some(({ name, job }) => name === step && job?.node_group === nodeGroup) ? run : undefined;
+}
