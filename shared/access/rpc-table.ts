@@ -67,6 +67,7 @@ const rows: RpcRows = {
   'JobService/ChangeWorkflow': { ...changeRunsRow, scope: ofRun, target: ['instance_id'] },
   'JobService/RunNow': { ...operateRow, scope: ofRun, target: ['instance_id'] },
   'JobService/SaveCheckpoint': workRow,
+  'JobService/RestKey': workRow,
   'JobService/SignalJob': {
     ...operateRow,
     roles: ['submit', 'operate'],

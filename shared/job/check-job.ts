@@ -114,5 +114,6 @@ function checkPart(job: Job | Job__Output): void {
   if (!job.parent.instance_id) refuse('parent.instance_id', job.parent.instance_id, 'give the id of the run');
   if (isSchedule(job)) refuse('parent', job.parent, 'a part runs once; leave the fields of schedules out');
   if (job.need_feedback) refuse('need_feedback', true, 'the result of a part is for its run');
-  if (job.limit_key) refuse('limit_key', job.limit_key, 'a part has no key; its run keeps the place of the key');
+  if (job.limit_key && !job.parent.step)
+    refuse('limit_key', job.limit_key, 'a part has no key; its run keeps the place of the key');
 }

@@ -124,7 +124,7 @@ export const jobFields: JobFields = {
     inSteps: { refused: 'a step begins after others; give the time to the workflow' },
   },
   start_within: { ...attemptField, check: milliseconds, form: 'number', inShards: false, since: '0.20.0' },
-  limit_key: { ...rootField, check: limitKeyCheck, form: 'text', since: '0.20.0' },
+  limit_key: { ...rootField, inSteps: 'own', check: limitKeyCheck, form: 'text', since: '0.20.0' },
   max_retry_times: { ...attemptField, check: whole(0, 1_000, ''), form: 'number' },
   retry_policy: { ...attemptField, check: retryPolicyCheck, form: 'message' },
   need_feedback: { ...resultField, check: flag, form: 'flag' },

@@ -9,10 +9,13 @@ export const taskIdForm = /^[A-Za-z0-9._:/@+=,-](?:[A-Za-z0-9._:/@+=, -]{0,126}[
 export const groupForm = /^[A-Za-z0-9._:-]{1,64}$/;
 
 const taskIdRule = 'give 1 to 128 of the characters A-Z a-z 0-9 . _ : / @ + = , - and space inside';
+const keyForm = /^[^\0\p{Cs}]{1,128}$/u;
+const keyRule = 'give a text of 1 to 128 characters without NUL';
 const groupRule = 'give 1 to 64 of the characters A-Z a-z 0-9 . _ : -';
 
 export const taskIdCheck = matching(taskIdForm, taskIdRule, false);
-export const limitKeyCheck = matching(taskIdForm, taskIdRule, true);
+export const limitKeyCheck = matching(keyForm, keyRule, true);
+export const requiredKeyCheck = matching(keyForm, keyRule, false);
 export const groupCheck = matching(groupForm, groupRule, false);
 export const optionalGroupCheck = matching(groupForm, groupRule, true);
 

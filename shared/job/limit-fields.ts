@@ -14,7 +14,10 @@ export const noLimit = -1;
 export const maxGroupRate = 1_000_000;
 /** Maximum starts per second of a key. */
 export const maxKeyRate = 10_000;
-export const minRate = 0.001;
+export const minRate = 0.000_001;
+
+/** First release whose trackers know any text as a key, keys of steps, rests and `even_starts`. */
+export const widerKeysSince = '0.23.0';
 export const maxRunningLimit = 2 ** 31 - 1;
 
 /** Priority of a run that was hurried. Only a pause or the order of its key holds such a run again. */
@@ -46,13 +49,18 @@ export const groupLimitChecks: LimitChecks<GroupLimits> = {
   key_max_running: keyLimitChecks.max_running,
   key_starts_per_second: keyLimitChecks.starts_per_second,
   key_in_order: flag,
+  even_starts: flag,
   paused: flag,
 };
 
-/** Throws OLDER_TRACKER if the tracker has ignored a limit for each key, as those before 0.20.0 do. */
+/** Throws OLDER_TRACKER if the tracker has ignored a limit that is newer than it. */
 export function requireKeyLimits(sent: GroupLimits, stored: GroupLimits | null): void {
   for (const [name, value] of Object.entries(sent))
-    if (name.startsWith('key_') && Number(value) > 0 && stored?.[name as keyof GroupLimits] === undefined)
+    if (
+      (name.startsWith('key_') || name === 'even_starts') &&
+      Number(value) > 0 &&
+      stored?.[name as keyof GroupLimits] === undefined
+    )
       throw new LtsError(
         'OLDER_TRACKER',
         `the JobTracker has ignored ${name}, and set the other limits; update all JobTrackers`,

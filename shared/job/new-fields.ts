@@ -137,6 +137,8 @@ export interface CommonFields extends Pick<
 export interface NewStepJob extends CommonFields {
   /** Group that runs the step. Default: that of the workflow. */
   node_group?: string;
+  /** Key whose limits apply to this step across all runs. If a run around it has a key, that one applies instead. */
+  limit_key?: string;
   sharding?: NewSharding | null;
   workflow?: NewWorkflow | null;
   wait?: NewWait | null;

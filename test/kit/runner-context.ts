@@ -44,6 +44,7 @@ export function contextOf(job: Job): TestContext {
     truncatedInputs: [],
     checkpoint: undefined,
     save: unused,
+    restKey: unused,
     signals: {},
     addParts: unused,
     waitForParts: unused,

@@ -1,5 +1,5 @@
 import { isStuck } from '../../services/job-tracker/recover/check-keys.js';
-import { allKeys, heldByKeyUntil, type KeyLimits } from '../../services/job-tracker/store/key-store.js';
+import { allKeys, heldByKeyUntil, type KeyLimits, mainKeyOf } from '../../services/job-tracker/store/key-store.js';
 import type { Outcome, Transition } from '../../services/job-tracker/store/transitions.js';
 import { Random } from './random.js';
 import { keepsPlace } from './store/changes.js';
@@ -68,13 +68,13 @@ export class KeyChecks {
     const { id, nodeGroup, policy } = row;
     if (policy.limitKey === undefined || this.#released.delete(row.seq)) return;
     if (this.#handedOver.has(`${row.seq} ${row.attempts}`)) return;
-    const name = `${nodeGroup} ${policy.limitKey}`;
+    const name = `${nodeGroup} ${mainKeyOf(policy.limitKey)}`;
     const limits = { ...this.#limits.get(`${nodeGroup} ${allKeys}`), ...this.#limits.get(name) };
     const others = [...tables.live.values()].filter(
       (other) => other !== row && other.nodeGroup === nodeGroup && other.policy.limitKey === policy.limitKey,
     );
     if (limits.isPaused) this.#violate(`${id} started while key ${name} is paused`);
-    if (this.#hurried.has(id)) return;
+    if (this.#hurried.has(id) || mainKeyOf(policy.limitKey) !== policy.limitKey) return;
     const max = limits.inOrder ? 1 : limits.maxRunning;
     // A hurried run counts only from the next turn of its key.
     const running = others.filter((other) => keepsPlace(other) && !this.#hurried.has(other.id)).length + 1;

@@ -23,6 +23,7 @@ describe('the limits of a caller', () => {
     // Only workers make these calls.
     const ofWorkers = [
       'JobService/SaveCheckpoint',
+      'JobService/RestKey',
       'WorkerService/Work',
       'TaskService/TakeTasks',
       'TaskService/ExtendTask',

@@ -3,7 +3,7 @@ import type { KeyLimits__Output } from '../../../shared/grpc/generated/lts/v1/Ke
 import type { ListKeysRequest } from '../../../shared/grpc/generated/lts/v1/ListKeysRequest.js';
 import type { ListKeysResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListKeysResponse.js';
 import { type FieldCheck, flag, type Values } from '../../../shared/job/field-checks.js';
-import { groupCheck, limitKeyCheck, taskIdCheck } from '../../../shared/job/job-names.js';
+import { groupCheck, limitKeyCheck, requiredKeyCheck } from '../../../shared/job/job-names.js';
 import { groupLimitChecks, keyLimitChecks, noLimit, requireKeyLimits } from '../../../shared/job/limit-fields.js';
 import { type CallDeps, callOwner } from '../discover/call-owner.js';
 import { checkRequest } from '../jobs/check-requests.js';
@@ -23,6 +23,8 @@ export interface GroupLimitChange {
   key_starts_per_second?: number | null | undefined;
   /** Runs the jobs of each key one after the other. */
   key_in_order?: boolean | undefined;
+  /** Spaces the starts of all rates of the group and of its keys evenly, without a burst after an idle time. */
+  even_starts?: boolean | undefined;
   /** Starts no job of the group. */
   paused?: boolean | undefined;
 }
@@ -83,7 +85,7 @@ export class Limits {
   /** Changes the own limits of a key, and returns all of them. */
   async setKey(change: KeyLimitChange): Promise<KeyLimits__Output> {
     this.#requireOpen();
-    const checked = checkChange(change, keyLimitChecks, { limit_key: taskIdCheck, clear: flag });
+    const checked = checkChange(change, keyLimitChecks, { limit_key: requiredKeyCheck, clear: flag });
     const { node_group: group, limit_key: key, clear, ...limits } = checked;
     const request = { node_group: group as string, limit_key: key as string, clear: clear === true, limits };
     return (await callOwner(this.#deps, 'AdminService/SetKeyLimits', request, this.#timeoutMs)).limits ?? {};

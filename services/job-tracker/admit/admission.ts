@@ -240,7 +240,7 @@ export class Admission {
     this.#requireRoom([bytes]);
     const { root_run: root } = readJob(run.job ?? Buffer.alloc(0), true);
     const [job, scheduledAt] = [readJob(bytes, true), root?.scheduled_time ?? (run.scheduledAt || run.createdAt)];
-    const adder: Adder = { ...run, scheduledAt, policy: {} };
+    const adder: Adder = { ...run, scheduledAt, policy: { limitKey: run.limitKey } };
     return new Promise((resolve) => this.#admitWait(job, bytes, resolve, adder));
   }
 

@@ -3,6 +3,7 @@ import type { RetryPolicy__Output } from '../../../shared/grpc/generated/lts/v1/
 import { defaultRetryDelayMs } from '../complete/retry-delay.js';
 import type { RetryLaw, RunPolicy } from '../store/queue-rows.js';
 import { placementOf } from './placement-of.js';
+import { storedKeyOf } from '../store/key-store.js';
 
 /** Returns the run policy of a job: the fields that decide about retries and timeouts. */
 export function policyOf(job: Job__Output): RunPolicy {
@@ -24,7 +25,7 @@ export function policyOf(job: Job__Output): RunPolicy {
   if (job.root_run && !job.workflow) policy.rootTime = job.root_run.scheduled_time;
   if (job.followers.length > 0) policy.followers = job.followers;
   if (job.title !== '' || job.description !== '') policy.titled = true;
-  if (job.limit_key !== '') policy.limitKey = job.limit_key;
+  if (job.limit_key !== '') policy.limitKey = storedKeyOf(job.limit_key);
   if (job.start_within > 0) policy.startWithinMs = job.start_within;
   if (job.max_debounce > 0) policy.maxDebounceMs = job.max_debounce;
   const placement = placementOf(job);

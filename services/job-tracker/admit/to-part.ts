@@ -9,6 +9,8 @@ import type { Admit } from '../store/transitions.js';
 import { partKey } from '../store/task-key.js';
 import { partIdOf } from '../store/part-id.js';
 import { toAdmit } from './to-admit.js';
+import { stepKeyOf } from '../store/key-store.js';
+import { forEachOfRun } from '../../../shared/workflow/step-items.js';
 
 /** Priorities have 32 bits. */
 const firstPriority = -(2 ** 31);
@@ -52,6 +54,11 @@ export function toPartOf(
   const admit = toAdmit(placed, partIdOf(runId, job.task_id), stored, partition, now, false);
   // Workers in other languages name no root run.
   if (!job.workflow) admit.policy.rootTime ??= adder.policy.rootTime ?? adder.scheduledAt;
+  admit.policy.limitKey = isStep && knownResult === undefined ? keyOfStep(adder, job, admit.policy) : undefined;
+  if (isStep && job.workflow) {
+    admit.policy.basePriority = job.priority ?? adder.policy.basePriority ?? adder.priority;
+    if (forEachOfRun(job.workflow)) admit.policy.hasItems = true;
+  }
   return {
     ...admit,
     ...(job.wait && knownResult !== undefined && { dueAt: now }),
@@ -63,11 +70,19 @@ export function toPartOf(
   };
 }
 
+/** A step runs under the key of a run around it, if there is one, so no run holds one key while it waits for another. */
+function keyOfStep(adder: Adder, { wait, trigger_time: time }: Job__Output, own: RunPolicy): string | undefined {
+  // Waits, and the parts that record holds and decisions, do no work.
+  if (wait || time > 0 || !ownsParts(adder)) return undefined;
+  return adder.policy.limitKey === undefined ? own.limitKey : stepKeyOf(adder.policy.limitKey);
+}
+
 /**
- * Parts get a lower priority than their run, so that a large run does not hold up the group. Steps get a higher one, so
+ * Parts and items get a lower priority than their run, so that a large run does not hold up the group. Steps get a higher one, so
  * that a started workflow does not queue again for each step.
  */
 function priorityOf(adder: Adder, isStep: boolean): number {
+  if (adder.policy.hasItems) return Math.min((adder.policy.basePriority ?? adder.priority) + 1, lastPriority);
   if (isStep) return Math.max(adder.priority - 1, firstPriority);
   return ownsParts(adder) ? Math.min(adder.priority + 1, lastPriority) : adder.priority;
 }
@@ -85,6 +100,8 @@ const ownFields = Object.keys({
   titled: true,
   limitKey: true,
   startWithinMs: true,
+  basePriority: true,
+  hasItems: true,
   maxDebounceMs: true,
 } satisfies Record<Exclude<keyof RunPolicy, 'parent' | 'step'>, true>) as Exclude<keyof RunPolicy, 'parent' | 'step'>[];
 

@@ -1,11 +1,14 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { fieldReleases, versionedFields } from '../../../shared/job/job-tree.js';
+import { fieldReleases, setFields, versionedFields } from '../../../shared/job/job-tree.js';
 import { needsNodeDialect } from '../../../shared/schedule/cron-dialect.js';
 import { isNever, neverSince } from '../../../shared/schedule/never.js';
 import { cronTimes } from '../../../shared/schedule/schedule-plan.js';
 import type { ClusterView } from './cluster-view.js';
 import { isOlder } from '../../../shared/older-releases.js';
+import { jobFieldRows } from '../../../shared/job/job-fields.js';
+import { taskIdForm } from '../../../shared/job/job-names.js';
+import { widerKeysSince } from '../../../shared/job/limit-fields.js';
 
 /*
  * Trackers from 0.16.0 on refuse fields that they do not know. Earlier ones would ignore them, and any one that is
@@ -14,6 +17,8 @@ import { isOlder } from '../../../shared/older-releases.js';
 
 /** First release whose trackers keep the parts of a run that has not ended. */
 export const keepsPartsSince = '0.11.0';
+
+const keyRows = jobFieldRows.filter(([name]) => name === 'limit_key');
 
 const nodeDialectSince = '0.20.0';
 
@@ -27,6 +32,8 @@ export const minTrackerVersion = fieldReleases.reduce(
 export function requireUpdated(job: Job__Output, older: ClusterView['older']): void {
   if (older.length === 0) return;
   for (const { name, since } of versionedFields(job)) requireVersion(name, since, older);
+  for (const { value, job: holder } of setFields(job, keyRows))
+    if (holder !== job || !taskIdForm.test(value as string)) requireVersion('this limit_key', widerKeysSince, older);
   const { expression, dialect } = cronTimes(job);
   if (isNever(expression)) requireVersion('@never', neverSince, older);
   if (needsNodeDialect(expression, dialect)) requireVersion('the cron dialect NODE', nodeDialectSince, older);

@@ -10,6 +10,7 @@ import { type GroupLimits, type Limit, type LimitChange, pausedLimit, splitPause
 import { allKeys, type KeyLimitChange, type KeyLimits, type LimitKey } from '../store/key-store.js';
 import type { WithStatus } from '../store/status-store.js';
 import type { Dispatcher } from '../dispatch/dispatcher.js';
+import { widerKeysSince } from '../../../shared/job/limit-fields.js';
 
 export interface LimitSettingDeps {
   ownership: Pick<Ownership, 'require'>;
@@ -62,6 +63,7 @@ export class LimitSetting {
   #set(before: GroupQueue, change: LimitChange): Promise<GroupLimitsView> {
     const { groups, pipeline, dispatcher } = this.#deps;
     const { name: nodeGroup, partition } = before;
+    if (change.burstMs) requireVersion('even_starts', widerKeysSince, this.#deps.view.older);
     const limit: Limit = { kind: 'limit', partition, nodeGroup, limits: changed(before.gate.limits, change) };
     const ofKeys = change.keys && this.#limitKey(before, allKeys, before.keyLimits ?? {}, change.keys);
     return new Promise((resolve, reject) => {
@@ -88,7 +90,14 @@ export class LimitSetting {
     // The commit then ends with the turns of the keys.
     group.keyLimits ??= {};
     const limits = Object.fromEntries(Object.entries({ ...before, ...change }).filter(([, value]) => value !== null));
-    return { kind: 'limitKey', partition: group.partition, nodeGroup: group.name, key, limits };
+    return {
+      kind: 'limitKey',
+      partition: group.partition,
+      nodeGroup: group.name,
+      key,
+      limits,
+      endsRest: change.isPaused === null || undefined,
+    };
   }
 }
 
@@ -101,5 +110,6 @@ function changed(before: GroupLimits, change: LimitChange): GroupLimits {
     backlog: pick('backlog'),
     maxRunning: (change.isPaused ?? known.isPaused) ? pausedLimit(maxRunning) : maxRunning,
     startsPerSecond: pick('startsPerSecond'),
+    burstMs: pick('burstMs'),
   };
 }

@@ -1,11 +1,11 @@
 import type { Clock, Timer } from '../../../shared/time/clock.js';
-import type { GroupLimits } from '../store/group-limits.js';
+import { burstOf, type GroupLimits } from '../store/group-limits.js';
 
 /** The limit that prevents starts of a group. */
 export type ReachedLimit = 'maxRunning' | 'startsPerSecond';
 
 /**
- * Limits the starts of one group. Starts that `startsPerSecond` did not use are saved for one second, and at least
+ * Limits the starts of one group. Starts that `startsPerSecond` did not use are saved for `burstMs`, and at least
  * until there is one. The gate begins with none, so that neither a takeover nor another rate allows a second burst.
  */
 export class StartGate {
@@ -80,7 +80,7 @@ export class StartGate {
   }
 
   get #max(): number {
-    return Math.max(1, this.#limits.startsPerSecond ?? 0);
+    return burstOf(this.#limits.startsPerSecond ?? 0, this.#limits.burstMs);
   }
 
   #count(perSecond: number, clock: Clock): void {

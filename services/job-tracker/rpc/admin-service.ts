@@ -34,6 +34,7 @@ import { listQueues, type QueueDeps } from '../status/list-queues.js';
 import { listNodes, trackerFacts } from '../status/nodes/node-list.js';
 import type { ProblemWatch } from '../problems/problem-watch.js';
 import type { LoginKeys } from '../users/login-keys.js';
+import { storedKeyOf } from '../store/key-store.js';
 
 export interface AdminDeps extends ClusterDeps, ExplainDeps, QueueDeps {
   ownership: ClusterDeps['ownership'];
@@ -71,7 +72,10 @@ export function adminService(handlers: Handlers, deps: AdminDeps): Record<string
       limits: await limits.set(request.node_group, toLimitChange(request)),
     }),
     SetKeyLimits: async (request) => ({
-      limits: toKeyLimits(await limits.setKey(request.node_group, request.limit_key, toKeyLimitChange(request))) ?? {},
+      limits:
+        toKeyLimits(
+          await limits.setKey(request.node_group, storedKeyOf(request.limit_key), toKeyLimitChange(request)),
+        ) ?? {},
     }),
     ListKeys: (request) => listKeys(deps, request),
     ListNodes: (request) => answerNodes(deps, gateways, request, missing()),

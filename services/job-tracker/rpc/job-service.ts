@@ -13,6 +13,7 @@ import { retryMany, type RetryDeps } from '../manage/retry-many.js';
 import { runNow, type RunNowDeps } from '../manage/run-now.js';
 import { type RunStateDeps, saveCheckpoint, signalJob } from '../manage/run-state.js';
 import { toInstance } from '../status/instance-views.js';
+import { restKey } from '../manage/rest-key.js';
 
 export type JobDeps = RetryDeps &
   CancelManyDeps &
@@ -49,6 +50,7 @@ export function jobService(handlers: Handlers, deps: JobDeps): Record<string, Un
       return {};
     },
     SaveCheckpoint: (request) => saveCheckpoint(deps, request).then(() => ({})),
+    RestKey: (request) => restKey(deps, request).then(() => ({})),
     SignalJob: async (request, call) => ({
       instance_id: await signalJob({ ...deps, checkStart: startCheckOf(call) }, request),
     }),

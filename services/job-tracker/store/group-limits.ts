@@ -8,6 +8,16 @@ export interface GroupLimits {
   maxRunning?: number | undefined;
   /** Maximum rate of starts. It may be a fraction. */
   startsPerSecond?: number | undefined;
+  /** Time for which the rates of the group and of its keys save unused starts. Default: a second. */
+  burstMs?: number | undefined;
+}
+
+/** The `burstMs` of evenly spaced starts. Starts are committed every 10 ms at most, and a shorter one would lower high rates. */
+export const evenBurstMs = 20;
+
+/** Returns the number of starts that a rate saves. */
+export function burstOf(startsPerSecond: number, burstMs = 1_000): number {
+  return Math.max(1, startsPerSecond * (burstMs / 1_000));
 }
 
 /** Value of a paused group without a limit. -1 stands for no limit in batches. */

@@ -32,6 +32,38 @@ export const maxTouchedRows = 10_000;
 /** The name under which the limits for all keys of a group are stored. */
 export const allKeys = '';
 
+/** Returns the name under which the stores have a key. It has only the characters of a task id, and %. */
+export function storedKeyOf(text: string): string {
+  return text.replaceAll(/[^\w.:/@+=, -]+/g, (other) => Buffer.from(other).toString('hex').replaceAll(/../g, '%$&'));
+}
+
+/** The reverse of `storedKeyOf`. */
+export function keyTextOf(stored: string): string {
+  return decodeURIComponent(mainKeyOf(stored));
+}
+
+/**
+ * Returns the key of the steps that run under a key. It takes turns and follows the pause and the rest of its main key, but
+ * has no limits: their run has the place already, and would wait for itself. These keys sort after all others.
+ */
+export function stepKeyOf(key: string): string {
+  return `~${mainKeyOf(key)}`;
+}
+
+/** The reverse of `stepKeyOf`. Other keys stay. */
+export function mainKeyOf(key: string): string {
+  return key.startsWith('~') ? key.slice(1) : key;
+}
+
+/** Holds the runs of a key until a time, unless it rests longer already. */
+export interface Rest {
+  kind: 'rest';
+  partition: number;
+  nodeGroup: string;
+  key: string;
+  until: number;
+}
+
 /** Limits of a key. Undefined means those for all keys, or none. */
 export interface KeyLimits {
   maxRunning?: number | undefined;
@@ -51,6 +83,8 @@ export interface LimitKey {
   nodeGroup: string;
   key: string;
   limits: KeyLimits;
+  /** Whether a rest of the key ends. */
+  endsRest?: true | undefined;
 }
 
 /**
@@ -95,6 +129,8 @@ export interface KeyRow {
   running: number;
   /** Time of its next turn, if it waits for one. */
   wakeAt: number | undefined;
+  /** End of its last rest. */
+  restsUntil?: number | undefined;
   /** Id of a run that has one of its places: a running one, else a ready one, else one that waits for its retry. */
   holder: string | undefined;
 }

@@ -44,6 +44,10 @@ export interface RunPolicy {
   parent?: string | undefined;
   /** Whether the part is a step of a workflow. Parts that it adds are then its own. */
   step?: true | undefined;
+  /** For a step with steps of its own: the priority of the workflow around it that is no step, or has a priority. */
+  basePriority?: number | undefined;
+  /** Whether its steps are the items of a `for_each`. */
+  hasItems?: true | undefined;
   /** Scheduled time of its outermost run, which its worker gets in place of its own. */
   rootTime?: number | undefined;
   /** Tasks of schedules in the group that begin when the run has succeeded. */

@@ -114,6 +114,8 @@ export interface InstanceRow {
   state: InstanceState;
   /** Whether the instance waits for an earlier run of the same task. */
   blocked: boolean;
+  /** The key of its policy. Only `findInstance` returns it. */
+  limitKey?: string | undefined;
   /** Whether the instance is due and held by its key. `dueAt` is then its first due time. */
   heldByKey?: true | undefined;
   /** Whether it has slept and waits for the resume of its schedule. `dueAt` is then its first due time. */

@@ -1,6 +1,6 @@
 import type { Limit, LimitOutcome } from './group-limits.js';
 import type { AttemptOutcome, FinalState } from './instance-state.js';
-import type { HeldRun, Hurry, HurryOutcome, LimitKey } from './key-store.js';
+import type { HeldRun, Hurry, HurryOutcome, LimitKey, Rest } from './key-store.js';
 import type { EndedQueued, NewlyReady, RunPolicy, WorkerIdentity } from './queue-rows.js';
 import type { RunState, Save, SaveOutcome, See, Signal, SignalOutcome } from './run-state-store.js';
 import type {
@@ -34,6 +34,7 @@ export type Transition =
   | Release
   | LimitKey
   | Hurry
+  | Rest
   | Save
   | Signal
   | See;
@@ -184,6 +185,7 @@ export interface Outcomes {
   release: ReleaseOutcome;
   limitKey: { kind: 'limitKey' };
   hurry: HurryOutcome;
+  rest: { kind: 'rest' };
   save: SaveOutcome;
   signal: SignalOutcome;
   see: { kind: 'see' };

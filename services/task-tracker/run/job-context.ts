@@ -13,6 +13,7 @@ import { Checkpoints } from './checkpoints.js';
 import type { Run } from './run.js';
 import { RunLog } from './run-log.js';
 import type { Period, RunnerContext, RunnerJob, RunnerLog, Shard } from './runner.js';
+import { milliseconds } from '../../../shared/job/field-checks.js';
 
 const maxProgressBytes = 1_024;
 
@@ -147,6 +148,18 @@ export class JobContext implements RunnerContext {
       // A runner that changes the checkpoint in place keeps its object.
       if (value !== this.#checkpoint?.value) this.#checkpoint = undefined;
       return saved;
+    };
+  }
+
+  get restKey(): RunnerContext['restKey'] {
+    return async (given) => {
+      const delay = milliseconds(typeof given === 'number' ? Math.ceil(given) : given, 'delay') as number;
+      const attempt = {
+        instance_id: this.instanceId,
+        node_group: this.#run.job.nodeGroup,
+        fencing_token: this.fencingToken,
+      };
+      await this.calls.call(this.signal, 'JobService/RestKey', { ...attempt, delay });
     };
   }
 

@@ -165,6 +165,11 @@ export interface RunnerContext {
    * ATTEMPT_OVER if the run has gone to another attempt. Not available with `thread: true`.
    */
   readonly save: (value: unknown) => Promise<void>;
+  /**
+   * Starts no job or step of this run's `limit_key` for a time, such as after a status 429: milliseconds, or a duration
+   * such as '30s'. This attempt goes on. Rejects if the run has no key, and with `thread: true`.
+   */
+  readonly restKey: (delay: number | string) => Promise<void>;
   /** Values of the signals that the run had when this attempt began, by name. See `Outcome.sleep`. */
   readonly signals: Readonly<Record<string, string | undefined>>;
   /** Namespace of the worker, such as "test". Empty if it has none. */

@@ -26,6 +26,7 @@ const effective: Partial<Record<MethodName, object>> = {
   'JobService/RetryJobs': { payload: Buffer.from('chosen') },
   'JobService/ChangeWorkflow': { change: 'WORKFLOW_CHANGE_STEP_SUCCEEDED', step: 'first' },
   'JobService/SignalJob': { name: 'paid', value: 'chosen' },
+  'JobService/RestKey': { fencing_token: 1, delay: 1 },
   'JobService/SaveCheckpoint': { fencing_token: 1, sequence: 1, value: 'chosen' },
   'TaskService/TakeTasks': { node_id: 'chosen', types: ['default'], wait: 0 },
   'TaskService/ExtendTask': { ...polledAttempt, progress: 0.5 },

@@ -1,5 +1,11 @@
 import { beforeEach, expect, it } from 'vitest';
-import { allKeys, heldByKeyUntil, type KeyLimits } from '../../../services/job-tracker/store/key-store.js';
+import {
+  allKeys,
+  heldByKeyUntil,
+  type KeyLimits,
+  stepKeyOf,
+  storedKeyOf,
+} from '../../../services/job-tracker/store/key-store.js';
 import type { Admit, PromoteOutcome, Transition } from '../../../services/job-tracker/store/transitions.js';
 import {
   admit,
@@ -9,6 +15,7 @@ import {
   fireRun,
   handOver,
   hurry,
+  limit,
   limitKey,
   OpenStore,
   owner,
@@ -97,6 +104,27 @@ export function keys(fixture: () => StoreFixture): void {
     await limited({ inOrder: true }, many('a', 1));
     await turn([...(await startAll(t0)), keyed('a', 'urgent', { priority: 1 }), retry(await seqOf('a0'), t0)]);
     expect(await ready()).toEqual(['a0']);
+  });
+
+  it('holds the steps under a key by its pause and its rest, but not by its limits', async () => {
+    const key = storedKeyOf('"#;上');
+    const rest = (until: number): Transition => ({ kind: 'rest', partition: 0, nodeGroup: 'group', key, until });
+    const all = ['job', 's0', 's1'];
+    await limited({ maxRunning: 1 }, [keyed(key, 'job'), keyed(stepKeyOf(key), 's0'), keyed(stepKeyOf(key), 's1')]);
+    const after = (transitions: Transition[], now = t0): Promise<string[]> => turn(transitions, now).then(ready);
+    expect(await after([limitKey(key, { isPaused: true })])).toEqual([]);
+    expect(await after([limitKey(key, {})])).toEqual(all);
+    expect(await after([rest(t0 + 50), rest(t0 + 10), limitKey(key, {})], t0 + 49)).toEqual([]);
+    expect(await after([], t0 + 50)).toEqual(all);
+    expect(await after([rest(t0 + 99), limitKey(key, {}, { endsRest: true })], t0 + 50)).toEqual(all);
+  });
+
+  it('saves starts only for the time that the group says', async () => {
+    await open.one(limit({ burstMs: 20 }));
+    expect((await open.load(0)).groups).toMatchObject([{ limits: { burstMs: 20 } }]);
+    await limited({ startsPerSecond: 10 }, many('a', 5));
+    expect(await ready()).toEqual(['a0']);
+    expect(await turn(await startAll(t0))).toMatchObject({ ready: [], nextDueAt: t0 + 100 });
   });
 
   it('spends starts when they happen, and saves those of one second', async () => {

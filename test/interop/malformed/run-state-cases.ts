@@ -5,6 +5,7 @@ import { refused, type RequestRpc } from './request-case.js';
 const run = { instance_id: newId(), node_group: 'hostile' };
 const save = { ...run, fencing_token: 1, sequence: 1, value: '{}' };
 const signal = { ...run, name: 'paid', value: '1' };
+const rest = { instance_id: save.instance_id, node_group: save.node_group, fencing_token: 1, delay: 1_000 };
 const tooLarge = '€'.repeat(21_846);
 
 /** The cases of the RPCs for checkpoints and signals. Their run does not exist. */
@@ -21,6 +22,16 @@ export const runStateRpcs: Record<string, RequestRpc> = {
       refused('a value of 64 KiB and two bytes', { ...save, value: tooLarge }, /value is "?65538 bytes long/),
       refused('a value with NUL', { ...save, value: 'a\0b' }, /value is "?a text with NUL/),
       { name: 'an unknown instance', request: save, code: status.FAILED_PRECONDITION, reason: 'ATTEMPT_OVER' },
+    ],
+  },
+  'JobService/RestKey': {
+    type: 'RestKeyRequest',
+    valid: () => rest,
+    code: status.FAILED_PRECONDITION,
+    cases: [
+      refused('nothing', {}, /node_group is ""/),
+      refused('a negative delay', { ...rest, delay: -1 }, /delay is -1/),
+      { name: 'an unknown instance', request: rest, code: status.FAILED_PRECONDITION, reason: 'ATTEMPT_OVER' },
     ],
   },
   'JobService/SignalJob': {

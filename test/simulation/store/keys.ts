@@ -5,6 +5,7 @@ import {
   planHurry,
   planTurn,
   rankInKey,
+  stepKeyFacts,
 } from '../../../services/job-tracker/store/common/key-turn.js';
 import type { keyPhases } from '../../../services/job-tracker/store/common/key-limit-columns.js';
 import {
@@ -17,8 +18,11 @@ import {
   type KeyRow,
   type LimitKey,
   limitsInForce,
+  mainKeyOf,
   maxTouchedRows,
   maxWokenKeys,
+  type Rest,
+  stepKeyOf,
 } from '../../../services/job-tracker/store/key-store.js';
 import { compareReady } from '../../../services/job-tracker/store/ready-key.js';
 import { heldUntil } from '../../../services/job-tracker/store/schedule-store.js';
@@ -50,6 +54,7 @@ export function ownLimits(tables: Tables, nodeGroup: string, key: string): KeyLi
 
 /** Returns the limits in force for a key. */
 export function limitsOfKey(tables: Tables, nodeGroup: string, key: string): KeyLimits {
+  if (mainKeyOf(key) !== key) return { isPaused: ownLimits(tables, nodeGroup, mainKeyOf(key)).isPaused };
   return limitsInForce(ownLimits(tables, nodeGroup, key), ownLimits(tables, nodeGroup, allKeys));
 }
 
@@ -83,6 +88,7 @@ export function keyRow(tables: Tables, nodeGroup: string, key: string, max: numb
     ready: count(ready),
     running: count(running),
     wakeAt: tables.keys.get(nameOf(nodeGroup, key))?.wakeAt,
+    restsUntil: tables.keys.get(nameOf(nodeGroup, key))?.restsUntil,
     holder: (running[0] ?? ready[0] ?? retrying[0])?.id,
   };
 }
@@ -101,7 +107,8 @@ export function limitKey(tables: Tables, t: LimitKey): { kind: 'limitKey' } {
   if (!tables.groups.has(nodeGroup)) tables.groups.set(nodeGroup, { partition, limits: undefined });
   storedKey(tables, t).limits = Object.fromEntries(Object.entries(limits).filter(([, value]) => value !== undefined));
   if (key !== allKeys) {
-    tables.notedKeys.set(nameOf(nodeGroup, key), t);
+    if (t.endsRest) storedKey(tables, t).restsUntil = undefined;
+    noteWithSteps(tables, t);
     return { kind: 'limitKey' };
   }
   if (!hasLimits(limits)) tables.keys.delete(nameOf(nodeGroup, key));
@@ -111,6 +118,18 @@ export function limitKey(tables: Tables, t: LimitKey): { kind: 'limitKey' } {
   for (const { policy } of [...ofGroup(tables.in('EXECUTING', 'CANCELLING')), ...firstReady])
     if (policy.limitKey !== undefined) storedKey(tables, { ...t, key: policy.limitKey }).wakeAt = 0;
   return { kind: 'limitKey' };
+}
+
+export function rest(tables: Tables, t: Rest): { kind: 'rest' } {
+  if (!tables.groups.has(t.nodeGroup)) tables.groups.set(t.nodeGroup, { partition: t.partition, limits: undefined });
+  const stored = storedKey(tables, t);
+  stored.restsUntil = Math.max(stored.restsUntil ?? 0, t.until);
+  noteWithSteps(tables, t);
+  return { kind: 'rest' };
+}
+
+function noteWithSteps(tables: Tables, t: LimitKey | Rest): void {
+  for (const key of [t.key, stepKeyOf(t.key)]) tables.notedKeys.set(nameOf(t.nodeGroup, key), { ...t, key });
 }
 
 export function giveTurns(tables: Tables, t: Promote, outcome: PromoteOutcome): void {
@@ -128,7 +147,10 @@ function giveTurn(tables: Tables, t: Promote, stored: StoredKey, outcome: Promot
   const limits = limitsOfKey(tables, nodeGroup, key);
   const { retrying, held, ready, running } = runsOfKey(tables, nodeGroup, key);
   const facts = { limits, running: running.length, isRetrying: retrying.length > 0, fullAt: stored.fullAt };
-  const { places, ...times } = planTurn(facts, t.now);
+  const restsUntil = tables.keys.get(nameOf(nodeGroup, mainKeyOf(key)))?.restsUntil;
+  const rules = mainKeyOf(key) === key ? { restsUntil } : stepKeyFacts(limits, restsUntil);
+  const burstMs = tables.groups.get(nodeGroup)?.limits?.burstMs;
+  const { places, ...times } = planTurn({ ...facts, ...rules, burstMs }, t.now);
   Object.assign(stored, times);
   if (times.wakeAt === undefined && !hasLimits(stored.limits)) tables.keys.delete(nameOf(nodeGroup, key));
   const first = held.slice(0, heldToRead(places, ready.length));

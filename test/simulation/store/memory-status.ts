@@ -48,6 +48,7 @@ export class MemoryStatus implements StatusStore {
       return {
         ...instanceRow(row, row.job),
         ...keptStateOf(row),
+        limitKey: row.policy.limitKey,
         ...(Boolean(row.kept?.unseen?.length) && { unseenSignals: row.kept?.unseen }),
         ...(row.kept?.isAsleep && { isAsleep: true as const }),
       };

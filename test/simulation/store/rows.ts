@@ -94,6 +94,7 @@ export interface StoredKey {
   readonly key: string;
   limits: KeyLimits;
   fullAt?: number | undefined;
+  restsUntil?: number | undefined;
   wakeAt?: number | undefined;
 }
 

@@ -34,7 +34,7 @@ import {
   sameJob,
 } from './changes.js';
 import { areTooMany, endRuns } from './end-runs.js';
-import { giveTurns, hurry, limitKey, startInKey } from './keys.js';
+import { giveTurns, hurry, limitKey, rest, startInKey } from './keys.js';
 import { attemptOf, newlyReady, type Row, type Tables, taskKey } from './rows.js';
 import { keptStateOf, save, see, signal } from './run-states.js';
 import { alter, cancelSchedule, enroll, fire, release } from './schedule-transitions.js';
@@ -75,6 +75,8 @@ export function applyTransition(tables: Tables, t: Transition): Outcome {
       return release(tables, t);
     case 'limitKey':
       return limitKey(tables, t);
+    case 'rest':
+      return rest(tables, t);
     case 'hurry':
       return hurry(tables, t);
     case 'see':

@@ -27,21 +27,22 @@ export async function groupSteps({ groups }: Definitions, target: Target): Promi
   const steps: Step[] = [];
   for (const { name: group, limits, keys } of groups) {
     const queue = queues.find(({ node_group: name }) => name === group);
-    // The tracker does not store that keys are not in order.
-    const wanted: Limits = { ...limits, key_in_order: limits['key_in_order'] || undefined };
+    // The tracker does not store a flag of a group that is false.
+    const wanted: Limits = Object.fromEntries(Object.entries(limits).filter(([, value]) => value !== false));
+    const known = lastingLimits(queue?.limits);
     const setGroup = (changed: readonly string[]): Promise<unknown> =>
       setLimits(
         target,
         group,
-        Object.fromEntries(changed.map((name) => [name, wanted[name] ?? (name === 'key_in_order' ? false : noLimit)])),
+        Object.fromEntries(changed.map((name) => [name, wanted[name] ?? (known[name] === true ? false : noLimit)])),
       );
-    steps.push(limitStep(group, '', lastingLimits(queue?.limits), wanted, setGroup));
+    steps.push(limitStep(group, '', known, wanted, setGroup));
     if (keys === undefined) continue;
-    const known = queue?.has_keys ? await keyLimitsOf(target, group) : new Map<string, Limits>();
-    for (const key of new Set([...keys.keys(), ...known.keys()])) {
+    const ofKeys = queue?.has_keys ? await keyLimitsOf(target, group) : new Map<string, Limits>();
+    for (const key of new Set([...keys.keys(), ...ofKeys.keys()])) {
       const request = { node_group: group, limit_key: key, limits: keys.get(key) ?? {}, clear: true };
       const setKey = (): Promise<unknown> => target.call('AdminService/SetKeyLimits', request);
-      steps.push(limitStep(group, key, known.get(key) ?? {}, request.limits, setKey));
+      steps.push(limitStep(group, key, ofKeys.get(key) ?? {}, request.limits, setKey));
     }
   }
   return steps;

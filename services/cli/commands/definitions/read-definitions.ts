@@ -1,5 +1,5 @@
 import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { groupForm, taskIdCheck } from '../../../../shared/job/job-names.js';
+import { groupForm, requiredKeyCheck } from '../../../../shared/job/job-names.js';
 import { isSchedule } from '../../../../shared/job/check-schedule.js';
 import { jobFromRecord } from '../../job-input/job-from-record.js';
 import { UsageError } from '../../usage-error.js';
@@ -113,7 +113,7 @@ function checkedKeys(keys: unknown, place: string): Map<string, Limits> {
   if (!isRecord(keys)) throw new UsageError(`${place}: keys is no map, such as { acme: { max_running: 5 } }`);
   return new Map(
     Object.entries(keys).map(([key, limits]) => [
-      taskIdCheck(key, 'keys') as string,
+      requiredKeyCheck(key, 'keys') as string,
       checkedLimits(limits, keyLimitChecks, `${place}: key ${key}`, 'a key'),
     ]),
   );

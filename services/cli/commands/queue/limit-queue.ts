@@ -24,6 +24,7 @@ export const limitQueue: ClientHandler<ValuesOf<typeof queueLimitOptions>> = asy
     key_max_running: options.keyMaxRunning,
     key_starts_per_second: options.keyStartsPerSecond,
     key_in_order: options.keyInOrder,
+    even_starts: options.evenStarts,
   });
   const held =
     Object.keys(limits).length === 0 ? await readLimits(target, group) : await setLimits(target, group, limits);
@@ -50,6 +51,7 @@ function printLimits(output: Output, group: string, held: GroupLimits__Output | 
       ['starts per second', held?.starts_per_second ?? 'none'],
       ['max running per key', held?.key_max_running ?? ''],
       ['starts per second per key', held?.key_starts_per_second ?? ''],
+      ['even starts', held?.even_starts === true ? 'yes' : ''],
       ['keys in order', held?.key_in_order === true ? 'yes' : ''],
     ]),
   );

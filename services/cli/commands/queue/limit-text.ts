@@ -12,6 +12,7 @@ export function formatLimits(limits: (GroupLimits__Output & KeyLimits__Output) |
     ['in order', limits?.in_order],
     ['running per key', limits?.key_max_running],
     ['starts/s per key', limits?.key_starts_per_second],
+    ['even starts', limits?.even_starts],
     ['keys in order', limits?.key_in_order],
   ] as const;
   return named

@@ -25,6 +25,10 @@ export const queueLimitOptions = {
     schema: keyRate,
     description: 'Maximum number of attempts that start per second for each key.',
   },
+  evenStarts: {
+    schema: negatable(),
+    description: 'Spaces the starts of the group and of each key evenly, without a burst.',
+  },
   keyInOrder: { schema: negatable(), description: 'Runs the jobs of each key one after the other.' },
 } as const;
 

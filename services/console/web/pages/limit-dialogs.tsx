@@ -27,22 +27,24 @@ export function askGroupLimits({ node_group: name = '', limits = {} }: Queue): v
   const names = Object.keys(labels) as (keyof typeof labels)[];
   const before: Typed = Object.fromEntries(names.map((field) => [field, textOf(limits[field])]));
   const typed = { ...before };
-  const wasInOrder = limits.key_in_order === true;
-  let inOrder = wasInOrder;
+  const flagLabels = { key_in_order: keyTexts().eachInOrder, even_starts: keyTexts().evenStarts };
+  const flags: Partial<Record<keyof typeof flagLabels, boolean>> = {};
   ask({
     title: t.limitsTitle(name),
     body: (
       <div class="job-form">
         <LimitFields labels={labels} typed={typed} hint={t.noLimit} />
-        <label class="check">
-          <input
-            type="checkbox"
-            name="key_in_order"
-            defaultChecked={wasInOrder}
-            onChange={({ currentTarget }) => (inOrder = currentTarget.checked)}
-          />
-          <span>{keyTexts().eachInOrder}</span>
-        </label>
+        {(['key_in_order', 'even_starts'] as const).map((flag) => (
+          <label class="check" key={flag}>
+            <input
+              type="checkbox"
+              name={flag}
+              defaultChecked={limits[flag] === true}
+              onChange={({ currentTarget }) => (flags[flag] = currentTarget.checked)}
+            />
+            <span>{flagLabels[flag]}</span>
+          </label>
+        ))}
       </div>
     ),
     button: t.save,
@@ -51,7 +53,7 @@ export function askGroupLimits({ node_group: name = '', limits = {} }: Queue): v
       const sent = names.filter((field) => field in t.limitNames || typed[field] !== before[field]);
       const change = {
         ...Object.fromEntries(sent.map((field) => [field, limitOf(typed[field])])),
-        ...(inOrder === wasInOrder ? {} : { key_in_order: inOrder }),
+        ...flags,
       };
       const stored = await call('AdminService/SetGroupLimits', { node_group: name, limits: change });
       requireKeyLimits(change, (stored.limits ?? {}) as typeof change);

@@ -89,6 +89,7 @@ export const enAudit = {
     clear: 'earlier own limits removed',
     key_max_running: 'jobs at the same time for each key',
     key_starts_per_second: 'starts per second for each key',
+    even_starts: 'evenly spaced starts',
     key_in_order: 'one after the other in each key',
     backlog: 'jobs that may wait',
     task_tracker: 'worker',

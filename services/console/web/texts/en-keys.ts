@@ -11,6 +11,7 @@ export const enKeys = {
   paused: 'paused',
   maxRunning: (count: string): string => `${count} at the same time`,
   rate: (rate: string): string => `${rate} a second`,
+  evenStarts: 'Space starts evenly',
   inOrder: 'one after the other',
   anyOrder: 'in any order',
   own: (limit: string): string => `${limit} (own)`,

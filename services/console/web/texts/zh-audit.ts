@@ -75,6 +75,7 @@ export const zhAudit = {
     clear: '清除原有限制',
     key_max_running: '每个键同时运行的任务',
     key_starts_per_second: '每个键每秒启动数',
+    even_starts: '均匀启动',
     key_in_order: '每个键逐个按序运行',
     backlog: '可等待的任务',
     task_tracker: '执行节点',

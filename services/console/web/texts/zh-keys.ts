@@ -13,6 +13,7 @@ export const zhKeys = {
   paused: '已暂停',
   maxRunning: (count) => `同时 ${count} 个`,
   rate: (rate) => `每秒 ${rate} 个`,
+  evenStarts: '均匀间隔启动',
   inOrder: '逐个按序运行',
   anyOrder: '不限顺序',
   own: (limit) => `${limit}（单独设置）`,

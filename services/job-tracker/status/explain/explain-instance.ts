@@ -31,6 +31,7 @@ import {
   requireNoOtherOwner,
   type Target,
 } from '../find-instance.js';
+import { mainKeyOf } from '../../store/key-store.js';
 
 export interface ExplainDeps extends FindDeps {
   store: QueueStore;
@@ -136,11 +137,11 @@ export async function explainInstance(
   const before = instance.state === 'READY' ? await store.status.countBefore(nodeGroup, instance, maxCountedJobs) : 0;
   const group = groups.groups.get(nodeGroup);
   const limit = holdingLimit(group, clock);
-  const key = instance.heldByKey && instance.job && readGivenFields(instance.job).limit_key;
-  const [keyRow] = key ? await store.status.findKeys(nodeGroup, [key], maxCountedJobs) : [];
+  const key = instance.heldByKey && instance.limitKey;
+  const [keyRow, main] = key ? await store.status.findKeys(nodeGroup, [key, mainKeyOf(key)], maxCountedJobs) : [];
   const causes = explain({
     instance,
-    byKey: keyRow && explainKey(nodeGroup, keyRow, group?.keyLimits ?? {}, clock.now()),
+    byKey: keyRow && explainKey(nodeGroup, keyRow, group?.keyLimits ?? {}, clock.now(), main),
     placement: instance.job && placementOf(readGivenFields(instance.job)),
     apart: explainSeparation(group?.ready.aside.find(instance.seq), workers),
     workers,

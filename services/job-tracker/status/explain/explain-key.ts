@@ -1,19 +1,36 @@
 import type { WaitCause } from '../../../../shared/grpc/generated/lts/v1/WaitCause.js';
 import { counted } from '../../../../shared/text/counted.js';
 import { roughDuration } from '../../../../shared/time/duration.js';
-import { type KeyLimits, type KeyRow, limitsInForce, maxReadyPerKey } from '../../store/key-store.js';
+import { type KeyLimits, type KeyRow, keyTextOf, limitsInForce, maxReadyPerKey } from '../../store/key-store.js';
+import { shellWord } from '../../../../shared/text/shell-word.js';
 
-/** Explains why a key holds a due run. `ofAll` are the limits for all keys of the group. */
-export function explainKey(nodeGroup: string, row: KeyRow, ofAll: KeyLimits, now: number): WaitCause {
+/** Explains why a key holds a due run. `ofAll` are the limits for all keys of the group, `main` is for a key of steps. */
+export function explainKey(
+  nodeGroup: string,
+  row: KeyRow,
+  ofAll: KeyLimits,
+  now: number,
+  main: KeyRow = row,
+): WaitCause {
   const { running, ready, retrying, holder, wakeAt } = row;
-  const { isPaused, inOrder, maxRunning = Infinity, startsPerSecond } = limitsInForce(row.ownLimits, ofAll);
-  const key = `key ${row.key}`;
-  // A key has no quotes, and no other character that a shell would read within them.
-  const names = `${nodeGroup} ${row.key.includes(' ') ? `'${row.key}'` : row.key}`;
+  const limits = main.key === row.key ? limitsInForce(row.ownLimits, ofAll) : {};
+  const { inOrder, maxRunning = Infinity, startsPerSecond } = limits;
+  const {
+    ownLimits: { isPaused },
+    restsUntil = 0,
+  } = main;
+  const key = `key ${keyTextOf(row.key)}`;
+  const names = `${nodeGroup} ${shellWord(keyTextOf(row.key))}`;
   if (isPaused)
     return {
       reason: 'WAIT_REASON_KEY_PAUSED',
       message: `${key} is paused; "lts key resume ${names}" lets it start jobs again`,
+    };
+  if (restsUntil > now)
+    return {
+      reason: 'WAIT_REASON_KEY_RATE',
+      message: `a runner has asked ${key} to rest for another ${roughDuration(restsUntil - now)}; "lts key resume ${names}" ends that`,
+      until: restsUntil,
     };
   if (inOrder && holder !== undefined) {
     const doing = running > 0 ? 'is running' : ready > 0 ? 'waits for a worker' : 'waits for its retry';

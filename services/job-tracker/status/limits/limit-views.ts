@@ -4,11 +4,11 @@ import type { GroupLimits as GroupLimitsView } from '../../../../shared/grpc/gen
 import type { KeyLimits as KeyLimitsView } from '../../../../shared/grpc/generated/lts/v1/KeyLimits.js';
 import type { SetGroupLimitsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/SetGroupLimitsRequest.js';
 import type { SetKeyLimitsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/SetKeyLimitsRequest.js';
-import { groupCheck, groupForm, taskIdCheck } from '../../../../shared/job/job-names.js';
+import { groupCheck, groupForm, requiredKeyCheck } from '../../../../shared/job/job-names.js';
 import type { FieldCheck } from '../../../../shared/job/field-checks.js';
 import { groupLimitChecks, keyLimitChecks, noLimit } from '../../../../shared/job/limit-fields.js';
 import type { GroupQueue } from '../../queue/owned-groups.js';
-import { type LimitChange, splitPause } from '../../store/group-limits.js';
+import { evenBurstMs, type LimitChange, splitPause } from '../../store/group-limits.js';
 import type { KeyLimitChange, KeyLimits } from '../../store/key-store.js';
 
 /** Returns the members that are not undefined, or undefined if there is none. */
@@ -26,6 +26,7 @@ export function toLimits(group: Pick<GroupQueue, 'gate' | 'keyLimits'> | undefin
     max_running: maxRunning,
     starts_per_second: limits.startsPerSecond,
     paused: isPaused || undefined,
+    even_starts: limits.burstMs === undefined ? undefined : true,
     key_max_running: group?.keyLimits?.maxRunning,
     key_starts_per_second: group?.keyLimits?.startsPerSecond,
     key_in_order: group?.keyLimits?.inOrder,
@@ -45,6 +46,7 @@ export function toLimitChange({ node_group: group, limits }: SetGroupLimitsReque
     backlog: checked(groupLimitChecks, limits, 'backlog'),
     maxRunning: checked(groupLimitChecks, limits, 'max_running'),
     startsPerSecond: checked(groupLimitChecks, limits, 'starts_per_second'),
+    burstMs: trueOrRemoved(limits?.even_starts) && evenBurstMs,
     isPaused: limits?.paused,
     keys: given({
       maxRunning: checked(groupLimitChecks, limits, 'key_max_running'),
@@ -63,7 +65,7 @@ export function toLimitChange({ node_group: group, limits }: SetGroupLimitsReque
 export function toKeyLimitChange(request: SetKeyLimitsRequest__Output): KeyLimitChange {
   const { limits, clear } = request;
   groupCheck(request.node_group, 'node_group');
-  taskIdCheck(request.limit_key, 'limit_key');
+  requiredKeyCheck(request.limit_key, 'limit_key');
   const change = given({
     maxRunning: checked(keyLimitChecks, limits, 'max_running'),
     startsPerSecond: checked(keyLimitChecks, limits, 'starts_per_second'),

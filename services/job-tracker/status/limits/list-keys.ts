@@ -5,7 +5,14 @@ import { groupCheck, limitKeyCheck } from '../../../../shared/job/job-names.js';
 import { maxCountedKeyRuns } from '../../../../shared/job/limit-fields.js';
 import type { Ownership } from '../../lead/ownership.js';
 import type { OwnedGroups } from '../../queue/owned-groups.js';
-import { type KeyLimits, type KeyRow, limitsInForce } from '../../store/key-store.js';
+import {
+  type KeyLimits,
+  type KeyRow,
+  keyTextOf,
+  limitsInForce,
+  mainKeyOf,
+  storedKeyOf,
+} from '../../store/key-store.js';
 import type { WithStatus } from '../../store/status-store.js';
 import { toKeyLimits } from './limit-views.js';
 
@@ -28,21 +35,21 @@ export async function listKeys(deps: KeyListDeps, request: ListKeysRequest__Outp
   const { status } = deps.store;
   const sources =
     only !== ''
-      ? [[only]]
+      ? [[storedKeyOf(only)]]
       : isPaged
-        ? [await status.listKeys(nodeGroup, 'limits', after, maxListedKeys + 1)]
+        ? [await status.listKeys(nodeGroup, 'limits', storedKeyOf(after), maxListedKeys + 1)]
         : [
             runningKeys(deps.groups, nodeGroup),
             await status.listKeys(nodeGroup, 'limits', '', maxListedKeys + 1),
             await status.listKeys(nodeGroup, 'runs', '', maxListedKeys + 1),
           ];
-  const names = new Set(sources.flatMap((source) => source.slice(0, maxListedKeys)));
+  const names = new Set(sources.flatMap((source) => source.slice(0, maxListedKeys).map(mainKeyOf)));
   const more = sources.some((source) => source.length > maxListedKeys);
   const rows = await status.findKeys(nodeGroup, [...names], maxCountedKeyRuns);
   if (!isPaged) rows.sort((a, b) => b.held - a.held || b.running - a.running || (a.key < b.key ? -1 : 1));
   const ofAll = deps.groups.groups.get(nodeGroup)?.keyLimits ?? {};
   const keys = only !== '' && rows.length === 0 ? [{ limit_key: only }] : rows.map((row) => toKey(row, ofAll));
-  return { keys, more, next_page_token: isPaged && more ? (rows.at(-1)?.key ?? '') : '' };
+  return { keys, more, next_page_token: isPaged && more ? keyTextOf(rows.at(-1)?.key ?? '') : '' };
 }
 
 /** Returns the keys that run, then those whose runs are first in the queue. */
@@ -54,7 +61,7 @@ function runningKeys({ executions, groups }: OwnedGroups, nodeGroup: string): st
 
 function toKey({ key, running, ready, held, ownLimits }: KeyRow, ofAll: KeyLimits): Key {
   return {
-    limit_key: key,
+    limit_key: keyTextOf(key),
     running,
     ready,
     held,

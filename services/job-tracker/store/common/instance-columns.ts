@@ -49,6 +49,7 @@ export function toInstanceRow(
   };
   if (data.lastWorker !== null) row.lastAttempt = { worker: data.lastWorker, assignedAt: data.assignedAt ?? 0 };
   if (data.unseen && data.unseen !== '[]') row.unseenSignals = JSON.parse(data.unseen) as string[];
+  if (data.job !== null) row.limitKey = policyOf(data.policy).limitKey;
   if (data.isAsleep) row.isAsleep = true;
   return Object.assign(
     row,

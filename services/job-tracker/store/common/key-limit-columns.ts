@@ -33,10 +33,22 @@ export function keyLimitsOf(columns: KeyLimitColumns | undefined): KeyLimits {
 export interface KeyData<Id> extends KeyLimitColumns, Pick<KeyRow, 'key' | keyof typeof keyPhases> {
   wakeAt: number | null;
   holder: Id | null;
+  restsUntil: number | null;
 }
 
 export function keyRowOf(data: KeyData<string>): KeyRow {
   const { key, notDue, retrying, held, ready, running } = data;
   const [wakeAt, holder] = [data.wakeAt ?? undefined, data.holder ?? undefined];
-  return { key, ownLimits: keyLimitsOf(data), notDue, retrying, held, ready, running, wakeAt, holder };
+  return {
+    key,
+    ownLimits: keyLimitsOf(data),
+    notDue,
+    retrying,
+    held,
+    ready,
+    running,
+    wakeAt,
+    holder,
+    restsUntil: data.restsUntil ?? undefined,
+  };
 }

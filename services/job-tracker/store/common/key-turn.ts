@@ -3,11 +3,12 @@ import { type KeyLimits, maxReadyPerKey } from '../key-store.js';
 import type { ReadyKey } from '../queue-rows.js';
 import { heldUntil } from '../schedule-store.js';
 import type { QueuedPlacement } from '../transitions.js';
+import { burstOf } from '../group-limits.js';
 
 /*
  * The rules for the turn of a key. postgres/functions/keys/ has the same in SQL, and the store's suite compares both.
  *
- * The rate is a token bucket that holds the starts of one second, and at least one. It is stored as the time at which it
+ * The rate is a token bucket that holds the starts of `burstMs`, and at least one. It is stored as the time at which it
  * is full again. A start spends a token, and a ready run reserves one.
  */
 
@@ -33,6 +34,9 @@ export interface KeyFacts {
   isRetrying: boolean;
   /** Time at which its bucket is full. */
   fullAt: number | undefined;
+  restsUntil?: number | undefined;
+  /** That of its group. */
+  burstMs?: number | undefined;
 }
 
 export interface TurnPlan {
@@ -43,11 +47,24 @@ export interface TurnPlan {
   wakeAt: number | undefined;
 }
 
-export function planTurn({ limits, running, isRetrying, fullAt: stored }: KeyFacts, now: number): TurnPlan {
+export function planTurn(facts: KeyFacts, now: number): TurnPlan {
+  const [plan, { restsUntil = 0 }] = [planByLimits(facts, now), facts];
+  return restsUntil > now ? { ...plan, places: 0, wakeAt: restsUntil } : plan;
+}
+
+/** Returns what a key of steps takes from its main key. Under a pause it waits for the next change of limits. */
+export function stepKeyFacts(
+  { isPaused }: KeyLimits,
+  restsUntil: number | undefined,
+): Pick<KeyFacts, 'limits' | 'restsUntil'> {
+  return { limits: { isPaused }, restsUntil: isPaused ? heldUntil : restsUntil };
+}
+
+function planByLimits({ limits, running, isRetrying, fullAt: stored, burstMs }: KeyFacts, now: number): TurnPlan {
   const { maxRunning = Infinity, startsPerSecond: rate, inOrder, isPaused } = limits;
   const isKept = inOrder === true && isRetrying;
   const free = isPaused || isKept ? 0 : Math.max(0, Math.min(maxReadyPerKey, (inOrder ? 1 : maxRunning) - running));
-  const [burst, intervalMs] = [Math.max(1, rate ?? Infinity), 1_000 / (rate ?? Infinity)];
+  const [burst, intervalMs] = [burstOf(rate ?? Infinity, burstMs), 1_000 / (rate ?? Infinity)];
   if (rate === undefined || stored === undefined || stored <= now)
     return { places: Math.min(free, Math.floor(burst)), fullAt: undefined, wakeAt: isKept ? heldUntil : undefined };
   const fullAt = Math.min(stored, now + burst * intervalMs + maxDebtMs);

@@ -38,7 +38,8 @@ function textOf(policy: RunPolicy): string {
     return '';
   const head = [policy.maxRetryTimes, policy.timeoutMs, policy.maxLost, policy.failOnLoss ? 1 : 0];
   const more: Further[] = [];
-  if (parent !== undefined) more.push(step ? { parent, step } : { parent });
+  if (parent !== undefined)
+    more.push(step ? { parent, step, basePriority: policy.basePriority, hasItems: policy.hasItems } : { parent });
   if (rootTime !== undefined) more.push({ rootTime });
   if (followers !== undefined) more.push({ followers });
   if (titled) more.push({ titled });
@@ -54,7 +55,7 @@ function textOf(policy: RunPolicy): string {
 
 /** Rare fields of a policy. A placement is its text, in a list if it does not bind. */
 type Further =
-  | { parent: string; step?: true }
+  | Pick<RunPolicy, 'parent' | 'step' | 'basePriority' | 'hasItems'>
   | { rootTime: number }
   | { followers: readonly string[] }
   | { titled: true }

@@ -62,8 +62,9 @@ export const copiedTables: readonly CopiedTable[] = [
       ['backlog', 'bigint'],
       ['max_running', 'bigint'],
       ['starts_per_second', 'double precision'],
+      ['burst_ms', 'int'],
     ],
-    select: 'SELECT group_id, name, part_of(name), backlog, max_running, starts_per_second FROM node_group',
+    select: 'SELECT group_id, name, part_of(name), backlog, max_running, starts_per_second, burst_ms FROM node_group',
   },
   {
     name: 'client_group',
@@ -216,8 +217,9 @@ export const copiedTables: readonly CopiedTable[] = [
       ['paused', 'int', 'paused <> 0'],
       ['full_at', 'double precision'],
       ['wake_at', 'bigint'],
+      ['rests_until', 'bigint'],
     ],
-    select: `SELECT i.group_id, i.name, part_of(g.name), i.max_running, i.starts_per_second, i.in_order, i.paused, i.full_at, i.wake_at
+    select: `SELECT i.group_id, i.name, part_of(g.name), i.max_running, i.starts_per_second, i.in_order, i.paused, i.full_at, i.wake_at, i.rests_until
       FROM limit_key i ${ofGroup}`,
   },
   {

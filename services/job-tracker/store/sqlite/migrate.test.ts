@@ -31,6 +31,7 @@ const frozen: Record<string, string> = {
   '0021_run_state.sql': '50a04029ce959db3ea957a02d810396c4737446094c17790b42a1328617e831e',
   '0022_ended_state.sql': 'c976c6da3031c80be88e08c3e1bc1bf1cb20e57adc029f20ff4dc6842b889ed5',
   '0023_begun_runs.sql': '607a7e5a358baf9537c323c9afc33f34a44b61b8b119a9c0c1c7ad8717d19705',
+  '0024_key_rest.sql': 'e4d203bba68c260d5af1ee061bb6d73caf4dbbe41f5d3c0bec822764d044760d',
 };
 
 describe('the migrations', () => {

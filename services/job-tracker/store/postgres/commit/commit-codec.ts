@@ -45,6 +45,7 @@ export const aloneCodes = {
   signal: 14,
   addState: 15,
   see: 16,
+  rest: 17,
 } as const;
 const { CLIENT_MADE_ID, REPLACES, FROM_FAILSTORE, IGNORES, WANTS_JOB, REASSIGNS } = sqlCodes;
 
@@ -137,8 +138,28 @@ export class BatchPacker {
       }
       case 'limitKey': {
         const group = this.#group(t.nodeGroup, t.partition);
-        return this.#single(ord, aloneCodes.limitKey, t.partition, group, 0, 0, t.key, JSON.stringify(t.limits));
+        return this.#single(
+          ord,
+          aloneCodes.limitKey,
+          t.partition,
+          group,
+          t.endsRest ? 1 : 0,
+          0,
+          t.key,
+          JSON.stringify(t.limits),
+        );
       }
+      case 'rest':
+        return this.#single(
+          ord,
+          aloneCodes.rest,
+          t.partition,
+          this.#group(t.nodeGroup, t.partition),
+          t.until,
+          0,
+          t.key,
+          '',
+        );
       case 'hurry':
         return this.#single(ord, aloneCodes.hurry, t.partition, this.#group(t.nodeGroup, -1), t.at, 0, t.id, '');
       case 'save':

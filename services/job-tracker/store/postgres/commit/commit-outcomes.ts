@@ -326,6 +326,7 @@ function nothing(t: Transition): Outcome | undefined {
     case 'limit':
     case 'limitKey':
     case 'hurry':
+    case 'rest':
     case 'see':
       return { kind: t.kind };
     case 'save':

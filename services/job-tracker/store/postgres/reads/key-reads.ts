@@ -19,7 +19,7 @@ const runsIn = (phase: string, limit: string): string => `FROM lts.key_runs(g.gr
 const counts = Object.keys(keyPhases).map((phase) => `(SELECT count(*) ${runsIn(phase, '$3')}) AS "${phase}"`);
 const holders = ['running', 'ready', 'retrying'].map((phase) => `(SELECT id ${runsIn(phase, '1')})`);
 
-const rowsText = `SELECT v.key, ${keyLimitColumns}, k.wake_at AS "wakeAt", ${counts.join(', ')}, coalesce(${holders.join(', ')}) AS holder
+const rowsText = `SELECT v.key, ${keyLimitColumns}, k.wake_at AS "wakeAt", k.rests_until AS "restsUntil", ${counts.join(', ')}, coalesce(${holders.join(', ')}) AS holder
   FROM lts.node_group g CROSS JOIN unnest($2::text[]) WITH ORDINALITY v (key, n)
     LEFT JOIN LATERAL (SELECT * FROM lts.limit_key WHERE group_id = g.group_id AND name = v.key OFFSET 0) k ON true
   WHERE g.name = $1 ORDER BY v.n`;

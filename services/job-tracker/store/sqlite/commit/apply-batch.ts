@@ -8,7 +8,7 @@ import { endRuns } from './end-runs.js';
 import { enroll } from './enroll.js';
 import { fire } from './fire.js';
 import { hurry } from './hurry.js';
-import { limitKey, storeNotedKeys } from './key-turns.js';
+import { limitKey, rest, storeNotedKeys } from './key-turns.js';
 import { save, see, signal } from './run-states.js';
 import { finish, late, promote, reassign, start } from './run-transitions.js';
 import { refused } from '../../common/refused.js';
@@ -140,6 +140,8 @@ function apply(w: WriterState, t: Transition): Outcome {
       return release(w, t);
     case 'limitKey':
       return limitKey(w, t);
+    case 'rest':
+      return rest(w, t);
     case 'hurry':
       return hurry(w, t);
     case 'see':
@@ -154,7 +156,13 @@ function apply(w: WriterState, t: Transition): Outcome {
 /** Sets the limits of a group. A new group is created. */
 function limit(w: WriterState, { nodeGroup, partition, limits }: Limit): LimitOutcome {
   const groupId = w.names.group(nodeGroup, partition);
-  w.sql.setLimits.run(limits.backlog ?? null, limits.maxRunning ?? null, limits.startsPerSecond ?? null, groupId);
+  w.sql.setLimits.run(
+    limits.backlog ?? null,
+    limits.maxRunning ?? null,
+    limits.startsPerSecond ?? null,
+    limits.burstMs ?? null,
+    groupId,
+  );
   return { kind: 'limit' };
 }
 

@@ -1,7 +1,7 @@
 import { planHurry } from '../../common/key-turn.js';
 import { heldByKeyUntil, type Hurry, type HurryOutcome } from '../../key-store.js';
 import { heldUntil } from '../../schedule-store.js';
-import { limitsOfKey } from './key-turns.js';
+import { rulesOfKey } from './key-turns.js';
 import { countsOf, leaveQueue } from './queued.js';
 import { freshFactsOf, marksOf, newlyReady, putInQueue, type WriterState } from './writer-state.js';
 
@@ -21,7 +21,7 @@ export function hurry(w: WriterState, t: Hurry): HurryOutcome {
   const limits =
     limitKey === undefined || marksOf(w, seq)?.isHandedOver
       ? {}
-      : limitsOfKey(w, groupId, w.keys.stored.get(groupId, limitKey));
+      : rulesOfKey(w, groupId, limitKey, w.keys.stored.get(groupId, limitKey)).limits;
   const plan = planHurry({ placement, priority, attempts: counts.attempts }, limits);
   if (plan === undefined) return unchanged;
 

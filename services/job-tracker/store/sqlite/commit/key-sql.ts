@@ -13,6 +13,7 @@ export interface NotedKey {
 export interface StoredKey extends KeyLimitColumns {
   fullAt: number | null;
   wakeAt: number | null;
+  restsUntil: number | null;
 }
 
 /** A ready or held run of a key. */
@@ -34,13 +35,24 @@ export type KeyFactsRow = [
 /** The statements of keys, prepared once per connection. Values are positional, in the order of the text. */
 export interface KeySql extends Record<RunName, Statement<unknown[]>> {
   stored: Statement<[number, string], StoredKey>;
+  burstMs: Statement<[number], number | null>;
   due: Statement<[number, number], NotedKey>;
   /** The first runs of a key in a phase. */
   runs: Statement<[number, string, number, number], [priority: number, seq: number]>;
   facts: Statement<[NotedKey], KeyFactsRow>;
 }
 
-type RunName = 'place' | 'setRunning' | 'setTimes' | 'setLimits' | 'wake' | 'forget' | 'wakeWaiting' | 'wakeActive';
+type RunName =
+  | 'place'
+  | 'setRunning'
+  | 'setTimes'
+  | 'setLimits'
+  | 'wake'
+  | 'forget'
+  | 'wakeWaiting'
+  | 'wakeActive'
+  | 'rest'
+  | 'endRest';
 
 const inPhase = (phase: keyof typeof keyPhases): string =>
   `FROM task INDEXED BY task_key WHERE group_id = @groupId AND limit_key = @key AND key_phase = ${keyPhases[phase]}`;
@@ -50,8 +62,9 @@ export function prepareKeySql(db: Database): KeySql {
   const run = (text: string): Statement<unknown[]> => db.prepare(text);
   return {
     stored: db.prepare(
-      `SELECT ${keyLimitColumns}, full_at AS fullAt, wake_at AS wakeAt FROM limit_key k WHERE group_id = ? AND name = ?`,
+      `SELECT ${keyLimitColumns}, full_at AS fullAt, wake_at AS wakeAt, rests_until AS restsUntil FROM limit_key k WHERE group_id = ? AND name = ?`,
     ),
+    burstMs: db.prepare<[number], number | null>('SELECT burst_ms FROM node_group WHERE group_id = ?').pluck(),
     due: db.prepare(
       `SELECT part AS partition, group_id AS groupId, name AS key FROM limit_key
        WHERE part = ? AND wake_at <= ? ORDER BY wake_at, group_id, name LIMIT ${maxWokenKeys}`,
@@ -84,6 +97,9 @@ export function prepareKeySql(db: Database): KeySql {
        ON CONFLICT DO UPDATE SET max_running = excluded.max_running, starts_per_second = excluded.starts_per_second,
          in_order = excluded.in_order, paused = excluded.paused`,
     ),
+    rest: run(`INSERT INTO limit_key (group_id, name, part, rests_until) VALUES (?, ?, ?, ?)
+       ON CONFLICT DO UPDATE SET rests_until = max(coalesce(rests_until, 0), excluded.rests_until)`),
+    endRest: run('UPDATE limit_key SET rests_until = NULL WHERE group_id = ? AND name = ?'),
     wake: run(`INSERT INTO limit_key (group_id, name, part, wake_at) VALUES (?, ?, ?, 0) ${wakeOnConflict}`),
     forget: run(`DELETE FROM limit_key WHERE group_id = ? AND name = ? AND NOT ${hasOwnLimits}`),
     wakeWaiting: run('UPDATE limit_key SET wake_at = 0 WHERE group_id = ? AND wake_at > 0'),

@@ -1,12 +1,23 @@
 import { keyLimitsOf, keyPhases } from '../../common/key-limit-columns.js';
-import { afterStart, chooseMoves, heldToRead, planTurn, rankInKey } from '../../common/key-turn.js';
+import {
+  afterStart,
+  chooseMoves,
+  heldToRead,
+  type KeyFacts,
+  planTurn,
+  rankInKey,
+  stepKeyFacts,
+} from '../../common/key-turn.js';
 import {
   allKeys,
   heldByKeyUntil,
+  type HeldRun,
   type KeyLimits,
   type LimitKey,
   limitsInForce,
-  type HeldRun,
+  mainKeyOf,
+  type Rest,
+  stepKeyOf,
 } from '../../key-store.js';
 import type { NewlyReady } from '../../queue-rows.js';
 import type { Promote, PromoteOutcome } from '../../transitions.js';
@@ -16,8 +27,19 @@ import { storedId } from './known-ids.js';
 import { countsOf, leaveQueue } from './queued.js';
 import { factsOf, freshFactsOf, marksOf, newlyReady, noteKey, putInQueue, type WriterState } from './writer-state.js';
 
-/** Returns the limits in force for a key. */
-export function limitsOfKey(w: WriterState, groupId: number, own: StoredKey | undefined): KeyLimits {
+/** Returns the limits in force for a key with this row, and its rest. */
+export function rulesOfKey(
+  w: WriterState,
+  groupId: number,
+  key: string,
+  own: StoredKey | undefined,
+): Pick<KeyFacts, 'limits' | 'restsUntil'> {
+  if (mainKeyOf(key) === key) return { limits: limitsOfKey(w, groupId, own), restsUntil: own?.restsUntil ?? undefined };
+  const main = w.keys.stored.get(groupId, mainKeyOf(key));
+  return stepKeyFacts(keyLimitsOf(main), main?.restsUntil ?? undefined);
+}
+
+function limitsOfKey(w: WriterState, groupId: number, own: StoredKey | undefined): KeyLimits {
   const ofAll = w.limitsOfAllKeys.get(groupId) ?? keyLimitsOf(w.keys.stored.get(groupId, allKeys));
   w.limitsOfAllKeys.set(groupId, ofAll);
   return own === undefined ? ofAll : limitsInForce(keyLimitsOf(own), ofAll);
@@ -30,25 +52,36 @@ export function startInKey(w: WriterState, seq: number, facts: Facts, at: number
   w.keys.setRunning.run(rankInKey(facts.priority, 1), groupId, facts.taskId);
   noteKey(w, facts);
   const stored = w.keys.stored.get(groupId, key);
-  const rate = limitsOfKey(w, groupId, stored).startsPerSecond;
+  const rate = rulesOfKey(w, groupId, key, stored).limits.startsPerSecond;
   if (rate === undefined) return;
   const fullAt = afterStart(stored?.fullAt ?? undefined, at, rate);
   w.keys.setTimes.run(groupId, key, partition, fullAt, stored?.wakeAt ?? null);
 }
 
 /** Sets the limits of a key, or of all keys. */
-export function limitKey(w: WriterState, { nodeGroup, partition, key, limits }: LimitKey): { kind: 'limitKey' } {
+export function limitKey(
+  w: WriterState,
+  { nodeGroup, partition, key, limits, endsRest }: LimitKey,
+): { kind: 'limitKey' } {
   const groupId = w.names.group(nodeGroup, partition);
   const { maxRunning = null, startsPerSecond = null, inOrder, isPaused } = limits;
   const flags = [inOrder, isPaused].map((flag) => (flag === undefined ? null : Number(flag)));
   w.keys.setLimits.run(groupId, key, partition, maxRunning, startsPerSecond, ...flags);
+  if (endsRest) w.keys.endRest.run(groupId, key);
   if (key === allKeys) {
     w.limitsOfAllKeys.clear();
     w.keys.forget.run(groupId, key);
     w.keys.wakeWaiting.run(groupId);
     w.keys.wakeActive.run({ groupId, partition });
-  } else noteKey(w, { partition, groupId, limitKey: key });
+  } else for (const each of [key, stepKeyOf(key)]) noteKey(w, { partition, groupId, limitKey: each });
   return { kind: 'limitKey' };
+}
+
+export function rest(w: WriterState, { nodeGroup, partition, key, until }: Rest): { kind: 'rest' } {
+  const groupId = w.names.group(nodeGroup, partition);
+  w.keys.rest.run(groupId, key, partition, until);
+  for (const each of [key, stepKeyOf(key)]) noteKey(w, { partition, groupId, limitKey: each });
+  return { kind: 'rest' };
 }
 
 /** Gives a turn to the keys of the partition that are noted or due, and adds the moved runs to the outcome. */
@@ -64,8 +97,16 @@ function giveTurn(w: WriterState, t: Promote, noted: NotedKey, outcome: PromoteO
   const { groupId, key, partition } = noted;
   const [isStored, running, isRetrying, ready, maxPriority, maxSeq] = w.keys.facts.get(noted) as KeyFactsRow;
   const stored = isStored ? w.keys.stored.get(groupId, key) : undefined;
-  const limits = limitsOfKey(w, groupId, stored);
-  const facts = { limits, running, isRetrying: isRetrying === 1, fullAt: stored?.fullAt ?? undefined };
+  const { limits, restsUntil } = rulesOfKey(w, groupId, key, stored);
+  const burstMs = limits.startsPerSecond && (w.keys.burstMs.get(groupId) ?? undefined);
+  const facts = {
+    limits,
+    restsUntil,
+    burstMs,
+    running,
+    isRetrying: isRetrying === 1,
+    fullAt: stored?.fullAt ?? undefined,
+  };
   const { places, fullAt, wakeAt } = planTurn(facts, t.now);
   const isIdle = wakeAt === undefined && (stored === undefined || w.keys.forget.run(groupId, key).changes > 0);
   if (!isIdle) w.keys.setTimes.run(groupId, key, partition, fullAt ?? null, wakeAt ?? null);

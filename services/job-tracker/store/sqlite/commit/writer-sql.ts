@@ -113,7 +113,9 @@ export function prepareWriterSql(db: Database): WriterSql {
       "INSERT INTO feedback (client_id, dead, owed, seq, deliveries, next_at, last_error) VALUES (?, 0, ?, ?, 0, 0, '')",
     ),
 
-    setLimits: run('UPDATE node_group SET backlog = ?, max_running = ?, starts_per_second = ? WHERE group_id = ?'),
+    setLimits: run(
+      'UPDATE node_group SET backlog = ?, max_running = ?, starts_per_second = ?, burst_ms = ? WHERE group_id = ?',
+    ),
 
     lateOnAttempt: run(
       `UPDATE attempt SET late_outcome = @outcome, late_message = @message

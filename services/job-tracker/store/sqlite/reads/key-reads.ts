@@ -34,7 +34,7 @@ export class KeyReads {
       ),
     };
     this.#rows = db.prepare(
-      `SELECT v.value AS key, ${keyLimitColumns}, k.wake_at AS wakeAt, ${counts.join(', ')},
+      `SELECT v.value AS key, ${keyLimitColumns}, k.wake_at AS wakeAt, k.rests_until AS restsUntil, ${counts.join(', ')},
          (SELECT id FROM instance WHERE seq = coalesce(${holders.join(', ')})) AS holder
        FROM node_group g CROSS JOIN json_each(@keys) v LEFT JOIN limit_key k ON k.group_id = g.group_id AND k.name = v.value
        WHERE g.name = @nodeGroup ORDER BY v.key`,

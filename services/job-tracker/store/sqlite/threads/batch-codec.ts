@@ -38,13 +38,14 @@ const kinds = [
   'endRuns',
   'limitKey',
   'hurry',
+  'rest',
   'save',
   'signal',
   'see',
 ] as const;
 const kindCodes = Object.fromEntries(kinds.map((kind, code) => [kind, code])) as Record<Transition['kind'], number>;
 
-const limitNames = ['backlog', 'maxRunning', 'startsPerSecond'] as const;
+const limitNames = ['backlog', 'maxRunning', 'startsPerSecond', 'burstMs'] as const;
 const noLimit = -1;
 
 /** Packs the batch with copies of the jobs. */
@@ -119,6 +120,7 @@ export class BatchPacker {
         break;
       case 'limitKey':
       case 'hurry':
+      case 'rest':
       case 'save':
       case 'signal':
       case 'see':
@@ -268,6 +270,7 @@ export class BatchReader {
         return { kind, partition, now: this.number(), limit: this.number(), releaseAt: this.optional() };
       case 'limitKey':
       case 'hurry':
+      case 'rest':
       case 'save':
       case 'signal':
       case 'see':

@@ -31,7 +31,7 @@ BEGIN
       END IF;
     WHEN 'limit' THEN
       UPDATE lts.node_group SET backlog = (v_text::json ->> 'backlog')::bigint, max_running = (v_text::json ->> 'maxRunning')::bigint,
-        starts_per_second = (v_text::json ->> 'startsPerSecond')::double precision
+        starts_per_second = (v_text::json ->> 'startsPerSecond')::double precision, burst_ms = (v_text::json ->> 'burstMs')::int
       WHERE group_id = t.group_id;
     WHEN 'enrolls' THEN
       RETURN QUERY SELECT * FROM lts.enroll(p_enrolls => v_text, p_clients => v_more, p_group_ids => p_group_ids);
@@ -51,6 +51,12 @@ BEGIN
         p_task => v_text, p_by => t.second_number::int, p_at => t.first_number, p_most => v_more::int);
     WHEN 'limitKey' THEN
       PERFORM lts.set_key_limits(t.part, t.group_id, p_key => v_text, p_limits => v_more::json);
+      -- first_number: whether a rest ends.
+      UPDATE lts.limit_key SET rests_until = NULL WHERE t.first_number = 1 AND group_id = t.group_id AND name = v_text;
+    WHEN 'rest' THEN
+      INSERT INTO lts.limit_key AS k (group_id, name, part, rests_until) VALUES (t.group_id, v_text, t.part, t.first_number)
+      ON CONFLICT (group_id, name) DO UPDATE SET rests_until = greatest(k.rests_until, excluded.rests_until);
+      PERFORM lts.note_keys(ARRAY[lts.key_note(t.part, t.group_id, v_text), lts.key_note(t.part, t.group_id, '~' || v_text)]);
     WHEN 'hurry' THEN
       RETURN QUERY SELECT * FROM lts.hurry(t.ord, t.part, t.group_id, p_id => v_text::uuid, p_at => t.first_number);
     WHEN 'save' THEN

@@ -9,16 +9,17 @@ BEGIN
     SELECT group_id, name FROM lts.noted_keys() WHERE part = p_part
     UNION (SELECT group_id, name FROM lts.limit_key WHERE part = p_part AND wake_at <= p_now ORDER BY wake_at, group_id, name LIMIT 256)
   ), facts AS MATERIALIZED (
-    SELECT s.group_id, s.name, k.at, k.has_own, k.paused, k.in_order, k.full_at AS old_full_at, k.wake_at AS old_wake_at,
+    SELECT s.group_id, s.name, k.at, k.has_own, k.paused, k.in_order, k.rests_until, k.full_at AS old_full_at, k.wake_at AS old_wake_at,
       k.in_order AND EXISTS (SELECT FROM lts.key_runs(s.group_id, s.name, 'retrying', 1)) AS is_kept,
       CASE WHEN k.in_order OR k.max_running IS NOT NULL THEN
         CASE WHEN k.in_order THEN 1 ELSE k.max_running END - (SELECT count(*) FROM lts.key_runs(s.group_id, s.name, 'running', NULL)) END AS free,
-      CASE WHEN k.rate IS NOT NULL THEN greatest(1, k.rate) END AS burst, 1000 / k.rate AS interval_ms,
-      CASE WHEN k.rate IS NOT NULL AND k.full_at > p_now THEN least(k.full_at, p_now + greatest(1, k.rate) * (1000 / k.rate) + 1000) END AS full_at
+      CASE WHEN k.rate IS NOT NULL THEN greatest(1, k.rate * (k.burst_ms / 1000::float8)) END AS burst, 1000 / k.rate AS interval_ms,
+      CASE WHEN k.rate IS NOT NULL AND k.full_at > p_now THEN least(k.full_at, p_now + greatest(1, k.rate * (k.burst_ms / 1000::float8)) * (1000 / k.rate) + 1000) END AS full_at
     FROM served s, lts.key_limits(s.group_id, s.name) k
   ), planned AS MATERIALIZED (
-    SELECT f.*, CASE WHEN paused OR is_kept THEN 0 ELSE greatest(0, least(32, free, b.tokens)) END::int AS places,
-      CASE WHEN full_at IS NOT NULL THEN greatest(p_now + 10, ceil(full_at - greatest(0, burst - greatest(0, b.tokens) - 1) * interval_ms)::bigint)
+    SELECT f.*, CASE WHEN paused OR is_kept OR rests_until > p_now THEN 0 ELSE greatest(0, least(32, free, b.tokens)) END::int AS places,
+      CASE WHEN rests_until > p_now THEN rests_until
+        WHEN full_at IS NOT NULL THEN greatest(p_now + 10, ceil(full_at - greatest(0, burst - greatest(0, b.tokens) - 1) * interval_ms)::bigint)
         WHEN is_kept THEN lts.end_of_time() END AS wake_at
     FROM facts f, LATERAL (SELECT floor(burst - greatest(0, full_at - p_now - 0.01) / interval_ms) AS tokens) b
   ), forgotten AS (

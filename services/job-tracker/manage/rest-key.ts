@@ -1,0 +1,29 @@
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import type { RestKeyRequest__Output } from '../../../shared/grpc/generated/lts/v1/RestKeyRequest.js';
+import { isId } from '../../../shared/ids.js';
+import { milliseconds, refuse } from '../../../shared/job/field-checks.js';
+import { groupCheck } from '../../../shared/job/job-names.js';
+import { widerKeysSince } from '../../../shared/job/limit-fields.js';
+import { requireVersion } from '../lead/require-updated.js';
+import { mainKeyOf } from '../store/key-store.js';
+import type { RunStateDeps } from './run-state.js';
+
+/** Holds the jobs of the key under which an attempt runs. Throws ATTEMPT_OVER, and INVALID_ARGUMENT if it has no key. */
+export async function restKey(deps: RunStateDeps, request: RestKeyRequest__Output): Promise<void> {
+  const { instance_id: id, node_group: nodeGroup, fencing_token: fence, delay } = request;
+  groupCheck(nodeGroup, 'node_group');
+  if (!isId(id)) refuse('instance_id', id, 'use that of the task');
+  milliseconds(delay, 'delay');
+  const partition = deps.ownership.require(nodeGroup);
+  requireVersion('the rest of a key', widerKeysSince, deps.view.older);
+  const execution = deps.groups.executions.get(id);
+  if (execution?.fence !== fence || execution.nodeGroup !== nodeGroup)
+    throw new LtsError('ATTEMPT_OVER', `the attempt is not the current one of run ${id} in group ${nodeGroup}`);
+  const { limitKey, parent } = execution.policy;
+  const key = limitKey ?? (parent && (await deps.store.status.findInstance({ id: parent }))?.limitKey);
+  if (!key) throw new LtsError('INVALID_ARGUMENT', `run ${id} has no key that could rest; give its job a limit_key`);
+  const rest = { kind: 'rest', partition, nodeGroup, key: mainKeyOf(key), until: deps.clock.now() + delay } as const;
+  await new Promise<void>((resolve, reject) =>
+    deps.pipeline.add(rest, (_outcome, error) => (error === undefined ? resolve() : reject(error))),
+  );
+}
