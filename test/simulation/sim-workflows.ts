@@ -68,7 +68,7 @@ export async function runSimulated(
   const warn = (): void => undefined;
   const owner = { instanceId, fencingToken, nodeGroup, taskId, isPart: false, repeats, root, signal, onWaiting, warn };
   const context = {
-    ...{ parts: new RunParts(owner, calls), calls, signal, instanceId, attempt },
+    ...{ parts: new RunParts(owner, calls), calls, signal, instanceId, attempt, idleWhen: () => undefined },
     ...{ root, dueAt: scheduledTime, log: { info: () => undefined }, progress: () => undefined },
   };
   const outcome = await runWorkflow(context as unknown as WorkflowContext, job);

@@ -77,6 +77,7 @@ class Fixture {
     const worker = {
       identity: { nodeId: 'w', incarnation: 'i' },
       types: new Set(),
+      runsEveryType: true,
       offer: new Map(),
       session,
       confirmed: true,
@@ -294,6 +295,7 @@ describe('Dispatcher of workers that run some types only', () => {
       return {
         identity: { nodeId: 'w', incarnation: types.join() },
         types: new Set(types),
+        runsEveryType: types.length === 0,
         offer: new Map(),
         session,
         confirmed: true,
