@@ -335,6 +335,18 @@ describe('code that blocks its thread', () => {
 });
 
 describe('a runner with a thread of its own', () => {
+  it('is interrupted if it returns because its worker shuts down', async () => {
+    const file = join(folder(), 'runners.mjs');
+    const run = `({ signal, log }) => new Promise((resolve) => { signal.onabort = () => resolve('half'); log.info('runs'); })`;
+    writeFileSync(file, `export const runners = { default: { thread: true, run: ${run} } };`);
+    const tracker = await fakeTracker();
+    const worker = await startWorker(tracker, file);
+    tracker.session.tasks([taskOf({})]);
+    await eventually(() => tracker.session.lines.length === 1);
+    await worker.drain(0);
+    expect(tracker.results).toMatchObject([{ outcome: 'ATTEMPT_OUTCOME_INTERRUPTED' }]);
+  });
+
   it('may block, log and return, and is ended when it does not stop', async () => {
     const file = join(folder(), 'runners.mjs');
     writeFileSync(

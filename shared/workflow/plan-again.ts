@@ -38,9 +38,11 @@ export function planAgain(
   const runs = ({ step = '' }: Edge): boolean => (plan.get(step) ?? 'KEEP') !== 'KEEP';
   const asked = withFollowers(steps, rerun?.from_steps ?? []);
   const decided = new Set([...(rerun?.succeeded_steps ?? []), ...(rerun?.skipped_steps ?? [])]);
-  const passed = passedEdges(ordered, earlier).filter(wasMet);
+  const passed = passedEdges(ordered, earlier);
   const followed = new Set(passed.map(({ step }) => step));
-  const handled = new Set(passed.filter(({ when }) => when === 'EDGE_WHEN_FAILURE').map(({ step }) => step));
+  const handled = new Set(
+    passed.filter((edge) => edge.when === 'EDGE_WHEN_FAILURE' && wasMet(edge)).map(({ step }) => step),
+  );
   const isNew = new Set([...begun].filter((name) => !earlier.has(name)));
   for (const { name = '', after = [], any, optional, on_any_failure: onAnyFailure } of ordered) {
     const end = earlier.get(name)?.end;
@@ -54,7 +56,7 @@ export function planAgain(
   return plan;
 }
 
-/** The edges of the steps that have begun, and the edges but those of handlers that lead to such a step. */
+/** The edges on the way to a step that has begun. That of a handler counts only if the handler itself has begun. */
 function passedEdges(ordered: readonly Step[], earlier: Ends): Edge[] {
   const edges: Edge[] = [];
   const reached = new Set<string | undefined>(earlier.keys());

@@ -103,7 +103,7 @@ it.each(storesFor('postgres'))(
     const [first, second] = await Promise.all([step({ page_size: 100 }), step({ page_size: 100 })]);
     const retried = [first, second].flatMap(({ jobs }) => jobs);
     expect(new Set(retried.map(({ outcome }) => outcome))).toEqual(new Set(['RETRY_OUTCOME_ACCEPTED']));
-    expect(retried.map(({ instance }) => instance?.job?.task_id)).toContain('t299');
+    expect(retried.map(({ instance }) => instance?.job?.task_id)).toContain('t0');
     const waited = client.run({ task_id: 'slow', node_group: 'g', payload: 'slow' });
     await eventually(() => runs.has('slow'));
     const cut = stepsFrom(first.next_page_token, step).catch(() => undefined);

@@ -32,6 +32,15 @@ describe('only_failed', () => {
   it.each([
     ['an optional step', optional],
     ['an optional step of a nested workflow', nested(optional)],
+    [
+      'an optional step with a branch of its own',
+      [
+        step('a', [], { optional: true }),
+        step('b', [{ step: 'a', when: 'SUCCESS' }]),
+        step('bill', [{ step: 'b', when: 'ALWAYS' }]),
+        mail,
+      ],
+    ],
     ['a handled step', [step('a'), step('bill', [{ step: 'a', when: 'FAILURE' }]), mail]],
   ])('does not bill again after the failure of %s', async (_, steps) => {
     const made = await failed(steps, 'a', 'mail');

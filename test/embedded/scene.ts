@@ -45,7 +45,7 @@ export async function scene(runnersOf: (effects: string[]) => Exclude<Runners, R
   const startWorker: Scene['startWorker'] = async (nodeGroup = 'g', nodeId) => {
     const options = { trackers: [lts.address], nodeGroup, runners, dataDir: false, graceMs: 0 } as const;
     const worker = new TaskTracker({ ...options, ...(nodeId && { nodeId }) });
-    onTestFinished(async () => void (await worker.drain()));
+    onTestFinished(() => worker.drain());
     await worker.start();
     await lts.settle({ whileRunning: true });
     return worker;

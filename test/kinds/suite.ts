@@ -116,13 +116,20 @@ export class Suite {
   }
 
   /** Runs what failed in a run again, and returns the id of the new run. */
-  async startRetry({ instance_id, job }: Instance): Promise<string> {
-    const { jobs } = await this.client.retry({ instance_id, node_group: job?.node_group ?? '', only_failed: true });
+  async startRetry({ instance_id, job }: Instance, fromSteps?: string[]): Promise<string> {
+    // The steps for any failure of these tests undo nothing, which naming them confirms.
+    fromSteps ??= (job?.workflow?.steps ?? []).filter((step) => step.on_any_failure).map(({ name }) => name);
+    const { jobs } = await this.client.retry({
+      instance_id,
+      node_group: job?.node_group ?? '',
+      only_failed: true,
+      from_steps: fromSteps,
+    });
     return jobs[0]?.new_instance_id ?? '';
   }
 
-  async retryFailed(run: Instance): Promise<Instance> {
-    return this.ended(await this.startRetry(run));
+  async retryFailed(run: Instance, fromSteps?: string[]): Promise<Instance> {
+    return this.ended(await this.startRetry(run, fromSteps));
   }
 
   /** Runs the command, and returns all that it prints. */

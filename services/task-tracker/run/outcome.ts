@@ -84,7 +84,7 @@ export class Outcome {
       throw new RangeError('the time of the sleep is undefined; to sleep until a signal, call Outcome.sleep()');
     const sleep = new Outcome('ATTEMPT_OUTCOME_SLEEPS', message, until, 1);
     noteSleep('made');
-    // `await` reads this member, and goes on at once.
+    // oxlint-disable-next-line unicorn/no-thenable -- it is undefined: `await` reads this member, and goes on at once.
     return Object.defineProperty(sleep, 'then', { get: () => noteSleep('awaited') });
   }
 }
