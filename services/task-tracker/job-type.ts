@@ -76,7 +76,7 @@ export interface JobType<Input, Output = Input> {
 export function jobType<Input = unknown, Output = Input>(
   definition: JobTypeDefinition<Input, Output>,
 ): JobType<Input, Output> {
-  const { type, payload: schema, task_id: _task, limit_key: _key, title: _title, ...defaults } = definition;
+  const { type, payload: schema, task_id: _task, limit_key: key, title: _title, ...defaults } = definition;
   if (!type) refuse('type', type, 'give the name of the job type');
   if (schema !== undefined && typeof schema?.['~standard']?.validate !== 'function')
     refuse('payload', schema, 'give a Standard Schema, such as one of Zod 3.24 or newer');
@@ -118,7 +118,10 @@ export function jobType<Input = unknown, Output = Input>(
       return due === undefined ? named : keepDelay(named, due.trigger_time, delayMs ?? 0);
     },
     step(payload, options = {}) {
-      const fields = Object.entries({ ...defaults, ...(payload === undefined ? {} : fieldsOf(payload)) });
+      const fields = Object.entries({
+        ...defaults,
+        ...(payload === undefined ? keyOfStep(type, key, options) : fieldsOf(payload)),
+      });
       const inherited = fields.filter(([name]) => typeof jobFieldNamed(name)?.inSteps === 'string');
       return checkJobFields({ ...Object.fromEntries(inherited), ...onlyDefined(options), type }) as NewStepJob;
     },
@@ -128,6 +131,16 @@ export function jobType<Input = unknown, Output = Input>(
     }),
     failureHandler: failureHandlerOf(type, defaults),
   };
+}
+
+/** Returns the key of a step that gets its payload later. */
+function keyOfStep(type: string, key: unknown, options: object): object {
+  if (typeof key !== 'function') return { limit_key: key };
+  if (!('limit_key' in options))
+    process.emitWarning(
+      `a step of ${type} has no payload to compute its limit_key from; give step() a limit_key, or '' for none`,
+    );
+  return {};
 }
 
 function typedRunner<Output>(

@@ -105,6 +105,7 @@ export class RunParts {
   #waited = { adds: 0, failures: 0 };
   /** Whether a part has a user-defined name, which says nothing about its order. */
   #hasNames = false;
+  #hasWarnedOfKey = false;
   /** Ids of the parts 100, 200 and so on, from which results are listed. */
   readonly #cursors: string[] = [];
   /** Encoded fields that make a job a part. Appending them is the fastest way to set them. */
@@ -265,7 +266,11 @@ export class RunParts {
     });
   }
 
-  #partOf({ name, ...part }: PartInput): Part {
+  #partOf({ name, limit_key: key, ...part }: PartInput & { limit_key?: string }): Part {
+    // `step()` of a job type also makes parts.
+    if (key && !this.#hasWarnedOfKey)
+      this.#owner.warn(`the limit_key ${key} does not apply to parts; give it to the run`);
+    this.#hasWarnedOfKey ||= Boolean(key);
     // The numbers begin at 1 in each attempt, so the part would silently count as one that is added already.
     if (name === undefined && this.#owner.isResumed)
       throw new LtsError(

@@ -25,7 +25,7 @@ import type { OwnerCalls } from '../parts/owner-calls.js';
 import type { NewStep, RunParts } from '../parts/run-parts.js';
 import { Outcome } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
-import { type Item, jobOfStep } from './step-job.js';
+import { type Item, jobOfStep, keysOfSteps } from './step-job.js';
 import { runElsewhere, stepToPassOn } from './run-elsewhere.js';
 import { type EarlierSteps, withSteps } from './steps-again.js';
 import { resultOf, resultOfItems } from './workflow-result.js';
@@ -91,6 +91,9 @@ function submittedTo({ workflow }: Job, own: string): string[] {
 async function runSteps(context: WorkflowContext, job: Job__Output): Promise<unknown> {
   const elsewhere = await stepToPassOn(context, job);
   if (elsewhere !== undefined) return runElsewhere(context, job, elsewhere);
+  const otherKey = job.limit_key && keysOfSteps(job).find((key) => key !== job.limit_key);
+  if (otherKey && context.attempt === 1)
+    context.log.warn(`the steps run under the limit_key of the workflow, ${job.limit_key}, and not under ${otherKey}`);
   const each = forEachOfRun(job.workflow ?? {});
   const items = each && itemsOf(job, each.signal_suffix);
   // An item run can be retried by itself, with another payload.

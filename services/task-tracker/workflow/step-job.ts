@@ -10,6 +10,7 @@ import { proxyOf } from '../../../shared/workflow/step-elsewhere.js';
 import { inputsOf, maxInputBytes } from '../../../shared/workflow/step-inputs.js';
 import { itemText, listAt, stringItemType } from '../../../shared/workflow/step-items.js';
 import { withSignalSuffix } from '../../../shared/workflow/item-signals.js';
+import { withJobs } from '../../../shared/workflow/with-jobs.js';
 
 /** Maps whose entries a step inherits from its workflow. */
 const mergedFields = fieldsWhere(({ inSteps }) => inSteps === 'merged');
@@ -27,14 +28,27 @@ export interface Item {
  */
 export function jobOfStep(run: Job__Output, step: Step, plan: StepPlan, item: Item | undefined): Job {
   const name = step.name ?? '';
-  const job = step.for_each
+  const own = step.for_each
     ? itemRunOf(run, step, plan)
     : item
       ? jobOfItem(run, step, item)
       : withDataOf(run, step, plan.ends.get(step.input ?? '')?.result);
+  const job = run.limit_key ? withoutKeys(own) : own;
   const inputs = inputsOfStep(run, step, plan);
   const isElsewhere = (job.node_group || run.node_group) !== run.node_group;
   return { ...(isElsewhere ? proxyOf(name, job) : job), task_id: name, node_group: run.node_group, inputs };
+}
+
+/** Removes the keys at any depth. A run that holds a key while it waits for another, in any group, could wait for ever. */
+function withoutKeys({ limit_key: _key, ...job }: Job): Job {
+  return job.workflow ? { ...job, workflow: withJobs(job.workflow, withoutKeys) } : job;
+}
+
+/** The keys of a job's steps, at any depth. */
+export function keysOfSteps({ workflow }: Job): string[] {
+  return (workflow?.steps ?? [])
+    .flatMap(({ job }) => [job?.limit_key ?? '', ...keysOfSteps(job ?? {})])
+    .filter(Boolean);
 }
 
 function jobOfItem(run: Job__Output, step: Step, { value, signalSuffix }: Item): Job {
