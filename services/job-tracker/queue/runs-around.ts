@@ -2,6 +2,7 @@ import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import { isId } from '../../../shared/ids.js';
 import { withItemSteps } from '../../../shared/workflow/step-items.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
+import { runNamedIn, taskOfStep } from '../../../shared/workflow/step-elsewhere.js';
 
 /** Reads a run and the runs of which it is a part or a step, in any group, from the innermost one. */
 export async function runsAround(store: WithStatus<'findInstance'>, id: string): Promise<InstanceRow[]> {
@@ -19,9 +20,11 @@ async function workflowOf(
   store: WithStatus<'findInstance'>,
   { taskId, nodeGroup }: InstanceRow,
 ): Promise<InstanceRow | undefined> {
-  const [id = '', step] = taskId.split('/');
-  const run = step !== undefined && isId(id) ? await store.status.findInstance({ id }) : undefined;
+  const id = runNamedIn(taskId) ?? '';
+  const run = isId(id) ? await store.status.findInstance({ id }) : undefined;
   const workflow = run?.nodeGroup !== nodeGroup && run?.endedAt === 0 && run.job && readGivenFields(run.job).workflow;
   const steps = workflow ? withItemSteps(workflow).steps : [];
-  return steps.some(({ name, job }) => name === step && job?.node_group === nodeGroup) ? run : undefined;
+  return steps.some(({ name, job }) => taskOfStep(id, name) === taskId && job?.node_group === nodeGroup)
+    ? run
+    : undefined;
 }
