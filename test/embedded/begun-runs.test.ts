@@ -122,7 +122,8 @@ it('a run fails for the part of an earlier attempt, although the tracker has res
   };
   const first = await startTestScheduler({ workers: { g } }, TestClock, dataDir);
   await first.client.submit({ ...task, max_retry_times: 1 });
-  await first.settle().finally(() => first.close());
+  await first.settle();
+  await first.close();
   const second = await startTestScheduler({ workers: { g } }, TestClock, dataDir);
   onTestFinished(() => second.close());
   await second.advance('1m');

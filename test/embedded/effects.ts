@@ -1,7 +1,7 @@
 import { onTestFinished } from 'vitest';
 import { startMembers } from '../../services/embedded/members.js';
 import type { TestScheduler } from '../../services/embedded/testing.js';
-import type { Runners } from '../../services/task-tracker/index.js';
+import type { Runner, Runners } from '../../services/task-tracker/index.js';
 import { Started } from '../../shared/started.js';
 import { played } from '../kit/played.js';
 
@@ -18,7 +18,7 @@ export interface Scene {
 export const task = { task_id: 't', node_group: 'g' } as const;
 
 /** Starts a worker with one slot in each of the groups g and other. The default runner records its task id. */
-export async function scene(runnersOf: (effects: string[]) => Runners = () => ({})): Promise<Scene> {
+export async function scene(runnersOf: (effects: string[]) => Exclude<Runners, Runner> = () => ({})): Promise<Scene> {
   const effects: string[] = [];
   const runners: Runners = { default: ({ job }) => void effects.push(job.taskId), ...runnersOf(effects) };
   const lts = await played({ now: '2027-03-01T00:00:00Z' });

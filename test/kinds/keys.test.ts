@@ -101,21 +101,19 @@ describe.each(storesFor('sqlite'))('keys on %s', (store) => {
   });
 
   it.each([
-    [{ limit_key: 'a"b' }, 'limit_key is "a\\"b"; give 1 to 128'],
+    [{ limit_key: 'a\0b' }, 'give a text of 1 to 128 characters without NUL'],
     [{ limit_key: 'x'.repeat(129) }, 'limit_key is'],
     [{ limit_key: 'a', priority: -(2 ** 31) }, 'priority is -2147483648; with a limit_key it is reserved'],
     [{ start_within: -1 }, 'start_within is -1'],
-    [
-      { workflow: { steps: [{ name: 'a', job: { limit_key: 'a' } as object }] } },
-      'limit_key is "a"; give it to the workflow',
-    ],
+    [{ max_debounce: 1 }, 'max_debounce is 1; it needs replace_on_exist'],
+    [{ ignore_on_exist: true, replace_on_exist: true }, 'give only one'],
   ])('are refused in a job with the field (%#)', async (work, rule) => {
     await expect(suite.submit('refused', work)).rejects.toThrow(rule);
   });
 
   it.each([
     [{ max_running: 0 }, 'max_running is 0'],
-    [{ starts_per_second: 10_001 }, 'starts_per_second is 10001; use 0.001 to 10,000'],
+    [{ starts_per_second: 10_001 }, 'starts_per_second is 10001; use 0.000001 to 10,000'],
     [{}, 'limits names no limit'],
   ])('refuse a bad limit with the field (%#)', async (limits, rule) => {
     await expect(suite.client.limits.setKey({ node_group: group, limit_key: 'a', ...limits })).rejects.toThrow(rule);

@@ -125,7 +125,7 @@ describe.each(storesFor('sqlite'))('every kind of job, on %s,', (store) => {
     );
   });
 
-  it('goes on after a suspension and a restart of its worker if it only decides, and ends otherwise', async () => {
+  it('goes on after a suspension and a restart of its worker', async () => {
     const cells = cellsOf('suspension');
     const runs = new Map<Cell, string>();
     await Promise.all(
@@ -154,7 +154,7 @@ describe.each(storesFor('sqlite'))('every kind of job, on %s,', (store) => {
         await suite.client.schedules.delete({ task_id: cell.task, node_group: group });
         return [state, witness.units(cell.task, 'succeeded')];
       },
-      ({ decides, units }) => (decides ? ['SUCCEEDED', units.toSorted()] : ['CANCELLED', units.slice(0, -1)]),
+      ({ units }) => ['SUCCEEDED', units.toSorted()],
     );
   });
 

@@ -73,12 +73,14 @@ describe.each(storesFor('sqlite'))('on %s,', (store) => {
       expect(run).toMatchObject({ state: 'INSTANCE_STATE_SUCCEEDED', attempt: 2 });
     });
 
-    it('does not give way to the next time of its schedule, and ends with a suspension', async () => {
+    it('does not give way to the next time of its schedule, outlives a suspension, and ends with a deletion', async () => {
       const name = { task_id: 'nightly', node_group: group };
       await suite.submit('nightly', { type: 'await-paid', repeat_interval: 200, repeat_count: -1 });
       const runs = async (): Promise<Instance[]> => (await suite.client.list(name)).instances;
       await eventually(async () => (await runs()).some(({ message }) => message.endsWith('still sleeps')));
       await suite.client.schedules.suspend(name);
+      expect((await runs()).filter(({ attempt }) => attempt > 0).map(stateOf)).toEqual(['WAITING']);
+      await suite.client.schedules.delete(name);
       expect((await runs()).filter(({ attempt }) => attempt > 0).map(stateOf)).toEqual(['CANCELLED']);
     });
   });

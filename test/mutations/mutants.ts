@@ -293,8 +293,8 @@ export const mutants: readonly Mutant[] = [
   {
     guard: 'waiting: a signal during an attempt ends its sleep (PostgreSQL)',
     file: `${postgresFunctions}/commit/go_on.sql`,
-    from: 'AND l.has_unseen',
-    to: 'AND false',
+    from: 'WHEN l.has_unseen',
+    to: 'WHEN false',
     proof: onPostgres('ends a sleep at once'),
   },
   {
@@ -306,7 +306,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     guard: 'waiting: a signal reaches the steps that are being admitted',
-    file: `dist/${tracker}/manage/run-state.js`,
+    file: `dist/${tracker}/manage/pass-signals.js`,
     from: 'await deps.admission.waitsAdmitted();',
     to: '',
     proof: simulated('signals', 'has just looked for it in vain'),
@@ -392,8 +392,8 @@ export const mutants: readonly Mutant[] = [
   {
     guard: 'only parts that succeeded with the same content keep their results',
     file: `${tracker}/admit/known-result.ts`,
-    from: "if (earlier?.state !== 'SUCCEEDED') {",
-    to: 'if (earlier === undefined) {',
+    from: "earlier?.state === 'SUCCEEDED'",
+    to: 'true',
     proof: unit('services/job-tracker/admit/known-result.test.ts', 'succeeded with the same content'),
   },
 ];

@@ -70,7 +70,8 @@ export class KnownResults {
     });
     if (earlier !== undefined && earlier.nodeGroup !== job.node_group) return undefined;
     const stored = decodeJob(earlier?.job ?? Buffer.alloc(0));
-    if (earlier === undefined || (earlier.state !== 'SUCCEEDED' && earlier.runState === undefined)) {
+    const hasSucceeded = earlier?.state === 'SUCCEEDED';
+    if (earlier === undefined || (!hasSucceeded && earlier.runState === undefined)) {
       const hasRun = earlier !== undefined && earlier.attempts > 0 && stored.known_result === undefined;
       if (hasRun || isStep || depth === maxRepeats) return undefined;
       const before = await (run.repeats ??= this.#repeatedBy(runId));
@@ -80,7 +81,7 @@ export class KnownResults {
     if (!contentFields.every((field) => isDeepStrictEqual(stored[field], job[field]))) return undefined;
     const hasAddedParts = async (): Promise<boolean> =>
       (await (run.adders ??= this.#addersOf({ id: runId, nodeGroup: earlier.nodeGroup }))).has(earlier.id);
-    if (earlier.state !== 'SUCCEEDED') return stateLeftBy(earlier, hasAddedParts);
+    if (!hasSucceeded) return stateLeftBy(earlier, hasAddedParts);
     return (await hasAddedParts()) ? undefined : earlier.message;
   }
 

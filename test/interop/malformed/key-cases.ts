@@ -23,7 +23,7 @@ export const keyRpcs: Record<string, RequestRpc> = {
         /limits\.starts_per_second is 10001/,
       ),
       refused('a rate that is no number', { ...key, limits: { starts_per_second: Number.NaN } }, /is NaN/),
-      taken('the lower ends', { ...key, limits: { max_running: 1, starts_per_second: 0.001 } }),
+      taken('the lower ends', { ...key, limits: { max_running: 1, starts_per_second: 0.000_001 } }),
       taken('the upper ends', {
         ...group,
         limit_key: 'k'.repeat(128),

@@ -180,7 +180,7 @@ export const jobTable: readonly Field[] = [
     ['execution_timeout', 'duration', { applies: not(isWait) }],
     ['start_within', 'duration', { applies: not(isWait) }],
     ['priority', 'whole', { matters: not(isWait) }],
-    ['limit_key', 'text', { applies: all(isRoot, not(isWait)) }],
+    ['limit_key', 'text', { applies: not(isWait) }],
   ]),
   ...section('calendar', isRecurring, [
     ['calendar.name', 'text', wide],
