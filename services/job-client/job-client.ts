@@ -262,7 +262,7 @@ export class JobClient {
 
   /**
    * Returns a run with its job, by `instance_id` or as the newest run of a task. `run_state` has the checkpoint and the
-   * signals of a live run, for callers who may see payloads. Throws INSTANCE_NOT_FOUND.
+   * signals unless it has succeeded, for callers who may see payloads. Throws INSTANCE_NOT_FOUND.
    */
   async get(name: JobName): Promise<Instance> {
     this.#requireOpen();
