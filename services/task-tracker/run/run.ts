@@ -45,6 +45,7 @@ export class Run {
   log: RunLog | undefined;
   /** Start as wall time in milliseconds since 1970 UTC. 0 before the start. */
   startedAt = 0;
+  hasTimeout = false;
   endedAt = 0;
   outcome: AttemptOutcome__Output = 'ATTEMPT_OUTCOME_UNSPECIFIED';
   message = '';

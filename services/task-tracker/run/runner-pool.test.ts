@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { silentLogger } from '../../../shared/log/logger.js';
 import { systemClock as clock } from '../../../shared/time/clock.js';
+import { eventually } from '../../../test/kit/eventually.js';
 import { OwnerCalls } from '../parts/owner-calls.js';
 import { Outbox } from '../report/outbox.js';
 import { type TaskBatch, TaskBatchWriter } from '../session/task-batch.js';
@@ -15,7 +16,7 @@ function batchOf(...handles: number[]): TaskBatch {
   return writer.finish();
 }
 
-it('begins every task in its order when more arrive between two of them', () => {
+it('begins every task in its order when more arrive between two of them', async () => {
   const begun: string[] = [];
   const arriving = [batchOf(3, 4)];
   const pool: RunnerPool = new RunnerPool({
@@ -29,5 +30,28 @@ it('begins every task in its order when more arrive between two of them', () => 
     log: silentLogger,
   });
   pool.start(batchOf(1, 2));
+  await eventually(() => pool.running === 0);
   expect([begun, pool.running]).toEqual([['1', '2', '3', '4'], 0]);
+});
+
+it('reports an async runner that has kept the thread before it begins the next', async () => {
+  const events: string[] = [];
+  const runner = async (): Promise<void> => {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+    events.push('run');
+  };
+  const pool = new RunnerPool({
+    runners: makeRunnerTable(runner, undefined),
+    outbox: new Outbox(({ kind }) => void events.push(kind), clock),
+    claims: new TaskClaims(),
+    calls: new OwnerCalls('', clock, undefined),
+    mastership: () => ({ master: false, nodeId: '', token: 0 }),
+    catchUp: () => undefined,
+    clock,
+    log: silentLogger,
+  });
+  pool.start(batchOf(1, 2));
+  pool.start(batchOf(3));
+  await eventually(() => pool.running === 0 && events.at(-1) === 'report');
+  expect(events).toEqual(['run', 'report', 'run', 'report', 'run', 'report']);
 });

@@ -16,6 +16,9 @@ import { endAttemptSpan } from './attempt-span.js';
 /** Maximum wait at shutdown for the export of spans. */
 const flushTimeoutMs = 5_000;
 
+/** Time for which runs begin without a turn of the event loop. */
+const maxBurstMs = 5;
+
 export interface RunnerPoolDeps {
   runners: RunnerTable;
   outbox: Outbox;
@@ -77,19 +80,34 @@ export class RunnerPool {
       runs.push(run);
       this.#active.set(facts.handle, run);
     });
-    // `catchUp` has brought these tasks, and the outer call begins them in their order.
-    if (this.#starting !== undefined) return;
+    // Earlier tasks are still being begun, and these follow in their order.
+    if (this.#starting === undefined) this.#begin(runs);
+  }
+
+  /**
+   * Begins runs. Promises settle and results leave only when this returns, so it pauses after runners have kept the thread,
+   * and after each run with a timeout, which a later run that blocks would let pass.
+   */
+  #begin(runs: Run[]): void {
+    const { claims, clock } = this.#deps;
+    const until = clock.now() + maxBurstMs;
     this.#starting = runs;
     let next = 0;
     try {
       while (next < runs.length) {
         const run = runs[next++] as Run;
-        if (this.#deps.claims.begin(run.facts.handle)) runJob(run, this.#runDeps);
+        if (claims.begin(run.facts.handle)) runJob(run, this.#runDeps);
         else this.#active.delete(run.facts.handle);
-        if (next < runs.length) this.#deps.catchUp();
+        if (next === runs.length || run.hasTimeout || clock.now() > until) break;
+        this.#deps.catchUp();
       }
     } finally {
-      this.#starting = undefined;
+      const rest = (this.#starting = next < runs.length ? runs.slice(next) : undefined);
+      if (rest !== undefined)
+        clock.soon(() => {
+          this.#deps.catchUp();
+          this.#begin(rest);
+        });
     }
   }
 
