@@ -159,6 +159,43 @@ describe('the checkpoint and the signals of a failed run', () => {
     expect([await made.stateOf(second), made.effects]).toEqual(['SUCCEEDED', ['ship']]);
   });
 
+  it.each([
+    ['once', 1],
+    ['in each attempt', 9],
+  ])('are kept by a runner that adds named parts %s', async (_, times) => {
+    let adds = 0;
+    const made = await scene((effects) => ({
+      spread: async ({ checkpoint, save, addParts }) => {
+        if (!checkpoint) effects.push('charge');
+        if (adds++ < times)
+          await addParts(
+            ['a', 'b'].map((name) => ({ name, payload: name, priority: 0, ext_params: { z: '1', a: '' } })),
+          );
+        void save('added');
+      },
+    }));
+    made.broken.add('b');
+    const second = await again(made, await made.submit({ type: 'spread' }));
+    expect(await made.stateOf(second)).toBe('FAILED');
+    made.broken.clear();
+    expect([await made.stateOf(await again(made, second)), made.effects]).toEqual(['SUCCEEDED', ['charge', 'a', 'b']]);
+  });
+
+  it('include a save that the runner did not await', async () => {
+    const made = await scene((effects) => ({
+      charge: async ({ checkpoint, save }) => {
+        if (checkpoint === 'charged') return effects.push('ship');
+        effects.push('charge');
+        void save('begun');
+        await Promise.resolve();
+        void save('charged');
+        return Outcome.failed('no stock');
+      },
+    }));
+    await again(made, await made.submit({ type: 'charge' }));
+    expect(made.effects).toEqual(['charge', 'ship']);
+  });
+
   it('do not hide a failed part from before the checkpoint', async () => {
     const made = await scene(() => ({
       spread: async ({ checkpoint, save, addParts }) => {

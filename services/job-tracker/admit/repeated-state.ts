@@ -16,7 +16,8 @@ export async function repeatedState(
 
 /**
  * Returns the state that a run without success leaves to its repetition. A wait leaves none, so a decision serves once.
- * A runner that has added parts leaves no checkpoint: it would not add them again, and succeed without them.
+ * A runner that has added parts leaves no checkpoint: it would not add them again, and succeed without them. The
+ * worker's `resume-earlier.ts` takes over both.
  */
 export async function stateLeftBy(
   { runState, state, endedAt, type }: InstanceRow,

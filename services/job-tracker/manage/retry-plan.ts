@@ -42,7 +42,9 @@ export async function planRetry(
   const rerun = rerunOf(job, decided, request);
   if (job.workflow) warnings.push(...(await checkSteps(store, row, rerun, choosesSteps(request))));
   else if (row.runState?.checkpoint && (await hasParts(store, row)))
-    warnings.push('the runner begins without its checkpoint, because it must add its parts again');
+    warnings.push(
+      'the run has parts, so it keeps its checkpoint only with the Node.js library, and if the parts have names',
+    );
   return { again: { repeats: row.id, rerun }, warning: warnings.join('; ') };
 }
 

@@ -372,7 +372,7 @@ export class RunParts {
   /** Lists the parts in these states, or all. */
   async *list(
     states: InstanceState[],
-    { withJobs = false, instanceId = this.#owner.instanceId, worker = '', pageSize = 1_000 } = {},
+    { withJobs = false, instanceId = this.#owner.instanceId, worker = '', pageSize = 1_000, byArrival = false } = {},
   ): AsyncIterable<Instance__Output> {
     const request: ListInstancesRequest = {
       node_group: this.#owner.nodeGroup,
@@ -381,6 +381,7 @@ export class RunParts {
       states,
       page_size: pageSize,
       with_jobs: withJobs,
+      ...(byArrival && { by_arrival: true }),
     };
     const ask = (token: string): Promise<ListInstancesResponse__Output> =>
       this.#page({ ...request, page_token: token });

@@ -3,6 +3,7 @@ import { truncationOf } from '../../../shared/text/truncated.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { Tracer } from '../../../shared/trace/open-telemetry.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
+import { resumeEarlier } from '../parts/resume-earlier.js';
 import { runShards } from '../shards/run-shards.js';
 import type { Outbox } from '../report/outbox.js';
 import { JobContext } from './job-context.js';
@@ -67,9 +68,12 @@ export function runJob(run: Run, deps: RunJobDeps): void {
   else onReturned(run, returned, deps);
 }
 
-function callRunner(run: Run, context: JobContext, perform: Perform, { runners }: RunJobDeps): unknown {
-  const { toShard } = run.job;
-  return toShard === undefined ? perform(context, run) : runShards(context, toShard, runners.steps(toShard.type));
+function callRunner(run: Run, context: JobContext, perform: Perform, { runners, calls }: RunJobDeps): unknown {
+  const { toShard, repeats, isPart, type } = run.job;
+  if (toShard !== undefined) return runShards(context, toShard, runners.steps(toShard.type));
+  const mayResume =
+    repeats !== '' && calls && !isPart && !run.facts.state?.checkpoint && !Object.hasOwn(ownRunners, type);
+  return mayResume ? resumeEarlier(context, repeats).then(() => perform(context, run)) : perform(context, run);
 }
 
 /** Finds the runner for the job's type. Without one, the outcome lists the existing types. */
@@ -97,8 +101,8 @@ function warnOfTruncated(context: JobContext): void {
 function startTimeout(run: Run, { outbox }: RunJobDeps): void {
   const limitMs = run.job.executionTimeoutMs;
   // The timeout applies to each shard, not to the whole job.
-  if (limitMs > 0 && run.job.toShard === undefined)
-    outbox.begun({ handle: run.facts.handle, startedAt: run.startedAt, limitMs });
+  run.hasTimeout = limitMs > 0 && run.job.toShard === undefined;
+  if (run.hasTimeout) outbox.begun({ handle: run.facts.handle, startedAt: run.startedAt, limitMs });
 }
 
 function performLater(run: Run, returned: PromiseLike<unknown>, deps: RunJobDeps): void {
@@ -125,11 +129,11 @@ function onThrown(run: Run, error: unknown, deps: RunJobDeps): void {
   report(run, deps);
 }
 
-/** Reports the end, after the saves that the runner has not awaited. The next attempt must get their value. */
+/** Reports the end, after the saves that the runner has not awaited. The next attempt, or a retry, must get their value. */
 function report(run: Run, deps: RunJobDeps): void {
   const { checkpoints } = run;
   if (checkpoints === undefined) return reportNow(run, deps);
-  const goesOn = run.outcome !== 'ATTEMPT_OUTCOME_SUCCESS' && run.outcome !== 'ATTEMPT_OUTCOME_FAILED';
+  const goesOn = run.outcome !== 'ATTEMPT_OUTCOME_SUCCESS';
   const onFailed = (error: unknown): void => {
     if (run.outcome === 'ATTEMPT_OUTCOME_SLEEPS') settleThrown(run, error);
   };

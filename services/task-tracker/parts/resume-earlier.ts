@@ -1,0 +1,63 @@
+import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
+import { givenFields, submissionFields } from '../../../shared/job/given-fields.js';
+import { secretsOf } from '../../../shared/job/built-in-jobs.js';
+import type { PartInput, RunnerContext } from '../run/runner.js';
+import { unlessNotFound } from './find-instance.js';
+import type { OwnerCalls } from './owner-calls.js';
+import type { RunParts } from './run-parts.js';
+
+type Context = Pick<RunnerContext, 'signal' | 'save' | 'log' | 'job'> & { calls: OwnerCalls; parts: RunParts };
+
+/** Fields that a part gets when it is added. */
+const addedFields = new Set([
+  ...submissionFields,
+  'task_id',
+  'node_group',
+  'parent',
+  'root_run',
+  'data_period',
+  'known_result',
+]);
+
+/**
+ * Lets a retry go on from the checkpoint of a run that has added parts. The tracker withholds such a checkpoint, because
+ * the runner would not add the parts again. So they are copied first, and the checkpoint is saved when all are stored.
+ */
+export async function resumeEarlier(context: Context, earlierId: string): Promise<void> {
+  const read = async (id: string): Promise<Instance__Output | null | undefined> => {
+    const request = { instance_id: id, node_group: context.job.nodeGroup };
+    return (await context.calls.call(context.signal, 'AdminService/GetInstance', request).catch(unlessNotFound))
+      ?.instance;
+  };
+  const earlier = await read(earlierId);
+  const checkpoint = earlier?.run_state?.checkpoint;
+  if (!checkpoint || earlier.job?.node_group !== context.job.nodeGroup || earlier.state === 'INSTANCE_STATE_SUCCEEDED')
+    return;
+  const ids: string[] = [];
+  for await (const { instance_id: id, job } of context.parts.list([], {
+    instanceId: earlierId,
+    withJobs: true,
+    byArrival: true,
+  })) {
+    // The part that has added this one does so again.
+    if (!job || job.parent?.added_by) continue;
+    // Numbers begin anew in each attempt, and hidden values cannot be read.
+    if (job.task_id === '1' || secretsOf(job).size > 0)
+      return context.log.warn(
+        'the runner begins without its checkpoint, because its parts have no names or have hidden values',
+      );
+    ids.push(id);
+  }
+  async function* copies(): AsyncIterable<PartInput> {
+    for (const id of ids.toReversed()) {
+      const job = (await read(id))?.job;
+      if (!job) throw new Error(`part ${id} of the earlier run is not kept any more`);
+      const own = Object.entries(givenFields(job)).filter(([name]) => !addedFields.has(name));
+      yield { ...Object.fromEntries(own), ext_params: job.ext_params, name: job.task_id };
+    }
+  }
+  await context.parts.add(copies());
+  // The retention deletes parts only after their run, so the list was complete.
+  if (!(await read(earlierId))) throw new Error(`the earlier run ${earlierId} is not kept any more`);
+  await context.save(JSON.parse(checkpoint));
+}
