@@ -110,6 +110,31 @@ export function purging(fixture: () => StoreFixture): void {
     expect(await open.store.readFeedback('clients', allPartitions, 0, t0 + 9_999, 10)).toEqual([]);
   });
 
+  it.each([
+    ['rows', t0 + 2_000],
+    ['a time partition', t0 + 40 * 86_400_000],
+  ])('deletes %s, but no step in another group whose workflow lives', async (_what, before) => {
+    const open = await opened();
+    if (before > t0 + 2_000) await fixture().expect?.(t0, t0 + 1_000);
+    const run = (taskId: string, id: string): Promise<number> =>
+      open.running(admit({ id, taskId, start: { worker, fence: 1 } }));
+    const [flow = '', step = '', circle = '', alike = ''] = [0, 1, 2, 3].map(() => oldId(t0));
+    const live = await run('flow', flow);
+    const tasks = {
+      [step]: `${flow}/pay`,
+      [partIdOf(step, '1')]: partKey(step, '1'),
+      [circle]: `${circle}/x`,
+      [alike]: `${'-'.repeat(36)}/x`,
+    };
+    for (const [id, task] of Object.entries(tasks)) await open.one(finish(await run(task, id), { at: t0 + 10 }));
+    const left = (): Promise<unknown[]> => Promise.all(Object.keys(tasks).map((id) => open.stateOf(id)));
+    await open.store.purge(before, 100);
+    expect(await left()).toEqual(['SUCCEEDED', 'SUCCEEDED', undefined, undefined]);
+    await open.one(finish(live, { at: t0 + 3_000 }));
+    await open.store.purge(Math.max(before, Date.now()) + 1_000, 100);
+    expect(await left()).toEqual([undefined, undefined, undefined, undefined]);
+  });
+
   it('keeps the parts of a run, and theirs, until the run itself is deleted', async () => {
     const open = await opened();
     const run = async (taskId: string, id: string): Promise<number> =>

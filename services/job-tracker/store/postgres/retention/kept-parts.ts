@@ -1,4 +1,5 @@
 import { partIds } from '../../part-id.js';
+import { heldUntil } from '../../schedule-store.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 
 /** Ids that were made from one time up to another, in tables of their own. */
@@ -37,7 +38,8 @@ export async function partsOf(
     [max + 1],
   );
   if (level.length > max) return [];
-  const found = new Set<string>();
+  const found = new Set(await idsOf(stepsElsewhere(partition), [before ?? heldUntil, max + 1]));
+  level.push(...found);
   while (level.length > 0 && found.size <= max) {
     const ranges = level.map(partIds);
     const parts = await idsOf(
@@ -51,8 +53,19 @@ export async function partsOf(
   return [...found];
 }
 
+/**
+ * Finds the ended steps of workflows in other groups that stay. Their ids say nothing about their workflows, so the whole
+ * time partition is read, but only if a run that is old enough lives or has ended lately.
+ */
+const stepsElsewhere = ({ name, to }: TimePartition): string => `SELECT id FROM lts.instance_${name} i
+  WHERE (EXISTS (SELECT FROM lts.live WHERE id < lts.least_id(${to}) AND attempts > 0)
+      OR EXISTS (SELECT FROM lts.ended WHERE id < lts.least_id(${to}) AND ended_at >= $1))
+    AND CASE WHEN substr(task_id, 37, 1) = '/'
+      THEN lts.end_above(lts.run_in(task_id)) >= $1 AND EXISTS (SELECT FROM lts.ended_${name} e WHERE e.id = i.id) END
+  LIMIT $2`;
+
 const keptSql = `WITH parts AS MATERIALIZED
-    (SELECT id, substr(task_id, 3, 36)::uuid AS run FROM lts.instance WHERE id = ANY ($1::uuid[]) AND starts_with(task_id, '$%')),
+    (SELECT id, lts.run_in(task_id) AS run FROM lts.instance WHERE id = ANY ($1::uuid[]) AND lts.run_in(task_id) IS NOT NULL),
   runs AS MATERIALIZED (SELECT run FROM (SELECT DISTINCT run FROM parts) r WHERE lts.end_above(run) >= $2)
   SELECT id, run FROM parts JOIN runs USING (run)`;
 

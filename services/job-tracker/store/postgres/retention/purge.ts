@@ -1,5 +1,5 @@
 import type { Clock } from '../../../../../shared/time/clock.js';
-import { partIds } from '../../part-id.js';
+import { partIds, partPrefixOf } from '../../part-id.js';
 import type { Connection } from '../connections/connection.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 import type { PartitionMaker } from './partition-maker.js';
@@ -108,7 +108,7 @@ export class Purge {
       if (rows.length < step) break;
       // Continues after the deleted rows, and after all parts of a run that keeps them.
       const run = kept.get(last.id);
-      after = run === undefined ? last.id : partIds(run).before;
+      after = run === undefined || !last.id.startsWith(partPrefixOf(run)) ? last.id : partIds(run).before;
     }
     return deleted;
   }

@@ -1,5 +1,10 @@
-/** Whether instance `i` is a part of a run. Equal to `isPartKey`. */
-export const isPart = `(i.task_id >= '$%' AND i.task_id < '$&')`;
+/** The id of the run that a task names: as the key of a part, or as the task of a step in another group. Else NULL. */
+const runIn = (task: string): string =>
+  `CASE WHEN ${task} >= '$%' AND ${task} < '$&' THEN unhex(substr(${task}, 3, 36), '-')
+    WHEN substr(${task}, 37, 1) = '/' THEN unhex(substr(${task}, 1, 36), '-') END`;
+
+/** Whether instance `i` is a part of a run, or its step in another group. */
+export const isPart = `(${runIn('i.task_id')} IS NOT NULL)`;
 
 /** The end of a run that has none yet. */
 export const notEnded = Number.MAX_SAFE_INTEGER;
@@ -10,7 +15,7 @@ export const notEnded = Number.MAX_SAFE_INTEGER;
  */
 export const endAbove = `CASE WHEN ${isPart} THEN (
   WITH RECURSIVE above (id) AS (
-    SELECT unhex(substr(i.task_id, 3, 36), '-')
-    UNION ALL
-    SELECT unhex(substr(p.task_id, 3, 36), '-') FROM above CROSS JOIN instance p ON p.id = above.id WHERE p.task_id >= '$%' AND p.task_id < '$&')
+    SELECT ${runIn('i.task_id')}
+    UNION
+    SELECT ${runIn('p.task_id')} FROM above CROSS JOIN instance p ON p.id = above.id LIMIT 32)
   SELECT max(coalesce((SELECT ended_at FROM ended WHERE seq = r.seq), ${notEnded})) FROM above CROSS JOIN instance r ON r.id = above.id) END`;

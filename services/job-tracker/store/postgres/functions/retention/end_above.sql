@@ -7,12 +7,13 @@ DECLARE
   v_ended bigint;
   v_last bigint;
 BEGIN
-  LOOP
+  -- Users can choose tasks that name each other.
+  FOR v_depth IN 1..32 LOOP
     SELECT i.task_id, coalesce((SELECT e.ended_at FROM lts.ended e WHERE e.id = i.id), lts.end_of_time()) INTO v_task, v_ended FROM lts.instance i WHERE i.id = v_run;
     EXIT WHEN NOT FOUND;
     v_last := greatest(v_last, v_ended);
-    EXIT WHEN NOT starts_with(v_task, '$%');
-    v_run := substr(v_task, 3, 36)::uuid;
+    v_run := lts.run_in(v_task);
+    EXIT WHEN v_run IS NULL;
   END LOOP;
   RETURN v_last;
 END $$;
