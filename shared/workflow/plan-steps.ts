@@ -226,7 +226,7 @@ class Planner {
     const state = planned === 'STOPPED' ? 'SKIPPED' : planned;
     const hasNoJob = state === 'FAILED' && own === undefined;
     if (state !== 'SKIPPED' && !hasNoJob) this.#handled |= awaits;
-    const failure = state === 'FAILED' && (!step.optional || step.job?.wait) ? (this.#lastFailure <<= 1n) : 0n;
+    const failure = state === 'FAILED' && (!step.optional || endsInWait(step)) ? (this.#lastFailure <<= 1n) : 0n;
     if (step.optional || this.#limits.needlessWaits.has(name)) this.#handled |= failure;
     return {
       state,
@@ -294,6 +294,16 @@ function isWait({ job, for_each: each }: Step): boolean {
   return Boolean(job?.wait) && !each;
 }
 
+/** Whether the result of a step is that of a wait, also through the last steps of nested workflows. */
+function endsInWait({ job }: Step): boolean {
+  const steps = job?.workflow?.steps ?? [];
+  const followed = new Set(
+    steps.flatMap(({ after = [] }) => after.flatMap(({ step, when }) => (when === 'EDGE_WHEN_FAILURE' ? [] : step))),
+  );
+  const isPause = ({ job: inner }: Step): boolean => Boolean(inner?.wait && !inner.wait.approval && !inner.wait.signal);
+  return Boolean(job?.wait) || steps.some((step) => !followed.has(step.name) && !isPause(step) && endsInWait(step));
+}
+
 function isOpen(state: StepState): boolean {
   return state === 'WAITING' || state === 'READY';
 }
@@ -321,7 +331,7 @@ function judge(edge: Edge, { state, step }: Pick<PlannedStep, 'state' | 'step'>,
   // A handler must not make up for work that may be done.
   if (when === 'EDGE_WHEN_FAILURE' && result.startsWith(unknownEnd)) return 'REFUSED';
   // A plain edge from a wait asks for its signal or approval.
-  const isOptional = step.optional === true && (!step.job?.wait || conditions.length > 0);
+  const isOptional = step.optional === true && state === 'FAILED' && (!endsInWait(step) || conditions.length > 0);
   const takesFailure =
     when === 'EDGE_WHEN_FAILURE' || when === 'EDGE_WHEN_ALWAYS' || (isOptional && when === 'EDGE_WHEN_UNSPECIFIED');
   if (state === 'FAILED' ? !takesFailure : when === 'EDGE_WHEN_FAILURE') return 'REFUSED';

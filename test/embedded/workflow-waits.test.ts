@@ -6,6 +6,14 @@ const awaiting = (signal: string): Flow['steps'][number] =>
   step(signal, [], { job: { wait: { signal, timeout: '1d' } } });
 const cleanUp = step('clean-up', [], { on_any_failure: true });
 
+it('nothing follows an optional workflow that ends in an approval which nobody gave', async () => {
+  const { lts, effects, submit } = await scene();
+  const job = { workflow: { steps: [step('ask'), step('ann', 'ask', approval)] } };
+  await submit({ workflow: { steps: [step('review', [], { job, optional: true }), step('pay', 'review')] } });
+  await lts.advance('3d');
+  expect(effects).toEqual(['ask']);
+});
+
 it('nothing follows optional approvals that nobody gave', async () => {
   const { lts, effects, submit, stateOf } = await scene();
   const steps = [
