@@ -89,6 +89,16 @@ describe('a job that kills its worker', () => {
     },
   );
 
+  it('takes no at-most-once job along that comes during its second attempt', async () => {
+    const cluster = await start();
+    cluster.plans.set('deadly', { durationMs: 5_000, kills: true });
+    await cluster.submit({ type: 'deadly' });
+    await cluster.pass(8_000);
+    const ids = await cluster.submit(...times<Job>(6, { type: 'slow', on_worker_loss: 'ON_WORKER_LOSS_FAIL' }));
+    await cluster.pass(2 * minute);
+    expect([statesOf(cluster, ids), lostTypes(cluster)]).toEqual([times(6, 'SUCCEEDED'), ['deadly']]);
+  });
+
   it('neither waits forever for an endless run, nor ends it', async () => {
     const cluster = await start();
     const ids = await cluster.submit({ type: 'endless' }, { type: 'deadly' }, { type: 'slow' });

@@ -9,9 +9,9 @@ export const maxSeparationMs = 600_000;
 /**
  * Keeps runs that were lost together apart, so that only the one that crashes its workers uses up `max_lost`.
  *
- * A run on its last chance shares its process with no other run that has a risk (`queue/loss-risk.ts`). All other runs mix
- * freely, so a first loss is recovered at full speed, and fresh jobs keep the slots busy: a crash costs them one loss.
- * Risks follow from stored fields, so a new owner knows them.
+ * A run on its last chance shares its process with no other run that has a risk (`queue/loss-risk.ts`), and a fragile
+ * run does not join one that was lost before. All other runs mix freely, so a first loss is recovered at full speed, and
+ * fresh jobs keep the slots busy: a crash costs them one loss. Risks follow from stored fields, so a new owner knows them.
  *
  * Nothing waits forever. A waiting run on its last chance claims a worker, which then gets no later run with a risk. An
  * attempt gives way once it only waits for its parts or has run for `maxSeparationMs`. If a run that was lost before then
@@ -21,7 +21,7 @@ export class Separation {
   readonly #workers: ReadonlySet<Worker>;
   readonly #clock: Pick<Clock, 'monotonic'>;
   /** Starts with a risk that are being committed. */
-  readonly #starting = new WeakMap<Worker, { all: number; lastChance: number }>();
+  readonly #starting = new WeakMap<Worker, { all: number; lostBefore: number; lastChance: number }>();
   /** The id of the waiting run for which a worker is kept. */
   readonly #claims = new Map<Worker, string>();
   /** The workers that poll, by node id. One process is several workers if its polls differ. */
@@ -60,9 +60,10 @@ export class Separation {
   /** Counts a start that is being committed. Returns the callback for the end of the commit. */
   begin(risk: LossRisk, worker: Worker): () => void {
     let starting = this.#starting.get(worker);
-    if (starting === undefined) this.#starting.set(worker, (starting = { all: 0, lastChance: 0 }));
+    if (starting === undefined) this.#starting.set(worker, (starting = { all: 0, lostBefore: 0, lastChance: 0 }));
     const count = (by: 1 | -1): void => {
       starting.all += by;
+      if (risk !== 'fragile') starting.lostBefore += by;
       if (risk === 'lastChance') starting.lastChance += by;
     };
     count(1);
@@ -90,7 +91,7 @@ export class Separation {
 
   /** Whether a claim, or a start that is being committed, keeps a run from the worker. */
   #isTaken(risk: LossRisk, worker: Worker): boolean {
-    const rivals = risk === 'lastChance' ? 'all' : 'lastChance';
+    const rivals = risk === 'lastChance' ? 'all' : risk === 'fragile' ? 'lostBefore' : 'lastChance';
     return (
       this.#claims.has(worker) || this.#processOf(worker).some((each) => (this.#starting.get(each)?.[rivals] ?? 0) > 0)
     );
@@ -102,5 +103,6 @@ export class Separation {
 }
 
 function rivalsOn({ executions }: Worker, risk: LossRisk): ReadonlySet<Execution> {
+  if (risk === 'fragile') return executions.lostBefore;
   return risk === 'lastChance' ? executions.atRisk : executions.onLastChance;
 }

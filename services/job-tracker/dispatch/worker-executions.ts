@@ -26,6 +26,7 @@ export class WorkerExecutions extends Set<Execution> {
   readonly #booking = new Set<Execution>();
   /** The attempts that have any risk. */
   readonly atRisk = new Set<Execution>();
+  readonly lostBefore = new Set<Execution>();
   readonly onLastChance = new Set<Execution>();
   readonly #joined = new WeakSet<Execution>();
 
@@ -42,13 +43,15 @@ export class WorkerExecutions extends Set<Execution> {
 
   override delete(execution: Execution): boolean {
     this.unbook(execution);
-    if (this.atRisk.size > 0 && this.atRisk.delete(execution)) this.onLastChance.delete(execution);
+    if (this.atRisk.size > 0 && this.atRisk.delete(execution) && this.lostBefore.delete(execution))
+      this.onLastChance.delete(execution);
     return super.delete(execution);
   }
 
   override clear(): void {
     for (const execution of this.#booking) this.unbook(execution);
     this.atRisk.clear();
+    this.lostBefore.clear();
     this.onLastChance.clear();
     super.clear();
   }
@@ -61,6 +64,7 @@ export class WorkerExecutions extends Set<Execution> {
   #addAtRisk(execution: Execution, risk: LossRisk): void {
     this.atRisk.add(execution);
     if (risk === 'fragile') return;
+    this.lostBefore.add(execution);
     for (const other of this.onLastChance) if (other.fence < execution.fence) this.#joined.add(other);
     if (risk !== 'lastChance') return;
     this.onLastChance.add(execution);
