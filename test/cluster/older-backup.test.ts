@@ -90,4 +90,32 @@ describe.each(['sqlite', 'postgres'] as const)('an older backup is restored on %
     await expectNoAttemptRepeated(scene);
     await expectProblem(scene, from, until);
   });
+
+  it('counts the runs that their key holds, and lists the paused groups again', async () => {
+    const scene = await RewindScene.start({ store: kind });
+    const tracker = scene.cluster.tracker('a');
+    await lts(['key', 'pause', 'work', 'k', '--target', tracker.address]);
+    await scene.submit('held', { limit_key: 'k' });
+    await tracker.kill();
+    await store(scene.cluster, 'adopt', '--paused');
+    expect(await store(scene.cluster, 'adopt', '--paused')).toMatchObject({
+      due_runs: 1,
+      paused: [],
+      paused_before: ['work'],
+    });
+  });
+});
+
+it('notices the restore of a dump that was made while no tracker ran', async () => {
+  const scene = await RewindScene.start({ store: 'postgres' });
+  const { cluster } = scene;
+  await cluster.tracker('a').process.stop();
+  await store(cluster, 'backup', '--file', backupOf(cluster));
+  await cluster.tracker('a').start();
+  await restore(cluster);
+  await cluster.tracker('a').start();
+  await expectGreaterToken(scene, 'restored');
+  expect((await cluster.tracker('a').admin.cluster()).store_warnings).toContainEqual(
+    expect.objectContaining({ reason: 'STORE_REWOUND' }),
+  );
 });

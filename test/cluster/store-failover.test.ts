@@ -92,6 +92,19 @@ describe('a replica that lags is promoted', () => {
     await expectProblem(scene, from, until);
   });
 
+  it('a tracker that starts after the former primary has come back stays with the new one', async () => {
+    const { scene, pair, failOver } = await start({});
+    await pair.lag();
+    await failOver();
+    await expectGreaterToken(scene, 'on-the-new');
+    await pair.primary.restart();
+    await scene.cluster.tracker('a').restart([]);
+    const { admin } = await scene.cluster.owner();
+    expect((await admin.instances()).map(({ job }) => job?.task_id)).toEqual(['on-the-new']);
+    await pair.standby.kill('SIGQUIT');
+    await eventually(async () => (await admin.cluster()).store_message.includes('former primary'), { everyMs: 200 });
+  });
+
   it('a run whose parts were lost adds them again, and sums up all of them once', async () => {
     const { scene, pair, failOver } = await start({});
     const { cluster } = scene;

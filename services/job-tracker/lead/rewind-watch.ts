@@ -144,8 +144,9 @@ export class RewindWatch {
       epoch: isRecorded && stored.epoch > this.#highestEpoch ? stored.epoch : raised,
     };
     if (found.ownWrite === 'lost') return { ...event, loss: 'certain' };
+    if (found.isRestored) return { ...event, loss: 'likely' };
     if (!found.wasSafe) return { ...event, loss: 'none', unconfirmed: owners.map(({ incarnation }) => incarnation) };
-    // A tracker that has just started cannot tell a synchronous failover from a restore.
+    // A tracker that has just started cannot tell a synchronous failover from a restore of the server's files.
     return { ...event, loss: found.ownWrite === 'kept' ? 'none' : 'possible' };
   }
 

@@ -32,6 +32,9 @@ export function pausedLimit(maxRunning: number | undefined): number {
 export const pauseAllSql = `SET max_running = coalesce(${pausedLimit(0)} - max_running, ${pausedWithoutLimit})
   WHERE coalesce(max_running, 0) >= 0 RETURNING name`;
 
+/** The condition of either store for a paused group. */
+export const isPausedSql = 'max_running < 0';
+
 /** The reverse of `pausedLimit`, also for groups that are not paused. */
 export function splitPause({ maxRunning }: GroupLimits): { isPaused: boolean; maxRunning: number | undefined } {
   if (maxRunning === undefined || maxRunning >= 0) return { isPaused: false, maxRunning };

@@ -36,6 +36,8 @@ export interface Discontinuity {
   ownWrite: 'kept' | 'lost' | 'none';
   /** Whether the last surviving write waited for a standby, or was that of a tracker that shut down. */
   wasSafe: boolean;
+  /** Whether the store has come from a dump. */
+  isRestored?: boolean;
   lastCommitAt: number;
 }
 

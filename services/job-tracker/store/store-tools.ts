@@ -34,6 +34,8 @@ export interface AdoptedStore {
   dueSchedules: number;
   /** The groups that the adoption has paused, without those that were paused before. */
   pausedGroups: string[];
+  /** Groups that were paused already. */
+  pausedBefore: string[];
 }
 
 /** Tools for operators. They work beside a running tracker. Each call opens and closes the store itself. */

@@ -69,20 +69,33 @@ export const runAdopt: StoreHandler<ValuesOf<typeof adoptOptions>> = async ({ co
       ? 'no ZooKeeper is configured, so nothing else had to change'
       : `cluster ${config.cluster} uses this store from now on; ${was}`;
   const next = options.paused
-    ? ['No job starts until you resume its group:', ...paused.map((group) => `  lts queue resume ${group}`)]
+    ? [
+        'No job starts until you resume its group:',
+        ...paused.map((group) => `  lts queue resume ${group}`),
+        ...adopted.pausedBefore.map((group) => `  ${group} was paused already`),
+      ]
     : ['They start with the first JobTracker. To look at them first, run this command again with --paused.'];
   const counts = { executing, due_runs: dueRuns, due_schedules: dueSchedules };
-  output.data({ store_id: storeId, before: before ?? null, last_commit_at: lastCommitAt, ...counts, paused }, () =>
-    [
-      `the epochs of ${storeId} are raised; ${said}`,
-      formatRecord([
-        ['last commit', commitTime(lastCommitAt)],
-        ['runs on workers', executing],
-        ['due runs', dueRuns],
-        ['due schedules', dueSchedules],
-      ]),
-      ...next,
-    ].join('\n'),
+  output.data(
+    {
+      store_id: storeId,
+      before: before ?? null,
+      last_commit_at: lastCommitAt,
+      ...counts,
+      paused,
+      paused_before: adopted.pausedBefore,
+    },
+    () =>
+      [
+        `the epochs of ${storeId} are raised; ${said}`,
+        formatRecord([
+          ['last commit', commitTime(lastCommitAt)],
+          ['runs on workers', executing],
+          ['due runs', dueRuns],
+          ['due schedules', dueSchedules],
+        ]),
+        ...next,
+      ].join('\n'),
   );
   return 'ok';
 };

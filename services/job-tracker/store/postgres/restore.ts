@@ -1,4 +1,5 @@
-import { pauseAllSql } from '../group-limits.js';
+import { isPausedSql, pauseAllSql } from '../group-limits.js';
+import { heldUntil } from '../schedule-store.js';
 import { acknowledged, afterRewind, epochSteps, type Loss, rewindEntry, rewindRecordOf } from '../rewinds.js';
 import type { AdoptedStore, AdoptOptions } from '../store-tools.js';
 import { PostgresCatalog } from './catalog.js';
@@ -17,19 +18,20 @@ const factsText = `SELECT (SELECT max(epoch) FROM lts.ownership) AS epoch,
     (SELECT max(ended_at) FROM lts.ended),
     (SELECT max(updated_at) FROM lts.schedule))) AS "lastCommitAt",
   (SELECT count(*) FROM lts.live WHERE state >= ${EXECUTING}) AS executing,
-  (SELECT count(*) FROM lts.live WHERE state IN (${WAITING}, ${READY}) AND due_at <= $1) AS "dueRuns",
+  (SELECT count(*) FROM lts.live WHERE state IN (${WAITING}, ${READY}) AND (due_at <= $1 OR due_at >= ${heldUntil})) AS "dueRuns",
   (SELECT count(*) FROM lts.schedule_next WHERE next_at <= $1) AS "dueSchedules"`;
 
 /** Records that the database is a restored one. Runs inside a transaction. */
 export async function recordRestore(query: RunStatement, options: AdoptOptions): Promise<AdoptedStore> {
   const { seenEpoch, paused, now } = options;
   const before = await new PostgresCatalog(query, query).findEntry(rewindEntry.kind, rewindEntry.name);
-  const facts = (await query(factsText, [now])).rows[0] as Omit<AdoptedStore, 'pausedGroups'>;
+  const facts = (await query(factsText, [now])).rows[0] as Omit<AdoptedStore, 'pausedGroups' | 'pausedBefore'>;
   const epoch = Math.max(facts.epoch, seenEpoch) + epochSteps.restore;
   const record = afterRewind(before, { noticedAt: now, lastCommitAt: facts.lastCommitAt, epoch, loss: 'certain' });
   if (!(await acceptRewind(query, record, epoch))) return recordRestore(query, options);
+  const { rows } = await query<{ name: string }>(`SELECT name FROM lts.node_group WHERE ${isPausedSql}`);
   const groups = paused ? (await query<{ name: string }>(`UPDATE lts.node_group ${pauseAllSql}`)).rows : [];
-  return { ...facts, epoch, pausedGroups: groups.map(({ name }) => name) };
+  return { ...facts, epoch, pausedBefore: rows.map(({ name }) => name), pausedGroups: groups.map(({ name }) => name) };
 }
 
 /** Removes the open losses, and returns them. */

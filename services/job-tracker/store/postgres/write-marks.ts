@@ -5,8 +5,8 @@ import type { RunStatement } from './connections/ordered-calls.js';
 
 type ProbeRow = Omit<Discontinuity, 'ownWrite'> & { hasMark: boolean };
 
-const probeText = `SELECT has_moved AS "hasMoved", has_mark AS "hasMark", was_safe AS "wasSafe", last_commit_at AS "lastCommitAt"
-  FROM lts.probe($1, $2, $3, $4, $5)`;
+const probeText = `SELECT has_moved AS "hasMoved", has_mark AS "hasMark", was_safe AS "wasSafe", last_commit_at AS "lastCommitAt",
+  is_restored AS "isRestored" FROM lts.probe($1, $2, $3, $4, $5)`;
 
 /** The first arguments of lts.mark_write. */
 export type Mark = [writer: string, confirmed: number, next: number];

@@ -1,5 +1,6 @@
 import type { Database } from 'better-sqlite3';
-import { pauseAllSql } from '../group-limits.js';
+import { isPausedSql, pauseAllSql } from '../group-limits.js';
+import { heldUntil } from '../schedule-store.js';
 import {
   acknowledged,
   afterRewind,
@@ -23,20 +24,21 @@ const factsSql = `SELECT (SELECT max(epoch) FROM ownership) AS epoch,
     UNION ALL SELECT max(updated_at) FROM schedule
     UNION ALL SELECT max(changed_at) FROM catalog WHERE kind <> '${rewindEntry.kind}')) AS lastCommitAt,
   (SELECT count(*) FROM executing) AS executing,
-  (SELECT count(*) FROM ready) + (SELECT count(*) FROM waiting WHERE due_at <= @now) AS dueRuns,
+  (SELECT count(*) FROM ready) + (SELECT count(*) FROM waiting WHERE due_at <= @now OR due_at >= ${heldUntil}) AS dueRuns,
   (SELECT count(*) FROM schedule WHERE next_at <= @now) AS dueSchedules`;
 
 export function raiseEpochs(db: Database, epoch: number): void {
   db.prepare('UPDATE ownership SET epoch = max(epoch, ?)').run(epoch);
 }
 
-type Facts = Omit<AdoptedStore, 'pausedGroups'>;
+type Facts = Omit<AdoptedStore, 'pausedGroups' | 'pausedBefore'>;
 
 /** Records that the file is a restored one. Runs inside a transaction. */
 export function recordRestore(db: Database, { seenEpoch, paused, now }: AdoptOptions): AdoptedStore {
   const facts = record(db, now, 'certain', (epoch) => Math.max(epoch, seenEpoch) + epochSteps.restore);
+  const pausedBefore = db.prepare<[], string>(`SELECT name FROM node_group WHERE ${isPausedSql}`).pluck().all();
   const pausedGroups = paused ? db.prepare<[], string>(`UPDATE node_group ${pauseAllSql}`).pluck().all() : [];
-  return { ...facts, pausedGroups };
+  return { ...facts, pausedBefore, pausedGroups };
 }
 
 /**

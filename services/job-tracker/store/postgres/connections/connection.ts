@@ -3,7 +3,8 @@ import pg from 'pg';
 import { messageOf } from '../../../../../shared/errors/lts-error.js';
 import type { Clock } from '../../../../../shared/time/clock.js';
 import { driverAddress, invalidAddress, type PostgresHost, readAddress } from './address.js';
-import { failureOf, PgFailure } from '../pg-errors.js';
+import { choosePrimary, type Writable } from './choose-primary.js';
+import { PgFailure } from '../pg-errors.js';
 
 /** Options of a connection. */
 export interface ConnectionOptions {
@@ -27,9 +28,6 @@ export interface Target {
 }
 
 type Check = (connection: Connection) => Promise<void>;
-
-/** Index of the host that last accepted writes, by the name of a store with several hosts. It is tried first. */
-const lastPrimary = new Map<string, number>();
 
 /** Maximum time to connect to one host. */
 const connectTimeoutMs = 5_000;
@@ -72,24 +70,17 @@ export class Connection {
    */
   static async make(options: ConnectionOptions, clock: Clock, check?: Check): Promise<Connection> {
     const { hosts } = readAddress(options.url);
-    const server = serverName(options.url);
-    const first = lastPrimary.get(server) ?? 0;
-    const errors: unknown[] = [];
-    for (const [at, host] of [...hosts.entries()].toSorted(([a], [b]) => Number(b === first) - Number(a === first))) {
-      try {
-        const connection = await Connection.#connect(
-          options,
-          host,
-          clock,
-          check ?? (hosts.length > 1 ? requireWritable : undefined),
-        );
-        if (hosts.length > 1) lastPrimary.set(server, at);
-        return connection;
-      } catch (error) {
-        errors.push(error);
-      }
-    }
-    throw errors.find((error) => failureOf(server, error, false).kind === 'denied') ?? errors[0];
+    const [only] = hosts;
+    if (only !== undefined && hosts.length === 1) return Connection.#connect(options, only, clock, check);
+    const connect = async (host: PostgresHost): Promise<Writable<Connection>> => {
+      let timeline: number | undefined;
+      const connection = await Connection.#connect(options, host, clock, async (made) => {
+        await (check ?? requireWritable)(made);
+        timeline = await timelineOf(made);
+      });
+      return { connection, timeline };
+    };
+    return choosePrimary(serverName(options.url), hosts.map(connect), clock);
   }
 
   static async #connect(
@@ -196,6 +187,20 @@ export async function requireWritable(connection: Connection): Promise<void> {
   if (rows[0]?.standby !== true && rows[0]?.readOnly !== true) return;
   const why = rows[0].standby ? 'the server is a stand-by' : 'default_transaction_read_only is on';
   throw Object.assign(new Error(why), { code: '25006', severity: 'ERROR' });
+}
+
+/** Returns the number that grows with each promotion. Undefined if the server does not show its log, as hosted ones may. */
+async function timelineOf(connection: Connection): Promise<number | undefined> {
+  try {
+    const { rows } = await connection.query<{ file: string }>(
+      'SELECT pg_walfile_name(pg_current_wal_lsn()) AS file',
+      undefined,
+    );
+    return rows[0] && Number.parseInt(rows[0].file.slice(0, 8), 16);
+  } catch (error) {
+    if (connection.isLost) throw error;
+    return undefined;
+  }
 }
 
 function makeClient(

@@ -1,7 +1,7 @@
 -- Marks a write and deletes the process's marks from p_oldest up to its confirmed one. Returns a row only if the write is
 -- refused.
 CREATE OR REPLACE FUNCTION lts.probe(p_writer uuid, p_confirmed bigint, p_next bigint, p_is_last boolean, p_oldest bigint)
-RETURNS TABLE (has_moved boolean, has_mark boolean, was_safe boolean, last_commit_at bigint) LANGUAGE plpgsql
+RETURNS TABLE (has_moved boolean, has_mark boolean, was_safe boolean, last_commit_at bigint, is_restored boolean) LANGUAGE plpgsql
 SET enable_seqscan = off SET jit = off SET max_parallel_workers_per_gather = 0 AS $$
 BEGIN
   PERFORM lts.mark_write(p_writer, p_confirmed, p_next, p_is_last);
@@ -14,6 +14,7 @@ BEGIN
   END IF;
 EXCEPTION WHEN SQLSTATE 'LT003' THEN
   RETURN QUERY
-  SELECT coalesce(m.lineage <> lts.lineage(), false), lts.has_mark(p_writer, p_confirmed, p_next), coalesce(w.is_safe, false), coalesce(w.at, 0)
+  SELECT coalesce(m.lineage <> lts.lineage(), false), lts.has_mark(p_writer, p_confirmed, p_next), coalesce(w.is_safe, false), coalesce(w.at, 0),
+    coalesce(split_part(m.lineage, '/', 1) <> split_part(lts.lineage(), '/', 1), false)
   FROM lts.meta m LEFT JOIN (SELECT is_safe, at FROM lts.write_mark ORDER BY at DESC LIMIT 1) w ON true;
 END $$;
