@@ -468,6 +468,6 @@ it('reaches the foreign group with these requests if the token allows it, so tha
     )
       missing.push(rpc.method);
   }
-  // No job lies in the FailStore of the gateway.
-  expect(missing).toEqual(['ListEntries']);
+  // No job lies in the FailStore of the gateway. catalog-borders.test.ts has the warning that GetCluster has for a group.
+  expect(missing).toEqual(['GetCluster', 'ListEntries']);
 });

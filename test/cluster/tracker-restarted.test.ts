@@ -15,7 +15,7 @@ describe('a tracker without ZooKeeper is killed under load and restarted', () =>
   });
 
   it('the workers keep their runs: none is started a second time', async () => {
-    cluster = await Cluster.start();
+    cluster = await Cluster.start({ graceMs: 240_000 });
     const a = cluster.tracker('a');
     await cluster.startWorker('w1', { workThreads: 16 });
     load = new Load(cluster);

@@ -160,6 +160,9 @@ it('lets no call overtake an earlier one of its key that is repeated', async () 
 it('sorts the entries of a dead neighbour in among its own', async () => {
   const [dead, heir] = [open('dead'), open('heir')];
   await submit(dead, 'a.1', 'a.2');
+  // Two processes are ordered by their times of storing, which have milliseconds.
+  const storedBy = Date.now();
+  await eventually(() => Date.now() > storedBy);
   await submit(heir, 'a.3');
   await dead.close();
   while (heir.outbox?.store.takeOver().more);
