@@ -66,6 +66,11 @@ const parts = {
     minutes: 120,
     run: script('simulation/main.js', '--seeds', '5000'),
   },
+  ledger: {
+    checks: '2,000 random applications do the same work with deployments, restarts and retries as without',
+    minutes: 30,
+    run: script('ledger/main.js', '--seeds', '2000'),
+  },
   mutations: {
     checks: 'each guard is removed once, and a test turns red',
     minutes: 22,
@@ -99,7 +104,7 @@ const usage = `npm run test:long [-- PART… | core [PATH…] | --slice K/8]
   PART           only these parts (default: all, one after the other)
   core [PATH…]   after a change of the core: 300 seeds, 5 minutes of chaos, and the long files with PATH in their path
   --slice K/8    every eighth of the long files, from the Kth on
-  --from SEED    the first seed of the simulation (default 1)
+  --from SEED    the first seed of simulate and ledger (default 1)
   --list         what the parts check and about how long each takes on two cores
   --json         the names of the parts, as JSON
 `;
@@ -161,7 +166,7 @@ function main() {
   const chosen = choose(positionals, values.slice);
   if (!succeeds('deploy/install-test-parts.mjs', 'long tests')) return 1;
   const results = Object.entries(chosen).map(([name, { checks, run }]) => {
-    const from = name === 'simulate' ? ['--from', values.from] : [];
+    const from = ['simulate', 'ledger'].includes(name) ? ['--from', values.from] : [];
     process.stdout.write(`\n── ${[name, ...from].join(' ')}: ${checks}\n`);
     const began = Date.now();
     const verdict = succeeds(...run, ...from) ? 'passed' : 'FAILED';

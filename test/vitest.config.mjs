@@ -70,7 +70,7 @@ export default defineConfig({
       }),
       suite('built', [`${units}/**/*.built.test.js`]),
       suite('conformance', ['test/{conformance,upgrade}/**/*.test.js']),
-      suite('simulation', ['test/simulation/**/*.test.js']),
+      suite('simulation', ['test/{simulation,ledger}/**/*.test.js']),
       suite('interop', ['test/{interop,clients,deploy,console}/**/*.test.js']),
       suite('cluster', ['test/{cluster,embedded,kinds}/*.test.js']),
       // Only with `npm run test:long`.

@@ -33,6 +33,7 @@ export const mainPaths: readonly string[] = [
   'kinds/promises',
   'kinds/waiting',
   'kinds/workflows',
+  'ledger/ledger',
   'rules/docs.built',
   'simulation/crash-points',
   'simulation/seeds-1',

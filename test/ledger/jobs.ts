@@ -1,0 +1,126 @@
+/** The jobs of an application, and the runners that play their lines. */
+import type { JobInput } from '../../services/job-client/index.js';
+import { DoNotRetry, Outcome, Postpone, type RunnerContext, type Runners } from '../../services/task-tracker/index.js';
+import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
+import type { Step } from '../../shared/grpc/generated/lts/v1/Step.js';
+import type { Line, RootJob, Work } from './application.js';
+import type { Ledger } from './ledger.js';
+import { type Host, minuteMs } from './stage.js';
+
+/** Indexes of the shards, items and parts of a work. */
+export const indexes: readonly number[] = [0, 1];
+
+export function rootJobOf(root: RootJob): JobInput {
+  return {
+    ...jobOf(root),
+    ...{ task_id: root.name, node_group: 'a', need_feedback: true, submit_node_group: 'app' },
+    ...(root.scheduled && { cron_expression: '@yearly' }),
+    ...((root.ordered || root.limited) && { limit_key: root.ordered ? 'ordered' : 'limited' }),
+    ...(root.urgent && { priority: 1 }),
+  } as JobInput;
+}
+
+function jobOf(work: Work): Job {
+  const { kind, name, steps = [] } = work;
+  if (kind === 'pause') return { wait: { timeout: 2 * minuteMs } };
+  if (kind === 'signal') return { wait: { signal: name } };
+  if (kind === 'approved' || kind === 'rejected') return { wait: { approval: true } };
+  if (kind === 'workflow') {
+    const undo: Step = {
+      name: 'undo',
+      on_any_failure: true,
+      job: { type: 'undo', payload: Buffer.from(name), max_lost: 100 },
+    };
+    const all = steps.flatMap((step) => stepsOf(step, work));
+    return all.length === 0 ? { type: 'list' } : { workflow: { steps: work.undoes ? [...all, undo] : all } };
+  }
+  return {
+    ...{ type: 'lines', ext_params: { work: JSON.stringify(work) }, max_lost: 100 },
+    ...(work.lines?.includes('flaky') && { max_retry_times: 4, retry_policy: { delay: minuteMs } }),
+    ...(kind === 'shards' && { sharding: { count: indexes.length } }),
+  };
+}
+
+/** Returns the steps that a step follows. */
+export function dependenciesOf(step: Work, workflow: Work): Work[] {
+  return (workflow.steps ?? []).filter(({ name }) => step.after?.includes(name));
+}
+
+function stepsOf(step: Work, workflow: Work): Step[] {
+  const when = step.handles ? 'EDGE_WHEN_FAILURE' : 'EDGE_WHEN_UNSPECIFIED';
+  const after = dependenciesOf(step, workflow).map(({ name }) => ({ step: name, when }) as const);
+  const edges = { after, any: step.any === true && after.length > 1 };
+  const own = {
+    name: step.name,
+    optional: step.optional === true,
+    job: { ...jobOf(step), ...(step.elsewhere && { node_group: 'b' }) },
+  };
+  if (step.kind !== 'items') return [{ ...own, ...edges }];
+  const list = `${step.name}-list`;
+  return [
+    { name: list, job: { type: 'list' }, ...edges },
+    { ...own, after: [{ step: list }], for_each: { step: list } },
+  ];
+}
+
+export function runnersOf(ledger: Ledger, host: Host): Runners {
+  return {
+    lines: (context) => runLines(context, ledger, host),
+    list: () => indexes,
+    undo: ({ job }) => ledger.write('undone', job.text()),
+    alarm: ({ job }) => ledger.write('alarm', job.taskId.replace('failure:', '')),
+    part: ({ job }) => {
+      if (job.extParams['line'] === 'brokenParts' && job.text().endsWith('1') && !ledger.isRepaired)
+        throw new DoNotRetry('broken');
+      return ledger.perform(job.text(), host);
+    },
+  };
+}
+
+/** The lines that are done. */
+type Progress = Record<number, true>;
+
+async function runLines(context: RunnerContext, ledger: Ledger, host: Host): Promise<unknown> {
+  const { job, signal, signals, instanceId } = context;
+  const { name, kind, lines = [], progress, onAbort } = JSON.parse(job.extParams['work'] ?? '') as Work;
+  const place = `${name}/${kind === 'items' ? job.text() : (context.shard?.index ?? 0)}`;
+  const done: Progress = {
+    ...((progress === 'database' ? ledger.database.get(instanceId) : context.checkpoint) as Progress),
+  };
+  if (signals['note'] !== undefined) ledger.write('seen', context.rootTaskId);
+  for (const [i, line] of lines.entries()) {
+    if (done[i]) continue;
+    if (onAbort === 'return' && signal.aborted) return undefined;
+    if (onAbort === 'throw') signal.throwIfAborted();
+    if (line === 'signal' && signals[name] === undefined) return Outcome.sleep();
+    if (line === 'broken' && !ledger.isRepaired) throw new DoNotRetry('broken');
+    if (line === 'effect') await ledger.perform(`${place}/${i}`, host);
+    if (addsParts(line))
+      await context.addParts(
+        indexes.map((n) => ({
+          name: `${i}-${n}`,
+          type: 'part',
+          payload: `${place}/${i}/${n}`,
+          ext_params: { line },
+          max_lost: 100,
+        })),
+      );
+    done[i] = true;
+    if (progress === 'database') ledger.database.set(instanceId, done);
+    else await context.save(progress === 'copy' ? done : { ...(context.checkpoint as Progress), [i]: true });
+    if (line === 'sleep') return Outcome.sleep(2 * minuteMs);
+    if (line === 'postpone') throw new Postpone(minuteMs);
+    if (line === 'flaky') throw new Error('flaky');
+  }
+  return undefined;
+}
+
+const addsParts = (line: Line): boolean => line === 'parts' || line === 'brokenParts';
+
+/** Lists the effects of the lines of a work. */
+export function effectsOf({ name, kind, lines = [] }: Work): string[] {
+  const own = lines.flatMap((line, i) =>
+    addsParts(line) ? indexes.map((n) => `${i}/${n}`) : line === 'effect' ? `${i}` : [],
+  );
+  return (kind === 'runner' ? [0] : indexes).flatMap((n) => own.map((effect) => `${name}/${n}/${effect}`));
+}

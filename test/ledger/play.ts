@@ -1,0 +1,120 @@
+import type { Instance__Output } from '../../shared/grpc/generated/lts/v1/Instance.js';
+import type { Application, Disturbance, Planned } from './application.js';
+import { runnersOf } from './jobs.js';
+import { type Entry, Ledger } from './ledger.js';
+import { People } from './people.js';
+import { retentionMs } from './played-tracker.js';
+import { minuteMs, type PlayedWorker, Stage } from './stage.js';
+
+const workerGroups = ['a', 'a', 'b'];
+/** Minutes without an entry in the ledger after which live runs count as stuck. */
+const stuckMinutes = 45;
+
+/** Plays an application until all its runs have ended, with or without its events, and returns its ledger. */
+export async function play(application: Application, isDisturbed: boolean, postgresUrl?: string): Promise<Entry[]> {
+  const stage = await Stage.start(postgresUrl);
+  try {
+    return await new Play(application, isDisturbed, stage).run();
+  } finally {
+    await stage.close();
+  }
+}
+
+class Play {
+  readonly #application: Application;
+  readonly #isDisturbed: boolean;
+  readonly #stage: Stage;
+  readonly #ledger = new Ledger();
+  readonly #people: People;
+  readonly #workers = new Map<number, PlayedWorker>();
+
+  constructor(application: Application, isDisturbed: boolean, stage: Stage) {
+    [this.#application, this.#isDisturbed, this.#stage] = [application, isDisturbed, stage];
+    this.#people = new People(application, stage, this.#ledger);
+  }
+
+  async run(): Promise<Entry[]> {
+    const [stage, { entries }, { jobs, events, actions }] = [this.#stage, this.#ledger, this.#application];
+    await this.#do(this.#people.apply());
+    await this.#startWorkers();
+    await stage.advance(1_000);
+    const lastPlanned = Math.max(...[...jobs, ...events, ...actions].map(({ at }) => at));
+    for (
+      let [minute, idle] = [0, 0];
+      minute <= lastPlanned || (idle < stuckMinutes && (await this.#live()).length > 0);
+      minute++
+    ) {
+      const before = entries.length;
+      await this.#minute(minute);
+      await stage.advance(minuteMs);
+      idle = entries.length > before ? 0 : idle + 1;
+    }
+    for (const { job, state } of await this.#live()) this.#ledger.write('live', job?.task_id ?? '', state);
+    return [...entries];
+  }
+
+  async #minute(minute: number): Promise<void> {
+    const { jobs, events, actions } = this.#application;
+    const isNow = ({ at }: { at: number }): boolean => at === minute;
+    for (const job of jobs.filter(isNow)) if (!job.scheduled) await this.#do(this.#people.submit(job));
+    for (const event of events.filter(isNow)) if (this.#isDisturbed) await this.#disturb(event);
+    if (minute % 3 === 2) await this.#stage.during(this.#people.answer());
+    for (const { kind, job } of actions.filter(isNow)) {
+      const root = jobs.find(({ name }) => name === job);
+      if (root === undefined) continue;
+      await this.#stage.settle();
+      // Each action comes in the middle of a deployment.
+      if (this.#isDisturbed) await this.#end('stop', [...this.#workers.keys()]);
+      await this.#do(this.#people.act(kind, root));
+      await this.#startWorkers();
+    }
+  }
+
+  async #disturb({ kind, worker }: Planned<Disturbance>): Promise<void> {
+    const stage = this.#stage;
+    const pause = (paused: boolean): Promise<unknown> =>
+      worker === 0
+        ? stage.client.limits.setKey({ node_group: 'a', limit_key: 'ordered', paused })
+        : stage.client.limits.setGroup({ node_group: workerGroups[worker] ?? '', paused });
+    if (kind === 'stop' || kind === 'abort' || kind === 'kill') await this.#end(kind, [worker]);
+    else if (kind === 'restart') await stage.restartTracker();
+    else if (kind === 'resend' || kind === 'apply') await this.#do(this.#people[kind]());
+    else if (kind === 'pause') {
+      await this.#do(pause(true));
+      await stage.advance(3 * minuteMs);
+      await this.#do(pause(false));
+    } else {
+      await this.#end('stop', [[0, 1, 2], [0, 1], [2]][worker] ?? []);
+      await stage.advance(kind === 'gap' ? 5 * minuteMs : 2 * retentionMs);
+      await stage.purge();
+    }
+    await this.#startWorkers();
+  }
+
+  async #end(how: 'stop' | 'abort' | 'kill', indexes: readonly number[]): Promise<void> {
+    const ending = [...this.#workers].filter(([index]) => indexes.includes(index));
+    for (const [index] of ending) this.#workers.delete(index);
+    await Promise.all(ending.map(([, worker]) => this.#stage[how](worker)));
+  }
+
+  async #startWorkers(): Promise<void> {
+    for (const [index, group] of workerGroups.entries())
+      if (!this.#workers.has(index))
+        this.#workers.set(
+          index,
+          await this.#stage.startWorker(group, (host) => ({ runners: runnersOf(this.#ledger, host) })),
+        );
+    await this.#stage.settle();
+  }
+
+  async #do(call: Promise<unknown>): Promise<void> {
+    await this.#stage.during(call);
+    await this.#stage.settle();
+  }
+
+  async #live(): Promise<Instance__Output[]> {
+    return (
+      await this.#stage.during(this.#stage.client.list({ states: ['WAITING', 'READY', 'EXECUTING', 'CANCELLING'] }))
+    ).instances;
+  }
+}
