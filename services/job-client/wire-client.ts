@@ -4,6 +4,7 @@ import { type FailStore, openFailStore } from '../../shared/failstore/fail-store
 import type { StoreScope } from '../../shared/failstore/folder-identity.js';
 import { keepTakingOver } from '../../shared/failstore/keep-taking-over.js';
 import { newId } from '../../shared/ids.js';
+import { LogThrottle } from '../../shared/log/log-throttle.js';
 import type { Logger } from '../../shared/log/logger.js';
 import type { Clock } from '../../shared/time/clock.js';
 import type { CallDeps } from './discover/call-owner.js';
@@ -65,7 +66,9 @@ export function wireClient(options: WireClientOptions): ClientDeps {
   const clients = new TrackerClients(clock, options.access, options.agent);
   const cutoff = new Cutoff();
   const oldTrackers = router.isGateway ? undefined : new OldTrackers(clients, clock);
-  const deps: CallDeps = { router, clients, clock, cutoff, oldTrackers };
+  const throttle = new LogThrottle(clock);
+  const warn = (warning: string): void => void (throttle.shouldLog(warning) && log.warn('job.warning', { warning }));
+  const deps: CallDeps = { router, clients, clock, cutoff, oldTrackers, warn };
   const store = openStore(options);
   const wakeDrain = (): void => drain?.wake();
   const outbox = store === undefined ? undefined : new Outbox(store, log, clock, () => drain?.stored());

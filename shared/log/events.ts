@@ -57,6 +57,7 @@ export const events = {
   'repair.done': 'This tracker found a fault in its own state and repaired it.',
   'client.online': 'A receiver of results is connected.',
   'client.offline': 'A receiver of results has left.',
+  'job.warning': 'A job or a change was accepted with a warning, such as for a setting that has no effect.',
   'failstore.stored': 'Something could not be sent and was stored on this disk.',
   'failstore.drained': 'Everything in the FailStore has been sent.',
   'failstore.left':

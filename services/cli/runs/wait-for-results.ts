@@ -21,6 +21,8 @@ export function waitForResults(
   target: Target,
   output: Output,
 ): Promise<ExitName> {
+  const warnings = results.flatMap(({ outcome, message }) => (/ACCEPTED|REPLACED/.test(outcome) && message) || []);
+  for (const warning of new Set(warnings)) output.message(`warning: ${warning}`);
   const stored = results.filter(({ outcome }) => outcome === 'SUBMIT_OUTCOME_STORED_LOCALLY');
   return waitForRuns(
     results.map(idToWaitFor),

@@ -19,6 +19,8 @@ export interface CallDeps {
   cutoff?: Cutoff;
   /** Undefined if jobs go to a gateway, which checks the trackers itself. */
   oldTrackers?: OldTrackers | undefined;
+  /** Logs a warning about a request that was accepted. */
+  warn?: (warning: string) => void;
   /** Namespace of `callOwner`. */
   namespace?: string | undefined;
 }

@@ -88,7 +88,9 @@ export class Limits {
     const checked = checkChange(change, keyLimitChecks, { limit_key: requiredKeyCheck, clear: flag });
     const { node_group: group, limit_key: key, clear, ...limits } = checked;
     const request = { node_group: group as string, limit_key: key as string, clear: clear === true, limits };
-    return (await callOwner(this.#deps, 'AdminService/SetKeyLimits', request, this.#timeoutMs)).limits ?? {};
+    const reply = await callOwner(this.#deps, 'AdminService/SetKeyLimits', request, this.#timeoutMs);
+    if (reply.warning) this.#deps.warn?.(reply.warning);
+    return reply.limits ?? {};
   }
 
   /** Lists keys of a group with their jobs and limits, those that hold most jobs first. */

@@ -7,6 +7,7 @@ import type { Schedule__Output } from '../../../shared/grpc/generated/lts/v1/Sch
 import type { SuspendScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/SuspendScheduleResponse.js';
 import type { TriggerScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/TriggerScheduleResponse.js';
 import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.js';
+import { voidSettings } from '../../../shared/job/void-settings.js';
 import { requireFiltered } from '../../../shared/job/require-filtered.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { newId } from '../../../shared/ids.js';
@@ -121,6 +122,7 @@ export class Schedules {
     };
     const { schedule } = await this.#call('ScheduleService/UpdateSchedule', request);
     if (schedule === null) throw new LtsError('INTERNAL', `the answer for ${task_id} holds no schedule`);
+    for (const warning of voidSettings(schedule.job ?? {})) this.#deps.warn?.(warning);
     return schedule;
   }
 

@@ -93,6 +93,7 @@ async function sendTo(deps: CallDeps, search: OwnerSearch, address: string, jobs
     const known = error instanceof LtsError ? error : toCallError(error, address, deps.router.advice);
     return onCallError(deps, search, address, jobs, known);
   }
+  for (const { reason, message } of response.results) if (message && !reason) deps.warn?.(message);
   return onAnswer(search, address, jobs, response);
 }
 

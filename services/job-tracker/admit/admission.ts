@@ -3,6 +3,7 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { refuseSchedulerFields } from '../../../shared/job/check-job.js';
 import { isSchedule } from '../../../shared/job/check-schedule.js';
+import { voidSettings } from '../../../shared/job/void-settings.js';
 import { waitMsOf } from '../../../shared/job/wait.js';
 import { readJob } from '../../../shared/job/read-job.js';
 import { refuseUnknown, unknownField } from '../../../shared/job/unknown-field.js';
@@ -20,7 +21,7 @@ import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { GroupQueue, OwnedGroups } from '../queue/owned-groups.js';
 import type { Admit } from '../store/transitions.js';
-import { refusal, toResult } from './answers.js';
+import { refusal, toResult, withWarnings } from './answers.js';
 import type { Calendars } from '../schedule/calendars.js';
 import { checkCalendar } from './check-calendar.js';
 import { checkIdTime } from './check-id.js';
@@ -187,17 +188,18 @@ export class Admission {
       refuseSchedulerFields(job);
       if (id === '') id = this.#newId(now);
       const admit = toAdmit(job, id, bytes, partition, now, fromFailStore);
+      const answer = withWarnings(voidSettings(job), settle);
       // A schedule does not count as waiting work. Its runs do, and firing checks the backlog for them.
       if (isSchedule(job)) {
         if ((job.followers.length > 0 || job.calendar) && !isChecked)
           return void this.#enrollChecked(job, bytes, fromFailStore, settle);
         this.held.releaseGroup(this.#groups.groups.get(job.node_group));
-        return this.#enrollment.enroll(job, admit, settle);
+        return this.#enrollment.enroll(job, admit, answer);
       }
       const group = this.#groups.group(job.node_group, partition);
       countLateArrival(admit, job.trigger_time);
-      if (this.#backlog.room(group) > 0) this.#storeJob(group, job, admit, settle);
-      else void this.#admitToFull(group, job, admit, settle);
+      if (this.#backlog.room(group) > 0) this.#storeJob(group, job, admit, answer);
+      else void this.#admitToFull(group, job, admit, answer);
     } catch (error) {
       settle(refusal(id, toLtsError(error)));
     }
@@ -212,8 +214,7 @@ export class Admission {
     try {
       if (job.followers.length > 0) await refuseCircle(this.#instances, job);
       const warning = await checkCalendar(this.#calendars, job, this.#clock.now());
-      const warned = (result: SubmitResult): void => settle(warning ? { message: warning, ...result } : result);
-      this.#admit(bytes, fromFailStore, warned, true);
+      this.#admit(bytes, fromFailStore, withWarnings(warning ? [warning] : [], settle), true);
     } catch (error) {
       settle(refusal(job.instance_id, toLtsError(error)));
     }

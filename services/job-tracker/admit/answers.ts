@@ -16,6 +16,13 @@ export function refusal(id: string, error: LtsError): SubmitResult {
     : result;
 }
 
+/** Returns a function that adds warnings to the answer, unless the job is refused. */
+export function withWarnings(warnings: readonly string[], settle: (result: SubmitResult) => void): typeof settle {
+  if (warnings.length === 0) return settle;
+  return (result) =>
+    settle(result.reason ? result : { ...result, message: [result.message || [], warnings].flat().join('; ') });
+}
+
 /** Makes the answer for a job that reached the store. */
 export function toResult(id: string, outcome: AdmitOutcome | Exclude<EnrollOutcome, { result: 'owes' }>): SubmitResult {
   switch (outcome.result) {

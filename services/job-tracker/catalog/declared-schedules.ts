@@ -10,6 +10,7 @@ import { withoutSecrets } from '../../../shared/job/built-in-jobs.js';
 import { refuseSchedulerFields } from '../../../shared/job/check-job.js';
 import type { Values } from '../../../shared/job/field-checks.js';
 import { givenFields } from '../../../shared/job/given-fields.js';
+import { voidSettings } from '../../../shared/job/void-settings.js';
 import { changeableFields, jobFieldNamed } from '../../../shared/job/job-fields.js';
 import { readJob } from '../../../shared/job/read-job.js';
 import { planOf, timetableOf } from '../../../shared/schedule/schedule-plan.js';
@@ -147,7 +148,7 @@ export class DeclaredSchedules {
       if (this.#request.dry_run && toLtsError(error).reason === 'NOT_FOUND') return toLtsError(error).message;
       throw error;
     });
-    return warning === undefined ? [] : [warning];
+    return [warning ?? [], voidSettings(job)].flat();
   }
 
   async #dropStep(task: string): Promise<Step[]> {

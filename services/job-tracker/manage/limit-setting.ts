@@ -50,6 +50,12 @@ export class LimitSetting {
     });
   }
 
+  /** Names an own limit of a key that has no effect, or returns the empty text. */
+  warningOf(nodeGroup: string, { maxRunning = 1, inOrder }: KeyLimits): string {
+    const isVoid = maxRunning > 1 && (inOrder ?? this.#deps.groups.groups.get(nodeGroup)?.keyLimits?.inOrder);
+    return isVoid ? 'max_running has no effect while the key is in order; set its in_order to false' : '';
+  }
+
   #inTurn<T>(change: () => Promise<T>): Promise<T> {
     const done = this.#last.then(change);
     this.#last = done.catch(() => undefined);

@@ -71,12 +71,10 @@ export function adminService(handlers: Handlers, deps: AdminDeps): Record<string
     SetGroupLimits: async (request) => ({
       limits: await limits.set(request.node_group, toLimitChange(request)),
     }),
-    SetKeyLimits: async (request) => ({
-      limits:
-        toKeyLimits(
-          await limits.setKey(request.node_group, storedKeyOf(request.limit_key), toKeyLimitChange(request)),
-        ) ?? {},
-    }),
+    SetKeyLimits: async (request) => {
+      const own = await limits.setKey(request.node_group, storedKeyOf(request.limit_key), toKeyLimitChange(request));
+      return { limits: toKeyLimits(own) ?? {}, warning: limits.warningOf(request.node_group, own) };
+    },
     ListKeys: (request) => listKeys(deps, request),
     ListNodes: (request) => answerNodes(deps, gateways, request, missing()),
     ReportGateway: (request) => {

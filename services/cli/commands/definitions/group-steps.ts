@@ -41,24 +41,23 @@ export async function groupSteps({ groups }: Definitions, target: Target): Promi
     const ofKeys = queue?.has_keys ? await keyLimitsOf(target, group) : new Map<string, Limits>();
     for (const key of new Set([...keys.keys(), ...ofKeys.keys()])) {
       const request = { node_group: group, limit_key: key, limits: keys.get(key) ?? {}, clear: true };
-      const setKey = (): Promise<unknown> => target.call('AdminService/SetKeyLimits', request);
+      const setKey: SetLimits = async (_changed, warn) => {
+        const { warning } = await target.call('AdminService/SetKeyLimits', request);
+        if (warning) warn(`key ${key} of group ${group}: ${warning}`);
+      };
       steps.push(limitStep(group, key, ofKeys.get(key) ?? {}, request.limits, setKey));
     }
   }
   return steps;
 }
 
-function limitStep(
-  group: string,
-  key: string,
-  known: Limits,
-  wanted: Limits,
-  set: (changed: readonly string[]) => Promise<unknown>,
-): Step {
+type SetLimits = (changed: readonly string[], warn: (text: string) => void) => Promise<unknown>;
+
+function limitStep(group: string, key: string, known: Limits, wanted: Limits, set: SetLimits): Step {
   const changed = Object.keys({ ...wanted, ...known }).filter((name) => known[name] !== wanted[name]);
   const changes = changed.map((name) => `${name} ${known[name] ?? '(none)'} → ${wanted[name] ?? '(none)'}`).join(', ');
   const step = { what: 'limits', node_group: group, name: key, changes } as const;
   return changed.length === 0
     ? { ...step, outcome: 'UNCHANGED' }
-    : { ...step, outcome: 'CHANGED', run: () => set(changed) };
+    : { ...step, outcome: 'CHANGED', run: (warn) => set(changed, warn) };
 }

@@ -7,6 +7,7 @@ import { secretsOf } from '../../../../shared/job/built-in-jobs.js';
 import { changeableFields } from '../../../../shared/job/job-fields.js';
 import { givenFields } from '../../../../shared/job/given-fields.js';
 import { hiddenValue } from '../../../../shared/job/hidden-value.js';
+import { voidSettings } from '../../../../shared/job/void-settings.js';
 import { liveSchedule, scheduleChanges } from '../schedule/schedule-changes.js';
 import { requireTrackersFor } from '../../require-trackers.js';
 import type { Target } from '../../target.js';
@@ -44,7 +45,10 @@ export async function jobStep(job: Job, target: Target): Promise<Step> {
     ...(known.owner !== '' && { warnings: [...(warned ? warned.warnings : []), undone] }),
     outcome: 'CHANGED',
     changes,
-    run: () => target.call('ScheduleService/UpdateSchedule', request),
+    run: async (warn) => {
+      await target.call('ScheduleService/UpdateSchedule', request);
+      for (const each of voidSettings(job)) warn(`schedule ${job.task_id} of group ${job.node_group}: ${each}`);
+    },
   };
 }
 

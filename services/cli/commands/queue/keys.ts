@@ -42,8 +42,10 @@ async function changeKey(
 ): Promise<'ok'> {
   taskIdCheck(key, 'the key');
   const name = { node_group: group, limit_key: key };
-  if (clear || Object.keys(limits).length > 0)
-    await target.call('AdminService/SetKeyLimits', { ...name, limits, clear });
+  if (clear || Object.keys(limits).length > 0) {
+    const { warning } = await target.call('AdminService/SetKeyLimits', { ...name, limits, clear });
+    if (warning) output.message(`warning: ${warning}`);
+  }
   printKeys(output, (await target.call('AdminService/ListKeys', name)).keys);
   return 'ok';
 }

@@ -1,8 +1,9 @@
+import { voidSettings } from '../../../../shared/job/void-settings.js';
 import { fromBase64, jsonProblem, textOfBytes } from '../payload.js';
 import type { Failure } from '../state/call.js';
 import { f } from '../texts/form-texts.js';
 import { t } from '../texts/texts.js';
-import { filledPairs } from './draft.js';
+import { filledPairs, jobOf } from './draft.js';
 import { conditionTable, edgeTable, type Field, isRecurring, isShown, jobTable, stepTable } from './field-table.js';
 import { cycleOf, nameOf } from './step-drafts.js';
 import { listAt, Unparsed, valueAt, type Values } from './values.js';
@@ -93,7 +94,11 @@ export function warningsFor(draft: Values, before: Values, now: number): string[
     .filter((payload) => !known.has(payload))
     .flatMap((payload) => jsonProblem(textOfBytes(fromBase64(payload as string)) ?? '') ?? []);
   const hasPassed = draft['_when'] === 'at' && !isRecurring(draft) && Number(draft['trigger_time']) < now;
-  return [...broken.map((why) => t.invalidJson(why)), ...(hasPassed ? [f.timeHasPassed] : [])];
+  return [
+    ...broken.map((why) => t.invalidJson(why)),
+    ...(hasPassed ? [f.timeHasPassed] : []),
+    ...voidSettings(jobOf(draft)),
+  ];
 }
 
 /** Writes the ways in which messages name a step as paths with its index. */

@@ -1,0 +1,27 @@
+import { expect, it } from 'vitest';
+import type { Job } from '../grpc/generated/lts/v1/Job.js';
+import { voidSettings } from './void-settings.js';
+
+const around = (job: Job): Job => ({ workflow: { steps: [{ name: 's', job }] } });
+const held: Job = {
+  workflow: { on_failure: 'FAILURE_ACTION_HOLD', steps: [{ name: 'refund', on_any_failure: true }] },
+};
+
+it.each<[Job, string]>([
+  [{ limit_key: 'a', ...around(around({ limit_key: 'b' })) }, 'step s: step s: limit_key has no effect'],
+  [{ sharding: { count: 2 }, start_within: 1 }, 'start_within only limits'],
+  [{ wait: { signal: 'x', timeout: 0, succeed_on_timeout: true } }, 'after 366 days'],
+  [held, 'step refund runs before the decision'],
+])('warns of %j', (job, warning) => {
+  expect(voidSettings(job)).toEqual([expect.stringContaining(warning)]);
+});
+
+it.each<Job>([
+  around({ limit_key: 'b' }),
+  { limit_key: 'a', ...around({ limit_key: 'a' }) },
+  { script: { program: 'sh' }, content_type: 'application/json' },
+  { max_retry_times: 1, retry_policy: { law: 'RETRY_LAW_EXPONENTIAL', delay: 1, max_delay: 9 } },
+  { execution_timeout: 9, ...around({ wait: { approval: true, text: 'Pay?', timeout: 8 } }) },
+])('says nothing about %j', (job) => {
+  expect(voidSettings(job)).toEqual([]);
+});
