@@ -151,7 +151,7 @@ export function* smaller<T>(value: T): Generator<T> {
   if (Array.isArray(value)) {
     for (const i of value.keys()) yield value.toSpliced(i, 1) as T;
     for (const [i, item] of value.entries()) for (const less of smaller<unknown>(item)) yield value.with(i, less) as T;
-  } else if (value instanceof Object)
+  } else if (typeof value === 'object' && value !== null)
     for (const [name, member] of Object.entries(value))
       for (const less of member === true ? [undefined] : smaller<unknown>(member)) yield { ...value, [name]: less };
 }

@@ -19,8 +19,10 @@ const ruleOf = (violation = ''): string => violation.split(':')[0] ?? '';
 export async function check(application: Application, postgresUrl?: string): Promise<string[]> {
   const run = async (isDisturbed: boolean): Promise<Entry[]> => {
     if (postgresUrl !== undefined) {
-      const pool = new pg.Pool({ connectionString: postgresUrl });
-      await pool.query('DROP SCHEMA IF EXISTS lts CASCADE').finally(() => pool.end());
+      const client = new pg.Client({ connectionString: postgresUrl });
+      await client.connect();
+      await client.query('DROP SCHEMA IF EXISTS lts CASCADE');
+      await client.end();
     }
     return play(application, isDisturbed, postgresUrl);
   };

@@ -7,7 +7,7 @@ import type { Schedule__Output } from '../../../shared/grpc/generated/lts/v1/Sch
 import type { SuspendScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/SuspendScheduleResponse.js';
 import type { TriggerScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/TriggerScheduleResponse.js';
 import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.js';
-import { voidSettings } from '../../../shared/job/void-settings.js';
+import { voidSettings } from '../../../shared/job/warnings/void-settings.js';
 import { requireFiltered } from '../../../shared/job/require-filtered.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { newId } from '../../../shared/ids.js';

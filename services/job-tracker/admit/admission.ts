@@ -3,7 +3,7 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { refuseSchedulerFields } from '../../../shared/job/check-job.js';
 import { isSchedule } from '../../../shared/job/check-schedule.js';
-import { voidSettings } from '../../../shared/job/void-settings.js';
+import { voidSettings } from '../../../shared/job/warnings/void-settings.js';
 import { waitMsOf } from '../../../shared/job/wait.js';
 import { readJob } from '../../../shared/job/read-job.js';
 import { refuseUnknown, unknownField } from '../../../shared/job/unknown-field.js';

@@ -10,7 +10,7 @@ import { withoutSecrets } from '../../../shared/job/built-in-jobs.js';
 import { refuseSchedulerFields } from '../../../shared/job/check-job.js';
 import type { Values } from '../../../shared/job/field-checks.js';
 import { givenFields } from '../../../shared/job/given-fields.js';
-import { voidSettings } from '../../../shared/job/void-settings.js';
+import { voidSettings } from '../../../shared/job/warnings/void-settings.js';
 import { changeableFields, jobFieldNamed } from '../../../shared/job/job-fields.js';
 import { readJob } from '../../../shared/job/read-job.js';
 import { planOf, timetableOf } from '../../../shared/schedule/schedule-plan.js';

@@ -7,7 +7,7 @@ import { secretsOf } from '../../../../shared/job/built-in-jobs.js';
 import { changeableFields } from '../../../../shared/job/job-fields.js';
 import { givenFields } from '../../../../shared/job/given-fields.js';
 import { hiddenValue } from '../../../../shared/job/hidden-value.js';
-import { voidSettings } from '../../../../shared/job/void-settings.js';
+import { voidSettings } from '../../../../shared/job/warnings/void-settings.js';
 import { liveSchedule, scheduleChanges } from '../schedule/schedule-changes.js';
 import { requireTrackersFor } from '../../require-trackers.js';
 import type { Target } from '../../target.js';

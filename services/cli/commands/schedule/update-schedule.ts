@@ -3,7 +3,7 @@ import { LtsError } from '../../../../shared/errors/lts-error.js';
 import { jobMessage } from '../../../../shared/grpc/codecs/job-codec.js';
 import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import { newId } from '../../../../shared/ids.js';
-import { voidSettings } from '../../../../shared/job/void-settings.js';
+import { voidSettings } from '../../../../shared/job/warnings/void-settings.js';
 import { systemClock } from '../../../../shared/time/clock.js';
 import type { ClientHandler } from '../../command.js';
 import { clearable, type updateOptions } from './options.js';

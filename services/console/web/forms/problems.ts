@@ -1,4 +1,4 @@
-import { voidSettings } from '../../../../shared/job/void-settings.js';
+import { voidSettings } from '../../../../shared/job/warnings/void-settings.js';
 import { fromBase64, jsonProblem, textOfBytes } from '../payload.js';
 import type { Failure } from '../state/call.js';
 import { f } from '../texts/form-texts.js';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Job } from '../grpc/generated/lts/v1/Job.js';
+import type { Job } from '../../grpc/generated/lts/v1/Job.js';
 import { voidSettings } from './void-settings.js';
 
 const around = (job: Job): Job => ({ workflow: { steps: [{ name: 's', job }] } });

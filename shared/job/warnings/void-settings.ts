@@ -1,6 +1,6 @@
 /** Finds settings that are valid but do not do what their author expects. Former releases accept them, so they get a warning. */
-import { isEmptyValue } from '../grpc/empty-value.js';
-import type { AnyJob, JobFieldName } from './job-field.js';
+import { isEmptyValue } from '../../grpc/empty-value.js';
+import type { AnyJob, JobFieldName } from '../job-field.js';
 
 const maxWarnings = 5;
 const notForWaits = [
