@@ -71,18 +71,33 @@ class SimPoller {
     return this.#world.scheduler.now < this.#world.settings.faultsUntilMs && this.#random.chance(chance);
   }
 
-  async #run({ instance_id: id, attempt, fencing_token: fence, job }: Task__Output): Promise<void> {
-    const { history, jobs } = this.#world;
+  async #run({
+    instance_id: id,
+    attempt,
+    fencing_token: fence,
+    job,
+    has_parts: hasParts,
+  }: Task__Output): Promise<void> {
+    const { history, jobs, db } = this.#world;
     const named = { ...this.#node, instance_id: id, attempt, fencing_token: fence };
     if (job?.sharding || job?.workflow) history.violate(0, `${this.#node.node_id} got ${id}, which it cannot cut`);
     history.began(id, attempt, fence, this.#number, false);
     // The process dies, and its successor polls under the same name.
     if (this.#fails(0.03)) return;
     const plan = jobs.get(id)?.plans[attempt - 1] ?? (job?.parent?.step ? planOfStep(id) : quick);
-    const outcome = await this.#work(named, plan);
+    const worked = await this.#work(named, plan);
+    // A success over the live parts of an earlier attempt would fail the run.
+    const sleeps =
+      worked === 'SUCCESS' && hasParts && [...db.tables.live.values()].some(({ policy }) => policy.parent === id);
+    const outcome = sleeps ? 'SLEEPS' : worked;
     const message = messageOf(id, attempt, outcome, job?.parent?.step ? job.type : undefined);
     history.ended(id, attempt, outcome, this.#number, false, message);
-    const end = { ...named, outcome: `ATTEMPT_OUTCOME_${outcome}`, message, delay: plan.retryInMs + 1 } as const;
+    const end = {
+      ...named,
+      outcome: `ATTEMPT_OUTCOME_${outcome}`,
+      message,
+      delay: sleeps ? 1_000 : plan.retryInMs + 1,
+    } as const;
     while ((await this.#reply(callOwner(this.#deps, 'TaskService/EndTask', end, callMs))) === undefined)
       await this.#deps.clock.sleep(300);
   }
