@@ -43,7 +43,7 @@ export interface Planned<Kind> {
   kind: Kind;
   /** Name of a job. */
   job: string;
-  /** Index of a worker. */
+  /** Index of the set of workers that an event meets. */
   worker: number;
 }
 
@@ -66,16 +66,16 @@ export function applicationOf(seed: number): Application {
   });
   const plan = <Kind extends string>(kind: Kind): Planned<Kind> => ({
     kind,
-    at: kind.startsWith('retry') ? random.whole(4, 20) : random.whole(1, 8),
+    at: kind.startsWith('retry') ? random.whole(6, 16) : random.whole(1, 6),
     job: random.pick(jobs).name,
-    worker: random.whole(0, 2),
+    worker: random.whole(0, 3),
   });
   // What an action or a priority meets depends on the time, so only events that delay nothing go with them.
   const kinds: readonly Disturbance[] = hasOperators ? ['stop', 'restart', 'resend', 'apply'] : invisible;
   return {
     jobs,
-    events: some(random, 2, 5, () => plan(random.pick(kinds))),
-    actions: hasOperators ? some(random, 2, 5, () => plan(random.pick(actions))) : [],
+    events: some(random, 3, 7, () => plan(random.pick(kinds))),
+    actions: hasOperators ? [...some(random, 1, 4, () => random.pick(actions)), 'retryFilter' as const].map(plan) : [],
   };
 }
 
@@ -111,7 +111,7 @@ function workOf(random: Random, name: string, depth: number): Work {
   if (kind === 'workflow')
     return { name, kind, steps: stepsOf(random, name, depth + 1), ...flag(random, 'undoes', 0.25) };
   if (kind !== 'runner' && kind !== 'shards' && kind !== 'items') return { name, kind };
-  const rare: Line[] = ['sleep', 'postpone', 'signal', 'flaky', 'broken'];
+  const rare: Line[] = ['sleep', 'postpone', 'signal', 'flaky', 'broken', 'broken'];
   if (kind !== 'shards') rare.push('parts', 'brokenParts');
   return {
     name,

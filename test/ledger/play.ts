@@ -72,11 +72,12 @@ class Play {
 
   async #disturb({ kind, worker }: Planned<Disturbance>): Promise<void> {
     const stage = this.#stage;
+    const affected = [[0], [0, 1], [2], [0, 1, 2]][worker] ?? [];
     const pause = (paused: boolean): Promise<unknown> =>
       worker === 0
         ? stage.client.limits.setKey({ node_group: 'a', limit_key: 'ordered', paused })
-        : stage.client.limits.setGroup({ node_group: workerGroups[worker] ?? '', paused });
-    if (kind === 'stop' || kind === 'abort' || kind === 'kill') await this.#end(kind, [worker]);
+        : stage.client.limits.setGroup({ node_group: workerGroups[worker] ?? 'a', paused });
+    if (kind === 'stop' || kind === 'abort' || kind === 'kill') await this.#end(kind, affected);
     else if (kind === 'restart') await stage.restartTracker();
     else if (kind === 'resend' || kind === 'apply') await this.#do(this.#people[kind]());
     else if (kind === 'pause') {
@@ -84,7 +85,7 @@ class Play {
       await stage.advance(3 * minuteMs);
       await this.#do(pause(false));
     } else {
-      await this.#end('stop', [[0, 1, 2], [0, 1], [2]][worker] ?? []);
+      await this.#end('stop', affected);
       await stage.advance(kind === 'gap' ? 5 * minuteMs : 2 * retentionMs);
       await stage.purge();
     }

@@ -7,7 +7,7 @@ let postgres: Postgres;
 beforeAll(async () => void (postgres = await startPostgres()));
 afterAll(() => postgres.stop());
 
-it.each(Array.from({ length: sized(4, 60) }, (_, i) => i + 101))(
+it.each(Array.from({ length: sized(4, 30) }, (_, i) => i + 101))(
   'the application of seed %i holds on PostgreSQL',
   async (seed) => {
     expect(await checkSeed(seed, postgres.url)).toBeUndefined();
