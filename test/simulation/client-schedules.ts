@@ -141,9 +141,11 @@ export class ClientSchedules {
   }
 
   async #send(name: Named, does: 'suspend' | 'resume' | 'trigger' | 'delete' | 'cancel'): Promise<void> {
+    // A rewind may lose a change while its answer is on the way.
+    const isKept = this.#world.settings.storeFault !== 'rewind';
     if (does === 'suspend') {
       const { schedule } = await this.#calls.suspend(name);
-      if (schedule?.state === 'SCHEDULE_STATE_SUSPENDED') this.#holds(name, schedule);
+      if (isKept && schedule?.state === 'SCHEDULE_STATE_SUSPENDED') this.#holds(name, schedule);
     } else if (does === 'resume') await this.#calls.resume(name);
     else if (does === 'delete') await this.#calls.delete(name);
     else if (does === 'cancel')
@@ -157,7 +159,7 @@ export class ClientSchedules {
         instance_id,
         ...(this.#random.chance(0.5) ? { ext_params: { by: 'hand' } } : {}),
       });
-      if (!this.#world.db.tables.byId.has(instance_id))
+      if (isKept && !this.#world.db.tables.byId.has(instance_id))
         this.#world.history.violate(1, `the run ${instance_id} by hand of ${name.task_id} was acked and is not stored`);
     }
   }
