@@ -159,3 +159,26 @@ it('a broadcast with a new coordinator fails if a user cancels the shard of a co
   await pause(false);
   expect(await stateOf(run)).toBe('FAILED');
 });
+
+it('a sleep that a shared queue makes in the context of another run does not fail that run', async () => {
+  const queue: (() => void)[] = [];
+  const { lts, stateOf } = await scene(() => ({
+    limited: () => new Promise((resolve) => queue.push(() => resolve(Outcome.sleep('1h')))),
+    charge: async () => {
+      (await eventually(() => queue.shift()))();
+      await setTimeout(1);
+    },
+  }));
+  const runs = await lts.client.submitMany(
+    ['limited', 'charge'].map((type) => ({ node_group: 'g', task_id: type, type })),
+  );
+  const states = await Promise.all(runs.map(({ instance_id }) => stateOf({ instance_id, node_group: 'g' })));
+  expect(states).toEqual(['WAITING', 'SUCCEEDED']);
+});
+
+it('a Postpone inside a result is no success', async () => {
+  const { submit, stateOf } = await scene(() => ({
+    pay: () => Promise.allSettled([Promise.reject(new Postpone('1m'))]),
+  }));
+  expect(await stateOf(await submit({ type: 'pay' }))).toBe('FAILED');
+});

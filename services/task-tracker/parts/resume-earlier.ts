@@ -44,7 +44,7 @@ export async function resumeEarlier(context: Context, earlierId: string): Promis
     // Numbers begin anew in each attempt, and hidden values cannot be read.
     if (job.task_id === '1' || secretsOf(job).size > 0)
       return context.log.warn(
-        'the runner begins without its checkpoint, because its parts have no names or have hidden values',
+        'the runner begins without its checkpoint, because its parts are numbered or have hidden values',
       );
     ids.push(id);
   }

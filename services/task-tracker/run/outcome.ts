@@ -3,7 +3,7 @@ import { parseDuration } from '../../../shared/time/duration.js';
 import { keepDelay } from '../../../shared/time/relative-time.js';
 import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
 import { shareClass } from './share-class.js';
-import { noteSleep } from './sleep-use.js';
+import { watchSleep } from './sleep-use.js';
 
 /** Time of a retry, or end of a sleep: a Date, milliseconds from now, or a duration such as "30s". */
 export type RetryWhen = Date | number | string;
@@ -82,10 +82,7 @@ export class Outcome {
   static sleep(until?: RetryWhen, message = 'asked to sleep'): Outcome {
     if (arguments.length === 1 && until === undefined)
       throw new RangeError('the time of the sleep is undefined; to sleep until a signal, call Outcome.sleep()');
-    const sleep = new Outcome('ATTEMPT_OUTCOME_SLEEPS', message, until, 1);
-    noteSleep('made');
-    // oxlint-disable-next-line unicorn/no-thenable -- it is undefined: `await` reads this member, and goes on at once.
-    return Object.defineProperty(sleep, 'then', { get: () => noteSleep('awaited') });
+    return watchSleep(new Outcome('ATTEMPT_OUTCOME_SLEEPS', message, until, 1));
   }
 }
 

@@ -11,8 +11,8 @@ import { ownRunners, type Perform, type RunnerTable } from './runner-table.js';
 import type { Run } from './run.js';
 import { settleReturned, settleThrown } from './settle.js';
 import { endAttemptSpan, startAttemptSpan } from './attempt-span.js';
-import { Postpone } from './outcome.js';
-import { sleepUse } from './sleep-use.js';
+import { Outcome, Postpone } from './outcome.js';
+import { hasSleep, noteReturned, sleepUse } from './sleep-use.js';
 
 export interface RunJobDeps {
   runners: RunnerTable;
@@ -113,11 +113,16 @@ function performLater(run: Run, returned: PromiseLike<unknown>, deps: RunJobDeps
 }
 
 function onReturned(run: Run, value: unknown, deps: RunJobDeps): void {
+  if (value instanceof Outcome) noteReturned(value);
   const rest = run.parts?.finish(value);
   if (rest !== undefined) return performLater(run, rest, deps);
   settleReturned(run, value);
+  if (run.sawAbort && run.outcome === 'ATTEMPT_OUTCOME_INTERRUPTED' && !(value instanceof Error))
+    new JobContext(run, deps).log.warn(
+      'the runner returned after an abort that it may have seen; if its work is complete, return Outcome.success()',
+    );
   // A correct runner may make its sleep before it knows whether it needs it.
-  if (run.sleep === 'made' && run.outcome === 'ATTEMPT_OUTCOME_SUCCESS')
+  if (hasSleep(run, 'made') && run.outcome === 'ATTEMPT_OUTCOME_SUCCESS')
     new JobContext(run, deps).log.warn('the runner called Outcome.sleep but did not return it, so it has not slept');
   report(run, deps);
 }

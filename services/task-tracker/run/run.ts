@@ -40,7 +40,7 @@ export class Run {
   aborted: AbortReason | undefined;
   /** Whether the runner's code has noticed a shutdown or a loss, and so may have left work undone. */
   sawAbort = false;
-  sleep: SleepUse['sleep'];
+  sleeps: SleepUse['sleeps'];
   /** Log of the run, created lazily. */
   log: RunLog | undefined;
   /** Start as wall time in milliseconds since 1970 UTC. 0 before the start. */

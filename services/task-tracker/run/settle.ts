@@ -4,7 +4,7 @@ import { delayOf } from '../../../shared/time/relative-time.js';
 import { DoNotRetry, NotStarted, Outcome, Postpone, RetryLater } from './outcome.js';
 import type { Run } from './run.js';
 import { RunAborted } from './runner.js';
-import { type SleepUse, sleepUse } from './sleep-use.js';
+import { hasSleep, type SleepUse, sleepUse } from './sleep-use.js';
 
 /** Sets the outcome from the runner's return value. */
 export function settleReturned(run: Run, value: unknown): void {
@@ -33,15 +33,18 @@ export function endingOf(value: unknown): Outcome | Error | undefined {
 
 /** Returns the error of a plain result that hides a sleep or a failure. `text` is its message. */
 function passedOver(attempt: SleepUse | undefined, text: string, value: unknown): string | undefined {
-  if (attempt?.sleep === 'awaited')
+  if (hasSleep(attempt, 'awaited'))
     return 'the runner awaited Outcome.sleep and went on without sleeping; return it, or throw Postpone';
-  if (!text.includes('"ATTEMPT_OUTCOME_')) return undefined;
-  let inner: Outcome | undefined;
+  if (!text.includes('"ATTEMPT_OUTCOME_') && !text.includes('"Postpone"')) return undefined;
+  let inner: Outcome | Postpone | undefined;
   JSON.stringify(value, (name, member: unknown) => {
-    if (member instanceof Outcome && member.outcome !== 'ATTEMPT_OUTCOME_SUCCESS') inner ??= member;
+    if (member instanceof Postpone || (member instanceof Outcome && member.outcome !== 'ATTEMPT_OUTCOME_SUCCESS'))
+      inner ??= member;
     return toPlain(name, member);
   });
-  return inner && `the result contains an Outcome that is no success; return it by itself: ${inner.message}`;
+  return (
+    inner && `the result contains an Outcome that is no success, or a Postpone; return it by itself: ${inner.message}`
+  );
 }
 
 /** Sets the outcome from the runner's error. */

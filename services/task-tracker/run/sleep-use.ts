@@ -1,9 +1,17 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 
-/** The use of `Outcome.sleep` by the code of an attempt. */
-export interface SleepUse {
-  sleep: 'made' | 'awaited' | undefined;
+/** The fate of one call of `Outcome.sleep`. */
+interface MadeSleep {
+  use: 'made' | 'awaited' | 'returned';
 }
+
+/** The sleeps that were made in the context of an attempt. A shared queue may run the code of another attempt there. */
+export interface SleepUse {
+  sleeps: MadeSleep[] | undefined;
+}
+
+/** A timer that an attempt has started keeps its context for ever. */
+const maxSleeps = 100;
 
 const key: unique symbol = Symbol.for('light-task-scheduler.sleepUse');
 const shared = globalThis as { [key]?: AsyncLocalStorage<SleepUse> };
@@ -11,7 +19,23 @@ const shared = globalThis as { [key]?: AsyncLocalStorage<SleepUse> };
 /** The attempt whose code is running. Copies of the package share it, as they do their outcomes. */
 export const sleepUse: AsyncLocalStorage<SleepUse> = (shared[key] ??= new AsyncLocalStorage());
 
-export function noteSleep(use: 'made' | 'awaited'): void {
-  const attempt = sleepUse.getStore();
-  if (attempt !== undefined && attempt.sleep !== 'awaited') attempt.sleep = use;
+/** Follows what happens to the outcome of a sleep. */
+export function watchSleep<T extends object>(outcome: T): T {
+  const [attempt, made]: [SleepUse | undefined, MadeSleep] = [sleepUse.getStore(), { use: 'made' }];
+  if (attempt !== undefined && (attempt.sleeps ??= []).length < maxSleeps) attempt.sleeps.push(made);
+  const onAwait = (): void => {
+    if (made.use === 'made') made.use = 'awaited';
+  };
+  // oxlint-disable-next-line unicorn/no-thenable -- it is undefined: `await` reads this member, and goes on at once.
+  return Object.defineProperties(outcome, { then: { get: onAwait }, [key]: { value: made } });
+}
+
+/** Notes that a runner has returned this value. */
+export function noteReturned(value: object): void {
+  const made = (value as { [key]?: MadeSleep })[key];
+  if (made !== undefined) made.use = 'returned';
+}
+
+export function hasSleep(attempt: SleepUse | undefined, use: MadeSleep['use']): boolean {
+  return attempt?.sleeps?.some((each) => each.use === use) ?? false;
 }
