@@ -210,3 +210,62 @@ describe('the checkpoint and the signals of a failed run', () => {
     expect([await made.stateOf(await again(made, run)), made.effects]).toEqual(['SUCCEEDED', ['a', 'b']]);
   });
 });
+
+describe('only_failed after an edit of the schedule', () => {
+  const ship = step('ship', 'charge');
+  const charge = (job: object): Flow['steps'][number] => step('charge', [], { job });
+
+  async function edited(before: Flow['steps'], after: Flow['steps']): Promise<Scene & { run: RunRef }> {
+    const made = await scene();
+    const name = { node_group: 'g', task_id: 't' };
+    await made.startWorker('bank');
+    made.broken.add('ship');
+    await made.submit({ cron_expression: '@never', workflow: { steps: before } });
+    const { instance_id } = await made.lts.client.schedules.trigger(name);
+    await made.lts.advance('1m');
+    made.broken.clear();
+    await made.lts.client.schedules.update({ ...name, workflow: { steps: after } });
+    return { ...made, run: { instance_id, node_group: 'g' } };
+  }
+
+  it.each([
+    [{ node_group: 'bank' }, { max_retry_times: 2 }],
+    [{}, { ext_params: { region: 'eu' } }],
+  ])('keeps a succeeded step with %j that has got %j', async (job, change) => {
+    const made = await edited([charge(job), ship], [charge({ ...job, ...change }), ship]);
+    await again(made, made.run);
+    expect(made.effects).toEqual(['charge', 'ship']);
+  });
+
+  it('is refused if a new step would make a succeeded one run again', async () => {
+    const made = await edited([step('charge'), ship], [step('check'), step('charge', 'check'), ship]);
+    await expect(again(made, made.run)).rejects.toThrow('step charge has succeeded');
+  });
+});
+
+it('a retry from a step keeps a signal that no wait has taken', async () => {
+  const made = await scene();
+  made.broken.add('a');
+  const steps = [step('a'), step('paid', 'a', { job: { wait: { signal: 'paid' } } }), step('ship', 'paid')];
+  const run = await made.submit({ workflow: { steps }, trigger_time: made.lts.now.getTime() + 1 });
+  await made.lts.client.signal(run, 'paid');
+  await made.lts.advance('1m');
+  made.broken.clear();
+  await again(made, run, { from_steps: ['a'] });
+  expect(made.effects).toEqual(['a', 'ship']);
+});
+
+it('only_failed warns that a failure handler may have undone the work that it keeps', async () => {
+  const { lts, submit } = await scene(() => ({
+    order: ({ save }) => save('charged').then(() => Outcome.failed('no stock')),
+  }));
+  await lts.client.apply({
+    owner: 'o',
+    revision: 1,
+    jobs: [],
+    failure_handlers: [{ node_group: 'g', type: 'order', handler_type: 'echo' }],
+  });
+  const run = await submit({ type: 'order' });
+  await lts.advance('1m');
+  expect((await lts.client.retry({ ...run, only_failed: true })).jobs[0]?.message).toContain('failure handler');
+});

@@ -9,7 +9,7 @@ import { partPages } from '../queue/part-pages.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { RunState } from '../store/run-state-store.js';
 import { repeatedState, stateLeftBy } from './repeated-state.js';
-import { stringItemType } from '../../../shared/workflow/step-items.js';
+import { onlyStepElsewhere } from '../../../shared/workflow/step-elsewhere.js';
 
 const contentFields = fieldsWhere(({ kind }) => kind === 'content');
 
@@ -101,13 +101,11 @@ export class KnownResults {
   }
 }
 
-/** Whether a step has the content that it had in an earlier run. */
+/** Whether a step works on the data that it had in an earlier run. Other edits of its schedule do not undo its work. */
 function isSameStep(stored: Job__Output, job: Job__Output): boolean {
-  return contentFields.every((field) => {
-    // A step with `any` gets the results that happen to be there.
-    if (field === 'inputs')
-      return Object.entries(job.inputs).every(([name, text]) => (stored.inputs[name] ?? text) === text);
-    // Workers before 0.23.0 do not mark items.
-    return job[field] === stringItemType || isDeepStrictEqual(stored[field], job[field]);
-  });
+  const payloadOf = (each: Job__Output): unknown =>
+    (each.payload.length === 0 && onlyStepElsewhere(each)?.job?.payload) || each.payload;
+  // A step with `any` gets the results that happen to be there.
+  const hasSameInputs = Object.entries(job.inputs).every(([name, text]) => (stored.inputs[name] ?? text) === text);
+  return hasSameInputs && isDeepStrictEqual(payloadOf(stored), payloadOf(job));
 }

@@ -4,14 +4,18 @@ import { hasParts } from '../queue/part-pages.js';
 import type { RunState } from '../store/run-state-store.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 
-/** Returns the state with which a job begins: that of the run in `repeats`, unless steps are to begin anew. */
+/** Returns the state with which a job begins: that of the run in `repeats`. If steps begin anew, only its unseen signals. */
 export async function repeatedState(
   store: WithStatus<'findInstance' | 'listByIds'>,
   { repeats: id, node_group: group, rerun }: Pick<Job__Output, 'repeats' | 'node_group' | 'rerun'>,
 ): Promise<RunState | undefined> {
-  if (id === '' || rerun?.from_steps.length) return undefined;
+  if (id === '') return undefined;
   const earlier = await store.status.findInstance({ id });
-  return earlier?.nodeGroup === group ? stateLeftBy(earlier, () => hasParts(store, earlier)) : undefined;
+  if (earlier?.nodeGroup !== group) return undefined;
+  const state = await stateLeftBy(earlier, () => hasParts(store, earlier));
+  if (!rerun?.from_steps.length) return state;
+  const unseen = Object.entries(state?.signals ?? {}).filter(([name]) => earlier.unseenSignals?.includes(name));
+  return unseen.length > 0 ? { checkpoint: '', signals: Object.fromEntries(unseen) } : undefined;
 }
 
 /**

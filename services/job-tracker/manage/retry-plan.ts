@@ -4,6 +4,8 @@ import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
 import type { RetryJobsRequest__Output } from '../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
 import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import { withFollowers } from '../../../shared/workflow/order-steps.js';
 import { planAgain } from '../../../shared/workflow/plan-again.js';
 import { proxiedStep, taskOfStep, unknownEnd } from '../../../shared/workflow/step-elsewhere.js';
 import { withItemSteps } from '../../../shared/workflow/step-items.js';
@@ -28,7 +30,7 @@ export interface RetryPlan {
  * work that may be done.
  */
 export async function planRetry(
-  store: Store & WithStatus<'findJobs'>,
+  store: Store & WithStatus<'findJobs' | 'findSchedule'>,
   row: InstanceRow,
   request: RetryJobsRequest__Output,
 ): Promise<RetryPlan> {
@@ -40,12 +42,37 @@ export async function planRetry(
   if (!keeps) return { again: { repeats: '', rerun: null }, warning: warnings.join() };
   const decided = job.workflow ? (await storedSteps(store, row, job.rerun)).rerun : {};
   const rerun = rerunOf(job, decided, request);
+  if (job.workflow && row.scheduledAt > 0 && !choosesSteps(request)) await refuseNewSteps(store, row);
+  const handler =
+    (job.workflow || job.sharding || row.runState?.checkpoint) &&
+    (await store.status.findInstance({ nodeGroup: row.nodeGroup, taskId: `failure:${row.id}` }));
+  if (handler) warnings.push(`its failure handler ${handler.id} may have undone work that the new run keeps`);
   if (job.workflow) warnings.push(...(await checkSteps(store, row, rerun, choosesSteps(request))));
   else if (row.runState?.checkpoint && (await hasParts(store, row)))
     warnings.push(
       'the run has parts, so it keeps its checkpoint only with the Node.js library, and if the parts have names',
     );
   return { again: { repeats: row.id, rerun }, warning: warnings.join('; ') };
+}
+
+/** A retry has the current steps of its schedule. Refuses it if a new one comes before a step that has succeeded. */
+async function refuseNewSteps(store: Store & WithStatus<'findSchedule'>, row: InstanceRow): Promise<void> {
+  const { workflow, rerun } = jobOf(row);
+  const current = (await store.status.findSchedule(row.nodeGroup, row.taskId))?.job;
+  const steps = (current && decodeJob(current).workflow?.steps) ?? [];
+  const known = new Set(workflow?.steps.map(({ name }) => name));
+  const affected = withFollowers(
+    steps,
+    steps.flatMap(({ name }) => (known.has(name) ? [] : name)),
+  );
+  if (affected.size === 0) return;
+  const { begun } = await storedSteps(store, row, rerun);
+  const name = [...affected].find((each) => begun.get(each)?.end === 'SUCCEEDED');
+  if (name !== undefined)
+    throw new LtsError(
+      'NOT_CHANGEABLE',
+      `step ${name} has succeeded, and would run again after a new step of the schedule; undo that edit first, or confirm with --from-step ${name}`,
+    );
 }
 
 function aloneWarning(runId: string): string {
@@ -64,7 +91,7 @@ async function checkSteps(store: Store, row: InstanceRow, rerun: Rerun | null, i
     if (obstacle !== undefined)
       throw new LtsError(
         'NOT_CHANGEABLE',
-        `step ${name} cannot go on: ${obstacle}; decide with --from-step ${name} or --succeeded-step ${name}`,
+        `step ${name} cannot go on: ${obstacle}; decide with --from-step ${name} or --succeeded-step ${name}; the former also repeats its succeeded items and steps`,
       );
   }
   return undoing === undefined ? [] : [undoing];
