@@ -29,12 +29,12 @@ it.each([22, 24])('a new clone installs on Node.js %i, and passes the tests that
     TESTS_IN_FULL: '',
   };
   expect(execFileSync('node', ['--version'], { env, encoding: 'utf8' })).toContain(`v${major}.`);
-  const { status, stdout } = spawnSync('node', ['test/run.mjs', '--unit'], {
+  const { status, stdout, stderr } = spawnSync('node', ['test/run.mjs', '--unit'], {
     cwd: clone,
     env,
     encoding: 'utf8',
     maxBuffer: 64 * 1024 * 1024,
   });
-  const failed = status === 0 ? [] : stdout.split('\n').filter((line) => line.includes(' FAIL '));
+  const failed = status === 0 ? [] : (stdout + stderr).split('\n').filter((line) => line.includes(' FAIL '));
   expect([status, failed]).toEqual([0, []]);
 });
