@@ -72,7 +72,7 @@ it.each(['failures?group=Shop', 'failures?type=Invoice', 'types?group=Shop'])(
 it('keeps a question open after a double click', async () => {
   await open('schedules');
   await page.getByRole('button', { name: 'Suspend', exact: true }).first().dblclick({ delay: 100 });
-  expect(await question()).toContain('It does not fire until it is resumed');
+  expect(await question()).toContain('until it is resumed, but still starts as a follower');
 });
 
 it('runs a cause again only within the type and the time that the page shows', async () => {
