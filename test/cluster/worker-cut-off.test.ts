@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { RunAborted, TaskTracker } from '../../services/task-tracker/index.js';
+import { Outcome, RunAborted, TaskTracker } from '../../services/task-tracker/index.js';
 import { Caller } from '../interop/caller.js';
 import { WorkStream } from '../interop/malformed/work-stream.js';
 import { eventually } from '../kit/eventually.js';
@@ -56,7 +56,7 @@ describe('one of two workers is cut off from its tracker while it runs a job', (
           told.push('begun');
           signal.addEventListener('abort', () => {
             told.push(signal.reason instanceof RunAborted ? signal.reason.why : String(signal.reason));
-            resolve('done in spite of it');
+            resolve(Outcome.success('done in spite of it'));
           });
         }),
     });
