@@ -1,5 +1,6 @@
 import { runPhaseOf } from '../../../services/job-tracker/store/common/run-phase.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
+import { runNamedIn } from '../../../shared/workflow/step-elsewhere.js';
 import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
 import { demandOf } from '../../../services/job-tracker/store/placement-rule.js';
 import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.js';
@@ -415,13 +416,13 @@ export class MemoryDatabase {
     return old.length + past.length;
   }
 
-  /** When the row has ended, and all runs to which it belongs as a part. */
-  #endOf(row: Row): number {
+  /** When the row has ended, and all runs to which it belongs as a part or a step. */
+  #endOf(row: Row, depth = 0): number {
     const { tables } = this;
     const ended = tables.live.has(row.seq) ? Infinity : row.endedAt;
-    const { parent } = namesOf(row.key, 0);
-    const above = parent === undefined ? undefined : tables.byId.get(parent);
-    return above === undefined ? ended : Math.max(ended, this.#endOf(above));
+    const { parent = runNamedIn(row.key) } = namesOf(row.key, 0);
+    const above = parent === undefined || depth === 32 ? undefined : tables.byId.get(parent);
+    return above === undefined ? ended : Math.max(ended, this.#endOf(above, depth + 1));
   }
 
   /** Size of all rows. Each row counts the same. */
