@@ -64,7 +64,8 @@ export class WorkerExecutions extends Set<Execution> {
   #addAtRisk(execution: Execution, risk: LossRisk): void {
     this.atRisk.add(execution);
     if (risk === 'fragile') return;
-    this.lostBefore.add(execution);
+    // A run that is cut into shards must not hold up its own.
+    if (risk === 'lastChance' || execution.policy.placement?.cut !== true) this.lostBefore.add(execution);
     for (const other of this.onLastChance) if (other.fence < execution.fence) this.#joined.add(other);
     if (risk !== 'lastChance') return;
     this.onLastChance.add(execution);
