@@ -44,6 +44,8 @@ interface Kind {
   shown: string[];
   change: Typed;
   changed: Exported;
+  /** Part of the warning about the changed schedule. */
+  warning?: string;
   /** Values that the cluster hides, which a duplicate needs again. */
   hidden?: Typed;
 }
@@ -135,6 +137,7 @@ const runner = (): Kind => ({
     '3d',
     '2099',
   ],
+  warning: 'max_lost has no effect',
   change: {
     cron_expression: '0 3 * * *',
     'calendar.shift': 'Are left out (default)',
@@ -487,16 +490,20 @@ it.each(Object.entries({ runner, script, webCall, grpcCall, shards, workflow }))
     expect(parse(await copied('YAML'))).toEqual({ jobs: [made] });
     const command = await copied('Command');
 
+    const send = async (label: string): Promise<void> => {
+      await button(page, label).click();
+      if (kind.warning) await button(dialog.filter({ hasText: kind.warning }), label).click();
+    };
     await button(page, 'Edit').click();
     await fill(page, kind.change);
-    await button(page, 'Save').click();
+    await send('Save');
     await page.waitForURL(`**/schedules/shop/${task}`);
     const changed = { ...made, ...kind.changed };
     expect(await desk.exported(task)).toEqual(changed);
 
     await page.getByRole('link', { name: 'Duplicate' }).click();
     await fill(page, { task_id: `${task}-2`, ...kind.hidden });
-    await button(page, 'Submit').click();
+    await send('Submit');
     await page.waitForURL(`**/schedules/shop/${task}-2`);
     expect(await desk.exported(`${task}-2`)).toEqual({ ...changed, task_id: `${task}-2` });
 

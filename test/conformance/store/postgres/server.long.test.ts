@@ -318,7 +318,7 @@ describe('a PostgreSQL that is not fit', () => {
     await sql(made.url, 'CREATE ROLE weak LOGIN');
     await expect(connect(made.url.replace('postgres@', 'weak@')).open()).rejects.toMatchObject({
       reason: 'CONFIG_INVALID',
-      message: expect.stringContaining('grant'),
+      message: expect.stringContaining('GRANT CONNECT, CREATE'),
     });
     await sql(made.url, 'CREATE DATABASE prepared');
     const prepared = new URL('/prepared', made.url).href;
