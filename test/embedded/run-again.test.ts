@@ -181,6 +181,38 @@ describe('the checkpoint and the signals of a failed run', () => {
     expect([await made.stateOf(await again(made, second)), made.effects]).toEqual(['SUCCEEDED', ['charge', 'a', 'b']]);
   });
 
+  it('do not make a numbered part behind a named one run twice', async () => {
+    const made = await scene(() => ({
+      spread: async ({ save, addParts }) => {
+        await save('begun');
+        await addParts([{ name: 'a', payload: 'a' }, { payload: 'b' }]);
+      },
+    }));
+    made.broken.add('a');
+    const run = await made.submit({ type: 'spread' });
+    made.broken.clear();
+    expect([await made.stateOf(await again(made, run)), made.effects]).toEqual(['SUCCEEDED', ['b', 'a']]);
+  });
+
+  it('do not bring back the parts of a payload that an edit has corrected', async () => {
+    const made = await scene(() => ({
+      spread: async ({ job, checkpoint, save, addParts }) => {
+        if (!checkpoint) await addParts([{ name: 'pay', payload: job.text() }]);
+        await save('added');
+      },
+    }));
+    made.broken.add('wrong');
+    const name = { node_group: 'g', task_id: 't' };
+    const flowOf = (payload: string): Flow => ({ steps: [step('s', [], { job: { type: 'spread', payload } })] });
+    await made.submit({ cron_expression: '@never', workflow: flowOf('wrong') });
+    const { instance_id } = await made.lts.client.schedules.trigger(name);
+    await made.lts.advance('1m');
+    made.broken.clear();
+    await made.lts.client.schedules.update({ ...name, workflow: flowOf('right') });
+    await again(made, { instance_id, node_group: 'g' });
+    expect(made.effects).toEqual(['right']);
+  });
+
   it('include a save that the runner did not await', async () => {
     const made = await scene((effects) => ({
       charge: async ({ checkpoint, save }) => {

@@ -33,7 +33,10 @@ export async function resumeEarlier(context: Context, earlierId: string): Promis
   const checkpoint = earlier?.run_state?.checkpoint;
   if (!checkpoint || earlier.job?.node_group !== context.job.nodeGroup || earlier.state === 'INSTANCE_STATE_SUCCEEDED')
     return;
+  // Another payload may need other parts.
+  if (!context.job.payload.equals(earlier.job.payload)) return;
   const ids: string[] = [];
+  let [leastNumber, hasHidden] = [Infinity, false];
   for await (const { instance_id: id, job } of context.parts.list([], {
     instanceId: earlierId,
     withJobs: true,
@@ -41,13 +44,15 @@ export async function resumeEarlier(context: Context, earlierId: string): Promis
   })) {
     // The part that has added this one does so again.
     if (!job || job.parent?.added_by) continue;
-    // Numbers begin anew in each attempt, and hidden values cannot be read.
-    if (job.task_id === '1' || secretsOf(job).size > 0)
-      return context.log.warn(
-        'the runner begins without its checkpoint, because its parts are numbered or have hidden values',
-      );
+    if (/^[1-9]\d*$/.test(job.task_id)) leastNumber = Math.min(leastNumber, Number(job.task_id));
+    hasHidden ||= secretsOf(job).size > 0;
     ids.push(id);
   }
+  // A part without a name gets its position, which begins anew in each attempt. Hidden values cannot be read.
+  if (leastNumber <= ids.length || hasHidden)
+    return context.log.warn(
+      'the runner begins without its checkpoint, because its parts are numbered or have hidden values',
+    );
   async function* copies(): AsyncIterable<PartInput> {
     for (const id of ids.toReversed()) {
       const job = (await read(id))?.job;
@@ -56,7 +61,7 @@ export async function resumeEarlier(context: Context, earlierId: string): Promis
       yield { ...Object.fromEntries(own), ext_params: job.ext_params, name: job.task_id };
     }
   }
-  await context.parts.add(copies());
+  await context.parts.addCopies(copies());
   // The retention deletes parts only after their run, so the list was complete.
   if (!(await read(earlierId))) throw new Error(`the earlier run ${earlierId} is not kept any more`);
   await context.save(JSON.parse(checkpoint));

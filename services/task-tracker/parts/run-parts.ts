@@ -140,6 +140,12 @@ export class RunParts {
     return adding;
   }
 
+  /** Adds parts of an earlier run before the runner begins. They do not shift the numbers of its own. */
+  async addCopies(parts: AsyncIterable<PartInput>): Promise<void> {
+    await this.add(parts);
+    this.#added = 0;
+  }
+
   /** Counts the parts of earlier attempts as added by this one. */
   inherit(): void {
     this.#adds++;
