@@ -10,6 +10,7 @@ import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import { partPages } from '../queue/part-pages.js';
+import type { Rest } from '../store/key-store.js';
 import type { Save, See, Signal, SignalOutcome } from '../store/run-state-store.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { OutcomeOf } from '../store/transitions.js';
@@ -101,7 +102,7 @@ export async function storeSignal(
   return outcome;
 }
 
-export function commit<T extends Save | Signal | See>(
+export function commit<T extends Save | Signal | See | Rest>(
   { pipeline }: Pick<PassDeps, 'pipeline'>,
   t: T,
 ): Promise<OutcomeOf<T>> {

@@ -6,6 +6,7 @@ import { groupCheck } from '../../../shared/job/job-names.js';
 import { widerKeysSince } from '../../../shared/job/limit-fields.js';
 import { requireVersion } from '../lead/require-updated.js';
 import { mainKeyOf } from '../store/key-store.js';
+import { commit } from './pass-signals.js';
 import type { RunStateDeps } from './run-state.js';
 
 /** Holds the jobs of the key under which an attempt runs. Throws ATTEMPT_OVER, and INVALID_ARGUMENT if it has no key. */
@@ -23,7 +24,5 @@ export async function restKey(deps: RunStateDeps, request: RestKeyRequest__Outpu
   const key = limitKey ?? (parent && (await deps.store.status.findInstance({ id: parent }))?.limitKey);
   if (!key) throw new LtsError('INVALID_ARGUMENT', `run ${id} has no key that could rest; give its job a limit_key`);
   const rest = { kind: 'rest', partition, nodeGroup, key: mainKeyOf(key), until: deps.clock.now() + delay } as const;
-  await new Promise<void>((resolve, reject) =>
-    deps.pipeline.add(rest, (_outcome, error) => (error === undefined ? resolve() : reject(error))),
-  );
+  await commit(deps, rest);
 }
