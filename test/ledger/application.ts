@@ -9,7 +9,7 @@ export interface Work {
   name: string;
   kind: 'runner' | 'shards' | 'items' | 'workflow' | 'pause' | 'signal' | 'approved' | 'rejected';
   lines?: Line[];
-  /** Where the runner notes its progress: in a copy of its checkpoint, in the context's, or in its own database. */
+  /** Storage of the runner's progress: a copy of its checkpoint, the context's, or its own database. */
   progress?: 'copy' | 'context' | 'database';
   onAbort?: 'return' | 'throw' | 'ignore';
   steps?: Work[];
@@ -51,7 +51,7 @@ export interface Application {
   jobs: RootJob[];
   /** Events that must change nothing. */
   events: Planned<Disturbance>[];
-  /** What operators do, in both runs. */
+  /** Actions of operators, in both runs. */
   actions: Planned<Action>[];
 }
 
@@ -70,7 +70,7 @@ export function applicationOf(seed: number): Application {
     job: random.pick(jobs).name,
     worker: random.whole(0, 3),
   });
-  // What an action or a priority meets depends on the time, so only events that delay nothing go with them.
+  // Actions and priorities depend on timing, so only events that delay nothing go with them.
   const kinds: readonly Disturbance[] = hasOperators ? ['stop', 'restart', 'resend', 'apply'] : invisible;
   return {
     jobs,

@@ -9,7 +9,7 @@ import type { Stage } from './stage.js';
 /** Reasons for which a call may be refused, because its job is in another state. */
 const refusals: ReadonlySet<string> = new Set(['NOT_CHANGEABLE', 'INSTANCE_NOT_FOUND', 'NOT_FOUND']);
 
-/** Those who submit the jobs of an application, answer its waits and operate it. They name jobs by their tasks. */
+/** Users who submit the jobs of an application, answer its waits and operate it. They name jobs by their tasks. */
 export class People {
   readonly #application: Application;
   readonly #stage: Stage;

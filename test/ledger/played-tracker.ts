@@ -19,7 +19,7 @@ import { version } from '../../shared/version.js';
 export const retentionMs = 2 * 3_600_000;
 const foreverMs = 1_000 * 365 * 86_400_000;
 
-/** What outlasts a restart of the tracker. */
+/** State that outlasts a restart of the tracker. */
 export interface Site {
   clock: TestClock;
   address: string;

@@ -28,7 +28,7 @@ interface EarlierRun {
   answered?: Promise<unknown>;
 }
 
-/** Finds what a job or part takes over from an earlier run. */
+/** Finds the result or state that a job or part takes over from an earlier run. */
 export class KnownResults {
   readonly #store: KnownResultStore;
   readonly #runs = new LRUCache<string, EarlierRun>({ max: 10 * maxRepeats });

@@ -20,7 +20,7 @@ export function voidSettings(job: AnyJob): string[] {
   return found;
 }
 
-/** What the workflows around a job impose on it: their shortest timeout, and the outermost key. */
+/** The shortest timeout and the outermost key of the workflows around a job. */
 interface Around {
   limitMs: number;
   key: string;
