@@ -14,18 +14,23 @@ function open(find = (): Promise<Partial<InstanceRow>> => Promise.resolve({ ende
   cancelled: string[];
   part: Admit & Execution;
   clock: VirtualClock;
+  partitions: Map<number, object>;
+  failures: Error[];
 } {
   const clock = new VirtualClock();
   const cancelled: string[] = [];
+  const partitions = new Map([[0, {}]]);
+  const failures: Error[] = [];
   const ending = {
-    end: ({ taskId = '' }: Cancel, _by: string, settle: (outcome: object) => void) => {
+    end: ({ taskId = '' }: Cancel, _by: string, settle: (outcome?: object, error?: Error) => void) => {
+      if (failures.length > 0) return settle(undefined, failures.shift());
       cancelled.push(taskId);
       settle({});
     },
   };
   const parts = new RunParts(
     {
-      partitions: new Map([[0, {}]]),
+      partitions,
       executions: new Map(),
       runningParts: new RunningParts(),
     } as unknown as OwnedGroups,
@@ -36,7 +41,7 @@ function open(find = (): Promise<Partial<InstanceRow>> => Promise.resolve({ ende
     2,
   );
   const part = { partition: 0, nodeGroup: 'g', policy: { parent: 'run' } } as unknown as Admit & Execution;
-  return { parts, cancelled, part, clock };
+  return { parts, cancelled, part, clock, partitions, failures };
 }
 
 it('cancels the parts that are left when their run ends', async () => {
@@ -92,4 +97,19 @@ it('counts the parts of a run, but not those that were there before', () => {
   expect(parts.hasRoom(part)).toBe(false);
   parts.notStored(part);
   expect(parts.hasRoom(part)).toBe(true);
+});
+
+it.each([
+  ['lives again after a rewind', 0, []],
+  ['has ended', 5, ['%run']],
+])('decides a failed cancel anew when the partition is loaded again, and the run %s', async (_, endedAt, expected) => {
+  const { parts, cancelled, part, clock, partitions, failures } = open(() => Promise.resolve({ endedAt }));
+  parts.added(part);
+  failures.push(new Error('the store has moved'));
+  void parts.cancelBeforeEnd({ ...part, id: 'run' }, false);
+  partitions.set(0, {});
+  parts.adopted(0);
+  await clock.advance(2_000);
+  await parts.check(part, part.policy);
+  expect(cancelled).toEqual(expected);
 });

@@ -2,7 +2,7 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { PartitionListener } from '../lead/ownership-ports.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
-import type { Execution, GroupQueue, OwnedGroups } from '../queue/owned-groups.js';
+import type { Execution, GroupQueue, OwnedGroups, OwnedPartition } from '../queue/owned-groups.js';
 import { partPrefixOf, prefixOf } from '../store/part-id.js';
 import type { RunPolicy } from '../store/queue-rows.js';
 import type { Admit, Cancel } from '../store/transitions.js';
@@ -34,7 +34,7 @@ interface Run extends Place {
  * its key says to which run it belongs, and nothing changes in the row of the run. A run ends only when its parts have
  * stopped (settle-attempt.ts), so that the next run of its task does not overlap with them.
  *
- * On failure: a cancel that fails is tried again after a second. An owner that dies between the end of a run and the
+ * On failure: a cancel that fails is tried again after a second, under the same ownership. An owner that dies between the end of a run and the
  * cancel of its parts leaves them behind, and so does one that never knew of them. Therefore no part starts before its
  * owner has seen that the run lives.
  */
@@ -170,6 +170,7 @@ export class RunParts implements PartitionListener {
 
   /** Each attempt that was started under an earlier owner may have added parts. */
   adopted(partition: number): void {
+    this.dropped([partition]);
     const adopted = [...this.#groups.executions.values()].filter((execution) => execution.partition === partition);
     for (const execution of adopted) {
       if (ownsParts(execution)) void this.#check(execution.id, execution);
@@ -239,6 +240,7 @@ export class RunParts implements PartitionListener {
       if (this.#groups.executions.get(runId)?.cancelling !== false) this.#forget(runId);
       return this.#clock.sleep(retryMs);
     }
+    if (this.#groups.partitions.get(place.partition) !== owned) return;
     this.#forget(runId);
     void this.#cancel(runId, place);
     await this.cancelled;
@@ -265,16 +267,17 @@ export class RunParts implements PartitionListener {
   }
 
   #cancel(runId: string, place: Place): Promise<void> {
-    const cancel = new Promise<void>((resolve) => this.#cancelNow(runId, place, resolve)).finally(() =>
+    const owned = this.#groups.partitions.get(place.partition);
+    const cancel = new Promise<void>((resolve) => this.#cancelNow(runId, place, owned, resolve)).finally(() =>
       this.#cancels.delete(cancel),
     );
     this.#cancels.add(cancel);
     return cancel;
   }
 
-  #cancelNow(runId: string, place: Place, resolve: () => void): void {
-    // The next owner checks the run before it starts a part.
-    if (!this.#groups.partitions.has(place.partition)) return resolve();
+  #cancelNow(runId: string, place: Place, owned: OwnedPartition | undefined, resolve: () => void): void {
+    // The next owner checks the run before it starts a part. After a rewind, the run may live again.
+    if (owned === undefined || this.#groups.partitions.get(place.partition) !== owned) return resolve();
     const cancel: Cancel = {
       kind: 'cancel',
       partition: place.partition,
@@ -287,7 +290,7 @@ export class RunParts implements PartitionListener {
         this.#follow.cancelled(place.nodeGroup, outcome, `run ${runId} has ended or was cancelled`);
         return resolve();
       }
-      this.#clock.after(retryMs, () => this.#cancelNow(runId, place, resolve), { unref: true });
+      this.#clock.after(retryMs, () => this.#cancelNow(runId, place, owned, resolve), { unref: true });
     });
   }
 }
