@@ -265,7 +265,7 @@ export class Tracker {
     if (health.state === 'OK' && this.#hasServer && !this.#stopped) {
       this.#reach.reached(askedAt);
       this.#probe();
-    }
+    } else this.#reach.missed();
     if (disk.update(health)) this.#servingChanged();
     forecast.sample(health);
     this.deps.metrics.sample(health);

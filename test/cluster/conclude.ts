@@ -24,12 +24,13 @@ export async function conclude(
   { timeoutMs = 180_000, wanted }: { timeoutMs?: number; wanted?: (instance: Instance__Output) => boolean } = {},
 ): Promise<Violation[]> {
   await load.stop();
-  const { admin } = await cluster.owner();
+  await cluster.owner();
   await quiet(
     cluster.liveTrackers.map((tracker) => tracker.admin),
     timeoutMs,
   );
-  await recordStored(cluster.history, admin, wanted);
+  // On a busy machine a session may expire during the reading, which records nothing before its end.
+  await eventually(async () => recordStored(cluster.history, (await cluster.owner()).admin, wanted).then(() => true));
   if (cluster.registry !== undefined)
     await recordElection(cluster.history, cluster.registry, cluster.liveTrackers.length);
   const events = readHistory(cluster.history);

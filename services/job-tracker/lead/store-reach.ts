@@ -52,6 +52,7 @@ export class StoreReach {
     this.#document.watch((value) => {
       [this.#stored, this.#entries, this.#seenAt] = [value, decode(value), this.#deps.clock.monotonic()];
       this.#deps.onChange();
+      this.#write();
     });
   }
 
@@ -67,8 +68,13 @@ export class StoreReach {
 
   tick(): void {
     // One slow check is no outage.
-    if (this.#ticksWithoutStore > 1) this.#missedAt = this.#deps.clock.monotonic();
+    if (this.#ticksWithoutStore > 1) this.missed();
     this.#count(this.#ticksWithoutStore + 1);
+  }
+
+  /** Records a failed check of the store. */
+  missed(): void {
+    this.#missedAt = this.#deps.clock.monotonic();
   }
 
   /** Records a successful check of the store, with the monotonic time of its start. */
@@ -84,10 +90,10 @@ export class StoreReach {
     this.#write();
   }
 
-  /** A write that fails or meets another is repeated at the next tick. */
+  /** A write that fails or meets another is repeated at the next tick or change of the document. */
   #write(): void {
     const { incarnation: own, registry } = this.#deps;
-    const mayConfirm = this.#reachedAt >= Math.max(this.#seenAt, this.#missedAt + reconnectMs);
+    const mayConfirm = this.#reachedAt > Math.max(this.#seenAt, this.#missedAt + reconnectMs);
     const next: Entries = {};
     for (const [each, state] of Object.entries(this.#entries)) {
       if (each === own ? this.isLost : !mayConfirm) next[each] = state;
@@ -97,10 +103,14 @@ export class StoreReach {
     const text = JSON.stringify(next);
     if (this.#isWriting || !isGood(registry.state) || text === JSON.stringify(this.#entries)) return;
     this.#isWriting = true;
+    const stored = this.#stored;
     void this.#document
-      .write(Buffer.from(text), this.#stored?.version ?? 'create')
+      .write(Buffer.from(text), stored?.version ?? 'create')
       .catch(() => undefined)
-      .then(() => (this.#isWriting = false));
+      .then(() => {
+        this.#isWriting = false;
+        if (this.#stored !== stored) this.#write();
+      });
   }
 }
 
