@@ -36,6 +36,7 @@ function open(
     groups,
     pipeline: {
       ...pipeline,
+      beginBatch: nothing,
       isCrowdedBy: (nodeGroup: string) => nodeGroup === 'flood',
       add: (_transition: object, settle: (outcome: object) => void) =>
         settle({ kind: 'admit', result: 'accepted', seq: ++seq, placement: 'ready' }),
@@ -94,6 +95,16 @@ describe('Admission', () => {
       'SUBMIT_OUTCOME_ACCEPTED ',
       'SUBMIT_OUTCOME_ACCEPTED ',
     ]);
+  });
+
+  it('puts off the jobs of a key behind one that waits for an update of the trackers', async () => {
+    const { admission } = open({ depth: 0, bytes: 0 }, [{ nodeId: 't9', version: '0.22.0' }]);
+    const jobs = [{ limit_key: 'a', ignore_on_exist: true }, { limit_key: 'a' }, { limit_key: 'b' }, {}];
+    const results = await admission.submit(
+      jobs.map((job) => encodeJob({ task_id: newId(), node_group: 'g', ...job })),
+      true,
+    );
+    expect(results.map(({ reason }) => reason)).toEqual(['OLDER_TRACKER', 'OLDER_TRACKER', undefined, undefined]);
   });
 
   it('refuses placements while an older tracker could take over the group', async () => {

@@ -67,6 +67,8 @@ export class Admission {
   readonly #runParts: PartTracking;
   /** Admissions of parts that wait for a signal, from their search for an early one to their reply. */
   readonly #admittingWaits = new Set<Promise<void>>();
+  /** Errors of the keys that wait for an update of the trackers, during one batch. */
+  readonly #putOff = new Map<string, unknown>();
   readonly held: HeldAdmits;
 
   constructor(deps: {
@@ -128,7 +130,9 @@ export class Admission {
         this.durations.observe(this.#clock.monotonic() - begunAt);
         resolve(results);
       };
+      this.#pipeline.beginBatch();
       jobs.forEach((bytes, index) => this.#admit(bytes, fromFailStore, (result) => settle(index, result)));
+      if (this.#putOff.size > 0) this.#putOff.clear();
     });
   }
 
@@ -181,7 +185,7 @@ export class Admission {
       id = job.instance_id;
       if (id !== '') checkIdTime(id, now, this.#retentionMs(), fromFailStore || this.#clock.test !== undefined);
       const partition = this.#ownership.require(job.node_group);
-      requireUpdated(job, this.#view.older);
+      if (this.#view.older.length > 0) this.#requireUpdated(job);
       if (job.parent && job.wait?.signal) return this.#admitWait(job, bytes, settle);
       if (job.parent && (job.parent.repeats || job.repeats)) return void this.#admitKnownPart(job, bytes, settle);
       if (job.parent) return this.#admitPart(toPart(job, bytes, partition, now, this.#groups), now, settle);
@@ -202,6 +206,18 @@ export class Admission {
       else void this.#admitToFull(group, job, admit, answer);
     } catch (error) {
       settle(refusal(id, toLtsError(error)));
+    }
+  }
+
+  /** A client sends a job again after this refusal, so the later jobs of its key must not pass it. */
+  #requireUpdated(job: Job__Output): void {
+    const key = `${job.node_group}\n${job.limit_key}`;
+    if (this.#putOff.has(key)) throw this.#putOff.get(key);
+    try {
+      requireUpdated(job, this.#view.older);
+    } catch (error) {
+      if (job.limit_key !== '' && !isSchedule(job)) this.#putOff.set(key, error);
+      throw error;
     }
   }
 

@@ -408,3 +408,23 @@ describe('CommitPipeline', () => {
     expect([fixture.unknown, fixture.rolledBack]).toEqual([[], ['STORE_FAILED']]);
   });
 });
+
+it('stores all or none of the jobs that one batch has for a key', async () => {
+  const { pipeline, answers } = new Fixture();
+  const stored: string[] = [];
+  const submit = (keys: string[]): void => {
+    pipeline.beginBatch();
+    for (const limitKey of keys) {
+      const admit = { kind: 'admit', partition: 0, nodeGroup: 'g', job: Buffer.alloc(1), policy: { limitKey } };
+      pipeline.add(admit as Transition, (_outcome, error) => void (error ?? stored.push(limitKey)));
+    }
+  };
+  submit(Array.from({ length: 998 }, () => 'c'));
+  submit(['a', 'b', 'a', 'b', 'c', 'd']);
+  for (const error of [new CommitFailed('STORE_FAILED', 'away', true), undefined]) {
+    await settle();
+    answers.shift()?.(error);
+  }
+  await pipeline.idle();
+  expect(stored).toEqual(['c', 'd']);
+});

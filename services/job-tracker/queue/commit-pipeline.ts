@@ -1,7 +1,7 @@
 import type { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { Histogram } from '../../../shared/metrics/histogram.js';
-import { FairQueue, type Queued } from './fair-queue.js';
+import { type Bundle, FairQueue, type Queued } from './fair-queue.js';
 import { CommitFailed } from '../store/commit-failed.js';
 import type { HeldEpoch, QueueStore } from '../store/queue-store.js';
 import type { Outcome, OutcomeOf, Promote, Transition } from '../store/transitions.js';
@@ -99,6 +99,8 @@ export class CommitPipeline {
   /** Number of transitions that were added so far. */
   #given = 0;
   #barriers: { at: number; resolve: () => void }[] = [];
+  /** Bundles of the last batch, by group and key. */
+  readonly #bundles = new Map<string, Bundle>();
   readonly #listeners = new Set<(transition: Transition) => void>();
 
   #closingsOf: (groups: ReadonlySet<string>) => Closing<Promote>[] = () => [];
@@ -150,7 +152,8 @@ export class CommitPipeline {
     bytes = transition.kind === 'admit' ? transition.job.length : smallBytes,
     nodeGroup = groupOf(transition),
   ): void {
-    this.#push({ transition, settle: settle as SettleAny, bytes, lane: nodeGroup, order: this.#given++ });
+    const bundle = this.#bundleOf(transition);
+    this.#push({ transition, settle: settle as SettleAny, bytes, lane: nodeGroup, order: this.#given++, bundle });
   }
 
   /**
@@ -169,6 +172,21 @@ export class CommitPipeline {
       lane: groupOf(first.transition),
       order: this.#given++,
     });
+  }
+
+  /**
+   * Begins a batch of submitted jobs. Those of one key share a commit: if a first commit failed, the jobs of a second
+   * would pass the ones that the client sends again.
+   */
+  beginBatch(): void {
+    if (this.#bundles.size > 0) this.#bundles.clear();
+  }
+
+  #bundleOf(transition: Transition): Bundle | undefined {
+    if (transition.kind !== 'admit' || transition.policy.limitKey === undefined) return undefined;
+    const key = `${transition.nodeGroup}\n${transition.policy.limitKey}`;
+    if (!this.#bundles.has(key)) this.#bundles.set(key, { lastOrder: 0 });
+    return this.#bundles.get(key);
   }
 
   /** Calls the listener for each new transition before it is stored. The returned function removes the listener. */
@@ -229,6 +247,7 @@ export class CommitPipeline {
       for (const resolve of first.awaited) resolve();
     }
     this.#running = false;
+    this.beginBatch();
     for (const resolve of this.#idle.splice(0)) resolve();
   }
 

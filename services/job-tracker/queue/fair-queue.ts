@@ -4,6 +4,12 @@ export interface Queued {
   bytes: number;
   /** Arrival number, which grows with every item. */
   order: number;
+  bundle?: Bundle | undefined;
+}
+
+/** Items of one lane that go into the same batch, which may grow to twice its limit for them. */
+export interface Bundle {
+  lastOrder: number;
 }
 
 interface Lane<T> {
@@ -46,6 +52,7 @@ export class FairQueue<T extends Queued> {
   }
 
   push(item: T): void {
+    if (item.bundle !== undefined) item.bundle.lastOrder = item.order;
     this.#length++;
     this.#bytes += item.bytes;
     if (this.#lanes !== undefined) return this.#enter(this.#lanes, item);
@@ -94,13 +101,16 @@ export class FairQueue<T extends Queued> {
     for (const [name, lane] of lanes) {
       const from = lane.head;
       const until = Math.min(lane.items.length, from + share, from + this.#maxItems - taken.length);
-      for (; lane.head < until; lane.head++) {
+      for (let bundledUntil = -1; lane.head < lane.items.length; lane.head++) {
         const item = lane.items[lane.head] as T;
-        if (taken.length > 0 && bytes + item.bytes > this.#maxBytes) break;
+        const isBundled = item.order <= bundledUntil;
+        if (isBundled ? taken.length >= 2 * this.#maxItems : lane.head >= until) break;
+        if (taken.length > 0 && bytes + item.bytes > (isBundled ? 2 : 1) * this.#maxBytes) break;
+        bundledUntil = Math.max(bundledUntil, item.bundle?.lastOrder ?? -1);
         bytes += item.bytes;
         taken.push(item);
       }
-      const isFull = taken.length === this.#maxItems || lane.head < until;
+      const isFull = taken.length >= this.#maxItems || lane.head < until;
       // Lanes without an item in this batch have the first turns in the next one.
       if (lane.head > from) this.#toTheEnd(lanes, name, lane);
       if (isFull) break;
