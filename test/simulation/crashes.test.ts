@@ -99,6 +99,20 @@ describe('a job that kills its worker', () => {
     expect([statesOf(cluster, ids), lostTypes(cluster)]).toEqual([times(6, 'SUCCEEDED'), ['deadly']]);
   });
 
+  it.each([1, 2, 3, 4])('goes to a worker without at-most-once jobs, which is number %i', async (spare) => {
+    const cluster = await start({ workersPerGroup: 4 });
+    cluster.plans.set('deadly', { durationMs: 5_000, kills: true });
+    const on = (node: number): Job => ({ placement: { nodes: [`worker-1-${node}`], only_nodes: true } });
+    const nodes = [1, 2, 3, 4].filter((node) => node !== spare);
+    const [deadly] = await cluster.submit({ type: 'deadly' });
+    await cluster.pass(1_000);
+    const taken = cluster.ownerOf(0).parts.groups.executions.get(deadly ?? '')?.worker.nodeId;
+    const others = nodes.filter((node) => `worker-1-${node}` !== taken).slice(0, 2);
+    await cluster.submit(...others.map((node): Job => ({ ...on(node), type: 'endless', max_lost: 1 })));
+    await cluster.pass(2 * minute);
+    expect(lostTypes(cluster)).toEqual(['deadly']);
+  });
+
   it('neither waits forever for an endless run, nor ends it', async () => {
     const cluster = await start();
     const ids = await cluster.submit({ type: 'endless' }, { type: 'deadly' }, { type: 'slow' });

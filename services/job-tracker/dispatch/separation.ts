@@ -10,7 +10,8 @@ export const maxSeparationMs = 600_000;
  * Keeps runs that were lost together apart, so that only the one that crashes its workers uses up `max_lost`.
  *
  * A run on its last chance shares its process with no other run that has a risk (`queue/loss-risk.ts`), and a fragile
- * run does not join one that was lost before. All other runs mix freely, so a first loss is recovered at full speed, and
+ * run does not join one that was lost before. That one avoids fragile runs, but does not wait for them to end. All
+ * other runs mix freely, so a first loss is recovered at full speed, and
  * fresh jobs keep the slots busy: a crash costs them one loss. Risks follow from stored fields, so a new owner knows them.
  *
  * Nothing waits forever. A waiting run on its last chance claims a worker, which then gets no later run with a risk. An
@@ -44,9 +45,11 @@ export class Separation {
     return !this.#isTaken(risk, worker) && this.obstacles(risk, worker).length === 0;
   }
 
-  /** Whether a run may start on the worker without an attempt giving way. */
+  /** Whether a run may start on the worker without an attempt giving way, and without danger to a fragile one. */
   isClear(risk: LossRisk, worker: Worker): boolean {
-    return !this.#isTaken(risk, worker) && this.#processOf(worker).every((each) => rivalsOn(each, risk).size === 0);
+    const isSafe = (each: Worker): boolean =>
+      rivalsOn(each, risk).size === 0 && (risk === 'fragile' || each.executions.fragile.size === 0);
+    return !this.#isTaken(risk, worker) && this.#processOf(worker).every(isSafe);
   }
 
   /** Returns the attempts that keep a run from the worker. */

@@ -26,6 +26,7 @@ export class WorkerExecutions extends Set<Execution> {
   readonly #booking = new Set<Execution>();
   /** The attempts that have any risk. */
   readonly atRisk = new Set<Execution>();
+  readonly fragile = new Set<Execution>();
   readonly lostBefore = new Set<Execution>();
   readonly onLastChance = new Set<Execution>();
   readonly #joined = new WeakSet<Execution>();
@@ -43,14 +44,15 @@ export class WorkerExecutions extends Set<Execution> {
 
   override delete(execution: Execution): boolean {
     this.unbook(execution);
-    if (this.atRisk.size > 0 && this.atRisk.delete(execution) && this.lostBefore.delete(execution))
-      this.onLastChance.delete(execution);
+    if (this.atRisk.size > 0 && this.atRisk.delete(execution))
+      for (const set of [this.fragile, this.lostBefore, this.onLastChance]) set.delete(execution);
     return super.delete(execution);
   }
 
   override clear(): void {
     for (const execution of this.#booking) this.unbook(execution);
     this.atRisk.clear();
+    this.fragile.clear();
     this.lostBefore.clear();
     this.onLastChance.clear();
     super.clear();
@@ -63,7 +65,7 @@ export class WorkerExecutions extends Set<Execution> {
 
   #addAtRisk(execution: Execution, risk: LossRisk): void {
     this.atRisk.add(execution);
-    if (risk === 'fragile') return;
+    if (risk === 'fragile') return void this.fragile.add(execution);
     // A run that is cut into shards must not hold up its own.
     if (risk === 'lastChance' || execution.policy.placement?.cut !== true) this.lostBefore.add(execution);
     for (const other of this.onLastChance) if (other.fence < execution.fence) this.#joined.add(other);
