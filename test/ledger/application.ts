@@ -64,6 +64,9 @@ export function applicationOf(seed: number): Application {
     const start = random.next() < 0.25 ? { at: 0, scheduled: true } : { at: random.whole(0, 3) };
     return { ...workOf(random, `j${i}`, 0), ...key, ...start, ...flag(random, 'urgent', hasOperators ? 0.3 : 0) };
   });
+  // A failure cancels the parts that have not begun yet, which depends on the timing unless a retry follows.
+  for (const work of hasOperators ? [] : jobs.flatMap(treeOf))
+    work.lines &&= work.lines.filter((line, i, lines) => line !== 'broken' || !lines.slice(0, i).some(addsParts));
   const plan = <Kind extends string>(kind: Kind): Planned<Kind> => ({
     kind,
     at: kind.startsWith('retry') ? random.whole(6, 16) : random.whole(1, 6),
@@ -84,6 +87,8 @@ const some = <T>(random: Random, least: number, max: number, make: (index: numbe
 
 const flag = (random: Random, name: keyof RootJob, chance: number): Partial<RootJob> =>
   random.next() < chance ? { [name]: true } : {};
+
+export const addsParts = (line: Line): boolean => line === 'parts' || line === 'brokenParts';
 
 export const isWait = ({ lines, steps }: Work): boolean => lines === undefined && steps === undefined;
 

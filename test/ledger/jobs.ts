@@ -3,7 +3,7 @@ import type { JobInput } from '../../services/job-client/index.js';
 import { DoNotRetry, Outcome, Postpone, type RunnerContext, type Runners } from '../../services/task-tracker/index.js';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
 import type { Step } from '../../shared/grpc/generated/lts/v1/Step.js';
-import type { Line, RootJob, Work } from './application.js';
+import { addsParts, type RootJob, type Work } from './application.js';
 import type { Ledger } from './ledger.js';
 import { type Host, minuteMs } from './stage.js';
 
@@ -114,8 +114,6 @@ async function runLines(context: RunnerContext, ledger: Ledger, host: Host): Pro
   }
   return undefined;
 }
-
-const addsParts = (line: Line): boolean => line === 'parts' || line === 'brokenParts';
 
 /** Lists the effects of the lines of a work. */
 export function effectsOf({ name, kind, lines = [] }: Work): string[] {

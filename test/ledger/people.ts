@@ -99,8 +99,12 @@ export class People {
         ledger.entries.some(({ subject }) => subject === last) &&
         this.#retry({ node_group: 'a', instance_id: last ?? '', only_failed: true }),
       retryFilter: async () => {
+        // Whether an urgent job passes one that is retried just before it would depend on the timing.
+        const key = { node_group: 'a', limit_key: 'ordered' };
+        await client.limits.setKey({ ...key, paused: true });
         for (const node_group of ['b', 'a'])
           await this.#retry({ node_group, states: ['INSTANCE_STATE_FAILED'], only_failed: true });
+        await client.limits.setKey({ ...key, paused: false });
       },
       cancel: () => client.cancel(run).then(() => ledger.write('stopped', root.name)),
       replace: () => submit(true),

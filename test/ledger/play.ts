@@ -9,6 +9,8 @@ import { minuteMs, type PlayedWorker, Stage } from './stage.js';
 const workerGroups = ['a', 'a', 'b'];
 /** Minutes without an entry in the ledger after which live runs count as stuck. */
 const stuckMinutes = 45;
+/** An effect takes as long as the default, after which a cancelled runner is given up. */
+const stopWaitMs = 10 * minuteMs;
 
 /** Plays an application until all its runs have ended, with or without its events, and returns its ledger. */
 export async function play(application: Application, isDisturbed: boolean, postgresUrl?: string): Promise<Entry[]> {
@@ -103,7 +105,7 @@ class Play {
       if (!this.#workers.has(index))
         this.#workers.set(
           index,
-          await this.#stage.startWorker(group, (host) => ({ runners: runnersOf(this.#ledger, host) })),
+          await this.#stage.startWorker(group, (host) => ({ runners: runnersOf(this.#ledger, host), stopWaitMs })),
         );
     await this.#stage.settle();
   }

@@ -1,6 +1,5 @@
-import { toLtsError } from '../../../shared/errors/lts-error.js';
 import { DoNotRetry } from '../run/outcome.js';
-import { findInstance } from './find-instance.js';
+import { attemptsOf, findInstance } from './find-instance.js';
 import type { OwnerCalls } from './owner-calls.js';
 
 /**
@@ -12,13 +11,7 @@ export async function refuseFromBeforeSleep(
   { instanceId, nodeGroup, signal }: { instanceId: string; nodeGroup: string; signal: AbortSignal },
   partId: string,
 ): Promise<void> {
-  const { attempts } = await calls
-    .call(signal, 'AdminService/ListAttempts', { instance_id: instanceId })
-    .catch((error: unknown) => {
-      // Trackers before 0.23.0 do not show attempts to workers.
-      if (toLtsError(error).reason !== 'NOT_PERMITTED') throw error;
-      return { attempts: [] };
-    });
+  const attempts = await attemptsOf(calls, signal, instanceId);
   const sleep = attempts.findLastIndex(({ outcome }) => outcome === 'ATTEMPT_OUTCOME_SLEEPS');
   if (sleep < 0) return;
   const part = await findInstance(calls, signal, { instance_id: partId, node_group: nodeGroup });

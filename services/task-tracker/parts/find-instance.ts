@@ -1,4 +1,5 @@
 import { toLtsError } from '../../../shared/errors/lts-error.js';
+import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { maxRepeats } from '../../../shared/job/repeats.js';
@@ -23,6 +24,16 @@ export async function findInstance(
     .call(signal, 'AdminService/GetInstance', { ...place, without_payload: true })
     .catch(unlessNotFound);
   return found?.instance?.job?.node_group === place.node_group ? found.instance : undefined;
+}
+
+/** Lists the attempts of a run. Trackers before 0.23.0 show none to workers. */
+export async function attemptsOf(calls: OwnerCalls, signal: AbortSignal, id: string): Promise<Attempt__Output[]> {
+  try {
+    return (await calls.call(signal, 'AdminService/ListAttempts', { instance_id: id })).attempts;
+  } catch (error) {
+    if (toLtsError(error).reason !== 'NOT_PERMITTED') throw error;
+    return [];
+  }
 }
 
 /** Throws any error but INSTANCE_NOT_FOUND. */

@@ -101,6 +101,8 @@ export class RunParts {
   readonly #adding = new Set<Promise<number>>();
   /** Number of calls that have added parts. */
   #adds = 0;
+  /** Number of those calls that are open or have failed. */
+  #unstored = 0;
   /** The calls that the last finished wait has covered, and the failures that it has reported. */
   #waited = { adds: 0, failures: 0 };
   /** Whether a part has a user-defined name, which says nothing about its order. */
@@ -123,6 +125,7 @@ export class RunParts {
   add(parts: Iterable<PartInput> | AsyncIterable<PartInput>): Promise<number> {
     if (this.#added === 0) this.#owner.onFirstAdd?.();
     this.#adds++;
+    this.#unstored++;
     let numberedId = '';
     const onStored = (name: string, id: string): void => {
       this.#newestId = id;
@@ -133,6 +136,7 @@ export class RunParts {
     const adding: Promise<number> = this.#sendAll(parts, (part) => this.#partOf(part), onStored)
       .then(async (count) => {
         if (numberedId && this.#owner.mayHaveSlept) await refuseFromBeforeSleep(this.#calls, this.#owner, numberedId);
+        this.#unstored--;
         return count;
       })
       .finally(() => this.#adding.delete(adding));
@@ -147,8 +151,19 @@ export class RunParts {
   }
 
   /** Counts the parts of earlier attempts as added by this one. */
-  inherit(): void {
+  inherit(seenFailures = 0): void {
     this.#adds++;
+    this.#waited.failures = seenFailures;
+  }
+
+  /** Number of failed parts that a wait has reported to the runner. */
+  get seenFailures(): number {
+    return this.#waited.failures;
+  }
+
+  /** Whether all parts that the runner has added are stored. */
+  get areStored(): boolean {
+    return this.#unstored === 0;
   }
 
   /** Adds steps of a workflow. Returns the ids of their runs by name. */

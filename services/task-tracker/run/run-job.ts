@@ -7,6 +7,7 @@ import { resumeEarlier } from '../parts/resume-earlier.js';
 import { runShards } from '../shards/run-shards.js';
 import type { Outbox } from '../report/outbox.js';
 import { JobContext } from './job-context.js';
+import { keepEnding, keptEnding } from './kept-ending.js';
 import { ownRunners, type Perform, type RunnerTable } from './runner-table.js';
 import type { Run } from './run.js';
 import { settleReturned, settleThrown } from './settle.js';
@@ -71,9 +72,14 @@ export function runJob(run: Run, deps: RunJobDeps): void {
 function callRunner(run: Run, context: JobContext, perform: Perform, { runners, calls }: RunJobDeps): unknown {
   const { toShard, repeats, isPart, type } = run.job;
   if (toShard !== undefined) return runShards(context, toShard, runners.steps(toShard.type));
-  const mayResume =
-    repeats !== '' && calls && !isPart && !run.facts.state?.checkpoint && !Object.hasOwn(ownRunners, type);
-  return mayResume ? resumeEarlier(context, repeats).then(() => perform(context, run)) : perform(context, run);
+  const { hasParts, state } = run.facts;
+  const mayResume = repeats !== '' && !state?.checkpoint;
+  if (!(mayResume || hasParts) || !calls || isPart || Object.hasOwn(ownRunners, type)) return perform(context, run);
+  return (async () => {
+    const ending = hasParts ? await keptEnding(context) : undefined;
+    if (ending === undefined && mayResume) await resumeEarlier(context, repeats);
+    return ending ?? perform(context, run);
+  })();
 }
 
 /** Finds the runner for the job's type. Without one, the outcome lists the existing types. */
@@ -115,7 +121,7 @@ function performLater(run: Run, returned: PromiseLike<unknown>, deps: RunJobDeps
 function onReturned(run: Run, value: unknown, deps: RunJobDeps): void {
   if (value instanceof Outcome) noteReturned(value);
   const rest = run.parts?.finish(value);
-  if (rest !== undefined) return performLater(run, rest, deps);
+  if (rest !== undefined) return void endAfterParts(run, value, rest, deps);
   settleReturned(run, value);
   if (run.sawAbort && run.outcome === 'ATTEMPT_OUTCOME_INTERRUPTED' && !(value instanceof Error))
     new JobContext(run, deps).log.warn(
@@ -124,6 +130,20 @@ function onReturned(run: Run, value: unknown, deps: RunJobDeps): void {
   // A correct runner may make its sleep before it knows whether it needs it.
   if (hasSleep(run, 'made') && run.outcome === 'ATTEMPT_OUTCOME_SUCCESS')
     new JobContext(run, deps).log.warn('the runner called Outcome.sleep but did not return it, so it has not slept');
+  report(run, deps);
+}
+
+/** Ends a run whose runner has returned `value` before its parts have ended. */
+async function endAfterParts(run: Run, value: unknown, rest: Promise<unknown>, deps: RunJobDeps): Promise<void> {
+  const { sawAbort } = run;
+  const [waited, saved] = await Promise.allSettled([rest, run.checkpoints?.last]);
+  // The wait listens to the abort too, but it is not the runner's code.
+  run.sawAbort = sawAbort;
+  if (waited.status === 'fulfilled') return onReturned(run, waited.value, deps);
+  if (run.aborted !== 'shutdown' || !run.parts?.areStored || saved.status === 'rejected')
+    return onThrown(run, waited.reason, deps);
+  settleReturned(run, value);
+  keepEnding(run);
   report(run, deps);
 }
 

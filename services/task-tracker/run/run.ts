@@ -38,7 +38,7 @@ export class Run {
   #controller: AbortController | undefined;
   /** The first reason for which the run was asked to stop. */
   aborted: AbortReason | undefined;
-  /** Whether the runner's code has noticed a shutdown or a loss, and so may have left work undone. */
+  /** Whether the runner's code has noticed a shutdown, a loss or a cancel, and so may have left work undone. */
   sawAbort = false;
   sleeps: SleepUse['sleeps'];
   /** Log of the run, created lazily. */
@@ -119,7 +119,7 @@ export class Run {
 
   #abortSignal(why: AbortReason): void {
     if (this.#controller === undefined) return;
-    if (why === 'shutdown' || why === 'lost') watchAbort(this.#controller.signal, () => (this.sawAbort = true));
+    if (why !== 'timeout') watchAbort(this.#controller.signal, () => (this.sawAbort = true));
     this.#controller.abort(new RunAborted(why));
   }
 }

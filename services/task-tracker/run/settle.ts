@@ -10,8 +10,19 @@ import { hasSleep, type SleepUse, sleepUse } from './sleep-use.js';
 export function settleReturned(run: Run, value: unknown): void {
   // The runner's own thread has already set the outcome.
   if (run.outcome !== 'ATTEMPT_OUTCOME_UNSPECIFIED') return;
-  // The end of the run confirms the cancel, whatever its result is.
-  if (run.aborted === 'cancelled') return settle(run, 'ATTEMPT_OUTCOME_CANCELLED', messageOfValue(value));
+  settleValue(run, value);
+  if (run.aborted === 'cancelled' && !isCompletedPart(run))
+    settle(run, 'ATTEMPT_OUTCOME_CANCELLED', messageOfValue(value));
+}
+
+/** Whether a step, shard or part has done its work in spite of a cancel. A retry of its run must not repeat that. */
+function isCompletedPart({ outcome, sawAbort, job }: Run): boolean {
+  // A script may exit with 0 when it is told to stop.
+  if (outcome !== 'ATTEMPT_OUTCOME_SUCCESS' || (sawAbort && job.type.startsWith('lts.'))) return false;
+  return Boolean(job.fields.parent ?? job.fields.root_run);
+}
+
+function settleValue(run: Run, value: unknown): void {
   // A returned error counts as a thrown one.
   if (value instanceof Error) return settleThrown(run, value);
   if (value instanceof Outcome) return settleUntil(run, value.outcome, value, value.retryAt);
@@ -70,6 +81,9 @@ function settle(run: Run, outcome: AttemptOutcome__Output, message: string, retr
 }
 
 function settleUntil(run: Run, outcome: AttemptOutcome__Output, given: Outcome | Error, at: number): void {
+  // A runner may answer any error with a later try, and so also the abort. That must not use up its retries.
+  if (outcome === 'ATTEMPT_OUTCOME_LATER' && run.sawAbort && run.job.fields.on_worker_loss !== 'ON_WORKER_LOSS_FAIL')
+    return settle(run, 'ATTEMPT_OUTCOME_INTERRUPTED', given.message);
   settle(run, outcome, given.message, at);
   run.retryDelayMs = delayOf(given, at);
 }

@@ -1,0 +1,60 @@
+/*
+ * A runner may return before its parts end. If its worker stops meanwhile, the message of the interrupted attempt keeps
+ * the returned outcome, and the next attempt only waits. A second call would repeat the runner's work, or skip its sleep.
+ */
+import { attemptsOf } from '../parts/find-instance.js';
+import type { JobContext } from './job-context.js';
+import { Outcome, type RetryWhen } from './outcome.js';
+import type { Run } from './run.js';
+
+interface Ending {
+  outcome: Run['outcome'];
+  message: string;
+  retryAt: number;
+  delayMs: number | undefined;
+  /** Numbers of the signals and the failed parts that the runner has seen. */
+  signals: number;
+  failures: number;
+}
+
+const prefix = 'the worker stopped during the wait for the parts; the runner had returned ';
+
+const outcomes: Partial<Record<Run['outcome'], (message: string, when?: RetryWhen) => Outcome>> = {
+  ATTEMPT_OUTCOME_SUCCESS: (message) => Outcome.success(message),
+  ATTEMPT_OUTCOME_FAILED: (message) => Outcome.failed(message),
+  ATTEMPT_OUTCOME_LATER: (message, when) => Outcome.later(when, message),
+  ATTEMPT_OUTCOME_SLEEPS: (message, when) => Outcome.sleep(when, message),
+};
+
+/** Turns the outcome of a run into an interruption that keeps it. */
+export function keepEnding(run: Run): void {
+  const { outcome, message, retryAt, retryDelayMs: delayMs, facts, parts } = run;
+  if (outcomes[outcome] === undefined) return;
+  const signals = Object.keys(facts.state?.signals ?? {}).length;
+  const ending: Ending = { outcome, retryAt, delayMs, signals, failures: parts?.seenFailures ?? 0, message };
+  run.settle({
+    outcome: 'ATTEMPT_OUTCOME_INTERRUPTED',
+    message: prefix + JSON.stringify(ending),
+    truncated: false,
+    retryAt: 0,
+  });
+}
+
+/** Returns the outcome that an earlier attempt has kept. Undefined if the runner must be called. */
+export async function keptEnding(context: JobContext): Promise<Outcome | undefined> {
+  const last = (await attemptsOf(context.calls, context.signal, context.instanceId)).findLast(
+    ({ attempt, outcome, message }) =>
+      attempt < context.attempt &&
+      (outcome === 'ATTEMPT_OUTCOME_INTERRUPTED' ? message.startsWith(prefix) : outcome !== 'ATTEMPT_OUTCOME_LOST'),
+  );
+  if (last?.outcome !== 'ATTEMPT_OUTCOME_INTERRUPTED' || last.truncated) return undefined;
+  const { outcome, message, retryAt, delayMs, signals, failures } = JSON.parse(
+    last.message.slice(prefix.length),
+  ) as Ending;
+  // The tracker counts a new signal as seen by this attempt, so the runner must get it.
+  const hasNews = Object.keys(context.signals).length > signals;
+  if (hasNews && outcome !== 'ATTEMPT_OUTCOME_SLEEPS') return undefined;
+  context.parts.inherit(failures);
+  const when = (context.clock.test && delayMs) ?? (retryAt === 0 ? undefined : new Date(retryAt));
+  return outcomes[outcome]?.(message, hasNews ? 0 : when);
+}
