@@ -301,3 +301,38 @@ it('only_failed warns that a failure handler may have undone the work that it ke
   await lts.advance('1m');
   expect((await lts.client.retry({ ...run, only_failed: true })).jobs[0]?.message).toContain('failure handler');
 });
+
+it('only_failed pays nobody twice if the numbers of the parts have shifted', async () => {
+  const customers = ['ann', 'bob', 'eve'];
+  const made = await scene(() => ({ work: ({ addParts }) => addParts(customers.map((payload) => ({ payload }))) }));
+  made.broken.add('bob');
+  const run = await made.submit({ type: 'work' });
+  made.broken.clear();
+  customers.unshift('new');
+  const second = await again(made, run);
+  expect((await made.lts.client.get(second)).message).toContain('has succeeded as part 1');
+  expect(made.effects.filter((name) => ['ann', 'eve'].includes(name))).toEqual(['ann', 'eve']);
+});
+
+it('only_failed with another payload begins without the checkpoint', async () => {
+  const made = await scene((effects) => ({
+    work: async ({ job, checkpoint, save }) => {
+      if (!checkpoint) await save(effects.push(`head of ${job.text()}`));
+      return job.text() === 'b.csv' || Outcome.failed('the wrong file');
+    },
+  }));
+  await made.submit({ cron_expression: '@never', workflow: { steps: [step('a.csv', [], { job: { type: 'work' } })] } });
+  const name = { node_group: 'g', task_id: 't' };
+  const { instance_id } = await made.lts.client.schedules.trigger(name);
+  await made.lts.settle();
+  const steps = [step('a.csv', [], { job: { type: 'work', payload: 'b.csv' } })];
+  await made.lts.client.schedules.update({ ...name, workflow: { steps } });
+  await again(made, { instance_id, node_group: 'g' });
+  expect(made.effects).toEqual(['head of a.csv', 'head of b.csv']);
+});
+
+it('only_failed warns of a step that has run after the failure whatever the outcome', async () => {
+  const steps = [step('reserve'), step('ship', 'reserve'), step('release', [{ step: 'ship', when: 'ALWAYS' }])];
+  const { lts, run } = await failed(steps, 'ship');
+  expect((await lts.client.retry({ ...run, only_failed: true })).jobs[0]?.message).toContain('step release');
+});

@@ -1,10 +1,12 @@
+import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { LRUCache } from 'lru-cache';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { decodeJob, readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
+import { decodeJob, encodeJob, readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import { fieldsWhere } from '../../../shared/job/job-fields.js';
 import { maxRepeats } from '../../../shared/job/repeats.js';
-import { partIdOf } from '../store/part-id.js';
+import { numberForm, partIdOf } from '../store/part-id.js';
 import { partPages } from '../queue/part-pages.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { RunState } from '../store/run-state-store.js';
@@ -24,6 +26,8 @@ interface EarlierRun {
   repeats?: Promise<string>;
   /** Ids of its parts that have added parts. */
   adders?: Promise<ReadonlySet<string>>;
+  /** Names of its succeeded parts that have numbers, by the hash of their content. */
+  numbered?: Promise<ReadonlyMap<string, string>>;
   /** Promise of the newest answer. */
   answered?: Promise<unknown>;
 }
@@ -47,7 +51,9 @@ export class KnownResults {
     const found = runId === '' ? repeatedState(this.#store, job) : this.#find(job, runId, 1);
     const answer = Promise.allSettled([run.answered, found]).then(() => found);
     // A failed read is not cached.
-    run.answered = answer.catch(() => this.#runs.clear());
+    run.answered = answer.catch(
+      (error: unknown) => toLtsError(error).reason === 'INVALID_ARGUMENT' || this.#runs.clear(),
+    );
     return answer;
   }
 
@@ -71,6 +77,9 @@ export class KnownResults {
     if (earlier !== undefined && earlier.nodeGroup !== job.node_group) return undefined;
     const stored = decodeJob(earlier?.job ?? Buffer.alloc(0));
     const hasSucceeded = earlier?.state === 'SUCCEEDED';
+    const isSame =
+      earlier !== undefined && contentFields.every((field) => isDeepStrictEqual(stored[field], job[field]));
+    if (!isSame && !isStep) await this.#refuseShifted(job, runId);
     if (earlier === undefined || (!hasSucceeded && earlier.runState === undefined)) {
       const hasRun = earlier !== undefined && earlier.attempts > 0 && stored.known_result === undefined;
       if (hasRun || isStep || depth === maxRepeats) return undefined;
@@ -78,7 +87,7 @@ export class KnownResults {
       return before === '' ? undefined : this.#find(job, before, depth + 1);
     }
     if (isStep) return earlier.state === 'SUCCEEDED' && isSameStep(stored, job) ? earlier.message : undefined;
-    if (!contentFields.every((field) => isDeepStrictEqual(stored[field], job[field]))) return undefined;
+    if (!isSame) return undefined;
     const hasAddedParts = async (): Promise<boolean> =>
       (await (run.adders ??= this.#addersOf({ id: runId, nodeGroup: earlier.nodeGroup }))).has(earlier.id);
     if (!hasSucceeded) return stateLeftBy(earlier, hasAddedParts);
@@ -91,14 +100,48 @@ export class KnownResults {
 
   async #addersOf(run: Pick<InstanceRow, 'id' | 'nodeGroup'>): Promise<ReadonlySet<string>> {
     const adders = new Set<string>();
-    for await (const rows of partPages(this.#store, run))
-      for (let ids = rows.map(({ id }) => id); ids.length > 0;) {
-        const jobs = await this.#store.status.findJobs(ids);
-        for (const job of jobs) adders.add(readGivenFields(job).parent?.added_by ?? '');
-        ids = ids.slice(jobs.length);
-      }
+    for await (const { job } of this.#partsOf(run)) adders.add(readGivenFields(job).parent?.added_by ?? '');
     return adders;
   }
+
+  /** Refuses a numbered part whose work has succeeded under another number: the list of the runner has changed. */
+  async #refuseShifted(job: Job__Output, id: string): Promise<void> {
+    if (!numberForm.test(job.task_id) || job.shard) return;
+    const numbered = await (this.#run(id).numbered ??= this.#numberedOf({ id, nodeGroup: job.node_group }));
+    const name = numbered.get(contentHashOf(job));
+    if (name)
+      throw new LtsError(
+        'INVALID_ARGUMENT',
+        `its content has succeeded as part ${name} of run ${id}; add the parts in the same order, or leave out those that are done`,
+      );
+  }
+
+  /** Returns no part unless their names are positions and their contents differ. Otherwise the name tells their work. */
+  async #numberedOf(run: Pick<InstanceRow, 'id' | 'nodeGroup'>): Promise<ReadonlyMap<string, string>> {
+    const names = new Map<string, string>();
+    const contents = new Set<string>();
+    let highest = 0;
+    for await (const { row, job } of this.#partsOf(run)) {
+      if (!numberForm.test(row.taskId)) continue;
+      const hash = contentHashOf(decodeJob(job));
+      if (row.state === 'SUCCEEDED') names.set(hash, row.taskId);
+      contents.add(hash);
+      highest = Math.max(highest, Number(row.taskId));
+    }
+    return highest > 1 && contents.size === highest ? names : new Map();
+  }
+
+  async *#partsOf(run: Pick<InstanceRow, 'id' | 'nodeGroup'>): AsyncIterable<{ row: InstanceRow; job: Buffer }> {
+    for await (const rows of partPages(this.#store, run))
+      for (let at = 0; at < rows.length;)
+        for (const job of await this.#store.status.findJobs(rows.slice(at).map(({ id }) => id)))
+          yield { row: rows[at++] as InstanceRow, job };
+  }
+}
+
+function contentHashOf(job: Job__Output): string {
+  const content = encodeJob(Object.fromEntries(contentFields.map((field) => [field, job[field]])));
+  return createHash('sha1').update(content).digest('base64');
 }
 
 /** Whether a step works on the data that it had in an earlier run. Other edits of its schedule do not undo its work. */

@@ -1,4 +1,5 @@
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import { hasParts } from '../queue/part-pages.js';
 import type { RunState } from '../store/run-state-store.js';
@@ -7,12 +8,13 @@ import type { InstanceRow, WithStatus } from '../store/status-store.js';
 /** Returns the state with which a job begins: that of the run in `repeats`. If steps begin anew, only its unseen signals. */
 export async function repeatedState(
   store: WithStatus<'findInstance' | 'listByIds'>,
-  { repeats: id, node_group: group, rerun }: Pick<Job__Output, 'repeats' | 'node_group' | 'rerun'>,
+  { repeats: id, node_group: group, rerun, payload }: Pick<Job__Output, 'repeats' | 'node_group' | 'rerun' | 'payload'>,
 ): Promise<RunState | undefined> {
   if (id === '') return undefined;
   const earlier = await store.status.findInstance({ id });
   if (earlier?.nodeGroup !== group) return undefined;
-  const state = await stateLeftBy(earlier, () => hasParts(store, earlier));
+  const hasOtherData = (): boolean => !decodeJob(earlier.job ?? Buffer.alloc(0)).payload.equals(payload);
+  const state = await stateLeftBy(earlier, async () => hasOtherData() || hasParts(store, earlier));
   if (!rerun?.from_steps.length) return state;
   const unseen = Object.entries(state?.signals ?? {}).filter(([name]) => earlier.unseenSignals?.includes(name));
   return unseen.length > 0 ? { checkpoint: '', signals: Object.fromEntries(unseen) } : undefined;
@@ -21,13 +23,13 @@ export async function repeatedState(
 /**
  * Returns the state that a run without success leaves to its repetition. A wait leaves none, so a decision serves once.
  * A runner that has added parts leaves no checkpoint: it would not add them again, and succeed without them. The
- * worker's `resume-earlier.ts` takes over both.
+ * worker's `resume-earlier.ts` takes over both. A checkpoint says nothing about another payload either.
  */
 export async function stateLeftBy(
   { runState, state, endedAt, type }: InstanceRow,
-  hasAddedParts: () => Promise<boolean>,
+  losesCheckpoint: () => Promise<boolean>,
 ): Promise<RunState | undefined> {
   if (runState === undefined || endedAt === 0 || state === 'SUCCEEDED' || type === builtInTypes.wait) return undefined;
-  if (runState.checkpoint !== '' && type !== builtInTypes.workflow && !(await hasAddedParts())) return runState;
+  if (runState.checkpoint !== '' && type !== builtInTypes.workflow && !(await losesCheckpoint())) return runState;
   return Object.keys(runState.signals).length > 0 ? { ...runState, checkpoint: '' } : undefined;
 }

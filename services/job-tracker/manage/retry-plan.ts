@@ -81,7 +81,7 @@ function aloneWarning(runId: string): string {
 
 /** Refuses a workflow that cannot go on from its failed steps. Returns warnings. */
 async function checkSteps(store: Store, row: InstanceRow, rerun: Rerun | null, isChosen: boolean): Promise<string[]> {
-  const { resumed, undoing } = await stepsOf(store, row, rerun);
+  const { resumed, undoing, cleaning } = await stepsOf(store, row, rerun);
   const advice = 'name the first step to run again with --from-step, or run all of it again';
   if (!isChosen && undoing !== undefined) throw new LtsError('NOT_CHANGEABLE', `${undoing}; ${advice}`);
   if (!isChosen && row.state === 'SUCCEEDED' && resumed.size === 0)
@@ -94,15 +94,15 @@ async function checkSteps(store: Store, row: InstanceRow, rerun: Rerun | null, i
         `step ${name} cannot go on: ${obstacle}; decide with --from-step ${name} or --succeeded-step ${name}; the former also repeats its succeeded items and steps`,
       );
   }
-  return undoing === undefined ? [] : [undoing];
+  return [undoing ?? cleaning ?? []].flat();
 }
 
-/** Returns the runs of the steps that would go on by name, and a text if a step may have undone their work. */
+/** Returns the runs of the steps that would go on by name, and texts if a step for a failure, or for any end, may have undone their work. */
 async function stepsOf(
   store: Store,
   row: InstanceRow,
   rerun: Rerun | null,
-): Promise<{ resumed: Map<string, string>; undoing: string | undefined }> {
+): Promise<{ resumed: Map<string, string>; undoing: string | undefined; cleaning: string | undefined }> {
   const job = jobOf(row);
   const { steps = [] } = withItemSteps<Workflow>(job.workflow ?? {});
   const { parts, begun } = await storedSteps(store, row, job.rerun);
@@ -112,11 +112,14 @@ async function stepsOf(
   const isForFailure = ({ after = [], on_any_failure: onAnyFailure }: Step): boolean =>
     onAnyFailure === true || after.some(({ when }) => when === 'EDGE_WHEN_FAILURE');
   // A handler that is kept or goes on still has the failure that it is for.
-  const undoing = steps.filter(isForFailure).find(({ name = '' }) => parts.has(name) && plan.get(name) === 'WHOLE');
+  const repeated = steps.filter(({ name = '' }) => parts.has(name) && plan.get(name) === 'WHOLE');
+  const isForAnyEnd = ({ after = [] }: Step): boolean => after.some(({ when }) => when === 'EDGE_WHEN_ALWAYS');
+  const textOf = (step: Step | undefined): string | undefined =>
+    step && `step ${step.name} of run ${row.id} has run after a failure, and may have undone earlier work`;
   return {
     resumed: new Map(resumed.map(([name, { id }]) => [name, id])),
-    undoing:
-      undoing && `step ${undoing.name} of run ${row.id} has run after a failure, and may have undone earlier work`,
+    undoing: textOf(repeated.find(isForFailure)),
+    cleaning: row.state === 'SUCCEEDED' ? undefined : textOf(repeated.find(isForAnyEnd)),
   };
 }
 

@@ -6,6 +6,7 @@ import type { SubmitStreams } from '../../../shared/grpc/submit-streams.js';
 import type { Handlers, IncomingCall } from '../../../shared/grpc/handlers.js';
 import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
 import type { AuditTrail } from '../audit/audit-trail.js';
+import type { FailureHandlers } from '../catalog/failure-handlers.js';
 import type { Admission } from '../admit/admission.js';
 import { cancelMany, type CancelManyDeps } from '../manage/cancel-many.js';
 import { type ChangeDeps, changeWorkflow, requireNoRelease } from '../manage/change-workflow.js';
@@ -21,6 +22,7 @@ export type JobDeps = RetryDeps &
   RunStateDeps &
   RunNowDeps & {
     admission: Admission;
+    failureHandlers: Pick<FailureHandlers, 'pass'>;
     submitStreams: SubmitStreams;
     audit: Pick<AuditTrail, 'recordSchedules'>;
   };
@@ -57,6 +59,8 @@ export function jobService(handlers: Handlers, deps: JobDeps): Record<string, Un
     RunNow: (request, call) => runNow(deps, request, startCheckOf(call)),
     RetryJobs: async (request, call) => {
       const at = deps.clock.now();
+      // The plan warns of a failure handler, so none may start after it.
+      if (request.only_failed) await deps.failureHandlers.pass();
       const { retried, nextToken, skipped } = await retryMany({ ...deps, checkStart: startCheckOf(call) }, request);
       return {
         jobs: retried.map(({ row, ...outcome }) => ({

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { derivedId, timeOfId } from '../../../shared/ids.js';
 import type { IdRange } from './status-store.js';
 
-const numberForm = /^\d{1,9}$/;
+export const numberForm: RegExp = /^\d{1,9}$/;
 /** Length of the prefix that the ids of a run's parts share. The rest has 13 digits and a dash. */
 const commonLength = 22;
 
