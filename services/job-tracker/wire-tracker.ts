@@ -1,3 +1,4 @@
+import { builtInTypes } from '../../shared/job/built-in-jobs.js';
 import { isGood, type Member, type Registry } from '../../shared/registry/registry.js';
 import { Admission } from './admit/admission.js';
 import { Alerts } from './alerts/alerts.js';
@@ -269,8 +270,12 @@ function commitListener(deps: TrackerDeps): CommitListener {
     cancelling: (execution) => {
       directory.cancel(execution);
       deps.runParts.cancelling(execution);
+      if (execution.type === builtInTypes.workflow) deps.signalRelay.cancelled(execution.id);
     },
-    retryCancelled: (group, id) => deps.runParts.retryCancelled(group, id),
+    retryCancelled: (group, id) => {
+      deps.runParts.retryCancelled(group, id);
+      deps.signalRelay.cancelled(id);
+    },
     queuedEnded: (id) => wake(deps.runParts.runOf(id)),
     stepEnded: (...end) => announceStep(groups, directory, ...end),
     attemptEnded: (execution) => {
@@ -325,6 +330,7 @@ function wireRequests(deps: TrackerDeps, { config, registry, newId, log }: Track
     store: deps.store,
     groups,
     see: ({ id, nodeGroup }, seen) => deps.signalRelay.send({ id, nodeGroup, seen }),
+    cancel: ({ id, nodeGroup }) => deps.signalRelay.send({ id, nodeGroup, cancel: true }),
   };
   dispatcher.readSignalsWith((execution, job, own) => stateForTask(signalDeps, execution, job, own));
   deps.audit = new AuditTrail({ ...deps, log });

@@ -1,6 +1,7 @@
 import type { Logger } from '../../../shared/log/logger.js';
 import { applySignalChange, type PassDeps, type SignalChange } from '../manage/pass-signals.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
+import { jobOfProxy } from '../queue/proxies.js';
 import type { Catalog, DocumentKind } from './catalog.js';
 
 const changes: DocumentKind<SignalChange> = 'signal-change';
@@ -8,13 +9,14 @@ const changes: DocumentKind<SignalChange> = 'signal-change';
 export type SignalRelayDeps = PassDeps & { catalog: Catalog; groups: Pick<OwnedGroups, 'isOpen' | 'partitionOf'> };
 
 /**
- * Carries signals between a workflow and its steps in groups of other trackers. Only an owner can write the rows of a
- * group, so a change waits in the catalog until the next round of that owner has applied it.
+ * Carries signals, cancels and rests between a workflow and its steps in groups of other trackers. Only an owner can write
+ * the rows of a group, so a change waits in the catalog until the next round of that owner has applied it.
  */
 export class SignalRelay {
   readonly #deps: SignalRelayDeps;
   readonly #log: Logger;
   #isPassing = false;
+  #cancelling: Promise<unknown> = Promise.resolve();
 
   constructor(deps: SignalRelayDeps, log: Logger) {
     this.#deps = deps;
@@ -23,11 +25,22 @@ export class SignalRelay {
 
   /** Resolves when the change is applied or stored. */
   async send(change: SignalChange): Promise<void> {
-    const name = `${change.id} ${'seen' in change ? `seen ${change.seen.join()}` : change.signal.name}`;
+    const name = `${change.id} ${nameOf(change)}`;
     // If the name is taken, the same change waits already.
     await (this.#owns(change)
       ? applySignalChange(this.#deps, change)
       : this.#deps.catalog.put(changes, name, change, undefined));
+  }
+
+  /**
+   * Cancels the job of a cancelled run that may be a proxy, as its worker would. If that fails, the job is cancelled before
+   * its next attempt (`dispatch/task-signals.ts`).
+   */
+  cancelled(id: string): void {
+    this.#cancelling = this.#cancelling
+      .then(() => jobOfProxy(this.#deps.store, id))
+      .then((job) => job && this.send({ ...job, cancel: true }))
+      .catch((error: unknown) => this.#log.warn('store.failed', { operation: 'cancels between groups', error }));
   }
 
   /** Applies the changes for owned groups that the copy of the catalog has. Never rejects. */
@@ -48,4 +61,10 @@ export class SignalRelay {
     const { groups } = this.#deps;
     return groups.isOpen(groups.partitionOf(nodeGroup));
   }
+}
+
+function nameOf(change: SignalChange): string {
+  if ('signal' in change) return change.signal.name;
+  if ('seen' in change) return `seen ${change.seen.join()}`;
+  return 'rest' in change ? `rest ${change.rest.until}` : 'is cancelled';
 }

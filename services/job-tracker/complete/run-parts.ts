@@ -11,7 +11,6 @@ import { ownsParts } from '../queue/running-parts.js';
 import { partsTask } from '../store/task-key.js';
 import type { EndingRuns } from '../schedule/ending-runs.js';
 import type { WithStatus } from '../store/status-store.js';
-import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 
 const retryMs = 1_000;
 /** Maximum number of runs that are remembered as cleared. */
@@ -117,13 +116,12 @@ export class RunParts implements PartitionListener {
 
   /**
    * Asks the store whether a run that reports a success has parts that have not ended, or that its cancel has ended.
-   * Undefined if it cannot have any. A workflow has some by design, which only record its holds and decisions.
+   * Undefined if it cannot have any.
    *
    * @param stored resolves when the parts that were added so far are stored
    */
   hasUnfinished(execution: Execution, stored: () => Promise<unknown>): Promise<boolean> | undefined {
-    if (this.#runs.size === 0 || !this.#runs.has(execution.id) || execution.type === builtInTypes.workflow)
-      return undefined;
+    if (this.#runs.size === 0 || !this.#runs.has(execution.id)) return undefined;
     return stored().then(
       async () =>
         (await hasParts(this.#store, execution, ['WAITING', 'READY', 'EXECUTING'])) ||

@@ -18,7 +18,7 @@ export interface SettleHints extends EndHints {
   /** Called if the end has to wait for parts that are on workers, which may take as long as their stop wait. */
   onDelayed?: () => void;
   /** Whether the parts of a run that reports a success have been read. */
-  partsChecked?: true;
+  partsChecked?: boolean;
   /** Whether the end need not wait for parts to stop. */
   partsStopped?: true;
 }

@@ -3,6 +3,7 @@ import type { Results__Output } from '../../../shared/grpc/generated/lts/v1/Resu
 import type { TaskResult__Output } from '../../../shared/grpc/generated/lts/v1/TaskResult.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import { isId } from '../../../shared/ids.js';
+import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import { capResult } from '../../../shared/text/cap-text.js';
 import { cutMark, isTruncated } from '../../../shared/text/truncated.js';
@@ -107,6 +108,8 @@ export class ResultIntake {
     // The inventory decides whether an attempt survives a rewind.
     if (this.#groups.isInDoubt(execution) && worker.executions.has(execution) && !worker.polls)
       return settle('REFUSAL_REASON_LOADING');
+    // The library's coordinator has read its steps. It leaves parts that only record holds and decisions.
+    const partsChecked = execution.type === builtInTypes.workflow && worker.runsWorkflows;
     let isAnswered = false;
     // The ack of the whole frame must not wait for the parts of one run.
     const onDelayed = (): void => {
@@ -116,7 +119,12 @@ export class ResultIntake {
     this.#settlement.finish(
       execution,
       endOf(result),
-      { retryAt: this.#workers.clocks.retryAt(worker, result), neverBegan: neverBegan(result), onDelayed },
+      {
+        retryAt: this.#workers.clocks.retryAt(worker, result),
+        neverBegan: neverBegan(result),
+        onDelayed,
+        partsChecked,
+      },
       (applied, error) => {
         if (isAnswered) return;
         if (error !== undefined)

@@ -2,6 +2,7 @@ import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import type { AnyJob } from '../../../shared/job/job-field.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
+import { isAbandoned } from '../queue/proxies.js';
 import { runsAround } from '../queue/runs-around.js';
 import type { RunState } from '../store/run-state-store.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
@@ -11,6 +12,8 @@ export interface TaskSignalDeps {
   groups: Pick<OwnedGroups, 'executions'>;
   /** Records that these signals of a run of any group have reached a runner or a wait. */
   see: (run: InstanceRow, names: string[]) => Promise<unknown>;
+  /** Cancels a run of any group. */
+  cancel: (run: InstanceRow) => Promise<unknown>;
 }
 
 /**
@@ -35,12 +38,14 @@ export function stateForTask(
 }
 
 async function readSignals(
-  { store, groups, see }: TaskSignalDeps,
+  { store, groups, see, cancel }: TaskSignalDeps,
   { id, type }: Execution,
   bytes: Buffer,
   own: RunState | undefined,
 ): Promise<RunState | undefined> {
   const runs = await runsAround(store, id);
+  // The cancel of a workflow in another group may still be on its way, or may have died with its tracker.
+  if (runs[0] !== undefined && (await isAbandoned(store, runs[0]))) return cancel(runs[0]).then(() => own);
   const signals = Object.fromEntries(
     runs.toReversed().flatMap(({ runState }) => Object.entries(runState?.signals ?? {})),
   );

@@ -2,18 +2,18 @@ import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import { liveStates } from '../../../shared/job/run-states.js';
 import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import { elsewhereId } from '../../../shared/workflow/elsewhere-id.js';
-import { proxiedStep } from '../../../shared/workflow/step-elsewhere.js';
 import type { Admission } from '../admit/admission.js';
 import type { Ownership } from '../lead/ownership.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import { partPages } from '../queue/part-pages.js';
+import { jobOfProxy } from '../queue/proxies.js';
 import type { Rest } from '../store/key-store.js';
 import type { Save, See, Signal, SignalOutcome } from '../store/run-state-store.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { OutcomeOf } from '../store/transitions.js';
+import type { Cancellation } from './cancellation.js';
 
 /*
  * A signal is stored in its run, and then from the outside in: in the waits for it, and in the steps, shards and parts that
@@ -28,8 +28,9 @@ interface NamedSignal extends Pick<Signal, 'name' | 'value'> {
 
 type RunName = Pick<InstanceRow, 'id' | 'nodeGroup'>;
 
-/** A signal for a step in another group, or the names of signals of a run that were seen. */
-export type SignalChange = RunName & ({ signal: NamedSignal } | { seen: string[] });
+/** A signal or a cancel for a step in another group, or for a run around it the signals that were seen or the rest of its key. */
+export type SignalChange = RunName &
+  ({ signal: NamedSignal } | { cancel: true } | { seen: string[] } | { rest: Pick<Rest, 'key' | 'until'> });
 
 export interface PassDeps {
   store: WithStatus<'findInstance' | 'listByIds'>;
@@ -38,6 +39,7 @@ export interface PassDeps {
   pipeline: CommitPipeline;
   follow: FollowCommits;
   admission: Pick<Admission, 'waitsAdmitted'>;
+  cancellation: Pick<Cancellation, 'apply'>;
   /** Has the owner of the group apply a change. */
   signalRelay: { send(change: SignalChange): Promise<void> };
   clock: Clock;
@@ -51,6 +53,9 @@ export async function applySignalChange(deps: PassDeps, change: SignalChange): P
   const { id, nodeGroup } = change;
   const partition = deps.ownership.require(nodeGroup);
   if ('seen' in change) return commit(deps, { kind: 'see', partition, nodeGroup, id, names: change.seen });
+  if ('rest' in change) return commit(deps, { kind: 'rest', partition, nodeGroup, ...change.rest });
+  if ('cancel' in change)
+    return deps.cancellation.apply({ kind: 'cancel', partition, nodeGroup, id, at: deps.clock.now() });
   const run = await deps.store.status.findInstance({ id });
   return run?.nodeGroup === nodeGroup && give(deps, run, change.signal, true);
 }
@@ -59,11 +64,8 @@ export async function applySignalChange(deps: PassDeps, change: SignalChange): P
 export async function passOn(deps: PassDeps, run: InstanceRow, signal: NamedSignal): Promise<boolean> {
   await deps.admission.waitsAdmitted();
   const isWorkflow = run.type === builtInTypes.workflow;
-  const step = isWorkflow && run.parent !== undefined ? proxiedStep(await readJobOf(deps, run)) : undefined;
-  if (step !== undefined && !signal.isForWaits) {
-    const id = elsewhereId(step.name ?? '', run.id, run.createdAt);
-    await deps.signalRelay.send({ id, nodeGroup: step.job?.node_group ?? '', signal });
-  }
+  const step = isWorkflow && run.parent !== undefined ? await jobOfProxy(deps.store, run.id) : undefined;
+  if (step !== undefined && !signal.isForWaits) await deps.signalRelay.send({ ...step, signal });
   let isTaken = false;
   for await (const parts of partPages(deps.store, run, liveStates))
     for (let at = 0; at < parts.length; at += partsAtOnce) {

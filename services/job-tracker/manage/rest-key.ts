@@ -5,8 +5,8 @@ import { milliseconds, refuse } from '../../../shared/job/field-checks.js';
 import { groupCheck } from '../../../shared/job/job-names.js';
 import { widerKeysSince } from '../../../shared/job/limit-fields.js';
 import { requireVersion } from '../lead/require-updated.js';
+import { runsAround } from '../queue/runs-around.js';
 import { mainKeyOf } from '../store/key-store.js';
-import { commit } from './pass-signals.js';
 import type { RunStateDeps } from './run-state.js';
 
 /** Holds the jobs of the key under which an attempt runs. Throws ATTEMPT_OVER, and INVALID_ARGUMENT if it has no key. */
@@ -15,14 +15,14 @@ export async function restKey(deps: RunStateDeps, request: RestKeyRequest__Outpu
   groupCheck(nodeGroup, 'node_group');
   if (!isId(id)) refuse('instance_id', id, 'use that of the task');
   milliseconds(delay, 'delay');
-  const partition = deps.ownership.require(nodeGroup);
+  deps.ownership.require(nodeGroup);
   requireVersion('the rest of a key', widerKeysSince, deps.view.older);
   const execution = deps.groups.executions.get(id);
   if (execution?.fence !== fence || execution.nodeGroup !== nodeGroup)
     throw new LtsError('ATTEMPT_OVER', `the attempt is not the current one of run ${id} in group ${nodeGroup}`);
-  const { limitKey, parent } = execution.policy;
-  const key = limitKey ?? (parent && (await deps.store.status.findInstance({ id: parent }))?.limitKey);
-  if (!key) throw new LtsError('INVALID_ARGUMENT', `run ${id} has no key that could rest; give its job a limit_key`);
-  const rest = { kind: 'rest', partition, nodeGroup, key: mainKeyOf(key), until: deps.clock.now() + delay } as const;
-  await commit(deps, rest);
+  const holder = (await runsAround(deps.store, id)).find(({ limitKey }) => limitKey);
+  if (!holder?.limitKey)
+    throw new LtsError('INVALID_ARGUMENT', `run ${id} has no key that could rest; give its job a limit_key`);
+  const rest = { key: mainKeyOf(holder.limitKey), until: deps.clock.now() + delay };
+  await deps.signalRelay.send({ id: holder.id, nodeGroup: holder.nodeGroup, rest });
 }

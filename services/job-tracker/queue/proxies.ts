@@ -1,0 +1,25 @@
+/** Reads along the link between the proxy of a step and its job in another group. */
+import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
+import { isId } from '../../../shared/ids.js';
+import { elsewhereId } from '../../../shared/workflow/elsewhere-id.js';
+import { proxiedStep, runNamedIn } from '../../../shared/workflow/step-elsewhere.js';
+import { partIdOf } from '../store/part-id.js';
+import type { InstanceRow, WithStatus } from '../store/status-store.js';
+
+type Store = WithStatus<'findInstance'>;
+
+/** Returns the job that a run submits to another group. Undefined if the run is no proxy. */
+export async function jobOfProxy(store: Store, id: string): Promise<Pick<InstanceRow, 'id' | 'nodeGroup'> | undefined> {
+  const run = await store.status.findInstance({ id });
+  const step = run?.job && proxiedStep(readGivenFields(run.job));
+  return step && { id: elsewhereId(step.name ?? '', id, run.createdAt), nodeGroup: step.job?.node_group ?? '' };
+}
+
+/** Whether a job is a step whose proxy was cancelled. The retry of such a job by its own id is none. */
+export async function isAbandoned(store: Store, { id, parent, taskId }: InstanceRow): Promise<boolean> {
+  const workflow = (parent === undefined && runNamedIn(taskId)) || '';
+  if (!isId(workflow)) return false;
+  const name = taskId.slice(workflow.length + 1);
+  const proxy = await store.status.findInstance({ id: partIdOf(workflow, name) });
+  return proxy?.state.startsWith('CANCEL') === true && elsewhereId(name, proxy.id, proxy.createdAt) === id;
+}
