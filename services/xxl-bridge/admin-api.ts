@@ -6,6 +6,7 @@ import type { Logger } from '../../shared/log/logger.js';
 import type { Clock } from '../../shared/time/clock.js';
 import type { Callbacks } from './callbacks.js';
 import { type Executors, ServedElsewhere } from './executors.js';
+import { libraryOfRequest } from './libraries.js';
 import {
   appHeader,
   callbacksSchema,
@@ -72,8 +73,10 @@ async function handle(request: IncomingMessage, { tokens, executors, callbacks }
   if (body === undefined) throw new Error(`the body has more than ${isCallback ? '16 MiB' : '16 KiB'}`);
   if (isCallback) {
     const batch = parseJson(body, callbacksSchema);
-    if (batch === undefined) throw new Error('the body is no list of callbacks, each with logId and handleCode');
-    const [unknown] = callbacks.take(batch, isSender);
+    const valid = batch?.filter((callback) => callback !== undefined) ?? [];
+    const [unknown] = callbacks.take(valid, isSender);
+    if (valid.length !== batch?.length)
+      throw new Error('the body is no list of callbacks, each with logId and handleCode');
     if (unknown !== undefined) throw new ServedElsewhere(`this bridge has no run with the log id ${unknown}`);
     return;
   }
@@ -83,5 +86,6 @@ async function handle(request: IncomingMessage, { tokens, executors, callbacks }
   const { registryKey: app, registryValue: address } = registration;
   if (!isSender(app)) throw new Error(`the access token is not that of the app ${quoted(app)}`);
   if (call === 'registryRemove') return executors.remove(app, address);
-  await executors.register(app, address, appHeader in request.headers ? 'trigger' : 'run');
+  const runPath = appHeader in request.headers ? 'trigger' : 'run';
+  await executors.register(app, address, { runPath, library: libraryOfRequest(request.headers) });
 }

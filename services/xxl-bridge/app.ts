@@ -39,7 +39,7 @@ export async function startXxlBridge(
   config: XxlBridgeConfig,
   { log, clock = systemClock }: { log: Logger; clock?: Clock },
 ): Promise<RunningXxlBridge> {
-  const { access, apps, allowGlue, dataDir, zookeeper, zookeeperTls: tls, cluster } = config;
+  const { access, apps, allowGlue, answerWait: answerWaitMs, dataDir, zookeeper, zookeeperTls: tls, cluster } = config;
   const tokens = Tokens.read(config.tokenFile);
   const targets = new Targets(config.allowTargets, { owner: 'bridge', flag: '--allow-targets' });
   const routes = new Routes(targets, hostNetwork, config.connections ? readConnections(config.connections) : []);
@@ -58,7 +58,18 @@ export async function startXxlBridge(
   };
   const callbacks = new Callbacks(clock);
   const nodes = new NodeLookup(owners, access, systemClock);
-  const executors = new Executors({ apps, tokens, routes, nodes, worker, allowGlue, callbacks, clock, log });
+  const executors = new Executors({
+    apps,
+    tokens,
+    routes,
+    nodes,
+    worker,
+    allowGlue,
+    answerWaitMs,
+    callbacks,
+    clock,
+    log,
+  });
   const api = adminApi({ tokens, executors, callbacks, clock, log });
   const server = await serveHttp(config.listen, undefined, api, clock).catch(async (error: unknown) => {
     await disconnect();

@@ -1,5 +1,5 @@
 import { checkZookeeper } from '../../shared/access/access-setting.js';
-import { address, bool, list, name, path, text } from '../../shared/config/kinds.js';
+import { address, bool, duration, list, name, path, text } from '../../shared/config/kinds.js';
 import { defineSettings, type SettingsOf } from '../../shared/config/settings.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { taskTrackerSettings } from '../task-tracker/config.js';
@@ -72,6 +72,12 @@ export const xxlBridgeSettings = defineSettings(
     dataDir: worker.dataDir,
     failStoreSize: { ...worker.failStoreSize, description: 'Maximum size of these for each executor.' },
     grace: worker.grace,
+    answerWait: {
+      schema: duration(),
+      default: '10m',
+      description:
+        'Maximum time to wait for an executor that neither answers nor refuses connections, as when a handler blocks it. After that, its runs are lost.',
+    },
     stopWait: {
       schema: worker.stopWait.schema,
       default: '1m',

@@ -6,6 +6,7 @@ import type { Routes } from '../../shared/calls/routes.js';
 import { destinationOf } from '../../shared/calls/targets.js';
 import { messageOf } from '../../shared/errors/lts-error.js';
 import type { Clock } from '../../shared/time/clock.js';
+import { type Library, libraryOfReply } from './libraries.js';
 import { appHeader, parseJson, readBody, type Reply, replySchema, tokenHeader } from './protocol.js';
 
 const callTimeoutMs = 10_000;
@@ -14,6 +15,12 @@ const maxReplyBytes = 8 * 1024 * 1024;
 
 /** Error of a call that has certainly not reached the executor. */
 export class NotSent extends CallFailed {}
+
+/** Error of a connection that was refused or has no route. A timeout is none: a busy executor's backlog may be full. */
+export class Unreachable extends NotSent {}
+
+/** Error of a call whose path the executor does not serve. */
+export class NoSuchPath extends NotSent {}
 
 /** Error of a call whose reply is too large. */
 export class ReplyTooLarge extends CallFailed {}
@@ -26,6 +33,8 @@ export interface Endpoint {
   token: string;
   /** Path that starts a run. */
   runPath: 'run' | 'trigger';
+  /** The library that the registration has shown. */
+  library?: Library | undefined;
 }
 
 /** Calls one executor, each time on a new connection to a checked address. Follows no redirects. */
@@ -34,11 +43,16 @@ export class ExecutorClient {
   endpoint: Endpoint;
   readonly #routes: Routes;
   readonly #clock: Clock;
+  #replyLibrary: Library | undefined;
 
   constructor(endpoint: Endpoint, routes: Routes, clock: Clock) {
     this.endpoint = endpoint;
     this.#routes = routes;
     this.#clock = clock;
+  }
+
+  get library(): Library | undefined {
+    return this.endpoint.library ?? this.#replyLibrary;
   }
 
   /** Sends a call once. Rejects with CallFailed. */
@@ -53,6 +67,8 @@ export class ExecutorClient {
       socket = await this.#connect(url, timeout.signal);
       const request = { url, method: 'POST', headers, body: Buffer.from(JSON.stringify(body)) };
       const response = await sendRequest(request, socket, timeout.signal);
+      if (path === 'beat') this.#replyLibrary = libraryOfReply(response.headers);
+      if (response.statusCode === 404) throw new NoSuchPath(`${url.href} answered with status 404`);
       if (response.statusCode !== 200) throw new CallFailed(`${url.href} answered with status ${response.statusCode}`);
       const text = await readBody(response, maxReplyBytes);
       if (text === undefined) throw new ReplyTooLarge(`${url.href} answered with more than 8 MiB`);
@@ -60,9 +76,10 @@ export class ExecutorClient {
       if (reply === undefined) throw new CallFailed(`${url.href} did not answer like an executor of XXL-JOB`);
       return reply;
     } catch (error) {
-      if (error instanceof ReplyTooLarge) throw error;
+      if (error instanceof ReplyTooLarge || error instanceof NoSuchPath) throw error;
       const why = timeout.signal.aborted ? `${url.href} has not answered within 10 s` : messageOf(error);
-      throw socket === undefined ? new NotSent(why) : new CallFailed(why);
+      if (socket !== undefined) throw new CallFailed(why);
+      throw timeout.signal.aborted ? new NotSent(why) : new Unreachable(why);
     } finally {
       timer.cancel();
       socket?.destroy();

@@ -10,7 +10,7 @@ import {
   type TaskTrackerOptions,
 } from '../task-tracker/index.js';
 import type { Callbacks } from './callbacks.js';
-import type { ExecutorClient } from './executor-client.js';
+import { type ExecutorClient, NoSuchPath } from './executor-client.js';
 import type { JobIds } from './job-ids.js';
 import { RemoteRun } from './remote-run.js';
 import { workOf } from './work.js';
@@ -25,6 +25,7 @@ export interface ExecutorDeps {
   /** The options that all workers of the bridge share. */
   worker: Omit<TaskTrackerOptions, 'nodeGroup' | 'nodeId' | 'runners'> & { graceMs: number; stopWaitMs: number };
   allowGlue: boolean;
+  answerWaitMs: number;
   callbacks: Callbacks;
   /** Called with each worker when it has ended. */
   onWorkerEnded(worker: TaskTracker): void;
@@ -54,6 +55,10 @@ export class Executor {
   #registration: Timer | undefined;
   /** Result of the last beat. Undefined before the first. */
   #isUp: boolean | undefined;
+  /** Whether the last beat that was answered was refused. */
+  #isRefusing = false;
+  /** Number of times that the executor has left. */
+  #departures = 0;
 
   /** @param onGone called when the executor has left and all its runs have ended */
   constructor(nodeId: string, client: ExecutorClient, jobIds: JobIds, deps: ExecutorDeps, onGone: () => void) {
@@ -80,6 +85,7 @@ export class Executor {
     this.#deps.log.info('executor.left', { ...this.#fields, why });
     this.#registration.cancel();
     this.#registration = undefined;
+    this.#departures++;
     this.#retireWorker(graceMs);
     this.#endIfGone();
   }
@@ -103,9 +109,11 @@ export class Executor {
   async #beat(): Promise<void> {
     try {
       const { isOk, message } = await this.client.call('beat', {});
+      this.#isRefusing = !isOk;
       if (!isOk) return this.#down(`it refuses calls: ${message.slice(0, 200)}`);
     } catch (error) {
-      return this.#down(messageOf(error));
+      // Some executors serve no beats, so their registrations must do.
+      if (!(error instanceof NoSuchPath)) return this.#down(messageOf(error));
     }
     if (this.#isUp === false) this.#deps.log.info('executor.up', this.#fields);
     this.#isUp = true;
@@ -156,8 +164,9 @@ export class Executor {
   }
 
   async #run({ job, log, shard, period, signal }: RunnerContext): Promise<Outcome> {
-    const { callbacks, clock, worker, allowGlue } = this.#deps;
-    const work = workOf(job, period, allowGlue);
+    const { callbacks, clock, worker, allowGlue, answerWaitMs } = this.#deps;
+    const work = workOf({ job, period, log }, allowGlue);
+    const departures = this.#departures;
     const stop = new AbortController();
     signal.addEventListener('abort', () => stop.abort(signal.reason));
     const run = new RemoteRun(
@@ -166,7 +175,10 @@ export class Executor {
         client: this.client,
         jobIds: this.jobIds,
         callbacks,
-        isUp: () => this.#isUp === true,
+        takesRuns: () => this.#active !== undefined,
+        isRefusing: () => this.#isRefusing,
+        hasLeft: () => this.#registration === undefined || this.#departures > departures,
+        answerWaitMs,
         onDown: (why) => this.#down(why),
         stopWaitMs: worker.stopWaitMs,
         clock,

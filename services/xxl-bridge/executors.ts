@@ -45,9 +45,9 @@ export class Executors {
   /**
    * Adds an executor or renews its registration. Rejects with the reason for a refusal.
    *
-   * @param runPath undefined keeps that of an earlier registration
+   * @param dialect undefined keeps that of an earlier registration
    */
-  async register(app: string, address: string, runPath?: Endpoint['runPath']): Promise<void> {
+  async register(app: string, address: string, dialect?: Pick<Endpoint, 'runPath' | 'library'>): Promise<void> {
     const { routes, nodes, clock } = this.#deps;
     const token = this.#tokenOf(app);
     const { url, nodeId, key } = locate(app, address);
@@ -55,7 +55,7 @@ export class Executors {
     const host = this.#known.has(key) ? undefined : await nodes.hostOf(this.#groupOf(app), nodeId);
     if (this.#isDraining) throw new ServedElsewhere('this bridge is shutting down');
     let executor = this.#known.get(key);
-    const endpoint = { app, url, token, runPath: runPath ?? executor?.client.endpoint.runPath ?? 'run' };
+    const endpoint: Endpoint = { runPath: 'run', ...executor?.client.endpoint, ...dialect, app, url, token };
     if (executor === undefined) {
       if (host !== undefined) throw new ServedElsewhere(`${nodeId} is online at the bridge on ${host}`);
       if (this.#known.size >= maxExecutors) throw new Error(`this bridge has ${maxExecutors} executors already`);

@@ -1,6 +1,7 @@
-import type { Clock } from '../../shared/time/clock.js';
+import { messageOf } from '../../shared/errors/lts-error.js';
+import type { Clock, Timer } from '../../shared/time/clock.js';
 import type { RunnerLog } from '../task-tracker/index.js';
-import { type ExecutorClient, ReplyTooLarge } from './executor-client.js';
+import { type ExecutorClient, NoSuchPath, ReplyTooLarge } from './executor-client.js';
 import { logPageSchema } from './protocol.js';
 import { linesOf } from './work.js';
 
@@ -10,34 +11,57 @@ const lagPausesMs = [25, 100, 400, 1_500];
 /** Executors that had no log for their last run. Nobody waits for theirs. */
 const withoutLogs = new WeakSet<object>();
 
+/** State after a page. `more`: another may follow. `open`: the executor will mark the end of the log, and has not yet. */
+type LogState = 'read' | 'more' | 'open' | 'missing';
+
 /** Copies the log of a run from its executor into the log of its attempt. Never rejects: a log is optional. */
 export class LogCopy {
-  readonly #client: Pick<ExecutorClient, 'call'>;
+  readonly #client: Pick<ExecutorClient, 'call' | 'library'>;
   readonly #request: object;
   readonly #log: RunnerLog;
   #nextLine = 1;
   #isAbandoned = false;
 
-  constructor(client: Pick<ExecutorClient, 'call'>, logId: number, logDateTime: number, log: RunnerLog) {
+  constructor(client: Pick<ExecutorClient, 'call' | 'library'>, logId: number, logDateTime: number, log: RunnerLog) {
     this.#client = client;
     this.#request = { logId, logDateTime, logDateTim: logDateTime };
     this.#log = log;
   }
 
+  /** Copies the rest of the log, for at most `limitMs`. */
+  async finish(clock: Clock, limitMs: number): Promise<void> {
+    let timer: Timer | undefined;
+    const late = new Promise<true>((resolve) => (timer = clock.after(limitMs, () => resolve(true))));
+    if ((await Promise.race([late, this.#copyRest(clock)])) === true) this.#abandon('copying it takes too long');
+    timer?.cancel();
+  }
+
+  #abandon(why: string): void {
+    if (!this.#isAbandoned) this.#log.warn(`the rest of this log is only on the executor: ${why}`);
+    this.#isAbandoned = true;
+  }
+
   /** Copies the last lines. The executor for Node.js may write them after its callback. */
-  async finish(clock: Clock): Promise<void> {
-    let state = await this.pull();
+  async #copyRest(clock: Clock): Promise<void> {
+    let state = await this.#pullPages();
     for (const pauseMs of lagPausesMs) {
       if (state === 'read' || (state === 'missing' && withoutLogs.has(this.#client))) break;
       await clock.sleep(pauseMs);
-      state = await this.pull();
+      state = await this.#pullPages();
     }
     if (state === 'missing') withoutLogs.add(this.#client);
     else withoutLogs.delete(this.#client);
   }
 
-  /** Copies the new lines. `open` means that the executor will mark the end of the log, and has not yet. */
-  async pull(): Promise<'read' | 'open' | 'missing'> {
+  async #pullPages(): Promise<LogState> {
+    let state = await this.pull(true);
+    if (state !== 'more') return state;
+    while (state === 'more') state = await this.pull(true);
+    return state === 'missing' ? 'read' : state;
+  }
+
+  /** Copies the next page. With `isFinal`, no later call makes up for a failure. */
+  async pull(isFinal = false): Promise<LogState> {
     if (this.#isAbandoned) return 'read';
     const from = this.#nextLine;
     try {
@@ -45,15 +69,19 @@ export class LogCopy {
       const page = logPageSchema.safeParse(content).data;
       // Without a file, an executor may send its complaint as the content.
       if (!isOk || page === undefined || page.toLineNum === 0) return 'missing';
-      if (page.toLineNum < from) return 'read';
+      if (page.toLineNum < from || this.#isAbandoned) return 'read';
       for (const line of linesOf(page.logContent)) this.#log.info(line);
       const isFromZero = countsFromZero(from, page.toLineNum, page.logContent);
       this.#nextLine = isFromZero ? page.toLineNum : page.toLineNum + 1;
-      return isFromZero && page.isEnd !== true ? 'open' : 'read';
+      // With its logs in Redis, pyxxl names the end of a full page, however short the page is.
+      if (this.#client.library === 'python')
+        this.#nextLine = Math.min(this.#nextLine, from + page.logContent.split('\n').length - 1);
+      if (page.isEnd === true) return 'read';
+      if (isFromZero) return 'open';
+      return this.#nextLine > from && page.logContent !== '' ? 'more' : 'read';
     } catch (error) {
-      this.#isAbandoned = error instanceof ReplyTooLarge;
-      if (this.#isAbandoned)
-        this.#log.warn(`the rest of this log is only on the executor: ${(error as Error).message}`);
+      if (error instanceof ReplyTooLarge || (isFinal && !(error instanceof NoSuchPath)))
+        this.#abandon(messageOf(error));
       return 'read';
     }
   }

@@ -18,11 +18,16 @@ export const appHeader = 'xxl-job-appname';
 export const successCode = 200;
 export const failureCode = 500;
 
-/** A text of an executor, without colours and other control characters, which a terminal would obey. */
+/**
+ * A text of an executor, without colours and other control characters, which a terminal would obey. pyxxl sends the
+ * value that the handler has returned, of any type.
+ */
 const message = z
-  .string()
-  .nullish()
-  .transform((text) => (text ?? '').replaceAll(/[^\P{Cc}\t\n](?:\[[\d;]*m)?/gu, ''));
+  .unknown()
+  .optional()
+  .transform((value) => value ?? '')
+  .transform((value) => (typeof value === 'string' ? value : JSON.stringify(value)))
+  .transform((text) => text.replaceAll(/[^\P{Cc}\t\n](?:\[[\d;]*m)?/gu, ''));
 
 export const registrationSchema = z.object({
   registryGroup: z.literal('EXECUTOR'),
@@ -37,31 +42,36 @@ export interface Callback {
   message: string;
 }
 
-const callbackList = z
-  .array(
-    z.union([
-      z
-        .object({ logId: z.number(), executeResult: z.object({ code: z.number(), msg: message }) })
-        .transform(({ logId, executeResult: { code, msg } }): Callback => ({ logId, code, message: msg })),
-      z
-        .object({ logId: z.number(), handleCode: z.number(), handleMsg: message })
-        .transform(({ logId, handleCode, handleMsg }): Callback => ({ logId, code: handleCode, message: handleMsg })),
-    ]),
-  )
-  .max(100_000);
+const callback = z.union([
+  z
+    .object({ logId: z.number(), executeResult: z.object({ code: z.number(), msg: message }) })
+    .transform(({ logId, executeResult: { code, msg } }): Callback => ({ logId, code, message: msg })),
+  z
+    .object({ logId: z.number(), handleCode: z.number(), handleMsg: message })
+    .transform(({ logId, handleCode, handleMsg }): Callback => ({ logId, code: handleCode, message: handleMsg })),
+]);
+
+/** A batch of callbacks. A malformed one becomes undefined, so that the others still count. */
+const callbackList = z.array(callback.optional().catch(undefined)).max(100_000);
 
 export const callbacksSchema = z.union([
   callbackList,
   z.object({ callbackList }).transform((body) => body.callbackList),
 ]);
 
-export const replySchema = z
-  .object({ code: z.number(), msg: message, content: z.unknown().optional(), data: z.unknown().optional() })
-  .transform(({ code, msg, content, data }) => ({
-    isOk: code === successCode,
-    message: msg,
-    content: content ?? data,
-  }));
+export const replySchema = z.union([
+  z
+    .object({ code: z.number(), msg: message, content: z.unknown().optional(), data: z.unknown().optional() })
+    .transform(({ code, msg, content, data }) => ({
+      isOk: code === successCode,
+      message: msg,
+      content: content ?? data,
+    })),
+  // The library for Go refuses a run in the form of a callback.
+  z
+    .tuple([callback])
+    .transform(([only]) => ({ isOk: only.code === successCode, message: only.message, content: undefined })),
+]);
 
 export type Reply = z.infer<typeof replySchema>;
 
@@ -83,9 +93,19 @@ export interface Work {
 /** Parses JSON by a schema. Undefined if it is no JSON or has another shape. */
 export function parseJson<T>(text: string, schema: z.ZodType<T>): T | undefined {
   try {
-    return schema.safeParse(JSON.parse(text)).data;
+    return schema.safeParse(parseWithNaN(text)).data;
   } catch {
     return undefined;
+  }
+}
+
+/** Parses JSON as Python writes it. Its NaN and Infinity become strings. */
+function parseWithNaN(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    const quote = (token: string): string => (token.startsWith('"') ? token : `"${token}"`);
+    return JSON.parse(text.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"?|NaN|-?Infinity/g, quote));
   }
 }
 

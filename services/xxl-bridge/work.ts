@@ -14,13 +14,33 @@ const glueSchema = z.object({
   param: z.string().default(''),
 });
 
+const periodPlaceholders = /\$\{JOB_PERIOD_(DATE|FROM|UNTIL)\}/g;
+
+type WorkContext = Pick<RunnerContext, 'job' | 'period' | 'log'>;
+
 /** Translates a job for its executor. Throws DoNotRetry. */
-export function workOf(job: RunnerJob, period: RunnerContext['period'], allowGlue: boolean): Work {
+export function workOf(context: WorkContext, allowGlue: boolean): Work {
+  const work = writtenWork(context.job, allowGlue);
+  return { ...work, executorParams: withPeriod(work.executorParams, context) };
+}
+
+/** Fills the period of a run into its parameter, in the form that scripts get. */
+function withPeriod(parameter: string, { job, period, log }: WorkContext): string {
+  const [placeholder] = parameter.match(periodPlaceholders) ?? [];
+  if (period === undefined) {
+    if (placeholder !== undefined) log.warn(`${placeholder} is not replaced, because the job has no data_period`);
+    return parameter;
+  }
   // Otherwise each run of a backfill would succeed with the work of today.
-  if (period !== undefined && job.extParams[ignorePeriodParam] !== 'true')
+  if (placeholder === undefined && job.extParams[ignorePeriodParam] !== 'true')
     throw new DoNotRetry(
-      `an executor cannot be told the data period, here ${period.date}; if its handler needs none, set ${ignorePeriodParam} to "true" in ext_params`,
+      `the executor cannot be told the data period, here ${period.date}; put \${JOB_PERIOD_DATE}, \${JOB_PERIOD_FROM} or \${JOB_PERIOD_UNTIL} into the parameter, or if its handler needs none, set ${ignorePeriodParam} to "true" in ext_params`,
     );
+  const values = { DATE: period.date, FROM: period.from.toISOString(), UNTIL: period.until.toISOString() };
+  return parameter.replaceAll(periodPlaceholders, (_all, name: keyof typeof values) => values[name]);
+}
+
+function writtenWork(job: RunnerJob, allowGlue: boolean): Work {
   if (job.type !== glueType) {
     const executorHandler = job.type || 'default';
     return { executorHandler, executorParams: job.text(), glueType: 'BEAN', glueSource: '', glueUpdatetime: 0 };

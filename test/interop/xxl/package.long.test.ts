@@ -49,10 +49,13 @@ describe.concurrent('executors with the package xxl-job', () => {
     await eventually(() => executor.events().includes('begun one'));
     const gate = xxl.cluster.gate('kills');
     const other = await xxl.submit('kills', { ...job, payload: gate.path });
-    await eventually(() => executor.events().includes(`begun ${gate.path}`));
+    await xxl.logWith(other, 'waiting');
     await xxl.client.cancel({ instance_id: cancelled, node_group: 'kills' });
     expect((await xxl.ended(cancelled)).state).toBe('CANCELLED');
     await eventually(() => executor.events().includes('killed one'));
+    // The end of the killed handler must not count for the next run of its job id.
+    await eventually(() => executor.events().includes(`begun ${gate.path}`));
+    expect((await xxl.client.get({ instance_id: other })).state).toBe('INSTANCE_STATE_EXECUTING');
     gate.open();
     expect((await xxl.ended(other)).state).toBe('SUCCEEDED');
     const late = await xxl.ended(

@@ -20,7 +20,7 @@ export interface WireRun {
   lines: string[];
   isKilled: boolean;
   /** Ends the run, and sends its callback. Resolves with the reply of the last admin that was asked. */
-  end(code: number, message?: string): Promise<WireReply>;
+  end(code: number, message?: unknown): Promise<WireReply>;
 }
 
 /** An executor that speaks one version strictly, written from a description of the protocol. */
@@ -31,6 +31,9 @@ export class WireExecutor {
   /** Replaces the answer to a call if it returns true. */
   intercept: ((path: string, response: ServerResponse, handle: () => WireReply) => boolean) | undefined;
   admins: readonly string[];
+  userAgent = 'Java/17';
+  /** Maximum number of lines in a page of a log. */
+  pageLines = Infinity;
   readonly #version: Version;
   readonly #app: string;
   readonly #token: string;
@@ -76,6 +79,7 @@ export class WireExecutor {
   /** Calls the admins in their order until one answers with the code 200. */
   async send(call: string, body: unknown): Promise<WireReply> {
     const headers = {
+      'user-agent': this.userAgent,
       'XXL-JOB-ACCESS-TOKEN': this.#token,
       ...(this.#version === '3.5' && { 'XXL-JOB-APPNAME': this.#app }),
     };
@@ -135,15 +139,16 @@ export class WireExecutor {
         ({ request }) => request['logId'] === body['logId'] && request['logDateTime'] === body[this.#timeKey],
       ) ?? {};
     const fromLineNum = body['fromLineNum'] as number;
-    const logContent = lines.slice(fromLineNum - 1).map((line) => `${line}\n`);
-    const page = { fromLineNum, toLineNum: lines.length, logContent: logContent.join(''), isEnd: false };
+    const toLineNum = Math.min(lines.length, fromLineNum - 1 + this.pageLines);
+    const logContent = lines.slice(fromLineNum - 1, toLineNum).map((line) => `${line}\n`);
+    const page = { fromLineNum, toLineNum, logContent: logContent.join(''), isEnd: false };
     return { code: 200, [this.#version < '3.3' ? 'content' : 'data']: page };
   }
 
   #start(request: Body): WireReply {
     const { jobId, logId, logDateTime, executorHandler } = request;
     if (executorHandler === 'unknown') return { code: 500, msg: 'there is no handler [unknown]' };
-    const end = (code: number, msg?: string): Promise<WireReply> => {
+    const end = (code: number, msg?: unknown): Promise<WireReply> => {
       if (this.#busy.get(jobId) === run) this.#busy.delete(jobId);
       const result = this.#version === '2.2' ? { executeResult: { code, msg } } : { handleCode: code, handleMsg: msg };
       const callbackList = [{ logId, [this.#timeKey]: logDateTime, ...result }];

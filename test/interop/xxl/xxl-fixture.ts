@@ -107,8 +107,14 @@ export class XxlFixture {
   }
 
   /** Starts an executor that registers again and again, and resolves when it is a worker. */
-  async startWire(version: Version, app: string, bridges: readonly Bridge[], own = token): Promise<WireExecutor> {
-    const executor = await this.listenWire(version, app, bridges, own);
+  async startWire(
+    version: Version,
+    app: string,
+    bridges: readonly Bridge[],
+    own = token,
+    traits: Partial<Pick<WireExecutor, 'userAgent' | 'intercept'>> = {},
+  ): Promise<WireExecutor> {
+    const executor = Object.assign(await this.listenWire(version, app, bridges, own), traits);
     await executor.register();
     this.#registrations.push(setInterval(() => void executor.register(), 1_000));
     await this.online(app, executor.nodeId);
