@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { type FileRule, lastYearOf, rulesOf } from '../../services/cli/commands/import/calendar/calendar-of.js';
 import type { CalendarEvent } from '../../services/cli/commands/import/calendar/calendar-event.js';
-import { csvEvents, type DateOrder } from '../../services/cli/commands/import/calendar/csv-events.js';
+import type { DateOrder } from '../../services/cli/commands/import/calendar/csv-cells.js';
+import { csvEvents } from '../../services/cli/commands/import/calendar/csv-events.js';
 import { icsEvents } from '../../services/cli/commands/import/calendar/ics-events.js';
 import { sourcePath } from './sources.js';
 
@@ -43,6 +44,25 @@ describe('ICS', () => {
   // The dates are those of the calendars for these years.
   it.each([
     [['DTSTART:19991125 RRULE:FREQ=YEARLY;BYMONTH=11;BYDAY=4TH'], ['2027-11-25', '2028-11-23', '2029-11-22']],
+    [
+      ['DTSTART:20200331 RRULE:FREQ=YEARLY;BYMONTH=3,6,9,12;BYMONTHDAY=-1;UNTIL=20271231'],
+      ['2027-03-31', '2027-06-30', '2027-09-30', '2027-12-31'],
+    ],
+    [
+      ['DTSTART:20270726 RRULE:FREQ=YEARLY;BYWEEKNO=30;BYDAY=MO,FR;COUNT=3'],
+      ['2027-07-26', '2027-07-30', '2028-07-24'],
+    ],
+    [['DTSTART:20270131 RRULE:FREQ=YEARLY;BYMONTH=1,4;COUNT=2'], ['2027-01-31', '2028-01-31']],
+    [
+      ['DTSTART:20271231 RRULE:FREQ=YEARLY;BYDAY=MO,TU,WE,TH,FR;BYSETPOS=-1'],
+      ['2027-12-31', '2028-12-29', '2029-12-31'],
+    ],
+    [['DTSTART:19961105 RRULE:FREQ=YEARLY;INTERVAL=4;BYMONTH=11;BYDAY=TU;BYMONTHDAY=2,3,4,5,6,7,8'], ['2028-11-07']],
+    [
+      ['DTSTART:20270803 RRULE:FREQ=WEEKLY;INTERVAL=2;COUNT=3;BYDAY=TU,SU;WKST=SU'],
+      ['2027-08-03', '2027-08-15', '2027-08-17'],
+    ],
+    [['DTSTART;TZID=Asia/Tokyo:20270216T100000 RRULE:FREQ=DAILY;UNTIL=20270217T010000Z'], ['2027-02-16', '2027-02-17']],
     [['DTSTART:20000229 RRULE:FREQ=YEARLY'], ['2028-02-29']],
     [['DTSTART:20271225 RRULE:FREQ=YEARLY EXDATE:20281225'], ['2027-12-25', '2029-12-25']],
     [['DTSTART:20270129 RRULE:FREQ=MONTHLY;COUNT=2;BYDAY=MO,TU,WE,TH,FR;BYSETPOS=-1'], ['2027-01-29', '2027-02-26']],
@@ -121,7 +141,6 @@ describe('ICS', () => {
       ),
       'line 4 is not UTF-8',
     ],
-    [fileOf('SUMMARY:Moon DTSTART:20270206 RRULE:RSCALE=CHINESE;FREQ=YEARLY'), 'event "Moon": RSCALE'],
     [fileOf('DTSTART:20270102 DTEND:20270101'), 'ends before it starts'],
   ])('is refused with its fault: %#', (bytes, message) => {
     expect(() => read(bytes)).toThrow(message);
@@ -163,7 +182,7 @@ describe('CSV', () => {
     ['date\n2027-02-30', /^line 2 .* no date/],
     ['date,open\n2027-10-01,maybe', /^line 2 has open "maybe"/],
     ['date,until\n2027-10-02,2027-10-01', /^line 2 ends before it starts/],
-    ['2027-10-01', /nor a header of CSV/],
+    ['first of October', /nor a header of CSV/],
   ])('refuses %j', async (text, message) => {
     await expect(read(text)).rejects.toThrow(message);
   });

@@ -144,13 +144,15 @@ describe('Quartz', () => {
       misfire_policy: { action: 'SKIP' },
       ext_params: { 'a key': 'trigger', big: '2064875200729235458', neg: '-7', on: 'true', f: '1.5' },
     });
-    expect(of('trigger berlin').notes).toEqual([expect.stringContaining('"emoji", "when"')]);
+    expect(of('trigger berlin').notes).toEqual([expect.stringMatching(/suspended.*: "emoji";/)]);
+    expect(of('trigger berlin').job['suspended']).toBe(true);
     expect(of('job tools/idle').job['ext_params']).toEqual({ 'a key': 'v', city: '上海=\n' });
   });
 
   it('suspends what is paused, has a calendar or has no trigger, and names what it leaves out', async () => {
     const all = await imported('quartz');
     expect(all.entries.filter(({ job }) => job['suspended']).map(({ job }) => job['title'] ?? job['task_id'])).toEqual([
+      'berlin',
       'night/对账',
       'withcal',
       'tools/idle',

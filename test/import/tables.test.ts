@@ -56,11 +56,40 @@ it.each<[string | Buffer, RegExp]>([
   ['INSERT INTO `\x1b[2Jjobs` VALUES (1);', /^\P{Cc}+$/u],
   [`${create}INSERT INTO my_jobs SET id = 1;`, /line 2 has an INSERT without VALUES/],
   ['--\n-- PostgreSQL database dump\n--\n', /\\copy/],
+  ["INSERT INTO public.my_jobs (id, name) VALUES (1,'D:\\new');", /line 1 has a text with a backslash as its name/],
+  [
+    "INSERT INTO a VALUES ('D:\\');\nINSERT INTO my_jobs (id, name) VALUES (1,'E:\\');",
+    /line 1 has a backslash before/,
+  ],
+  ["INSERT [dbo].[my_jobs] ([id], [name]) VALUES (1, N'a')\nGO\n", /script of SQL Server/],
+  ["CREATE TABLE a (id int)\nGO\nINSERT INTO my_jobs (id, name) VALUES (1,'a');", /script of SQL Server/],
+  ['CREATE TABLE other (id int);', /no file has one of these tables/],
   [gzipSync(create), /is compressed/],
   ['name\na\n', /neither an SQL dump nor CSV .* jobs \(id, name\)/],
 ])('refuses %s', async (content, message) => {
   await expect(rowsOf(content)).rejects.toThrow(message);
 });
+
+it.each([
+  [`${create}INSERT INTO my_jobs VALUES (1,'a',0x);`, 'a'],
+  ["-- MySQL\nINSERT INTO my_jobs (id, name) VALUES (1,'D:\\\\new');", 'D:\\new'],
+  ["prompt Loading\nset define off\nINSERT INTO my_jobs (id, name) VALUES (1,'a');", 'a'],
+])('reads the row of %j', async (content, name) => {
+  expect(await rowsOf(content)).toEqual([[1, name, '']]);
+});
+
+it('skips the files of other tables', async () => {
+  const files = { 'a.sql': 'CREATE TABLE other (id int);', 'qrtz_locks.csv': 'lock_name\nA', 'b.csv': 'id,name\n1,a' };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+  const paths = Object.keys(files).map((name) => join(folder, name));
+  expect((await readTables(paths, [spec])).rows(spec)).toHaveLength(1);
+});
+
+it('skips a value of any size in another table, and counts its lines', async () => {
+  const value = `'${"\\'); ''\\\\x\n".repeat(2_000_000)}'`;
+  const dump = `${create}INSERT INTO files VALUES (${value});\nINSERT INTO my_jobs VALUES (1,${value},'');`;
+  await expect(rowsOf(dump)).rejects.toThrow('line 2000003 has a value of more than 16 MiB as its name');
+}, 120_000);
 
 describe('a dump', () => {
   const dump = readFileSync(sourcePath('xxl-job.sql'));

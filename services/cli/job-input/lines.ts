@@ -1,4 +1,4 @@
-import { createReadStream, createWriteStream, mkdtempSync, rmSync, statSync } from 'node:fs';
+import { createReadStream, createWriteStream, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -79,11 +79,11 @@ export async function* readChunks(path: string): AsyncGenerator<Buffer> {
 }
 
 /**
- * Returns a path that can be read twice. A pipe, such as standard input (`-`), is copied to a temporary file. Throws
- * UsageError.
+ * Returns a path that can be read twice. A pipe, such as standard input (`-`), is copied to a temporary file. So is
+ * `converted`, which replaces the content. Throws UsageError.
  */
-export async function rereadable(file: string): Promise<{ path: string; remove: () => void }> {
-  if (file !== '-' && statSync(file, { throwIfNoEntry: false })?.isFIFO() !== true)
+export async function rereadable(file: string, converted?: string): Promise<{ path: string; remove: () => void }> {
+  if (converted === undefined && file !== '-' && statSync(file, { throwIfNoEntry: false })?.isFIFO() !== true)
     return { path: file, remove: () => undefined };
   const folder = mkdtempSync(join(tmpdir(), 'lts-input-'));
   // Ctrl+C must not leave the copy behind. If another SIGINT handler exists, its owner removes the copy later.
@@ -97,7 +97,9 @@ export async function rereadable(file: string): Promise<{ path: string; remove: 
   process.on('SIGINT', interrupt).on('exit', remove);
   const path = join(folder, 'input');
   try {
-    await pipeline(file === '-' ? process.stdin : createReadStream(file), createWriteStream(path, { mode: 0o600 }));
+    if (converted !== undefined) writeFileSync(path, converted, { mode: 0o600 });
+    else
+      await pipeline(file === '-' ? process.stdin : createReadStream(file), createWriteStream(path, { mode: 0o600 }));
     return { path, remove };
   } catch (error) {
     remove();

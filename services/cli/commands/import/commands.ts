@@ -1,6 +1,6 @@
 import { type ClientCommand, command, type CommandSet } from '../../command.js';
 import type { Importer } from './import-jobs.js';
-import { importCalendarOptions, importJobsOptions } from './options.js';
+import { importCalendarOptions, importElasticJobOptions, importJobsOptions } from './options.js';
 
 const tableFiles = 'Dumps of MySQL or MariaDB, or CSV files with a header. Use - for standard input.';
 
@@ -9,15 +9,16 @@ interface Source {
   what: string;
   files: string;
   example: string;
+  options?: typeof importJobsOptions;
   importer: () => Promise<Importer>;
 }
 
-function importCommand({ name, what, files, example, importer }: Source): ClientCommand {
+function importCommand({ name, what, files, example, options = importJobsOptions, importer }: Source): ClientCommand {
   return command({
     path: ['import', name],
     description: `Prints ${what} as a file for lts apply, and what was changed or left out. Needs no server.`,
     arguments: [{ name: 'file', required: true, variadic: true, description: files }],
-    options: importJobsOptions,
+    options,
     examples: [`lts import ${name} ${example} > jobs.yaml`],
     exits: [],
     handler: async () => (await import('./import-jobs.js')).importJobs(await importer()),
@@ -48,6 +49,7 @@ export const importCommands: CommandSet = {
       name: 'elasticjob',
       what: 'the jobs of ElasticJob',
       files: 'Copies of the nodes NAMESPACE/JOB/config, or YAML files of Spring Boot.',
+      options: importElasticJobOptions,
       example: 'shop/*/config --zone Asia/Shanghai',
       importer: async () => (await import('./elasticjob.js')).elasticJobEntries,
     }),

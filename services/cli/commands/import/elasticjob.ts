@@ -6,10 +6,12 @@ import { readText, UnknownEncoding } from '../../../../shared/text/read-text.js'
 import { readInput } from '../../options/read-input.js';
 import { UsageError } from '../../usage-error.js';
 import { Entry, type ImportContext, LeftOut, withoutTimes } from './entry.js';
-import { Row } from './tables/tables.js';
+import { activeSettings, applicationsOf, flatten, keyOf, type Setting, type SpringFile } from './spring-config.js';
+import { BadValue, Row } from './tables/tables.js';
 
 const maxFileMiB = 4;
 const maxShards = 1_000;
+const enabledKey = 'elasticjob.enabled';
 
 /** Allocations by the name of the strategy in 3.x, or by its class in 2.x. */
 const allocations: readonly (readonly [RegExp, string])[] = [
@@ -26,58 +28,112 @@ interface Config {
   javaClass: string;
   /** Folder with the copy of the job's nodes. Undefined for the file of Spring Boot. */
   folder: string | undefined;
+  /** The profiles that the file makes active, if --profile has not confirmed them. */
+  assumedProfiles?: string;
+  /** Whether only other profiles have the job. */
+  isInactive?: boolean;
 }
 
 /** Maps the jobs of ElasticJob 2 and 3, from copies of the nodes `config` or from the YAML of Spring Boot. Throws UsageError. */
 export async function elasticJobEntries(files: readonly string[], context: ImportContext): Promise<Entry[]> {
-  return files.flatMap(configsOf).map((config) => {
+  const configs = applicationsOf(files).flatMap((application) => configsOf(application, context.profile));
+  return configs.map((config) => {
     const { settings, name, namespace } = config;
     if (namespace === '' && context.group === undefined)
       throw new UsageError(`${settings.place} names no namespace; save it as NAMESPACE/JOB/config, or give --group`);
     return new Entry(namespace === '' ? name : `${namespace}/${name}`, context).map((entry) => {
-      entry.name(name, namespace);
-      entry.set({ description: settings.word('description') });
-      mapWork(entry, config);
-      mapTimes(entry, settings);
-      mapSharding(entry, settings);
-      if (config.folder === undefined) mapPlaceholders(entry);
-      else mapConsoleStops(entry, config.folder);
-      if (settings.has('joblistenertypes.0')) entry.note('its listeners are not taken');
-      if (!/^(|LOG|THROW)$/.test(settings.word('joberrorhandlertype')))
-        entry.note('its error handler is not taken; add an alert rule');
+      try {
+        mapJob(entry, config);
+      } catch (error) {
+        throw error instanceof BadValue ? new LeftOut(error.message) : error;
+      }
     });
   });
 }
 
-function configsOf(file: string): Config[] {
+function mapJob(entry: Entry, config: Config): void {
+  const { settings, name, namespace, assumedProfiles, isInactive } = config;
+  if (isInactive)
+    throw new LeftOut(`it is not in the active profile ${assumedProfiles}; confirm or change that with --profile`);
+  if (assumedProfiles)
+    entry.note(`it has the settings of the profile ${assumedProfiles}; confirm or change that with --profile`);
+  entry.name(name, namespace);
+  entry.set({ description: settings.word('description') });
+  mapWork(entry, config);
+  mapTimes(entry, settings);
+  mapSharding(entry, settings);
+  if (config.folder === undefined) mapPlaceholders(entry);
+  else mapConsoleStops(entry, config.folder);
+  if (settings.has('joblistenertypes.0')) entry.note('its listeners are not taken');
+  if (!/^(|LOG|THROW)$/.test(settings.word('joberrorhandlertype')))
+    entry.note('its error handler is not taken; add an alert rule');
+  if (!settings.flag(enabledKey, true)) entry.set({ suspended: true });
+}
+
+/** Reads the jobs of a node, or of the files of one application. */
+function configsOf(files: readonly SpringFile[], given: readonly string[] | undefined): Config[] {
+  const file = files[0]?.file ?? '';
+  const documents = files.flatMap(({ file: each, profile, isNamed }) => {
+    const signs = each.endsWith('.properties') ? /^elastic-?job\./im : /elastic-?job|profiles/i;
+    const matters = isNamed || signs.test(bytesOf(each).toString('latin1').replaceAll('\0', ''));
+    return (matters ? documentsOf(each) : [{}]).map((values) => ({ settings: flatten(values), fileProfile: profile }));
+  });
+  const nodes = documents.map(({ settings }) => rowOf(file, settings)).filter((row) => row.has('jobname'));
+  const all = jobsOf(documents.flatMap(({ settings }) => settings));
+  if (nodes.length + all.size === 0) throw new UsageError(`${file} has neither jobName nor elasticjob.jobs`);
+  const { settings: active, profiles } = activeSettings(file, documents, given);
+  const [root, jobs] = [rowOf(file, active), jobsOf(active)];
+  const ofSpring = [...(given === undefined ? all : jobs).keys()].map((name): Config => {
+    const settings = rowOf(`${file}: job ${quoted(name)}`, [
+      ...(jobs.get(name) ?? []),
+      [[enabledKey], root.word(enabledKey)],
+    ]);
+    return {
+      settings,
+      name,
+      namespace: root.word('elasticjob.regcenter.namespace'),
+      javaClass: settings.word('elasticjobclass'),
+      folder: undefined,
+      assumedProfiles: given === undefined ? profiles.map(quoted).join(', ') : '',
+      isInactive: !jobs.has(name),
+    };
+  });
+  return [...nodes.map((settings) => nodeConfig(file, settings)), ...ofSpring];
+}
+
+function nodeConfig(file: string, settings: Row): Config {
   const folder = dirname(resolve(file));
   const isNode = /^config(\.\w+)?$/.test(basename(file));
   const classFile = join(folder, 'class');
-  const documents = documentsOf(file);
-  const roots = documents.map((document) => settingsOf(file, document));
-  const namespace = roots.map((root) => root.word('elasticjob.regcenter.namespace')).find(Boolean);
-  const isOff = roots.some((root) => !root.flag('elasticjob.enabled', true));
-  const configs = documents.flatMap((document, at): Config[] => {
-    const ofNode = roots[at] as Row;
-    if (ofNode.has('jobname')) {
-      const javaClass = isNode && existsSync(classFile) ? textOf(classFile).trim() : ofNode.word('jobclass');
-      const name = ofNode.word('jobname');
-      return [{ settings: ofNode, name, namespace: isNode ? basename(dirname(folder)) : '', javaClass, folder }];
-    }
-    const { jobs } = (document as { elasticjob?: { jobs?: Record<string, object> } } | null)?.elasticjob ?? {};
-    return Object.entries(typeof jobs === 'object' ? (jobs ?? {}) : {}).map(([name, values]) => {
-      const settings = settingsOf(`${file}: job ${quoted(name)}`, { ...values, ...(isOff && { disabled: 'true' }) });
-      const javaClass = settings.word('elasticjobclass');
-      return { settings, name, namespace: namespace ?? '', javaClass, folder: undefined };
-    });
-  });
-  if (configs.length === 0) throw new UsageError(`${file} has neither jobName nor elasticjob.jobs`);
-  return configs;
+  const javaClass = isNode && existsSync(classFile) ? textOf(classFile).trim() : settings.word('jobclass');
+  return {
+    settings,
+    name: settings.word('jobname'),
+    namespace: isNode ? basename(dirname(folder)) : '',
+    javaClass,
+    folder,
+  };
+}
+
+/** Groups the settings below `elasticjob.jobs` by job. */
+function jobsOf(settings: readonly Setting[]): Map<string, Setting[]> {
+  const jobs = new Map<string, Setting[]>();
+  for (const [path, value] of settings) {
+    const [name, ...rest] = path.slice(2);
+    if (name === undefined || keyOf(path.slice(0, 2)) !== 'elasticjob.jobs') continue;
+    if (!jobs.has(name)) jobs.set(name, []);
+    jobs.get(name)?.push([rest, value]);
+  }
+  return jobs;
+}
+
+function bytesOf(file: string): Buffer {
+  return readInput(file, maxFileMiB, 'name the files of single jobs');
 }
 
 function textOf(file: string): string {
   try {
-    return readText(readInput(file, maxFileMiB, 'name the files of single jobs'));
+    return readText(bytesOf(file));
   } catch (error) {
     throw error instanceof UnknownEncoding ? new UsageError(`${file}: ${error.message}`) : error;
   }
@@ -86,6 +142,11 @@ function textOf(file: string): string {
 /** Reads YAML or JSON, with all values as texts. */
 function documentsOf(file: string): unknown[] {
   const text = textOf(file);
+  const isProperties = file.endsWith('.properties') || /^elasticjob\.[\w.-]+ *=/m.test(text);
+  if (isProperties || /^\s*<[?!a-z]/i.test(text))
+    throw new UsageError(
+      `${file} has the format ${isProperties ? 'of Java properties' : 'XML'}, which is not read; convert it to the YAML of Spring Boot, or import the nodes NAMESPACE/JOB/config from ZooKeeper`,
+    );
   try {
     const options = { schema: 'failsafe', merge: true, uniqueKeys: false, logLevel: 'silent' } as const;
     return parseYaml(text, { maxTokens: 1_000_000, maxDepth: 50 }, options).documents.map((document): unknown =>
@@ -100,14 +161,8 @@ function documentsOf(file: string): unknown[] {
   }
 }
 
-function settingsOf(place: string, values: unknown): Row {
-  const flat = (value: unknown, path: string): [string, string][] => {
-    if (typeof value === 'string') return value === 'null' ? [] : [[path.slice(1), value]];
-    return Object.entries(value ?? {}).flatMap(([name, member]) =>
-      flat(member, `${path}.${name.toLowerCase().replaceAll(/[-_]/g, '')}`),
-    );
-  };
-  return new Row(place, Object.fromEntries(flat(values, '')), Buffer.alloc(0));
+function rowOf(place: string, settings: readonly Setting[]): Row {
+  return new Row(place, Object.fromEntries(settings.map(([path, value]) => [keyOf(path), value])), Buffer.alloc(0));
 }
 
 function mapWork(entry: Entry, { settings, name, javaClass }: Config): void {

@@ -13,6 +13,8 @@ export type FileJob = Record<string, unknown>;
 export interface ImportContext {
   zone: string | undefined;
   group: string | undefined;
+  /** Active profiles of Spring Boot, for ElasticJob. */
+  profile?: readonly string[] | undefined;
   now: number;
 }
 

@@ -54,10 +54,14 @@ export function importJobs(importer: Importer): ClientHandler<ValuesOf<typeof im
   };
 }
 
-function contextOf({ zone, group }: ValuesOf<typeof importJobsOptions>): ImportContext {
+function contextOf({
+  zone,
+  group,
+  profile,
+}: ValuesOf<typeof importJobsOptions> & Pick<ImportContext, 'profile'>): ImportContext {
   if (group !== undefined && !groupForm.test(group))
     throw new UsageError(`--group ${group} is not a name of up to 64 letters, digits and ._:-`);
-  return { zone: zoneOption(zone), group, now: systemClock.now() };
+  return { zone: zoneOption(zone), group, profile, now: systemClock.now() };
 }
 
 interface ReportRow {

@@ -1,4 +1,4 @@
-import { bool, choice, int, list, path, text } from '../../../../shared/config/kinds.js';
+import { bool, choice, int, list, path, text, verbatim } from '../../../../shared/config/kinds.js';
 
 export const importJobsOptions = {
   zone: {
@@ -16,6 +16,17 @@ export const importJobsOptions = {
   },
 } as const;
 
+export const importElasticJobOptions = {
+  ...importJobsOptions,
+  profile: {
+    schema: list(text({ word: 'name' })),
+    description: 'Active profiles of Spring Boot, or default for none. Default: spring.profiles.active of the file.',
+  },
+} as const;
+
+const columnRoles = ['date', 'until', 'end', 'open', 'closed', 'note', 'ignore'] as const;
+export type ColumnRole = (typeof columnRoles)[number];
+
 export const importCalendarOptions = {
   name: { schema: text(), required: true, description: 'Name of the calendar.' },
   weekend: { schema: list(text({ word: 'days' })), description: 'Weekdays that are closed too, such as SAT-SUN.' },
@@ -23,9 +34,31 @@ export const importCalendarOptions = {
     schema: text({ max: 4_096, word: 'regex' }),
     description: 'Takes only the events whose title has this pattern, in any case. Default: all.',
   },
+  where: {
+    schema: list(verbatim({ pattern: /^[^=]+=/, form: 'name=regex', word: 'name=regex', max: 4_096 }), {
+      commas: false,
+    }),
+    description: 'Takes only the events whose column or ICS property has this pattern, in any case. Can be repeated.',
+  },
+  column: {
+    schema: list(
+      text({
+        pattern: new RegExp(`^[^=]+=(${columnRoles.join('|')})$`),
+        form: `name=role, with one of ${columnRoles.join(', ')}`,
+        word: 'name=role',
+      }),
+      { commas: false },
+    ),
+    description:
+      'Role of a CSV column: date, until (the last day), end (the day after it), open, closed, note or ignore. Can be repeated.',
+  },
+  encoding: {
+    schema: text({ max: 64, word: 'name' }),
+    description: 'Encoding of the files that are not Unicode, such as shift_jis, gbk, big5 or windows-1252.',
+  },
   open: {
     schema: text({ max: 4_096, word: 'regex' }),
-    default: '补班|補班|上班',
+    default: '(?<![不无無免停非消][止用需必要须須再予补補行]*)(补班|補班|上班)|[(（]班[)）]',
     description: 'Events whose title has this pattern are working days.',
   },
   years: {

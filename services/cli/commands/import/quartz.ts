@@ -74,12 +74,19 @@ function mapJob(entry: Entry, job: Row, trigger?: Row): void {
   entry.javaClass(job.word('job_class_name'));
   // The data of the trigger overrides that of its job.
   const data = [...new Map([...readJobData(job.blob), ...(trigger === undefined ? [] : readJobData(trigger.blob))])];
-  const params = data.filter(([, value]) => value !== undefined).toSorted(([a], [b]) => (a < b ? -1 : 1));
-  const objects = data.flatMap(([name, value]) => (value === undefined ? [quoted(name)] : []));
-  if (objects.length > 0)
-    entry.note(`Java objects, and texts with emoji, in its job data are not taken: ${objects.join(', ')}`);
+  const params = data
+    .flatMap(([name, { text }]) => (text === undefined ? [] : [[name, text] as const]))
+    .toSorted(([a], [b]) => (a < b ? -1 : 1));
+  const objects = data.flatMap(([name, { isJson }]) => (isJson ? [quoted(name)] : []));
+  const lost = data.flatMap(([name, { isIncomplete }]) => (isIncomplete ? [quoted(name)] : []));
+  if (objects.length > 0) entry.note(`Java objects in its job data become JSON: ${objects.join(', ')}`);
+  if (lost.length > 0)
+    entry.note(
+      `it is suspended, because its job data cannot be read in full: ${lost.join(', ')}; complete it, and resume it`,
+    );
   if (job.flag('is_update_data')) entry.note('a run cannot change the job data for the next one');
   entry.set({
+    suspended: lost.length > 0 || undefined,
     ext_params: params.length > 0 ? Object.fromEntries(params) : undefined,
     ...(job.flag('is_nonconcurrent') ? { blocking_policy: { strategy: 'SERIAL' } } : { rely_on_prev_cycle: false }),
     on_worker_loss: job.flag('requests_recovery') ? undefined : 'FAIL',

@@ -119,7 +119,12 @@ function mapPolicies(entry: Entry, row: Row): void {
 }
 
 function mapChildren(entry: Entry, row: Row, entries: ReadonlyMap<string, Entry>): void {
-  const ids = new Set(row.text('child_jobid').match(/\d+/g)?.map(Number));
+  const ids = new Set(
+    row
+      .text('child_jobid')
+      .match(/\d+(\.0+\b)?/g)
+      ?.map(Number),
+  );
   const followers: string[] = [];
   for (const id of ids) {
     const child = entries.get(`xxl-${id}`);

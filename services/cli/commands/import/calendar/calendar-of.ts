@@ -1,5 +1,6 @@
-import { formatRange } from '../../../../../shared/calendar/day-ranges.js';
-import { dayMs, formatDate, toCivilDate } from '../../../../../shared/schedule/civil-date.js';
+import { formatRange, wholeDay } from '../../../../../shared/calendar/day-ranges.js';
+import { RuleSet } from '../../../../../shared/calendar/rule-set.js';
+import { dayMs, formatDate, toCivilDate, toDayNumber, weekdayOf } from '../../../../../shared/schedule/civil-date.js';
 import { titleOf } from '../entry.js';
 import type { CalendarEvent } from './calendar-event.js';
 
@@ -50,4 +51,26 @@ export function lastYearOf(events: readonly CalendarEvent[]): number {
     return dates.length === 0 ? [] : [!isRecurring && isBegun ? last - 1 : last];
   });
   return Math.min(...lastYears);
+}
+
+/** Returns a test of whether rules close all of a day. */
+export function closedBy(rules: readonly FileRule[]): (day: number) => boolean {
+  const set = new RuleSet(rules);
+  return (day) => set.apply(set.deciding(day), wholeDay).length === 0;
+}
+
+/** Counts the days from Monday to Friday that the rules close, in each year in which an event begins. */
+export function closedWeekdays(
+  events: readonly CalendarEvent[],
+  rules: readonly FileRule[],
+): [year: number, days: number][] {
+  const isClosed = closedBy(rules);
+  const years = new Set(events.map(({ from }) => toCivilDate(Math.floor(from / dayMs)).year));
+  return [...years]
+    .toSorted((a, b) => a - b)
+    .map((year) => {
+      const first = toDayNumber(year, 1, 1);
+      const days = Array.from({ length: toDayNumber(year + 1, 1, 1) - first }, (_, at) => first + at);
+      return [year, days.filter((day) => weekdayOf(day) % 6 !== 0 && isClosed(day)).length];
+    });
 }

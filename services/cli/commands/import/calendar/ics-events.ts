@@ -3,12 +3,13 @@ import { runInNewContext } from 'node:vm';
 import ICAL from 'ical.js';
 import { messageOf } from '../../../../../shared/errors/lts-error.js';
 import { quoted } from '../../../../../shared/errors/quoted.js';
-import { dayMs, formatDate, toDayNumber } from '../../../../../shared/schedule/civil-date.js';
+import { dayMs, formatDate, parseDate, toCivilDate, toDayNumber } from '../../../../../shared/schedule/civil-date.js';
 import { zoneOf } from '../../../../../shared/schedule/zone.js';
-import { readText, UnknownEncoding } from '../../../../../shared/text/read-text.js';
+import { readText } from '../../../../../shared/text/read-text.js';
 import { UsageError } from '../../../usage-error.js';
 import { ianaName } from '../entry.js';
-import { type CalendarEvent, maxEvents } from './calendar-event.js';
+import { appleDayProperty, type CalendarEvent, maxEvents } from './calendar-event.js';
+import { daysByPeriod, hasPosition } from './rule-days.js';
 
 export interface IcsOptions {
   /** Zone into which times are converted. Default: that of the file for times in UTC; others stay as they are. */
@@ -25,7 +26,7 @@ interface Occurrence {
   zoneId?: string | undefined;
 }
 
-/** Maximum time to read a file. ical.js searches without end for a rule that no day fits. */
+/** Maximum time to read a file. ical.js searches without end for an hourly rule that no day fits. */
 const readTimeoutMs = 30_000;
 const fold = /(?:\r\n?|\n)[ \t]/g;
 
@@ -33,7 +34,11 @@ const fold = /(?:\r\n?|\n)[ \t]/g;
 export function icsEvents(name: string, bytes: Buffer, options: IcsOptions): CalendarEvent[] {
   const reader = new IcsReader(options);
   try {
-    runInNewContext('read()', { read: () => reader.read(mended(textOf(bytes))) }, { timeout: readTimeoutMs });
+    runInNewContext(
+      'read()',
+      { read: () => reader.read(mended(readText(unfolded(bytes)))) },
+      { timeout: readTimeoutMs },
+    );
   } catch (error) {
     const isTimeout = (error as { code?: string }).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT';
     const cause = isTimeout ? 'its rule fits no day, or takes too long' : messageOf(error).slice(0, 300);
@@ -42,15 +47,10 @@ export function icsEvents(name: string, bytes: Buffer, options: IcsOptions): Cal
   return reader.events;
 }
 
-function textOf(bytes: Buffer): string {
-  try {
-    return readText(bytes);
-  } catch (error) {
-    // Some programs fold lines within a character.
-    const unfolded = Buffer.from(bytes.toString('latin1').replaceAll(fold, ''), 'latin1');
-    if (error instanceof UnknownEncoding && isUtf8(unfolded)) return readText(unfolded);
-    throw error;
-  }
+/** Joins the lines of a file in UTF-8 that is folded within a character. Returns any other file as it is. */
+export function unfolded(bytes: Buffer): Buffer {
+  const joined = isUtf8(bytes) ? bytes : Buffer.from(bytes.toString('latin1').replaceAll(fold, ''), 'latin1');
+  return isUtf8(joined) ? joined : bytes;
 }
 
 /** Mends what common publishers write against the standard: empty rules, and dates that are not marked as such. */
@@ -59,7 +59,12 @@ function mended(text: string): string {
     .replaceAll(fold, '')
     .split(/\r\n?|\n/)
     .map((line) =>
-      line.trim().replace(/^(DTSTART|DTEND|EXDATE|RDATE|RECURRENCE-ID)\b[^:]*:([\d,]+)$/i, '$1;VALUE=DATE:$2'),
+      line
+        .trim()
+        .replace(
+          /^(DTSTART|DTEND|EXDATE|RDATE|RECURRENCE-ID)\b(?:[^:]*(;RANGE=\w+))?[^:]*:([\d,]+)$/i,
+          '$1$2;VALUE=DATE:$3',
+        ),
     )
     .filter((line) => line !== '' && !/^RRULE:$/i.test(line))
     .join('\r\n');
@@ -111,36 +116,34 @@ class IcsReader {
     const isSeries = event.isRecurring();
     const leftOut = isSeries ? [...replaced, ...timesOf(component, 'exdate').map(({ start }) => start)] : [];
     const keys = new Set(leftOut.map((time) => (startDate.isDate ? `day ${this.#dayOf(time)}` : keyOf(time))));
+    const shared = { title, isRecurring, ...meaningOf(component) };
     const listed = timesOf(component, 'rdate');
-    for (const { start, end, zoneId = startZone } of [...this.#byRule(event), ...listed]) {
-      if (keys.size > 0 && keysOf(start, zoneId).some((key) => keys.has(key))) continue;
+    const occurrences = shared.fault === undefined ? [...this.#byRule(event), ...listed] : [{ start: startDate }];
+    for (const { start, end, zoneId = startZone } of occurrences) {
+      if (shared.fault === undefined && keys.size > 0 && keysOf(start, zoneId).some((key) => keys.has(key))) continue;
       const from = this.#local(start, zoneId);
       const last = end === undefined ? from + length : this.#local(end, zoneId);
       // Some publishers give the first day as the end, too.
       const [first, until] = last > from ? [from, last] : wholeDayOf(from);
-      if (this.events.push({ title, from: first, until, isRecurring }) > maxEvents)
+      if (this.events.push({ ...shared, from: first, until }) > maxEvents)
         throw new Error(`the file has more than ${maxEvents.toLocaleString('en-US')} occurrences`);
     }
   }
 
   /** Returns the occurrences of an event by its rule, or its start if it has none. */
   *#byRule({ component, startDate, endDate }: ICAL.Event): Generator<Occurrence> {
-    // ical.js ignores other calendars than the Gregorian.
-    if (/"rscale":"(?!gregorian)/i.test(JSON.stringify(component.jCal))) throw new Error('RSCALE is not supported');
     const rules = component.getAllProperties('rrule').map((each) => each.getFirstValue() as ICAL.Recur);
     if (rules.length === 0) yield { start: startDate };
+    const zone = ianaName(timesOf(component, 'dtstart')[0]?.zoneId ?? '-');
     for (const rule of rules) {
       if (rule.until !== null && startDate.isDate)
         rule.until = ICAL.Time.fromDateString(formatDate(this.#dayOf(rule.until)));
-      const isLeapDay = rule.freq === 'YEARLY' && startDate.month === 2 && startDate.day === 29;
-      // The iterator of a whole event misses some EXDATEs, and periods in RDATE.
-      const iterator = rule.iterator(startDate);
-      for (let time = iterator.next(); time && time.year <= this.#options.lastYear; time = iterator.next()) {
-        // ical.js moves a 29 February that a year lacks to 1 March.
-        const isMoved = isLeapDay && time.month === 3 && time.day === 1;
-        const endYear = time.year + (endDate.year - startDate.year);
-        if (!isMoved && endYear >= this.#options.firstYear) yield { start: time.clone() };
-      }
+      else if (rule.until?.isDate === true) rule.until = timeAt(wallOf(rule.until) + dayMs - 1_000, startDate);
+      // Without a VTIMEZONE, ical.js would compare the local start with an end in UTC.
+      else if (rule.until?.zone === ICAL.Timezone.utcTimezone && zone !== undefined)
+        rule.until = timeAt(wallOf(rule.until) + zoneOf(zone).at(wallOf(rule.until)).offset, startDate);
+      for (const start of timesByRule(rule, startDate, this.#options.lastYear))
+        if (start.year + (endDate.year - startDate.year) >= this.#options.firstYear) yield { start };
     }
   }
 
@@ -164,6 +167,67 @@ class IcsReader {
     const instant = time.zone === ICAL.Timezone.localTimezone ? instantOf(wall, zoneId) : time.toUnixTime() * 1_000;
     return instant + zoneOf(wanted).at(instant).offset;
   }
+}
+
+/** Reads the properties of an event that say more than its times. */
+function meaningOf(component: ICAL.Component): Pick<CalendarEvent, 'fields' | 'open' | 'fault'> {
+  const written = new Map<string, string>();
+  for (const [name, , , ...values] of component.jCal[1] as [string, unknown, string, ...unknown[]][]) {
+    const texts = values.map((value) => (typeof value === 'string' ? value : JSON.stringify(value)));
+    written.set(name, [written.get(name) ?? [], texts].flat().join(','));
+  }
+  const fields = new Map([['status', 'CONFIRMED'], ['transp', 'OPAQUE'], ...written]);
+  const date = fields.get('dtstart')?.slice(0, 10) ?? '';
+  // ical.js would move 30 February into March.
+  if (/^[1-9]/.test(date) && parseDate(date) === undefined)
+    return { fields, fault: `its start ${quoted(date)} is no date` };
+  const special = fields.get(appleDayProperty);
+  const open = special === undefined ? undefined : special === 'ALTERNATE-WORKDAY';
+  const unsupported = [
+    /"rscale":"(?!gregorian)|"skip":"(?!omit)/i.test(fields.get('rrule') ?? '') && 'RSCALE',
+    /"by(?!(second|minute|hour|day|monthday|yearday|weekno|month|setpos)")/i.test(fields.get('rrule') ?? '') &&
+      'a part of its RRULE',
+    fields.has('exrule') && 'EXRULE',
+    component.getFirstProperty('recurrence-id')?.getFirstParameter('range') !== undefined && 'RANGE',
+    open === false && special !== 'WORK-HOLIDAY' && `the special day ${quoted(special ?? '')}`,
+  ].find((name) => name !== false);
+  return { fields, open, fault: unsupported && `${unsupported} is not supported` };
+}
+
+/** Yields the times of a rule up to the end of a year. */
+function* timesByRule(rule: ICAL.Recur, start: ICAL.Time, lastYear: number): Generator<ICAL.Time> {
+  if (!/^(YEAR|MONTH|WEEK|DAI)LY$/.test(rule.freq)) {
+    const iterator = rule.iterator(start);
+    for (let time = iterator.next(); time && time.year <= lastYear; time = iterator.next()) yield time.clone();
+    return;
+  }
+  const { BYHOUR = [start.hour], BYMINUTE = [start.minute], BYSECOND = [start.second], BYSETPOS } = rule.parts;
+  const seconds = BYHOUR.flatMap((hour) =>
+    BYMINUTE.flatMap((minute) => BYSECOND.map((second) => (hour * 60 + minute) * 60 + second)),
+  );
+  const offsets = start.isDate ? [0] : seconds.map((second) => second * 1_000).toSorted((a, b) => a - b);
+  // The calendar repeats after 28 years.
+  const lastDay = toDayNumber(Math.max(lastYear, start.year + 28), 12, 31);
+  let count = 0;
+  for (const days of daysByPeriod(rule, Math.floor(wallOf(start) / dayMs), lastDay)) {
+    if (days.length * offsets.length > maxEvents) throw new Error('its rule has too many occurrences');
+    const walls = days.flatMap((day) => offsets.map((offset) => day * dayMs + offset));
+    for (const [at, wall] of walls.entries()) {
+      if (wall < wallOf(start) || !hasPosition(BYSETPOS, at + 1, walls.length)) continue;
+      const time = timeAt(wall, start);
+      if (time.year > lastYear || (rule.until !== null && time.compare(rule.until) > 0)) return;
+      yield time;
+      if (++count === rule.count) return;
+    }
+  }
+  if (count === 0) throw new Error('its rule fits no day');
+}
+
+/** Makes a time from a wall clock, with the zone and the type of another. */
+function timeAt(wall: number, { zone, isDate }: ICAL.Time): ICAL.Time {
+  const at = new Date(wall);
+  const time = { hour: at.getUTCHours(), minute: at.getUTCMinutes(), second: at.getUTCSeconds() };
+  return new ICAL.Time({ ...toCivilDate(Math.floor(wall / dayMs)), ...time, isDate }, zone);
 }
 
 /** Returns the values of all properties with a name. */

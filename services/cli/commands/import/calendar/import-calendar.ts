@@ -1,37 +1,35 @@
 import { kindNamed } from '../../../../../shared/catalog/kinds.js';
 import type { ValuesOf } from '../../../../../shared/config/settings.js';
-import { LtsError, messageOf } from '../../../../../shared/errors/lts-error.js';
-import { dayMs, lastYear, toCivilDate } from '../../../../../shared/schedule/civil-date.js';
+import { LtsError } from '../../../../../shared/errors/lts-error.js';
+import { quoted } from '../../../../../shared/errors/quoted.js';
+import { dayMs, formatDate, lastYear, toCivilDate } from '../../../../../shared/schedule/civil-date.js';
 import { systemClock } from '../../../../../shared/time/clock.js';
 import type { ClientHandler } from '../../../command.js';
-import { startOf } from '../../../job-input/csv-rows.js';
-import { readInput } from '../../../options/read-input.js';
 import { formatRows } from '../../../output/columns.js';
 import type { Output } from '../../../output/output.js';
 import { UsageError } from '../../../usage-error.js';
 import { fromFileForm } from '../../catalog/file-form.js';
 import { yamlOf } from '../../../../../shared/definitions/yaml-text.js';
 import { titleOf, zoneOption } from '../entry.js';
-import { withInputFile } from '../input-file.js';
 import type { importCalendarOptions } from '../options.js';
-import type { CalendarEvent } from './calendar-event.js';
-import { lastYearOf, rulesOf } from './calendar-of.js';
-import { csvEvents } from './csv-events.js';
+import { closedBy, closedWeekdays, type FileRule, lastYearOf, rulesOf } from './calendar-of.js';
+import { type HolidayFile, readHolidayFile } from './holiday-file.js';
+import { type DecidedEvent, Selection } from './selection.js';
 
 type Options = ValuesOf<typeof importCalendarOptions>;
 
-const maxIcsMiB = 16;
-
 /** lts import calendar: prints holiday files as a calendar for `lts apply`, and their titles. */
 export const importCalendar: ClientHandler<Options> = async ({ args, options, output }) => {
-  const [match, open] = [patternOf('--match', options.match ?? ''), patternOf('--open', options.open)];
   const thisYear = toCivilDate(Math.floor(systemClock.now() / dayMs)).year;
-  const read: CalendarEvent[][] = [];
-  for (const file of args) if (file !== undefined) read.push(await readEvents(file, options, thisYear, output));
-  const events = read.flat().map((event) => ({ ...event, open: event.open ?? open.test(event.title) }));
-  const taken = events.filter(({ title }) => match.test(title));
-  printTitles(events, match, output);
-  if (taken.length === 0) throw new UsageError(events.length === 0 ? 'there are no events' : 'no title fits --match');
+  const events = await readEvents(
+    args.filter((file) => file !== undefined),
+    options,
+    thisYear,
+    output,
+  );
+  const taken = events.filter(({ outcome }) => outcome !== 'LEFT_OUT');
+  printTitles(events, output);
+  if (taken.length === 0) throw new UsageError('no holiday fits --match and --where');
   const year = lastYearOf(taken);
   const weekend = options.weekend === undefined ? [] : [{ days: options.weekend }];
   const calendar = {
@@ -44,40 +42,48 @@ export const importCalendar: ClientHandler<Options> = async ({ args, options, ou
   } catch (error) {
     throw error instanceof LtsError ? new UsageError(`the calendar would be refused: ${error.message}`) : error;
   }
+  checkWeekends(events, weekend);
   output.data({ calendars: [calendar] }, () => yamlOf({ calendars: [calendar] }));
+  const counts = closedWeekdays(taken, calendar.rules).map(([each, days]) => `${days} in ${each}`);
+  output.message(`closed days from Monday to Friday: ${counts.join(', ')}`);
   if (year < thisYear) output.message(`warning: the events end in ${year}`);
   if (options.weekend === undefined) output.message('weekends stay open; to close them, add --weekend SAT-SUN');
   return 'ok';
 };
 
-function patternOf(flag: string, source: string): RegExp {
-  try {
-    return new RegExp(source, 'i');
-  } catch (error) {
-    throw new UsageError(`${flag}: ${messageOf(error)}`);
+async function readEvents(
+  paths: readonly string[],
+  options: Options,
+  thisYear: number,
+  output: Output,
+): Promise<DecidedEvent[]> {
+  const selection = new Selection(options);
+  const years = { firstYear: thisYear, lastYear: Math.min(thisYear + options.years - 1, lastYear) };
+  const readOptions = { ...options, ...years, zone: zoneOption(options.zone), roles: selection.roles };
+  const files: HolidayFile[] = [];
+  for (const path of paths) files.push(await readHolidayFile(path, readOptions));
+  if (files.every(({ events }) => events.length === 0)) throw new UsageError('there are no events');
+  selection.checkNames(files);
+  return files.flatMap((file) => selection.decide(file, (text) => output.message(`warning: ${text}`)));
+}
+
+/** Throws UsageError for "no holiday" on a weekend, which is a make-up day in some files and an ordinary weekend in others. */
+function checkWeekends(events: readonly DecidedEvent[], weekend: readonly FileRule[]): void {
+  const isWeekend = closedBy(weekend);
+  for (const { outcome, deniedBy, from, until } of events) {
+    if (outcome !== 'LEFT_OUT' || deniedBy === undefined) continue;
+    for (let day = Math.floor(from / dayMs); day * dayMs < Math.min(until, from + 7 * dayMs); day++)
+      if (isWeekend(day))
+        throw new UsageError(
+          `${formatDate(day)} is on a weekend and is listed as no holiday; make such days working days with --column ${quoted(`${deniedBy}=closed`)}, or take only the holidays with --where ${quoted(`${deniedBy}=REGEX`)}`,
+        );
   }
 }
 
-function readEvents(file: string, options: Options, thisYear: number, output: Output): Promise<CalendarEvent[]> {
-  const zone = zoneOption(options.zone);
-  return withInputFile(file, async (path, name) => {
-    const start = await startOf(path);
-    if (/^\s*BEGIN:VCALENDAR/i.test(start)) {
-      const { icsEvents } = await import('./ics-events.js');
-      const years = { firstYear: thisYear, lastYear: Math.min(thisYear + options.years - 1, lastYear) };
-      return icsEvents(name, readInput(path, maxIcsMiB, 'export fewer years'), { zone, ...years });
-    }
-    const { events, unread } = await csvEvents(path, start, options.dateOrder);
-    if (unread.length > 0) output.message(`warning: these columns of ${name} are not read: ${unread.join(', ')}`);
-    return events;
-  });
-}
-
 /** Prints what each title has become, because files also list days that are not free. */
-function printTitles(events: readonly CalendarEvent[], match: RegExp, output: Output): void {
+function printTitles(events: readonly DecidedEvent[], output: Output): void {
   const counts = new Map<string, [string, number, string]>();
-  for (const { title, open } of events) {
-    const outcome = !match.test(title) ? 'LEFT_OUT' : open ? 'OPEN' : 'CLOSED';
+  for (const { title, outcome } of events) {
     const key = `${outcome} ${title}`;
     counts.set(key, [outcome, (counts.get(key)?.[1] ?? 0) + 1, titleOf(title)]);
   }

@@ -4,32 +4,37 @@ import { readChunks } from '../../../job-input/lines.js';
 import { UsageError } from '../../../usage-error.js';
 import { withInputFile } from '../input-file.js';
 import { readSqlDump } from './sql-dump.js';
-import { describeTable, hasColumns, Tables, type TableSpec } from './tables.js';
+import { describeTable, hasColumns, otherTables, Tables, type TableSpec } from './tables.js';
 
 const sqlSigns = /^\s*(--|\/\*|(create|insert|replace)\s)/im;
 
 /** Reads the wanted tables from dumps, and from CSV files with one table each. Throws UsageError. */
 export async function readTables(files: readonly string[], specs: readonly TableSpec[]): Promise<Tables> {
   const tables = new Tables(specs);
+  const wanted = `one of these tables and columns: ${specs.map(describeTable).join('; ')}`;
   for (const file of files)
     await withInputFile(file, async (path, name) => {
-      const before = tables.found;
-      await readFile(name, path, tables);
-      if (tables.found === before)
-        throw new UsageError(
-          `${name} is neither an SQL dump nor CSV with a header of one of these tables and columns: ${specs.map(describeTable).join('; ')}`,
-        );
+      const { found, misfits } = tables;
+      const format = await readFile(name, path, tables);
+      const isOtherTable = format === 'sql' ? tables.misfits === misfits : otherTables.test(basename(name));
+      if (tables.found === found && !isOtherTable)
+        throw new UsageError(`${name} is neither an SQL dump nor CSV with a header of ${wanted}`);
     });
+  if (tables.found === 0) throw new UsageError(`no file has ${wanted}`);
   return tables;
 }
 
-async function readFile(name: string, path: string, tables: Tables): Promise<void> {
+async function readFile(name: string, path: string, tables: Tables): Promise<'sql' | 'csv' | undefined> {
   const start = await startOf(path);
   if (start.startsWith('\x1f')) throw new UsageError(`${name} is compressed; unpack it, or pipe it from zcat to -`);
   // A list of columns in SQL looks like a header.
   const [beforeSql = ''] = start.split(/^\s*(?:create|insert|replace)\s/im);
   const header = findCsvHeader(beforeSql, (names) => tables.specs.some((spec) => hasColumns(spec, names)));
-  if (header === undefined) return sqlSigns.test(start) ? readSqlDump(name, readChunks(path), tables) : undefined;
+  if (header === undefined) {
+    if (!sqlSigns.test(start)) return undefined;
+    await readSqlDump(name, readChunks(path), tables);
+    return 'sql';
+  }
   const { names, dialect } = header;
   const fitting = tables.specs.filter((spec) => hasColumns(spec, names));
   const spec = fitting.find((each) => fitting.length === 1 || basename(name).toLowerCase().includes(each.name));
@@ -48,6 +53,7 @@ async function readFile(name: string, path: string, tables: Tables): Promise<voi
       );
     isHeader = false;
   }
+  return 'csv';
 }
 
 /** Returns the bytes of a cell. Tools write NULL in three ways, and blobs in hexadecimal digits. */

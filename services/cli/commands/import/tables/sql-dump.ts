@@ -1,6 +1,7 @@
+import { maxRecordBytes } from '../../../job-input/lines.js';
 import { UsageError } from '../../../usage-error.js';
 import { cutOff, type SqlToken, SqlTokenizer, unquoted } from './sql-tokens.js';
-import type { Tables } from './tables.js';
+import type { Tables, Unreadable } from './tables.js';
 
 /** A part of the parser. `yield` gives it the next token that is no comment. */
 type Parser<T = void> = Generator<void, T, SqlToken>;
@@ -11,6 +12,10 @@ const constraintWords = /^(primary|unique|key|index|foreign|constraint|fulltext|
 const maxColumns = 4_096;
 /** Number of tokens of -1.5. */
 const maxLiteralTokens = 4;
+const mySqlComment = /^(\/\*M?!|#|-- (MySQL|MariaDB)( dump |\s*$))|Server Type\s*: (MySQL|MariaDB)/i;
+const mySqlWords = /^(auto_increment|innodb|utf8mb4|_binary)$/;
+const backslashRemedy =
+  'only MySQL reads that as an escape, and nothing shows that the file is from MySQL. If it is, add the first line "-- MySQL"; otherwise export the tables as CSV';
 
 /** Reads the rows that `tables` wants from a dump of MySQL or MariaDB, and skips all else. Throws UsageError. */
 export async function readSqlDump(file: string, chunks: AsyncIterable<Buffer>, tables: Tables): Promise<void> {
@@ -22,6 +27,7 @@ export async function readSqlDump(file: string, chunks: AsyncIterable<Buffer>, t
   let lacksLastComment = false;
   const tokenizer = new SqlTokenizer(file, (token) => {
     lastLine = token.line;
+    dump.checkDialect(token);
     if (token.kind !== 'comment') return void parser.next(token);
     const text = token.bytes.toString('latin1', 0, 40);
     if (text.startsWith('-- PostgreSQL database dump'))
@@ -41,6 +47,8 @@ class SqlDump {
   readonly #tables: Tables;
   #isInStatement = false;
   #isLocked = false;
+  #isMySql = false;
+  #previous: SqlToken | undefined;
 
   constructor(file: string, tables: Tables) {
     this.#file = file;
@@ -51,11 +59,39 @@ class SqlDump {
     return this.#isInStatement || this.#isLocked;
   }
 
+  /** Looks for signs of MySQL in each token. Until then, throws UsageError for one that its rules would misread. */
+  checkDialect(token: SqlToken): void {
+    if (this.#isMySql) return;
+    const { kind, bytes, line } = token;
+    this.#isMySql =
+      kind === 'comment'
+        ? mySqlComment.test(bytes.toString('latin1', 0, 1_000))
+        : kind === 'name' || mySqlWords.test(keyOf(token));
+    if (kind === 'comment') return;
+    const before = this.#previous ?? token;
+    this.#previous = token;
+    const isBracketName =
+      isMark(token, '[') && (isMark(before, '.') || /^(table|insert|into|use)$/.test(keyOf(before)));
+    const isBatchEnd = keyOf(token) === 'go' && before.line < line && !isMark(before, ',') && !isMark(before, '(');
+    if (isBracketName || isBatchEnd)
+      throw new UsageError(
+        `${this.#file} is a script of SQL Server, as line ${line} shows; export each table as CSV with a header`,
+      );
+    // In other dialects the value ends here, and the rows after it would pass as text.
+    if (kind === 'string' && /(?<!\\)(\\\\)*\\'\s*[,)]/.test(bytes.toString('latin1')))
+      throw new UsageError(`${this.#file}: line ${line} has a backslash before a quote; ${backslashRemedy}`);
+  }
+
   *statements(): Parser {
     for (;;) {
       this.#isInStatement = false;
       let token = yield;
       this.#isInStatement = true;
+      // These lines of Oracle's tools end without a semicolon.
+      while (/^(prompt|rem|set)$/.test(keyOf(token))) {
+        const { line } = token;
+        while (token.line === line && !isMark(token, ';')) token = yield;
+      }
       const verb = keyOf(token);
       if (verb === 'create') token = yield* this.#create();
       else if (verb === 'insert' || verb === 'replace') token = yield* this.#insert();
@@ -103,11 +139,25 @@ class SqlDump {
     do {
       const { line } = (token = yield);
       if (!isMark(token, '(')) throw new UsageError(`${this.#file}: line ${line} has no row where one is expected`);
-      add((yield* this.#list()).map(valueOf), `${this.#file}: line ${line}`);
+      add(
+        (yield* this.#list()).map((tokens) => this.#valueOf(tokens)),
+        `${this.#file}: line ${line}`,
+      );
     } while (isMark((token = yield), ','));
     if (!isMark(token, ';') && keyOf(token) !== 'on')
       throw new UsageError(`${this.#file}: line ${token.line} has neither , nor ; after a row`);
     return token;
+  }
+
+  #valueOf(tokens: readonly SqlToken[]): Buffer | Unreadable {
+    if (tokens.some(({ isTooLong }) => isTooLong))
+      return {
+        what: `a value of more than ${maxRecordBytes / 1024 / 1024} MiB`,
+        remedy: 'leave that row out, or look for an unmatched quote',
+      };
+    if (!this.#isMySql && tokens.some(({ bytes }) => bytes.includes('\\')))
+      return { what: 'a text with a backslash', remedy: backslashRemedy };
+    return valueOf(tokens) ?? { what: 'an expression', remedy: 'export the table with mysqldump or as CSV' };
   }
 
   /** Reads a list up to its closing bracket. Returns the first tokens of each item. */
@@ -154,7 +204,7 @@ function valueOf(tokens: readonly SqlToken[]): Buffer | undefined {
   // A prefix: _binary 'L', N'L' or b'1'.
   if (/^(_\w+|n|b)$/.test(keyOf(first))) return valueOf(rest);
   const text = tokens.map(({ bytes }) => bytes.toString('latin1')).join('');
-  const [, digits, quotedDigits] = /^(?:0x([\da-f]+)|x'([\da-f]*)')$/i.exec(text) ?? [];
+  const [, digits, quotedDigits] = /^(?:0x([\da-f]*)|x'([\da-f]*)')$/i.exec(text) ?? [];
   const hex = digits ?? quotedDigits;
   if (hex !== undefined) return Buffer.from(hex, 'hex');
   if (/^null$/i.test(text)) return Buffer.alloc(0);

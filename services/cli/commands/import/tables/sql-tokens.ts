@@ -6,6 +6,8 @@ export interface SqlToken {
   kind: 'word' | 'name' | 'string' | 'comment' | 'mark';
   bytes: Buffer;
   line: number;
+  /** Whether it is too long to keep, so that `bytes` may lack its middle. */
+  isTooLong: boolean;
 }
 
 const [newline, space, backslash, backtick, dash, slash, star, hash] = Buffer.from('\n \\`-/*#');
@@ -17,6 +19,11 @@ export class SqlTokenizer {
   readonly #file: string;
   readonly #take: (token: SqlToken) => void;
   #rest: Buffer = Buffer.alloc(0);
+  /** Chunks that wait until they are as long as the unfinished token, so that it is not scanned for each of them. */
+  #chunks: Buffer[] = [];
+  #chunkBytes = 0;
+  /** Number of lines in the dropped middle of the unfinished token. Undefined if nothing was dropped. */
+  #droppedLines: number | undefined;
   #line = 1;
 
   constructor(file: string, take: (token: SqlToken) => void) {
@@ -24,9 +31,14 @@ export class SqlTokenizer {
     this.#take = take;
   }
 
-  /** Throws UsageError for a token that is too long. */
   write(chunk: Buffer): void {
-    const bytes = Buffer.concat([this.#rest, chunk]);
+    this.#chunks.push(chunk);
+    if ((this.#chunkBytes += chunk.length) >= Math.min(this.#rest.length, maxRecordBytes / 8)) this.#scan();
+  }
+
+  #scan(): void {
+    const bytes = Buffer.concat([this.#rest, ...this.#chunks]);
+    [this.#chunks, this.#chunkBytes] = [[], 0];
     let at = 0;
     while (at < bytes.length) {
       const byte = bytes[at] ?? 0;
@@ -38,19 +50,34 @@ export class SqlTokenizer {
       const [kind, end] = tokenAt(bytes, at);
       // The next chunk may continue a token that reaches the end of this one.
       if (end === -1 || end >= bytes.length) break;
-      this.#take({ kind, bytes: bytes.subarray(at, end), line: this.#line });
+      const isTooLong = this.#droppedLines !== undefined || end - at > maxRecordBytes;
+      this.#take({ kind, bytes: bytes.subarray(at, end), line: this.#line, isTooLong });
+      this.#line += this.#droppedLines ?? 0;
+      this.#droppedLines = undefined;
       for (; at < end; at++) if (bytes[at] === newline) this.#line++;
     }
     this.#rest = bytes.subarray(at);
-    if (this.#rest.length > maxRecordBytes)
-      throw new UsageError(
-        `${this.#file}: line ${this.#line} begins a value of more than ${maxRecordBytes / 1024 / 1024} MiB, or has an unmatched quote`,
-      );
+    if (this.#rest.length > maxRecordBytes || this.#droppedLines !== undefined) this.#dropMiddle();
+  }
+
+  /** Keeps only the start of the unfinished token, and those last bytes whose meaning depends on the next ones. */
+  #dropMiddle(): void {
+    const rest = this.#rest;
+    const [first] = rest;
+    const isQuoted = quotes.has(first) || first === backtick;
+    const head = isQuoted ? 1 : 2;
+    let at = head;
+    while (at < rest.length - 2)
+      at += isQuoted && (rest[at] === first || (rest[at] === backslash && first !== backtick)) ? 2 : 1;
+    this.#droppedLines ??= 0;
+    for (let each = head; each < at; each++) if (rest[each] === newline) this.#droppedLines++;
+    this.#rest = Buffer.concat([rest.subarray(0, head), rest.subarray(at)]);
   }
 
   /** Throws UsageError if the dump ends within a token. */
   end(): void {
-    this.write(Buffer.from('\n\n'));
+    this.#chunks.push(Buffer.from('\n\n'));
+    this.#scan();
     if (this.#rest.length > 0) throw cutOff(this.#file, this.#line);
   }
 }

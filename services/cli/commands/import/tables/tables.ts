@@ -18,6 +18,13 @@ export interface TableSpec {
 const maxRows = 100_000;
 const maxKeptBytes = 64 * 1024 * 1024;
 
+/** Tables of Quartz and XXL-JOB that hold no jobs, but are exported with those that do. */
+export const otherTables =
+  /(fired_triggers|blob_triggers|paused_trigger_grps|scheduler_state|_calendars|_locks|xxl_job_(lock|log|logglue|log_report|registry|user))(?![_-]?[a-z])/i;
+
+/** Error for a value that does not have the type of its column. */
+export class BadValue extends UsageError {}
+
 /** A row of a table. NULL and a missing column read as empty. */
 export class Row {
   /** Location, such as `jobs.sql: line 12`. */
@@ -49,7 +56,7 @@ export class Row {
     const text = this.word(column);
     if (text === '') return unset;
     if (/^-?\d{1,15}(\.0+)?$/.test(text)) return Number(text);
-    throw new UsageError(`${this.place} has ${column} ${quoted(text)}, which is no whole number of up to 15 digits`);
+    throw new BadValue(`${this.place} has ${column} ${quoted(text)}, which is no whole number of up to 15 digits`);
   }
 
   /** Throws UsageError unless the column has true or false, in the form of any database. */
@@ -57,12 +64,18 @@ export class Row {
     const text = this.word(column);
     if (text === '') return unset;
     if (/^([01](\.0+)?|t|true|y|f|false|n)$/i.test(text)) return /^[1ty]/i.test(text);
-    throw new UsageError(`${this.place} has ${column} ${quoted(text)}, which is neither true nor false`);
+    throw new BadValue(`${this.place} has ${column} ${quoted(text)}, which is neither true nor false`);
   }
 }
 
-/** Takes the values of a row, in the order of its columns, with undefined for an SQL expression. Throws UsageError. */
-export type AddRow = (values: readonly (Buffer | undefined)[], place: string) => void;
+/** A value that cannot be read, such as an SQL expression. It matters only in a column that is kept. */
+export interface Unreadable {
+  what: string;
+  remedy: string;
+}
+
+/** Takes the values of a row, in the order of its columns. Throws UsageError. */
+export type AddRow = (values: readonly (Buffer | Unreadable)[], place: string) => void;
 
 /** The rows of the wanted tables, from all files. */
 export class Tables {
@@ -73,13 +86,15 @@ export class Tables {
   #keptBytes = 0;
   /** How often a wanted table was met, with rows or without. */
   found = 0;
+  /** How often a table had a wanted name, but not its columns. */
+  misfits = 0;
 
   constructor(specs: readonly TableSpec[]) {
     this.specs = specs;
   }
 
   mayWant(name: string): boolean {
-    return this.specs.some((spec) => name.endsWith(spec.name));
+    return !otherTables.test(name) && this.specs.some((spec) => name.endsWith(spec.name));
   }
 
   /** Remembers the columns of a table for rows that do not name them. */
@@ -97,7 +112,7 @@ export class Tables {
     // An INSERT may leave out columns that have a default.
     const defined = this.#columns.get(name) ?? columns;
     const spec = this.specs.find((each) => name.endsWith(each.name) && hasColumns(each, defined));
-    if (spec === undefined) return undefined;
+    if (spec === undefined) return void this.misfits++;
     const rows = this.#rows.get(spec) ?? [];
     this.#rows.set(spec, rows);
     this.found++;
@@ -108,14 +123,15 @@ export class Tables {
           `${place} has ${values.length} values for the ${columns.length} columns of ${name}; the file is cut off or damaged`,
         );
       const texts: Record<string, string> = {};
+      let blob: Buffer = Buffer.alloc(0);
       for (const [at, column] of columns.entries()) {
-        const value = values[at];
+        const value = values[at] as Buffer | Unreadable;
         const isRead = kept.has(column) || column === spec.blob;
-        if (value === undefined && isRead)
-          throw new UsageError(
-            `${place} has an expression as its ${column}; export the table with mysqldump or as CSV`,
-          );
-        if (value === undefined) continue;
+        if (!Buffer.isBuffer(value)) {
+          if (isRead) throw new UsageError(`${place} has ${value.what} as its ${column}; ${value.remedy}`);
+          continue;
+        }
+        if (column === spec.blob) blob = value;
         if (column !== spec.blob && !isUtf8(value))
           throw new UsageError(
             `${place} has a ${column} that is not UTF-8; dump with --default-character-set=utf8mb4, and do not convert the file`,
@@ -127,7 +143,7 @@ export class Tables {
         throw new UsageError(
           `${place}: the tables of jobs have more than ${maxRows.toLocaleString('en-US')} rows or ${maxKeptBytes / 1024 / 1024} MiB; dump and import them in parts`,
         );
-      rows.push(new Row(place, texts, values[columns.indexOf(spec.blob ?? '\0')] ?? Buffer.alloc(0)));
+      rows.push(new Row(place, texts, blob));
     };
   }
 
