@@ -18,6 +18,15 @@ export {
 } from './run/runner.js';
 export { DoNotRetry, Outcome, Postpone, RetryLater, type RetryWhen } from './run/outcome.js';
 export { type AroundHook, type Hooks, withHooks } from './run/hooks.js';
+export { durable } from './durable/durable.js';
+export {
+  type AsJson,
+  type DurableContext,
+  type ReceivedSignal,
+  type StepContext,
+  StepFailed,
+  type StepOptions,
+} from './durable/types.js';
 export { stream } from './streams/stream.js';
 export type { Fetched, FetchRequest, StreamKey, StreamOptions } from './streams/stream-options.js';
 export type { CronStreamWindow, DailyStreamWindow, StreamWindow } from './streams/windows.js';

@@ -18,7 +18,7 @@ import { runJob } from './run/run-job.js';
 import { Run } from './run/run.js';
 import { makeRunnerTable, onThisThread } from './run/runner-table.js';
 import type { RunnerJob, Runners, Shard } from './run/runner.js';
-import { messageOfValue } from './run/settle.js';
+import { messageOfValue } from './run/value-text.js';
 import type { ToStream } from './session/messages.js';
 
 /** Options of `runOnce`: the values in the runner's context. */

@@ -1,4 +1,5 @@
 import type { Reason } from './reasons.js';
+import { shareClass } from './share-class.js';
 
 /** Options of an LtsError. */
 export interface LtsErrorOptions {
@@ -40,6 +41,7 @@ export class LtsError extends Error {
     this.instanceId = options.instanceId;
   }
 }
+shareClass(LtsError, 'LtsError', () => false);
 
 /** The error as an LtsError; anything unknown becomes INTERNAL with its text kept as the cause only. */
 export function toLtsError(error: unknown): LtsError {

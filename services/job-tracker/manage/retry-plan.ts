@@ -5,6 +5,7 @@ import type { RetryJobsRequest__Output } from '../../../shared/grpc/generated/lt
 import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import { compensationIn } from '../../../shared/workflow/journal.js';
 import { withFollowers } from '../../../shared/workflow/order-steps.js';
 import { planAgain } from '../../../shared/workflow/plan-again.js';
 import { proxiedStep, taskOfStep, unknownEnd } from '../../../shared/workflow/step-elsewhere.js';
@@ -40,6 +41,10 @@ export async function planRetry(
   // The parts that a shard or part has added belong to its run, so alone it has nothing to go on from.
   const keeps = (request.only_failed || choosesSteps(request)) && (row.parent === undefined || job.parent?.step);
   if (!keeps) return { again: { repeats: '', rerun: null }, warning: warnings.join() };
+  const compensation = compensationIn(row.runState?.checkpoint);
+  if (compensation) throw new LtsError('NOT_CHANGEABLE', `${compensation}; run all of it again`);
+  if (request.payload !== undefined && row.runState?.checkpoint)
+    warnings.push('the new run keeps the checkpoint, which was made with the former payload');
   const decided = job.workflow ? (await storedSteps(store, row, job.rerun)).rerun : {};
   const rerun = rerunOf(job, decided, request);
   if (job.workflow && row.scheduledAt > 0 && !choosesSteps(request)) await refuseNewSteps(store, row);
@@ -140,7 +145,7 @@ export async function obstacleOf(store: Store, id: string): Promise<string | und
     const there = await store.status.findInstance(task);
     return there && obstacleOf(store, there.id);
   }
-  if (!job.workflow) return undefined;
+  if (!job.workflow) return compensationIn(row.runState?.checkpoint);
   const { resumed, undoing } = await stepsOf(store, row, null);
   let obstacle = undoing;
   for (const inner of resumed.values()) obstacle ??= await obstacleOf(store, inner);

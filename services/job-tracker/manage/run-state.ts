@@ -11,6 +11,7 @@ import { checkStateValue, maxSignals, runStateSince, signalNameCheck } from '../
 import { awaitedSignal } from '../../../shared/job/wait.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import { requireVersion } from '../lead/require-updated.js';
+import { journalPrefix } from '../../../shared/workflow/journal.js';
 import { requireConfirmed } from '../dispatch/require-confirmed.js';
 import { type FindDeps, findBegun } from '../status/find-instance.js';
 import { heldUntil } from '../store/schedule-store.js';
@@ -42,6 +43,8 @@ export async function saveCheckpoint(deps: RunStateDeps, request: SaveCheckpoint
       'ATTEMPT_OVER',
       `the attempt that saves is not the current one of run ${id} in group ${nodeGroup}`,
     );
+  const execution = deps.groups.executions.get(id);
+  if (execution?.fence === fence && value.startsWith(journalPrefix)) execution.lostTimes = 0;
 }
 
 /** Stores a signal in a run, and passes it on to its parts. Returns the id of the run. */

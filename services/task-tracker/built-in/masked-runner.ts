@@ -3,7 +3,8 @@ import type { Mask } from '../../../shared/secrets/mask.js';
 import type { Secrets } from '../../../shared/secrets/secrets-file.js';
 import { DoNotRetry, Outcome, RetryLater } from '../run/outcome.js';
 import type { Runner, RunnerContext, RunnerLog } from '../run/runner.js';
-import { messageOfError, messageOfValue } from '../run/settle.js';
+import { messageOfError } from '../run/error-text.js';
+import { messageOfValue } from '../run/value-text.js';
 import { AttemptSecrets } from './attempt-secrets.js';
 import { RunFailed } from './run-failed.js';
 

@@ -1,6 +1,7 @@
 import { unknownOptions } from '../../../shared/config/unknown-options.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { withDeadline } from '../../../shared/time/deadline.js';
+import { completed } from './lazy-result.js';
 import type { EndedParts, Runner, RunnerContext, Runners, RunnerWithOptions } from './runner.js';
 
 /**
@@ -71,7 +72,7 @@ async function callThrough(
   work: () => unknown,
 ): Promise<unknown> {
   const [hook, ...inner] = hooks;
-  if (hook === undefined) return work();
+  if (hook === undefined) return completed(work());
   let running: Promise<unknown> | undefined;
   let isLate = false;
   const next = (): Promise<unknown> => {

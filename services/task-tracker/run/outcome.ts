@@ -2,7 +2,7 @@ import { systemClock } from '../../../shared/time/clock.js';
 import { parseDuration } from '../../../shared/time/duration.js';
 import { keepDelay } from '../../../shared/time/relative-time.js';
 import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
-import { shareClass } from './share-class.js';
+import { shareClass } from '../../../shared/errors/share-class.js';
 import { watchSleep } from './sleep-use.js';
 
 /** Time of a retry, or end of a sleep: a Date, milliseconds from now, or a duration such as "30s". */

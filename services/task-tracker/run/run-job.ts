@@ -8,6 +8,7 @@ import { runShards } from '../shards/run-shards.js';
 import type { Outbox } from '../report/outbox.js';
 import { JobContext } from './job-context.js';
 import { keepEnding, keptEnding } from './kept-ending.js';
+import { completed, isPromiseLike } from './lazy-result.js';
 import { ownRunners, type Perform, type RunnerTable } from './runner-table.js';
 import type { Run } from './run.js';
 import { settleReturned, settleThrown } from './settle.js';
@@ -66,7 +67,7 @@ export function runJob(run: Run, deps: RunJobDeps): void {
     return onThrown(run, error, deps);
   }
   if (isPromiseLike(returned)) performLater(run, returned, deps);
-  else onReturned(run, returned, deps);
+  else onValue(run, returned, deps);
 }
 
 function callRunner(run: Run, context: JobContext, perform: Perform, { runners, calls }: RunJobDeps): unknown {
@@ -113,9 +114,20 @@ function startTimeout(run: Run, { outbox }: RunJobDeps): void {
 
 function performLater(run: Run, returned: PromiseLike<unknown>, deps: RunJobDeps): void {
   returned.then(
-    (value) => onReturned(run, value, deps),
+    (value) => onValue(run, value, deps),
     (error: unknown) => onThrown(run, error, deps),
   );
+}
+
+function onValue(run: Run, value: unknown, deps: RunJobDeps): void {
+  let result: unknown;
+  try {
+    result = completed(value);
+  } catch (error) {
+    return onThrown(run, error, deps);
+  }
+  if (isPromiseLike(result)) performLater(run, result, deps);
+  else onReturned(run, result, deps);
 }
 
 function onReturned(run: Run, value: unknown, deps: RunJobDeps): void {
@@ -175,10 +187,4 @@ function reportNow(run: Run, { clock, outbox, onEnd }: RunJobDeps): void {
   endAttemptSpan(run);
   outbox.ended(run);
   onEnd(run);
-}
-
-function isPromiseLike(value: unknown): value is PromiseLike<unknown> {
-  return (
-    typeof value === 'object' && value !== null && typeof (value as Partial<PromiseLike<unknown>>).then === 'function'
-  );
 }

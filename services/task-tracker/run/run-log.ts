@@ -4,7 +4,8 @@ import type { Clock } from '../../../shared/time/clock.js';
 import type { Outbox } from '../report/outbox.js';
 import type { RunLine } from '../session/messages.js';
 import type { RunnerLog } from './runner.js';
-import { messageOfError, messageOfValue } from './settle.js';
+import { messageOfError } from './error-text.js';
+import { messageOfValue } from './value-text.js';
 
 /** The first lines of a run, which are sent at once. */
 const firstLines = 1_000;

@@ -5,7 +5,7 @@ import type { WebCall__Output } from '../../../shared/grpc/generated/lts/v1/WebC
 import type { AsInput, CommonFields, OrUndefined } from '../../../shared/job/new-fields.js';
 import type { TraceContext } from '../../../shared/trace/trace-context.js';
 import type { AbortReason } from '../session/messages.js';
-import { shareClass } from './share-class.js';
+import { shareClass } from '../../../shared/errors/share-class.js';
 
 /** The job that a runner gets, as it was submitted. */
 export interface RunnerJob {

@@ -3,7 +3,8 @@ import { capResult } from '../../../shared/text/cap-text.js';
 import { delayOf } from '../../../shared/time/relative-time.js';
 import { DoNotRetry, NotStarted, Outcome, Postpone, RetryLater } from './outcome.js';
 import type { Run } from './run.js';
-import { RunAborted } from './runner.js';
+import { isError, messageOfError } from './error-text.js';
+import { messageOfValue, toPlain } from './value-text.js';
 import { hasSleep, type SleepUse, sleepUse } from './sleep-use.js';
 
 /** Sets the outcome from the runner's return value. */
@@ -24,7 +25,7 @@ function isCompletedPart({ outcome, sawAbort, job }: Run): boolean {
 
 function settleValue(run: Run, value: unknown): void {
   // A returned error counts as a thrown one.
-  if (value instanceof Error) return settleThrown(run, value);
+  if (isError(value)) return settleThrown(run, value);
   if (value instanceof Outcome) return settleUntil(run, value.outcome, value, value.retryAt);
   const message = messageOfValue(value);
   if (run.sawAbort) return settle(run, 'ATTEMPT_OUTCOME_INTERRUPTED', message);
@@ -36,7 +37,7 @@ function settleValue(run: Run, value: unknown): void {
 
 /** Returns the outcome or error with which the return value of a `before` hook ends its attempt, if it does. */
 export function endingOf(value: unknown): Outcome | Error | undefined {
-  if (value instanceof Error) return value;
+  if (isError(value)) return value;
   if (value instanceof Outcome) return value.outcome === 'ATTEMPT_OUTCOME_SUCCESS' ? undefined : value;
   const slip = passedOver(sleepUse.getStore(), messageOfValue(value), value);
   return slip === undefined ? undefined : Outcome.failed(slip);
@@ -86,52 +87,4 @@ function settleUntil(run: Run, outcome: AttemptOutcome__Output, given: Outcome |
     return settle(run, 'ATTEMPT_OUTCOME_INTERRUPTED', given.message);
   settle(run, outcome, given.message, at);
   run.retryDelayMs = delayOf(given, at);
-}
-
-/** Returns a string unchanged, and any other value as JSON. */
-export function messageOfValue(value: unknown): string {
-  if (value === undefined) return '';
-  if (typeof value === 'string') return value;
-  if (value instanceof Outcome) return value.message;
-  try {
-    return JSON.stringify(value, toPlain) ?? '';
-  } catch (error) {
-    // The work is done, so a result that cannot be serialized must not cause a retry.
-    return `(the result is not JSON: ${error instanceof Error ? error.message : 'unknown'})`;
-  }
-}
-
-/** JSON replacer for values that JSON cannot represent. */
-function toPlain(_name: string, value: unknown): unknown {
-  if (value instanceof Map) return Object.fromEntries(value);
-  if (value instanceof Set) return [...value];
-  if (value instanceof Error && Object.keys(value).length === 0) return String(value);
-  return typeof value === 'bigint' ? String(value) : value;
-}
-
-/** Stack frames of this worker, which called the user's code. They and all below them say nothing about the job. */
-const ownFrame =
-  /[/\\]services[/\\]task-tracker[/\\](?:run[/\\](?:run|run-job|runner-pool|runner-thread|thread-runners)|streams[/\\]stream-run)\.js:\d+/;
-const nodeFrame = /^\s+at .*\bnode:(?:internal\/|async_hooks)/;
-
-/** Returns the stack down to the runner. An error that only signals an outcome gives just its message. */
-function textOfError(error: Error): string {
-  if (error instanceof RunAborted || error instanceof DoNotRetry) return error.message;
-  const lines = String(error.stack ?? error).split('\n');
-  const own = lines.findIndex((line) => /^\s+at /.test(line) && ownFrame.test(line));
-  const kept = own < 0 ? lines : lines.slice(0, own);
-  while (nodeFrame.test(kept.at(-1) ?? '')) kept.pop();
-  return kept.join('\n');
-}
-
-/** Formats an error with its causes. */
-export function messageOfError(error: unknown): string {
-  if (!(error instanceof Error)) return typeof error === 'string' ? error : `thrown: ${messageOfValue(error)}`;
-  let text = textOfError(error);
-  let cause = error.cause;
-  for (let depth = 0; cause !== undefined && depth < 5; depth++) {
-    text += `\ncaused by: ${cause instanceof Error ? textOfError(cause) : messageOfValue(cause)}`;
-    cause = cause instanceof Error ? cause.cause : undefined;
-  }
-  return text;
 }

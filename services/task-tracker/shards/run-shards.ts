@@ -12,6 +12,7 @@ import type { OwnerCalls } from '../parts/owner-calls.js';
 import { addInTurns } from './add-shards.js';
 import { dependsOnNodes, namedNodes, planShards, type PlannedShard } from './plan-shards.js';
 import type { RunParts, WaitHooks } from '../parts/run-parts.js';
+import { completed } from '../run/lazy-result.js';
 import { endingOf } from '../run/settle.js';
 
 const awayText = 'not run, because the worker is away or may not run the job';
@@ -28,7 +29,7 @@ export async function runShards(context: ShardedContext, job: Job__Output, steps
   const takesOver = earlier.some(({ count }) => needsWorkers || count === shardCount(sharding));
   // Shards that have run do not run again, so a second `before` would undo their work.
   const prepared = stored.length === 0 && !takesOver ? await steps.before?.(context) : undefined;
-  const ending = endingOf(prepared);
+  const ending = endingOf(await completed(prepared));
   if (ending !== undefined) return ending;
   // Shards of an earlier attempt stay as they are, even if there are other workers now.
   const known = needsWorkers ? stored : [];

@@ -1,9 +1,10 @@
+import { completed } from '../run/lazy-result.js';
 import { formatInstant } from '../../../shared/schedule/instant.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { firstOf, maxErrorCharacters } from '../report/first-of.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
 import { RunAborted, type RunnerContext } from '../run/runner.js';
-import { messageOfError } from '../run/settle.js';
+import { messageOfError } from '../run/error-text.js';
 import type { CheckedStream, StreamKey } from './stream-options.js';
 
 /** An item with its key. Without a `key` option, every item gets a unique one. */
@@ -191,7 +192,7 @@ export class StreamRun {
     const { process, batch } = this.#stream;
     const items = entries.map(({ item }) => item);
     try {
-      throwIfFailure(await process(batch === undefined ? items[0] : items, this.#context));
+      throwIfFailure(await completed(process(batch === undefined ? items[0] : items, this.#context)));
       this.#processed += entries.length;
       for (const { key } of entries) if (typeof key !== 'symbol') this.#done.add(key);
     } catch (error) {

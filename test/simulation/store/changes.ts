@@ -1,3 +1,4 @@
+import { journalPrefix } from '../../../shared/workflow/journal.js';
 import { isDeepStrictEqual } from 'node:util';
 import type { FinalState } from '../../../services/job-tracker/store/instance-state.js';
 import type { EndedQueued, NewlyReady } from '../../../services/job-tracker/store/queue-rows.js';
@@ -60,7 +61,11 @@ export function end(tables: Tables, row: Row, state: FinalState, at: number, mes
   if (row.state !== 'BLOCKED') noteKey(tables, row);
   if (row.dueAt >= heldByKeyUntil) row.dueAt = row.scheduledAt;
   Object.assign(row, { state, endedAt: at, message, worker: { nodeId: '', incarnation: '' } });
-  row.kept &&= { ...row.kept, isAsleep: false, ...(state === 'SUCCEEDED' && { checkpoint: '' }) };
+  row.kept &&= {
+    ...row.kept,
+    isAsleep: false,
+    ...(state === 'SUCCEEDED' && !row.kept.checkpoint?.startsWith(journalPrefix) && { checkpoint: '' }),
+  };
   tables.live.delete(row.seq);
   if (row.owes === undefined || state === 'REPLACED') return undefined;
   const { id, taskId, nodeGroup, owes, outcome, attempts, key, scheduledAt } = row;

@@ -1,3 +1,4 @@
+import { journalPrefix } from '../../../shared/workflow/journal.js';
 import { signalRefusal } from '../../../services/job-tracker/store/common/run-state-columns.js';
 import type {
   RunState,
@@ -24,6 +25,7 @@ export function save(tables: Tables, t: Save): SaveOutcome {
   const row = liveRow(tables, t);
   if (row === undefined || !runs(row) || row.fence !== t.fence) return { kind: 'save', isCurrent: false };
   if (t.sequence > (row.kept?.lastSave ?? 0)) row.kept = { ...row.kept, lastSave: t.sequence, checkpoint: t.value };
+  if (t.value.startsWith(journalPrefix)) row.lostTimes = 0;
   return { kind: 'save', isCurrent: true };
 }
 

@@ -1,6 +1,7 @@
 import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { Wait__Output } from '../../../../shared/grpc/generated/lts/v1/Wait.js';
 import { decisionSignal, readDecision } from '../../../../shared/job/run-state.js';
+import { detailOfEntry, type JournalEntry, readJournal, stateOfEntry } from '../../../../shared/workflow/journal.js';
 import type { ListedStep } from '../../../../shared/workflow/list-steps.js';
 import { withItemSteps } from '../../../../shared/workflow/step-items.js';
 import { describeWait } from '../../output/describe-work.js';
@@ -36,11 +37,19 @@ export function waitEntries({ instance_id: id, job, state, due_at, message, run_
   ];
 }
 
-/** Returns the checkpoint and the signals of a run. */
-export function stateEntries({ run_state: state }: Instance__Output): Entry[] {
+function stepEntry(entry: JournalEntry, hasEnded: boolean): Entry {
+  const state = hasEnded && entry.until !== undefined ? 'ABANDONED' : stateOfEntry(entry);
+  const until = entry.until && !hasEnded ? ` until ${formatTime(entry.until)}` : '';
+  const detail = oneLine(detailOfEntry(entry));
+  return [`step ${entry.name}`, `${state}${until}${detail && `: ${detail}`}`];
+}
+
+/** Returns the checkpoint or the durable steps, and the signals of a run. */
+export function stateEntries({ run_state: state, ended_at: endedAt }: Instance__Output): Entry[] {
+  const steps = readJournal(state?.checkpoint)?.entries.map((entry) => stepEntry(entry, endedAt > 0));
   const signals = Object.entries(state?.signals ?? {}).filter(([name]) => name !== decisionSignal);
   return [
-    ['checkpoint', state?.checkpoint ?? ''],
+    ...(steps ?? [['checkpoint', state?.checkpoint ?? ''] satisfies Entry]),
     ...signals.map(([name, value]): Entry => [`signal ${name}`, oneLine(value) || '(no value)']),
     ['unseen signals', state?.unseen_signals.filter((name) => name !== decisionSignal).join(', ') ?? ''],
   ];

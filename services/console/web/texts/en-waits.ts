@@ -17,6 +17,16 @@ export const enWaits = {
   approved: (by: string): string => (by === '' ? 'Approved' : `Approved by ${by}`),
   rejected: (by: string): string => (by === '' ? 'Rejected' : `Rejected by ${by}`),
   checkpoint: 'Checkpoint',
+  durableSteps: 'Steps',
+  stepStates: {
+    SUCCEEDED: 'Succeeded',
+    FAILED: 'Failed',
+    TIMED_OUT: 'Timed out',
+    RETRYING: 'Waits for its next try',
+    SLEEPING: 'Sleeps',
+    WAITING: 'Waits for a signal',
+    ABANDONED: 'Abandoned',
+  },
   signals: 'Signals',
   unseenSignal: (name: string): string => `${name} (not seen)`,
 };

@@ -19,6 +19,16 @@ export const zhWaits: typeof enWaits = {
   approved: (by) => (by === '' ? '已批准' : `已由 ${by} 批准`),
   rejected: (by) => (by === '' ? '已驳回' : `已由 ${by} 驳回`),
   checkpoint: '检查点',
+  durableSteps: '步骤',
+  stepStates: {
+    SUCCEEDED: '成功',
+    FAILED: '失败',
+    TIMED_OUT: '已超时',
+    RETRYING: '等待重试',
+    SLEEPING: '休眠中',
+    WAITING: '等待信号',
+    ABANDONED: '已放弃',
+  },
   signals: '信号',
   unseenSignal: (name) => `${name}（未被接收）`,
 };

@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { type Decision, decisionSignal, readDecision } from '../../../../shared/workflow/decision.js';
+import { readJournal } from '../../../../shared/workflow/journal.js';
 import { ask } from '../components/dialog.js';
 import { isLive } from '../components/run-table.js';
 import { stateOf, StateMark } from '../components/state.js';
@@ -10,6 +11,7 @@ import { call } from '../state/call.js';
 import { type Job, num, type Run } from '../state/calls.js';
 import { denialReason } from '../state/session.js';
 import { waitTexts } from '../texts/wait-texts.js';
+import { DurableSteps } from './durable-steps.js';
 import type { ShownStep } from './shown-steps.js';
 
 type Wait = NonNullable<Job['wait']>;
@@ -138,14 +140,17 @@ function confirmDecision(run: Run, wait: Wait, name: string, choice: 'approve' |
 }
 
 /** Shows the checkpoint and the signals of a run. Only viewers who may see payloads get them. */
-export function RunState({ run: { run_state: state } }: { run: Run }): JSX.Element | null {
+export function RunState({ run }: { run: Run }): JSX.Element | null {
+  const { run_state: state } = run;
+  const journal = readJournal(state?.checkpoint);
   const words = waitTexts();
   const signals = Object.entries(state?.signals ?? {}).filter(([name]) => name !== decisionSignal);
   const checkpoint = state?.checkpoint ?? '';
   if (checkpoint === '' && signals.length === 0) return null;
   return (
     <section class="details">
-      {checkpoint !== '' && (
+      {journal && <DurableSteps journal={journal} isLive={isLive(run)} />}
+      {checkpoint !== '' && !journal && (
         <div>
           <h2>{words.checkpoint}</h2>
           <Block text={prettyJson(checkpoint) ?? checkpoint} />

@@ -1,3 +1,4 @@
+import { journalPrefix } from '../../../../../shared/workflow/journal.js';
 import type { Database, Statement } from 'better-sqlite3';
 import type { RunStateColumns } from '../../common/run-state-columns.js';
 import { stateCodes } from '../../common/codes.js';
@@ -17,6 +18,7 @@ export interface RunStateSql {
   setDueBy: Statement<[seq: number, dueBy: number]>;
   begin: Statement<[seq: number]>;
   hasFence: Statement<[seq: number, fence: number]>;
+  forgetLosses: Statement<[seq: number]>;
   save: Statement<[seq: number, sequence: number, checkpoint: string]>;
   signal: Statement<[{ seq: number; signals: string; name: string }]>;
   /** For the live and for the ended run. The names are a JSON list. */
@@ -31,6 +33,7 @@ export interface RunStateSql {
 
 export function prepareRunStateSql(db: Database): RunStateSql {
   return {
+    forgetLosses: db.prepare('UPDATE executing SET lost_times = 0 WHERE seq = ? AND lost_times > 0'),
     stored: db.prepare('SELECT is_asleep AS isAsleep, signals, checkpoint FROM run_state WHERE seq = ?'),
     marks: db.prepare(
       'SELECT is_asleep AS isAsleep, is_handed_over AS isHandedOver, due_by AS dueBy FROM run_state WHERE seq = ?',
@@ -66,7 +69,7 @@ export function prepareRunStateSql(db: Database): RunStateSql {
        ON CONFLICT DO UPDATE SET signals = @signals, checkpoint = @checkpoint`),
     keep: db.prepare(
       `UPDATE ended SET (unseen, signals, checkpoint) =
-         (SELECT s.unseen, s.signals, iif(ended.state = ${stateCodes.SUCCEEDED}, NULL, s.checkpoint) FROM run_state s WHERE s.seq = ended.seq)
+         (SELECT s.unseen, s.signals, iif(ended.state = ${stateCodes.SUCCEEDED} AND s.checkpoint NOT GLOB '${journalPrefix}*', NULL, s.checkpoint) FROM run_state s WHERE s.seq = ended.seq)
        WHERE seq = (SELECT seq FROM run_state WHERE seq = ?)`,
     ),
     remove: db.prepare('DELETE FROM run_state WHERE seq = ?'),

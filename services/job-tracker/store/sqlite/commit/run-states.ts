@@ -1,3 +1,4 @@
+import { journalPrefix } from '../../../../../shared/workflow/journal.js';
 import { runStateColumns, runStateOf, signalRefusal } from '../../common/run-state-columns.js';
 import type { RunState, Save, SaveOutcome, See, Signal, SignalOutcome } from '../../run-state-store.js';
 import { heldUntil } from '../../schedule-store.js';
@@ -16,6 +17,7 @@ export function save(w: WriterState, t: Save): SaveOutcome {
   const seq = seqOf(w, t);
   if (seq === undefined || w.states.hasFence.get(seq, t.fence) === undefined) return { kind: 'save', isCurrent: false };
   w.states.save.run(seq, t.sequence, t.value);
+  if (t.value.startsWith(journalPrefix)) w.states.forgetLosses.run(seq);
   w.hasStates = 1;
   return { kind: 'save', isCurrent: true };
 }

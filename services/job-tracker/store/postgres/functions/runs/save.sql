@@ -9,7 +9,9 @@ BEGIN
     RETURN;
   END IF;
   IF p_sequence > coalesce(v_run.last_save, 0) THEN
-    UPDATE lts.live SET last_save = p_sequence, checkpoint = nullif(p_value, '') WHERE seq = v_run.seq;
+    UPDATE lts.live SET last_save = p_sequence, checkpoint = nullif(p_value, ''),
+      lost_times = CASE WHEN starts_with(p_value, '{"lts.durable":') THEN 0 ELSE lost_times END
+    WHERE seq = v_run.seq;
   END IF;
   RETURN NEXT lts.outcome(lts.outcome_kind('saved'), p_ord, NULL);
 END $$;

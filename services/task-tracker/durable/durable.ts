@@ -1,0 +1,65 @@
+import { AsyncResource } from 'node:async_hooks';
+import { listOf, matching, message, milliseconds, refuse, whole } from '../../../shared/job/field-checks.js';
+import { maxSignals, signalNameCheck } from '../../../shared/job/run-state.js';
+import { type Clock, systemClock } from '../../../shared/time/clock.js';
+import { completed } from '../run/lazy-result.js';
+import type { Outcome } from '../run/outcome.js';
+import type { RunnerContext } from '../run/runner.js';
+import { DurableAttempt, type Order } from './durable-attempt.js';
+import type { DurableContext, StepContext } from './types.js';
+
+const nameCheck = matching(/^[^\p{C}]{1,128}$/u, 'give a text of 1 to 128 printable characters', false);
+const optionsCheck = message({ retries: whole(0, 1_000, ''), delay: milliseconds });
+const signalsCheck = listOf(signalNameCheck(false), maxSignals);
+
+/**
+ * Makes a runner whose steps, sleeps and waits are stored. After a sleep, a deployment or a crash the function runs again
+ * from the top, and gets the stored results. So all I/O, time and chance belong inside steps. The context is the last
+ * argument, which also fits `runner` and `onFailure` of a job type.
+ */
+export function durable<Result, Leading extends unknown[] = []>(
+  body: (...args: [...Leading, DurableContext]) => Result,
+): (...args: [...Leading, RunnerContext]) => Promise<Awaited<Result> | Outcome> {
+  return async (...args): Promise<Awaited<Result> | Outcome> => {
+    const at = args.findLastIndex((each) => typeof (each as Partial<RunnerContext> | undefined)?.save === 'function');
+    const context = args[at] as RunnerContext & { clock?: Clock };
+    const attempt = new DurableAttempt(context, context.clock ?? systemClock);
+    const given = args.with(at, contextOf(context, attempt)) as [...Leading, DurableContext];
+    return (await attempt.run(async () => completed(body(...given)))) as Awaited<Result>;
+  };
+}
+
+function contextOf(context: RunnerContext, attempt: DurableAttempt): DurableContext {
+  const call = (name: string, orderOf: () => Order): Promise<unknown> =>
+    attempt.call(name, () => (nameCheck(name, 'the name of a step'), orderOf()));
+  const timeOf = (when: unknown, field: string): number => {
+    if (when instanceof Date && when.getTime() > 0) return when.getTime();
+    return context.now() + Number(milliseconds(typeof when === 'number' ? Math.max(Math.ceil(when), 0) : when, field));
+  };
+  const own: Record<PropertyKey, unknown> = {
+    signal: attempt.abort.signal,
+    step: (name: string, work: (step: StepContext) => unknown, options: unknown = {}) =>
+      call(name, () => {
+        if (typeof work !== 'function') refuse(`the work of step ${name}`, work, 'give a function');
+        const { retries = 3, delay = 30_000 } = optionsCheck(options, `the options of ${name}`) as Record<
+          string,
+          number
+        >;
+        return { work, retries, delayMs: delay, scope: new AsyncResource('lts.step') };
+      }),
+    sleep: (name: string, until: unknown) =>
+      call(name, () => ({ signals: [], until: timeOf(until, `the end of ${name}`) })),
+    waitFor: (name: string, names: unknown, timeout?: unknown) =>
+      call(name, () => ({
+        signals: signalsCheck(names, `the signals of ${name}`) as string[],
+        until: timeout === undefined ? 0 : timeOf(timeout, `the timeout of ${name}`),
+      })),
+    save: () =>
+      call('save', () =>
+        refuse('save', 'called', 'a durable run keeps its steps in the checkpoint; return the value from a step'),
+      ),
+  };
+  const get = (target: RunnerContext, name: PropertyKey): unknown =>
+    Reflect.get(Object.hasOwn(own, name) ? own : target, name);
+  return new Proxy(context, { get }) as unknown as DurableContext;
+}

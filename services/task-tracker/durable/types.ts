@@ -1,0 +1,69 @@
+import { shareClass } from '../../../shared/errors/share-class.js';
+import type { Duration } from '../../../shared/job/new-fields.js';
+import { DoNotRetry, type Outcome, type RetryWhen } from '../run/outcome.js';
+import type { RunnerContext } from '../run/runner.js';
+
+/** A value as it comes back from JSON: a Date is a string. */
+export type AsJson<T> = T extends { toJSON(): infer Json }
+  ? Json
+  : T extends string | number | boolean | null | undefined
+    ? T
+    : T extends object
+      ? { [Name in keyof T]: T[Name] extends CallableFunction ? undefined : AsJson<T[Name]> }
+      : T;
+
+/** The argument of a step's function. */
+export interface StepContext {
+  /** Idempotency key, the same for each try and for a retry of the run with `only_failed`. */
+  readonly key: string;
+  /** Signal that aborts when the attempt should stop. */
+  readonly signal: AbortSignal;
+}
+
+/** Options of a step. */
+export interface StepOptions {
+  /** Number of further tries after an error. Default 3. */
+  retries?: number | undefined;
+  /** Pause before each further try. Default 30 s. */
+  delay?: Duration | undefined;
+}
+
+/** The signal that has ended a wait. */
+export interface ReceivedSignal<Name extends string = string> {
+  name: Name;
+  value: string;
+}
+
+/** The context of a durable runner. Each step, sleep and wait needs a name of its own within the run. */
+export interface DurableContext extends Omit<RunnerContext, 'save' | 'checkpoint' | 'signals'> {
+  /** Runs the function until it has succeeded once, and resolves with its stored result. Rejects with StepFailed. */
+  readonly step: <Result>(
+    name: string,
+    work: (step: StepContext) => Result,
+    options?: StepOptions,
+  ) => Promise<Awaited<Result> extends infer Value ? (Value extends Outcome ? string : AsJson<Value>) : never>;
+  /** Resolves at a Date, or after milliseconds or a duration such as '7d'. The run needs no worker meanwhile. */
+  readonly sleep: (name: string, until: RetryWhen) => Promise<void>;
+  /** Resolves with the first listed signal that the run has, or with undefined at the timeout. Default: no timeout. */
+  readonly waitFor: <Name extends string>(
+    name: string,
+    signals: readonly Name[],
+    timeout?: RetryWhen,
+  ) => Promise<ReceivedSignal<Name> | undefined>;
+}
+
+/** Error of a step that has failed for good. It is the same in each attempt, and fails the run unless it is caught. */
+export class StepFailed extends DoNotRetry {
+  /** Name of the step. */
+  readonly step: string;
+  /** The `code` of the step's error, if it had one. */
+  readonly code: string | number | undefined;
+
+  constructor(step: string, { message, code }: { message: string; code?: string | number }) {
+    super(`step ${step} failed: ${message}`);
+    this.name = 'StepFailed';
+    this.step = step;
+    this.code = code;
+  }
+}
+shareClass(StepFailed, 'StepFailed');
