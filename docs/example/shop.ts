@@ -9,8 +9,8 @@ type Order = z.infer<typeof Order>;
 type Outside = Record<'sendMail' | 'savePdf', (to: string, text: string) => unknown>;
 
 const ofOrder = { node_group: 'shop', payload: Order, max_retry_times: 5, limit_key: (order: Order) => order.customer };
-const mail = jobType({ ...ofOrder, type: 'mail', task_id: ({ id }) => `mail-${id}` });
-const pdf = jobType({ ...ofOrder, type: 'pdf', task_id: ({ id }) => `pdf-${id}` });
+const mail = jobType({ ...ofOrder, type: 'mail', task_id: ({ id }) => id, scope_ids: true });
+const pdf = jobType({ ...ofOrder, type: 'pdf', task_id: ({ id }) => id, scope_ids: true });
 const report = jobType({ type: 'report', node_group: 'shop', task_id: 'report', cron_expression: '0 2 * * *' });
 const outbox = sqlOutbox({ dialect: 'sqlite' });
 

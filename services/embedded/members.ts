@@ -33,7 +33,7 @@ export async function startMembers(
   defaults: Partial<EmbeddedWorker>,
   started: Started,
 ): Promise<Members> {
-  const shared = { trackers: [address], ...(log && { log }), ...(tracing && { tracing }) };
+  const shared = { trackers: [address], ...(log !== undefined && { log }), ...(tracing && { tracing }) };
   const list: readonly EmbeddedWorker[] = Array.isArray(given)
     ? given
     : Object.entries(given as Record<string, Runners>).map(([group, runners]) => ({ nodeGroup: group, runners }));

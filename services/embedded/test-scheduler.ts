@@ -149,18 +149,11 @@ export class PlayedScheduler implements TestScheduler {
 
   async logs(instanceId: string): Promise<string[]> {
     await this.settle({ whileRunning: true });
-    const texts: string[] = [];
-    let token = '';
-    do {
-      const page = await this.call('AdminService/ListLogs', { instance_id: instanceId, page_token: token });
-      texts.push(...page.lines.map(({ text }) => text));
-      token = page.next_page_token;
-    } while (token !== '');
-    return texts;
+    return (await this.client.logs(instanceId)).map(({ text }) => text);
   }
 
-  async attempts(instanceId: string): Promise<Attempt__Output[]> {
-    return (await this.call('AdminService/ListAttempts', { instance_id: instanceId })).attempts;
+  attempts(instanceId: string): Promise<Attempt__Output[]> {
+    return this.client.attempts(instanceId);
   }
 
   close(): Promise<void> {

@@ -32,8 +32,20 @@ import {
   type JobFilter,
   type JobName,
   type JobRetry,
+  type RunName,
 } from './jobs/check-requests.js';
-import { runJob, type RunOptions } from './jobs/run-job.js';
+import {
+  type Attempt,
+  countRuns,
+  explainRun,
+  type Explanation,
+  findRun,
+  type GroupCounts,
+  type LogLine,
+  readAttempts,
+  readLogs,
+} from './jobs/read-runs.js';
+import { runJob, type RunJobDeps, type RunOptions, waitForSuccess } from './jobs/run-job.js';
 import { signalJob } from './jobs/signal-job.js';
 import { EndWaiter, readInstance } from './jobs/wait-for-end.js';
 import { Limits } from './limits/limits.js';
@@ -49,6 +61,7 @@ import { inNamespace, namespaceProblems } from '../../shared/namespace/names.js'
 import { type AppliedDefinitions, applyDefinitions, type Definitions } from './schedules/apply.js';
 import { Schedules } from './schedules/schedules.js';
 import type { JobInput } from '../../shared/job/new-job.js';
+import type { TypedJob } from '../../shared/job/library/typed-job.js';
 import { fromValues } from './submit/pending-job.js';
 import { refusedValue, ResultList } from './submit/submitter.js';
 import { atTestTime } from './submit/test-time.js';
@@ -218,9 +231,10 @@ export class JobClient {
    * in this FailStore; finding it there needs `node_group`. Throws LtsError: INSTANCE_NOT_FOUND, INVALID_ARGUMENT,
    * NO_TRACKER.
    */
-  async cancel(request: JobName): Promise<CancelledJobs> {
+  async cancel(request: RunName): Promise<CancelledJobs> {
     this.#requireOpen();
-    const { instance_id, task_id, node_group } = request;
+    const { instance_id, task_id, node_group }: JobName =
+      typeof request === 'string' ? { instance_id: request } : request;
     const group = node_group || (instance_id ? (await this.get({ instance_id })).job?.node_group : undefined);
     return this.#deps.canceller.cancel({
       instance_id: instance_id ?? '',
@@ -232,18 +246,48 @@ export class JobClient {
   /**
    * Submits a job and resolves with its run once that has SUCCEEDED, even across a failover. `message` is the runner's
    * result, and the job has no payload. Rejects with JobFailed on any other end, with DUPLICATE_IGNORED if another job
-   * of the task is waiting, and with the errors of `submit`. A timeout or abort ends the wait, not the job.
+   * of the task is waiting, and with the errors of `submit`. A timeout or abort ends the wait, not the job. The job of
+   * a type with a `result` schema adds a typed `result`, and rejects with INVALID_ARGUMENT if that was truncated.
    */
+  run<Result>(job: TypedJob<Result>, options?: RunOptions): Promise<Instance & { result: Result }>;
+  run(job: JobInput, options?: RunOptions): Promise<Instance>;
   async run(job: JobInput, options: RunOptions = {}): Promise<Instance> {
-    this.#requireOpen();
-    const { clock } = this.#deps;
-    const deps = {
-      submit: (it: JobInput) => this.submit(it),
+    return runJob(this.#runDeps, job, options);
+  }
+
+  /** Waits like `run` for a job that was submitted before. Throws INSTANCE_NOT_FOUND. */
+  async wait(run: RunName, options: RunOptions = {}): Promise<Instance> {
+    const { instance_id: id, task_id: task = '' } = checkJobName(run);
+    return waitForSuccess(this.#runDeps, id || task, () => findRun(this.#deps, run), options);
+  }
+
+  get #runDeps(): RunJobDeps {
+    return {
+      submit: (job) => this.submit(job),
       waiter: this.#waiter,
-      clock,
+      clock: this.#open.clock,
       closed: this.#closing.signal,
     };
-    return runJob(deps, job, options);
+  }
+
+  /** Counts the waiting, ready and executing runs of a group, and its workers. */
+  async counts(group: string): Promise<GroupCounts> {
+    return countRuns(this.#open, group);
+  }
+
+  /** Lists the attempts of a run, oldest first. */
+  async attempts(run: RunName): Promise<Attempt[]> {
+    return readAttempts(this.#open, run);
+  }
+
+  /** Returns the log of a run, oldest line first. Lines may arrive shortly after its end. */
+  async logs(run: RunName): Promise<LogLine[]> {
+    return readLogs(this.#open, run);
+  }
+
+  /** Says why a run or schedule waits, as `lts job explain` does. */
+  async explain(run: RunName): Promise<Explanation> {
+    return explainRun(this.#open, run);
   }
 
   /**
@@ -251,8 +295,7 @@ export class JobClient {
    * suspension stays, and a lower revision changes nothing and resolves with `superseded`. Throws LtsError.
    */
   async apply(definitions: Definitions): Promise<AppliedDefinitions> {
-    this.#requireOpen();
-    return applyDefinitions(this.#deps, this.#nodeGroup, definitions);
+    return applyDefinitions(this.#open, this.#nodeGroup, definitions);
   }
 
   /** Returns the metrics of this client in the text format of Prometheus, for the application's own `/metrics`. */
@@ -264,9 +307,8 @@ export class JobClient {
    * Returns a run with its job, by `instance_id` or as the newest run of a task. `run_state` has the checkpoint and the
    * signals unless it has succeeded, for callers who may see payloads. Throws INSTANCE_NOT_FOUND.
    */
-  async get(name: JobName): Promise<Instance> {
-    this.#requireOpen();
-    return readInstance(this.#deps, checkJobName(name));
+  async get(name: RunName): Promise<Instance> {
+    return readInstance(this.#open, checkJobName(name));
   }
 
   /**
@@ -285,15 +327,14 @@ export class JobClient {
    * until `next_page_token` is empty. Each ended run is repeated at most once, so you can repeat the call.
    */
   async retry(request: JobRetry): Promise<RetryJobsResponse__Output> {
-    this.#requireOpen();
-    return callOwner(this.#deps, 'JobService/RetryJobs', checkJobRetry(request), stepTimeoutMs);
+    return callOwner(this.#open, 'JobService/RetryJobs', checkJobRetry(request), stepTimeoutMs);
   }
 
   /**
    * Makes a waiting run ready now, ahead of all others. `causes` says why it still waits, such as for a pause. Throws
    * INSTANCE_NOT_FOUND, or NOT_CHANGEABLE if it has ended.
    */
-  async runNow(name: JobName): Promise<RunNowResponse__Output> {
+  async runNow(name: RunName): Promise<RunNowResponse__Output> {
     const { instance_id, job } = await this.get(name);
     return callOwner(
       this.#deps,
@@ -308,9 +349,8 @@ export class JobClient {
    * wait for it, now or later. A value that is no string goes as JSON. The first value of a name stays. Throws
    * INSTANCE_NOT_FOUND, INVALID_ARGUMENT, or NOT_CHANGEABLE if the run has ended or has another value of that name.
    */
-  async signal(run: JobName, name: string, value?: unknown): Promise<string> {
-    this.#requireOpen();
-    return signalJob(this.#deps, run, name, value);
+  async signal(run: RunName, name: string, value?: unknown): Promise<string> {
+    return signalJob(this.#open, run, name, value);
   }
 
   /**
@@ -383,6 +423,11 @@ export class JobClient {
   #mastershipChanged(mastership: Mastership): void {
     this.#log.info('master.changed', { group: this.#nodeGroup, ...mastership });
     notifyListeners(this.#masterListeners, mastership, this.#log);
+  }
+
+  get #open(): ClientDeps {
+    this.#requireOpen();
+    return this.#deps;
   }
 
   #requireOpen(): void {

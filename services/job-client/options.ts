@@ -1,4 +1,4 @@
-import type { Logger, PinoLogger } from '../../shared/log/logger.js';
+import type { LogOption } from '../../shared/log/logger.js';
 import type { Registry } from '../../shared/registry/registry.js';
 import type { OpenTelemetryApi } from '../../shared/trace/open-telemetry.js';
 
@@ -33,8 +33,8 @@ export interface JobClientOptions {
   submitTimeout?: number | undefined;
   /** Maximum size of the FailStore in bytes. Default 256 MiB. */
   failStoreSize?: number | undefined;
-  /** Logger from `createLogger` or pino. Default: nothing is logged. */
-  log?: Logger | PinoLogger | undefined;
+  /** Logger from `createLogger` or pino, `console`, or false for silence. Default: a process warning for each lasting trouble. */
+  log?: LogOption | undefined;
   /** Your `@opentelemetry/api` module. Each submit then has a span, whose trace its jobs continue. Default: no spans. */
   tracing?: OpenTelemetryApi | undefined;
 }

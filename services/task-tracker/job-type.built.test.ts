@@ -31,6 +31,7 @@ describe('the jobs of a type', () => {
       max_retry_times: 4,
       execution_timeout: 120_000,
       priority: 3,
+      same_type_only: true,
       ...jsonJob('{"order":12}'),
     });
   });

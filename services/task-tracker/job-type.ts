@@ -1,38 +1,28 @@
 /* Typed jobs: what `light-task-scheduler/job-type` exports. It loads neither a client nor a worker. */
-import { type Failure, failureInput, type NewFailureHandler } from '../../shared/definitions/failure.js';
+import type { Failure, NewFailureHandler } from '../../shared/definitions/failure.js';
 import { LtsError, messageOf } from '../../shared/errors/lts-error.js';
 import { newId } from '../../shared/ids.js';
 import { checkJobFields } from '../../shared/job/check-job.js';
 import { isSchedule } from '../../shared/job/check-schedule.js';
-import { milliseconds, refuse } from '../../shared/job/field-checks.js';
+import { refuse, type Values } from '../../shared/job/field-checks.js';
 import { jobFieldNamed } from '../../shared/job/job-fields.js';
-import type { AsInput, Duration, NewStepJob, OrUndefined } from '../../shared/job/new-fields.js';
+import type { AsInput, NewStepJob, OrUndefined } from '../../shared/job/new-fields.js';
 import type { JobInput, NewJob } from '../../shared/job/new-job.js';
+import { withShorthands } from '../../shared/job/library/shorthands.js';
+import { resultReader, type TypedJob } from '../../shared/job/library/typed-job.js';
+import { warnOnce } from '../../shared/log/process-warnings.js';
 import { plainJson } from '../../shared/text/plain-json.js';
-import { systemClock } from '../../shared/time/clock.js';
-import { keepDelay } from '../../shared/time/relative-time.js';
-import { DoNotRetry } from './run/outcome.js';
+import { isTruncated, truncationOf } from '../../shared/text/truncated.js';
+import { delayOf, keepDelay } from '../../shared/time/relative-time.js';
+import type { Outcome } from './run/outcome.js';
 import type { Runner, RunnerContext } from './run/runner.js';
-import { stringItemType } from '../../shared/workflow/step-items.js';
+import { asKey, asTaskId } from './typed/computed-names.js';
+import { withGenerated } from './typed/generated-values.js';
+import { type Origin, originKey } from './typed/idle-runners.js';
+import { Checker, type PayloadSchema } from './typed/schema.js';
+import { failureIn, payloadOf, storedResult } from './typed/typed-runner.js';
 
-export type { Failure, NewFailureHandler };
-
-/** A schema of any library that implements Standard Schema, such as Zod, Valibot or ArkType. */
-export interface PayloadSchema<Input = unknown, Output = Input> {
-  readonly '~standard': {
-    readonly validate: (value: unknown) => Validated<Output> | Promise<Validated<Output>>;
-    readonly types?: { readonly input: Input; readonly output: Output } | undefined;
-  };
-}
-
-type Validated<Output> =
-  | { readonly value: Output; readonly issues?: undefined }
-  | { readonly issues: readonly Issue[] };
-
-interface Issue {
-  readonly message: string;
-  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
-}
+export type { Failure, NewFailureHandler, PayloadSchema, TypedJob };
 
 /** Fields that may be computed from the payload. */
 const computedFields = ['task_id', 'limit_key', 'title'] as const;
@@ -46,13 +36,12 @@ export type JobTypeDefinition<Input, Output> = Omit<JobInput, Fixed | Computed |
   type: string;
   /** Schema of the payload. Without one, nothing is checked at run time. */
   payload?: PayloadSchema<Input, Output>;
-} & { [Name in Computed]?: string | ((payload: Output) => string) };
+  /** Puts `TYPE:` before each task id, so that types of one group may compute the same ids. Default false. */
+  scope_ids?: boolean | undefined;
+} & { [Name in Computed]?: string | ((payload: Output) => string | number) };
 
 /** Fields of one job, which replace the defaults of its type. */
-export type JobOptions = Partial<Omit<JobInput, Fixed>> & {
-  /** Time from now until the job is due, in place of `trigger_time`. */
-  delay?: Duration | undefined;
-};
+export type JobOptions = Partial<Omit<JobInput, Fixed>>;
 
 /** A job type, from which producers make jobs and workers their runner. */
 export interface JobType<Input, Output = Input> {
@@ -72,65 +61,124 @@ export interface JobType<Input, Output = Input> {
   readonly failureHandler: NewFailureHandler;
 }
 
+/** A job type with a `result` schema. Its runner returns the input of that schema, and readers get the output. */
+export interface JobTypeWithResult<Input, Output, Returned, Result> extends JobType<Input, Output> {
+  /** Makes a job for which `client.run` adds a typed `result`. */
+  job(payload: Input, options?: JobOptions): TypedJob<Result>;
+  /** Makes the runners of this type. The result is stored as JSON; one that does not fit ends FAILED without a retry. */
+  runner(
+    run: (payload: Output, context: RunnerContext) => Returned | Outcome | PromiseLike<Returned | Outcome>,
+  ): Record<string, Runner>;
+  /** Reads the result of a run from `get`, `wait` or `onResult`. Throws INVALID_ARGUMENT if it has none that fits. */
+  result(run: { state: string; message: string }): Result;
+}
+
 /** Defines a job type. Throws INVALID_ARGUMENT for an invalid default. */
+export function jobType<Input = unknown, Output = Input, Returned = unknown, Result = Returned>(
+  definition: JobTypeDefinition<Input, Output> & { result: PayloadSchema<Returned, Result> },
+): JobTypeWithResult<Input, Output, Returned, Result>;
 export function jobType<Input = unknown, Output = Input>(
   definition: JobTypeDefinition<Input, Output>,
-): JobType<Input, Output> {
-  const { type, payload: schema, task_id: _task, limit_key: key, title: _title, ...defaults } = definition;
+): JobType<Input, Output>;
+export function jobType(definition: Definition): JobType<unknown> {
+  const { type, payload: schema, result: resultSchema, scope_ids: isScoped, ...fields } = definition;
+  const { task_id: _task, limit_key: key, title: _title, ...defaults } = fields;
   if (!type) refuse('type', type, 'give the name of the job type');
-  if (schema !== undefined && typeof schema?.['~standard']?.validate !== 'function')
-    refuse('payload', schema, 'give a Standard Schema, such as one of Zod 3.24 or newer');
+  const payloads = new Checker(type, 'payload', schema);
+  const results = resultSchema && new Checker(type, 'result', resultSchema);
   if ('instance_id' in defaults)
     refuse('instance_id', defaults.instance_id, 'it names one submission; give it to job()');
-  checkJobFields({ ...defaults, type });
-  const validate = (value: unknown): ReturnType<PayloadSchema<Input, Output>['~standard']['validate']> =>
-    schema === undefined ? { value: value as Output } : schema['~standard'].validate(value);
-
-  /** Returns the fields for a payload. It is checked as the runner will read it: a Date is a string by then. */
-  const fieldsOf = (payload: Input): object => {
-    const json = plainJson(payload, 'payload');
-    const checked = validate(json === '' ? undefined : JSON.parse(json));
-    if (checked instanceof Promise) {
-      checked.catch(() => undefined);
-      throw new LtsError('INVALID_ARGUMENT', `the schema of ${type} is asynchronous; check such things in the runner`);
-    }
-    if (checked.issues) throw new LtsError('INVALID_ARGUMENT', issuesText(type, checked.issues));
-    const computed = computedFields.map((name) => {
-      const given = definition[name];
-      const value = typeof given === 'function' ? given(checked.value) : given;
-      // A job without its name or key would silently escape its deduplication or limit.
-      if (typeof given === 'function' && !value) refuse(name, value, `the function of ${type} must return a text`);
-      return [name, value] as const;
-    });
-    return { ...Object.fromEntries(computed), ...(json && { payload: json, content_type: 'application/json' }) };
-  };
-
+  checkJobFields(withShorthands({ ...defaults, type }));
+  const result = results && readResult.bind(undefined, results);
+  const marked = (runner: Runner, more: Partial<Origin> = {}): Runner =>
+    Object.assign(runner, { [originKey]: { nodeGroup: defaults.node_group ?? '', ...more } });
   return {
     type,
-    job(payload, { delay, ...options } = {}) {
-      if (delay !== undefined && options.trigger_time)
-        refuse('delay', delay, 'the job has trigger_time; give only one');
-      const delayMs = delay === undefined ? undefined : Number(milliseconds(delay, 'delay'));
-      const due = delayMs === undefined ? undefined : { trigger_time: systemClock.now() + delayMs };
-      const job = checkJobFields({ ...defaults, ...fieldsOf(payload), ...onlyDefined(options), ...due, type });
+    ...(result && { result }),
+    job(payload, options = {}) {
+      const own = onlyDefined(options);
+      const inherited = {
+        ...defaults,
+        ...('trigger_time' in own && { delay: undefined }),
+        ...('delay' in own && { trigger_time: undefined }),
+      };
+      const given = withShorthands<Values>({ ...inherited, ...own, instance_id: undefined });
+      const job = checkJobFields({
+        ...fieldsOf(definition, payloads, payload, !given['cron_expression'] && !given['repeat_interval']),
+        ...given,
+        instance_id: options.instance_id,
+        type,
+      });
       if (!job.task_id && isSchedule(job)) refuse('task_id', undefined, 'a schedule needs a name of its own');
-      const named = { task_id: newId(), ...job } as NewJob;
-      return due === undefined ? named : keepDelay(named, due.trigger_time, delayMs ?? 0);
+      if (job.task_id) job.same_type_only ??= true;
+      const taskId = job.task_id && isScoped ? asTaskId(`${type}:${job.task_id}`) : (job.task_id ?? newId());
+      const named = { ...job, task_id: taskId, ...(result && { [resultReader]: result }) } as NewJob;
+      const delayMs = delayOf(given, job.trigger_time);
+      return delayMs === undefined ? named : keepDelay(named, Number(job.trigger_time), delayMs);
     },
     step(payload, options = {}) {
-      const fields = Object.entries({
+      const all = Object.entries({
         ...defaults,
-        ...(payload === undefined ? keyOfStep(type, key, options) : fieldsOf(payload)),
+        ...(payload === undefined ? keyOfStep(type, key, options) : fieldsOf(definition, payloads, payload, false)),
       });
-      const inherited = fields.filter(([name]) => typeof jobFieldNamed(name)?.inSteps === 'string');
+      const inherited = all.filter(([name]) => typeof jobFieldNamed(name)?.inSteps === 'string');
       return checkJobFields({ ...Object.fromEntries(inherited), ...onlyDefined(options), type }) as NewStepJob;
     },
-    runner: (run) => ({ [type]: typedRunner(type, validate, run) }),
-    onFailure: (run) => ({
-      [`${type}.failed`]: typedRunner(type, validate, (payload, context) => run(payload, failureIn(context), context)),
+    runner: (run) => ({
+      [type]: marked(async (context) => {
+        const returned = run(await payloadOf(payloads, context, context.instanceId), context);
+        return results ? storedResult(results, returned, context) : returned;
+      }),
     }),
+    onFailure(run) {
+      const handle: Runner = async (context) => {
+        const failure = failureIn(context);
+        return run(await payloadOf(payloads, context, failure.instance_id), failure, context);
+      };
+      return { [`${type}.failed`]: marked(handle, { handles: type }) };
+    },
     failureHandler: failureHandlerOf(type, defaults),
   };
+}
+
+type Definition = JobTypeDefinition<unknown, unknown> & { result?: PayloadSchema };
+
+const asValid: Record<Computed, (text: string) => string> = { task_id: asTaskId, limit_key: asKey, title: String };
+
+/**
+ * Returns the fields for a payload. It is checked as the runner will read it: a Date is a string by then.
+ *
+ * @param runsOnce false if the job may be that of many runs, which must not share a generated value
+ */
+function fieldsOf(definition: Definition, checker: Checker<unknown>, payload: unknown, runsOnce: boolean): object {
+  const { type, payload: schema } = definition;
+  const onConverted = (name: string): void =>
+    warnOnce(
+      `the payload of ${type} has a ${name}, which the runner gets as JSON; give the type a schema that restores it`,
+    );
+  const given = plainJson(payload, 'payload', schema ? undefined : onConverted);
+  const output = checker.read(given, payload);
+  const json = schema && runsOnce ? withGenerated(checker, given, output) : given;
+  const computed = computedFields.map((name) => {
+    const field = definition[name];
+    if (typeof field !== 'function') return [name, field] as const;
+    const value = field(output);
+    // A job without its name or key would silently escape its deduplication or limit.
+    if (typeof value === 'string' ? value === '' : !Number.isFinite(value))
+      refuse(name, value, `the function of ${type} must return a text or a number`);
+    return [name, asValid[name](String(value))] as const;
+  });
+  return { ...Object.fromEntries(computed), ...(json && { payload: json, content_type: 'application/json' }) };
+}
+
+function readResult(checker: Checker<unknown>, { state, message }: { state: string; message: string }): unknown {
+  if (!state.endsWith('SUCCEEDED')) refuse('state', state, 'only a run that has succeeded has a result');
+  try {
+    if (isTruncated(message)) throw new Error(`it ${truncationOf(message)}; store large data elsewhere`);
+    return checker.read(message);
+  } catch (error) {
+    throw new LtsError('INVALID_ARGUMENT', `the job has succeeded, but its result cannot be read: ${messageOf(error)}`);
+  }
 }
 
 /** Returns the key of a step that gets its payload later. */
@@ -143,58 +191,12 @@ function keyOfStep(type: string, key: unknown, options: object): object {
   return {};
 }
 
-function typedRunner<Output>(
-  type: string,
-  validate: (value: unknown) => Validated<Output> | Promise<Validated<Output>>,
-  run: (payload: Output, context: RunnerContext) => unknown,
-): Runner {
-  return async (context) => {
-    const [first, ...others] = readingsOf(context, type);
-    let checked = await validate(first);
-    if (checked.issues && others.length > 0) {
-      const other = await validate(others[0]);
-      if (!other.issues) checked = other;
-    }
-    if (checked.issues) throw new DoNotRetry(issuesText(type, checked.issues));
-    return run(checked.value, context);
-  };
-}
-
 function failureHandlerOf(type: string, defaults: Partial<JobInput>): NewFailureHandler {
   const { node_group: group = '', max_retry_times, retry_policy } = defaults;
   return { ...onlyDefined({ max_retry_times, retry_policy }), node_group: group, type, handler_type: `${type}.failed` };
 }
 
-function failureIn({ inputs }: RunnerContext): Failure {
-  const text = inputs[failureInput];
-  if (text === undefined) throw new DoNotRetry(`the job has no input ${failureInput}; only a failure starts it`);
-  return JSON.parse(text) as Failure;
-}
-
-/** Returns the values that the payload may mean, the likelier first. Strings from earlier steps come without quotes. */
-function readingsOf({ job, inputs }: RunnerContext, type: string): unknown[] {
-  const isString = job.contentType === stringItemType;
-  const isInput = job.payload.length > 0 && Object.values(inputs).some((result) => result === job.text());
-  try {
-    return isString ? [job.text(), job.json()] : isInput ? [job.json(), job.text()] : [job.json()];
-  } catch (error) {
-    if (isString || isInput) return [job.text()];
-    throw new DoNotRetry(`the payload of ${type} is no JSON: ${messageOf(error)}`);
-  }
-}
-
 /** Removes the options that are undefined, which would otherwise replace their defaults. */
 function onlyDefined(options: object): object {
   return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined));
-}
-
-const maxNamedIssues = 5;
-
-function issuesText(type: string, issues: readonly Issue[]): string {
-  const named = issues.slice(0, maxNamedIssues).map(({ path = [], message }) => {
-    const keys = path.map((each) => String(typeof each === 'object' ? each.key : each));
-    return `${['payload', ...keys].join('.')}: ${message}`;
-  });
-  const more = issues.length > maxNamedIssues ? `; and ${issues.length - maxNamedIssues} more` : '';
-  return `the payload does not fit the type ${type}: ${named.join('; ')}${more}`;
 }

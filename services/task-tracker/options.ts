@@ -1,4 +1,4 @@
-import type { Logger, PinoLogger } from '../../shared/log/logger.js';
+import type { LogOption } from '../../shared/log/logger.js';
 import type { OpenTelemetryApi } from '../../shared/trace/open-telemetry.js';
 import type { Allowed } from './built-in/allowed.js';
 import type { Runners } from './run/runner.js';
@@ -74,8 +74,8 @@ export interface TaskTrackerOptions {
   maxBlockedMs?: number;
   /** Maximum wait at shutdown for results to be acknowledged, in milliseconds. Default 5,000. */
   deliverMs?: number;
-  /** Logger from `createLogger` or pino. Default: nothing is logged. */
-  log?: Logger | PinoLogger;
+  /** Logger from `createLogger` or pino, `console`, or false for silence. Default: a process warning for each lasting trouble. */
+  log?: LogOption;
   /**
    * Your `@opentelemetry/api` module. Each attempt then has a span, which is active in its runner. Default: the export
    * `tracing` of the runners' module, or no spans.

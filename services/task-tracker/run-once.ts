@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { inCleanContext } from '../../shared/clean-context.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import type { AttemptOutcome__Output } from '../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
@@ -7,6 +8,8 @@ import type { ResponseOf, UnaryName } from '../../shared/grpc/methods.js';
 import { newId } from '../../shared/ids.js';
 import { checkJob } from '../../shared/job/check-job.js';
 import { timedOut } from '../../shared/job/failure-output.js';
+import { noKeyToRest } from '../../shared/job/limit-fields.js';
+import { withShorthands } from '../../shared/job/library/shorthands.js';
 import type { JobInput } from '../../shared/job/new-job.js';
 import { plainJson } from '../../shared/text/plain-json.js';
 import { systemClock, type Timer } from '../../shared/time/clock.js';
@@ -66,7 +69,7 @@ export interface EndedAttempt {
 export async function runOnce(runners: Runners, job: JobInput, options: RunOnceOptions = {}): Promise<EndedAttempt> {
   const run = runOf(job, options);
   const table = makeRunnerTable(runners, onThisThread);
-  const calls = new RecordedCalls(run.facts.state?.checkpoint ?? '', options.partResults ?? []);
+  const calls = new RecordedCalls(run, options.partResults ?? []);
   const reports = new Reports(run);
   const outbox = new Outbox((message) => reports.take(message), systemClock);
   const stopErrors: unknown[] = [];
@@ -77,7 +80,7 @@ export async function runOnce(runners: Runners, job: JobInput, options: RunOnceO
   const mastership = () => ({ master: true, nodeId: 'run-once', token: 1 });
   await new Promise<unknown>((onEnd) => {
     reports.giveUp = () => onEnd(undefined);
-    runJob(run, { runners: table, outbox, clock: systemClock, mastership, calls, onEnd });
+    inCleanContext(runJob, run, { runners: table, outbox, clock: systemClock, mastership, calls, onEnd });
   });
   options.signal?.removeEventListener('abort', cancel);
   outbox.flush();
@@ -98,7 +101,7 @@ export async function runOnce(runners: Runners, job: JobInput, options: RunOnceO
 }
 
 function runOf(given: JobInput, options: RunOnceOptions): Run {
-  const { sharding, ...job } = checkJob(given);
+  const { sharding, ...job } = checkJob(withShorthands(given));
   if (job.workflow || job.wait || job.script || job.web_call || job.grpc_call)
     throw new LtsError('INVALID_ARGUMENT', `task ${job.task_id} has no runner of yours; run it with testScheduler`);
   const { attempt = 1, scheduledTime, inputs, checkpoint, signals = {} } = options;
@@ -153,11 +156,13 @@ class Reports {
 class RecordedCalls extends OwnerCalls {
   checkpoint: string;
   readonly parts = new Map<string, DecodedJob>();
+  readonly #run: Run;
   readonly #results: readonly unknown[];
 
-  constructor(checkpoint: string, results: readonly unknown[]) {
+  constructor(run: Run, results: readonly unknown[]) {
     super('', systemClock);
-    this.checkpoint = checkpoint;
+    this.checkpoint = run.facts.state?.checkpoint ?? '';
+    this.#run = run;
     this.#results = results;
   }
 
@@ -168,6 +173,7 @@ class RecordedCalls extends OwnerCalls {
   ): Promise<ResponseOf<Name>> {
     signal.throwIfAborted();
     const { value = '', jobs = [] } = request as { value?: string; jobs?: Buffer[] };
+    if (name === 'JobService/RestKey' && !this.#run.job.limitKey) throw noKeyToRest(this.#run.facts.instanceId);
     if (name === 'JobService/SaveCheckpoint') this.checkpoint = value;
     const instances = name === 'AdminService/ListInstances' ? this.#list(request as ListInstancesRequest) : [];
     return { results: jobs.map((bytes) => this.#add(bytes)), instances, next_page_token: '' } as ResponseOf<Name>;

@@ -29,6 +29,8 @@ import type { ThreadSettings, ToMain } from './session/messages.js';
 import { directLogOf } from './session/port-logger.js';
 import { type StreamListener, type StreamSide, StreamThread } from './session/stream-thread.js';
 import { TaskClaims } from './session/task-claims.js';
+import { IdleRunners } from './typed/idle-runners.js';
+import type { Run } from './run/run.js';
 
 /** Time of a shutdown beyond `graceMs` and `deliverMs`. With it, the sum stays below the 60 s of the deploy files. */
 const shutdownReserveMs = 12_000;
@@ -60,6 +62,7 @@ export class TaskTracker {
   readonly #clock: Clock;
   #testWatch: Timer | undefined;
   #thread: StreamSide | undefined;
+  #idleRunners: IdleRunners | undefined;
   #pool: RunnerPool | undefined;
   #threads: ThreadRunners | undefined;
   /** Resolves with the function that stops the hooks of the runners. */
@@ -164,6 +167,7 @@ export class TaskTracker {
     const inThread = clock.test ? onThisThread : threads?.perform.bind(threads);
     const table = makeRunnerTable(runners, inThread, builtIn);
     const api = tracing ?? (url === undefined ? undefined : await loadTracing(url));
+    this.#watchRunners(runners);
     const open = await openStream();
     await this.#startHooks(runners);
     this.#threads = threads;
@@ -177,7 +181,7 @@ export class TaskTracker {
       tracer: api && new Tracer(api),
       log: this.#log,
       catchUp: () => this.#thread?.catchUp(),
-      onEnd: (run) => this.#metrics.count(run),
+      onEnd: (run) => this.#onEnd(run),
     }));
     this.#testWatch = clock.test?.watch(() => pool.busy());
     const links = { claims: claims.shared, directLog: directLogOf(this.#log) };
@@ -186,6 +190,20 @@ export class TaskTracker {
       { take: (message) => this.#take(message), died: (error) => this.#died(error) },
     );
     await this.#started.promise;
+  }
+
+  #watchRunners(runners: Runners): void {
+    const idle = (this.#idleRunners = new IdleRunners(runners, this.#options, this.#calls, this.#log));
+    this.connected.then(
+      () => idle.check(),
+      () => undefined,
+    );
+  }
+
+  #onEnd(run: Run): void {
+    this.#metrics.count(run);
+    if (run.outcome === 'ATTEMPT_OUTCOME_FAILED' || run.outcome === 'ATTEMPT_OUTCOME_EXCEPTION')
+      this.#idleRunners?.checkHandlers();
   }
 
   /** Chooses the thread of the streams. Throws CONFIG_INVALID if a bundle lacks the file that it would start from. */
@@ -321,6 +339,7 @@ export class TaskTracker {
   async #end(): Promise<void> {
     this.#accessWatch?.cancel();
     this.#testWatch?.cancel();
+    this.#idleRunners?.close();
     await this.#calls.close();
     await this.#thread?.end();
     this.#metrics.connected = false;

@@ -158,6 +158,8 @@ export function delays(value: unknown, field: string): unknown {
 
 /** Field names of other tools, with their equivalent in a job. */
 const foreignFieldNames: Readonly<Record<string, string>> = {
+  attempts: 'give max_retry_times, which does not count the first attempt',
+  concurrency: 'give workThreads to the worker, or max_running to the group or key',
   steps: 'steps belong into workflow: { steps: […] }',
   ...Object.fromEntries(
     ['depends_on', 'dependsOn', 'depends', 'needs', 'requires', 'upstream'].map((name) => [

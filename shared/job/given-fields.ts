@@ -15,6 +15,7 @@ export const submissionFields: readonly string[] = [
   'instance_id',
   'replace_on_exist',
   'ignore_on_exist',
+  'same_type_only',
   'max_debounce',
   'suspended',
   'trace_parent',

@@ -136,6 +136,7 @@ export const jobFields: JobFields = {
   },
   replace_on_exist: { ...rootField, kind: 'identity', check: flag, form: 'flag' },
   ignore_on_exist: { ...rootField, kind: 'identity', check: flag, form: 'flag', since: '0.23.0' },
+  same_type_only: { ...rootField, kind: 'identity', check: flag, form: 'flag' },
   max_debounce: { ...rootField, kind: 'identity', check: milliseconds, form: 'number', since: '0.23.0' },
   suspended: { ...timetableField, kind: 'identity', check: flag, form: 'flag', since: '0.20.0' },
   execution_timeout: { ...attemptField, check: milliseconds, form: 'number' },

@@ -66,3 +66,7 @@ export function requireKeyLimits(sent: GroupLimits, stored: GroupLimits | null):
         `the JobTracker has ignored ${name}, and set the other limits; update all JobTrackers`,
       );
 }
+
+export function noKeyToRest(runId: string): LtsError {
+  return new LtsError('INVALID_ARGUMENT', `run ${runId} has no key that could rest; give its job a limit_key`);
+}

@@ -1,6 +1,7 @@
 import type { Job } from '../grpc/generated/lts/v1/Job.js';
 import type {
   AsInput,
+  Duration,
   EnumName,
   NewPlacement,
   NewRetryPolicy,
@@ -146,10 +147,13 @@ interface JobMembers extends Omit<Job, ConvenienceField | ConvenienceTimeField>,
 
 /**
  * A job to submit. It has the fields and limits of lts.v1.Job, and also accepts strings, dates and short enum names.
- * Values are checked, not coerced: "5" is not a number. With a `cron_expression`, or a `repeat_interval` and a
- * `repeat_count` or `daily_window`, it is a schedule.
+ * Values are checked, not coerced: "5" is not a number. With a `cron_expression` or a `repeat_interval`, it is a
+ * schedule.
  */
 export type NewJob = OrUndefined<JobMembers>;
 
 /** A job as the methods of the client take it: a NewJob that may have `payload_json`, and durations such as "30s". */
-export type JobInput = AsInput<NewJob>;
+export type JobInput = AsInput<NewJob> & {
+  /** Time until the job is due, in place of `trigger_time`. It counts from the time of `instance_id`, if there is one. */
+  delay?: Duration | undefined;
+};

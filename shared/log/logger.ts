@@ -1,5 +1,6 @@
 import { pino } from 'pino';
 import type { LogEvent } from './events.js';
+import { warningLogger } from './process-warnings.js';
 
 /** Fields of a log line. Names of durations end in Ms, and of sizes in Bytes. Never include payloads or secrets. */
 export type LogFields = Record<string, unknown> & { error?: unknown };
@@ -71,8 +72,30 @@ export function createLogger(service: string, level: LogLevelName, fields: LogFi
 /** A logger that writes nothing. */
 export const silentLogger: Logger = wrap(pino({ level: 'silent' }), { service: '', level: 'silent', fields: {} });
 
+/** The option `log` of the libraries: a logger, `console`, or false for silence. */
+export type LogOption = Logger | PinoLogger | Omit<Logger, 'child'> | false;
+
 /** The logger for the option `log` of the libraries. pino takes the fields first, and would drop them after a text. */
-export function loggerOf(given: Logger | PinoLogger | undefined): Logger {
-  if (given === undefined) return silentLogger;
-  return 'bindings' in given && typeof given.bindings === 'function' ? wrap(given) : (given as Logger);
+export function loggerOf(given: LogOption | undefined): Logger {
+  if (given === false) return silentLogger;
+  if (given === undefined) {
+    const logger = warningLogger();
+    knownSettings.set(logger, { service: '', level: 'silent', fields: {} });
+    return logger;
+  }
+  if ('bindings' in given && typeof given.bindings === 'function') return wrap(given);
+  return 'child' in given ? (given as Logger) : withChildren(given, {});
+}
+
+/** Adapts a logger that has neither children nor a level, such as `console`. That of NestJS has `log` for `info`. */
+function withChildren(
+  target: Partial<Record<'info' | 'log' | 'warn' | 'error', Logger['info']>>,
+  base: LogFields,
+): Logger {
+  const line =
+    (level: 'info' | 'warn' | 'error'): Logger['info'] =>
+    (event, fields) =>
+      (target[level] ?? target.log)?.call(target, event, { ...base, ...fields });
+  const child = (fields: LogFields): Logger => withChildren(target, { ...base, ...fields });
+  return { debug: () => undefined, info: line('info'), warn: line('warn'), error: line('error'), child };
 }

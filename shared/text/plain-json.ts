@@ -3,9 +3,13 @@ import { LtsError, messageOf } from '../errors/lts-error.js';
 /**
  * Returns the JSON of a value, or '' for undefined. Throws INVALID_ARGUMENT for values that JSON would silently turn
  * into others, such as a Map or NaN.
+ *
+ * @param onConverted called for each Date and Buffer
  */
-export function plainJson(root: unknown, field: string): string {
+export function plainJson(root: unknown, field: string, onConverted?: (kind: string) => void): string {
   function refuseLossy(this: Record<string, unknown>, name: string, value: unknown): unknown {
+    if (onConverted && (this[name] instanceof Date || this[name] instanceof Uint8Array))
+      onConverted(this[name].constructor.name);
     const kind = lossyKindOf(this[name], value);
     if (kind === undefined) return value;
     throw new LtsError('INVALID_ARGUMENT', `${field} has ${kind}${name && ` in ${name}`}; give plain JSON values`);

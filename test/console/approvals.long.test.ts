@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { JobClient, type NewJob } from '../../services/job-client/index.js';
 import { type RunningStandalone, startStandalone } from '../../services/standalone/app.js';
 import { standaloneSettings } from '../../services/standalone/config.js';
-import { Outcome, type Runners, TaskTracker } from '../../services/task-tracker/index.js';
+import { durable, Outcome, type Runners, TaskTracker } from '../../services/task-tracker/index.js';
 import { loadSettings } from '../../shared/config/load-settings.js';
 import { silentLogger } from '../../shared/log/logger.js';
 import { packageRoot } from '../../shared/package-root.js';
@@ -32,6 +32,9 @@ const workflow: NewJob['workflow'] = {
 };
 const runners: Runners = {
   echo: () => 'paid',
+  order: durable(({ step, waitFor }) =>
+    step('charge', () => ({ id: '<b>ch_1</b>' })).then(() => waitFor('packing', ['packed', 'withdrawn'], '3d')),
+  ),
   import: async ({ save }) => {
     await save({ page: 7 });
     return Outcome.sleep('1h');
@@ -132,6 +135,15 @@ it('shows the sleep of a run, and its checkpoint and signals to who may see payl
   await picture(page, 'sleeper', view);
   await viewer.page.getByText('Went to sleep').first().waitFor();
   expect(await viewer.page.getByText(/Checkpoint|orders\.csv/).count()).toBe(0);
+});
+
+it.each([1440, 390])('lists the steps of a durable run and what it waits for, %i wide', async (width) => {
+  const view = { ...usualView, width };
+  const { page, complaints } = await openAs('ada', `runs/${await submit(`order-${width}`, { type: 'order' })}`, view);
+  for (const text of ['<b>ch_1</b>', 'Waits for a signal', 'packed, withdrawn'])
+    await page.getByText(text).first().waitFor();
+  await picture(page, 'durable', view);
+  expect(complaints).toEqual([]);
 });
 
 it('keeps the wait of a step that is edited', async () => {

@@ -9,8 +9,8 @@ export interface Work {
   name: string;
   kind: 'runner' | 'shards' | 'items' | 'workflow' | 'pause' | 'signal' | 'approved' | 'rejected';
   lines?: Line[];
-  /** Storage of the runner's progress: a copy of its checkpoint, the context's, or its own database. */
-  progress?: 'copy' | 'context' | 'database';
+  /** Storage of the runner's progress: a copy of its checkpoint, the context's, its own database, or durable steps. */
+  progress?: 'copy' | 'context' | 'database' | 'steps';
   onAbort?: 'return' | 'throw' | 'ignore';
   steps?: Work[];
   /** Whether a step undoes all effects if the workflow fails. */
@@ -122,7 +122,7 @@ function workOf(random: Random, name: string, depth: number): Work {
     name,
     kind,
     lines: some(random, 1, 4, () => (random.next() < 0.5 ? 'effect' : random.pick(rare))),
-    progress: random.pick(['copy', 'copy', 'context', 'database'] as const),
+    progress: random.pick(['copy', 'steps', 'context', 'database'] as const),
     onAbort: random.pick(['return', 'throw', 'ignore'] as const),
   };
 }

@@ -1,9 +1,18 @@
 /** The jobs of an application, and the runners that play their lines. */
 import type { JobInput } from '../../services/job-client/index.js';
-import { DoNotRetry, Outcome, Postpone, type RunnerContext, type Runners } from '../../services/task-tracker/index.js';
+import {
+  DoNotRetry,
+  durable,
+  type DurableContext,
+  Outcome,
+  Postpone,
+  type PartInput,
+  type RunnerContext,
+  type Runners,
+} from '../../services/task-tracker/index.js';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
 import type { Step } from '../../shared/grpc/generated/lts/v1/Step.js';
-import { addsParts, type RootJob, type Work } from './application.js';
+import { addsParts, type Line, type RootJob, type Work } from './application.js';
 import type { Ledger } from './ledger.js';
 import { type Host, minuteMs } from './stage.js';
 
@@ -35,7 +44,11 @@ function jobOf(work: Work): Job {
     return all.length === 0 ? { type: 'list' } : { workflow: { steps: work.undoes ? [...all, undo] : all } };
   }
   return {
-    ...{ type: 'lines', ext_params: { work: JSON.stringify(work) }, max_lost: 100 },
+    ...{
+      type: work.progress === 'steps' ? 'steps' : 'lines',
+      ext_params: { work: JSON.stringify(work) },
+      max_lost: 100,
+    },
     ...(work.lines?.includes('flaky') && { max_retry_times: 4, retry_policy: { delay: minuteMs } }),
     ...(kind === 'shards' && { sharding: { count: indexes.length } }),
   };
@@ -66,6 +79,7 @@ function stepsOf(step: Work, workflow: Work): Step[] {
 export function runnersOf(ledger: Ledger, host: Host): Runners {
   return {
     lines: (context) => runLines(context, ledger, host),
+    steps: durable((context) => runSteps(context, ledger, host)),
     list: () => indexes,
     undo: ({ job }) => ledger.write('undone', job.text()),
     alarm: ({ job }) => ledger.write('alarm', job.taskId.replace('failure:', '')),
@@ -95,16 +109,7 @@ async function runLines(context: RunnerContext, ledger: Ledger, host: Host): Pro
     if (line === 'signal' && signals[name] === undefined) return Outcome.sleep();
     if (line === 'broken' && !ledger.isRepaired) throw new DoNotRetry('broken');
     if (line === 'effect') await ledger.perform(`${place}/${i}`, host);
-    if (addsParts(line))
-      await context.addParts(
-        indexes.map((n) => ({
-          name: `${i}-${n}`,
-          type: 'part',
-          payload: `${place}/${i}/${n}`,
-          ext_params: { line },
-          max_lost: 100,
-        })),
-      );
+    if (addsParts(line)) await context.addParts(partsOf(place, i, line));
     done[i] = true;
     if (progress === 'database') ledger.database.set(instanceId, done);
     else await context.save(progress === 'copy' ? done : { ...(context.checkpoint as Progress), [i]: true });
@@ -113,6 +118,41 @@ async function runLines(context: RunnerContext, ledger: Ledger, host: Host): Pro
     if (line === 'flaky') throw new Error('flaky');
   }
   return undefined;
+}
+
+/** Plays each line as a durable step. */
+async function runSteps(context: DurableContext, ledger: Ledger, host: Host): Promise<void> {
+  const { job, step, sleep, waitFor, instanceId } = context;
+  const { name, kind, lines = [] } = JSON.parse(job.extParams['work'] ?? '') as Work;
+  const place = `${name}/${kind === 'items' ? job.text() : context.shard.index}`;
+  if ((context as unknown as RunnerContext).signals['note'] !== undefined) ledger.write('seen', context.rootTaskId);
+  for (const [i, line] of lines.entries())
+    if (line === 'sleep') await sleep(`${i}`, 2 * minuteMs);
+    else if (i === lines.indexOf('signal')) await waitFor(`${i}`, [name]);
+    else
+      await step(
+        `${i}`,
+        async () => {
+          const isFirst = !ledger.database.has(`${instanceId}/${i}`);
+          ledger.database.set(`${instanceId}/${i}`, true);
+          if (line === 'broken' && !ledger.isRepaired) throw new DoNotRetry('broken');
+          if (isFirst && line === 'flaky') throw new Error('flaky');
+          if (isFirst && line === 'postpone') throw new Postpone(minuteMs);
+          if (line === 'effect') await ledger.perform(`${place}/${i}`, host);
+          if (addsParts(line)) await context.addParts(partsOf(place, i, line));
+        },
+        { delay: minuteMs },
+      );
+}
+
+function partsOf(place: string, i: number, line: Line): PartInput[] {
+  return indexes.map((n) => ({
+    name: `${i}-${n}`,
+    type: 'part',
+    payload: `${place}/${i}/${n}`,
+    ext_params: { line },
+    max_lost: 100,
+  }));
 }
 
 /** Lists the effects of the lines of a work. */

@@ -1,9 +1,12 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
+import { durable } from '../../services/task-tracker/index.js';
 import { sized } from '../kit/sized.js';
 import { type Application, applicationOf } from './application.js';
 import { checkSeed, shrink } from './check-seed.js';
 import { violations } from './judge.js';
+import { Ledger } from './ledger.js';
 import { play } from './play.js';
+import { minuteMs, Stage } from './stage.js';
 
 it.each(Array.from({ length: sized(8, 100) }, (_, i) => i + 1))(
   'the application of seed %i does the same work whatever happens',
@@ -33,4 +36,22 @@ it('shrinks a failure to what causes it', async () => {
   const { application } = await shrink({ application: applicationOf(2), violations: ['rule: broken'] }, judge);
   expect(application).toMatchObject({ jobs: [{}], events: [], actions: [] });
   expect(JSON.stringify(application).match(/"lines":\[.*?]/g)).toEqual(['"lines":["effect"]']);
+});
+
+it('a durable run that makes progress outlives more kills than max_lost', async () => {
+  const stage = await Stage.start();
+  onTestFinished(() => stage.close());
+  const run = await stage.during(stage.client.submit({ task_id: 't', node_group: 'a', max_lost: 2 }));
+  const ledger = new Ledger();
+  for (let kills = 0; kills < 4; kills++) {
+    const worker = await stage.startWorker('a', (host) => ({
+      runners: durable(async ({ step }) => {
+        for (const name of 'abcd') await step(name, () => ledger.perform(name, host));
+      }),
+    }));
+    await stage.settle();
+    await stage.advance(1.5 * minuteMs);
+    await stage.kill(worker);
+  }
+  expect(await stage.during(stage.client.get(run))).toMatchObject({ state: 'INSTANCE_STATE_SUCCEEDED', attempt: 4 });
 });

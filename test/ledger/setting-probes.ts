@@ -11,6 +11,8 @@ export interface Probe {
   fails?: true;
   /** Whether the job is submitted again while it waits, and while it runs. */
   isDuplicated?: true;
+  /** A job of the same task that is submitted first. */
+  earlier?: Job;
 }
 
 /** Stands in the values that a script or a server must get. */
@@ -66,6 +68,7 @@ export const probes: readonly Probe[] = [
     ),
   ),
   { setting: { replace_on_exist: true }, isDuplicated: true },
+  { base: { replace_on_exist: true }, setting: { same_type_only: true }, earlier: { type: 'other' } },
   { setting: { ignore_on_exist: true }, isDuplicated: true },
   { base: { trigger_time: later }, setting: { max_debounce: minuteMs }, isDuplicated: true },
   { base: { trigger_time: later, replace_on_exist: true }, setting: { max_debounce: minuteMs }, isDuplicated: true },

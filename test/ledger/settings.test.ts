@@ -12,6 +12,7 @@ import type { RunnerContext } from '../../services/task-tracker/index.js';
 import { decodeJob, encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
 import { fieldsWhere, jobFieldNamed } from '../../shared/job/job-fields.js';
+import { withEndlessRepeat } from '../../shared/job/library/shorthands.js';
 import type { Logger } from '../../shared/log/logger.js';
 import { planOf } from '../../shared/schedule/schedule-plan.js';
 import { played } from '../kit/played.js';
@@ -84,6 +85,7 @@ async function observe(jobs: readonly { job: Job; probe: Probe }[]): Promise<(st
     await client.limits.setKey({ node_group, limit_key: 'paused', paused: true });
   const objections: boolean[] = [];
   for (const [i, { job, probe }] of jobs.entries()) {
+    if (probe.earlier) await submit(i, probe.earlier, probe);
     objections.push(await submit(i, job, probe));
     if (job.followers) await client.submit({ node_group: 'g', task_id: `${i}-follower`, cron_expression: '@never' });
     if (probe.setting.follows_all)
@@ -118,7 +120,9 @@ async function observe(jobs: readonly { job: Job; probe: Probe }[]): Promise<(st
     note(job?.root_run?.task_id ?? '', job?.title, job?.description);
   return Promise.all(
     jobs.map(async ({ job }, i) =>
-      objections[i] ? undefined : JSON.stringify([seen[i], planOf(job, 0), await listed({ task_id: `${i}` })]),
+      objections[i]
+        ? undefined
+        : JSON.stringify([seen[i], planOf(withEndlessRepeat(job), 0), await listed({ task_id: `${i}` })]),
     ),
   );
 }

@@ -116,7 +116,14 @@ const retryFields: Record<Exclude<keyof RetryJobsRequest, '_payload'>, FieldChec
  * value and the rule.
  */
 
-export function checkJobName(name: JobName): GetInstanceRequest {
+/** A run: its id, its name, the result of its submit, or the run itself. For an ignored duplicate, the run that has its task. */
+export type RunName = JobName | string;
+
+export function checkJobName(given: RunName): GetInstanceRequest {
+  const { instance_id: id, outcome, state, existing_instance_id: existing } = (given ?? {}) as Values;
+  const ofAnswer = outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED' ? existing : id;
+  const name =
+    typeof given === 'string' ? { instance_id: given } : (outcome ?? state) ? { instance_id: ofAnswer } : given;
   const checked: GetInstanceRequest = checkRequest(name, nameFields);
   if (!checked.instance_id && !(checked.task_id && checked.node_group))
     refuse('instance_id', checked.instance_id, 'give it, or task_id and node_group');

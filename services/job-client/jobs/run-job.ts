@@ -1,18 +1,22 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
+import { shareClass } from '../../../shared/errors/share-class.js';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { isSchedule } from '../../../shared/job/check-schedule.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { JobInput } from '../../../shared/job/new-job.js';
-import { type EndWaiter, unlessAborted } from './wait-for-end.js';
+import type { Duration } from '../../../shared/job/new-fields.js';
+import { resultReader, type TypedJob } from '../../../shared/job/library/typed-job.js';
+import { parseDuration } from '../../../shared/time/duration.js';
+import { type AwaitedRun, type EndWaiter, unlessAborted } from './wait-for-end.js';
 
-/** Options of `run`. */
+/** Options of `run` and `wait`. */
 export interface RunOptions {
   /**
-   * Timeout in milliseconds, after which the promise rejects with DEADLINE_PASSED. The job continues. Default: no
+   * Timeout in milliseconds or such as '30s', after which the promise rejects with DEADLINE_PASSED. The job continues. Default: no
    * limit.
    */
-  timeout?: number | undefined;
+  timeout?: Duration | undefined;
   /** Signal that ends the wait: the promise rejects with its reason. The job continues. */
   signal?: AbortSignal | undefined;
 }
@@ -30,6 +34,7 @@ export class JobFailed extends Error {
     this.instance = instance;
   }
 }
+shareClass(JobFailed, 'JobFailed', () => false);
 
 export interface RunJobDeps {
   submit(job: JobInput): Promise<SubmitResult__Output>;
@@ -41,11 +46,23 @@ export interface RunJobDeps {
 
 /** Submits the job and waits for its end. */
 export async function runJob(deps: RunJobDeps, job: JobInput, options: RunOptions): Promise<Instance__Output> {
-  const { timeout, signal } = options;
-  if (timeout !== undefined && !(timeout > 0))
-    throw new LtsError('INVALID_ARGUMENT', `timeout is ${String(timeout)}; give milliseconds, or leave it out`);
-  if (isSchedule(job))
+  if (isSchedule(job) || typeof job.repeat_interval === 'string')
     throw new LtsError('INVALID_ARGUMENT', `task ${job.task_id} is a schedule, which has no end; submit it`);
+  const instance = await waitForSuccess(deps, job.task_id, () => submitted(deps, job), options);
+  const read = (job as Partial<TypedJob<unknown>>)[resultReader];
+  return read === undefined ? instance : Object.assign(instance, { result: read(instance) });
+}
+
+/** Waits for the end of the run that `find` names. Rejects with JobFailed unless it succeeds. */
+export async function waitForSuccess(
+  deps: RunJobDeps,
+  name: string,
+  find: () => Promise<AwaitedRun>,
+  { timeout: given, signal }: RunOptions,
+): Promise<Instance__Output> {
+  const timeout = typeof given === 'string' ? (parseDuration(given) ?? Number(given)) : given;
+  if (timeout !== undefined && !(timeout > 0))
+    throw new LtsError('INVALID_ARGUMENT', `timeout is ${String(given)}; give milliseconds, or leave it out`);
   signal?.throwIfAborted();
   const ended = new AbortController();
   const follow = (source: AbortSignal): (() => void) => {
@@ -63,28 +80,27 @@ export async function runJob(deps: RunJobDeps, job: JobInput, options: RunOption
             ended.abort(
               new LtsError(
                 'DEADLINE_PASSED',
-                `job ${job.task_id} has not ended within ${timeout} ms; it continues. "lts job explain" says what a job waits for`,
+                `job ${name} has not ended within ${timeout} ms; it continues. client.explain() or "lts job explain" says what a job waits for`,
               ),
             ),
           { timeout: true },
         );
   try {
-    return await submitAndWait(deps, job, ended.signal);
+    const instance = await deps.waiter.end(await unlessAborted(find(), ended.signal), ended.signal);
+    if (instance.state === 'INSTANCE_STATE_SUCCEEDED') return instance;
+    throw new JobFailed(instance);
   } finally {
     timer?.cancel();
     for (const unfollow of follows) unfollow();
   }
 }
 
-async function submitAndWait(deps: RunJobDeps, job: JobInput, signal: AbortSignal): Promise<Instance__Output> {
-  const { instance_id: id, outcome, existing_instance_id: existing } = await unlessAborted(deps.submit(job), signal);
+async function submitted(deps: RunJobDeps, job: JobInput): Promise<AwaitedRun> {
+  const { instance_id: id, outcome, existing_instance_id: existing } = await deps.submit(job);
   if (outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED')
     throw new LtsError(
       'DUPLICATE_IGNORED',
       `job ${job.task_id} was ignored: ${existing} has this task_id already, and waits or is a schedule`,
     );
-  const isStored = outcome === 'SUBMIT_OUTCOME_STORED_LOCALLY';
-  const instance = await deps.waiter.end({ id, nodeGroup: job.node_group, isStored }, signal);
-  if (instance.state === 'INSTANCE_STATE_SUCCEEDED') return instance;
-  throw new JobFailed(instance);
+  return { id, nodeGroup: job.node_group, isStored: outcome === 'SUBMIT_OUTCOME_STORED_LOCALLY' };
 }

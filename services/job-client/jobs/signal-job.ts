@@ -1,14 +1,14 @@
 import { checkStateValue, signalNameCheck } from '../../../shared/job/run-state.js';
 import { plainJson } from '../../../shared/text/plain-json.js';
 import { type CallDeps, callOwner } from '../discover/call-owner.js';
-import { checkJobName, type JobName } from './check-requests.js';
+import { checkJobName, type RunName } from './check-requests.js';
 import { readInstance } from './wait-for-end.js';
 
 /** Timeout of the call. The tracker reads the live steps of a workflow for it. */
 const callTimeoutMs = 10_000;
 
 /** Sends a signal to a run, and returns the id of the run. */
-export async function signalJob(deps: CallDeps, run: JobName, name: string, given: unknown): Promise<string> {
+export async function signalJob(deps: CallDeps, run: RunName, name: string, given: unknown): Promise<string> {
   const target = checkJobName(run);
   signalNameCheck(false)(name, 'name');
   const value = typeof given === 'string' ? given : plainJson(given, 'value');

@@ -1,3 +1,4 @@
+import { inCleanContext } from '../../../shared/clean-context.js';
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import type { JobResult__Output } from '../../../shared/grpc/generated/lts/v1/JobResult.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
@@ -83,7 +84,7 @@ export class ResultReceiver {
   async #run(result: JobResult): Promise<void> {
     const id = result.feedback_id;
     try {
-      await this.#handler(result);
+      await inCleanContext(this.#handler, result);
       this.#held.get(id)?.ack(id);
     } catch (error) {
       this.#held.get(id)?.fail(id, messageOf(error));

@@ -5,6 +5,7 @@ import { applyOwned, type DefinitionTarget } from '../../../shared/definitions/a
 import { ownerCheck, revisionCheck } from '../../../shared/definitions/checks.js';
 import type { ApplyDefinitionsResponse__Output } from '../../../shared/grpc/generated/lts/v1/ApplyDefinitionsResponse.js';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
+import { withEndlessRepeat } from '../../../shared/job/library/shorthands.js';
 import { checkJob } from '../../../shared/job/check-job.js';
 import { flag, listOf, message, refuse } from '../../../shared/job/field-checks.js';
 import type { JobInput } from '../../../shared/job/new-job.js';
@@ -46,7 +47,7 @@ export async function applyDefinitions(
   const checks = {
     owner: ownerCheck,
     revision: revisionCheck(1),
-    jobs: listOf((job) => jobInNamespace(namespace, checkJob(job, submitNodeGroup)), maxListed),
+    jobs: listOf((job) => jobInNamespace(namespace, checkJob(withEndlessRepeat(job), submitNodeGroup)), maxListed),
     failure_handlers: listOf((handler, field) => {
       const checked = message(failureHandler.fields)(handler, field) as FailureHandler;
       return { ...checked, node_group: groupInNamespace(namespace, checked.node_group ?? '') };

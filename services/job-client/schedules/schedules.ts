@@ -45,6 +45,7 @@ type Fixed =
   | 'instance_id'
   | 'replace_on_exist'
   | 'ignore_on_exist'
+  | 'same_type_only'
   | 'max_debounce'
   | 'suspended';
 

@@ -1,9 +1,15 @@
+import { newId } from '../../../shared/ids.js';
 import type { JobInput } from '../../../shared/job/new-job.js';
+import { withShorthands } from '../../../shared/job/library/shorthands.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { delayOf } from '../../../shared/time/relative-time.js';
 
-/** Returns the job with its id and its `delay` by the time of a test. With any other clock it stays as it is. */
-export function atTestTime(job: JobInput | undefined, clock: Clock): unknown {
+/** Returns the job without shorthands, and in a test with its id and its `delay` by the time of that. */
+export function atTestTime(given: JobInput | undefined, clock: Clock): unknown {
+  // A delay counts from the time of the id, which the caller gets for a resend.
+  const job = withShorthands(
+    given?.delay === undefined || given.instance_id || clock.test ? given : { ...given, instance_id: newId() },
+  );
   if (clock.test === undefined || typeof job !== 'object' || job === null || Array.isArray(job)) return job;
   const delayMs = delayOf(job, job.trigger_time);
   return {

@@ -36,6 +36,7 @@ import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { SmallKeys } from './small-keys.js';
 import { countLateArrival, toAdmit } from './to-admit.js';
 import { type Adder, toPart, toPartOf } from './to-part.js';
+import { TypedSchedules } from './typed-schedules.js';
 
 /** Maximum transitions that may wait for a commit before callers are asked to back off. */
 const maxPipelineDepth = 50_000;
@@ -59,6 +60,7 @@ export class Admission {
   readonly #backlog: Backlog;
   readonly #instances: WithStatus<'findInstance' | 'findSchedule'>;
   readonly knownResults: KnownResults;
+  readonly #typed: TypedSchedules;
   readonly #smallKeys: SmallKeys;
   readonly #retentionMs: () => number;
   readonly #clock: Clock;
@@ -102,6 +104,7 @@ export class Admission {
     this.#backlog = deps.backlog;
     this.#instances = deps.store;
     this.knownResults = new KnownResults(deps.store);
+    this.#typed = new TypedSchedules(deps.store);
     this.#smallKeys = new SmallKeys(deps.store);
     this.#retentionMs = deps.retentionMs;
     this.#clock = deps.clock;
@@ -198,7 +201,8 @@ export class Admission {
         if ((job.followers.length > 0 || job.calendar) && !isChecked)
           return void this.#enrollChecked(job, bytes, fromFailStore, settle);
         this.held.releaseGroup(this.#groups.groups.get(job.node_group));
-        return this.#enrollment.enroll(job, admit, answer);
+        const enroll = (done: typeof settle): void => this.#enrollment.enroll(job, admit, done);
+        return job.same_type_only ? void this.#typed.enroll(admit, enroll).then(answer) : enroll(answer);
       }
       const group = this.#groups.group(job.node_group, partition);
       countLateArrival(admit, job.trigger_time);

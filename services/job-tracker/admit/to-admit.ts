@@ -28,6 +28,7 @@ export function toAdmit(
     submitNodeGroup: job.submit_node_group,
     replaceOnExist: job.replace_on_exist,
     ignoreOnExist: job.ignore_on_exist || undefined,
+    sameTypeOnly: job.same_type_only || undefined,
     fromFailStore,
     policy: policyOf(job),
     job: bytes,

@@ -51,6 +51,7 @@ export function checkedSchedules(nodeGroup: string, jobs: readonly Job__Output[]
       instance_id: '',
       replace_on_exist: false,
       ignore_on_exist: false,
+      same_type_only: false,
       trace_parent: '',
       trace_state: '',
     });

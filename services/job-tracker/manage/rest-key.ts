@@ -3,7 +3,7 @@ import type { RestKeyRequest__Output } from '../../../shared/grpc/generated/lts/
 import { isId } from '../../../shared/ids.js';
 import { milliseconds, refuse } from '../../../shared/job/field-checks.js';
 import { groupCheck } from '../../../shared/job/job-names.js';
-import { widerKeysSince } from '../../../shared/job/limit-fields.js';
+import { noKeyToRest, widerKeysSince } from '../../../shared/job/limit-fields.js';
 import { requireVersion } from '../lead/require-updated.js';
 import { runsAround } from '../queue/runs-around.js';
 import { mainKeyOf } from '../store/key-store.js';
@@ -21,8 +21,7 @@ export async function restKey(deps: RunStateDeps, request: RestKeyRequest__Outpu
   if (execution?.fence !== fence || execution.nodeGroup !== nodeGroup)
     throw new LtsError('ATTEMPT_OVER', `the attempt is not the current one of run ${id} in group ${nodeGroup}`);
   const holder = (await runsAround(deps.store, id)).find(({ limitKey }) => limitKey);
-  if (!holder?.limitKey)
-    throw new LtsError('INVALID_ARGUMENT', `run ${id} has no key that could rest; give its job a limit_key`);
+  if (!holder?.limitKey) throw noKeyToRest(id);
   const rest = { key: mainKeyOf(holder.limitKey), until: deps.clock.now() + delay };
   await deps.signalRelay.send({ id: holder.id, nodeGroup: holder.nodeGroup, rest });
 }

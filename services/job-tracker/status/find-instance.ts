@@ -36,7 +36,7 @@ export async function getInstance(deps: FindDeps, request: GetInstanceRequest__O
   if (request.without_payload && instance.job) {
     instance.job = { ...instance.job, payload: Buffer.alloc(0) };
     instance.job_incomplete = true;
-  } else if (row.runState !== undefined && (row.state !== 'SUCCEEDED' || row.unseenSignals))
+  } else if (row.runState !== undefined && (row.state !== 'SUCCEEDED' || row.unseenSignals || row.runState.checkpoint))
     instance.run_state = { ...row.runState, unseen_signals: row.unseenSignals ?? [] };
   const steps = request.with_steps && (await stepCountsOf(store, row));
   return { instance: { ...instance, ...steps, retried_as: retry?.id ?? '' } };

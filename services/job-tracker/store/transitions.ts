@@ -57,6 +57,8 @@ export interface Admit {
   replaceOnExist: boolean;
   /** Whether it is a duplicate even while the instance of its task runs. */
   ignoreOnExist?: true | undefined;
+  /** Whether it is refused if it would replace a job of another type, or be its duplicate. */
+  sameTypeOnly?: true | undefined;
   /** Whether the job comes from a FailStore. Then it replaces a waiting instance only if its own id is younger. */
   fromFailStore?: boolean;
   policy: RunPolicy;

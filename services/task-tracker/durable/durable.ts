@@ -1,6 +1,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import { listOf, matching, message, milliseconds, refuse, whole } from '../../../shared/job/field-checks.js';
 import { maxSignals, signalNameCheck } from '../../../shared/job/run-state.js';
+import { delayMsOf } from '../../../shared/job/library/shorthands.js';
 import { type Clock, systemClock } from '../../../shared/time/clock.js';
 import { completed } from '../run/lazy-result.js';
 import type { Outcome } from '../run/outcome.js';
@@ -34,7 +35,7 @@ function contextOf(context: RunnerContext, attempt: DurableAttempt): DurableCont
     attempt.call(name, () => (nameCheck(name, 'the name of a step'), orderOf()));
   const timeOf = (when: unknown, field: string): number => {
     if (when instanceof Date && when.getTime() > 0) return when.getTime();
-    return context.now() + Number(milliseconds(typeof when === 'number' ? Math.max(Math.ceil(when), 0) : when, field));
+    return context.now() + delayMsOf(when, field);
   };
   const own: Record<PropertyKey, unknown> = {
     signal: attempt.abort.signal,

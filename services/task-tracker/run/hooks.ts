@@ -1,6 +1,7 @@
 import { unknownOptions } from '../../../shared/config/unknown-options.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { withDeadline } from '../../../shared/time/deadline.js';
+import { originKey } from '../typed/idle-runners.js';
 import { completed } from './lazy-result.js';
 import type { EndedParts, Runner, RunnerContext, Runners, RunnerWithOptions } from './runner.js';
 
@@ -48,7 +49,10 @@ export function withHooks(runners: Runners, hooks: Hooks): Runners {
     // The check of the runners names an entry that is no function.
     around.length === 0 || typeof run !== 'function'
       ? run
-      : (context, ...more) => callThrough(around, context, () => run(context, ...more));
+      : Object.assign<typeof run, object>(
+          (context, ...more) => callThrough(around, context, () => run(context, ...more)),
+          { [originKey]: Reflect.get(run, originKey) as unknown },
+        );
   const wrapEntry = (entry: Runner | RunnerWithOptions): Runner | RunnerWithOptions => {
     if (typeof entry !== 'object' || entry === null) return wrap(entry);
     const { run, before, after } = entry;

@@ -163,6 +163,11 @@ export class JobContext implements RunnerContext {
     };
   }
 
+  /** Returns the context that the run would have in a thread of its own. */
+  asInThread(): JobContext {
+    return new JobContext(this.#run, { ...this.#deps, calls: undefined });
+  }
+
   /** The worker's clock, for its own runners. */
   get clock(): Clock {
     return this.#deps.clock;

@@ -1,3 +1,4 @@
+import { inCleanContext } from '../../../shared/clean-context.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Mastership } from '../../../shared/master/master-lease.js';
 import type { Clock } from '../../../shared/time/clock.js';
@@ -96,7 +97,7 @@ export class RunnerPool {
     try {
       while (next < runs.length) {
         const run = runs[next++] as Run;
-        if (claims.begin(run.facts.handle)) runJob(run, this.#runDeps);
+        if (claims.begin(run.facts.handle)) inCleanContext(runJob, run, this.#runDeps);
         else this.#active.delete(run.facts.handle);
         if (next === runs.length || run.hasTimeout || clock.now() > until) break;
         this.#deps.catchUp();

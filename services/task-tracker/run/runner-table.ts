@@ -39,7 +39,7 @@ const maxTypes = 1_000;
 export type ThreadPerform = (type: string, run: Runner) => Perform;
 
 /** Runs a runner that asks for a thread of its own on this one, for tests. */
-export const onThisThread: ThreadPerform = (_type, run) => run;
+export const onThisThread: ThreadPerform = (_type, run) => (context) => run((context as JobContext).asInThread());
 
 const reservedTypes: ReadonlySet<string> = new Set(Object.values(builtInTypes));
 

@@ -1,4 +1,5 @@
 import { parentPort, workerData } from 'node:worker_threads';
+import { inCleanContext } from '../../../shared/clean-context.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { Tracer } from '../../../shared/trace/open-telemetry.js';
@@ -29,8 +30,8 @@ function serve(port: NonNullable<typeof parentPort>, runners: RunnerTable, trace
       onEnd: () => undefined,
     };
     // The main thread has the span of the attempt. Here it is only the active parent.
-    if (tracer === undefined) runJob(run, deps);
-    else tracer.within(tracer.contextOf(run.trace), () => runJob(run, deps));
+    if (tracer === undefined) inCleanContext(runJob, run, deps);
+    else inCleanContext(() => tracer.within(tracer.contextOf(run.trace), () => runJob(run, deps)));
   });
 }
 

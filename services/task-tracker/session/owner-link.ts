@@ -56,6 +56,8 @@ export class OwnerLink {
   /** The pause before the next try. */
   #pause: { address: string; timer: Timer } | undefined;
   #tries = 0;
+  /** Monotonic time since which no session was accepted, or at which that was last logged. */
+  #lostAt: number | undefined;
   /** Time at which a lost session was last logged, in monotonic milliseconds. */
   #loggedAt = -Infinity;
   /** Whether this object caused the current change of routes. */
@@ -120,6 +122,7 @@ export class OwnerLink {
 
   /** Closes the retired sessions, because the new tracker has this worker's inventory. */
   established(): void {
+    this.#lostAt = undefined;
     this.#tries = 0;
     for (const session of this.#retired.keys()) this.#endRetired(session);
   }
@@ -139,6 +142,11 @@ export class OwnerLink {
       this.#loggedAt = now;
       log.warn('stream.lost', fields);
     } else log.debug('stream.lost', fields);
+    // A tracker may answer the search for the owner, which then cannot be reached or refuses the worker.
+    if (!retired && now - (this.#lostAt ??= now) >= logIntervalMs) {
+      this.#lostAt = now;
+      log.warn('tracker.missing', fields);
+    }
     if (this.#current === undefined && (!retired || drained))
       this.#pauseBefore(address, groupMovingReasons.has(error.reason) ? movingPauseMs : brokenPauseMs);
     if (error.reason === 'NOT_OWNER' && error.owner !== undefined) this.#recordOwner(error.owner);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
-import { admit, finish, OpenStore, promote, retry, start, t0, worker, type StoreFixture } from './fixture.js';
+import { admit, enroll, finish, OpenStore, promote, retry, start, t0, worker, type StoreFixture } from './fixture.js';
 
 /** Step 1: the admission of jobs. */
 export function admission(fixture: () => StoreFixture): void {
@@ -59,6 +59,27 @@ export function admission(fixture: () => StoreFixture): void {
       expect((await open.load(0)).groups).toMatchObject([
         { ready: placement === 'ready' ? 1 : 0, waiting: placement === 'ready' ? 0 : 1 },
       ]);
+    },
+  );
+
+  it.each([admit, enroll])(
+    'refuses a typed job whose task has another type, and keeps nothing of it (%#)',
+    async (make) => {
+      const open = await opened();
+      const first = make({ type: 'mail' });
+      const others = [false, true].map((replaceOnExist) => admit({ type: 'pdf', sameTypeOnly: true, replaceOnExist }));
+      const refused = {
+        result: 'refused',
+        message: expect.stringContaining(`pdf is taken by ${first.id} of type mail`),
+      };
+      expect(await open.commit([first, ...others, admit({ type: 'mail', sameTypeOnly: true })])).toMatchObject([
+        { result: 'accepted' },
+        refused,
+        refused,
+        { result: 'duplicate' },
+      ]);
+      await open.one({ kind: 'cancel', partition: 0, nodeGroup: 'group', taskId: 'task', at: t0 });
+      expect(await open.commit(others)).toMatchObject([{ result: 'accepted' }, { result: 'replaced' }]);
     },
   );
 

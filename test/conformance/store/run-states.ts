@@ -4,6 +4,7 @@ import type { InstanceRow } from '../../../services/job-tracker/store/status-sto
 import type { Transition } from '../../../services/job-tracker/store/transitions.js';
 import { newId } from '../../../shared/ids.js';
 import { maxSignals, maxStateBytes } from '../../../shared/job/run-state.js';
+import { journalPrefix } from '../../../shared/workflow/journal.js';
 import {
   admit,
   alter,
@@ -58,6 +59,18 @@ export function runStates(fixture: () => StoreFixture): void {
     expect(await open.commit([save(id, 9, 'stale'), reassign])).toMatchObject([{ isCurrent: false }, { runState }]);
     await open.one(save(id, 1, 'second', { fence: 2 }));
     expect((await row())?.runState?.checkpoint).toBe('second');
+  });
+
+  it.each([
+    [`${journalPrefix}1}`, 0, true],
+    ['{"page":1}', 2, false],
+  ])('after a save of %s counts %i losses, and keeps it with the success: %s', async (text, lostTimes, isKept) => {
+    const seq = await open.running({ id });
+    await open.one({ ...retry(seq, t0), next: { dueAt: t0, retryTimes: 0, lostTimes: 2 } });
+    await open.commit([start(seq, { attempt: 2, fence: 2 }), save(id, 1, text, { fence: 2 })]);
+    expect(await open.store.readExecuting(0, 0, 1)).toMatchObject([{ lostTimes }]);
+    await open.one(finish(seq, { attempt: 2 }));
+    expect((await row())?.runState?.checkpoint).toBe(isKept ? text : undefined);
   });
 
   it('gives the state to each of many attempts that start together', async () => {

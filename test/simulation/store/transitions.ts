@@ -1,3 +1,4 @@
+import { typeClash } from '../../../services/job-tracker/store/common/type-clash.js';
 import type {
   Admit,
   AdmitOutcome,
@@ -101,6 +102,7 @@ function admit(tables: Tables, t: Admit): AdmitOutcome {
   const task = tables.tasks.get(taskKey(t));
   const row = newRow(tables.lastSeq + 1, t);
   const schedule = tables.schedules.get(taskKey(t));
+  if (schedule !== undefined && t.sameTypeOnly && schedule.type !== t.type) return typeClash(t, schedule);
   if (schedule !== undefined) return ignore(tables, t, row, schedule.id);
   if (task === undefined) {
     keep(tables, row);
@@ -113,6 +115,7 @@ function admit(tables: Tables, t: Admit): AdmitOutcome {
     return { kind: 'admit', result: 'accepted', seq: row.seq, placement: 'blocked' };
   }
   const existing = task.next ?? task.current;
+  if (t.sameTypeOnly && existing.type !== t.type) return typeClash(t, existing);
   // A job from a FailStore comes late, so it does not replace a later submission.
   if (!t.replaceOnExist || t.ignoreOnExist || (t.fromFailStore === true && t.id < existing.id))
     return ignore(tables, t, row, existing.id);

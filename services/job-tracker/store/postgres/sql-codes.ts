@@ -48,6 +48,7 @@ export const sqlCodes = {
   REPLACES: 4,
   FROM_FAILSTORE: 8,
   IGNORES: 16,
+  SAME_TYPE_ONLY: 32,
 
   // Flags of a hand-out.
   WANTS_JOB: 1,

@@ -47,7 +47,7 @@ export const aloneCodes = {
   see: 16,
   rest: 17,
 } as const;
-const { CLIENT_MADE_ID, REPLACES, FROM_FAILSTORE, IGNORES, WANTS_JOB, REASSIGNS } = sqlCodes;
+const { CLIENT_MADE_ID, REPLACES, FROM_FAILSTORE, IGNORES, SAME_TYPE_ONLY, WANTS_JOB, REASSIGNS } = sqlCodes;
 
 /** Turns a batch into a few arrays, which cost little to build and to parse. */
 export class BatchPacker {
@@ -250,7 +250,8 @@ export class BatchPacker {
       (t.clientId ? CLIENT_MADE_ID : 0) |
         (t.replaceOnExist ? REPLACES : 0) |
         (t.fromFailStore ? FROM_FAILSTORE : 0) |
-        (t.ignoreOnExist ? IGNORES : 0),
+        (t.ignoreOnExist ? IGNORES : 0) |
+        (t.sameTypeOnly ? SAME_TYPE_ONLY : 0),
       this.#jobBytes + 1,
       t.job.length,
       start === undefined ? -1 : start.fence,

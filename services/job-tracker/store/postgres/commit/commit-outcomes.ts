@@ -1,3 +1,4 @@
+import { typeClash } from '../../common/type-clash.js';
 import type { HurryOutcome } from '../../key-store.js';
 import type { NewlyReady } from '../../queue-rows.js';
 import type { CommitBatch } from '../../queue-store.js';
@@ -149,6 +150,7 @@ class Outcomes {
           ...(numbers[4] !== undefined && { dueAt: numbers[4] }),
         });
       case 'duplicate':
+        if (row.name) return this.#put(row.ord, typeClash(this.#at<Admit>(row.ord), { id, type: row.name }));
         return this.#put(row.ord, {
           kind: this.#at<Admit | Enroll>(row.ord).kind,
           result: 'duplicate',

@@ -3,9 +3,10 @@ import type { Admit, AdmitOutcome, Placement } from '../../transitions.js';
 import { isPartKey } from '../../task-key.js';
 import { stateCodes } from '../../common/codes.js';
 import { policyText } from '../../common/policy-text.js';
+import { typeClash } from '../../common/type-clash.js';
 import { endWaiting } from './ended-row.js';
 import type { Facts } from './facts-cache.js';
-import { answerAgain, answers, ignore, isForgotten, storedId } from './known-ids.js';
+import { answerAgain, answers, forget, ignore, isForgotten, storedId } from './known-ids.js';
 import { scheduleOf } from './live-schedules.js';
 import { countsOf, leaveQueue } from './queued.js';
 import type { TaskRow } from './writer-sql.js';
@@ -44,7 +45,8 @@ function addRun(w: WriterState, t: Admit): AdmitOutcome {
   if (added.changes === 0) return { kind: 'admit', ...answerAgain(w, t) };
   w.lastSeq = seq;
   const schedule = scheduleOf(w, groupId, t.taskId);
-  if (schedule !== undefined) return duplicate(w, t, seq, storedId(w, schedule.seq));
+  if (schedule !== undefined)
+    return refusedForType(w, t, seq, schedule.seq) ?? duplicate(w, t, seq, storedId(w, schedule.seq));
   w.facts.set(seq, facts);
   if (w.sql.addTask.run(groupId, t.taskId, seq, t.dueAt).changes > 0) {
     return { kind: 'admit', result: 'accepted', seq, placement: place(w, t, seq, facts) };
@@ -87,6 +89,8 @@ function admitBeside(w: WriterState, t: Admit, seq: number, facts: Facts, task: 
     return { kind: 'admit', result: 'accepted', seq, placement: 'blocked' };
   }
   const existing = task.nextSeq ?? task.seq;
+  const refused = refusedForType(w, t, seq, existing);
+  if (refused !== undefined) return refused;
   const existingId = storedId(w, existing);
   // A job from a FailStore comes late, so it does not replace a later submission.
   if (!t.replaceOnExist || t.ignoreOnExist || (t.fromFailStore && t.id < existingId))
@@ -150,6 +154,14 @@ function place(w: WriterState, t: Admit, seq: number, facts: Facts): Placement {
   if (t.start === undefined || t.dueAt > t.createdAt) return enqueue(w, seq, facts, t.createdAt, noCounts);
   w.sql.addExecuting.run(seq, t.start.fence, w.names.worker(t.start.worker, t.createdAt), t.createdAt);
   return 'started';
+}
+
+function refusedForType(w: WriterState, t: Admit, seq: number, existing: number): AdmitOutcome | undefined {
+  const type = t.sameTypeOnly && w.sql.typeOf.get(existing);
+  if (type === undefined || type === t.type) return undefined;
+  w.facts.delete(seq);
+  forget(w, seq);
+  return typeClash(t, { id: storedId(w, existing), type });
 }
 
 function duplicate(w: WriterState, t: Admit, seq: number, existingId: string): AdmitOutcome {

@@ -32,6 +32,7 @@ export function prepareWriterSql(db: Database): WriterSql {
     setPriority: run('UPDATE instance SET priority = ? WHERE seq = ?'),
     setDue: run('UPDATE instance SET due_at = ? WHERE seq = ?'),
     removeInstance: run('DELETE FROM instance WHERE seq = ?'),
+    typeOf: db.prepare<[number], string>('SELECT type FROM instance WHERE seq = ?').pluck(),
     idOf: db.prepare<[number], Buffer>('SELECT id FROM instance WHERE seq = ?').pluck(),
     scheduledAt: db.prepare<[number], number>('SELECT due_at FROM instance WHERE seq = ?').pluck(),
     job: db.prepare<[number], Buffer>('SELECT job FROM instance WHERE seq = ?').pluck(),
@@ -141,6 +142,7 @@ export interface WriterSql extends Record<RunName, Statement<unknown[]>> {
   counters: Statement<[], Counters>;
   instanceById: Statement<[string], InstanceById>;
   seqById: Statement<[string], { seq: number; groupId: number; clientId: number | null }>;
+  typeOf: Statement<[number], string>;
   idOf: Statement<[number], Buffer>;
   scheduledAt: Statement<[number], number>;
   job: Statement<[number], Buffer>;

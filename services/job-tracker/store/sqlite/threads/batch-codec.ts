@@ -82,7 +82,8 @@ export class BatchPacker {
             (t.needFeedback ? 2 : 0) |
             (t.replaceOnExist ? 4 : 0) |
             (t.fromFailStore ? 8 : 0) |
-            (t.ignoreOnExist ? 16 : 0),
+            (t.ignoreOnExist ? 16 : 0) |
+            (t.sameTypeOnly ? 32 : 0),
         );
         this.job(t.job);
         this.start(t.start);
@@ -338,6 +339,7 @@ export class BatchReader {
       replaceOnExist: (flags & 4) !== 0,
       fromFailStore: (flags & 8) !== 0,
       ignoreOnExist: (flags & 16) !== 0 || undefined,
+      sameTypeOnly: (flags & 32) !== 0 || undefined,
       policy: policyOf(policy),
       start: this.start(),
       runState: this.state(),

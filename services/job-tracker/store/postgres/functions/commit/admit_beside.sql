@@ -9,6 +9,7 @@ DECLARE
   v_is_running boolean;
   v_due_by bigint;
   v_earlier bigint;
+  v_other_type text;
   v_mine record;
   v_old lts.live;
   v_schedule lts.schedule;
@@ -34,6 +35,9 @@ BEGIN
   IF NOT FOUND THEN
     SELECT * INTO v_old FROM lts.live WHERE group_id = p_group AND task_id = p_task AND state > ${BLOCKED};
   END IF;
+  IF v_admit.flags & ${SAME_TYPE_ONLY} <> 0 THEN
+    v_other_type := nullif(coalesce(v_schedule.type, (SELECT type FROM lts.instance WHERE id = v_old.id)), v_mine.type);
+  END IF;
   v_is_running := v_old.state >= ${EXECUTING} OR v_old.is_handed_over IS TRUE;
   IF v_mine.max_debounce IS NOT NULL AND v_old.attempts = 0 THEN
     v_due_by := coalesce(v_old.due_by, (SELECT created_at FROM lts.instance WHERE id = v_old.id) + v_mine.max_debounce);
@@ -49,6 +53,10 @@ BEGIN
       v_due_at := v_admit.due_at;
     END IF;
     RETURN NEXT lts.outcome(lts.outcome_kind('admittedBeside'), v_admit.ord, ARRAY[p_seq, lts.placement(v_state, v_due_at)]);
+  ELSIF v_other_type IS NOT NULL THEN
+    DELETE FROM lts.instance WHERE id = p_id;
+    RETURN NEXT lts.outcome(lts.outcome_kind('duplicate'), v_admit.ord, NULL, coalesce(v_schedule.id, v_old.id), name => v_other_type);
+    RETURN;
   ELSIF v_schedule.sched IS NOT NULL OR v_admit.flags & (${REPLACES} | ${IGNORES}) <> ${REPLACES} OR (v_admit.flags & ${FROM_FAILSTORE} <> 0 AND p_id < v_old.id) THEN
     -- Only an id that the client made can be sent again. It is stored in an ended row that is not an instance.
     IF v_admit.flags & ${CLIENT_MADE_ID} = 0 THEN

@@ -11,7 +11,7 @@ CREATE OR REPLACE FUNCTION lts.outcome_kind(p_name text) RETURNS int LANGUAGE sq
     'waiting', -- numbers: due_at; of a run that its key holds also seq and whether it was ready, with id and name (its group)
     'admittedBeside', -- numbers: seq, placement
     'replaced', -- numbers: seq, placement, seq and placement of the replaced run, and the due time if it became earlier
-    'duplicate', -- id: the existing run or schedule
+    'duplicate', -- id: the existing run or schedule; name: its type, if the job is refused for that
     'repeated', -- numbers: the first answer; job: the stored one, if its bytes differ
     'cancelled', -- numbers: seq, placement, attempts; name: the client
     'cancelling', -- numbers: seq, attempt

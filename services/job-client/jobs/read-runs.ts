@@ -1,0 +1,53 @@
+import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
+import type { ExplainInstanceResponse__Output } from '../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
+import type { LogLine__Output } from '../../../shared/grpc/generated/lts/v1/LogLine.js';
+import type { Queue__Output } from '../../../shared/grpc/generated/lts/v1/Queue.js';
+import { groupCheck } from '../../../shared/job/job-names.js';
+import { type CallDeps, callOwner } from '../discover/call-owner.js';
+import { checkJobName, type RunName } from './check-requests.js';
+import { type AwaitedRun, readInstance } from './wait-for-end.js';
+
+/** An attempt of a run. */
+export type Attempt = Attempt__Output;
+/** A line of a run's log. */
+export type LogLine = LogLine__Output;
+/** The state of a run, and the causes of its wait. */
+export type Explanation = ExplainInstanceResponse__Output;
+/** The numbers of the live runs and the workers of a group. */
+export type GroupCounts = Pick<Queue__Output, 'waiting' | 'ready' | 'executing' | 'workers'>;
+
+const timeoutMs = 10_000;
+
+export async function findRun(deps: CallDeps, run: RunName): Promise<AwaitedRun> {
+  const name = checkJobName(run);
+  const id = name.instance_id || (await readInstance(deps, { ...name, without_payload: true })).instance_id;
+  const isStored = (run as { outcome?: string }).outcome === 'SUBMIT_OUTCOME_STORED_LOCALLY';
+  return { id, nodeGroup: name.node_group ?? '', isStored };
+}
+
+export async function readAttempts(deps: CallDeps, run: RunName): Promise<Attempt[]> {
+  const { id } = await findRun(deps, run);
+  return (await callOwner(deps, 'AdminService/ListAttempts', { instance_id: id }, timeoutMs)).attempts;
+}
+
+export async function readLogs(deps: CallDeps, run: RunName): Promise<LogLine[]> {
+  const request = { instance_id: (await findRun(deps, run)).id, page_size: 1_000, page_token: '' };
+  const lines: LogLine[] = [];
+  do {
+    const page = await callOwner(deps, 'AdminService/ListLogs', request, timeoutMs);
+    lines.push(...page.lines);
+    request.page_token = page.next_page_token;
+  } while (request.page_token !== '');
+  return lines;
+}
+
+export function explainRun(deps: CallDeps, run: RunName): Promise<Explanation> {
+  return callOwner(deps, 'AdminService/ExplainInstance', checkJobName(run), timeoutMs);
+}
+
+export async function countRuns(deps: CallDeps, group: string): Promise<GroupCounts> {
+  groupCheck(group, 'node_group');
+  const { queues } = await callOwner(deps, 'AdminService/ListQueues', { node_group: group }, timeoutMs);
+  const { waiting = 0, ready = 0, executing = 0, workers = 0 } = queues[0] ?? {};
+  return { waiting, ready, executing, workers };
+}

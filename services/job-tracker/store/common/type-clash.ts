@@ -1,0 +1,10 @@
+import type { Admit, AdmitOutcome } from '../transitions.js';
+
+/** Makes the refusal of a job with `sameTypeOnly` whose task id is taken by another type. */
+export function typeClash(
+  { taskId, type }: Pick<Admit, 'taskId' | 'type'>,
+  other: { id: string; type: string },
+): Extract<AdmitOutcome, { result: 'refused' }> {
+  const message = `task_id ${taskId} of type ${type} is taken by ${other.id} of type ${other.type}; give each type ids of its own, such as with scope_ids: true`;
+  return { kind: 'admit', result: 'refused', message };
+}

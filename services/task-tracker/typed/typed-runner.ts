@@ -1,0 +1,62 @@
+import { type Failure, failureInput } from '../../../shared/definitions/failure.js';
+import { messageOf } from '../../../shared/errors/lts-error.js';
+import { plainJson } from '../../../shared/text/plain-json.js';
+import { stringItemType } from '../../../shared/workflow/step-items.js';
+import { completed } from '../run/lazy-result.js';
+import { DoNotRetry, Outcome } from '../run/outcome.js';
+import type { RunnerContext } from '../run/runner.js';
+import { endingOf } from '../run/settle.js';
+import { forRun } from './generated-values.js';
+import type { Checker } from './schema.js';
+
+/** Reads the payload of a run. Throws DoNotRetry if it does not fit. */
+export async function payloadOf<Output>(
+  checker: Checker<Output>,
+  context: RunnerContext,
+  runId: string,
+): Promise<Output> {
+  let problem: string | undefined;
+  for (const input of readingsOf(context, checker.type)) {
+    const checked = await checker.validate(input);
+    if (!checked.issues) return forRun(checker, input, checked.value, runId);
+    problem ??= checker.textOf(checked.issues);
+  }
+  throw new DoNotRetry(problem ?? '');
+}
+
+/** Returns the JSON of a runner's result. Throws DoNotRetry if it does not fit, since the work is done. */
+export async function storedResult(
+  checker: Checker<unknown>,
+  returned: unknown,
+  context: RunnerContext,
+): Promise<unknown> {
+  const value = await completed(returned);
+  if (value instanceof Outcome || endingOf(value) !== undefined) return value;
+  try {
+    const json = plainJson(value, 'the result');
+    checker.read(json, value);
+    return json;
+  } catch (error) {
+    // A runner that stops halfway has no result.
+    context.signal.throwIfAborted();
+    throw new DoNotRetry(`the runner has returned, but ${messageOf(error)}`);
+  }
+}
+
+export function failureIn({ inputs }: RunnerContext): Failure {
+  const text = inputs[failureInput];
+  if (text === undefined) throw new DoNotRetry(`the job has no input ${failureInput}; only a failure starts it`);
+  return JSON.parse(text) as Failure;
+}
+
+/** Returns the values that the payload may mean, the likelier first. Strings from earlier steps come without quotes. */
+function readingsOf({ job, inputs }: RunnerContext, type: string): unknown[] {
+  const isString = job.contentType === stringItemType;
+  const isInput = job.payload.length > 0 && Object.values(inputs).some((result) => result === job.text());
+  try {
+    return isString ? [job.text(), job.json()] : isInput ? [job.json(), job.text()] : [job.json()];
+  } catch (error) {
+    if (isString || isInput) return [job.text()];
+    throw new DoNotRetry(`the payload of ${type} is no JSON: ${messageOf(error)}`);
+  }
+}

@@ -1,0 +1,28 @@
+import { isId, timeOfId } from '../../ids.js';
+import { systemClock } from '../../time/clock.js';
+import { keepDelay } from '../../time/relative-time.js';
+import { milliseconds, refuse, type Values } from '../field-checks.js';
+
+/** Checks a delay. A number may come from jitter, or from a time that has just passed. */
+export function delayMsOf(delay: unknown, field: string): number {
+  return Number(milliseconds(typeof delay === 'number' ? Math.max(Math.ceil(delay), 0) : delay, field));
+}
+
+/** Lets a `repeat_interval` without a count repeat without end. */
+export function withEndlessRepeat<T>(given: T): T {
+  const job = given as Values | null | undefined;
+  const isAlone = job?.['repeat_interval'] && job['repeat_count'] === undefined && !job['daily_window'];
+  return isAlone ? { ...given, repeat_count: -1 } : given;
+}
+
+/** Expands what only the libraries accept in a job: `delay`, and a `repeat_interval` alone. Throws INVALID_ARGUMENT. */
+export function withShorthands<T>(given: T): T {
+  const job = withEndlessRepeat(given) as Values | null | undefined;
+  if (job?.['delay'] === undefined || job['delay'] === null) return job as T;
+  const { delay, ...fields } = job;
+  if (fields['trigger_time']) refuse('delay', delay, 'the job has trigger_time; give only one');
+  const [delayMs, id] = [delayMsOf(delay, 'delay'), fields['instance_id']];
+  // A job that is sent again under its id must have the same content.
+  const at = (typeof id === 'string' && isId(id) ? timeOfId(id) : systemClock.now()) + delayMs;
+  return keepDelay({ ...fields, trigger_time: at }, at, delayMs) as T;
+}
