@@ -18,6 +18,7 @@ import { Enrollment } from './admit/enrollment.js';
 import { AttemptSettlement } from './complete/settle-attempt.js';
 import { SubmitStreams } from '../../shared/grpc/submit-streams.js';
 import { Followers } from './complete/followers.js';
+import { type CancelledRunDeps, CancelledRuns } from './complete/cancelled-runs.js';
 import { RunParts } from './complete/run-parts.js';
 import { LogIntake } from './complete/take-logs.js';
 import { ResultIntake } from './complete/take-results.js';
@@ -103,6 +104,7 @@ export interface TrackerDeps {
   counter: RunCounter;
   releases: Releases;
   runParts: RunParts;
+  cancelledRuns: CancelledRuns;
   submitStreams: SubmitStreams;
   dispatcher: Dispatcher;
   dueTimer: DueTimer;
@@ -270,11 +272,11 @@ function commitListener(deps: TrackerDeps): CommitListener {
     cancelling: (execution) => {
       directory.cancel(execution);
       deps.runParts.cancelling(execution);
-      if (execution.type === builtInTypes.workflow) deps.signalRelay.cancelled(execution.id);
+      if (execution.type === builtInTypes.workflow) deps.cancelledRuns.add(execution, false);
     },
     retryCancelled: (group, id) => {
       deps.runParts.retryCancelled(group, id);
-      deps.signalRelay.cancelled(id);
+      deps.cancelledRuns.add({ id, nodeGroup: group.name }, true);
     },
     queuedEnded: (id) => wake(deps.runParts.runOf(id)),
     stepEnded: (...end) => announceStep(groups, directory, ...end),
@@ -326,11 +328,15 @@ function wireRequests(deps: TrackerDeps, { config, registry, newId, log }: Track
   deps.definitions = new Definitions({ ...deps, newId });
   deps.failureHandlers = new FailureHandlers({ ...deps, log });
   deps.signalRelay = new SignalRelay(deps, log);
+  const cancel: CancelledRunDeps['cancel'] = ({ id, nodeGroup }) =>
+    deps.signalRelay.send({ id, nodeGroup, cancel: true });
+  deps.cancelledRuns = new CancelledRuns({ ...deps, cancel, log });
+  dispatcher.holdKeysWith((nodeGroup, key) => deps.cancelledRuns.holdOn(nodeGroup, key));
   const signalDeps: TaskSignalDeps = {
     store: deps.store,
     groups,
     see: ({ id, nodeGroup }, seen) => deps.signalRelay.send({ id, nodeGroup, seen }),
-    cancel: ({ id, nodeGroup }) => deps.signalRelay.send({ id, nodeGroup, cancel: true }),
+    cancel,
   };
   dispatcher.readSignalsWith((execution, job, own) => stateForTask(signalDeps, execution, job, own));
   deps.audit = new AuditTrail({ ...deps, log });

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { SignalRelay } from '../../services/job-tracker/catalog/signal-relay.js';
+import { CancelledRuns } from '../../services/job-tracker/complete/cancelled-runs.js';
 import { DoNotRetry, Outcome, type Runner } from '../../services/task-tracker/index.js';
 import { eventually } from '../kit/eventually.js';
 import { type Scene, scene, step } from './scene.js';
@@ -110,7 +110,7 @@ describe('a step in another group', () => {
   });
 
   it('does not start if the cancel of its workflow was lost on the way', async () => {
-    const lost = vi.spyOn(SignalRelay.prototype, 'cancelled').mockReturnValue();
+    const lost = vi.spyOn(CancelledRuns.prototype, 'add').mockReturnValue();
     onTestFinished(() => lost.mockRestore());
     const { lts, effects, worker, startWorker, submit } = await scene();
     const run = await submit({ workflow: { steps } });

@@ -1,6 +1,7 @@
 /** The jobs of an application, and the runners that play their lines. */
 import type { JobInput } from '../../services/job-client/index.js';
 import {
+  type AroundHook,
   DoNotRetry,
   durable,
   type DurableContext,
@@ -9,6 +10,7 @@ import {
   type PartInput,
   type RunnerContext,
   type Runners,
+  withHooks,
 } from '../../services/task-tracker/index.js';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
 import type { Step } from '../../shared/grpc/generated/lts/v1/Step.js';
@@ -77,7 +79,11 @@ function stepsOf(step: Work, workflow: Work): Step[] {
 }
 
 export function runnersOf(ledger: Ledger, host: Host): Runners {
-  return {
+  const noteSignal: AroundHook = ({ signals, rootTaskId }, next) => {
+    if (signals['note'] !== undefined) ledger.write('seen', rootTaskId);
+    return next();
+  };
+  const runners: Runners = {
     lines: (context) => runLines(context, ledger, host),
     steps: durable((context) => runSteps(context, ledger, host)),
     list: () => indexes,
@@ -89,6 +95,7 @@ export function runnersOf(ledger: Ledger, host: Host): Runners {
       return ledger.perform(job.text(), host);
     },
   };
+  return withHooks(runners, { around: [noteSignal] });
 }
 
 /** The lines that are done. */
@@ -101,7 +108,6 @@ async function runLines(context: RunnerContext, ledger: Ledger, host: Host): Pro
   const done: Progress = {
     ...((progress === 'database' ? ledger.database.get(instanceId) : context.checkpoint) as Progress),
   };
-  if (signals['note'] !== undefined) ledger.write('seen', context.rootTaskId);
   for (const [i, line] of lines.entries()) {
     if (done[i]) continue;
     if (onAbort === 'return' && signal.aborted) return undefined;
@@ -125,7 +131,6 @@ async function runSteps(context: DurableContext, ledger: Ledger, host: Host): Pr
   const { job, step, sleep, waitFor, instanceId } = context;
   const { name, kind, lines = [] } = JSON.parse(job.extParams['work'] ?? '') as Work;
   const place = `${name}/${kind === 'items' ? job.text() : context.shard.index}`;
-  if ((context as unknown as RunnerContext).signals['note'] !== undefined) ledger.write('seen', context.rootTaskId);
   for (const [i, line] of lines.entries())
     if (line === 'sleep') await sleep(`${i}`, 2 * minuteMs);
     else if (i === lines.indexOf('signal')) await waitFor(`${i}`, [name]);

@@ -1,8 +1,8 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { durable } from '../../services/task-tracker/index.js';
 import { sized } from '../kit/sized.js';
-import { type Application, applicationOf } from './application.js';
-import { checkSeed, shrink } from './check-seed.js';
+import { type Application, applicationOf, type Work } from './application.js';
+import { check, checkSeed, shrink } from './check-seed.js';
 import { violations } from './judge.js';
 import { Ledger } from './ledger.js';
 import { play } from './play.js';
@@ -12,6 +12,18 @@ it.each(Array.from({ length: sized(8, 100) }, (_, i) => i + 1))(
   'the application of seed %i does the same work whatever happens',
   async (seed) => {
     expect(await checkSeed(seed)).toBeUndefined();
+  },
+);
+
+it.each<Partial<Work>>([{}, { kind: 'items' }, { elsewhere: true }])(
+  'a workflow that is cancelled between two workers keeps its key until its step %j has stopped',
+  async (more) => {
+    const steps: Work[] = [{ name: 'j0.0', kind: 'runner', lines: ['effect'], ...more }];
+    const jobs: Application['jobs'] = [
+      { name: 'j0', kind: 'workflow', steps, ordered: true, at: 0 },
+      { name: 'j1', kind: 'runner', lines: ['effect'], ordered: true, at: 0 },
+    ];
+    expect(await check({ jobs, events: [], actions: [{ kind: 'cancel', at: 0, job: 'j0', worker: 0 }] })).toEqual([]);
   },
 );
 

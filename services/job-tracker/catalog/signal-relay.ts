@@ -1,7 +1,6 @@
 import type { Logger } from '../../../shared/log/logger.js';
 import { applySignalChange, type PassDeps, type SignalChange } from '../manage/pass-signals.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import { jobOfProxy } from '../queue/proxies.js';
 import type { Catalog, DocumentKind } from './catalog.js';
 
 const changes: DocumentKind<SignalChange> = 'signal-change';
@@ -16,7 +15,6 @@ export class SignalRelay {
   readonly #deps: SignalRelayDeps;
   readonly #log: Logger;
   #isPassing = false;
-  #cancelling: Promise<unknown> = Promise.resolve();
 
   constructor(deps: SignalRelayDeps, log: Logger) {
     this.#deps = deps;
@@ -30,17 +28,6 @@ export class SignalRelay {
     await (this.#owns(change)
       ? applySignalChange(this.#deps, change)
       : this.#deps.catalog.put(changes, name, change, undefined));
-  }
-
-  /**
-   * Cancels the job of a cancelled run that may be a proxy, as its worker would. If that fails, the job is cancelled before
-   * its next attempt (`dispatch/task-signals.ts`).
-   */
-  cancelled(id: string): void {
-    this.#cancelling = this.#cancelling
-      .then(() => jobOfProxy(this.#deps.store, id))
-      .then((job) => job && this.send({ ...job, cancel: true }))
-      .catch((error: unknown) => this.#log.warn('store.failed', { operation: 'cancels between groups', error }));
   }
 
   /** Applies the changes for owned groups that the copy of the catalog has. Never rejects. */

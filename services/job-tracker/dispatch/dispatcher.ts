@@ -23,6 +23,7 @@ interface PartChecks {
 }
 
 /** See `stateForTask` of task-signals.ts. */
+type KeyHolds = (nodeGroup: string, key: string) => Promise<unknown> | undefined;
 type StateForTask = (execution: Execution, job: Buffer, own?: RunState) => Promise<RunState | undefined> | undefined;
 
 /** Pause of a group after the store refused a start. */
@@ -58,6 +59,7 @@ export class Dispatcher {
   #onSlotsLeft: (group: GroupQueue) => void = () => undefined;
   #stateForTask: StateForTask = () => undefined;
   #stopped = false;
+  #holdOn: KeyHolds = () => undefined;
 
   constructor(
     groups: OwnedGroups,
@@ -86,6 +88,11 @@ export class Dispatcher {
   /** Sets the source of the signals of tasks. */
   readSignalsWith(stateForTask: StateForTask): void {
     this.#stateForTask = stateForTask;
+  }
+
+  /** Sets the source of the holds on keys that the store has freed too early. */
+  holdKeysWith(holdOn: KeyHolds): void {
+    this.#holdOn = holdOn;
   }
 
   /** Prevents all further starts. */
@@ -125,7 +132,7 @@ export class Dispatcher {
       if (row === undefined) break;
       const check = this.#runParts.check({ partition: group.partition, nodeGroup: group.name }, row.policy);
       if (check !== undefined) return this.#rest(group, row, (wake) => void check.then(wake));
-      if (this.#endIfLate(group, row)) continue;
+      if (this.#endIfLate(group, row) || this.#waitsForKey(group, row)) continue;
       const reservation = this.#take(group, workers, row, row.job?.length ?? group.largeJobBytes);
       if (reservation !== undefined) this.#start(group, row, reservation);
       else if (riskOf(row) === undefined) {
@@ -148,6 +155,13 @@ export class Dispatcher {
       () => this.#rest(group, row, (wake) => this.#clock.after(restMs, wake, { unref: true })),
     );
     return ending !== undefined;
+  }
+
+  /** Whether the key of the row is on hold. The row comes back afterwards. */
+  #waitsForKey(group: GroupQueue, row: ReadyRow): boolean {
+    const hold = row.policy.limitKey === undefined ? undefined : this.#holdOn(group.name, row.policy.limitKey);
+    void hold?.then(() => this.#rest(group, row, (wake) => wake()));
+    return hold !== undefined;
   }
 
   /** Takes the first row aside that can start now. These rows go first, because their turn has already come. */

@@ -64,7 +64,10 @@ export async function applySignalChange(deps: PassDeps, change: SignalChange): P
 export async function passOn(deps: PassDeps, run: InstanceRow, signal: NamedSignal): Promise<boolean> {
   await deps.admission.waitsAdmitted();
   const isWorkflow = run.type === builtInTypes.workflow;
-  const step = isWorkflow && run.parent !== undefined ? await jobOfProxy(deps.store, run.id) : undefined;
+  const step =
+    isWorkflow && run.parent !== undefined
+      ? jobOfProxy(await deps.store.status.findInstance({ id: run.id }))
+      : undefined;
   if (step !== undefined && !signal.isForWaits) await deps.signalRelay.send({ ...step, signal });
   let isTaken = false;
   for await (const parts of partPages(deps.store, run, liveStates))

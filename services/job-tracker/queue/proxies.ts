@@ -9,10 +9,9 @@ import type { InstanceRow, WithStatus } from '../store/status-store.js';
 type Store = WithStatus<'findInstance'>;
 
 /** Returns the job that a run submits to another group. Undefined if the run is no proxy. */
-export async function jobOfProxy(store: Store, id: string): Promise<Pick<InstanceRow, 'id' | 'nodeGroup'> | undefined> {
-  const run = await store.status.findInstance({ id });
+export function jobOfProxy(run: InstanceRow | undefined): Pick<InstanceRow, 'id' | 'nodeGroup'> | undefined {
   const step = run?.job && proxiedStep(readGivenFields(run.job));
-  return step && { id: elsewhereId(step.name ?? '', id, run.createdAt), nodeGroup: step.job?.node_group ?? '' };
+  return step && { id: elsewhereId(step.name ?? '', run.id, run.createdAt), nodeGroup: step.job?.node_group ?? '' };
 }
 
 /** Whether a job is a step whose proxy was cancelled. The retry of such a job by its own id is none. */
