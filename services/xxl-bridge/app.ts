@@ -19,6 +19,7 @@ import type { XxlBridgeConfig } from './config.js';
 import type { ExecutorDeps } from './executor.js';
 import { Executors, ServedElsewhere } from './executors.js';
 import { NodeLookup } from './node-lookup.js';
+import { OpenHandlers } from './open-handlers.js';
 import { Tokens } from './tokens.js';
 
 const registrationIntervalMs = 30_000;
@@ -67,6 +68,7 @@ export async function startXxlBridge(
     allowGlue,
     answerWaitMs,
     callbacks,
+    handlers: new OpenHandlers(dataDir, callbacks, clock, answerWaitMs),
     clock,
     log,
   });

@@ -27,7 +27,12 @@ export class Callbacks {
 
   /** Makes a log id, and calls the listener with its callbacks. Ids follow the time, so a restart repeats none. */
   expect(app: string, listener: (callback: Callback) => void): AwaitedCallback {
-    const logId = (this.#lastId = Math.max(this.#lastId + 1, Math.trunc(this.#clock.now()) * 1_000));
+    this.#lastId = Math.max(this.#lastId + 1, Math.trunc(this.#clock.now()) * 1_000);
+    return this.resume(this.#lastId, app, listener);
+  }
+
+  /** Like `expect`, for an id that is given already. */
+  resume(logId: number, app: string, listener: (callback: Callback) => void): AwaitedCallback {
     this.#awaited.set(logId, { app, listener });
     const close = (): void => {
       this.#awaited.delete(logId);

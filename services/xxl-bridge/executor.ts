@@ -12,6 +12,7 @@ import {
 import type { Callbacks } from './callbacks.js';
 import { type ExecutorClient, NoSuchPath } from './executor-client.js';
 import type { JobIds } from './job-ids.js';
+import type { OpenHandlers } from './open-handlers.js';
 import { RemoteRun } from './remote-run.js';
 import { workOf } from './work.js';
 
@@ -27,6 +28,7 @@ export interface ExecutorDeps {
   allowGlue: boolean;
   answerWaitMs: number;
   callbacks: Callbacks;
+  handlers: OpenHandlers;
   /** Called with each worker when it has ended. */
   onWorkerEnded(worker: TaskTracker): void;
   clock: Clock;
@@ -164,7 +166,7 @@ export class Executor {
   }
 
   async #run({ job, log, shard, period, signal }: RunnerContext): Promise<Outcome> {
-    const { callbacks, clock, worker, allowGlue, answerWaitMs } = this.#deps;
+    const { callbacks, handlers, clock, worker, allowGlue, answerWaitMs } = this.#deps;
     const work = workOf({ job, period, log }, allowGlue);
     const departures = this.#departures;
     const stop = new AbortController();
@@ -175,6 +177,8 @@ export class Executor {
         client: this.client,
         jobIds: this.jobIds,
         callbacks,
+        record:
+          this.client.library === 'go' ? handlers.recordOf(this.client.endpoint, work.executorHandler) : undefined,
         takesRuns: () => this.#active !== undefined,
         isRefusing: () => this.#isRefusing,
         hasLeft: () => this.#registration === undefined || this.#departures > departures,

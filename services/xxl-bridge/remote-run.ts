@@ -7,6 +7,7 @@ import type { Callbacks } from './callbacks.js';
 import { type ExecutorClient, NoSuchPath, NotSent, Unreachable } from './executor-client.js';
 import { handlerIdOf, type JobIds, ownIdOf, type Turn } from './job-ids.js';
 import { LogCopy } from './log-copy.js';
+import type { HandlerRecord } from './open-handlers.js';
 import { type Callback, successCode, type Work } from './protocol.js';
 import { failureText } from './work.js';
 
@@ -32,6 +33,8 @@ export interface RemoteRunDeps {
   client: Pick<ExecutorClient, 'call' | 'endpoint' | 'library'>;
   jobIds: JobIds;
   callbacks: Callbacks;
+  /** The record of the handler, on an executor in Go. */
+  record?: HandlerRecord | undefined;
   /** Whether the executor is registered and answers its beats. */
   takesRuns(): boolean;
   /** Whether the executor refuses its beats, as with a wrong token. */
@@ -83,7 +86,7 @@ export class RemoteRun {
 
   /** Resolves with the message of a success. Rejects with the failure, or with the reason of an abort. */
   async run(work: Work): Promise<string> {
-    const { client, jobIds, callbacks, clock } = this.#deps;
+    const { client, jobIds, callbacks, clock, record } = this.#deps;
     const { signal, log, job } = this.#context;
     const awaited = callbacks.expect(client.endpoint.app, (callback) => {
       this.#callback ??= callback;
@@ -97,9 +100,10 @@ export class RemoteRun {
     const fixedIds = [ownIdOf(job.extParams), handlerId].filter((id) => id !== undefined);
     const turn = jobIds.enqueue(fixedIds, wake);
     try {
-      await this.#awaitTurn(turn);
+      await this.#awaitTurn({ isDue: () => turn.isDue() && record?.isInherited() !== true });
       await this.#awaitIdle(fixedIds[0]);
       const logDateTime = Math.trunc(clock.now());
+      record?.begin(awaited.logId);
       await this.#start({ ...work, logId: awaited.logId, logDateTime });
       const copy = new LogCopy(client, awaited.logId, logDateTime, log);
       const { code, message } = await this.#awaitCallback(copy);
@@ -114,6 +118,7 @@ export class RemoteRun {
       const retires = this.#abortedAt !== undefined && (this.#jobId !== fixedIds[0] || library === 'node');
       const release = (): void => {
         awaited.close();
+        if (this.#callback !== undefined || !this.#mayRun) record?.end();
         if (this.#jobId !== undefined) jobIds.release(this.#jobId, retires);
         turn.end();
       };
@@ -122,8 +127,8 @@ export class RemoteRun {
     }
   }
 
-  /** Waits for the earlier runs of this bridge. A wait that would use up the timeout goes on in the tracker's queue. */
-  async #awaitTurn(turn: Turn): Promise<void> {
+  /** Waits for the earlier runs. A wait that would use up the timeout goes on in the tracker's queue. */
+  async #awaitTurn(turn: Pick<Turn, 'isDue'>): Promise<void> {
     const { clock } = this.#deps;
     const { signal, log, job } = this.#context;
     const why = 'the executor is busy with another run of this job id or handler';

@@ -11,5 +11,5 @@ export function asTaskId(text: string): string {
 }
 
 export function asKey(text: string): string {
-  return [...text].length <= maxLength ? text : asTaskId(text);
+  return Array.from(text).length <= maxLength ? text : asTaskId(text);
 }

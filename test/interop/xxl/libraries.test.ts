@@ -91,6 +91,20 @@ describe.concurrent('an executor like that for Go', () => {
     expect((await xxl.ended(second)).message).toBe('second');
   });
 
+  it('gets no run of a handler that an earlier bridge has left running', async () => {
+    const earlier = await xxl.startBridge('restarted');
+    const executor = await xxl.startWire('2.3', 'restart', [earlier], token, { userAgent: go });
+    const [, run] = await xxl.begin('restart', executor, { ...withId('7'), on_worker_loss: 'FAIL' });
+    earlier.process.kill();
+    await earlier.process.exited();
+    await xxl.startBridge('restarted', [], earlier.address);
+    const second = await xxl.submit('restart', { type: 'work', ...withId('8') });
+    await expectToWait(second, executor);
+    await run.end(200, 'first');
+    await (await eventually(() => executor.runs[1])).end(500);
+    expect((await xxl.ended(second)).state).toBe('FAILED');
+  });
+
   it('refuses a run in the form of a callback', async () => {
     const refusal = JSON.stringify([{ logId: 1, handleCode: 500, handleMsg: 'no such task' }]);
     await start('refusal', go, (path, response) => path === '/run' && Boolean(response.end(refusal)));
