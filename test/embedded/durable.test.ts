@@ -197,6 +197,7 @@ it.each<[string, (context: DurableContext, call: Call) => unknown]>([
   ['give a function', ({ step }) => step('a', Promise.resolve() as never)],
   ['give a list', ({ waitFor }) => waitFor('paid', '3d' as never)],
   ['the end of pause is undefined', ({ sleep }) => sleep('pause', undefined as never)],
+  ['must name its parts', ({ step, addParts }) => step('add', () => addParts([{}]))],
   ['save is', (context) => (context as unknown as RunnerContext).save(1)],
   ['which first has taken', ({ waitFor }) => waitFor('first', ['ok']).then(() => waitFor('second', ['ok']))],
 ])('hurried code is no success: %s', async (text, body) => {
@@ -233,6 +234,16 @@ describe('a retry with only_failed', () => {
     await after('1h');
     await retry();
     expect([await after('30d'), effects]).toEqual([expect.stringMatching(/^FAILED step ship/), ['charge', 'refund']]);
+  });
+
+  it('keeps the steps of a run whose parts have numbers as names', async () => {
+    const { effects, after, retry } = await saga(async ({ step, addParts }, call) => {
+      await call('charge');
+      await step('add', () => addParts(['1', '2'].map((name) => ({ name, payload: name }))));
+    }, '2');
+    await after('1h');
+    await retry();
+    expect([await after('1s'), effects]).toEqual(['SUCCEEDED', ['charge', '1', '2']]);
   });
 
   it('waits again after a timeout', async () => {

@@ -3,9 +3,10 @@ import { listOf, matching, message, milliseconds, refuse, whole } from '../../..
 import { maxSignals, signalNameCheck } from '../../../shared/job/run-state.js';
 import { delayMsOf } from '../../../shared/job/library/shorthands.js';
 import { type Clock, systemClock } from '../../../shared/time/clock.js';
+import type { JobContext } from '../run/job-context.js';
 import { completed } from '../run/lazy-result.js';
 import type { Outcome } from '../run/outcome.js';
-import type { RunnerContext } from '../run/runner.js';
+import type { PartInput, RunnerContext } from '../run/runner.js';
 import { DurableAttempt, type Order } from './durable-attempt.js';
 import type { DurableContext, StepContext } from './types.js';
 
@@ -55,6 +56,8 @@ function contextOf(context: RunnerContext, attempt: DurableAttempt): DurableCont
         signals: signalsCheck(names, `the signals of ${name}`) as string[],
         until: timeout === undefined ? 0 : timeOf(timeout, `the timeout of ${name}`),
       })),
+    addParts: (parts: Iterable<PartInput>) =>
+      Object.assign((context as JobContext).parts, { isDurable: true }).add(parts),
     save: () =>
       call('save', () =>
         refuse('save', 'called', 'a durable run keeps its steps in the checkpoint; return the value from a step'),

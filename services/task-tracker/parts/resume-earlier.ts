@@ -1,6 +1,8 @@
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import { givenFields, submissionFields } from '../../../shared/job/given-fields.js';
 import { secretsOf } from '../../../shared/job/built-in-jobs.js';
+import { journalPrefix } from '../../../shared/workflow/journal.js';
+import { DoNotRetry } from '../run/outcome.js';
 import type { PartInput, RunnerContext } from '../run/runner.js';
 import { unlessNotFound } from './find-instance.js';
 import type { OwnerCalls } from './owner-calls.js';
@@ -33,8 +35,10 @@ export async function resumeEarlier(context: Context, earlierId: string): Promis
   const checkpoint = earlier?.run_state?.checkpoint;
   if (!checkpoint || earlier.job?.node_group !== context.job.nodeGroup || earlier.state === 'INSTANCE_STATE_SUCCEEDED')
     return;
+  // A durable run names its parts, and must never begin without its steps.
+  const isDurable = checkpoint.startsWith(journalPrefix);
   // Another payload may need other parts.
-  if (!context.job.payload.equals(earlier.job.payload)) return;
+  if (!isDurable && !context.job.payload.equals(earlier.job.payload)) return;
   const ids: string[] = [];
   let [leastNumber, hasHidden] = [Infinity, false];
   for await (const { instance_id: id, job } of context.parts.list([], {
@@ -48,8 +52,10 @@ export async function resumeEarlier(context: Context, earlierId: string): Promis
     hasHidden ||= secretsOf(job).size > 0;
     ids.push(id);
   }
+  if (isDurable && hasHidden)
+    throw new DoNotRetry('the parts of the earlier run have hidden values; run all of it again');
   // A part without a name gets its position, which begins anew in each attempt. Hidden values cannot be read.
-  if (leastNumber <= ids.length || hasHidden)
+  if ((leastNumber <= ids.length && !isDurable) || hasHidden)
     return context.log.warn(
       'the runner begins without its checkpoint, because its parts are numbered or have hidden values',
     );

@@ -10,7 +10,7 @@ import { checkJob } from '../../../shared/job/check-job.js';
 import { isTruncated, truncationOf } from '../../../shared/text/truncated.js';
 import { type TraceContext, traceFields } from '../../../shared/trace/trace-context.js';
 import type { FixedPeriod } from '../../../shared/calendar/data-period.js';
-import { Outcome } from '../run/outcome.js';
+import { DoNotRetry, Outcome } from '../run/outcome.js';
 import type { EndedParts, PartInput, PartResult } from '../run/runner.js';
 import type { ShardWorker } from '../shards/balance-shards.js';
 import { findInstance, unlessNotFound } from './find-instance.js';
@@ -94,6 +94,8 @@ export interface WaitHooks {
  * one: a later attempt of the same run adds them all again, and only those run that have not run before.
  */
 export class RunParts {
+  /** Whether the runner has durable steps. */
+  isDurable = false;
   readonly #owner: PartsOwner;
   readonly #calls: OwnerCalls;
   #added = 0;
@@ -298,6 +300,9 @@ export class RunParts {
         'INVALID_ARGUMENT',
         'a part has no name; a run that goes on from a checkpoint must name its parts',
       );
+    // A retry could not take over such parts, and would have to repeat all steps.
+    if (this.isDurable && (name === undefined || this.#owner.isPart))
+      throw new DoNotRetry('a durable run must name its parts, and cannot add any if it is a shard or part itself');
     this.#added++;
     this.#hasNames ||= name !== undefined && !('shard' in part);
     const { instanceId, fencingToken, nodeGroup, taskId, isPart, repeats, root, period, trace } = this.#owner;
