@@ -5,6 +5,7 @@ import type { Logger } from '../../../shared/log/logger.js';
 import { backoffMs } from '../../../shared/time/backoff.js';
 import type { Timer } from '../../../shared/time/clock.js';
 import { namesOf, type OutboxTable, type WaitingRow } from './outbox-table.js';
+import { outsideCaller } from './outside-caller.js';
 import { type Answer, needsNewId, type SendDeps, sendRows } from './send-rows.js';
 import type { FlushResult, OutboxStatus, Relay, RelayOptions } from './types.js';
 
@@ -184,7 +185,7 @@ export class OutboxRelay implements Relay {
   /** Calls the application. No pass waits for that, because the callback may itself wait for a flush. */
   async #report<Row>(callback: ((row: Row) => unknown) | undefined, row: Row): Promise<void> {
     try {
-      await callback?.(row);
+      if (callback) await outsideCaller(() => callback(row));
     } catch (error) {
       this.#deps.log.error('outbox.failed', { error });
     }

@@ -1,4 +1,5 @@
 import { refuse } from '../../../shared/job/field-checks.js';
+import { outsideCaller } from './outside-caller.js';
 import { type DialectName, type Statements, statementsOf } from './statements.js';
 import type { OutboxRow, OutboxStatus, RefusedRow, RelayOptions } from './types.js';
 
@@ -31,8 +32,7 @@ export class OutboxTable {
 
   /** Returns the last waiting `seq` outside some groups (0 if there is none), and the age of the first waiting row. */
   async peek(skippedGroups: readonly string[]): Promise<{ lastSeq: number; ageMs: number }> {
-    const [row] = await this.#run<Record<string, unknown>>('peek', JSON.stringify(skippedGroups));
-    if (row?.['last_seq'] === undefined) refuse('a row of query', row, 'return objects with the names of the columns');
+    const row = onlyRow(await this.#run('peek', JSON.stringify(skippedGroups)), 'last_seq');
     return { lastSeq: Number(row['last_seq']), ageMs: Number(row['age']) };
   }
 
@@ -62,7 +62,7 @@ export class OutboxTable {
   }
 
   async status(): Promise<OutboxStatus> {
-    const [{ waiting, refused, age } = {}] = await this.#run<Record<string, unknown>>('count');
+    const { waiting, refused, age } = onlyRow(await this.#run('count'), 'waiting');
     const rows = await this.#run<RefusedRow>('listRefused');
     return {
       waiting: Number(waiting),
@@ -82,9 +82,29 @@ export class OutboxTable {
   }
 
   async #run<Row>(name: keyof Statements, ...values: string[]): Promise<readonly Row[]> {
-    const rows = await this.#query(this.#statements[name], values);
-    if (!Array.isArray(rows))
-      refuse('the result of query', rows, 'return the array of rows, such as result.rows of pg');
-    return rows as Row[];
+    return rowsOf(await outsideCaller(() => this.#query(this.#statements[name], values))) as Row[];
   }
+}
+
+/** Returns the rows in a result of `query`, with the column names of the statements. Throws INVALID_ARGUMENT. */
+function rowsOf(result: unknown): object[] {
+  if (!Array.isArray(result))
+    refuse('the result of query', result, 'return the array of rows, such as result.rows of pg');
+  // Sequelize returns [rows, metadata], and so does TypeORM for UPDATE and DELETE.
+  const isPair = result.length === 2 && Array.isArray(result[0]) && !Array.isArray(result[1]);
+  return ((isPair ? result[0] : result) as unknown[]).map((row) =>
+    Object.fromEntries(Object.entries(row ?? {}).map(([name, value]) => [toSnakeCase(name), value])),
+  );
+}
+
+/** Undoes a driver's renaming of a column, such as `taskId`, `TaskId` or `task-id`. */
+function toSnakeCase(name: string): string {
+  return name.replaceAll(/(?<=[a-z])(?=[A-Z])|-/g, '_').toLowerCase();
+}
+
+/** Returns the row of a statement that always has one. Throws INVALID_ARGUMENT if it lacks the column. */
+function onlyRow([row]: readonly Record<string, unknown>[], column: string): Record<string, unknown> {
+  if (row?.[column] === undefined)
+    refuse(`the column ${column} in the result of query`, undefined, 'return objects with the names of the columns');
+  return row;
 }

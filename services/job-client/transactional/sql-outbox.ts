@@ -32,10 +32,12 @@ export function sqlOutbox(options: SqlOutboxOptions): SqlOutbox {
   if (problems.length > 0) throw new LtsError('INVALID_ARGUMENT', problems.join('\n'));
   const tracer = tracing && new Tracer(tracing);
   const { insert: sql } = statementsOf(dialect);
+  const schemaStatements = schemaOf(dialect);
   const outbox: SqlOutbox = {
     dialect,
     namespace,
-    schema: schemaOf(dialect),
+    schema: schemaStatements.map((statement) => `${statement};\n`).join(''),
+    schemaStatements,
     insert(jobs) {
       if (!Array.isArray(jobs)) refuse('jobs', jobs, 'give an array, such as [job]');
       const span = tracer && startSendSpan(tracer, jobs);

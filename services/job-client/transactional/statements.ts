@@ -45,10 +45,11 @@ export type DialectName = keyof typeof dialects;
 export const dialectNames = Object.keys(dialects);
 export type Statements = ReturnType<typeof statementsIn>;
 
-/** Returns the SQL that creates the tables. `job` is base64, which every driver can bind, and `size` its bytes. */
-export function schemaOf(dialect: DialectName): string {
+/** Returns the statements that create the tables. `job` is base64, which every driver can bind, and `size` its bytes. */
+export function schemaOf(dialect: DialectName): string[] {
   const { sequence, now } = dialects[dialect];
-  return `CREATE TABLE IF NOT EXISTS lts_outbox (
+  return [
+    `CREATE TABLE IF NOT EXISTS lts_outbox (
   seq ${sequence},
   instance_id text NOT NULL,
   node_group text NOT NULL,
@@ -57,14 +58,14 @@ export function schemaOf(dialect: DialectName): string {
   error text,
   size integer NOT NULL,
   job text NOT NULL
-);
-CREATE INDEX IF NOT EXISTS lts_outbox_waiting ON lts_outbox (seq) WHERE error IS NULL;
-CREATE TABLE IF NOT EXISTS lts_outbox_relay (
+)`,
+    'CREATE INDEX IF NOT EXISTS lts_outbox_waiting ON lts_outbox (seq) WHERE error IS NULL',
+    `CREATE TABLE IF NOT EXISTS lts_outbox_relay (
   id integer PRIMARY KEY,
   holder text NOT NULL,
   until bigint NOT NULL
-);
-`;
+)`,
+  ];
 }
 
 export function statementsOf(name: DialectName): Statements {

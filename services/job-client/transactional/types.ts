@@ -18,6 +18,8 @@ export interface SqlOutbox {
   readonly namespace: string;
   /** SQL for your migration, which creates the tables `lts_outbox` and `lts_outbox_relay` unless they exist. */
   readonly schema: string;
+  /** The statements of `schema`, for drivers that run one at a time. */
+  readonly schemaStatements: readonly string[];
   /**
    * Checks jobs and returns the statement that adds them. Run it in your transaction. Throws INVALID_ARGUMENT for an
    * invalid job, or for more than 64 MiB of jobs.
@@ -39,7 +41,8 @@ export interface OutboxInsert {
 export interface RelayOptions {
   /**
    * Runs one statement and returns its rows as objects. All statements return rows, and all values are strings. It must
-   * not use a connection on which a transaction is open, or it would submit rows that are then rolled back.
+   * not use a connection on which a transaction is open, or it would submit rows that are then rolled back. It is called
+   * in an empty async context.
    */
   query: (sql: string, values: string[]) => readonly unknown[] | PromiseLike<readonly unknown[]>;
   /** Called once a row is marked as refused. It is not awaited, and its errors are logged. */
