@@ -1,5 +1,5 @@
-// `npm run build`: types and descriptors from proto/, then the compiler, then the pages of the console. `dist/.built`
-// records which sources were compiled.
+// `npm run build`: types and descriptors from proto/, then the compiler, the pages of the console and the CommonJS
+// copy. `dist/.built` records which sources were compiled.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
@@ -18,7 +18,14 @@ import { fileURLToPath } from 'node:url';
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const stampFile = join(root, 'dist/.built');
 const sourceFolders = ['services', 'shared', 'test', 'proto'];
-const sourceFiles = ['package.json', 'package-lock.json', 'tsconfig.json', 'deploy/generate.mjs', 'deploy/build.mjs'];
+const sourceFiles = [
+  'package.json',
+  'package-lock.json',
+  'tsconfig.json',
+  'deploy/generate.mjs',
+  'deploy/build.mjs',
+  'deploy/commonjs.mjs',
+];
 const generated = join(root, 'shared/grpc/generated');
 const pages = join(root, 'services/console/web');
 const builtPages = join(root, 'dist/services/console/web');
@@ -65,15 +72,21 @@ function removeOrphans() {
 
 /**
  * Simplifies the declarations for TypeScript 5, which targets ES5 by default and then refuses `#private` even there.
+ * Exports all interfaces: with `declaration: true`, an application's compiler must name each type that it infers. It
+ * reaches their files through `./dist/*.js` of package.json, which has only types.
  */
 function simplifyDeclarations() {
   for (const path of ['services', 'shared'].flatMap((name) => filesIn(join(root, 'dist', name)))) {
     if (!path.endsWith('.d.ts')) continue;
     const text = readFileSync(path, 'utf8');
-    const simplified = text.replace(/^( +)#private;$/gm, '$1private readonly _private;');
+    const simplified = text
+      .replace(/^( +)#private;$/gm, '$1private readonly _private;')
+      .replace(/^interface /gm, 'export $&');
     if (simplified !== text) writeFileSync(path, simplified);
   }
 }
+
+const runNode = (args) => spawnSync(process.execPath, args, { cwd: root, stdio: ['ignore', 2, 2] }).status === 0;
 
 /** Builds unconditionally. Returns false on failure, with the reason on standard error. */
 export function build() {
@@ -85,9 +98,10 @@ export function build() {
     [compiler, '-p', pages],
     [join(root, 'node_modules/vite/bin/vite.js'), 'build', pages, '--logLevel', 'warn'],
   ]) {
-    if (spawnSync(process.execPath, args, { cwd: root, stdio: ['ignore', 2, 2] }).status !== 0) return false;
+    if (!runNode(args)) return false;
   }
   copyFileSync(join(root, 'shared/on-demand.cjs'), join(root, 'dist/shared/on-demand.cjs'));
+  if (!runNode([join(root, 'deploy/commonjs.mjs')])) return false;
   removeOrphans();
   simplifyDeclarations();
   mkdirSync(dirname(stampFile), { recursive: true });

@@ -15,7 +15,7 @@ export function readLibraries<T>(
 ): T[] {
   const { name, exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Manifest;
   const doors = Object.entries(exports).flatMap(([path, target]): [string, string][] =>
-    typeof target === 'string' ? [] : [[join(name, path), join(root, target.types)]],
+    typeof target === 'string' || path.includes('*') ? [] : [[join(name, path), join(root, target.types)]],
   );
   const folder = mkdtempSync(join(tmpdir(), 'lts-exports-'));
   const project = join(folder, 'tsconfig.json');
