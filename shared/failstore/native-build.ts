@@ -21,10 +21,17 @@ export function requireNativeBuild(open = (): { close(): unknown } => new (loadS
 }
 
 function loadFailure(error: unknown): LtsError {
-  const { version, platform, arch } = process;
+  const diskless = 'A worker with `dataDir: false` and a client without dataDir need no SQLite';
+  const message = `${loadProblem()} (${messageOf(error).split('\n')[0]}). ${diskless}`;
+  return new LtsError('STORE_FAILED', message, { cause: error });
+}
+
+function loadProblem(): string {
+  const { version, versions, platform, arch } = process;
+  const otherRuntime = ['Bun', 'Deno'].find((name) => name.toLowerCase() in versions);
+  if (otherRuntime) return `${otherRuntime} cannot load better-sqlite3; run this program with Node.js`;
   const runtime = `Node.js ${version} on ${platform}-${arch}`;
-  const problem = isBundled
+  return isBundled
     ? `dataDir needs better-sqlite3, a native module that this bundle cannot load; mark better-sqlite3 as external in the bundler and install it beside the bundle, for ${runtime}, or omit dataDir`
-    : `better-sqlite3 has no native build for ${runtime}, since its install script did not run or ran with another Node.js; run \`npm rebuild better-sqlite3\` where this package is installed`;
-  return new LtsError('STORE_FAILED', `${problem} (${messageOf(error).split('\n')[0]})`, { cause: error });
+    : `better-sqlite3 has no native build for ${runtime}, since its install script did not run or ran with another Node.js; run \`npm rebuild better-sqlite3\` where this package is installed, or with pnpm \`pnpm approve-builds\``;
 }

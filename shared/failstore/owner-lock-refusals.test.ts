@@ -63,5 +63,20 @@ describe('better-sqlite3 without its native build', () => {
     };
     expect(() => requireNativeBuild(open)).toThrow(/^better-sqlite3 has no native build.*npm rebuild better-sqlite3/);
     expect(() => requireNativeBuild()).not.toThrow();
+    expect(() => requireNativeBuild(open)).toThrow(/pnpm approve-builds.*dataDir: false/);
+  });
+
+  it.each(['Bun', 'Deno'])('is reported without that command on %s, where no build helps', (runtime) => {
+    const open = (): never => {
+      throw new Error('not supported');
+    };
+    process.versions[runtime.toLowerCase()] = '1.0.0';
+    try {
+      expect(() => requireNativeBuild(open)).toThrow(
+        new RegExp(`^${runtime} cannot load(?!.*rebuild).*dataDir: false`),
+      );
+    } finally {
+      delete process.versions[runtime.toLowerCase()];
+    }
   });
 });
