@@ -75,7 +75,7 @@ export class Scheduler {
   }
 
   /**
-   * Opens the store and starts the workers. Throws CONFIG_INVALID, STORE_LOCKED if another scheduler has the folder, and
+   * Opens the store and starts the workers. Throws CONFIG_INVALID, STORE_LOCKED if another scheduler has the store, and
    * the errors of `TaskTracker.start`.
    */
   static async start(options: SchedulerOptions): Promise<Scheduler> {
@@ -115,12 +115,12 @@ export class Scheduler {
 async function withoutPorts(config: StandaloneConfig, log: Logger, started: Started): Promise<Servers> {
   // Loaded only here, because in a bundle the import would fail before start() has named the remedy.
   const { startJobTracker } = await import('../job-tracker/app.js');
-  const deps = { log: log.child({ part: 'job-tracker' }), inProcess: true };
+  const deps = { log: log.child({ part: 'job-tracker' }), inProcess: true, exclusive: true };
   return { tracker: started.add(await startJobTracker(settingsFor(jobTrackerSettings, config, {}), deps)) };
 }
 
 async function withPorts(config: StandaloneConfig, log: Logger, started: Started): Promise<Servers> {
   const { startServers } = await import('../standalone/app.js');
-  const { tracker, gateway, pages } = await startServers(config, log, started);
+  const { tracker, gateway, pages } = await startServers(config, log, started, { exclusive: true });
   return { tracker, gatewayAddress: gateway.address, consoleUrl: typeof pages === 'object' ? pages.url : undefined };
 }

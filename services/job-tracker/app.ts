@@ -52,6 +52,8 @@ export interface JobTrackerDeps {
   defaultConsoleUrl?: () => string;
   /** Whether it serves only this thread, and opens no port. */
   inProcess?: boolean;
+  /** Whether it locks a PostgreSQL store, so that a second such tracker is refused and does not take over. */
+  exclusive?: boolean;
   /** Makes an SQLite store work on this thread, and is called with the name of each call of it. */
   onInlineStoreCall?: (name: string) => void;
 }
@@ -83,13 +85,13 @@ const registryTimeoutMs = 15_000;
 /** Starts a JobTracker. Rejects with CONFIG_INVALID, or with the STORE_ reason, when it cannot. */
 export async function startJobTracker(
   config: JobTrackerConfig,
-  { log, clock = systemClock, defaultConsoleUrl, inProcess, onInlineStoreCall }: JobTrackerDeps,
+  { log, clock = systemClock, defaultConsoleUrl, inProcess, exclusive = false, onInlineStoreCall }: JobTrackerDeps,
 ): Promise<RunningJobTracker> {
   const closed = new OneTimeEvent();
   const incarnation = newId();
   const endpoint = inProcess ? inProcessEndpoint(clock) : portEndpoint(config, log, clock);
   const startThread = onInlineStoreCall && (await inlineThreads(clock, onInlineStoreCall));
-  const opened = await open(config, endpoint, startThread, {
+  const opened = await open(config, endpoint, startThread, exclusive, {
     log,
     clock,
     incarnation,
@@ -149,6 +151,7 @@ async function open(
   config: JobTrackerConfig,
   endpoint: Endpoint,
   startThread: StartThread | undefined,
+  exclusive: boolean,
   life: Pick<TrackerPorts, 'log' | 'clock' | 'incarnation' | 'onFailed' | 'sendNotice' | 'consoleUrl'>,
 ): Promise<OpenTracker> {
   const { log, clock } = life;
@@ -156,7 +159,10 @@ async function open(
   if (config.store === 'sqlite') makeFolder(config.dataDir, log);
   const lock = alone && config.store === 'sqlite' ? lockAlone(config.dataDir) : undefined;
   const registry = createRegistry(config, log, clock);
-  const store = createStore(config, clock, startThread);
+  let refusal: LtsError | undefined;
+  // A database that is away at the start refuses later.
+  const onRefused = (error: LtsError): void => life.onFailed((refusal = error));
+  const store = createStore(config, clock, startThread, exclusive && alone ? onRefused : undefined);
   const access = config.access === undefined ? undefined : serverAccess(config.access, config.requireCertificate);
   const partitions = partitionsOf(config);
   const spread = config.store === 'postgres';
@@ -182,6 +188,7 @@ async function open(
     await endpoint.requireFree();
     if (registry.kind === 'zookeeper') await refuseSecondStore(registry, () => isStoreMissing(config, clock), clock);
     await openStore(config, store, () => tracker.deps.ownership.open());
+    if (refusal) throw refusal;
     // Opens the connections of the store now, so that no takeover waits for them.
     void Promise.allSettled([store.load([]), store.release([])]);
     if (access !== undefined) {
@@ -231,7 +238,12 @@ function partitionsOf({ partitions, store }: JobTrackerConfig): number {
   return partitions ?? (store === 'postgres' ? 64 : 1);
 }
 
-function createStore(config: JobTrackerConfig, clock: Clock, startThread: StartThread | undefined): QueueStore {
+function createStore(
+  config: JobTrackerConfig,
+  clock: Clock,
+  startThread: StartThread | undefined,
+  onRefused?: (error: LtsError) => void,
+): QueueStore {
   const wanted = { cluster: config.cluster, partitions: partitionsOf(config) };
   const { postgresUrl: url, postgresPooled: pooled, requireSyncReplica, acceptOff } = config;
   if (config.store === 'postgres' && url !== undefined) {
@@ -242,6 +254,7 @@ function createStore(config: JobTrackerConfig, clock: Clock, startThread: StartT
       acceptOff,
       who: config.nodeId ?? String(process.pid),
       registry: registryOf(config),
+      lock: onRefused && { waitMs: config.lockWait, onRefused },
       keeps: { retentionMs: config.retention, maxBytes: config.retentionSize },
       clock,
       ...wanted,

@@ -53,10 +53,11 @@ async function startTracker(
   config: StandaloneConfig,
   log: Logger,
   defaultConsoleUrl: () => string,
+  exclusive: boolean,
 ): Promise<RunningJobTracker> {
   const own = { listen: config.trackerListen, advertise: config.trackerAdvertise, ...accessOf(config, 'tracker') };
   const settings = settingsFor(jobTrackerSettings, config, own);
-  const deps = { log: log.child({ part: 'job-tracker' }), defaultConsoleUrl };
+  const deps = { log: log.child({ part: 'job-tracker' }), defaultConsoleUrl, exclusive };
   try {
     return await startJobTracker(settings, deps);
   } catch (error) {
@@ -101,9 +102,14 @@ export interface RunningServers {
  *
  * @param started gets each service that runs, also if a later one throws
  */
-export async function startServers(config: StandaloneConfig, log: Logger, started: Started): Promise<RunningServers> {
+export async function startServers(
+  config: StandaloneConfig,
+  log: Logger,
+  started: Started,
+  { exclusive = false } = {},
+): Promise<RunningServers> {
   let linkedUrl = '';
-  const tracker = started.add(await startTracker(config, log, () => linkedUrl));
+  const tracker = started.add(await startTracker(config, log, () => linkedUrl, exclusive));
   const own = { trackers: [parseAddress(tracker.address) ?? config.trackerListen], ...accessOf(config, 'gateway') };
   const gateway = started.add(
     await startJobClient(settingsFor(jobClientSettings, config, own), { log: log.child({ part: 'job-client' }) }),

@@ -55,6 +55,7 @@ import { type CallKind, OrderedCalls, type RunStatement } from './connections/or
 import { load, nextDue, readExecuting, readReady, recount, seekReady } from './reads/owner-reads.js';
 import { fenced, owners, release, take } from './ownership.js';
 import { PartitionMaker } from './retention/partition-maker.js';
+import { ProcessLock, type ProcessLockOptions } from './process-lock.js';
 import { Purge } from './retention/purge.js';
 import { QueueReads } from './reads/queue-reads.js';
 import { IndexRebuilds } from './retention/rebuild-indexes.js';
@@ -94,6 +95,8 @@ export interface PostgresStoreOptions {
   keeps?: RetentionLimits;
   /** The registry of the tracker. Default: any is accepted, and none is named. */
   registry?: RegistryKind;
+  /** Opens the store only while no other process with this option has it. Default: no lock. */
+  lock?: ProcessLockOptions | undefined;
   /** Migrations of another release, for tests. */
   migrations?: readonly Migration[];
   functions?: FunctionTexts;
@@ -102,7 +105,7 @@ export interface PostgresStoreOptions {
 }
 
 /** Options without a default here. */
-type OptionsWithoutDefault = 'registry' | 'migrations' | 'functions' | 'spareIndexBytes';
+type OptionsWithoutDefault = 'registry' | 'lock' | 'migrations' | 'functions' | 'spareIndexBytes';
 
 /** Maximum time of a purge. Dropping a time partition first reads all of it. */
 const purgeTimeoutMs = 600_000;
@@ -115,6 +118,7 @@ export function createPostgresStore(options: PostgresStoreOptions): QueueStore {
 class PostgresStore implements QueueStore {
   readonly #options: Required<Omit<PostgresStoreOptions, OptionsWithoutDefault>> &
     Pick<PostgresStoreOptions, OptionsWithoutDefault>;
+  readonly #lock: ProcessLock | undefined;
   readonly #lanes: Lanes;
   readonly #ordered: OrderedCalls;
   readonly #health: ServerHealth;
@@ -182,6 +186,7 @@ class PostgresStore implements QueueStore {
       ...options,
     };
     const { clock, answerTimeoutMs, requireSyncReplica, acceptOff } = this.#options;
+    this.#lock = options.lock && new ProcessLock({ ...this.#options, ...options.lock });
     this.#lanes = new Lanes(this.#options);
     this.#ordered = new OrderedCalls(this.#lanes.commits, clock, answerTimeoutMs);
     this.#health = new ServerHealth(this.#lanes, clock, requireSyncReplica, undefined, acceptOff);
@@ -199,6 +204,7 @@ class PostgresStore implements QueueStore {
 
   async open(): Promise<StoreIdentity> {
     const { clock, ...options } = this.#options;
+    await this.#lock?.take();
     const { identity } = await onConnection({ ...options, what: 'open' }, clock, (connection, server) =>
       openStore(connection, server, options),
     );
@@ -300,6 +306,7 @@ class PostgresStore implements QueueStore {
     this.#isOpen = false;
     this.#indexes.close();
     await this.#lanes.close();
+    await this.#lock?.release();
   }
 
   /** Behind a pooler each call runs alone, because the pooler may send the next one to another session. */
