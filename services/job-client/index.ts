@@ -19,6 +19,7 @@ export type { GroupLimitChange, KeyFilter, KeyLimitChange } from './limits/limit
 export { JobFailed, type RunOptions } from './jobs/run-job.js';
 export type { JobResult, ResultHandler, ResultSubscription } from './results/result-receiver.js';
 export type { AppliedDefinitions, Definitions } from './schedules/apply.js';
+export type { NewCalendar } from './schedules/calendars.js';
 export type { NewPreview, NewTrigger, ScheduleChange, ScheduleFilter } from './schedules/schedules.js';
 export { sqlOutbox } from './transactional/sql-outbox.js';
 export type {

@@ -59,6 +59,7 @@ import { Tracer, tracingProblems } from '../../shared/trace/open-telemetry.js';
 import type { TraceContext } from '../../shared/trace/trace-context.js';
 import { inNamespace, namespaceProblems } from '../../shared/namespace/names.js';
 import { type AppliedDefinitions, applyDefinitions, type Definitions } from './schedules/apply.js';
+import { Calendars } from './schedules/calendars.js';
 import { Schedules } from './schedules/schedules.js';
 import type { JobInput } from '../../shared/job/new-job.js';
 import type { TypedJob } from '../../shared/job/library/typed-job.js';
@@ -99,6 +100,8 @@ export interface ResultOptions {
 export class JobClient {
   /** Manages existing schedules. To create one, submit it like any job, or declare it with `apply`. */
   readonly schedules: Schedules;
+  /** Manages the calendars of schedules. */
+  readonly calendars: Calendars;
   /** Sets the limits of groups and keys. */
   readonly limits: Limits;
   /** Lists the steps of workflow runs, changes running ones, and decides about approvals. */
@@ -168,6 +171,7 @@ export class JobClient {
     }
     this.#accessWatch = watchFolder(options.access, log, systemClock);
     this.#waiter = new EndWaiter(this.#deps);
+    this.calendars = new Calendars(this.#deps, timeoutMs, () => this.#requireOpen());
     this.schedules = new Schedules(this.#deps, timeoutMs, () => this.#requireOpen());
     this.limits = new Limits(this.#deps, timeoutMs, () => this.#requireOpen());
     this.workflows = new Workflows(this.#deps, () => this.#requireOpen());

@@ -24,6 +24,7 @@ export interface ParsedRule {
   note: string;
 }
 
+const maxWarnings = 5;
 const dayRule =
   'give a date such as 2026-10-01, a yearly date such as 12-25, a weekday such as SAT, or a range such as 2026-10-01..2026-10-07, 12-24..01-02 or SAT-SUN';
 
@@ -41,6 +42,19 @@ export function parseRule(rule: CalendarRule, field: string): ParsedRule {
   const daysOf = (month: Month): number =>
     lists.reduce((bits, list) => bits | list(month), lists.length === 0 ? -1 : 0);
   return { daysOf, ranges, open, note };
+}
+
+/** Warns of valid rules that look like a night, but fit the morning and the evening of the same day. */
+export function midnightWarnings(rules: readonly CalendarRule[]): string[] {
+  return rules
+    .flatMap(({ days = [], hours = '' }, i) => {
+      if (days.length === 0 || days.includes('MON-SUN') || hours === '' || parseHours(hours, 'hours').length < 2)
+        return [];
+      const [from, until] = hours.split('-');
+      const named = `${days.slice(0, 3).join(', ')}${days.length > 3 ? ', ...' : ''}`;
+      return `rules[${i}] fits 00:00-${until} and ${from}-24:00 of the same day; for the night, write { days: [${named}], hours: ${from}-24:00 } and a second rule for the day after with hours: 00:00-${until}`;
+    })
+    .slice(0, maxWarnings);
 }
 
 function parseDays(text: string): ParsedRule['daysOf'] | undefined {

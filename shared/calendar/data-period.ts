@@ -1,6 +1,6 @@
 import type { DataPeriod } from '../grpc/generated/lts/v1/DataPeriod.js';
 import { matching, message, oneOf, refuse, requestTime, whole } from '../job/field-checks.js';
-import { dayMs, formatDate, toCivilDate, toDayNumber, weekdayOf } from '../schedule/civil-date.js';
+import { dayMs, formatDate, parseDate, toCivilDate, toDayNumber } from '../schedule/civil-date.js';
 import { type Zone, zoneOf } from '../schedule/zone.js';
 
 /** A period with its bounds, in milliseconds since 1970 UTC. `date` is the local date of its start. */
@@ -8,6 +8,16 @@ export interface FixedPeriod {
   from: number;
   until: number;
   date: string;
+}
+
+export type Unit = 'HOUR' | 'DAY' | 'WEEK' | 'MONTH';
+
+/** The rule by which a period follows from a time, with its defaults filled in. */
+export interface PeriodRule {
+  unit: Unit;
+  offset: number;
+  length: number;
+  zone: string;
 }
 
 const hourMs = 3_600_000;
@@ -38,27 +48,68 @@ function hasUnit({ unit = 'PERIOD_UNIT_UNSPECIFIED' }: DataPeriod): boolean {
   return unit !== 'PERIOD_UNIT_UNSPECIFIED';
 }
 
+/** Returns the rule of a job's periods, or undefined if it has none or a fixed one. */
+export function periodRuleOf(job: { data_period?: DataPeriod | null; time_zone?: string }): PeriodRule | undefined {
+  const { data_period: period, time_zone: zone = '' } = job;
+  if (!period || !hasUnit(period)) return undefined;
+  const length = period.length || 1;
+  return {
+    unit: String(period.unit).slice('PERIOD_UNIT_'.length) as Unit,
+    offset: period.offset ?? -length,
+    length,
+    zone,
+  };
+}
+
 /** Returns the period of a run. Days, weeks and months follow the local dates, whatever their length in hours. */
 export function fixedPeriodOf(period: DataPeriod, zoneName: string, scheduledAt: number): FixedPeriod {
-  const zone = zoneOf(zoneName);
-  const length = period.length || 1;
-  const offset = period.offset ?? -length;
-  const [from, until] = hasUnit(period)
-    ? [startOf(period, zone, scheduledAt, offset), startOf(period, zone, scheduledAt, offset + length)]
+  const rule = periodRuleOf({ data_period: period, time_zone: zoneName });
+  const [from, until] = rule
+    ? [startOf(rule, scheduledAt, rule.offset), startOf(rule, scheduledAt, rule.offset + rule.length)]
     : [Number(period.from ?? 0), Number(period.until)];
-  return { from, until, date: period.date || formatDate(Math.floor((from + zone.at(from).offset) / dayMs)) };
+  return { from, until, date: period.date || formatDate(unitOf('DAY', zoneOf(zoneName), from)) };
+}
+
+/** Returns the local date on which the period for a time starts. */
+export function dateOfPeriod(rule: PeriodRule, time: number): string {
+  return formatDate(unitOf('DAY', zoneOf(rule.zone), startOf(rule, time, rule.offset)));
 }
 
 /** Returns the start of the unit that is `count` units after the one that contains `time`. */
-function startOf({ unit }: DataPeriod, zone: Zone, time: number, count: number): number {
+function startOf({ unit, zone: name }: PeriodRule, time: number, count: number): number {
+  const zone = zoneOf(name);
+  if (unit === 'HOUR') return time - ((time + zone.at(time).offset) % hourMs) + count * hourMs;
+  return startOfUnit(unit, zone, unitOf(unit, zone, time) + count);
+}
+
+/** Returns the number of the unit that contains a time. A date has the same day, week and month in all zones. */
+export function unitOf(unit: Unit, zone: Zone, time: number): number {
   const local = time + zone.at(time).offset;
-  if (unit === 'PERIOD_UNIT_HOUR') return time - (local % hourMs) + count * hourMs;
-  const today = Math.floor(local / dayMs);
-  if (unit === 'PERIOD_UNIT_DAY') return startOfDay(zone, today + count);
-  if (unit === 'PERIOD_UNIT_WEEK') return startOfDay(zone, today - ((weekdayOf(today) + 6) % 7) + 7 * count);
-  const { year, month } = toCivilDate(today);
-  const months = year * 12 + month - 1 + count;
-  return startOfDay(zone, toDayNumber(Math.floor(months / 12), (months % 12) + 1, 1));
+  if (unit === 'HOUR') return Math.floor((time - (local % hourMs)) / hourMs);
+  const day = Math.floor(local / dayMs);
+  if (unit === 'DAY') return day;
+  // Day 0 was a Thursday.
+  if (unit === 'WEEK') return Math.floor((day + 3) / 7);
+  const { year, month } = toCivilDate(day);
+  return year * 12 + month - 1;
+}
+
+/** Returns the first instant of the unit with a number. */
+export function startOfUnit(unit: Unit, zone: Zone, number: number): number {
+  if (unit === 'HOUR') return number * hourMs + ((dayMs - zone.at(number * hourMs).offset) % hourMs);
+  if (unit === 'MONTH') return startOfDay(zone, toDayNumber(Math.floor(number / 12), (number % 12) + 1, 1));
+  return startOfDay(zone, unit === 'DAY' ? number : 7 * number - 3);
+}
+
+/** Returns the number of the unit with which a period starts, in whatever zone, or undefined if it has another length. */
+export function unitOfPeriod({ unit, length }: PeriodRule, { from, until, date }: FixedPeriod): number | undefined {
+  if (unit === 'HOUR') return until - from === length * hourMs ? Math.floor(from / hourMs) : undefined;
+  const [utc, start] = [zoneOf(''), (parseDate(date) ?? 0) * dayMs];
+  const number = unitOf(unit, utc, start);
+  const end = start + Math.round((until - from) / dayMs) * dayMs;
+  return startOfUnit(unit, utc, number) === start && startOfUnit(unit, utc, number + length) === end
+    ? number
+    : undefined;
 }
 
 /** Returns the first instant of a local day. Its midnight may be skipped or repeated. */

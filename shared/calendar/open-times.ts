@@ -3,6 +3,7 @@ import { quoted } from '../errors/quoted.js';
 import type { Calendar } from '../grpc/generated/lts/v1/Calendar.js';
 import { type DayRange, intersection, wholeDay } from './day-ranges.js';
 import { RuleSet } from './rule-set.js';
+import { inNamespace } from '../namespace/names.js';
 
 export const maxCalendarDepth = 5;
 /** Maximum days that a calendar remembers: more than the five years of a search. */
@@ -72,27 +73,44 @@ function idOf(ranges: readonly DayRange[]): number {
   return rangeIds.get(ranges) as number;
 }
 
-const resolved = new WeakMap<Calendar, OpenTimes>();
+/** Resolved calendars by namespace, because the name of a base may mean another calendar in each. */
+const resolved = new WeakMap<Calendar, Map<string, OpenTimes>>();
+
+export type FindCalendar = (name: string) => Calendar | undefined;
+
+/**
+ * Returns the stored name of the calendar that a name means in a namespace: the namespace's own one, or else the shared
+ * one. Undefined if there is none, or if it is local to another namespace.
+ */
+export function storedCalendarName(name: string, find: FindCalendar, namespace: string): string | undefined {
+  const own = inNamespace(namespace, name);
+  if (namespace !== '' && find(own)?.local) return own;
+  const shared = find(name);
+  return shared === undefined || shared.local ? undefined : name;
+}
 
 /**
  * Returns a calendar with its bases. The result is the same object while `find` returns the same objects. Throws
  * NOT_FOUND, and INVALID_ARGUMENT for a circle or too many levels.
  */
-export function resolveCalendar(root: string, find: (name: string) => Calendar | undefined): OpenTimes {
+export function resolveCalendar(root: string, find: FindCalendar, namespace = ''): OpenTimes {
   const found = new Map<string, OpenTimes>();
   const resolve = (name: string, path: readonly string[]): OpenTimes => {
     if (path.includes(name)) throw invalidBases([...path, name], 'form a circle');
-    const calendar = find(name);
+    const stored = storedCalendarName(name, find, namespace);
+    const calendar = stored === undefined ? undefined : find(stored);
     if (calendar === undefined)
       throw new LtsError('NOT_FOUND', `there is no calendar ${quoted(name)}; see "lts calendar list"`);
     if (path.length + (found.get(name)?.depth ?? 1) > maxCalendarDepth)
       throw invalidBases([...path, name], `make more than ${maxCalendarDepth} levels`);
     const bases = (calendar.bases ?? []).map((base) => found.get(base) ?? resolve(base, [...path, name]));
-    const known = resolved.get(calendar);
+    const byNamespace = resolved.get(calendar) ?? new Map<string, OpenTimes>();
+    const key = bases.length === 0 ? '' : namespace;
+    const known = byNamespace.get(key);
     const times = known?.bases.every((base, i) => base === bases[i]) ? known : new OpenTimes(calendar, bases);
     if (path.length + times.depth > maxCalendarDepth)
       throw invalidBases([...path, name], `and their bases make more than ${maxCalendarDepth} levels`);
-    resolved.set(calendar, times);
+    resolved.set(calendar, byNamespace.set(key, times));
     found.set(name, times);
     return times;
   };

@@ -1,12 +1,11 @@
-import { dayMs, monthLength, toCivilDate } from '../schedule/civil-date.js';
-import type { CronFields } from '../schedule/cron-fields.js';
+import { dayMs } from '../schedule/civil-date.js';
 import { CronTimetable } from '../schedule/cron-timetable.js';
-import { maxShiftDays, nextListedDay } from '../schedule/next-local.js';
 import type { CalendarPlan } from '../schedule/calendar-plan.js';
 import type { Timetable } from '../schedule/timetable.js';
 import { type Zone, zoneOf } from '../schedule/zone.js';
 import { rangeAfter } from './day-ranges.js';
 import type { OpenTimes } from './open-times.js';
+import { MovedDays } from './moved-days.js';
 
 /** Bounds of a search without an end: five years, and the jumps over closed times. */
 const [maxSearchMs, maxJumps] = [1_827 * dayMs, 5_000];
@@ -30,8 +29,9 @@ export class OpenTimetable implements Timetable {
     this.#open = open;
     this.#zone = zoneOf(zone);
     const fields = candidates instanceof CronTimetable ? candidates.fields : undefined;
-    if (fields?.shift !== undefined) this.#isChosen = (day) => isShiftedTo(day, fields, open);
-    else this.#isChosen = (day) => openDay === undefined || isNthOpenDay(day, openDay, open);
+    const days = fields && new MovedDays(fields, open);
+    if (days && fields.shift !== undefined) this.#isChosen = (day) => days.shiftedTo(day).length > 0;
+    else this.#isChosen = (day) => openDay === undefined || days?.nthOpen(day, openDay) === day;
   }
 
   /** Returns the first time from `from` on, or undefined if there is none before `until` or within five years. */
@@ -69,21 +69,4 @@ export class OpenTimetable implements Timetable {
     }
     return undefined;
   }
-}
-
-/** Whether an open day is listed in the expression, or is the nearest open day of a closed one that is. */
-function isShiftedTo(day: number, fields: CronFields, open: OpenTimes): boolean {
-  const step = fields.shift === 'NEXT' ? -1 : 1;
-  let farthest = day;
-  while (Math.abs(farthest - day) < maxShiftDays && !open.isOpen(farthest + step)) farthest += step;
-  return (nextListedDay(fields, Math.min(day, farthest)) ?? Infinity) <= Math.max(day, farthest);
-}
-
-/** Whether an open day is the n-th of its month. A negative n counts from the end. */
-function isNthOpenDay(day: number, n: number, open: OpenTimes): boolean {
-  const { year, month, day: date } = toCivilDate(day);
-  const [first, last] = n > 0 ? [day - date + 1, day] : [day, day - date + monthLength(year, month)];
-  let count = 0;
-  for (let each = first; each <= last; each++) if (open.isOpen(each)) count++;
-  return count === Math.abs(n);
 }

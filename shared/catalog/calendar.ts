@@ -51,7 +51,15 @@ export const calendar: CatalogKind<Calendar__Output> = {
   read: ['submit', 'read'],
   write: ['operate'],
   isShared: true,
-  fields: { bases: listOf(entryNameCheck, 10), valid_until: orEmpty(dateCheck), rules: listOf(ruleCheck, 5_000) },
+  fields: {
+    bases: listOf(entryNameCheck, 10),
+    valid_until: orEmpty(dateCheck),
+    rules: listOf(ruleCheck, 5_000),
+    local: flag,
+  },
   check,
   refersTo: { bases: 'calendar' },
 };
+
+/** First release that knows calendars of namespaces. */
+export const localCalendarsSince = '0.23.0';

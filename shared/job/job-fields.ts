@@ -194,6 +194,7 @@ export const jobFields: JobFields = {
     names: ({ repeats }) => ({ runs: repeats ? [repeats] : [] }),
   },
   root_run: { ...schedulerField, check: rootRunCheck, form: 'message' },
+  nominal_time: { ...schedulerField, kind: 'identity', check: time, form: 'number' },
   known_result: { ...schedulerField, writer: 'scheduler', check: text(Number.POSITIVE_INFINITY), form: 'text' },
   secrets: { ...contentField, check: secretsCheck, form: 'json', since: '0.16.0', capability: 'secrets' },
   script: {

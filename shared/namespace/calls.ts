@@ -26,6 +26,7 @@ export function callInNamespace<Name extends UnaryName>(
   const rpc = rpcNamed(name);
   const call = async (): Promise<unknown> => {
     const full = (rpc.scope === 'entry' ? entryRequest : groupRequest)(namespace, request as Message);
+    if (name.startsWith('ScheduleService/Preview')) Object.assign(full, { namespace });
     const response = (await send(narrowedList(namespace, rpc, full) as RequestOf<Name>)) as object;
     if (name === 'AdminService/GetInstance')
       requireOwnRun(namespace, response as ResponseOf<'AdminService/GetInstance'>);

@@ -3,7 +3,9 @@ import type { Job } from '../grpc/generated/lts/v1/Job.js';
 import { refuse, type Values } from '../job/field-checks.js';
 import { fieldsWhere } from '../job/job-fields.js';
 import { withJobs } from '../workflow/with-jobs.js';
-import { inNamespace } from './names.js';
+import { inNamespace, namespaceOf } from './names.js';
+import { localCalendarsSince } from '../catalog/calendar.js';
+import { LtsError } from '../errors/lts-error.js';
 
 const maxGroupLength = 64;
 
@@ -45,4 +47,28 @@ export function entryInNamespace(namespace: string, kind: NamedKind, value: Valu
   if (namespace === '' || field === undefined) return value;
   const groups = (groupsOfEntry(kind, value) ?? []).map((group) => groupInNamespace(namespace, group, field));
   return { ...value, [field]: Array.isArray(value[field]) ? groups : groups[0] };
+}
+
+/** Makes a calendar the own one of a namespace. One that is written with its full name stays as it is. */
+export function calendarInNamespace<Entry extends { name: string; value: Values }>(
+  namespace: string,
+  entry: Entry,
+): Entry {
+  const name = inNamespace(namespace, entry.name);
+  return name === entry.name ? entry : { ...entry, name, value: { ...entry.value, local: true } };
+}
+
+/** Throws OLDER_TRACKER unless the answer to a dry run shows that the servers know local calendars. */
+export function requireLocal({ local }: { local: boolean }): void {
+  if (local) return;
+  throw new LtsError(
+    'OLDER_TRACKER',
+    `a calendar of a namespace needs all JobTrackers and gateways on version ${localCalendarsSince} or newer; update them`,
+  );
+}
+
+/** The namespace in which an entry reads calendars: that of all its groups, or without groups that of its name. */
+export function namespaceOfEntry(name: string, { node_groups: groups = [name] }: { node_groups?: string[] }): string {
+  const [first = '', ...others] = new Set(groups.map(namespaceOf));
+  return others.length === 0 ? first : '';
 }

@@ -133,6 +133,14 @@ export function planOf(job: ScheduleFields, now: number): SchedulePlan | undefin
   };
 }
 
+/** Whether a job is a schedule with a time from now on. */
+export function hasTimeLeft(job: ScheduleFields, now: number): boolean {
+  const plan = planOf(job, now);
+  return (
+    plan !== undefined && timetableOf(plan, spreadOf(job.node_group ?? '', job.task_id ?? '')).next(now) !== undefined
+  );
+}
+
 /** Converts a plan to its stored text. */
 export function planToText(plan: SchedulePlan): string {
   return JSON.stringify(plan);

@@ -40,6 +40,16 @@ it('a change of a calendar needs the role in each group that uses it, also throu
   await put('operate:hr-* operate:prod:shop', 'hr-days', closed('2090-01-04'));
 });
 
+it('nobody outside a namespace can use its own calendar, and so keep it from changing', async () => {
+  const local = (day: string): CatalogValue => ({ calendar: { rules: [{ days: [day] }], local: true } });
+  await put('operate:prod:*', 'prod:own', local('2090-01-02'));
+  const job = (name: string): object => ({ ...yearly, time_zone: 'UTC', calendar: { name } });
+  await scene.submit('prod:shop', 'inside', job('own'));
+  await expect(scene.submit('test:shop', 'outside', job('prod:own'))).rejects.toThrow('there is no calendar');
+  await put('operate:prod:*', 'prod:own', local('2090-01-03'));
+  await expect(put('operate:prod:own', 'prod:own', local('2090-01-04'))).rejects.toMatchObject(refused);
+});
+
 it('a namespace that is at its limit of failure handlers does not block another', async () => {
   const declare = (group: string, count: number): Promise<unknown> => {
     const handlers = Array.from({ length: count }, (_, i) => ({ node_group: group, type: `t${i}`, handler_type: 'h' }));

@@ -58,6 +58,10 @@ export class Stage {
     return new Stage(site, await startPlayedTracker(site));
   }
 
+  get address(): string {
+    return this.#site.address;
+  }
+
   async startWorker(
     group: string,
     optionsOf: (host: Host) => Partial<TaskTrackerOptions> & Pick<TaskTrackerOptions, 'runners'>,
@@ -123,8 +127,9 @@ export class Stage {
     await this.settle();
   }
 
-  async restartTracker(): Promise<void> {
+  async restartTracker(meanwhile?: () => void): Promise<void> {
     await this.#running.stop();
+    meanwhile?.();
     this.#running = await startPlayedTracker(this.#site);
     this.#listen();
     await this.settle();
@@ -153,6 +158,21 @@ export class Stage {
       clock.moveTo(
         Math.max(Math.min((await this.#running.tracker.nextDue(goal)) ?? goal, clock.nextExact), clock.now() + 1),
       );
+  }
+
+  /** Advances with fewer rounds, for years of schedules whose runs only spend time and end. */
+  async advanceQuickly(byMs: number): Promise<void> {
+    const { clock } = this;
+    const { tracker } = this.#running;
+    const { groups, pipeline, scheduler } = tracker.deps;
+    for (const goal = clock.now() + byMs; clock.now() < goal; await this.#round()) {
+      const isOnItsWay =
+        pipeline.depth > 0 || (groups.executions.size > 0 && !this.#workers.some(({ spending }) => spending.size > 0));
+      if (isOnItsWay) continue;
+      clock.moveTo(Math.max(Math.min((await tracker.nextDue(goal)) ?? goal, clock.nextExact), clock.now()));
+      scheduler.timer.arm();
+    }
+    await this.settle();
   }
 
   /** Waits for a call, and skips the pauses that it makes. */

@@ -24,7 +24,10 @@ export interface Left {
   printed: Record<string, unknown>;
 }
 
-export function unpack(release: string, store: `${'' | 'features-' | 'state-'}${'sqlite' | 'postgres'}`): Left {
+export function unpack(
+  release: string,
+  store: `${'' | 'features-' | 'state-' | 'periods-'}${'sqlite' | 'postgres'}`,
+): Left {
   const from = join(folder, release, store);
   const to = mkdtempSync(join(tmpdir(), 'lts-upgrade-'));
   for (const path of readdirSync(from, { recursive: true, encoding: 'utf8' })) {

@@ -121,9 +121,9 @@ export class Schedules {
       job: checkJobFields(job),
       fields: given.map(([field]) => field),
     };
-    const { schedule } = await this.#call('ScheduleService/UpdateSchedule', request);
+    const { schedule, warnings } = await this.#call('ScheduleService/UpdateSchedule', request);
     if (schedule === null) throw new LtsError('INTERNAL', `the answer for ${task_id} holds no schedule`);
-    for (const warning of voidSettings(schedule.job ?? {})) this.#deps.warn?.(warning);
+    for (const warning of [...voidSettings(schedule.job ?? {}), ...warnings]) this.#deps.warn?.(warning);
     return schedule;
   }
 

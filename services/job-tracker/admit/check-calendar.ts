@@ -8,7 +8,7 @@ export async function checkCalendar(calendars: Calendars, job: Job__Output, now:
   const plan = job.calendar && planOf(job, now);
   if (!plan?.calendar) return undefined;
   const { name } = plan.calendar;
-  await calendars.read(name);
+  await calendars.read(name, job.node_group);
   const from = Math.max(now, plan.startAt);
   const next = calendars.shownTimetable({ nodeGroup: job.node_group, taskId: job.task_id }, plan).next(from);
   if (next !== undefined && next <= from + 366 * dayMs) return undefined;

@@ -15,6 +15,7 @@ import { taskName } from '../schedule/guarded-runs.js';
 import type { Scheduler } from '../schedule/scheduler.js';
 import { smallJobBytes } from '../store/queue-rows.js';
 import { refusal, toResult } from './answers.js';
+import { refuse } from '../../../shared/job/field-checks.js';
 
 /** Maximum time for which a replaced schedule may catch up with its due times, and the interval between checks. */
 const maxCatchUpMs = 5_000;
@@ -41,6 +42,7 @@ export class Enrollment {
    * fires for the times that have passed.
    */
   enroll(job: Job__Output, admit: Admit, settle: Settle): void {
+    if (job.nominal_time) refuse('nominal_time', job.nominal_time, 'only runs have it; leave it out of a schedule');
     const until = this.#clock.monotonic() + maxCatchUpMs;
     const behind = this.#behind.get(taskName(admit.nodeGroup, admit.taskId));
     if (behind === undefined) this.#enroll(job, admit, settle, until);

@@ -10,6 +10,7 @@
  * name with a hash but no schedule has ended or was deleted by a user, and stays so until its definition changes.
  */
 import {
+  checkDeclaredJobs,
   checkedHandlers,
   definitionsSince,
   maxDefinitions,
@@ -18,7 +19,7 @@ import {
 } from '../../../shared/definitions/checks.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { ReceivedOf, ReplyOf } from '../../../shared/grpc/methods.js';
-import { groupCheck } from '../../../shared/job/job-names.js';
+import { groupCheck, taskIdCheck } from '../../../shared/job/job-names.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import type { Ownership } from '../lead/ownership.js';
 import { requireVersion } from '../lead/require-updated.js';
@@ -28,6 +29,7 @@ import type { Entry } from './catalog.js';
 import { requireRoom } from './entry-borders.js';
 import { handlerSteps } from './declared-handlers.js';
 import { checkedSchedules, type DeclaredScheduleDeps, DeclaredSchedules } from './declared-schedules.js';
+import { recordUnowned } from './unowned-schedules.js';
 
 export interface DefinitionDeps extends DeclaredScheduleDeps {
   ownership: Pick<Ownership, 'require' | 'requireAccepting' | 'notOwner'>;
@@ -71,7 +73,21 @@ export class Definitions {
       jobs: checkedSchedules(nodeGroup, given.jobs),
       failure_handlers: checkedHandlers(nodeGroup, given.failure_handlers),
     };
-    const turn = (this.#last.get(nodeGroup) ?? Promise.resolve()).then(() => this.#apply(request, record));
+    return this.#inTurn(nodeGroup, () => this.#apply(request, record));
+  }
+
+  /** Handles a request with `unowned`. Throws INVALID_ARGUMENT, NOT_OWNER, and the errors of the store. */
+  async record(request: Request): Promise<Reply> {
+    const { node_group: nodeGroup, jobs } = request;
+    groupCheck(nodeGroup, 'node_group');
+    checkDeclaredJobs(nodeGroup, jobs as never);
+    for (const job of jobs) taskIdCheck(job.task_id, 'task_id');
+    this.#deps.ownership.require(nodeGroup);
+    return this.#inTurn(nodeGroup, async () => ({ changes: await recordUnowned(this.#deps, request) }));
+  }
+
+  async #inTurn(nodeGroup: string, work: () => Promise<Reply>): Promise<Reply> {
+    const turn = (this.#last.get(nodeGroup) ?? Promise.resolve()).then(work);
     const over = turn.catch(() => undefined);
     this.#last.set(nodeGroup, over);
     try {

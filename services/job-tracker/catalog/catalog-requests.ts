@@ -22,10 +22,15 @@ import {
   checkCalendarChange,
   requireCalendarUsers,
   requireUnusedCalendar,
+  storedCalendars,
+  withStoredScope,
 } from './calendar-changes.js';
 import type { Catalog, Entry } from './catalog.js';
 import { countedGroups, coveringGroup, ownersOf, requireNamespace, requireRoom } from './entry-borders.js';
 import { keepHandlerStart } from './failure-handlers.js';
+import { storedCalendarName } from '../../../shared/calendar/open-times.js';
+import { localCalendarsSince } from '../../../shared/catalog/calendar.js';
+import { namespaceOfEntry } from '../../../shared/namespace/groups.js';
 
 const [maxPageEntries, maxPageBytes] = [1_000, 1024 * 1024];
 
@@ -90,19 +95,23 @@ export class CatalogRequests {
     const before = await this.#catalog.find<Values>(kind.name, name);
     if (before !== undefined) requireRight('write', kind, before, rights);
     requireRevision(kind, name, before, request.expected_revision);
-    const value = checkedEntry(kind, name, withSecretsKept(kind, checked, before?.value));
+    const scoped = kind.name === 'calendar' ? { ...withStoredScope(name, checked, before?.value) } : checked;
+    const value = checkedEntry(kind, name, withSecretsKept(kind, scoped, before?.value));
     await this.#requireBorders(kind, { name, value }, before?.value, rights);
     const changes = {
       created: before === undefined,
       changed_fields: before ? changedFields(before.value, value) : [],
-      warnings: kind.name === 'calendar' ? await checkCalendarChange(this.#deps, name, value) : [],
+      warnings: kind.name === 'calendar' ? await checkCalendarChange(this.#deps, name, value, rights) : [],
+      local: value['local'] === true,
     };
-    if (isDryRun || (before !== undefined && changes.changed_fields.length === 0))
-      return { ...changes, entry: before === undefined ? null : toCatalogEntry(kind, before) };
+    const unchanged = { ...changes, entry: before === undefined ? null : toCatalogEntry(kind, before) };
+    if (before !== undefined && changes.changed_fields.length === 0) return unchanged;
     requireVersion(`the ${kind.name}`, kind.since, this.#deps.view.versions);
-    await this.#requireReferred(kind, value);
+    if (changes.local) requireVersion('a calendar of a namespace', localCalendarsSince, this.#deps.view.versions);
+    if (!isDryRun) await this.#requireReferred(kind, { name, value });
     const [group = ''] = ownersOf(kind, name, value);
     if (before === undefined) requireRoom(kind, countedGroups(this.#catalog, kind), group);
+    if (isDryRun) return unchanged;
     if (before && kind.name === 'handler') await keepHandlerStart(this.#catalog, before);
     const stored = await this.#catalog.put(kind.name, name, value, before);
     if (stored === undefined) throw changedMeanwhile(kind, name);
@@ -118,7 +127,11 @@ export class CatalogRequests {
     await this.#catalog.refresh();
     for (const other of catalogKinds)
       for (const { name: user, value } of this.#catalog.documents<Values>(other.name).values())
-        if (referencesOf(other, value).some((each) => each.kind === kind.name && each.name === name))
+        if (
+          this.#storedReferences(other, { name: user, value }).some(
+            (each) => each.kind === kind.name && each.name === name,
+          )
+        )
           throw new LtsError(
             'NOT_CHANGEABLE',
             `${other.name} ${user} refers to ${kind.name} ${name}; change or delete it first`,
@@ -159,8 +172,9 @@ export class CatalogRequests {
     for (const each of calendarsOf(value))
       if (!known.includes(each)) requireNamespace('refer to calendar', each, rights);
     if (before === undefined) requireNamespace(`create ${kind.name}`, name, rights);
-    else if (kind.name === 'calendar' && changedFields(before, value).length > 0)
-      await requireCalendarUsers(this.#deps, name, rights);
+    // A new local calendar takes over the users of the shared one.
+    if (kind.name === 'calendar' && (before ? changedFields(before, value).length > 0 : value['local']))
+      await requireCalendarUsers(this.#deps, name, value, rights);
   }
 
   async #stored(kind: NamedKind, name: string): Promise<Entry<Values>> {
@@ -170,11 +184,23 @@ export class CatalogRequests {
     throw new LtsError('NOT_FOUND', `there is no ${kind.name} ${quoted(name)}; see "lts ${kind.name} list"`);
   }
 
-  async #requireReferred(kind: NamedKind, value: Values): Promise<void> {
-    for (const { kind: other, name } of referencesOf(kind, value)) {
+  /** Returns the entries that a value names, with the stored names of calendars. That of a missing one is empty. */
+  #storedReferences(kind: NamedKind, { name, value }: NamedValue): { kind: string; name: string; given: string }[] {
+    const storedName = (given: string): string =>
+      storedCalendarName(given, storedCalendars(this.#catalog), namespaceOfEntry(name, value)) ?? '';
+    return referencesOf(kind, value).map((each) => ({
+      ...each,
+      given: each.name,
+      ...(each.kind === 'calendar' && { name: storedName(each.name) }),
+    }));
+  }
+
+  async #requireReferred(kind: NamedKind, entry: NamedValue): Promise<void> {
+    await this.#catalog.refresh();
+    for (const { kind: other, name, given } of this.#storedReferences(kind, entry)) {
       const referred = await this.#catalog.find<Values>(other, name);
       if (referred === undefined)
-        throw new LtsError('INVALID_ARGUMENT', `there is no ${other} ${quoted(name)}; see "lts ${other} list"`);
+        throw new LtsError('INVALID_ARGUMENT', `there is no ${other} ${quoted(given)}; see "lts ${other} list"`);
       kind.checkReferred?.(name, referred.value);
     }
   }

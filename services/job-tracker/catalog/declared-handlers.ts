@@ -33,6 +33,7 @@ export function handlerSteps(
     outcome: `DEFINITION_OUTCOME_${outcome}`,
     changed_fields: fields,
     warnings: [],
+    refusal: '',
   });
   const added = handlers.filter(({ type }) => !stored?.has(type)).length;
   const kind = kindNamed('handler');

@@ -13,8 +13,7 @@ import { givenFields } from '../../../shared/job/given-fields.js';
 import { voidSettings } from '../../../shared/job/warnings/void-settings.js';
 import { changeableFields, jobFieldNamed } from '../../../shared/job/job-fields.js';
 import { readJob } from '../../../shared/job/read-job.js';
-import { planOf, timetableOf } from '../../../shared/schedule/schedule-plan.js';
-import { spreadOf } from '../../../shared/schedule/spread.js';
+import { hasTimeLeft } from '../../../shared/schedule/schedule-plan.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { Admission } from '../admit/admission.js';
 import { checkCalendar } from '../admit/check-calendar.js';
@@ -27,13 +26,14 @@ import type { ScheduleRow } from '../store/schedule-store.js';
 import type { WithStatus } from '../store/status-store.js';
 import { type Applied, scheduleOwners, type Step } from './applied.js';
 import type { Catalog } from './catalog.js';
+import { isFinal } from '../store/instance-state.js';
 
 export interface DeclaredScheduleDeps {
   catalog: Catalog;
   calendars: Calendars;
   admission: Pick<Admission, 'submit'>;
   schedules: Pick<ScheduleControl, 'update' | 'remove'>;
-  store: WithStatus<'findSchedule'>;
+  store: WithStatus<'findSchedule' | 'findInstance'>;
   view: Pick<ClusterView, 'older'>;
   newId: (now: number) => string;
   clock: Clock;
@@ -91,20 +91,11 @@ export class DeclaredSchedules {
         );
     const declared = new Map(jobs.map((job) => [job.task_id, job]));
     const dropped = keeps ? [] : [...this.#hashes.keys()].filter((task) => !declared.has(task));
-    await this.#refuseCircles(declared);
+    for (const job of jobs) await refuseCircleAmong(this.#deps.store, declared, job);
     const stages = await Promise.all(
       followersFirst(declared).map((stage) => Promise.all(stage.map((job) => this.#stepOf(job)))),
     );
     return [...stages, (await Promise.all(dropped.map((task) => this.#dropStep(task)))).flat()];
-  }
-
-  async #refuseCircles(declared: ReadonlyMap<string, Job__Output>): Promise<void> {
-    const findSchedule = async (group: string, task: string): Promise<ScheduleRow | undefined> => {
-      const job = declared.get(task);
-      if (job === undefined) return this.#deps.store.status.findSchedule(group, task);
-      return { job: encodeJob({ followers: job.followers }) } as ScheduleRow;
-    };
-    for (const job of declared.values()) await refuseCircle({ status: { findSchedule } }, job);
   }
 
   async #stepOf(job: Job__Output): Promise<Step> {
@@ -123,6 +114,7 @@ export class DeclaredSchedules {
     if (stored && changed.length === 0 && known !== undefined) return this.#step(task, 'UNCHANGED');
     if (changed.length > 0 && !hasTimeLeft(job, this.#deps.clock.now()))
       return stored ? this.#deleteStep(stored, hash) : this.#step(task, 'ENDED', [noTimeLeft]);
+    if (!stored && isDryRun) await refuseSingleJob(this.#deps.store, job);
     const { change } = this.#step(task, stored ? 'CHANGED' : 'CREATED', await this.#check(job));
     if (stored) change.changed_fields = [...(known === undefined ? ['owner'] : []), ...changed];
     this.#hashes.set(task, '');
@@ -130,7 +122,7 @@ export class DeclaredSchedules {
     const run: Step['run'] = async () => {
       const id = this.#deps.newId(this.#deps.clock.now());
       if (!stored) change.warnings = await this.#create(job, id);
-      else if (changed.length > 0 && !(await this.#update(job, changed, id))) {
+      else if (changed.length > 0 && !(await this.#update(job, changed, id, change.warnings))) {
         await this.#delete(task);
         Object.assign(change, this.#step(task, 'DELETED', [noTimeLeft]).change);
       }
@@ -173,7 +165,7 @@ export class DeclaredSchedules {
   }
 
   #step(name: string, outcome: Outcome, warnings: string[] = []): Step {
-    const base = { node_group: this.#request.node_group, kind: 'schedule', changed_fields: [] };
+    const base = { node_group: this.#request.node_group, kind: 'schedule', changed_fields: [], refusal: '' };
     return { change: { ...base, name, outcome: `DEFINITION_OUTCOME_${outcome}`, warnings } };
   }
 
@@ -182,22 +174,31 @@ export class DeclaredSchedules {
     this.#requireSameEpoch();
     const [result = {}] = await this.#deps.admission.submit([encodeJob({ ...job, instance_id: id })], false);
     const { outcome, existing_instance_id: existing, message } = requireAccepted(result);
-    if (outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED')
-      throw new LtsError(
-        'NOT_CHANGEABLE',
-        `task ${job.task_id} of group ${job.node_group} has a job that waits or runs (${existing}); cancel it, or apply again later`,
-      );
+    if (outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED') throw taskInUse(job, existing);
     return message ? [message] : [];
   }
 
-  /** Returns false if the schedule has ended meanwhile, or would have no run left. */
-  async #update(job: Job__Output, changed: readonly string[], instanceId: string): Promise<boolean> {
+  /** Returns false if the schedule has ended meanwhile, or would have no run left. Adds to `warnings`. */
+  async #update(
+    job: Job__Output,
+    changed: readonly string[],
+    instanceId: string,
+    warnings: string[],
+  ): Promise<boolean> {
     // A named timing field would move the next fire. Content that is not named would count as hidden.
     const fields = changeableFields.filter((name) => changed.includes(name) || jobFieldNamed(name)?.kind === 'content');
     const name = { nodeGroup: job.node_group, taskId: job.task_id };
     try {
       const checkStart = this.#requireSameEpoch;
-      await this.#deps.schedules.update({ ...name, instanceId, change: job, fields, version: 0, checkStart });
+      const updated = await this.#deps.schedules.update({
+        ...name,
+        instanceId,
+        change: job,
+        fields,
+        version: 0,
+        checkStart,
+      });
+      warnings.push(...updated.warnings.filter((each) => !warnings.includes(each)));
       return true;
     } catch (error) {
       const { reason } = toLtsError(error);
@@ -220,9 +221,31 @@ export class DeclaredSchedules {
 
 const noTimeLeft = 'its definition has no time left';
 
-function hasTimeLeft(job: Job__Output, now: number): boolean {
-  const plan = planOf(job, now);
-  return plan !== undefined && timetableOf(plan, spreadOf(job.node_group, job.task_id)).next(now) !== undefined;
+/** Throws INVALID_ARGUMENT if the followers of a job form a circle once these jobs are stored. */
+export function refuseCircleAmong(
+  store: WithStatus<'findSchedule'>,
+  declared: ReadonlyMap<string, Job__Output>,
+  first: Job__Output,
+): Promise<void> {
+  const findSchedule = async (group: string, task: string): Promise<ScheduleRow | undefined> => {
+    const job = declared.get(task);
+    if (job === undefined) return store.status.findSchedule(group, task);
+    return { job: encodeJob({ followers: job.followers }) } as ScheduleRow;
+  };
+  return refuseCircle({ status: { findSchedule } }, first);
+}
+
+/** Throws NOT_CHANGEABLE if a single job has the task of a new schedule. */
+export async function refuseSingleJob(store: WithStatus<'findInstance'>, job: Job__Output): Promise<void> {
+  const run = await store.status.findInstance({ nodeGroup: job.node_group, taskId: job.task_id });
+  if (run?.scheduledAt === 0 && !isFinal(run.state)) throw taskInUse(job, run.id);
+}
+
+function taskInUse({ task_id: task, node_group: group }: Job__Output, id: string | undefined): LtsError {
+  return new LtsError(
+    'NOT_CHANGEABLE',
+    `task ${task} of group ${group} has a job that waits or runs (${id}); cancel it, or apply again later`,
+  );
 }
 
 function definitionOf(job: Job__Output): Values {
@@ -230,7 +253,7 @@ function definitionOf(job: Job__Output): Values {
 }
 
 /** Hidden values do not count: a new password must not bring back a schedule that has ended. */
-function hashOf(job: Job__Output): string {
+export function hashOf(job: Job__Output): string {
   const sorted = (_: string, value: unknown): unknown =>
     typeof value === 'object' && value !== null && !Array.isArray(value)
       ? Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)))

@@ -29,10 +29,16 @@ function open(schedules: Record<string, Job>): {
           rows: runs.filter((run) => run.taskId === taskId).slice(-1),
           nextBefore: undefined,
         }),
+        findJobs: async (wanted) => wanted.map(() => Buffer.alloc(0)),
+        findLastRuns: async () => undefined,
         findSchedule: async (nodeGroup, taskId) => {
           const job = schedules[taskId];
           if (job === undefined) return undefined;
-          return { job: encodeJob({ task_id: taskId, node_group: nodeGroup, ...job }) } as ScheduleRow;
+          return {
+            nodeGroup,
+            taskId,
+            job: encodeJob({ task_id: taskId, node_group: nodeGroup, ...job }),
+          } as ScheduleRow;
         },
       },
     },

@@ -6,13 +6,16 @@ import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { ScheduleControl } from '../manage/schedule-control.js';
 import type { Execution } from '../queue/owned-groups.js';
-import type { InstanceRow, WithStatus } from '../store/status-store.js';
+import type { WithStatus } from '../store/status-store.js';
+import { periodRuleOf } from '../../../shared/calendar/data-period.js';
+import { runPeriodOf } from '../schedule/periods/run-periods.js';
+import { join, type Joined, type JoinStore, type Leader } from './join.js';
 
 /** Number of schedules behind a follower from which the search for a data period goes no deeper. */
 const maxSearchedFollowers = 100;
 
 export interface FollowerDeps {
-  store: WithStatus<'findInstance' | 'listInstances' | 'findSchedule'>;
+  store: JoinStore & WithStatus<'findInstance'>;
   schedules: () => Pick<ScheduleControl, 'trigger'>;
   clock: Pick<Clock, 'now'>;
   log: Logger;
@@ -44,7 +47,10 @@ export class Followers {
     const { nodeGroup } = run;
     const turn = (this.#last.get(nodeGroup) ?? Promise.resolve()).then(async () => {
       const at = Math.max(this.#ports.clock.now(), this.#madeAt + 1);
-      for (const task of run.policy.followers ?? []) await this.#start(run, task);
+      const { id, scheduledAt } = run;
+      const { taskId = '', job = Buffer.alloc(0) } = (await this.#ports.store.status.findInstance({ id })) ?? {};
+      const leader = { id, taskId, scheduledAt, ...runPeriodOf(decodeJob(job), scheduledAt) };
+      for (const task of run.policy.followers ?? []) await this.#start(leader, nodeGroup, task);
       await end(at);
     });
     const over = turn.catch(() => undefined);
@@ -53,21 +59,27 @@ export class Followers {
     return turn;
   }
 
-  async #start(run: Execution, taskId: string): Promise<void> {
-    const { store, schedules, log } = this.#ports;
-    const { nodeGroup } = run;
+  async #start(run: Leader, nodeGroup: string, taskId: string): Promise<void> {
+    const { store, schedules, clock, log } = this.#ports;
     const schedule = await store.status.findSchedule(nodeGroup, taskId);
-    const job = decodeJob(schedule?.job ?? Buffer.alloc(0));
-    const joined = schedule === undefined ? undefined : await this.#joined(run, taskId, job.follows_all);
-    if (schedule === undefined) log.warn('follower.missing', { group: nodeGroup, task: taskId, instanceId: run.id });
+    if (schedule === undefined)
+      return log.warn('follower.missing', { group: nodeGroup, task: taskId, instanceId: run.id });
+    const job = decodeJob(schedule.job ?? Buffer.alloc(0));
+    const withPeriod = await this.#firstWithPeriod(nodeGroup, job);
+    const joined: Joined | undefined =
+      job.follows_all.length === 0
+        ? { ids: [run.id], last: run, isByPeriod: false }
+        : await join(store, run, schedule, job.follows_all, withPeriod && periodRuleOf(withPeriod));
     if (joined === undefined) return;
-    const instanceId = derivedId(`follower ${taskId} of ${joined.join()}`, Math.max(...joined.map(timeOfId)));
-    // After a backfill or a late retry, the follower must process the same period.
-    const scheduledTime = (await this.#leadsToPeriod(nodeGroup, job))
-      ? Math.min(run.scheduledAt, this.#ports.clock.now())
-      : 0;
+    const { ids, last, isByPeriod } = joined;
+    const instanceId = derivedId(`follower ${taskId} of ${ids.join()}`, Math.max(...ids.map(timeOfId)));
+    // After a shift, a backfill or a late retry, the follower must process the same period.
+    const time =
+      withPeriod || isByPeriod
+        ? { scheduledTime: Math.min(last.scheduledAt, clock.now()), nominal: last.nominal }
+        : { scheduledTime: 0 };
     try {
-      await schedules().trigger({ nodeGroup, taskId, instanceId, extParams: {}, payload: undefined, scheduledTime });
+      await schedules().trigger({ nodeGroup, taskId, instanceId, extParams: {}, payload: undefined, ...time });
       this.#madeAt = this.#ports.clock.now();
     } catch (error) {
       const { reason } = toLtsError(error);
@@ -77,32 +89,15 @@ export class Followers {
     }
   }
 
-  /** Whether a schedule has a data period, or one of those that start after it. */
-  async #leadsToPeriod(nodeGroup: string, first: Job__Output): Promise<boolean> {
-    if (first.data_period) return true;
+  /** Returns the first job with a data period, among a schedule and those that start after it. */
+  async #firstWithPeriod(nodeGroup: string, first: Job__Output): Promise<Job__Output | undefined> {
+    if (first.data_period) return first;
     const tasks = new Set(first.followers);
     for (const task of tasks) {
       const job = decodeJob((await this.#ports.store.status.findSchedule(nodeGroup, task))?.job ?? Buffer.alloc(0));
-      if (job.data_period) return true;
+      if (job.data_period) return job;
       if (tasks.size < maxSearchedFollowers) for (const each of job.followers) tasks.add(each);
     }
-    return false;
-  }
-
-  /** Returns the runs that the follower follows, or undefined while it waits for others. */
-  async #joined(run: Execution, follower: string, all: readonly string[]): Promise<string[] | undefined> {
-    if (all.length === 0) return [run.id];
-    const own = await this.#ports.store.status.findInstance({ id: run.id });
-    const since = (await this.#newest(run.nodeGroup, follower))?.createdAt ?? 0;
-    const others = await Promise.all(
-      all.filter((task) => task !== own?.taskId).map((task) => this.#newest(run.nodeGroup, task)),
-    );
-    const hasAll = others.every((each) => each?.state === 'SUCCEEDED' && each.endedAt > since);
-    return hasAll ? [run.id, ...others.map((each) => each?.id ?? '')].toSorted() : undefined;
-  }
-
-  async #newest(nodeGroup: string, taskId: string): Promise<InstanceRow | undefined> {
-    const filter = { nodeGroup, taskId, states: [], before: undefined, limit: 1 };
-    return (await this.#ports.store.status.listInstances(filter)).rows[0];
+    return undefined;
   }
 }

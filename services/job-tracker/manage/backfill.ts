@@ -1,28 +1,26 @@
 import type { StartCheck } from '../../../shared/access/job-rights.js';
-import type { OpenTimetable } from '../../../shared/calendar/open-timetable.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { BackfillScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleRequest.js';
 import type { BackfillScheduleResponse } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleResponse.js';
 import { derivedId, isId, newId, timeOfId } from '../../../shared/ids.js';
 import { refuseSeconds } from '../../../shared/job/field-checks.js';
-import { timesWithoutBounds } from '../../../shared/schedule/schedule-plan.js';
-import { spreadOf } from '../../../shared/schedule/spread.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { timeSlices } from '../../../shared/time/time-slices.js';
-import type { InstanceState } from '../store/instance-state.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { Calendars } from '../schedule/calendars.js';
-import type { PlanCache } from '../schedule/plan-cache.js';
-import type { Searches } from '../status/searches.js';
+import { taskName } from '../schedule/guarded-runs.js';
+import type { Occurrence, PeriodTimes } from '../schedule/periods/period-times.js';
+import { ledgerOf } from '../schedule/periods/periods.js';
+import type { Scheduler } from '../schedule/scheduler.js';
+import { type OwedDeps, owedAmong } from './backfill-owed.js';
 import type { WithStatus } from '../store/status-store.js';
 import type { ScheduleControl } from './schedule-control.js';
 
-export interface BackfillDeps {
+export interface BackfillDeps extends OwedDeps {
   schedules: Pick<ScheduleControl, 'trigger'>;
-  scheduler: { plans: PlanCache };
+  scheduler: Pick<Scheduler, 'plans' | 'periods'>;
   calendars: Calendars;
-  store: WithStatus<'listInstances' | 'findSchedule'>;
-  searches: Searches;
+  store: OwedDeps['store'] & WithStatus<'findSchedule'>;
   clock: Clock;
   /** The check of the jobs that the caller may start. */
   checkStart?: StartCheck | undefined;
@@ -30,22 +28,29 @@ export interface BackfillDeps {
 
 /** Maximum number of runs that one call creates. It equals the limit on a schedule's live runs. */
 const maxRuns = 1_000;
-const pageRows = 1_000;
 /** Number of runs that are created at once. */
 const runsPerChunk = 50;
 /** Part of the period that is searched without a pause: 30 days. */
 const searchStepMs = 30 * 86_400_000;
-/** States of runs whose scheduled time a backfill runs again. */
-const repeatableStates: readonly InstanceState[] = ['FAILED', 'LOST', 'CANCELLED', 'REPLACED', 'MISSED', 'DISCARDED'];
+/** Promise of the last backfill of each task, by tracker. */
+const lastCalls = new WeakMap<object, Map<string, Promise<unknown>>>();
 
 /**
  * Creates runs for the scheduled times of a period. Their ids are derived from the call's id and their time, so a
- * repeated call creates no duplicates.
+ * repeated call creates no duplicates. The calls of a schedule take turns, so that each sees the runs of the one before.
  */
 export async function backfill(
   deps: BackfillDeps,
   request: BackfillScheduleRequest__Output,
 ): Promise<BackfillScheduleResponse> {
+  const calls = lastCalls.get(deps.scheduler) ?? new Map<string, Promise<unknown>>();
+  const name = taskName(request.node_group, request.task_id);
+  const turn = Promise.allSettled([calls.get(name)]).then(() => fill(deps, request));
+  lastCalls.set(deps.scheduler, calls.set(name, turn));
+  return turn.finally(() => calls.get(name) === turn && calls.delete(name));
+}
+
+async function fill(deps: BackfillDeps, request: BackfillScheduleRequest__Output): Promise<BackfillScheduleResponse> {
   const { clock, store, schedules, checkStart } = deps;
   const { node_group: nodeGroup, task_id: taskId, at_once: atOnce, again } = request;
   const now = clock.now();
@@ -54,33 +59,49 @@ export async function backfill(
   if (row === undefined)
     throw new LtsError('NOT_FOUND', `group ${nodeGroup} has no live schedule ${taskId}; check the task and the group`);
   await deps.calendars.refreshFor([row]);
-  const times = await timesOf(deps, row, from, until);
-  const answered = again ? new Set<number>() : await answeredTimes(deps, row, from);
-  const open = times.filter((time) => !answered.has(time));
+  const facts = await deps.scheduler.periods.read(row);
+  const ledger = ledgerOf(row, facts, now);
+  const times = await timesOf(deps, row, facts.times, from, until);
+  const { owed: open, warnings } = again ? { owed: times, warnings: [] } : await owedAmong(deps, row, times, ledger);
   if (open.length > maxRuns)
     throw new LtsError(
       'INVALID_ARGUMENT',
       `the period has more than ${maxRuns} times that have not run; choose a shorter one, and the next one after it`,
     );
-  const response = { scheduled_times: open, instance_ids: [] as string[], skipped: times.length - open.length };
-  if (request.dry_run) return response;
-  const callId = request.instance_id || newId();
+  if (request.dry_run)
+    return {
+      scheduled_times: open.map(({ at }) => at),
+      instance_ids: [],
+      skipped: times.length - open.length,
+      warnings,
+    };
+  const callId = request.instance_id || newId(now);
+  const ids: string[] = [];
   for (let at = 0; at < open.length; at += runsPerChunk) {
-    const made = open.slice(at, at + runsPerChunk).map((scheduledTime) =>
+    const made = open.slice(at, at + runsPerChunk).map((time) =>
       schedules.trigger({
         nodeGroup,
         taskId,
-        scheduledTime,
+        scheduledTime: time.at,
+        nominal: time.nominal,
+        // The schedule itself, or a retry, may run the period meanwhile.
+        isOnlyFirst: !again && ledger?.hasRun(time) === false,
         extParams: {},
         payload: undefined,
         atOnce: atOnce || 1,
         checkStart,
-        instanceId: derivedId(`backfill ${callId} ${scheduledTime}`, timeOfId(callId)),
+        instanceId: derivedId(`backfill ${callId} ${time.nominal}`, timeOfId(callId)),
       }),
     );
-    response.instance_ids.push(...(await Promise.all(made)).map(({ instanceId }) => instanceId));
+    ids.push(...(await Promise.all(made)).map(({ instanceId }) => instanceId));
   }
-  return response;
+  const started = open.filter((_, i) => ids[i] !== '').map(({ at }) => at);
+  return {
+    scheduled_times: started,
+    instance_ids: ids.filter(Boolean),
+    skipped: times.length - started.length,
+    warnings,
+  };
 }
 
 /** Returns the period of a request. Throws INVALID_ARGUMENT. */
@@ -103,48 +124,25 @@ function periodOf(request: BackfillScheduleRequest__Output, now: number): { from
 
 /** Returns the scheduled times of the period, including those before the schedule's start. */
 async function timesOf(
-  { scheduler, calendars, clock }: BackfillDeps,
+  { clock }: BackfillDeps,
   row: ScheduleRow,
+  times: PeriodTimes,
   from: number,
   until: number,
-): Promise<number[]> {
-  const { plan } = scheduler.plans.of(row);
+): Promise<Occurrence[]> {
+  const { plan } = times;
   if (plan.times.kind === 'repeat' && plan.times.fixedDelay)
     throw new LtsError(
       'INVALID_ARGUMENT',
       `schedule ${row.taskId} counts from the end of each run, so past times are not known; trigger it instead`,
     );
-  const timetable: Pick<OpenTimetable, 'next'> =
-    calendars.openTimetable(row, plan) ?? timesWithoutBounds(plan.times, spreadOf(row.nodeGroup, row.taskId));
-  const times: number[] = [];
+  const found: Occurrence[] = [];
   const giveWay = timeSlices(clock);
   for (let start = from; start < until; start += searchStepMs) {
     await giveWay();
-    const end = Math.min(start + searchStepMs, until);
-    for (let at = timetable.next(start, end); at !== undefined && at < end; at = timetable.next(at + 1, end))
-      if (times.push(at) > 100 * maxRuns)
+    for (const each of times.between(start, Math.min(start + searchStepMs, until)))
+      if (found.push(each) > 100 * maxRuns)
         throw new LtsError('INVALID_ARGUMENT', `the period has more than ${100 * maxRuns} times; choose a shorter one`);
   }
-  return times;
-}
-
-/** Returns the times since `from` that have run, or have a live run. */
-async function answeredTimes(
-  { store, searches }: BackfillDeps,
-  { nodeGroup, taskId }: ScheduleRow,
-  from: number,
-): Promise<Set<number>> {
-  const answered = new Set<number>();
-  let before: number | undefined;
-  do {
-    const place = before;
-    const page = await searches.run(() =>
-      store.status.listInstances({ nodeGroup, taskId, states: [], before: place, limit: pageRows }),
-    );
-    for (const { scheduledAt, state } of page.rows) if (!repeatableStates.includes(state)) answered.add(scheduledAt);
-    // A run is created after its scheduled time.
-    const last = page.rows.at(-1);
-    before = last !== undefined && last.createdAt < from ? undefined : page.nextBefore;
-  } while (before !== undefined);
-  return answered;
+  return found.toSorted((a, b) => a.at - b.at);
 }

@@ -224,7 +224,9 @@ async function trigger(
     payload,
     extParams: {},
     checkStart,
-    // A scheduled time that never ran has no stored job.
+    isRetry: !row.manual,
+    // A scheduled time that never ran may have no stored job.
+    nominal: job.length === 0 ? undefined : decodeJob(job).nominal_time || scheduledTime,
     given: job.length === 0 ? undefined : { ...givenIn(decodeJob(job), scheduledTime), ...again },
   });
   return { outcome: 'RETRY_OUTCOME_ACCEPTED', new_instance_id: instanceId };

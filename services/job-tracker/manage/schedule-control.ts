@@ -1,5 +1,5 @@
 import type { StartCheck } from '../../../shared/access/job-rights.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { Job, Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
@@ -36,6 +36,11 @@ import { ScheduleEdits, type UpdateOrder } from './schedule-edits.js';
 import type { Scheduler } from '../schedule/scheduler.js';
 import type { WithStatus } from '../store/status-store.js';
 import { repeatedState } from '../admit/repeated-state.js';
+import { checkCalendar } from '../admit/check-calendar.js';
+import { editWarnings } from '../schedule/periods/edit-warnings.js';
+import { timingOf } from '../schedule/periods/ledger.js';
+import { ledgerOf, type ManualPeriod } from '../schedule/periods/periods.js';
+import { jobFor } from '../schedule/periods/run-periods.js';
 
 /** The name of a schedule: its group and task. */
 export interface ScheduleName {
@@ -57,7 +62,7 @@ export interface ShownSchedule {
 }
 
 /** A request for a manual run. */
-export interface TriggerOrder extends StartedSchedule {
+export interface TriggerOrder extends StartedSchedule, Pick<ManualPeriod, 'nominal' | 'isOnlyFirst' | 'isRetry'> {
   /** UUIDv7 of the run. If empty, one is generated. */
   instanceId: string;
   /** Parameters that replace those of the job. Empty keeps them. */
@@ -175,15 +180,26 @@ export class ScheduleControl {
   }
 
   /** Changes some fields of the job. Throws VERSION_CONFLICT, NEVER_FIRES, INSTANCE_ID_CONFLICT, DISK_LOW. */
-  async update(order: UpdateOrder): Promise<ShownSchedule> {
+  async update(order: UpdateOrder): Promise<ShownSchedule & { warnings: string[] }> {
     const partition = this.#require(order);
     this.#deps.disk.requireRoom();
     const { taskId: task_id, nodeGroup: node_group, change } = order;
     if (change.followers.length > 0)
       await refuseCircle(this.#deps.store, { task_id, node_group, followers: change.followers });
-    if (change.calendar?.name) await this.#deps.calendars.read(change.calendar.name);
+    const { calendars, scheduler, clock } = this.#deps;
+    if (change.calendar?.name) await calendars.read(change.calendar.name, node_group);
+    const old = await this.#find(order);
     await this.#edits.change(partition, order);
-    return this.#show(await this.#find(order));
+    const row = await this.#find(order);
+    const [before, after] = [await scheduler.periods.find(old), await scheduler.periods.find(row)];
+    // The stored ledger may have followed the change already, or not yet.
+    const ledger = after && ledgerOf({ ...row, periods: old.periods }, after, clock.now());
+    const isRetimed = before && after && timingOf(before.times) !== timingOf(after.times);
+    const warnings = isRetimed ? editWarnings(before.times, after.times, ledger, clock.now()) : [];
+    const closed = await checkCalendar(calendars, decodeJob(row.job ?? Buffer.alloc(0)), clock.now()).catch(
+      (error: unknown) => toLtsError(error).message,
+    );
+    return { ...(await this.#show({ ...row, periods: ledger?.text() })), warnings: warnings.concat(closed ?? []) };
   }
 
   /** Ends the schedule. */
@@ -208,7 +224,10 @@ export class ScheduleControl {
     };
   }
 
-  /** Starts a run now. Throws INSTANCE_ID_CONFLICT if the id belongs to something else, BACKLOG_FULL or DISK_LOW. */
+  /**
+   * Starts a run now. The id is empty if `isOnlyFirst` prevents it. Throws INSTANCE_ID_CONFLICT if the id belongs to
+   * something else, BACKLOG_FULL or DISK_LOW.
+   */
   async trigger(order: TriggerOrder): Promise<{ instanceId: string; waits: boolean }> {
     const { instanceId } = order;
     // Concurrent repeats of a call take turns, so that the second finds the run of the first.
@@ -220,11 +239,8 @@ export class ScheduleControl {
     return made.finally(() => this.#triggering.delete(instanceId));
   }
 
-  async #trigger(order: TriggerOrder): Promise<{ instanceId: string; waits: boolean }> {
-    const { nodeGroup, taskId, instanceId, scheduledTime } = order;
-    this.#require(order);
-    const { clock, newId, disk, retentionMs, scheduler, guarded, groups, backlog } = this.#deps;
-    const now = clock.now();
+  #checkTrigger({ instanceId, scheduledTime }: TriggerOrder, now: number): void {
+    const { clock, disk, retentionMs } = this.#deps;
     if (scheduledTime > now)
       throw new LtsError(
         'INVALID_ARGUMENT',
@@ -237,9 +253,21 @@ export class ScheduleControl {
         `instance_id is ${quoted(instanceId)}; use a UUIDv7 in lower case, or leave it out`,
       );
     if (instanceId !== '') checkIdTime(instanceId, now, retentionMs(), clock.test !== undefined);
+  }
+
+  async #trigger(order: TriggerOrder): Promise<{ instanceId: string; waits: boolean }> {
+    const { nodeGroup, taskId, instanceId, scheduledTime, nominal, isOnlyFirst, isRetry } = order;
+    this.#require(order);
+    const { clock, newId, scheduler, guarded, groups, backlog } = this.#deps;
+    const now = clock.now();
+    this.#checkTrigger(order, now);
     const id = instanceId === '' ? newId(now) : instanceId;
+    let periods: string | undefined;
     for (let tries = 0; tries < maxTries; tries++) {
       const row = await this.#read(order);
+      // A try that has lost against another run of the schedule does not count.
+      if (row.periods !== periods) [periods, tries] = [row.periods, 0];
+      const facts = await scheduler.periods.find(row);
       if (guarded.has(id)) return this.#again(order, id);
       const runs = guarded.find(nodeGroup, taskId)?.runs.length ?? 0;
       if (runs >= maxRunsForTrigger)
@@ -248,7 +276,8 @@ export class ScheduleControl {
           `task ${taskId} of group ${nodeGroup} has ${runs} runs that have not ended, at most ${maxRunsForTrigger} are possible; wait, or cancel some`,
         );
       await this.#requireStart(order);
-      const job = await this.#jobOf(order);
+      // With facts, the scheduler writes the nominal time. A further read would change the order of a backfill.
+      const job = await this.#jobOf(facts ? { ...order, nominal: undefined } : order);
       const runState =
         order.given && (await repeatedState(this.#deps.store, { ...order.given, node_group: nodeGroup }));
       const group = groups.group(nodeGroup, this.#require(order));
@@ -262,8 +291,13 @@ export class ScheduleControl {
         scheduledAt: scheduledTime === 0 ? now : scheduledTime,
         runState,
         job,
+        facts,
+        nominal,
+        isOnlyFirst,
+        isRetry,
         ...(order.atOnce === undefined ? {} : { atOnce: order.atOnce }),
       });
+      if (made === undefined) return { instanceId: '', waits: false };
       if (made.again) return this.#again(order, id);
       if (made.forgotten) throw forgottenId(id);
       if (made.applied) return { instanceId: id, waits: made.held };
@@ -359,18 +393,20 @@ export class ScheduleControl {
   }
 
   /** Returns the job of a manual run, or undefined if it is that of the schedule. */
-  async #jobOf({ nodeGroup, taskId, extParams, payload, given }: TriggerOrder): Promise<Buffer | undefined> {
+  async #jobOf(order: TriggerOrder): Promise<Buffer | undefined> {
+    const { nodeGroup, taskId, extParams, payload, given, scheduledTime, nominal = scheduledTime } = order;
     const otherParams = Object.keys(extParams).length > 0;
-    if (!otherParams && payload === undefined && given === undefined) return undefined;
+    if (!otherParams && payload === undefined && given === undefined && nominal === scheduledTime) return undefined;
     const { job } = await this.#find({ nodeGroup, taskId });
     const own = decodeJob(job ?? Buffer.alloc(0));
     checkJob({ task_id: taskId, node_group: nodeGroup, ext_params: extParams, payload });
-    return encodeJob({
+    const bytes = encodeJob({
       ...own,
       ...given,
       ...(otherParams ? { ext_params: { ...extParams } } : {}),
       ...(payload === undefined ? {} : { payload }),
     });
+    return nominal === scheduledTime ? bytes : jobFor(bytes, nominal);
   }
 }
 

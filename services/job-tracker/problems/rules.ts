@@ -1,9 +1,10 @@
 import { GroupSet } from '../../../shared/access/group-set.js';
-import { type OpenTimes, resolveCalendar } from '../../../shared/calendar/open-times.js';
+import { type OpenTimes, resolveCalendar, storedCalendarName } from '../../../shared/calendar/open-times.js';
 import type { AlertRule__Output } from '../../../shared/grpc/generated/lts/v1/AlertRule.js';
 import type { ProblemKindName, Severity } from '../../../shared/problems/problem-kinds.js';
 import type { Catalog, Entry } from '../catalog/catalog.js';
 import type { Problem } from './problem.js';
+import { namespaceOfEntry } from '../../../shared/namespace/groups.js';
 
 /** An alert rule, prepared for matching. */
 export interface Rule extends AlertRule__Output {
@@ -42,9 +43,11 @@ function toRule(
     startsAt: revision === 1 ? changedAt : changedAt - lookBackMs,
     openTimes: () => {
       const calendars = catalog.entries('calendar');
+      const namespace = namespaceOfEntry(name, value);
       // Without its calendar a rule alarms too often, which is better than never.
-      if (!calendars.has(value.calendar)) return undefined;
-      return resolveCalendar(value.calendar, (each) => calendars.get(each)?.value ?? {});
+      if (storedCalendarName(value.calendar, (each) => calendars.get(each)?.value, namespace) === undefined)
+        return undefined;
+      return resolveCalendar(value.calendar, (each) => calendars.get(each)?.value ?? {}, namespace);
     },
   };
   prepared.set(value, rule);

@@ -6,13 +6,11 @@ import type { Calendars } from '../schedule/calendars.js';
 import { newestRuns } from '../store/find-runs.js';
 import type { QueueStore } from '../store/queue-store.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
-import type { InstanceRow, WithStatus } from '../store/status-store.js';
-
-/** The end of a run, as a schedule keeps it. */
-export type LastRun = Pick<InstanceRow, 'id' | 'scheduledAt' | 'state' | 'endedAt'>;
+import type { WithStatus } from '../store/status-store.js';
+import { keptRuns, type LastRun, withPeriods } from '../schedule/periods/run-periods.js';
 
 export interface LastRunDeps {
-  store: Pick<QueueStore, 'keepLastRuns'> & WithStatus<'listSchedules' | 'listInstances' | 'findLastRuns'>;
+  store: Pick<QueueStore, 'keepLastRuns'> & WithStatus<'listSchedules' | 'listInstances' | 'findLastRuns' | 'findJobs'>;
   calendars: Pick<Calendars, 'shownTimetable'>;
   retentionMs: number;
   clock: Pick<Clock, 'now'> & SliceClock;
@@ -32,6 +30,11 @@ export class LastRuns {
 
   constructor(deps: LastRunDeps) {
     this.#deps = deps;
+  }
+
+  /** Age from which only the kept ends are left. */
+  get retentionMs(): number {
+    return this.#deps.retentionMs;
   }
 
   /** Returns the last ended runs of a schedule, newest first. Returns none if it has always fired often. */
@@ -60,7 +63,7 @@ export class LastRuns {
     const stored = await this.#stored(row, Infinity);
     if (stored.length === 0) return;
     const kept = await store.status.findLastRuns(row.sched);
-    const text = JSON.stringify(merged(kept, stored));
+    const text = JSON.stringify(merged(kept, await withPeriods(store, stored)));
     if (text !== kept) await store.keepLastRuns(row.sched, text);
   }
 
@@ -92,7 +95,7 @@ export class LastRuns {
 }
 
 function merged(kept: string | undefined, stored: readonly LastRun[]): LastRun[] {
-  const runs = new Map([...(JSON.parse(kept ?? '[]') as LastRun[]), ...stored].map((run) => [run.id, run]));
+  const runs = new Map([...keptRuns(kept), ...stored].map((run) => [run.id, run]));
   return [...runs.values()]
     .toSorted((a, b) => b.endedAt - a.endedAt || b.scheduledAt - a.scheduledAt)
     .slice(0, maxLastRuns);

@@ -110,7 +110,8 @@ export function scheduleService(handlers: Handlers, deps: ScheduleDeps): Record<
       return forecastSchedules({ store, plans: deps.scheduler.plans, calendars, clock }, request);
     },
     PreviewSchedule: (request) => {
-      checkPreview(request);
+      const { namespace: _namespace, ...preview } = request;
+      checkPreview(preview);
       return previewSchedule(calendars, request, clock);
     },
     PreviewCalendar: (request) => previewCalendar(calendars, request),
@@ -137,6 +138,7 @@ function applyDefinitions(
   call: IncomingCall,
 ): Promise<ReplyOf<'ScheduleService/ApplyDefinitions'>> {
   refuseUnknown(unknownJobField(request));
+  if (request.unowned) return definitions.record(request);
   return definitions.apply(request, (change) => audit.recordChange(call, change));
 }
 
@@ -153,8 +155,8 @@ async function updateSchedule(
   if (version < 0 || !Number.isSafeInteger(version))
     throw new LtsError('INVALID_ARGUMENT', `version is ${version}; use that of GetSchedule, or 0 for any`);
   const order = { ...name, instanceId, change: job ?? noJob, fields, version };
-  const { schedule, nextTimes } = await schedules.update(order);
-  return { schedule: toSchedule(schedule, nextTimes) };
+  const { schedule, nextTimes, warnings } = await schedules.update(order);
+  return { schedule: toSchedule(schedule, nextTimes), warnings };
 }
 
 async function compareSchedule(

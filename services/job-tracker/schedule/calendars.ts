@@ -1,4 +1,4 @@
-import { type OpenTimes, resolveCalendar } from '../../../shared/calendar/open-times.js';
+import { OpenTimes, resolveCalendar } from '../../../shared/calendar/open-times.js';
 import { OpenTimetable } from '../../../shared/calendar/open-timetable.js';
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import type { Calendar } from '../../../shared/grpc/generated/lts/v1/Calendar.js';
@@ -16,6 +16,9 @@ import type { Timetable } from '../../../shared/schedule/timetable.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { timeSlices } from '../../../shared/time/time-slices.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
+import { namespaceOf } from '../../../shared/namespace/names.js';
+import { hasUnknownRuns, Ledger, parseLedger, timingOf } from './periods/ledger.js';
+import { PeriodTimes } from './periods/period-times.js';
 
 /** The tracker's copy of the calendars. */
 export interface CalendarSource {
@@ -35,6 +38,28 @@ const lookAheadMs = 60_000;
 /** Whether a schedule has a calendar. This is quicker than parsing its plan. */
 export function hasCalendar({ plan }: Pick<ScheduleRow, 'plan'>): boolean {
   return plan.includes('"calendar":');
+}
+
+/** Whether a schedule may have a data period, or has times that a calendar moves. This needs neither job nor parsing. */
+export function mayHavePeriods(row: Pick<ScheduleRow, 'plan' | 'policy'>): boolean {
+  return mayHaveDataPeriod(row) || /"(?:shift|openDay)":/.test(row.plan);
+}
+
+function mayHaveDataPeriod({ policy }: Pick<ScheduleRow, 'policy'>): boolean {
+  return policy.placement?.text.includes('"lts.can:period"') === true;
+}
+
+/** Returns the timetable for a fire at `now`. With a calendar: the open times of the next minute, then the candidates. */
+export function firingTimes(
+  open: Pick<OpenTimetable, 'next'>,
+  plan: SchedulePlan,
+  candidates: Timetable,
+  now: number,
+): Timetable {
+  const until = now + lookAheadMs;
+  const next = (from: number): number | undefined =>
+    (from < until ? open.next(from, until) : undefined) ?? candidates.next(Math.max(from, until));
+  return withinPlan(plan.calendar ? { next } : open, plan);
 }
 
 /**
@@ -58,16 +83,25 @@ export class Calendars {
     this.#throttle = new LogThrottle(clock);
   }
 
-  /** Returns a calendar as memory has it. Throws NOT_FOUND. */
-  named(name: string): OpenTimes {
+  /** Returns the calendar that a name means for a group, as memory has it. Throws NOT_FOUND. */
+  named(name: string, nodeGroup: string): OpenTimes {
     const entries = this.#source.entries('calendar');
-    return resolveCalendar(name, (each) => entries.get(each)?.value);
+    return resolveCalendar(name, (each) => entries.get(each)?.value, namespaceOf(nodeGroup));
+  }
+
+  /** Returns a calendar as `named` does, or one without rules if it is gone. */
+  orAlwaysOpen(name: string, nodeGroup: string): OpenTimes {
+    try {
+      return this.named(name, nodeGroup);
+    } catch {
+      return new OpenTimes({}, []);
+    }
   }
 
   /** Returns a calendar as the store has it. Throws NOT_FOUND, and the errors of the store. */
-  async read(name: string): Promise<OpenTimes> {
+  async read(name: string, nodeGroup: string): Promise<OpenTimes> {
     await this.#source.refresh();
-    return this.named(name);
+    return this.named(name, nodeGroup);
   }
 
   /** Returns undefined if a fire may use the calendars now. Otherwise it must wait, and fail if it gets an error. */
@@ -95,14 +129,10 @@ export class Calendars {
     });
   }
 
-  /** Returns the timetable for a fire at `now`: the open times of the next minute, and the candidates after that. */
+  /** Returns the `firingTimes` of a schedule, or the error of its calendar. */
   firingTimetable(row: Named, plan: SchedulePlan, candidates: Timetable, now: number): Timetable | LtsError {
     try {
-      const open = this.openTimetable(row, plan);
-      const until = now + lookAheadMs;
-      const next = (from: number): number | undefined =>
-        (from < until ? open?.next(from, until) : undefined) ?? candidates.next(Math.max(from, until));
-      return withinPlan({ next }, plan);
+      return firingTimes(this.openTimetable(row, plan) ?? candidates, plan, candidates, now);
     } catch (error) {
       this.#logFailure(toLtsError(error));
       return toLtsError(error);
@@ -112,7 +142,7 @@ export class Calendars {
   /** Returns the times of a schedule without its bounds, or undefined if it has no calendar. Throws NOT_FOUND. */
   openTimetable({ nodeGroup, taskId }: Named, { times, calendar }: SchedulePlan): OpenTimetable | undefined {
     const candidates = (): Timetable => timesWithoutBounds(times, spreadOf(nodeGroup, taskId));
-    return calendar && new OpenTimetable(candidates(), this.named(calendar.name), calendar);
+    return calendar && new OpenTimetable(candidates(), this.named(calendar.name, nodeGroup), calendar);
   }
 
   /**
@@ -120,14 +150,24 @@ export class Calendars {
    *
    * @param until the end of each search
    */
-  shownTimetable(row: Named, plan: SchedulePlan, until?: number): Timetable {
+  shownTimetable(row: Named | ScheduleRow, plan: SchedulePlan, until?: number): Timetable {
     try {
-      const open = this.openTimetable(row, plan);
+      const open = ('plan' in row ? this.#ledgerOf(row, plan) : undefined) ?? this.openTimetable(row, plan);
       if (open !== undefined) return withinPlan({ next: (from) => open.next(from, until) }, plan);
     } catch (error) {
       if (!(error instanceof LtsError)) throw error;
     }
     return timetableOf(plan, spreadOf(row.nodeGroup, row.taskId));
+  }
+
+  /** Returns the stored ledger if it is that of the present definition. Throws NOT_FOUND. */
+  #ledgerOf(row: ScheduleRow, plan: SchedulePlan): Ledger | undefined {
+    const stored = parseLedger(row.periods);
+    if (stored === undefined || hasUnknownRuns(row)) return undefined;
+    const open = plan.calendar && this.named(plan.calendar.name, row.nodeGroup);
+    const rule = mayHaveDataPeriod(row) ? stored.rule : undefined;
+    const times = new PeriodTimes(plan, rule, spreadOf(row.nodeGroup, row.taskId), open);
+    return timingOf(times) === stored.timing ? new Ledger(row, times, this.#clock.now()) : undefined;
   }
 
   /** Reads the calendars again if one of these schedules has one. */
@@ -137,7 +177,7 @@ export class Calendars {
 
   /** Returns a schedule with the time at which it really fires next, which is undefined if none is open. */
   shown<Row extends ScheduleRow>(row: Row): Row {
-    if (row.nextAt === undefined || !hasCalendar(row)) return row;
+    if (row.nextAt === undefined || (!hasCalendar(row) && row.periods === undefined)) return row;
     return { ...row, nextAt: this.shownTimetable(row, planFromText(row.plan)).next(row.nextAt) };
   }
 

@@ -18,7 +18,7 @@ const lateMs = 1_000;
 const keptMs = 3_600_000;
 
 /** The effects of one fire. */
-export interface FireDecision extends Pick<Fire, 'nextAt' | 'over' | 'runs' | 'passed' | 'record'> {
+export interface FireDecision extends Pick<Fire, 'nextAt' | 'over' | 'runs' | 'passed' | 'record' | 'periods'> {
   /** Live runs that must end once the fire is stored. */
   giveWay: GivesWay[];
   /** Times that are recorded as MISSED. `count` includes the summarised ones, as far as they were counted. */
@@ -36,6 +36,10 @@ export interface DueSchedule {
   live: readonly LiveRun[];
   /** Room for more jobs in the backlog of the group, and the message for times without room. */
   backlog: { room: number; full: string };
+  /** Whether the timetable leaves out periods that have run. Then the stored time is only a candidate. */
+  hasLedger?: boolean;
+  /** Whether a time waits for the live runs whatever the blocking policy, because a calendar has made them meet. */
+  isQueued?: (time: number) => boolean;
 }
 
 /** Whether the plan limits the simultaneous runs. */
@@ -48,15 +52,14 @@ export function isGuardedPlan(plan: SchedulePlan): boolean {
  * at once. The decision depends on its input alone, so the next owner of the partition would decide the same.
  */
 export function decideFire(due: DueSchedule, now: number, newId: () => string): FireDecision {
-  const { row, plan, timetable, live, backlog } = due;
+  const { row, plan, timetable } = due;
   const ran = new RanTimes(row);
-  const runsLeft = plan.count < 0 ? Number.POSITIVE_INFINITY : plan.count - row.fires;
-  const fire = new Decision(row.taskId, plan, live, backlog, runsLeft, newId);
+  const fire = new Decision(due, newId);
   const { from, first } = firstOwed(due, ran, now);
   if (first === undefined || first > now) {
     const nothing = fire.done(first, first === undefined);
     // Closed times need no record.
-    const isClosed = plan.calendar !== undefined && first === from && !ran.isSetBack && !ran.has(row.nextAt);
+    const isClosed = isCandidate(due) && first === from && !ran.isSetBack && !ran.has(row.nextAt);
     return isClosed ? nothing : withRecord(nothing, ran, from, row);
   }
   const isLate = first < now - plan.misfire.threshold;
@@ -75,15 +78,38 @@ export function decideFire(due: DueSchedule, now: number, newId: () => string): 
   return isInDoubt ? withRecord(decision, ran, from, row) : decision;
 }
 
+/** Answers periods whose time was moved into the past, by their scheduled times. The next time stays. */
+export function decideOverdue(
+  due: DueSchedule,
+  overdue: ReadonlyMap<number, { obstacle?: string }>,
+  newId: () => string,
+): FireDecision {
+  const fire = new Decision(due, newId);
+  const skipped =
+    due.plan.misfire.action === 'SKIP' ? 'a calendar or a clock change has moved its time into the past' : undefined;
+  for (const [time, { obstacle = skipped }] of overdue) if (fire.hasRunsLeft) fire.overdue(time, obstacle);
+  return fire.done(due.row.nextAt, false);
+}
+
+/** Returns the last scheduled time that became a run, as the store has it after a fire. */
+export function lastAtAfter(
+  { lastAt }: Pick<ScheduleRow, 'lastAt'>,
+  { runs, record }: FireDecision,
+): number | undefined {
+  if (record !== undefined) return record.lastAt;
+  return runs.length === 0 ? lastAt : Math.max(lastAt ?? 0, ...runs.map(({ scheduledAt }) => scheduledAt));
+}
+
+function isCandidate({ plan, hasLedger = false }: DueSchedule): boolean {
+  return hasLedger || plan.calendar !== undefined;
+}
+
 /**
  * Returns the first owed time, which may be in the future, or undefined if there is none. `from` is the stored next
  * time, or the first owed time since the clock was set back.
  */
-function firstOwed(
-  { row, plan, timetable }: DueSchedule,
-  ran: RanTimes,
-  now: number,
-): { from: number; first: number | undefined } {
+function firstOwed(due: DueSchedule, ran: RanTimes, now: number): { from: number; first: number | undefined } {
+  const { row, plan, timetable } = due;
   const { nextAt } = row;
   const beforeEnd = (time: number | undefined): number | undefined =>
     time !== undefined && plan.endAt !== 0 && time > plan.endAt ? undefined : time;
@@ -99,7 +125,7 @@ function firstOwed(
   // that was ahead. With a calendar it is only a candidate.
   const from = ran.isSetBack
     ? ran.next(timetable, ran.owedFrom(nextAt))
-    : ran.has(nextAt) || plan.calendar !== undefined
+    : ran.has(nextAt) || isCandidate(due)
       ? ran.next(timetable, nextAt)
       : nextAt;
   if (from === undefined || from >= now - plan.misfire.threshold)
@@ -184,21 +210,16 @@ class Decision {
   #runsLeft: number;
   #missed: FireDecision['missed'];
   readonly #newId: () => string;
+  readonly #isQueued: DueSchedule['isQueued'];
 
-  constructor(
-    taskId: string,
-    plan: SchedulePlan,
-    live: readonly LiveRun[],
-    backlog: DueSchedule['backlog'],
-    runsLeft: number,
-    newId: () => string,
-  ) {
-    this.#taskId = taskId;
+  constructor({ row, plan, live, backlog, isQueued }: DueSchedule, newId: () => string) {
+    this.#taskId = row.taskId;
+    this.#isQueued = isQueued;
     this.#plan = plan;
     this.#guarded = isGuardedPlan(plan);
     this.#live = live;
     this.#backlog = backlog;
-    this.#runsLeft = runsLeft;
+    this.#runsLeft = plan.count < 0 ? Number.POSITIVE_INFINITY : plan.count - row.fires;
     this.#newId = newId;
   }
 
@@ -252,6 +273,11 @@ class Decision {
     return true;
   }
 
+  overdue(time: number, obstacle: string | undefined): void {
+    if (obstacle === undefined) this.#applyBlockingPolicy(time, true);
+    else this.#miss(time, `missed: ${obstacle}`);
+  }
+
   #miss(time: number, message: string, from = time, count = 1): void {
     this.#missed = { count: (this.#missed?.count ?? 0) + count, from: this.#missed?.from ?? from, to: time };
     this.#pass('MISSED', time, message, this.#newId());
@@ -267,7 +293,7 @@ class Decision {
     // A schedule that limits its runs cannot fill the backlog.
     if (!this.#guarded && this.#backlog.room <= 0) return this.#pass('DISCARDED', time, this.#backlog.full, id);
     const decision = applyBlockingPolicy(
-      owed ? { ...blocking, strategy: 'SERIAL', queue: Number.POSITIVE_INFINITY } : blocking,
+      owed || this.#isQueued?.(time) ? { ...blocking, strategy: 'SERIAL', queue: Number.POSITIVE_INFINITY } : blocking,
       this.#live,
       { id, scheduledAt: time },
     );

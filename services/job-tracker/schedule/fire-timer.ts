@@ -130,6 +130,26 @@ export class FireTimer {
     );
   }
 
+  /**
+   * Fires a changed schedule ahead of its time, which only brings its ledger of periods up to date. If that fails, its
+   * next fire does the same.
+   */
+  review(partition: number, { nodeGroup, taskId }: ScheduleRow): void {
+    const owned = this.#owned.get(partition);
+    const fire = (row: ScheduleRow | undefined): void => {
+      if (!owned || !row || !this.#isOpen(owned) || !isFiring(row) || row.nextAt <= this.#clock.now()) return;
+      const rows = this.#firing.fire(owned.partition, row, (next, outcome) => {
+        if (outcome?.applied !== true || !this.#isCurrent(owned)) return;
+        this.#moved(partition, row, next, true);
+        if (rows > 0) this.review(partition, row);
+      });
+    };
+    this.#store
+      .readSchedule(nodeGroup, taskId)
+      .then(fire)
+      .catch((error: unknown) => this.#logFailure('read a schedule', error));
+  }
+
   /** Starts the reads that are necessary, and sleeps until the first fire. */
   arm(): void {
     if (this.#owned.size === 0) return;

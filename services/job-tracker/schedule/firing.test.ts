@@ -39,6 +39,7 @@ function fixture(isManual = true) {
   } as unknown as CommitPipeline;
   const dispatcher = { reserve: () => undefined, enter: () => undefined } as never;
   const firing = new Firing({
+    periods: undefined as never,
     groups,
     pipeline,
     dispatcher,

@@ -14,12 +14,14 @@ import type { Fire, FireOutcome, FireRun, ScheduleRow } from '../store/schedule-
 import { isManual, timeOf } from '../store/task-key.js';
 import type { Cancel } from '../store/transitions.js';
 import type { GivesWay } from './blocking.js';
-import type { Calendars } from './calendars.js';
-import { decideFire, type DueSchedule, type FireDecision, isGuardedPlan } from './decide-fire.js';
+import { type Calendars, mayHavePeriods } from './calendars.js';
+import { decideFire, type DueSchedule, type FireDecision, isGuardedPlan, lastAtAfter } from './decide-fire.js';
 import type { FiringRow } from './fire-window.js';
 import type { UnguardedRuns } from './unguarded-runs.js';
 import type { GuardedRuns, OwnedRun } from './guarded-runs.js';
 import type { PlanCache } from './plan-cache.js';
+import { decidePeriods } from './periods/decide-periods.js';
+import type { PeriodFacts, Periods } from './periods/periods.js';
 
 /** Called once, with the outcome or the error. */
 export type Fired = (outcome: FireOutcome | undefined, error: LtsError | undefined) => void;
@@ -47,6 +49,9 @@ export class Firing {
   readonly #unguarded: UnguardedRuns;
   readonly #plans: PlanCache;
   readonly #calendars: Calendars;
+  readonly #periods: Periods;
+  /** Facts that were read for a fire, by its row. */
+  readonly #facts = new WeakMap<ScheduleRow, PeriodFacts>();
   readonly #backlog: Backlog;
   readonly #clock: Clock;
   readonly #newId: (now: number) => string;
@@ -63,6 +68,7 @@ export class Firing {
     unguarded: UnguardedRuns;
     plans: PlanCache;
     calendars: Calendars;
+    periods: Periods;
     backlog: Backlog;
     clock: Clock;
     newId: (now: number) => string;
@@ -76,6 +82,7 @@ export class Firing {
     this.#unguarded = deps.unguarded;
     this.#plans = deps.plans;
     this.#calendars = deps.calendars;
+    this.#periods = deps.periods;
     this.#backlog = deps.backlog;
     this.#clock = deps.clock;
     this.#newId = deps.newId;
@@ -120,21 +127,28 @@ export class Firing {
       fired(undefined, undefined, timetable);
       return 0;
     }
-    const due: DueSchedule = {
+    const hasPeriods = mayHavePeriods(row) && this.#periods.concerns(row);
+    const facts = hasPeriods ? (this.#facts.get(row) ?? this.#periods.known(row)) : undefined;
+    if (hasPeriods && facts === undefined) {
+      this.#readFacts(row, again).catch((error: unknown) => fired(undefined, undefined, toLtsError(error)));
+      return 0;
+    }
+    const due = {
       row,
       plan,
-      timetable,
+      timetable: facts ? candidates : timetable,
       live: live.map(({ id, taskKey, phase }) => ({ id, taskKey, phase, begun: this.#groups.executions.has(id) })),
       backlog: this.#backlogOf(row, owned),
     };
-    return this.#commit(
-      owned,
-      row,
-      plan.blocking.limit,
-      decideFire(due, now, () => this.#newId(now)),
-      now,
-      fired,
-    );
+    const newId = (): string => this.#newId(now);
+    if (facts) this.#facts.delete(row);
+    const decision = facts ? decidePeriods(due, facts, now, newId) : decideFire(due, now, newId);
+    return this.#commit(owned, row, plan.blocking.limit, decision, now, fired);
+  }
+
+  async #readFacts(row: ScheduleRow, again: () => unknown): Promise<void> {
+    this.#facts.set(row, await this.#periods.read(row));
+    again();
   }
 
   /** Ends the runs that have passed their `start_within`, so that no time is discarded for a run that will never start. */
@@ -163,17 +177,29 @@ export class Firing {
     now: number,
     fired: Advanced,
   ): number {
-    const { runs, passed, nextAt, over, record } = decision;
+    const { runs, passed, nextAt, over, record, periods } = decision;
     const { nodeGroup, sched, version } = row;
     const { partition } = owned;
-    const change = { nodeGroup, sched, version, from: row.nextAt, nextAt, over, at: now, runs, passed, record };
+    const change = {
+      nodeGroup,
+      sched,
+      version,
+      from: row.nextAt,
+      nextAt,
+      over,
+      at: now,
+      runs,
+      passed,
+      record,
+      periods,
+    };
     this.store(owned, row, limit, { kind: 'fire', partition, ...change }, (outcome, error) => {
       if (outcome?.applied !== true) return fired(undefined, outcome, error);
       this.#followUp(partition, row, decision);
       this.#count(decision);
       this.#follow.passed(row, passed.length);
-      const lastAt = latest([row.lastAt, ...runs.map(({ scheduledAt }) => scheduledAt)]);
-      const next = { ...row, nextAt, fires: row.fires + runs.length, lastAt, ...record };
+      const next = { ...row, nextAt, fires: row.fires + runs.length, lastAt: lastAtAfter(row, decision), ...record };
+      if (periods !== undefined) next.periods = periods.to;
       fired(over ? undefined : next, outcome, undefined);
     });
     return runs.length + passed.length;
@@ -275,12 +301,7 @@ export class Firing {
   }
 }
 
-function latest(times: readonly (number | undefined)[]): number | undefined {
-  const known = times.filter((time) => time !== undefined);
-  return known.length === 0 ? undefined : Math.max(...known);
-}
-
-/** Approximate size of a fire without its jobs. */
+/** Approximate size of a fire without the jobs of its runs. */
 function bytesOf({ runs, passed }: Fire): number {
-  return 256 + 1_024 * (runs.length + passed.length);
+  return passed.reduce((bytes, { job }) => bytes + (job?.length ?? 0), 256 + 1_024 * (runs.length + passed.length));
 }

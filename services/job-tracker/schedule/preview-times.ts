@@ -23,7 +23,11 @@ export async function previewSchedule(
   const candidates = cron({ ...times, spread: '' });
   const calendar = use && calendarPlanOf(use, times.zone, times.expression, candidates);
   const timetable = calendar
-    ? new OpenTimetable(candidates, await calendars.read(calendar.name), calendar)
+    ? new OpenTimetable(
+        candidates,
+        await calendars.read(calendar.name, userOf(request.namespace, calendar.name)),
+        calendar,
+      )
     : candidates;
   const giveWay = timeSlices(clock);
   const fires: PreviewedFire[] = [];
@@ -40,11 +44,11 @@ export async function previewSchedule(
 /** Returns the days of a month in a calendar. */
 export async function previewCalendar(
   calendars: Calendars,
-  { name, month }: ReceivedOf<'ScheduleService/PreviewCalendar'>,
+  { name, month, namespace }: ReceivedOf<'ScheduleService/PreviewCalendar'>,
 ): Promise<ReplyOf<'ScheduleService/PreviewCalendar'>> {
   entryNameCheck(name, 'name');
   const first = parseDate(`${month}-01`) ?? refuse('month', month, 'give a month such as 2026-10');
-  const open = await calendars.read(name);
+  const open = await calendars.read(name, userOf(namespace, name));
   const date = toCivilDate(first);
   return {
     days: Array.from({ length: monthLength(date.year, date.month) }, (_, i) => ({
@@ -53,4 +57,9 @@ export async function previewCalendar(
       notes: open.notesOf(first + i),
     })),
   };
+}
+
+/** Returns a name in the namespace for which a preview reads its calendar. */
+function userOf(namespace: string, calendar: string): string {
+  return namespace ? `${namespace}:*` : calendar;
 }

@@ -60,6 +60,11 @@ export class RanTimes {
     if (open !== undefined) open.last = lastAt;
   }
 
+  /** Time of the first definition of the schedule, as far as the record goes back. */
+  get since(): number {
+    return Math.min(this.#createdAt, ...this.#series.map(({ first }) => first));
+  }
+
   has(time: number): boolean {
     return this.#of(time) !== undefined;
   }

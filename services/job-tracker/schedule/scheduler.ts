@@ -6,7 +6,7 @@ import type { Backlog } from '../queue/backlog.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import type { QueueStore } from '../store/queue-store.js';
-import type { FireOutcome, FireRun, LoadedSchedules, ScheduleRow } from '../store/schedule-store.js';
+import type { Fire, FireOutcome, FireRun, LoadedSchedules, ScheduleRow } from '../store/schedule-store.js';
 import { isManual, runKey, timeOf } from '../store/task-key.js';
 import { nameOf } from './blocking.js';
 import type { Calendars } from './calendars.js';
@@ -19,6 +19,7 @@ import type { GuardedRuns, GuardedTask } from './guarded-runs.js';
 import { HeldRuns } from './held-runs.js';
 import { PlanCache } from './plan-cache.js';
 import { RestingSchedules } from './resting-schedules.js';
+import { type ManualPeriod, type PeriodDeps, type PeriodFacts, Periods } from './periods/periods.js';
 
 export interface SchedulerDeps {
   groups: OwnedGroups;
@@ -28,18 +29,16 @@ export interface SchedulerDeps {
   guarded: GuardedRuns;
   backlog: Backlog;
   calendars: Calendars;
-  store: Pick<QueueStore, 'readSchedules' | 'readSchedule' | 'readUnguardedRuns'>;
+  store: Pick<QueueStore, 'readSchedules' | 'readSchedule' | 'readUnguardedRuns'> & PeriodDeps['store'];
   newId: (now: number) => string;
   clock: Clock;
   log: Logger;
 }
 
 /** A manual run. */
-export interface ManualRun extends Pick<FireRun, 'runState'> {
+export interface ManualRun extends Pick<FireRun, 'runState'>, ManualPeriod {
   id: string;
-  scheduledAt: number;
-  /** Job that replaces that of the schedule. */
-  job: Buffer | undefined;
+  facts?: PeriodFacts | undefined;
   /** Maximum number of such runs at the same time. Only for schedules without a limit of their own. */
   atOnce?: number;
 }
@@ -51,6 +50,7 @@ export interface ManualRun extends Pick<FireRun, 'runState'> {
  */
 export class Scheduler {
   readonly plans = new PlanCache();
+  readonly periods: Periods;
   readonly timer: FireTimer;
   readonly ending: EndingRuns;
   readonly #groups: OwnedGroups;
@@ -70,7 +70,8 @@ export class Scheduler {
     this.#clock = clock;
     this.#follow = follow;
     this.#unguarded = new UnguardedRuns(deps);
-    this.#firing = new Firing({ ...deps, unguarded: this.#unguarded, plans: this.plans });
+    this.periods = new Periods({ ...deps, plans: this.plans });
+    this.#firing = new Firing({ ...deps, periods: this.periods, unguarded: this.#unguarded, plans: this.plans });
     this.fires = this.#firing.totals;
     this.ending = new EndingRuns(deps);
     this.#held = new HeldRuns(groups, pipeline, follow, this.#unguarded, clock);
@@ -138,6 +139,7 @@ export class Scheduler {
   changed(partition: number, row: ScheduleRow): void {
     this.#resting.remove(row.nodeGroup, row.taskId);
     this.timer.put(partition, row);
+    if (row.nextAt !== undefined && this.periods.mayHaveSlots(row)) this.timer.review(partition, row);
     // It may have been suspended, with parked sleepers.
     if (row.state === 'ACTIVE' && row.version > 1) this.#follow.woke(partition, row.updatedAt);
     if (row.state === 'ACTIVE' && row.nextAt === undefined) this.#resting.put(partition, row);
@@ -165,12 +167,13 @@ export class Scheduler {
     return this.#guarded.find(nodeGroup, taskId)?.runs.flatMap(({ id, phase }) => (phase === 'held' ? [] : [id])) ?? [];
   }
 
-  /** Starts a manual run. Rejects with the error of the store. */
+  /** Starts a manual run. Returns undefined if `isOnlyFirst` prevents it. Rejects with the error of the store. */
   async runManually(
     partition: number,
     row: ScheduleRow,
-    { id, scheduledAt, job, runState, atOnce = 0 }: ManualRun,
-  ): Promise<FireOutcome & { held: boolean }> {
+    manual: ManualRun,
+  ): Promise<(FireOutcome & { held: boolean }) | undefined> {
+    const { id, scheduledAt, runState, facts, atOnce = 0 } = manual;
     const owned = this.#groups.partitions.get(partition);
     const { plan } = this.plans.of(row);
     if (owned !== undefined && isGuardedPlan(plan) && this.#unguarded.mayExist(row))
@@ -182,6 +185,11 @@ export class Scheduler {
     // Without a limit of the schedule, that of the caller counts.
     const limit = isGuardedPlan(plan) ? plan.blocking.limit : atOnce;
     const held = limit > 0 && task !== undefined && task.runs.length >= limit;
+    if (owned === undefined) throw new Error('the partition is not owned');
+    const at = this.#clock.now();
+    const entered = facts ? this.periods.enter(row, facts, manual, at) : { job: manual.job };
+    if (entered === undefined) return undefined;
+    const { job, periods } = entered;
     const run: FireRun = {
       id,
       taskKey: runKey(taskId, limit > 0, id),
@@ -191,30 +199,25 @@ export class Scheduler {
       runState,
       ...(job === undefined ? {} : { job }),
     };
+    const unmoved = { from: undefined, nextAt: undefined, over: false };
+    const fire: Fire = {
+      kind: 'fire',
+      partition,
+      nodeGroup,
+      sched,
+      version,
+      ...unmoved,
+      at,
+      runs: [run],
+      passed: [],
+      periods,
+    };
     return new Promise((resolve, reject) => {
-      if (owned === undefined) return reject(new Error('the partition is not owned'));
-      this.#firing.store(
-        owned,
-        row,
-        limit,
-        {
-          kind: 'fire',
-          partition,
-          nodeGroup,
-          sched,
-          version,
-          from: undefined,
-          nextAt: undefined,
-          over: false,
-          at: this.#clock.now(),
-          runs: [run],
-          passed: [],
-        },
-        (outcome, error) => {
-          if (outcome === undefined) reject(error);
-          else resolve({ ...outcome, held });
-        },
-      );
+      this.#firing.store(owned, row, limit, fire, (outcome, error) => {
+        this.periods.settled(fire, outcome?.applied === true);
+        if (outcome === undefined) reject(error);
+        else resolve({ ...outcome, held });
+      });
     });
   }
 }

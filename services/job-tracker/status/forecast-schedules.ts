@@ -14,6 +14,7 @@ import { RanTimes } from '../schedule/ran-times.js';
 import type { WithStatus } from '../store/status-store.js';
 import { chosenGroups } from './chosen-groups.js';
 import { pageSize } from './paging.js';
+import { namespaceOf } from '../../../shared/namespace/names.js';
 
 const dayMs = 86_400_000;
 const [maxDays, maxSteps, minStepMs] = [31, 1_500, 60_000] as const;
@@ -135,9 +136,9 @@ class Forecaster {
     const { from, until } = this.#steps;
     if (nextAt === undefined || nextAt >= until || (plan.times.kind === 'repeat' && plan.times.fixedDelay))
       return undefined;
-    const timetable = plan.calendar ? this.#calendars.shownTimetable(row, plan, until) : candidates;
-    if (plan.count < 0 && row.ran === undefined && !isSpreadPlan(plan)) {
-      const shared = this.#shared(plan, timetable);
+    const timetable = plan.calendar || row.periods ? this.#calendars.shownTimetable(row, plan, until) : candidates;
+    if (plan.count < 0 && row.ran === undefined && row.periods === undefined && !isSpreadPlan(plan)) {
+      const shared = this.#shared(plan, timetable, namespaceOf(row.nodeGroup));
       if (shared !== undefined && nextAt <= shared.firstAt) return { row, ...shared };
     }
     const ran = new RanTimes(row);
@@ -146,8 +147,8 @@ class Forecaster {
     return made && { row, ...made };
   }
 
-  #shared(plan: SchedulePlan, timetable: Timetable): Omit<Fires, 'row'> | undefined {
-    const key = JSON.stringify([plan.times, plan.calendar, plan.startAt, plan.endAt]);
+  #shared(plan: SchedulePlan, timetable: Timetable, namespace: string): Omit<Fires, 'row'> | undefined {
+    const key = JSON.stringify([plan.times, plan.calendar && [plan.calendar, namespace], plan.startAt, plan.endAt]);
     if (!this.#known.has(key)) this.#known.set(key, this.#compute(timetable, this.#steps.from, Infinity));
     return this.#known.get(key);
   }

@@ -8,7 +8,7 @@ import { groupForm, taskIdForm } from '../../../shared/job/job-names.js';
 import { neverAt } from '../../../shared/schedule/never.js';
 import { planFromText, type SchedulePlan } from '../../../shared/schedule/schedule-plan.js';
 import type { PastSchedule, ScheduleRow } from '../store/schedule-store.js';
-import type { LastRun } from '../recover/last-runs.js';
+import type { LastRun } from '../schedule/periods/run-periods.js';
 import { pastState } from '../schedule/past-state.js';
 
 /** Converts a stored schedule to its message. Without the job's bytes it has only the job's name and timing. */

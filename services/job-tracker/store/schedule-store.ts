@@ -40,6 +40,8 @@ export interface ScheduleRow {
   lastAt: number | undefined;
   /** The scheduled times that have run, unless that is simply all up to `lastAt`. See ran-record.ts. */
   ran?: string | undefined;
+  /** The ledger of its periods. The store does not interpret it, only fires change it, and it outlasts a replacement. */
+  periods?: string | undefined;
   createdAt: number;
   /** Time of the last enroll, suspend, resume or `next`. Fires do not change it. */
   updatedAt: number;
@@ -132,6 +134,8 @@ export interface Fire {
   passed: PassedTime[];
   /** Replaces the record that the store would derive from `lastAt` and the counting runs. */
   record?: RanRecord | undefined;
+  /** Replaces the schedule's `periods`, also with a manual run. The fire takes effect only if they are still `from`. */
+  periods?: { from: string | undefined; to: string } | undefined;
 }
 
 /** A run to be made: an instance with the schedule's job, type, priority, feedback and policy, created at `at`. */
@@ -153,7 +157,7 @@ export interface FireRun {
 }
 
 /**
- * A scheduled time that does not run. It is stored as an instance that has ended from the beginning, without a job, and
+ * A scheduled time that does not run. It is stored as an instance that has ended from the beginning, and
  * nobody gets its result.
  */
 export interface PassedTime {
@@ -162,6 +166,8 @@ export interface PassedTime {
   scheduledAt: number;
   state: 'MISSED' | 'DISCARDED';
   message: string;
+  /** The job with which it would have run. Default: none. */
+  job?: Buffer | undefined;
 }
 
 export interface FireOutcome {

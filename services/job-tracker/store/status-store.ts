@@ -28,6 +28,8 @@ export interface StatusStore extends ScheduleQueries, KeyQueries {
   listLive(nodeGroup: string, afterKey: string, limit: number): Promise<LivePage>;
   /** Returns when the oldest kept instance arrived. */
   oldestArrival(): Promise<number | undefined>;
+  /** Returns the time before which the size limit may have removed instances, or 0. */
+  knownSince(): Promise<number>;
   /** Returns the size of the tables and indexes in bytes, without freed space that is used again. */
   size(): Promise<number>;
   /** Lists ended attempts and the running one, oldest first. */

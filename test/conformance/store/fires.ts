@@ -29,6 +29,24 @@ export function fires(fixture: () => StoreFixture): void {
   const byHand = (values = {}) =>
     fireRun(t0 + 77, { taskKey: runKey('task', true, newId()), counts: false, ...values });
 
+  it('replaces the periods only if they are unchanged, and keeps them in a replacement', async () => {
+    const open = await opened();
+    const schedule = await open.enrolled();
+    const manual = { from: undefined, nextAt: undefined };
+    const missed = { ...passed(t0 + 1_000), job: Buffer.from('its job') };
+    const outcomes = await open.commit([
+      fire(schedule, { ...manual, runs: [byHand()], periods: { from: undefined, to: 'a' } }),
+      fire(schedule, { ...manual, runs: [byHand()], periods: { from: undefined, to: 'x' } }),
+      fire(schedule, { runs: [], periods: { from: 'x', to: 'y' } }),
+      fire(schedule, { runs: [], passed: [missed], periods: { from: 'a', to: 'b' } }),
+      fire(schedule, { ...manual, runs: [byHand()] }),
+    ]);
+    expect(outcomes).toMatchObject([true, false, false, true, true].map((applied) => ({ applied })));
+    expect(await open.one(enroll({ replaceOnExist: true }))).toMatchObject({ result: 'replaced' });
+    expect((await open.store.readSchedule('group', 'task'))?.periods).toBe('b');
+    expect(await open.store.status.findJobs([missed.id])).toEqual([missed.job]);
+  });
+
   it('makes a run with the job of the schedule, and sets the next time of the schedule', async () => {
     const open = await opened();
     const policy = { maxRetryTimes: 2, timeoutMs: 5_000, maxLost: 1, failOnLoss: true };

@@ -110,6 +110,7 @@ export function shrinking(fixture: () => StoreFixture): void {
     expect(first).toBeGreaterThan(0);
     expect(kept.slice(first)).toEqual(kept.slice(first).map(() => true));
     expect(await open.one(jobs[0] ?? admit())).toMatchObject({ result: 'forgotten' });
+    expect(await open.store.status.knownSince()).toBeGreaterThan(timeOfId(jobs[first - 1]?.id ?? ''));
     const next = jobs[first + 2 * perMinute]?.id ?? '';
     expect(await open.one(job('never seen', until, { id: idAt(timeOfId(next)) }))).toMatchObject({
       result: 'accepted',

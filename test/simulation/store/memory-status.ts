@@ -146,6 +146,10 @@ export class MemoryStatus implements StatusStore {
     });
   }
 
+  knownSince(): Promise<number> {
+    return this.#run('knownSince', ({ tables }) => tables.knownSince);
+  }
+
   oldestArrival(): Promise<number | undefined> {
     return this.#run('oldestArrival', ({ tables }) => [...tables.rows.values()][0]?.createdAt);
   }

@@ -52,6 +52,7 @@ export function enroll(tables: Tables, t: Enroll): EnrollOutcome {
     ...newSchedule(schedule.sched, schedule.version + 1, t),
     first: 'replaced',
     existingId,
+    periods: schedule.periods,
     ...replacedSeries(schedule, t),
   } as const;
   tables.schedules.set(taskKey(t), row);
@@ -132,18 +133,20 @@ export function fire(tables: Tables, t: Fire): FireOutcome | RefusedOutcome {
   const no: FireOutcome = { kind: 'fire', applied: false, again: false, runs: [] };
   if (schedule === undefined || schedule.version !== t.version) return no;
   if (t.from !== undefined && (schedule.state !== 'ACTIVE' || schedule.nextAt !== t.from)) return no;
+  if (t.periods !== undefined && schedule.periods !== t.periods.from) return no;
   const times = [...t.runs, ...t.passed];
   const taken = times.find(({ id }) => tables.answered(id) !== undefined);
   if (taken !== undefined && t.from === undefined) return { ...no, again: true };
   if (t.from === undefined && times.some(({ id }) => tables.isForgotten(id))) return { ...no, forgotten: true };
   const bad = times.find(({ id }) => !isId(id));
-  const living = times.find((each) => tables.tasks.has(taskKey({ nodeGroup: t.nodeGroup, taskId: each.taskKey })));
+  const living = t.runs.find((each) => tables.tasks.has(taskKey({ nodeGroup: t.nodeGroup, taskId: each.taskKey })));
   if (times.length > maxTimes || taken !== undefined || bad !== undefined || living !== undefined)
     return { kind: 'refused', message: `the fire of ${schedule.taskId} cannot be stored` };
   const made = t.runs.map((run) => makeRun(tables, schedule, t, run));
   for (const each of t.passed) pass(tables, schedule, t, each);
   if (t.from !== undefined) schedule.nextAt = t.nextAt;
   if (t.record !== undefined) Object.assign(schedule, { ...t.record, movedAt: t.at });
+  if (t.periods !== undefined) schedule.periods = t.periods.to;
   if (t.over) retire(tables, schedule, t.at);
   return { kind: 'fire', applied: true, again: false, runs: made };
 }
@@ -180,7 +183,13 @@ function makeRun(
 
 /** Stores a scheduled time that does not run. It has ended from the beginning, and nobody gets its result. */
 function pass(tables: Tables, schedule: StoredSchedule, { at }: Fire, { state, message, ...time }: PassedTime): void {
-  const row = { ...newRun(tables, schedule, at, time, Buffer.alloc(0)), owes: undefined, state, message, endedAt: at };
+  const row = {
+    ...newRun(tables, schedule, at, time, time.job ?? Buffer.alloc(0)),
+    owes: undefined,
+    state,
+    message,
+    endedAt: at,
+  };
   keep(tables, row);
   tables.live.delete(row.seq);
 }

@@ -99,12 +99,12 @@ it('backfills only open times, and changes single options of the calendar', asyn
   expect(await days()).toHaveLength(60);
 });
 
-it('refuses deletions and circles, and warns of changes near today and of a closed year', async () => {
+it('refuses deletions and circles, and warns of changed days and of a closed year', async () => {
   expect((await run('calendar delete work')).err).toContain('calendar office refers to calendar work');
   expect((await run('calendar delete office')).err).toContain('schedule pay of group hr has calendar office');
   expect((await run(save('calendars: [{ name: work, bases: [office] }]'))).out).toContain('form a circle');
   const closing = await run(save('calendars: [{ name: unused, rules: [{ days: 2000-01-01.. }] }]'));
-  expect(closing.err).toContain('calendar unused opens or closes days near today');
+  expect(closing.err).toMatch(/calendar unused closes \d{4}-.* more; no schedule gets other times/);
   const idle = 'task_id: idle, node_group: ops, repeat_interval: 3600000, repeat_count: -1, time_zone: UTC';
   const applied = await run(save(`jobs: [{ ${idle}, calendar: { name: unused } }]`));
   expect(applied.err).toContain('schedule idle of group ops: with calendar unused, the schedule does not fire');

@@ -43,6 +43,13 @@ async function callerFor(target: Target, kind: NamedKind, name: string): Promise
   return (await allEntries(target, kind, name)).some((each) => each.name === full) ? target : outside(target);
 }
 
+/** Returns the full name of the namespace's own calendar, if it has one of this name. */
+async function storedName(target: Target, kind: NamedKind, name: string): Promise<string> {
+  const full = inNamespace(target.namespace, name);
+  const own = kind.name === 'calendar' && full !== name ? await allEntries(target, kind, full) : [];
+  return own.some((each) => each.name === full && each.value?.calendar?.local) ? full : name;
+}
+
 /** lts KIND list: prints a column for each field that an entry has. */
 export const listEntries =
   (kind: NamedKind): ClientHandler<object> =>
@@ -74,7 +81,10 @@ export const getEntry =
   (kind: NamedKind): ClientHandler<object> =>
   async ({ args: [name = ''], target, output }) => {
     const caller = await callerFor(target, kind, name);
-    const { entry } = await caller.call('CatalogService/GetCatalogEntry', { kind: kind.name, name });
+    const { entry } = await caller.call('CatalogService/GetCatalogEntry', {
+      kind: kind.name,
+      name: await storedName(target, kind, name),
+    });
     output.data(entry, () => yamlOf({ [kind.list]: entry === null ? [] : [toFileForm(kind, entry)] }));
     return 'ok';
   };
@@ -84,7 +94,10 @@ export const deleteEntry =
   (kind: NamedKind): ClientHandler<object> =>
   async ({ args: [name = ''], target, output }) => {
     const caller = await callerFor(target, kind, name);
-    await caller.call('CatalogService/DeleteCatalogEntry', { kind: kind.name, name });
+    await caller.call('CatalogService/DeleteCatalogEntry', {
+      kind: kind.name,
+      name: await storedName(target, kind, name),
+    });
     output.data({ deleted: name }, () => `${kind.name} ${name} is deleted`);
     return 'ok';
   };

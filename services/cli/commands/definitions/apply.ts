@@ -7,11 +7,16 @@ import type { applyOptions } from './options.js';
 import { catalogKinds } from '../../../../shared/catalog/kinds.js';
 import { entrySteps } from './entry-steps.js';
 import { groupSteps } from './group-steps.js';
-import { jobStep, pruneSteps } from './job-steps.js';
+import { beforePruning, isCounted, jobStep, pruneSteps } from './job-steps.js';
 import { ownedSteps } from './owned-steps.js';
 import { type Definitions, readDefinitions } from './read-definitions.js';
 import type { Step } from './step.js';
 import { UsageError } from '../../usage-error.js';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import type { Target } from '../../target.js';
+import { failed, References } from './references.js';
+import { callUnowned } from './unowned-calls.js';
+import type { Output } from '../../output/output.js';
 
 /** Maximum concurrent calls. */
 const maxConcurrentCalls = 20;
@@ -22,7 +27,7 @@ type Options = ValuesOf<typeof applyOptions>;
 export const apply: ClientHandler<Options> = async ({ args, options, target, output }) => {
   const files = [...options.file, ...args.filter((file) => file !== undefined)];
   if (files.length === 0) throw new UsageError('name the files, such as: lts apply nightly.yaml');
-  const { owned, others } = byOwner(readDefinitions(files, target.namespace), options);
+  const { owned, others } = byOwner(readDefinitions(files, target.namespace, options.sharedCalendars), options);
   // An old revision must not change limits or the catalog either.
   const planned = owned ? await ownedSteps({ ...owned, isDryRun: true }, target) : [];
   if (planned === undefined) {
@@ -30,27 +35,49 @@ export const apply: ClientHandler<Options> = async ({ args, options, target, out
     output.message(`nothing was changed, because ${options.owner} has applied a higher revision; see --force`);
     return 'ok';
   }
-  const steps: Step[] = [
-    ...(await groupSteps(others, target)),
-    ...(await mapInBatches(others.jobs, (job) => jobStep(job, target))),
-  ];
+  const ofGroups = await groupSteps(others, target);
+  const ofJobs = await mapInBatches(others.jobs, async (job) => ({
+    job,
+    step: await jobStep(job, target, options.force),
+  }));
   const ofKinds = await Promise.all(catalogKinds.map((kind) => entrySteps(kind, others, target)));
   const unwanted =
     options.prune && !owned ? [...(await pruneSteps(others, target)), ...ofKinds.flatMap((each) => each.unwanted)] : [];
   const run = (step: Step): Promise<Step> => runStep(step, options.dryRun);
+  const references = new References(others, target);
   // One entry after the other, because entries and schedules refer to earlier entries.
   const ofEntries = await mapInBatches(
     ofKinds.flatMap((each) => each.steps),
-    run,
+    (step) => references.runEntry(step, run),
     1,
   );
-  const done = [...(await mapInBatches(steps, run)), ...ofEntries];
+  const done = [
+    ...(await mapInBatches(ofGroups, run)),
+    ...(await runJobs(ofJobs, references, options.dryRun, target)).map((step) => beforePruning(step, unwanted)),
+    ...ofEntries,
+  ];
+  const held = await heldBack(owned?.jobs ?? [], planned, references);
+  done.push(...held.values());
   // Do not prune after a failure: an unlisted schedule may be the predecessor of one that could not be created.
   const hasFailed = done.some(({ outcome }) => outcome === 'FAILED');
-  if (owned && !options.dryRun)
-    done.push(...((await ownedSteps({ ...owned, prunes: owned.prunes && !hasFailed }, target)) ?? []));
-  else done.push(...planned);
+  const rest = owned && {
+    ...owned,
+    jobs: owned.jobs.filter((job) => !held.has(job)),
+    prunes: owned.prunes && !hasFailed,
+  };
+  if (rest) done.push(...((await ownedSteps(rest, target)) ?? []));
   if (!hasFailed) done.push(...(await mapInBatches(unwanted, run)));
+  const rows = printSteps(done, output);
+  if (hasFailed && unwanted.length > 0)
+    output.message(
+      `--prune deletes nothing after a failure; these stay: ${unwanted.map(({ node_group: group, name }) => `${group}/${name}`).join(', ')}`,
+    );
+  if (options.dryRun && rows > 0) output.message('nothing was changed; run it again without --dry-run');
+  return done.some(({ outcome }) => outcome === 'FAILED') ? 'failed' : 'ok';
+};
+
+/** Prints the steps with their warnings, and returns the number of rows. */
+function printSteps(done: readonly Step[], output: Output): number {
   const shown = output.isJson ? done : done.filter(({ outcome }) => outcome !== 'UNCHANGED');
   const rows = shown.map(({ outcome, what, node_group: group, name, changes }) => [
     outcome,
@@ -63,19 +90,62 @@ export const apply: ClientHandler<Options> = async ({ args, options, target, out
   for (const warning of done.flatMap(({ warnings = [] }) => warnings)) output.message(warning);
   const count = done.length - shown.length;
   if (count > 0) output.message(`${counted(count, 'entry is', 'entries are')} as the files say`);
-  if (hasFailed && unwanted.length > 0)
-    output.message(
-      `--prune deletes nothing after a failure; these stay: ${unwanted.map(({ node_group: group, name }) => `${group}/${name}`).join(', ')}`,
-    );
-  if (options.dryRun && rows.length > 0) output.message('nothing was changed; run it again without --dry-run');
-  return done.some(({ outcome }) => outcome === 'FAILED') ? 'failed' : 'ok';
-};
+  return rows.length;
+}
+
+/** Applies schedules without an owner. A dry run asks the trackers what they would refuse. */
+async function runJobs(
+  planned: readonly { job: Job; step: Step }[],
+  references: References,
+  isDryRun: boolean,
+  target: Target,
+): Promise<Step[]> {
+  const forecasts = await callUnowned(
+    planned.flatMap(({ job, step }) => (isDryRun && step.run ? [job] : [])),
+    true,
+    target,
+  );
+  const done = await mapInBatches(planned, async ({ job, step }) => {
+    const fault = step.run && ((await references.faultOfJob(job)) ?? forecasts.get(job)?.refusal);
+    return { job, step: await runStep(failed(step, fault), isDryRun) };
+  });
+  const applied = done.filter(({ job, step }) => !isDryRun && isCounted(job) && step.outcome !== 'FAILED');
+  const records = await callUnowned(
+    applied.map(({ job }) => job),
+    false,
+    target,
+  );
+  return done.map(({ job, step }) => {
+    const refusal = records.get(job)?.refusal;
+    const warning = `${step.node_group}/${step.name} is not recorded, so an apply after its end may start it again: ${refusal}`;
+    return refusal ? { ...step, warnings: [...(step.warnings ?? []), warning] } : step;
+  });
+}
+
+/** Returns the failures of an owner's jobs that would be written although their calendar is missing or has failed. */
+async function heldBack(
+  jobs: readonly Job[],
+  planned: readonly Step[],
+  references: References,
+): Promise<Map<Job, Step>> {
+  const held = new Map<Job, Step>();
+  for (const job of jobs) {
+    const fault = await references.faultOfJob(job);
+    const step =
+      fault &&
+      planned.find(
+        ({ what, node_group: group, name }) => what === 'schedule' && group === job.node_group && name === job.task_id,
+      );
+    if (step && ['CREATED', 'CHANGED'].includes(step.outcome))
+      held.set(job, { ...step, outcome: 'FAILED', changes: fault, warnings: [] });
+  }
+  return held;
+}
 
 /** Separates the definitions that --owner declares from the others. */
 function byOwner(all: Definitions, options: Options): { owned?: OwnedDefinitions; others: Definitions } {
   const { owner, revision, force, dryRun: isDryRun, prune: prunes } = options;
-  if (owner === undefined && (revision !== undefined || force))
-    throw new UsageError('--revision and --force need --owner');
+  if (owner === undefined && revision !== undefined) throw new UsageError('--revision needs --owner');
   if (owner === undefined) return { others: all };
   const handlers = all.entries.flatMap(({ kind, value }) => (kind === 'handler' ? [value] : []));
   const entries = all.entries.filter(({ kind }) => kind !== 'handler');

@@ -5,6 +5,9 @@ import type { Target } from '../../target.js';
 import { allEntries } from '../catalog/entries.js';
 import { type Definitions, groupsIn } from './read-definitions.js';
 import type { Step } from './step.js';
+import type { Values } from '../../../../shared/job/field-checks.js';
+import { requireLocal } from '../../../../shared/namespace/groups.js';
+import { inNamespace, namespaceOf, withoutNamespace } from '../../../../shared/namespace/names.js';
 
 /**
  * Compares the entries of a kind with those of the files. `unwanted` deletes the stored ones that the files lack, if the
@@ -26,9 +29,9 @@ export async function entrySteps(
     const request = { name, value: { [kind.name]: value }, expected_revision: known?.revision ?? 0 };
     // An unchanged entry needs no right to change it.
     const isSame = known !== undefined && changedFields(unpacked(known.value).value, value).length === 0;
-    steps.push(
-      isSame ? { ...base, name, outcome: 'UNCHANGED' } : { ...base, name, ...(await change(request, target)) },
-    );
+    const step: Step = { ...base, name, ...(isSame ? { outcome: 'UNCHANGED' } : await change(request, target)) };
+    const shared = !known && value['local'] ? stored.get(withoutNamespace(target.namespace, name)) : undefined;
+    steps.push(shared && step.outcome === 'FAILED' ? withShared(step, unpacked(shared.value).value, value) : step);
   }
   const named = groupsIn(definitions);
   const unwanted = [...stored.values()]
@@ -46,6 +49,13 @@ export async function entrySteps(
   return { steps, unwanted };
 }
 
+/** Judges a calendar that a namespace cannot get as its own. A file that equals the shared one is still applied. */
+function withShared(step: Step, shared: Values, value: Values): Step {
+  if (changedFields(shared, { ...value, local: false }).length === 0)
+    return { ...step, outcome: 'UNCHANGED', changes: '' };
+  return { ...step, changes: `${step.changes}; --shared-calendars changes the shared one` };
+}
+
 /** Sorts the entries of a kind so that each comes after those that it refers to. The tracker refuses circles. */
 function referredFirst(kind: NamedKind, entries: Definitions['entries']): Definitions['entries'] {
   const left = new Map(entries.map((entry) => [entry.name, entry]));
@@ -54,14 +64,14 @@ function referredFirst(kind: NamedKind, entries: Definitions['entries']): Defini
     if (entry === undefined) return [];
     left.delete(name);
     const referred = referencesOf(kind, entry.value).filter((each) => each.kind === kind.name);
-    return [...referred.flatMap((each) => take(each.name)), entry];
+    return [...referred.flatMap((each) => [inNamespace(namespaceOf(name), each.name), each.name].flatMap(take)), entry];
   };
   return entries.flatMap(({ name }) => take(name));
 }
 
 /** Asks the tracker for the changes, because only it can compare secrets. */
 async function change(
-  request: object,
+  request: { value: Record<string, Values> },
   target: Target,
 ): Promise<Pick<Step, 'outcome' | 'changes' | 'warnings' | 'run'>> {
   try {
@@ -69,10 +79,12 @@ async function change(
       created,
       changed_fields: fields,
       warnings,
+      local,
     } = await target.call('CatalogService/PutCatalogEntry', {
       ...request,
       dry_run: true,
     });
+    if (request.value['calendar']?.['local']) requireLocal({ local });
     if (!created && fields.length === 0) return { outcome: 'UNCHANGED', changes: '' };
     const run = (): Promise<unknown> => target.call('CatalogService/PutCatalogEntry', request);
     return {

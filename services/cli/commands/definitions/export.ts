@@ -10,13 +10,18 @@ import type { exportOptions } from './options.js';
 import { plainJob } from '../../../../shared/definitions/plain-fields.js';
 import { referencesOf, unpacked } from '../../../../shared/catalog/entries.js';
 import { catalogKinds, groupsOfEntry, type NamedKind } from '../../../../shared/catalog/kinds.js';
-import { withGroups } from '../../../../shared/namespace/groups.js';
-import { inNamespace, isInNamespace, withoutNamespace } from '../../../../shared/namespace/names.js';
+import { namespaceOfEntry, withGroups } from '../../../../shared/namespace/groups.js';
+import { inNamespace, isInNamespace, namespaceOf, withoutNamespace } from '../../../../shared/namespace/names.js';
 import type { Target } from '../../target.js';
 import { allEntries } from '../catalog/entries.js';
 import { toFileForm } from '../catalog/file-form.js';
 import { keyLimitsOf, lastingLimits } from './group-steps.js';
 import { yamlOf } from '../../../../shared/definitions/yaml-text.js';
+import { storedCalendarName } from '../../../../shared/calendar/open-times.js';
+import { maxDefinitionsMiB } from '../../job-input/yaml/read-entries.js';
+import type { Output } from '../../output/output.js';
+import { intervalStart } from './interval-start.js';
+import { writeDefinitionFiles } from './out-dir.js';
 
 /** lts export: prints schedules, limits and the catalog in the format of `lts apply`, without their namespace. */
 export const exportDefinitions: ClientHandler<ValuesOf<typeof exportOptions>> = async ({ options, target, output }) => {
@@ -39,25 +44,31 @@ export const exportDefinitions: ClientHandler<ValuesOf<typeof exportOptions>> = 
     if (Object.keys(lasting).length > 0) groups.push({ node_group: shortName(name), ...lasting });
   }
   const jobs: object[] = [];
-  const calendars = new Set<string>();
-  for await (const { job, state, payloads_hidden: isHidden } of allSchedules(target, { ...filter, with_jobs: true })) {
+  const calendars: CalendarUse[] = [];
+  for await (const schedule of allSchedules(target, { ...filter, with_jobs: true })) {
+    const { job, state, payloads_hidden: isHidden, fire_count: fires } = schedule;
+    const start = intervalStart(schedule);
     if (isHidden)
       throw new LtsError(
         'NOT_PERMITTED',
         `schedule ${job?.task_id} of group ${job?.node_group} has a payload, parameters, a script or a query, which need the role inspect; a file without them would delete them when it is applied`,
       );
     jobs.push({
-      ...plainJob(withGroups(job ?? {}, shortName)),
+      ...plainJob(withGroups({ ...job, ...(start && { trigger_time: start }) }, shortName)),
       ...(state === 'SCHEDULE_STATE_SUSPENDED' && { suspended: true }),
     });
-    if (job?.calendar) calendars.add(job.calendar.name);
+    if (job?.calendar) calendars.push({ name: job.calendar.name, namespace: namespaceOf(job.node_group) });
+    if (job && job.repeat_count > 0 && fires > 0)
+      output.message(
+        `warning: ${job.node_group}/${job.task_id} has had ${fires} of its ${job.repeat_count} runs; a copy of it counts from 0, so lower its repeat_count`,
+      );
   }
   const definitions = {
     ...(groups.length > 0 ? { groups } : {}),
     jobs,
     ...(await catalogLists(chosen, calendars, target)),
   };
-  output.data(definitions, () => yamlOf(definitions));
+  write(definitions, options.outDir, output);
   if (foreign.size > 0)
     output.message(
       `the schedules name groups outside of ${namespace}, which lts apply would move into its namespace: ${[...foreign].join(', ')}`,
@@ -66,10 +77,39 @@ export const exportDefinitions: ClientHandler<ValuesOf<typeof exportOptions>> = 
   return 'ok';
 };
 
+function write(definitions: Record<string, object[]>, folder: string | undefined, output: Output): void {
+  if (folder !== undefined) {
+    const lists = Object.entries(definitions).map(([list, entries]) => [list, entries.map((entry) => yamlOf([entry]))]);
+    return writeDefinitionFiles(folder, Object.fromEntries(lists) as Record<string, string[]>);
+  }
+  const text = output.isJson ? JSON.stringify(definitions, undefined, 2) : yamlOf(definitions);
+  output.data(definitions, () => text);
+  if (Buffer.byteLength(text) >= maxDefinitionsMiB * 1024 * 1024)
+    output.message(`warning: lts apply reads files of up to ${maxDefinitionsMiB} MiB; export again with --out-dir`);
+}
+
+/** The name of a calendar, and the namespace in which it is read. */
+interface CalendarUse {
+  name: string;
+  namespace: string;
+}
+
+/** Returns the stored names of the calendars that are used, with their bases. */
+function usedCalendars(uses: readonly CalendarUse[], stored: ReadonlyMap<string, Values>): string[] {
+  return [...new Set(uses.map(({ namespace }) => namespace))].flatMap((namespace) => {
+    const storedName = (name: string): string => storedCalendarName(name, (each) => stored.get(each), namespace) ?? '';
+    const names = new Set(uses.filter((use) => use.namespace === namespace).map(({ name }) => storedName(name)));
+    // The loop also visits the bases that it adds.
+    for (const name of names)
+      for (const base of (stored.get(name)?.['bases'] ?? []) as string[]) names.add(storedName(base));
+    return [...names];
+  });
+}
+
 /** Returns the lists of the catalog, with the entries that belong to the chosen groups, and the calendars that they use. */
 async function catalogLists(
   chosen: GroupSet,
-  calendars: Set<string>,
+  calendars: CalendarUse[],
   target: Target,
 ): Promise<Record<string, object[]>> {
   const lists: [string, object[]][] = [];
@@ -83,13 +123,13 @@ async function catalogLists(
       throw error;
     });
     const values = new Map(entries.map(({ name, value }) => [name, unpacked(value).value]));
-    const names = kind.name === 'calendar' ? calendars : new Set<string>();
+    const names = new Set(kind.name === 'calendar' ? usedCalendars(calendars, values) : []);
     for (const [name, value] of values)
       if ((groupsOfEntry(kind, value) ?? ['*']).every((group) => chosen.includes(group))) names.add(name);
-    // The loop also visits the bases that it adds.
     for (const name of names)
       for (const referred of referencesOf(kind, values.get(name) ?? {}))
-        if (referred.kind === 'calendar') calendars.add(referred.name);
+        if (referred.kind === 'calendar')
+          calendars.push({ name: referred.name, namespace: namespaceOfEntry(name, values.get(name) ?? {}) });
     const own = entries.filter(({ name }) => names.has(name));
     if (own.length > 0)
       lists.unshift([kind.list, own.map((entry) => shortEntry(target.namespace, kind, toFileForm(kind, entry)))]);
@@ -99,6 +139,8 @@ async function catalogLists(
 
 /** Removes the namespace from the name and the groups of an entry in file form. */
 function shortEntry(namespace: string, { groupField: field }: NamedKind, entry: Values): Values {
+  const { local, ...others } = entry;
+  if (namespace !== '' && local) return { ...others, name: withoutNamespace(namespace, entry['name'] as string) };
   if (namespace === '' || field === undefined) return entry;
   const short = (value: unknown): unknown =>
     Array.isArray(value) ? value.map(short) : withoutNamespace(namespace, value as string);

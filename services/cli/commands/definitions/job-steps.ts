@@ -3,7 +3,7 @@ import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import type { SubmitResult } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { requireAccepted } from '../../../../shared/grpc/submit-refusal.js';
 import { newId } from '../../../../shared/ids.js';
-import { secretsOf } from '../../../../shared/job/built-in-jobs.js';
+import { secretsOf, withoutSecrets } from '../../../../shared/job/built-in-jobs.js';
 import { changeableFields } from '../../../../shared/job/job-fields.js';
 import { givenFields } from '../../../../shared/job/given-fields.js';
 import { hiddenValue } from '../../../../shared/job/hidden-value.js';
@@ -14,12 +14,21 @@ import type { Target } from '../../target.js';
 import { allSchedules } from '../schedule/all-schedules.js';
 import { type Definitions, groupsIn } from './read-definitions.js';
 import type { Step } from './step.js';
+import { hasTimeLeft } from '../../../../shared/schedule/schedule-plan.js';
+import { systemClock } from '../../../../shared/time/clock.js';
+import { withoutIntervalStart } from './interval-start.js';
+import { callUnowned } from './unowned-calls.js';
 
-/** Compares a schedule with its definition in a file. */
-export async function jobStep(job: Job, target: Target): Promise<Step> {
-  const name = { node_group: job.node_group ?? '', task_id: job.task_id ?? '' };
+const noTimeLeft = 'its definition has no time left';
+
+/** Compares a schedule with its definition in a file. `force` creates one again that has had all its runs. */
+export async function jobStep(given: Job, target: Target, force: boolean): Promise<Step> {
+  const name = { node_group: given.node_group ?? '', task_id: given.task_id ?? '' };
   const step = { what: 'schedule', node_group: name.node_group, name: name.task_id } as const;
   const known = await liveSchedule(name, target);
+  const ended = known === undefined && (await whyEnded(given, target, force));
+  if (ended) return { ...step, outcome: 'ENDED', changes: ended };
+  const job = known ? withoutIntervalStart(given, known) : given;
   const stored = secretsOf(known?.job ?? {});
   const [lacking] = [...secretsOf(job)].find(([path, value]) => value === hiddenValue && !stored.has(path)) ?? [];
   if (lacking !== undefined) {
@@ -46,10 +55,45 @@ export async function jobStep(job: Job, target: Target): Promise<Step> {
     outcome: 'CHANGED',
     changes,
     run: async (warn) => {
-      await target.call('ScheduleService/UpdateSchedule', request);
-      for (const each of voidSettings(job)) warn(`schedule ${job.task_id} of group ${job.node_group}: ${each}`);
+      const { warnings } = await target.call('ScheduleService/UpdateSchedule', request);
+      for (const each of [...voidSettings(job), ...warnings])
+        warn(`schedule ${job.task_id} of group ${job.node_group}: ${each}`);
     },
   };
+}
+
+/** Returns why a job without a live schedule is not created, or undefined if it is. */
+async function whyEnded(job: Job, target: Target, force: boolean): Promise<string | undefined> {
+  if (!hasTimeLeft(job, systemClock.now())) return noTimeLeft;
+  if (force || !isCounted(job)) return undefined;
+  const name = { node_group: job.node_group ?? '', task_id: job.task_id ?? '' };
+  const { schedule: past } = await target.call('ScheduleService/GetSchedule', name).catch((error: unknown) => {
+    if (error instanceof LtsError && error.reason === 'NOT_FOUND') return { schedule: null };
+    throw error;
+  });
+  if (past?.state === 'SCHEDULE_STATE_DELETED') return undefined;
+  const ended = 'it has ended; --force or a new definition creates it again';
+  if (past && (await scheduleChanges(past, withoutSecrets(withoutIntervalStart(job, past)), target)) === '')
+    return ended;
+  const { outcome, refusal } = (await callUnowned([job], true, target)).get(job) ?? {};
+  if (outcome === undefined && refusal !== undefined)
+    throw new LtsError('STORE_FAILED', `it is not known whether schedule ${name.task_id} has ended: ${refusal}`);
+  return outcome === 'DEFINITION_OUTCOME_ENDED' ? ended : undefined;
+}
+
+/** Fails a schedule without a time left if another of its group would be pruned, because it may be a mistyped successor. */
+export function beforePruning(step: Step, unwanted: readonly Step[]): Step {
+  if (step.changes !== noTimeLeft || !unwanted.some(({ node_group: group }) => group === step.node_group)) return step;
+  return {
+    ...step,
+    outcome: 'FAILED',
+    changes: 'INVALID_ARGUMENT: it would never fire; correct or remove it before others are pruned',
+  };
+}
+
+/** Whether a schedule ends after a number of runs. */
+export function isCounted({ repeat_count: count = 0 }: Job): boolean {
+  return count > 0;
 }
 
 /** Returns steps that delete the schedules without an owner which the files lack, in the groups that the files name. */

@@ -27,9 +27,19 @@ export const applyOptions = {
   force: {
     schema: bool(),
     default: false,
-    description:
-      'With --owner: applies a lower revision too, and creates schedules again that have ended or were deleted.',
+    description: 'Creates schedules again that have ended or were deleted. With --owner, applies a lower revision too.',
+  },
+  sharedCalendars: {
+    schema: bool(),
+    default: false,
+    description: 'In a namespace: changes the calendars that all namespaces share, instead of its own.',
   },
 } as const;
 
-export const exportOptions = { group: groupsOption } as const;
+export const exportOptions = {
+  group: groupsOption,
+  outDir: {
+    schema: path('folder'),
+    description: 'Writes files that are small enough for lts apply into this empty folder.',
+  },
+} as const;

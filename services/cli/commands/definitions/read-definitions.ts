@@ -10,6 +10,7 @@ import { LtsError } from '../../../../shared/errors/lts-error.js';
 import { type FieldCheck, flag, type Values } from '../../../../shared/job/field-checks.js';
 import { groupLimitChecks, keyLimitChecks } from '../../../../shared/job/limit-fields.js';
 import {
+  calendarInNamespace,
   entryInNamespace,
   entryNameInNamespace,
   groupInNamespace,
@@ -36,14 +37,14 @@ export function groupsIn({ groups, jobs }: Definitions): Set<string> {
 const maxProblems = 20;
 
 /** Reads YAML or JSON files, and gives groups their full names. Throws UsageError, which names up to 20 problems with their lines. */
-export function readDefinitions(paths: readonly string[], namespace = ''): Definitions {
+export function readDefinitions(paths: readonly string[], namespace = '', sharesCalendars = false): Definitions {
   const found: Definitions = { groups: [], jobs: [], entries: [] };
   const places = new Map<string, string>();
   const problems: string[] = [];
   for (const path of paths)
     for (const entry of entriesOf(path))
       try {
-        const name = addEntry(entry, found, namespace);
+        const name = addEntry(entry, found, namespace, sharesCalendars);
         const before = places.get(name);
         if (before !== undefined) throw new UsageError(`${entry.place} defines the same as ${before}`);
         places.set(name, entry.place);
@@ -63,11 +64,13 @@ function addEntry(
   { list, place, value, placeOf }: Entry,
   { groups, jobs, entries }: Definitions,
   namespace: string,
+  sharesCalendars: boolean,
 ): string {
   if (!isRecord(value)) throw new UsageError(`${place} is no entry with fields, such as node_group: etl`);
   const kind = catalogKinds.find((each) => each.list === list);
   if (kind !== undefined) {
-    const given = fromFileForm(kind, value);
+    const isLocal = kind.name === 'calendar' && !sharesCalendars;
+    const given = calendarInNamespace(isLocal ? namespace : '', fromFileForm(kind, value));
     const name = entryNameInNamespace(namespace, kind, given.name);
     entries.push({ kind: kind.name, name, value: entryInNamespace(namespace, kind, given.value) });
     return `${kind.name} ${name}`;

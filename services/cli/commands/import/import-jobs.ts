@@ -1,7 +1,4 @@
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import type { ValuesOf } from '../../../../shared/config/settings.js';
-import { messageOf } from '../../../../shared/errors/lts-error.js';
 import { groupForm } from '../../../../shared/job/job-names.js';
 import { counted } from '../../../../shared/text/counted.js';
 import { systemClock } from '../../../../shared/time/clock.js';
@@ -12,15 +9,13 @@ import { formatRows } from '../../output/columns.js';
 import type { Output } from '../../output/output.js';
 import { UsageError } from '../../usage-error.js';
 import { yamlOf } from '../../../../shared/definitions/yaml-text.js';
+import { writeDefinitionFiles } from '../definitions/out-dir.js';
 import { checkEntries } from './check-entries.js';
 import { type Entry, type ImportContext, oneLine, zoneOption } from './entry.js';
 import type { importJobsOptions } from './options.js';
 
 /** Reads the files of one scheduler and maps its jobs. Throws UsageError. */
 export type Importer = (files: readonly string[], context: ImportContext) => Promise<Entry[]>;
-
-/** Size at which --out-dir begins the next file. The rest of the limit is for the last job, and for edits. */
-const fileBytes = (maxDefinitionsMiB / 4) * 1024 * 1024;
 
 /** lts import xxl-job, quartz, elasticjob, lts: prints a file for `lts apply`, and what became of each job. */
 export function importJobs(importer: Importer): ClientHandler<ValuesOf<typeof importJobsOptions>> {
@@ -38,7 +33,7 @@ export function importJobs(importer: Importer): ClientHandler<ValuesOf<typeof im
     const taken = entries.filter(({ leftOut }) => leftOut === undefined);
     const report = entries.map(reportOf);
     const texts = taken.map(entryText);
-    if (options.outDir !== undefined) writeFiles(options.outDir, texts);
+    if (options.outDir !== undefined) writeDefinitionFiles(options.outDir, { jobs: texts });
     // Keys with x- do not disturb `lts apply`.
     output.data({ jobs: taken.map(({ job }) => job), 'x-report': report }, () =>
       options.outDir === undefined ? fileText(texts) : '',
@@ -103,28 +98,4 @@ function entryText({ job, notes }: Entry): string {
 
 function fileText(texts: readonly string[]): string {
   return texts.length === 0 ? 'jobs: []' : ['jobs:', ...texts].join('\n');
-}
-
-/** Writes files that `lts apply` can read. The folder must be empty, since older files would be applied with them. */
-function writeFiles(folder: string, texts: readonly string[]): void {
-  const files: string[][] = [];
-  let bytes = fileBytes;
-  for (const text of texts) {
-    if (bytes >= fileBytes) {
-      files.push([]);
-      bytes = 0;
-    }
-    files.at(-1)?.push(text);
-    bytes += Buffer.byteLength(text);
-  }
-  try {
-    mkdirSync(folder, { recursive: true });
-    if (readdirSync(folder).length > 0) throw new Error('it is not empty');
-    for (const [at, file] of files.entries())
-      writeFileSync(join(folder, `jobs-${String(at + 1).padStart(3, '0')}.yaml`), `${fileText(file)}\n`, {
-        mode: 0o600,
-      });
-  } catch (error) {
-    throw new UsageError(`cannot write to --out-dir ${folder}: ${messageOf(error)}`);
-  }
 }

@@ -37,6 +37,7 @@ export const backfillSchedule: ClientHandler<ValuesOf<typeof backfillOptions>> =
     scheduled_times: times,
     instance_ids: ids,
     skipped,
+    warnings,
   } = await target.call('ScheduleService/BackfillSchedule', request);
   output.data(
     times.map((time, i) => ({ scheduled_time: time, instance_id: ids[i] ?? '' })),
@@ -48,6 +49,7 @@ export const backfillSchedule: ClientHandler<ValuesOf<typeof backfillOptions>> =
       : `${counted(times.length, 'time runs', 'times run')} now`,
   );
   if (skipped > 0) output.message(`${skipped} have run already; --again runs them once more`);
+  for (const warning of warnings) output.message(`warning: ${warning}`);
   return 'ok';
 };
 

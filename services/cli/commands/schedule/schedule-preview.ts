@@ -28,6 +28,7 @@ import type { previewOptions } from './options.js';
 import { Output } from '../../output/output.js';
 import { parseTime } from '../../options/parse-time.js';
 import { UsageError } from '../../usage-error.js';
+import { namespaceOf } from '../../../../shared/namespace/names.js';
 
 type PreviewOptions = ValuesOf<typeof previewOptions>;
 
@@ -81,7 +82,11 @@ function startOf({ from }: PreviewOptions, now: number): number {
 async function calendarOf({ calendar: name }: PreviewOptions, target: Target): Promise<OpenTimes | undefined> {
   if (name === undefined) return undefined;
   const entries = await allEntries(target, kindNamed('calendar'));
-  return resolveCalendar(name, (each) => entries.find((entry) => entry.name === each)?.value?.calendar ?? undefined);
+  return resolveCalendar(
+    name,
+    (each) => entries.find((entry) => entry.name === each)?.value?.calendar ?? undefined,
+    target.namespace || namespaceOf(name),
+  );
 }
 
 function firesOf(options: PreviewOptions, open: OpenTimes | undefined): PreviewedFire[] {

@@ -36,7 +36,8 @@ export const updateSchedule: ClientHandler<UpdateOptions> = async ({ options, ta
   const request = { ...name, instance_id: newId(), job, fields, version };
   const answer = await target.call('ScheduleService/UpdateSchedule', request);
   output.data(answer, () => describeSchedule(scheduleIn(answer)));
-  for (const warning of voidSettings(answer.schedule?.job ?? {})) output.message(`warning: ${warning}`);
+  for (const warning of [...voidSettings(answer.schedule?.job ?? {}), ...answer.warnings])
+    output.message(`warning: ${warning}`);
   for (const dropped of droppedValues(change, stored?.job ?? {})) output.message(dropped);
   return 'ok';
 };

@@ -58,10 +58,12 @@ function Fields(props: {
     if (shown.to !== '' && shown.from >= shown.to) return setFound(t.search.swapped);
     let isOld = false;
     call('ScheduleService/BackfillSchedule', { ...requestOf(which, shown), dry_run: true }).then(
-      ({ scheduled_times: times = [], skipped }) => {
+      ({ scheduled_times: times = [], skipped, warnings = [] }) => {
         if (isOld) return;
         const [first, last] = [times[0], times.at(-1)].map((at) => (at === undefined ? '' : formatFullTime(num(at))));
-        setFound(t.wouldRun(times.length, first ?? '', last ?? '', formatCount(num(skipped))));
+        setFound(
+          [t.wouldRun(times.length, first ?? '', last ?? '', formatCount(num(skipped))), ...warnings].join(' · '),
+        );
       },
       (error: unknown) => !isOld && setFound(errorText(error)),
     );

@@ -12,6 +12,7 @@ import { f } from '../texts/form-texts.js';
 import { t } from '../texts/texts.js';
 import { jobOf } from './draft.js';
 import { useForm } from './form-state.js';
+import { namespaceOf } from '../../../../shared/namespace/names.js';
 
 /** Common expressions, offered as starting points. */
 const examples = ['*/5 * * * *', '0 * * * *', '0 3 * * *', '30 8 * * MON-FRI', '0 6 1 * *'];
@@ -26,7 +27,12 @@ export function CronPreview(): JSX.Element {
   const job = jobOf({ ...draft, _kind: 'runner' }) as Job;
   const from = Math.max(Number(job.start_time) || 0, Number(job.trigger_time) || 0);
   const fields = Object.fromEntries(Object.entries(job).filter(([name]) => previewedFields.test(name)));
-  const key = JSON.stringify({ ...fields, from: from > Date.now() ? from : 0, count: 5 });
+  const key = JSON.stringify({
+    ...fields,
+    namespace: namespaceOf(job.node_group ?? ''),
+    from: from > Date.now() ? from : 0,
+    count: 5,
+  });
   const [preview, setPreview] = useState<Preview>({ isFor: '' });
   useEffect(() => {
     let show = setPreview;

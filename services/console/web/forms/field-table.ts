@@ -287,6 +287,7 @@ export const leftOut: Readonly<Record<string, string>> = {
   trace_parent: 'belongs to the trace of a program',
   trace_state: 'belongs to the trace of a program',
   parent: 'the scheduler writes it',
+  nominal_time: 'the scheduler writes it',
   root_run: 'the scheduler writes it',
   shard: 'the scheduler writes it',
   repeats: 'the scheduler writes it',

@@ -133,9 +133,9 @@ function ScheduleEditor(props: { schedule: Schedule; group: string; task: string
     if (fields.length === 0) return { path: '', text: t.nothingChanged };
     // The tracker refuses to overwrite a version of which the form has not warned.
     const request = { node_group: group, task_id: task, job, fields, version: props.schedule.version ?? 0 };
-    await call('ScheduleService/UpdateSchedule', request);
+    const { warnings = [] } = await call('ScheduleService/UpdateSchedule', request);
     releaseGuard();
-    notify({ text: t.saved });
+    notify({ text: [t.saved, ...warnings].join(' · ') });
     navigate(scheduleAddress(group, task));
     return undefined;
   };

@@ -85,8 +85,8 @@ export function VersionList({ schedule }: { schedule: Schedule }): JSX.Element |
         // Steps are shown one by one, but only a whole workflow can be updated.
         const names = [...new Set(fields.map(({ name }) => name.replace(/\..*/, '')))];
         const request = { node_group: group, task_id: task, fields: names, version: schedule.version ?? 0 };
-        await call('ScheduleService/UpdateSchedule', { ...request, job: job as object });
-        return { text: t.saved };
+        const { warnings = [] } = await call('ScheduleService/UpdateSchedule', { ...request, job: job as object });
+        return { text: [t.saved, ...warnings].join(' · ') };
       },
     });
   };

@@ -20,7 +20,7 @@ export async function explainCalendar(
   if (plan.calendar === undefined || nextAt === undefined) return undefined;
   const { name, zone, openDay } = plan.calendar;
   const reason = 'WAIT_REASON_CALENDAR';
-  const open = await calendars.read(name).catch((error: unknown) => {
+  const open = await calendars.read(name, nodeGroup).catch((error: unknown) => {
     if (error instanceof LtsError && ['NOT_FOUND', 'INVALID_ARGUMENT'].includes(error.reason)) return error;
     throw error;
   });

@@ -117,6 +117,7 @@ export class FireSet {
       counted: counting.length,
       ...(counting.length === 0 ? {} : { last: Math.max(...counting) }),
       ...(t.record === undefined ? {} : { ran: t.record.ran, ran_last: t.record.lastAt }),
+      ...(t.periods === undefined ? {} : { periods: t.periods.to, periods_was: t.periods.from }),
     });
   }
 
@@ -132,6 +133,6 @@ export class FireSet {
   }
 }
 
-function passedTime({ id, taskKey: key, scheduledAt: time, state, message }: PassedTime): object {
-  return { id, key, time, message, state: stateCodes[state] };
+function passedTime({ id, taskKey: key, scheduledAt: time, state, message, job }: PassedTime): object {
+  return { id, key, time, message, state: stateCodes[state], job: job?.toString('base64') };
 }

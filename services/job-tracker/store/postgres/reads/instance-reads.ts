@@ -227,6 +227,10 @@ export class InstanceReads {
     return rows[0]?.at;
   }
 
+  async knownSince(): Promise<number> {
+    return (await this.#read<{ at: number }>('SELECT known_since AS at FROM lts.meta')).rows[0]?.at ?? 0;
+  }
+
   async listAttempts(id: string): Promise<AttemptRow[]> {
     const { rows } = await this.#read<AttemptData>(attemptSelect, [id]);
     return rows.map((row) => ({ ...row, outcome: outcomeOf(row.outcome), lateOutcome: outcomeOf(row.lateOutcome) }));

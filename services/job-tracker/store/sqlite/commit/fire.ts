@@ -35,12 +35,14 @@ export function fire(w: WriterState, t: Fire): FireOutcome {
   const given = { live, ...found };
   const runs = t.runs.map((run) => makeRun(w, t, run, given));
   for (const time of t.passed) pass(w, t, time, live);
+  if (t.periods !== undefined) w.schedules.setPeriods.run(t.periods.to, live.sched);
   if (t.from !== undefined) move(w, t, live);
   return { kind: 'fire', applied: true, again: false, runs };
 }
 
-function applies({ partition, version, from }: Fire, live: LiveSchedule): boolean {
+function applies({ partition, version, from, periods }: Fire, live: LiveSchedule): boolean {
   if (live.part !== partition || live.version !== version) return false;
+  if (periods !== undefined && live.periods !== (periods.from ?? null)) return false;
   // A suspended schedule has no next time.
   return from === undefined || live.nextAt === from;
 }
@@ -73,11 +75,11 @@ function place(w: WriterState, t: Fire, { held, start }: FireRun, seq: number, f
 function pass(
   w: WriterState,
   t: Fire,
-  { id, taskKey, scheduledAt, state, message }: PassedTime,
+  { id, taskKey, scheduledAt, state, message, job }: PassedTime,
   live: LiveSchedule,
 ): void {
   const seq = ++w.lastSeq;
-  w.schedules.addPassed.run(seq, id, taskKey, scheduledAt, t.at, live.seq);
+  w.schedules.addPassed.run(seq, id, taskKey, scheduledAt, t.at, job ?? null, live.seq);
   endWaiting(w, seq, { ...noCounts, state: stateCodes[state], at: t.at, message, owed: null });
 }
 

@@ -12,6 +12,7 @@ export interface LiveSchedule {
   nextAt: number | null;
   lastAt: number | null;
   ran: string | null;
+  periods: string | null;
   plan: string;
 }
 
@@ -46,6 +47,7 @@ type RunName =
   | 'replace'
   | 'move'
   | 'record'
+  | 'setPeriods'
   | 'alter'
   | 'remove'
   | 'addRun'
@@ -58,7 +60,7 @@ type RunName =
   | 'removeLeft';
 
 const liveSelect =
-  'SELECT sched, seq, part, group_id AS groupId, version, active, next_at AS nextAt, last_at AS lastAt, ran, plan FROM schedule';
+  'SELECT sched, seq, part, group_id AS groupId, version, active, next_at AS nextAt, last_at AS lastAt, ran, periods, plan FROM schedule';
 
 const parkedSelect = `SELECT w.seq FROM waiting w CROSS JOIN instance i ON i.seq = w.seq WHERE w.part = ? AND w.due_at = ${parkedUntil}
   AND i.group_id = ? AND (i.task_id >= ? AND i.task_id < ? OR i.task_id >= ? AND i.task_id < ?)`;
@@ -92,11 +94,12 @@ export function prepareScheduleSql(db: Database): ScheduleSql {
       'UPDATE schedule SET next_at = ?, fires = fires + ?, last_at = max(coalesce(?, last_at), coalesce(last_at, ?)) WHERE sched = ?',
     ),
     record: run('UPDATE schedule SET ran = ?, last_at = ?, moved_at = coalesce(?, moved_at) WHERE sched = ?'),
+    setPeriods: run('UPDATE schedule SET periods = ? WHERE sched = ?'),
     alter: run('UPDATE schedule SET version = version + 1, active = ?, next_at = ?, updated_at = ? WHERE sched = ?'),
     remove: run('DELETE FROM schedule WHERE sched = ?'),
     addRun: run(instanceOf('coalesce(?, job)')),
     addLive: run('INSERT INTO task (group_id, task_id, seq, due_at) VALUES (?, ?, ?, ?)'),
-    addPassed: run(instanceOf("x''")),
+    addPassed: run(instanceOf("coalesce(?, x'')")),
     runs: db.prepare(
       'SELECT seq, task_id AS taskKey, due_at AS dueAt FROM task WHERE group_id = ? AND task_id >= ? AND task_id < ? ORDER BY task_id LIMIT ?',
     ),

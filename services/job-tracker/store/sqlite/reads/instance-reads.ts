@@ -117,6 +117,7 @@ export class InstanceReads {
   readonly #atOnce: (read: () => unknown) => unknown;
   readonly #attempts: Statement<[{ seq: number }], AttemptData>;
   readonly #seqById: Statement<[string], number>;
+  readonly #knownSince: Statement<[], number>;
   readonly #oldest: Statement<[], number>;
   readonly #live: Statement<[{ nodeGroup: string; after: string; limit: number }], InstanceData & { taskKey: string }>;
 
@@ -150,6 +151,7 @@ export class InstanceReads {
     this.#atOnce = db.transaction((read: () => unknown) => read());
     this.#attempts = db.prepare(attemptSelect);
     this.#live = db.prepare(liveSelect);
+    this.#knownSince = db.prepare<[], number>('SELECT known_since FROM counter').pluck();
     this.#oldest = db
       .prepare<[], number>(
         'SELECT created_at FROM instance WHERE seq > (SELECT purged_seq FROM counter) ORDER BY seq LIMIT 1',
@@ -245,6 +247,10 @@ export class InstanceReads {
   }
 
   /** Ignores long-lived runs that a purge has passed. */
+  knownSince(): number {
+    return this.#knownSince.get() ?? 0;
+  }
+
   oldestArrival(): number | undefined {
     return this.#oldest.get();
   }

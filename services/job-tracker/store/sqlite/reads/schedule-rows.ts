@@ -5,7 +5,7 @@ import { policyOf } from '../../common/policy-text.js';
 /** A schedule as the statements return it. */
 export interface ScheduleData extends Omit<
   ScheduleRow,
-  'id' | 'needFeedback' | 'policy' | 'state' | 'nextAt' | 'lastAt' | 'ran' | 'job'
+  'id' | 'needFeedback' | 'policy' | 'state' | 'nextAt' | 'lastAt' | 'ran' | 'periods' | 'job'
 > {
   id: Buffer;
   needFeedback: number;
@@ -14,12 +14,13 @@ export interface ScheduleData extends Omit<
   nextAt: number | null;
   lastAt: number | null;
   ran: string | null;
+  periods: string | null;
   job: Buffer | null;
 }
 
 /** Columns of `schedule s` with `scheduleJoins`. */
 export const scheduleColumns = `s.sched, s.version, i.id, g.name AS nodeGroup, s.task_id AS taskId, i.type, i.priority,
-  i.client_id IS NOT NULL AS needFeedback, c.name AS submitNodeGroup, i.policy, s.plan, s.active, s.next_at AS nextAt, s.fires, s.last_at AS lastAt, s.ran,
+  i.client_id IS NOT NULL AS needFeedback, c.name AS submitNodeGroup, i.policy, s.plan, s.active, s.next_at AS nextAt, s.fires, s.last_at AS lastAt, s.ran, s.periods,
   i.created_at AS createdAt, s.updated_at AS updatedAt`;
 
 export const scheduleJoins =
@@ -35,6 +36,7 @@ export function scheduleRow({ active, ...row }: ScheduleData): ScheduleRow {
     nextAt: row.nextAt ?? undefined,
     lastAt: row.lastAt ?? undefined,
     ran: row.ran ?? undefined,
+    periods: row.periods ?? undefined,
     job: row.job ?? undefined,
   };
 }

@@ -39,10 +39,13 @@ export function packSchedule(packer: BatchPacker, t: OfSchedule): void {
         packer.texts(t.record.ran ?? '');
         packer.optional(t.record.lastAt);
       }
+      packer.numbers.push(t.periods === undefined ? 0 : 1);
+      if (t.periods !== undefined) packer.texts(t.periods.from ?? '', t.periods.to);
       for (const run of t.runs) packRun(packer, run);
-      for (const { id, taskKey, scheduledAt, state, message } of t.passed) {
+      for (const { id, taskKey, scheduledAt, state, message, job } of t.passed) {
         packer.texts(id, taskKey, message);
         packer.numbers.push(scheduledAt, stateCodes[state]);
+        packer.job(job);
       }
       break;
     case 'alter':
@@ -139,6 +142,7 @@ function unpackFire(reader: BatchReader, partition: number): Fire {
   ];
   const [from, nextAt, runs, passed] = [reader.optional(), reader.optional(), reader.number(), reader.number()];
   const record = reader.number() === 1 ? { ran: reader.text(), lastAt: reader.optional() } : undefined;
+  const periods = reader.number() === 1 ? { from: reader.text() || undefined, to: reader.text() } : undefined;
   return {
     kind: 'fire',
     partition,
@@ -150,6 +154,7 @@ function unpackFire(reader: BatchReader, partition: number): Fire {
     from,
     nextAt,
     record,
+    periods,
     runs: Array.from({ length: runs }, () => unpackRun(reader)),
     passed: Array.from({ length: passed }, () => unpackPassed(reader)),
   };
@@ -177,5 +182,5 @@ function unpackPassed(reader: BatchReader): PassedTime {
     reader.number(),
     reader.number(),
   ];
-  return { id, taskKey, scheduledAt, message, state: finalStateOf(state) as PassedTime['state'] };
+  return { id, taskKey, scheduledAt, message, state: finalStateOf(state) as PassedTime['state'], job: reader.job() };
 }

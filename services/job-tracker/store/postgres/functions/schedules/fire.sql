@@ -20,14 +20,15 @@ BEGIN
       ) ELSE false END AS again
     FROM json_to_recordset(p_fires::json)
         AS f(ord int, part int, sched bigint, version bigint, was bigint, next bigint, "over" boolean, at bigint, counted int, last bigint, times json,
-          ran text, ran_last bigint),
-      LATERAL (SELECT ctid, next_at, part FROM lts.schedule_next WHERE sched = f.sched OFFSET 0) n,
+          ran text, ran_last bigint, periods text, periods_was text),
+      LATERAL (SELECT ctid, next_at, part, periods FROM lts.schedule_next WHERE sched = f.sched OFFSET 0) n,
       LATERAL (SELECT * FROM lts.schedule WHERE sched = f.sched OFFSET 0) s
     WHERE n.part = f.part AND s.version = f.version AND (f.was IS NULL OR n.next_at = f.was)
+      AND (f.periods IS NULL OR n.periods IS NOT DISTINCT FROM f.periods_was)
   ), due AS MATERIALIZED (
     -- Numbers the arrivals in the order of the batch.
     SELECT nextval('lts.seq') AS seq, q.* FROM (
-      SELECT f.ord, f.at, f.part, f.group_id, f.priority, f.client_id, f.type, f.policy, CASE WHEN t.state < ${SUCCEEDED} THEN coalesce(decode(t.job, 'base64'), f.job) ELSE '' END AS job,
+      SELECT f.ord, f.at, f.part, f.group_id, f.priority, f.client_id, f.type, f.policy, coalesce(decode(t.job, 'base64'), CASE WHEN t.state < ${SUCCEEDED} THEN f.job ELSE '' END) AS job,
         t.id, t.key, t.time, t.state, v_worker_ids[t.worker] AS worker_id, t.fence, t.message,
         lts.key_of(f.policy) AS limit_key, t.state = ${READY} AND lts.key_of(f.policy) IS NOT NULL AS is_held
       FROM found f, ROWS FROM (json_to_recordset(f.times)
@@ -48,8 +49,10 @@ BEGIN
   ), moved AS (
     UPDATE lts.schedule_next n SET next_at = coalesce(f.next, lts.end_of_time()), fires = n.fires + f.counted,
       last_at = CASE WHEN f.ran IS NULL THEN greatest(n.last_at, f.last) ELSE f.ran_last END, ran = coalesce(f.ran, n.ran),
-      moved_at = CASE WHEN f.ran IS NULL THEN n.moved_at ELSE f.at END
+      moved_at = CASE WHEN f.ran IS NULL THEN n.moved_at ELSE f.at END, periods = coalesce(f.periods, n.periods)
     FROM found f WHERE n.ctid = f.place AND f.was IS NOT NULL AND NOT f."over"
+  ), entered AS (
+    UPDATE lts.schedule_next n SET periods = f.periods FROM found f WHERE n.ctid = f.place AND f.was IS NULL AND f.periods IS NOT NULL AND NOT f.again
   )
   SELECT array_agg(f.ord) FILTER (WHERE NOT f.again), array_agg(f.ord) FILTER (WHERE f.again),
     array_agg(f.sched) FILTER (WHERE f."over" AND f.was IS NOT NULL), array_agg(f.at) FILTER (WHERE f."over" AND f.was IS NOT NULL),

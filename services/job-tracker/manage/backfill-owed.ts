@@ -1,0 +1,99 @@
+import { LtsError } from '../../../shared/errors/lts-error.js';
+import { formatInstant } from '../../../shared/schedule/instant.js';
+import { counted } from '../../../shared/text/counted.js';
+import type { Clock } from '../../../shared/time/clock.js';
+import type { Ledger } from '../schedule/periods/ledger.js';
+import type { Occurrence } from '../schedule/periods/period-times.js';
+import { keptRuns, type LastRun, withPeriods } from '../schedule/periods/run-periods.js';
+import { RanTimes } from '../schedule/ran-times.js';
+import type { Searches } from '../status/searches.js';
+import type { InstanceState } from '../store/instance-state.js';
+import type { ScheduleRow } from '../store/schedule-store.js';
+import type { WithStatus } from '../store/status-store.js';
+
+export interface OwedDeps {
+  store: WithStatus<'listInstances' | 'findJobs' | 'findLastRuns' | 'knownSince'>;
+  searches: Searches;
+  lastRuns: { retentionMs: number };
+  clock: Clock;
+}
+
+const pageRows = 1_000;
+/** States of rows whose time a backfill runs again. */
+const repeatableStates: readonly InstanceState[] = ['FAILED', 'LOST', 'CANCELLED', 'REPLACED', 'MISSED', 'DISCARDED'];
+
+/**
+ * Returns the times of a backfill that have had no run, or only runs that are known to have failed. With a ledger,
+ * slots are compared instead of times. Throws INVALID_ARGUMENT if it is not known whether a time has had a run.
+ */
+export async function owedAmong(
+  deps: OwedDeps,
+  row: ScheduleRow,
+  times: readonly Occurrence[],
+  ledger: Ledger | undefined,
+): Promise<{ owed: Occurrence[]; warnings: string[] }> {
+  const { store, lastRuns, clock } = deps;
+  const stored = await storedRuns(deps, row, ledger ? 0 : (times[0]?.at ?? Infinity), ledger);
+  // A kept failure proves nothing, because the success of its retry may not have been kept.
+  const kept = keptRuns(await store.status.findLastRuns(row.sched));
+  const isDone = matcher(
+    [...stored, ...kept].filter(({ state }) => !repeatableStates.includes(state)),
+    ledger,
+  );
+  const hasRow = matcher(stored, ledger);
+  const keptSince = Math.max(clock.now() - lastRuns.retentionMs, await store.status.knownSince());
+  const { since } = new RanTimes(row);
+  const [owed, deleted, unknown]: [Occurrence[], Occurrence[], Occurrence[]] = [[], [], []];
+  for (const time of times) {
+    // Without a ledger, the schedule would run its due times once more.
+    if (isDone(time) || (!ledger && time.at >= (row.nextAt ?? Infinity))) continue;
+    if (hasRow(time)) owed.push(time);
+    else if (ledger?.hasRun(time)) deleted.push(time);
+    else (time.at >= since && time.at < Math.min(keptSince, ledger?.since ?? Infinity) ? unknown : owed).push(time);
+  }
+  if (unknown.length > 0)
+    throw new LtsError(
+      'INVALID_ARGUMENT',
+      `the outcome of ${named(unknown)} is not known, because the retention has passed; choose a period without them, or run all its times with again (--again)`,
+    );
+  const warning = `the runs for ${named(deleted)} are not kept any more; if one has failed, repeat its time with --again`;
+  return { owed, warnings: deleted.length > 0 ? [warning] : [] };
+}
+
+function named(times: readonly Occurrence[]): string {
+  const ends = new Set([times[0], times.at(-1)].map((time) => formatInstant(time?.at ?? 0)));
+  return `${counted(times.length, 'time')} (${[...ends].join(' to ')})`;
+}
+
+/** Returns a test whether one of these runs is for an occurrence. */
+function matcher(runs: readonly LastRun[], ledger: Ledger | undefined): (time: Occurrence) => boolean {
+  const [slots, times] = [new Set<number>(), new Set<number>()];
+  for (const { scheduledAt, nominal = scheduledAt, period, state } of runs) {
+    // Earlier releases kept no period, and took it from the scheduled time.
+    const isEarlier = period === undefined && ledger?.times.isOncePerPeriod && state === 'SUCCEEDED';
+    const slot = isEarlier ? ledger.times.slotAt(nominal) : ledger?.times.slotOf({ nominal, period });
+    if (slot !== undefined) slots.add(slot);
+    if (slot === undefined || !ledger?.times.isOncePerPeriod) times.add(scheduledAt);
+  }
+  return (time) => times.has(time.at) || time.slots.some((slot) => slots.has(slot));
+}
+
+/** Reads the runs that were created since `from`. */
+async function storedRuns(
+  { store, searches }: OwedDeps,
+  { nodeGroup, taskId }: ScheduleRow,
+  from: number,
+  ledger: Ledger | undefined,
+): Promise<LastRun[]> {
+  const runs: LastRun[] = [];
+  let before: number | undefined;
+  do {
+    const filter = { nodeGroup, taskId, states: [], before, limit: pageRows };
+    const page = await searches.run(() => store.status.listInstances(filter));
+    const rows = page.rows.map(({ id, scheduledAt, state, endedAt }) => ({ id, scheduledAt, state, endedAt }));
+    runs.push(...(ledger ? await withPeriods(store, rows) : rows));
+    // A run is created after its scheduled time.
+    before = (page.rows.at(-1)?.createdAt ?? from) < from ? undefined : page.nextBefore;
+  } while (before !== undefined);
+  return runs;
+}

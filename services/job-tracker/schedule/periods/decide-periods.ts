@@ -1,0 +1,78 @@
+import { dateOfPeriod } from '../../../../shared/calendar/data-period.js';
+import { maxShiftDays } from '../../../../shared/schedule/next-local.js';
+import type { PassedTime, ScheduleRow } from '../../store/schedule-store.js';
+import { firingTimes } from '../calendars.js';
+import { decideFire, decideOverdue, type DueSchedule, type FireDecision, lastAtAfter } from '../decide-fire.js';
+import type { Ledger } from './ledger.js';
+import type { Occurrence, PeriodTimes, SlotTime } from './period-times.js';
+import { ledgerOf, type PeriodFacts } from './periods.js';
+import { jobFor } from './run-periods.js';
+
+/** Maximum overdue slots of one fire. */
+const maxOverdue = 100;
+/** Maximum bytes of the jobs that one fire stores with passed times, so that a retry finds their period. */
+const maxPassedBytes = 16 * 1024 * 1024;
+
+type Due = DueSchedule & { row: ScheduleRow };
+
+/**
+ * Decides a fire of a schedule with periods or moved times; see ledger.ts. Overdue slots get a fire of their own, which
+ * leaves the next time as it is. The timetable of `due` has the candidates.
+ */
+export function decidePeriods(due: Due, facts: PeriodFacts, now: number, newId: () => string): FireDecision {
+  const { row } = due;
+  const { times, job } = facts;
+  const ledger = ledgerOf(row, facts, now);
+  const maxJobs = Math.ceil(maxPassedBytes / job.length);
+  const overdue = byScheduledTime(ledger?.overdue(now, Math.min(maxOverdue, maxJobs)) ?? [], row);
+  const decision =
+    overdue.size > 0
+      ? decideOverdue(due, overdue, newId)
+      : decideFire(withPeriodTimes(due, times, ledger, now), now, newId);
+  const occurrenceAt = (time: number): Occurrence => overdue.get(time) ?? times.at(time);
+  for (const run of decision.runs) {
+    const { nominal, slots } = occurrenceAt(run.scheduledAt);
+    if (nominal !== run.scheduledAt) run.job = jobFor(job, nominal);
+    for (const slot of slots) ledger?.ran.add(slot);
+  }
+  if (ledger === undefined) return decision;
+  decision.passed.forEach((time: PassedTime, i) => {
+    const { nominal, slots } = occurrenceAt(time.scheduledAt);
+    if (i < maxJobs) time.job = jobFor(job, nominal);
+    if (times.rule) time.message += ` (period of ${dateOfPeriod(times.rule, nominal)})`;
+    // The first row after a very long outage stands for all earlier times too.
+    const from = i === 0 && (decision.missed?.from ?? Infinity) < time.scheduledAt ? decision.missed?.from : undefined;
+    for (const slot of slots) ledger.passed.add(Math.min(slot, ...(from ? occurrenceAt(from).slots : [])), slot);
+  });
+  const after = { nextAt: decision.nextAt ?? now, lastAt: lastAtAfter(row, decision) };
+  const hasCaughtUp = overdue.size > 0 && decision.runs.length > 0;
+  return {
+    ...decision,
+    periods: { from: row.periods, to: ledger.text({ ...after, ...(hasCaughtUp && { caughtUpAt: now }) }) },
+  };
+}
+
+/** Gives each slot a scheduled time that no other run has. */
+function byScheduledTime(overdue: readonly SlotTime[], { lastAt = -1 }: ScheduleRow): Map<number, SlotTime> {
+  const found = new Map<number, SlotTime>();
+  for (const each of overdue) {
+    let time = each.obstacle === undefined ? Math.max(each.at, lastAt + 1) : each.at;
+    while (found.has(time) || time === lastAt) time++;
+    found.set(time, each);
+  }
+  return found;
+}
+
+function withPeriodTimes(due: Due, times: PeriodTimes, ledger: Ledger | undefined, now: number): DueSchedule {
+  const { isShifted } = times;
+  // Times that meet at the end of the schedule all run.
+  const plan = isShifted && due.plan.endAt !== 0 ? { ...due.plan, endAt: due.plan.endAt + maxShiftDays } : due.plan;
+  const open = ledger ?? { next: (from: number, until?: number): number | undefined => times.next(from, until)?.at };
+  return {
+    ...due,
+    plan,
+    timetable: firingTimes(open, plan, due.timetable, now),
+    hasLedger: ledger !== undefined,
+    isQueued: (time) => (isShifted && time % 1_000 > 0) || time <= (ledger?.caughtUpAt ?? -1),
+  };
+}

@@ -1,0 +1,34 @@
+import { dateOfPeriod, type PeriodRule } from '../../../../shared/calendar/data-period.js';
+import { formatInstant } from '../../../../shared/schedule/instant.js';
+import type { Ledger } from './ledger.js';
+import type { PeriodTimes } from './period-times.js';
+
+const maxNamedPeriods = 5;
+
+/** Says which periods an edit leaves without a run, and which time it leaves out. */
+export function editWarnings(
+  before: PeriodTimes,
+  after: PeriodTimes,
+  ledger: Ledger | undefined,
+  now: number,
+): string[] {
+  if (!before.isOncePerPeriod || after.rule === undefined) return [];
+  const rule: PeriodRule = after.rule;
+  if (ledger === undefined || !after.isOncePerPeriod) return ['the new times can give a period several runs'];
+  const warnings: string[] = [];
+  const [old, next] = [before.next(now), after.next(now)];
+  const distance = (next?.slots[0] ?? 0) - (old?.slots[0] ?? 0);
+  if (before.slots?.kind !== after.slots?.kind || (!after.slots?.isDense && distance % rule.length !== 0))
+    warnings.push('the new periods have other bounds, so the next one may overlap the last one or leave a gap');
+  const lost = ledger.overdue(now, maxNamedPeriods + 1).filter(({ obstacle }) => obstacle !== undefined);
+  const dates = lost.map(({ nominal }, i) => (i < maxNamedPeriods ? dateOfPeriod(rule, nominal) : 'later ones'));
+  if (dates.length > 0)
+    warnings.push(
+      `the new time has passed for the period of ${dates.join(', ')}, which is listed as MISSED; run it with "lts schedule backfill"`,
+    );
+  if (next !== undefined && ledger.hasRun(next))
+    warnings.push(
+      `${formatInstant(next.at)} is left out, because the period of ${dateOfPeriod(rule, next.nominal)} has had its run`,
+    );
+  return warnings;
+}

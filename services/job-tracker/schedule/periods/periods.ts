@@ -1,0 +1,161 @@
+import { LRUCache } from 'lru-cache';
+import { periodRuleOf } from '../../../../shared/calendar/data-period.js';
+import type { OpenTimes } from '../../../../shared/calendar/open-times.js';
+import { LtsError } from '../../../../shared/errors/lts-error.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
+import { planFromText, planOf } from '../../../../shared/schedule/schedule-plan.js';
+import { spreadOf } from '../../../../shared/schedule/spread.js';
+import type { Fire, ScheduleRow } from '../../store/schedule-store.js';
+import type { WithStatus } from '../../store/status-store.js';
+import { type Calendars, mayHavePeriods } from '../calendars.js';
+import type { PlanCache } from '../plan-cache.js';
+import { hasUnknownRuns, Ledger } from './ledger.js';
+import { PeriodTimes } from './period-times.js';
+import { jobFor, runPeriodOf } from './run-periods.js';
+import { slotsOf } from './slots.js';
+
+/** The parts of a schedule's definition from which its ledger follows. */
+export interface PeriodFacts {
+  job: Buffer;
+  times: PeriodTimes;
+  /** The times by which it has made its last run, if the ledger lacks that run and the definition has changed since. */
+  former?: PeriodTimes | undefined;
+}
+
+/** A manual run, as far as periods are concerned. */
+export interface ManualPeriod {
+  scheduledAt: number;
+  /** Job that replaces that of the schedule. */
+  job: Buffer | undefined;
+  /** The time from which its period follows. Default: that of the schedule's run at `scheduledAt`. */
+  nominal?: number | undefined;
+  /** Makes no run if the slot has had one. */
+  isOnlyFirst?: boolean | undefined;
+  /** Whether it repeats an ended run. Then it answers its slot, even if that has got a later time since. */
+  isRetry?: boolean | undefined;
+}
+
+export interface PeriodDeps {
+  plans: PlanCache;
+  calendars: Calendars;
+  store: WithStatus<'findSchedule' | 'listDefinitions'>;
+}
+
+/** Returns the ledger of a schedule, or undefined if it has no slots. */
+export function ledgerOf(row: ScheduleRow, { times, former }: PeriodFacts, now: number): Ledger | undefined {
+  return times.slots && new Ledger(row, times, now, former);
+}
+
+/** Whether the times of a schedule, read with its job, give each period at most one run. */
+export function isOncePerPeriod(row: ScheduleRow | undefined): boolean {
+  const rule = row?.job && periodRuleOf(decodeJob(row.job));
+  const slots = rule && slotsOf(planFromText(row.plan), rule, spreadOf(row.nodeGroup, row.taskId));
+  return slots !== undefined && slots.timesOfDay === undefined;
+}
+
+/** Finds the facts about the periods of schedules, and enters manual runs into their ledgers. */
+export class Periods {
+  readonly #deps: PeriodDeps;
+  /** Times by the id of the definition. */
+  readonly #times = new LRUCache<string, { open: OpenTimes | undefined; times: PeriodTimes }>({ max: 20_000 });
+  /** The ledger after the last manual run that is being stored, by schedule. The next one builds on it. */
+  readonly #pending = new Map<number, string>();
+
+  constructor(deps: PeriodDeps) {
+    this.#deps = deps;
+  }
+
+  /** Whether a schedule may need a ledger, as far as that is known without a read. */
+  mayHaveSlots(row: ScheduleRow): boolean {
+    if (!mayHavePeriods(row)) return false;
+    const { plan } = this.#deps.plans.of(row);
+    if (row.job === undefined) return plan.times.kind !== 'repeat' || !plan.times.fixedDelay;
+    return slotsOf(plan, periodRuleOf(decodeJob(row.job)), spreadOf(row.nodeGroup, row.taskId)) !== undefined;
+  }
+
+  /** Whether the fires of a schedule need its facts. True until they are known. */
+  concerns(row: ScheduleRow): boolean {
+    const times = this.#times.get(row.id)?.times;
+    return times === undefined || times.slots !== undefined || times.isShifted;
+  }
+
+  /** Returns the facts, or undefined if they must be read. Throws NOT_FOUND for the calendar. */
+  known(row: ScheduleRow): PeriodFacts | undefined {
+    if (row.job === undefined) return undefined;
+    const times = this.#timesOf(row, row.job);
+    return needsFormer(row, times) ? undefined : { job: row.job, times };
+  }
+
+  /**
+   * Reads the facts. If the schedule has changed meanwhile, they are wrong, but the store refuses a fire of this row.
+   * Throws NOT_FOUND for the calendar, and the errors of the store.
+   */
+  async read(row: ScheduleRow): Promise<PeriodFacts> {
+    const { store, calendars } = this.#deps;
+    const { nodeGroup, taskId, lastAt = 0 } = row;
+    const job = row.job ?? (await store.status.findSchedule(nodeGroup, taskId))?.job ?? Buffer.alloc(0);
+    const times = this.#timesOf(row, job);
+    if (!needsFormer(row, times)) return { job, times };
+    const last = (await store.status.listDefinitions(nodeGroup, taskId)).find(({ createdAt }) => createdAt <= lastAt);
+    if (last === undefined) return { job, times };
+    const fields = decodeJob(last.job);
+    const plan = planOf(fields, lastAt) ?? times.plan;
+    const open = plan.calendar && calendars.orAlwaysOpen(plan.calendar.name, nodeGroup);
+    return { job, times, former: new PeriodTimes(plan, periodRuleOf(fields), spreadOf(nodeGroup, taskId), open) };
+  }
+
+  /** Reads the facts for a request, which a missing calendar does not prevent. Undefined if there are none. */
+  async find(row: ScheduleRow): Promise<PeriodFacts | undefined> {
+    if (!mayHavePeriods(row)) return undefined;
+    await this.#deps.calendars.refreshFor([row]);
+    return this.read(row).catch((error: unknown) => {
+      if (error instanceof LtsError && ['NOT_FOUND', 'INVALID_ARGUMENT'].includes(error.reason)) return undefined;
+      throw error;
+    });
+  }
+
+  /**
+   * Returns the job of a manual run and the change of the ledger, or undefined if it must not run. The fire must go to
+   * the pipeline at once, and `settled` must follow. A run ahead of its slot's time is extra, and is not entered.
+   */
+  enter(
+    row: ScheduleRow,
+    facts: PeriodFacts,
+    run: ManualPeriod,
+    now: number,
+  ): (Pick<ManualPeriod, 'job'> & Pick<Fire, 'periods'>) | undefined {
+    const { times } = facts;
+    const { scheduledAt, nominal = times.at(scheduledAt).nominal } = run;
+    const job = nominal === scheduledAt ? run.job : jobFor(run.job ?? facts.job, nominal);
+    const slot = times.slotOf(runPeriodOf(decodeJob(job ?? facts.job), scheduledAt));
+    const time = slot === undefined ? undefined : times.firstFrom(slot);
+    if (time === undefined || time.slot !== slot) return { job };
+    const from = this.#pending.get(row.sched) ?? row.periods;
+    const ledger = new Ledger({ ...row, periods: from }, times, now, facts.former);
+    if (ledger.hasRun(time)) return run.isOnlyFirst ? undefined : { job };
+    if (time.at > now && !run.isRetry) return { job };
+    for (const each of time.slots) ledger.ran.add(each);
+    const to = ledger.text();
+    this.#pending.set(row.sched, to);
+    return { job, periods: { from, to } };
+  }
+
+  /** Takes the end of a fire from `enter`, whatever its outcome. */
+  settled({ sched, periods }: Fire, isApplied: boolean): void {
+    if (periods && (!isApplied || this.#pending.get(sched) === periods.to)) this.#pending.delete(sched);
+  }
+
+  #timesOf(row: ScheduleRow, job: Buffer): PeriodTimes {
+    const { plan } = this.#deps.plans.of(row);
+    const open = plan.calendar && this.#deps.calendars.named(plan.calendar.name, row.nodeGroup);
+    const known = this.#times.get(row.id);
+    if (known?.times.plan === plan && known.open === open) return known.times;
+    const times = new PeriodTimes(plan, periodRuleOf(decodeJob(job)), spreadOf(row.nodeGroup, row.taskId), open);
+    this.#times.set(row.id, { open, times });
+    return times;
+  }
+}
+
+function needsFormer(row: ScheduleRow, { slots }: PeriodTimes): boolean {
+  return slots !== undefined && row.createdAt > (row.lastAt ?? Infinity) && hasUnknownRuns(row);
+}

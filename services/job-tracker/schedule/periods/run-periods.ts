@@ -1,0 +1,44 @@
+import { type FixedPeriod, fixedPeriodOf } from '../../../../shared/calendar/data-period.js';
+import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+
+/** The work that a run of a schedule stands for. */
+export interface RunPeriod {
+  /** The time from which its period follows. */
+  nominal: number;
+  period?: FixedPeriod | undefined;
+}
+
+/** The end of a run, as a schedule keeps it beyond the retention. */
+export type LastRun = Pick<InstanceRow, 'id' | 'scheduledAt' | 'state' | 'endedAt'> & Partial<RunPeriod>;
+
+/** Parses the text of `keepLastRuns`. The newest end comes first. */
+export function keptRuns(text: string | undefined): LastRun[] {
+  return JSON.parse(text ?? '[]') as LastRun[];
+}
+
+export function runPeriodOf(job: Job__Output, scheduledAt: number): RunPeriod {
+  const nominal = job.nominal_time || scheduledAt;
+  return { nominal, period: job.data_period ? fixedPeriodOf(job.data_period, job.time_zone, nominal) : undefined };
+}
+
+/** Returns the job of a run that stands for another time. Its period has fixed bounds, which older workers obey too. */
+export function jobFor(bytes: Buffer, nominal: number): Buffer {
+  const job = { ...decodeJob(bytes), nominal_time: nominal };
+  return encodeJob({ ...job, data_period: runPeriodOf(job, nominal).period ?? null });
+}
+
+/** Adds to runs what their jobs say about their periods. */
+export async function withPeriods<Row extends Pick<InstanceRow, 'id' | 'scheduledAt'>>(
+  store: WithStatus<'findJobs'>,
+  rows: readonly Row[],
+): Promise<(Row & RunPeriod)[]> {
+  const found: (Row & RunPeriod)[] = [];
+  while (found.length < rows.length)
+    for (const job of await store.status.findJobs(rows.slice(found.length).map(({ id }) => id))) {
+      const row = rows[found.length] as Row;
+      found.push({ ...row, ...runPeriodOf(decodeJob(job), row.scheduledAt) });
+    }
+  return found;
+}

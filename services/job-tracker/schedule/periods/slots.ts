@@ -1,0 +1,94 @@
+import { LRUCache } from 'lru-cache';
+import { type PeriodRule, type Unit, unitOf } from '../../../../shared/calendar/data-period.js';
+import { dayMs } from '../../../../shared/schedule/civil-date.js';
+import { type CronFields, nextTimeOfDay } from '../../../../shared/schedule/cron-fields.js';
+import { CronTimetable } from '../../../../shared/schedule/cron-timetable.js';
+import { type SchedulePlan, timesWithoutBounds } from '../../../../shared/schedule/schedule-plan.js';
+import { isSpread } from '../../../../shared/schedule/spread.js';
+import type { Timetable } from '../../../../shared/schedule/timetable.js';
+import { zoneOf } from '../../../../shared/schedule/zone.js';
+
+/**
+ * The numbering of a schedule's slots. A slot gets one run. If the times give each data period at most one run, the
+ * slots are these periods, and keep their numbers when the times change. Otherwise they are the times that `shift` or
+ * `open_day` moves.
+ */
+export interface Slots {
+  /** Equal for two definitions if their numbers mean the same. */
+  kind: string;
+  unit: Unit;
+  /** Distance from the unit of a nominal time to its slot. */
+  offset: number;
+  /** The times of the day in milliseconds, each with a slot of its own. Undefined if the slots are periods. */
+  timesOfDay?: number[];
+  /** Whether each unit has a time, as long as the clocks do not change. */
+  isDense: boolean;
+}
+
+type Frequency = 'several' | 'each' | 'some';
+
+const longestMs: Record<Unit, number> = { HOUR: 3_600_000, DAY: dayMs, WEEK: 7 * dayMs, MONTH: 31 * dayMs };
+/** Number of times by which a frequency is judged. For monthly times, that covers two leap years. */
+const sampledTimes = 100;
+const maxTimesOfDay = 24;
+const frequencies = new LRUCache<string, Frequency>({ max: 10_000 });
+
+/** Whether a calendar moves the times of a plan to other days. */
+export function isMoved({ times, calendar }: SchedulePlan): boolean {
+  return times.kind === 'cron' && (times.shift !== undefined || calendar?.openDay !== undefined);
+}
+
+/** Returns the slots of a schedule, or undefined if it has none. */
+export function slotsOf(plan: SchedulePlan, rule: PeriodRule | undefined, spread: string): Slots | undefined {
+  const { times, calendar } = plan;
+  const isMonthly = calendar?.openDay !== undefined;
+  const timesOfDay = isMoved(plan) ? timesOfDayIn((timesWithoutBounds(times, spread) as CronTimetable).fields) : [];
+  if (rule !== undefined) {
+    const { unit, length, offset } = rule;
+    const ofMonths = unit === 'MONTH' && timesOfDay.length === 1 ? 'some' : 'several';
+    const frequency = isMonthly ? ofMonths : frequencyOf(times, unit, spread);
+    if (frequency !== 'several') return { kind: `${length} ${unit}`, unit, offset, isDense: frequency === 'each' };
+  }
+  if (timesOfDay.length === 0 || timesOfDay.length > maxTimesOfDay) return undefined;
+  const unit = isMonthly ? 'MONTH' : 'DAY';
+  return { kind: `${unit} at ${timesOfDay.join()}`, unit, offset: 0, timesOfDay, isDense: false };
+}
+
+function timesOfDayIn(fields: CronFields): number[] {
+  const times: number[] = [];
+  for (
+    let at = nextTimeOfDay(fields, 0);
+    at !== -1 && times.length <= maxTimesOfDay;
+    at = nextTimeOfDay(fields, at + 1)
+  )
+    times.push(at * 1_000);
+  return times;
+}
+
+/** Returns how often times come in a unit, without a calendar and without clock changes. */
+function frequencyOf(times: SchedulePlan['times'], unit: Unit, spread: string): Frequency {
+  if (times.kind === 'repeat' && times.fixedDelay) return 'several';
+  const plain = times.kind === 'repeat' ? { ...times, first: 0 } : { ...times, zone: '', shift: undefined };
+  const key = JSON.stringify([plain, unit, times.kind === 'cron' && isSpread(times.expression) && spread]);
+  const frequency = frequencies.get(key) ?? sample(timesWithoutBounds(plain, spread), unit);
+  frequencies.set(key, frequency);
+  return frequency;
+}
+
+function sample(timetable: Timetable, unit: Unit): Frequency {
+  const utc = zoneOf('');
+  let frequency: Frequency = 'each';
+  let last = timetable.next(0);
+  // A schedule that only follows others can start at any time.
+  if (last === undefined || timetable.next(last + 1) === undefined) return 'several';
+  for (let i = 0; i < sampledTimes; i++) {
+    const time = timetable.next(last + 1);
+    if (time === undefined) break;
+    const units = unitOf(unit, utc, time) - unitOf(unit, utc, last);
+    // A shorter interval drifts, until two of its times share a unit.
+    if (units === 0 || (!(timetable instanceof CronTimetable) && time - last < longestMs[unit])) return 'several';
+    if (units > 1) frequency = 'some';
+    last = time;
+  }
+  return frequency;
+}

@@ -1,0 +1,2 @@
+-- See ScheduleRow.periods.
+ALTER TABLE schedule ADD COLUMN periods TEXT;
