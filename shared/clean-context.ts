@@ -1,6 +1,7 @@
 import { AsyncResource } from 'node:async_hooks';
 
-const empty = new AsyncResource('lts.empty');
+// Jest would report a resource that is never destroyed as an open handle. Its scope stays usable.
+const empty = new AsyncResource('lts.empty').emitDestroy();
 // The package may be loaded inside a request. Node.js has no public way to drop the stores that a resource has inherited.
 for (const key of Object.getOwnPropertySymbols(empty))
   if (key.description === 'kResourceStore' || key.description === 'context_frame') Reflect.set(empty, key, undefined);

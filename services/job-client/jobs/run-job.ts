@@ -6,7 +6,7 @@ import { isSchedule } from '../../../shared/job/check-schedule.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { JobInput } from '../../../shared/job/new-job.js';
 import type { Duration } from '../../../shared/job/new-fields.js';
-import { resultReader, type TypedJob } from '../../../shared/job/library/typed-job.js';
+import { resultReader, type WithResultReader } from '../../../shared/job/library/typed-job.js';
 import { parseDuration } from '../../../shared/time/duration.js';
 import { type AwaitedRun, type EndWaiter, unlessAborted } from './wait-for-end.js';
 
@@ -49,7 +49,7 @@ export async function runJob(deps: RunJobDeps, job: JobInput, options: RunOption
   if (isSchedule(job) || typeof job.repeat_interval === 'string')
     throw new LtsError('INVALID_ARGUMENT', `task ${job.task_id} is a schedule, which has no end; submit it`);
   const instance = await waitForSuccess(deps, job.task_id, () => submitted(deps, job), options);
-  const read = (job as Partial<TypedJob<unknown>>)[resultReader];
+  const read = (job as WithResultReader)[resultReader];
   return read === undefined ? instance : Object.assign(instance, { result: read(instance) });
 }
 

@@ -5,5 +5,11 @@ export const resultReader: unique symbol = Symbol.for('light-task-scheduler.resu
 
 /** A job of a type with a `result` schema. */
 export type TypedJob<Result> = NewJob & {
-  readonly [resultReader]: (run: { state: string; message: string }) => Result;
+  /** Type of the result. It exists only for the compiler, which could not name a symbol in an application's declarations. */
+  readonly '~result': Result;
 };
+
+/** A job as it is at run time. */
+export interface WithResultReader {
+  readonly [resultReader]?: (run: { state: string; message: string }) => unknown;
+}
