@@ -15,6 +15,7 @@ const tests = (...paths) => [join(root, 'test/run.mjs'), '--project', 'long', ..
 /** Files of the parts that have some of their own, by what their paths contain. */
 const files = {
   install: ['deploy/install', 'deploy/node-versions'],
+  applications: ['test/applications/'],
   postgres: ['conformance/', 'upgrade/'],
   churn: ['churn'],
   volume: ['many-timers', 'registry-writes', 'flood', 'many-receivers'],
@@ -50,6 +51,11 @@ const parts = {
     checks: 'npm install from a folder, a tarball and a git address, and the unit tests on each supported Node.js',
     minutes: 12,
     run: tests(...files.install),
+  },
+  applications: {
+    checks: 'NestJS with Jest, Next.js and the outbox with each ORM, installed from the packed file',
+    minutes: 8,
+    run: tests(...files.applications),
   },
   postgres: {
     checks: 'the store on PostgreSQL while the server has faults, behind PgBouncer, and as former releases left it',

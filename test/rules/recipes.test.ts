@@ -1,0 +1,22 @@
+import { expect, it } from 'vitest';
+import { allBlocks } from './blocks.js';
+import { readPage } from './pages.js';
+
+it('the recipes for frameworks are the code of the tested applications', () => {
+  const recipes = allBlocks.flatMap(({ notRun = '', text }) =>
+    (/test\/applications\/\S+/.exec(notRun) ?? []).map((file) => ({ file, text })),
+  );
+  expect(recipes).toHaveLength(8);
+  for (const { file, text } of recipes) expect(readPage(file)).toContain(text);
+});
+
+it('the lines for ORMs are the code of the tested applications', () => {
+  const rows = [...readPage('docs/guides/outbox.md').matchAll(/^\| ([\w .]+) \| `(.+)` \| `(.+)` \|$/gm)];
+  expect(rows).toHaveLength(8);
+  for (const [, library = '', insert, query] of rows) {
+    const name = library.toLowerCase().replace('.js', '').replace(' on ', '-');
+    const code = readPage(`test/applications/orms/${name}.mjs`);
+    expect(code).toContain(`insert: (tx, sql, values) => ${insert},\n`);
+    expect(code).toContain(`(sql, values) => ${query},\n`);
+  }
+});
