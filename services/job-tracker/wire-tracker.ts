@@ -14,6 +14,7 @@ import { Cancellation } from './manage/cancellation.js';
 import { DiskForecast } from './status/disk-forecast.js';
 import { OpenServers } from './status/open-servers.js';
 import { DiskGuard } from './queue/disk-guard.js';
+import { checkIdTime, type IdCheck } from './admit/check-id.js';
 import { Enrollment } from './admit/enrollment.js';
 import { AttemptSettlement } from './complete/settle-attempt.js';
 import { SubmitStreams } from '../../shared/grpc/submit-streams.js';
@@ -310,7 +311,8 @@ function wireFollowers(deps: TrackerDeps, { store, log }: TrackerPorts): Followe
 function wireRequests(deps: TrackerDeps, { config, registry, newId, log }: TrackerPorts): void {
   deps.submitStreams = new SubmitStreams();
   const { clock, groups, pipeline, ownership, follow, dispatcher, directory } = deps;
-  const retentionMs = (): number => config.retention + clock.doubtedMs;
+  const checkId: IdCheck = (id, now, mayBeAhead = false) =>
+    checkIdTime(id, now, config.retention + clock.doubtedMs, mayBeAhead || clock.test !== undefined);
   deps.disk = new DiskGuard(config.diskReserve, log);
   deps.backlog = new Backlog(config.backlogLimit);
   deps.searches = new Searches(clock);
@@ -318,11 +320,11 @@ function wireRequests(deps: TrackerDeps, { config, registry, newId, log }: Track
   deps.calendars = new Calendars({ ...deps, log });
   deps.scheduler = new Scheduler({ ...deps, newId, log });
   const enrollment = new Enrollment(pipeline, deps.scheduler, clock);
-  deps.admission = new Admission({ ...deps, enrollment, retentionMs, newId, minStartRate: config.minStartRate });
+  deps.admission = new Admission({ ...deps, enrollment, checkId, newId, minStartRate: config.minStartRate });
   dispatcher.onSlotsLeft((group) => deps.admission.held.slotsFreed(group));
   const releaseHeld = (nodeGroup: string): void => deps.admission.held.releaseGroup(groups.groups.get(nodeGroup));
   deps.cancellation = new Cancellation(ownership, pipeline, follow, deps.scheduler, deps.runParts, clock, releaseHeld);
-  deps.schedules = new ScheduleControl({ ...deps, retentionMs, newId });
+  deps.schedules = new ScheduleControl({ ...deps, checkId, newId });
   deps.limits = new LimitSetting(deps);
   deps.catalogRequests = new CatalogRequests(deps);
   deps.definitions = new Definitions({ ...deps, newId });

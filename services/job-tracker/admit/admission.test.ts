@@ -10,6 +10,7 @@ import { Backlog } from '../queue/backlog.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import { OwnedGroups } from '../queue/owned-groups.js';
 import { Admission } from './admission.js';
+import { checkIdTime } from './check-id.js';
 import type { DiskGuard } from '../queue/disk-guard.js';
 import type { Enrollment } from './enrollment.js';
 
@@ -50,7 +51,7 @@ function open(
       status: { findInstance: () => Promise.resolve(undefined), findSchedule: () => Promise.resolve(undefined) },
     } as never,
     backlog: new Backlog(3),
-    retentionMs: () => 1_000,
+    checkId: (id, now, mayBeAhead) => checkIdTime(id, now, 1_000, mayBeAhead),
     clock,
     newId,
     view: { older },

@@ -24,7 +24,7 @@ import type { Admit } from '../store/transitions.js';
 import { refusal, toResult, withWarnings } from './answers.js';
 import type { Calendars } from '../schedule/calendars.js';
 import { checkCalendar } from './check-calendar.js';
-import { checkIdTime } from './check-id.js';
+import type { IdCheck } from './check-id.js';
 import type { DiskGuard } from '../queue/disk-guard.js';
 import { earlySignal } from './early-signals.js';
 import type { Enrollment } from './enrollment.js';
@@ -62,7 +62,7 @@ export class Admission {
   readonly knownResults: KnownResults;
   readonly #typed: TypedSchedules;
   readonly #smallKeys: SmallKeys;
-  readonly #retentionMs: () => number;
+  readonly #checkId: IdCheck;
   readonly #clock: Clock;
   readonly #newId: (now: number) => string;
   readonly #view: Pick<ClusterView, 'older'>;
@@ -84,8 +84,7 @@ export class Admission {
     calendars: Calendars;
     backlog: Backlog;
     store: KnownResultStore & WithStatus<'findSchedule' | 'findKeys'>;
-    /** Minimum time for which ended instances are kept. */
-    retentionMs: () => number;
+    checkId: IdCheck;
     clock: Clock;
     newId: (now: number) => string;
     view: Pick<ClusterView, 'older'>;
@@ -106,7 +105,7 @@ export class Admission {
     this.knownResults = new KnownResults(deps.store);
     this.#typed = new TypedSchedules(deps.store);
     this.#smallKeys = new SmallKeys(deps.store);
-    this.#retentionMs = deps.retentionMs;
+    this.#checkId = deps.checkId;
     this.#clock = deps.clock;
     this.#newId = deps.newId;
     this.#view = deps.view;
@@ -149,7 +148,7 @@ export class Admission {
       try {
         const now = this.#clock.now();
         const job = readJob(bytes, true);
-        checkIdTime(id, now, this.#retentionMs());
+        this.#checkId(id, now);
         const partition = this.#ownership.require(job.node_group);
         const admit = toAdmit(job, id, bytes, partition, now, false);
         const retried: Admit = { ...admit, dueAt: dueAt + waitMsOf(job), clientId: false, replaceOnExist: false };
@@ -186,7 +185,7 @@ export class Admission {
       const job = readJob(sent, fromFailStore);
       const bytes = withValidTrace(sent, job);
       id = job.instance_id;
-      if (id !== '') checkIdTime(id, now, this.#retentionMs(), fromFailStore || this.#clock.test !== undefined);
+      if (id !== '') this.#checkId(id, now, fromFailStore);
       const partition = this.#ownership.require(job.node_group);
       if (this.#view.older.length > 0) this.#requireUpdated(job);
       if (job.parent && job.wait?.signal) return this.#admitWait(job, bytes, settle);
@@ -243,8 +242,7 @@ export class Admission {
   /** Parts do not count against the backlog: their run would wait for itself. */
   #admitPart(part: Admit, now: number, settle: (result: SubmitResult) => void): void {
     // The id of a part is as old as its run, which keeps its parts. Only older trackers delete them earlier.
-    if (this.#view.older.some(({ version }) => isOlder(version, keepsPartsSince)))
-      checkIdTime(part.id, now, this.#retentionMs());
+    if (this.#view.older.some(({ version }) => isOlder(version, keepsPartsSince))) this.#checkId(part.id, now);
     const hasRoom = this.#runParts.hasRoom(part);
     this.#runParts.added(part);
     const group = this.#groups.group(part.nodeGroup, part.partition);

@@ -34,3 +34,6 @@ export function checkIdTime(id: string, now: number, retentionMs: number, mayBeA
     );
   if (madeAt < now - retentionMs) throw tooOld(id, 'it is older than the retention', now);
 }
+
+/** `checkIdTime` with the retention of a tracker, and the lead that its clock allows. */
+export type IdCheck = (id: string, now: number, mayBeAhead?: boolean) => void;

@@ -92,7 +92,7 @@ export interface ScheduleControlDeps {
     WithStatus<'findSchedule' | 'findPastSchedule' | 'findInstance' | 'listByIds'>;
   searches: Searches;
   disk: DiskGuard;
-  retentionMs: () => number;
+  checkId: IdCheck;
   newId: (now: number) => string;
   view: Pick<ClusterView, 'older'>;
   clock: Clock;
@@ -240,7 +240,7 @@ export class ScheduleControl {
   }
 
   #checkTrigger({ instanceId, scheduledTime }: TriggerOrder, now: number): void {
-    const { clock, disk, retentionMs } = this.#deps;
+    const { clock, disk, checkId } = this.#deps;
     if (scheduledTime > now)
       throw new LtsError(
         'INVALID_ARGUMENT',
@@ -252,7 +252,7 @@ export class ScheduleControl {
         'INVALID_ARGUMENT',
         `instance_id is ${quoted(instanceId)}; use a UUIDv7 in lower case, or leave it out`,
       );
-    if (instanceId !== '') checkIdTime(instanceId, now, retentionMs(), clock.test !== undefined);
+    if (instanceId !== '') checkId(instanceId, now);
   }
 
   async #trigger(order: TriggerOrder): Promise<{ instanceId: string; waits: boolean }> {

@@ -47,7 +47,7 @@ export interface ScheduleEditDeps {
   follow: FollowCommits;
   scheduler: Scheduler;
   store: Pick<QueueStore, 'readSchedule'> & WithStatus<'findSchedule' | 'findInstance'>;
-  retentionMs: () => number;
+  checkId: IdCheck;
   newId: (now: number) => string;
   view: Pick<ClusterView, 'older'>;
   clock: Clock;
@@ -82,14 +82,14 @@ export class ScheduleEdits {
 
   /** Throws NOT_FOUND, INVALID_ARGUMENT, NEVER_FIRES, VERSION_CONFLICT, INSTANCE_ID_CONFLICT. */
   async change(partition: number, order: UpdateOrder): Promise<void> {
-    const { clock, newId, retentionMs } = this.#deps;
+    const { clock, newId, checkId } = this.#deps;
     const { instanceId } = order;
     if (instanceId !== '' && !isId(instanceId))
       throw new LtsError(
         'INVALID_ARGUMENT',
         `instance_id is ${quoted(instanceId)}; use a UUIDv7 in lower case, or leave it out`,
       );
-    if (instanceId !== '') checkIdTime(instanceId, clock.now(), retentionMs(), clock.test !== undefined);
+    if (instanceId !== '') checkId(instanceId, clock.now());
     const id = instanceId === '' ? newId(clock.now()) : instanceId;
     // Changes of one schedule take turns, because concurrent ones would keep invalidating each other.
     const name = taskName(order.nodeGroup, order.taskId);
