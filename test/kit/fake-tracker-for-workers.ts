@@ -194,6 +194,7 @@ export class FakeTrackerForWorkers {
     });
     // One part of each run goes on for ever.
     this.#server.addService(contract.AdminService.service, {
+      listAttempts: (_call: unknown, answer: sendUnaryData<object>) => answer(null, {}),
       listInstances: (_call: unknown, answer: sendUnaryData<ListInstancesResponse>) =>
         answer(null, { instances: [{ instance_id: newId(), state: 'INSTANCE_STATE_EXECUTING' }] }),
     });

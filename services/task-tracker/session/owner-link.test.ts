@@ -88,8 +88,9 @@ describe('OwnerLink', () => {
       fail(unreachable);
       while (calls.length === tried) await clock.advance(10);
     }
-    expect(lines).toHaveLength(3);
-    expect(lines[2]).toMatchObject({
+    const lasting = ['stream.lost', 'tracker.missing'];
+    expect(lines.map(({ event }) => event)).toEqual(['stream.lost', ...lasting, ...lasting]);
+    expect(lines[3]).toMatchObject({
       event: 'stream.lost',
       address: 'inner:1',
       advice: expect.stringMatching(/at proxy:1 advertises the address inner:1; .* --advertise$/),

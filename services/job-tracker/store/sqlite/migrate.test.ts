@@ -32,6 +32,7 @@ const frozen: Record<string, string> = {
   '0022_ended_state.sql': 'c976c6da3031c80be88e08c3e1bc1bf1cb20e57adc029f20ff4dc6842b889ed5',
   '0023_begun_runs.sql': '607a7e5a358baf9537c323c9afc33f34a44b61b8b119a9c0c1c7ad8717d19705',
   '0024_key_rest.sql': 'e4d203bba68c260d5af1ee061bb6d73caf4dbbe41f5d3c0bec822764d044760d',
+  '0025_periods.sql': 'cf8412de7226ec4ff8f12bcdc8fd27d78f11e0e760148c2394fcbbb1d1b1698d',
 };
 
 describe('the migrations', () => {
