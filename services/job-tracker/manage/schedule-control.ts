@@ -10,7 +10,7 @@ import { formatInstant } from '../../../shared/schedule/instant.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { timeSlices } from '../../../shared/time/time-slices.js';
 import { refuseCircle } from '../admit/follower-circle.js';
-import { checkIdTime, forgottenId } from '../admit/check-id.js';
+import { forgottenId, type IdCheck } from '../admit/check-id.js';
 import type { DiskGuard } from '../queue/disk-guard.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { ClusterView } from '../lead/cluster-view.js';

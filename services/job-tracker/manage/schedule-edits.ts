@@ -9,7 +9,7 @@ import { refuseTimesInSeconds } from '../../../shared/job/check-job.js';
 import { readJob } from '../../../shared/job/read-job.js';
 import { planToText } from '../../../shared/schedule/schedule-plan.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import { checkIdTime, forgottenId } from '../admit/check-id.js';
+import { forgottenId, type IdCheck } from '../admit/check-id.js';
 import { rowOf } from '../admit/enrollment.js';
 import { requireUpdated } from '../lead/require-updated.js';
 import { toAdmit } from '../admit/to-admit.js';
