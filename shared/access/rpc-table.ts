@@ -115,6 +115,7 @@ const rows: RpcRows = {
   'TaskService/TakeTasks': { ...workRow, waitField: 'wait', isPoll: true, timeoutMs: 3_000 },
   'TaskService/ExtendTask': workRow,
   'TaskService/EndTask': workRow,
+  'TaskService/ExchangeTasks': { ...workRow, isPoll: true, timeoutMs: 3_000 },
   'FeedbackService/WatchFeedback': { roles: ['submit'], scope: 'stream', effect: 'upkeep', route: 'both' },
   'ClusterService/WatchCluster': { roles: 'everyone', scope: 'none', effect: 'read', route: 'tracker' },
 
@@ -226,6 +227,11 @@ export function rpcAt(path: string): Rpc | undefined {
 /** The row of a method. */
 export function rpcNamed(name: MethodName): Rpc {
   return byPath.get(pathOf(name)) as Rpc;
+}
+
+/** Whether a tracker may delay its answer. Such a call ends with its caller; a poll would else take tasks for nobody. */
+export function mayWait(rpc: Rpc | undefined): boolean {
+  return rpc?.waitField !== undefined || rpc?.isPoll === true;
 }
 
 /** The service of a method. */

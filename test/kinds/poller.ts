@@ -38,14 +38,18 @@ export class Poller {
   }
 
   extend(task: JsonTask, request: object = {}): Promise<{ stop?: string }> {
-    return this.call('TaskService/ExtendTask', { ...this.#named(task), ...request });
+    return this.call('TaskService/ExtendTask', { ...this.named(task), ...request });
   }
 
   end(task: JsonTask, outcome: string, request: object = {}): Promise<{ was_over?: boolean }> {
-    return this.call('TaskService/EndTask', { ...this.#named(task), outcome, ...request });
+    return this.call('TaskService/EndTask', { ...this.named(task), outcome, ...request });
   }
 
-  #named({ instance_id, attempt, fencing_token }: JsonTask): object {
+  exchange(request: object): Promise<{ tasks?: JsonTask[] }> {
+    return this.call('TaskService/ExchangeTasks', { ...this.#node, ...request });
+  }
+
+  named({ instance_id, attempt, fencing_token }: JsonTask): object {
     return { ...this.#node, instance_id, attempt, fencing_token };
   }
 }

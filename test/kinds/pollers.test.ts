@@ -65,6 +65,54 @@ describe.each(['sqlite', 'postgres'] as const)('a worker that polls with JSON on
     expect(stateOf(await suite.ended(id))).toBe(state);
   });
 
+  it('ends, extends and takes in one call, in which each item has its own answer', async () => {
+    const [me, stranger] = [poller('swap'), poller('foreign')];
+    for (const task_id of ['a', 'b', 'c']) await submit('swap', { task_id });
+    const foreignId = await submit('foreign');
+    const [a, b, foreign] = [me.named(await me.take()), me.named(await me.take()), await stranger.take()];
+    const ends = [a, stranger.named(foreign), me.named(foreign)].map((end) => ({ ...end, outcome: 'SUCCESS' }));
+    const poll = { types: ['resize'], max_tasks: 2, host: 'web-7', version: '9.8.7' };
+    const refused = (reason: string): object => ({ error: { reason, message: expect.any(String) } });
+    expect(await me.exchange({ poll, ends, extends: [b, { ...b, fencing_token: 1 }] })).toMatchObject({
+      tasks: [{ job: { task_id: 'c' } }],
+    });
+    expect(await suite.lts('node', 'list')).toMatch(/web-7.*9\.8\.7|9\.8\.7.*web-7/);
+    await eventually(async () => stateOf(await suite.client.get({ node_group: 'swap', task_id: 'a' })) === 'SUCCEEDED');
+    expect(await me.exchange({ poll: { types: [] }, ends, extends: [b, { ...b, fencing_token: 1 }] })).toEqual({
+      ends: [{ was_over: true }, refused('INVALID_ARGUMENT'), refused('INSTANCE_NOT_FOUND')],
+      extends: [{}, refused('ATTEMPT_FOREIGN')],
+      poll_error: { reason: 'INVALID_ARGUMENT', message: expect.stringContaining('name the job types') },
+    });
+    expect(stateOf(await suite.client.get({ instance_id: foreignId }))).toBe('EXECUTING');
+  });
+
+  it('gets the bounds of a period, passes them to parts, waits without a slot, and repeats only failed parts', async () => {
+    const [me, node_group, tags] = [poller('bills'), 'bills', ['lts.can:period']];
+    await me.call('AdminService/SetGroupLimits', { node_group, limits: { max_running: 1 } });
+    const monthly = { cron_expression: '0 3 1 * *', time_zone: 'Europe/Berlin', data_period: { unit: 'MONTH' } };
+    await submit('bills', monthly);
+    await suite.lts('schedule', 'trigger', 'bills', '--group', 'bills', '--at', '2026-04-01T03:00:00+02:00');
+    const [from, until] = ['2026-03-01T00:00+01:00', '2026-04-01T00:00+02:00'].map((at) => String(Date.parse(at)));
+    const data_period = { from, until, date: '2026-03-01' };
+    const bill = async (outcomes: Record<string, string>): Promise<string> => {
+      const run = await me.take({ tags });
+      expect(run.job).toMatchObject({ data_period });
+      const parent = { instance_id: run.instance_id, fencing_token: run.fencing_token };
+      const jobs = ['ann', 'bob'].map((task_id) => ({ task_id, node_group, type: 'resize', parent }));
+      await me.call('JobService/SubmitJobs', { jobs });
+      await me.extend(run, { waiting: true });
+      for (const [task_id, outcome] of Object.entries(outcomes)) {
+        const part = await me.take({ tags });
+        expect(part.job).toMatchObject({ task_id, data_period, root_run: { task_id: 'bills' } });
+        await me.end(part, outcome);
+      }
+      await me.end(run, outcomes['bob'] ?? '');
+      return run.instance_id;
+    };
+    await suite.startRetry(await suite.ended(await bill({ ann: 'SUCCESS', bob: 'FAILED' })));
+    expect(stateOf(await suite.ended(await bill({ bob: 'SUCCESS' })))).toBe('SUCCEEDED');
+  });
+
   it('gets no task in a poll that it has left', async () => {
     const slots = async (): Promise<string> => suite.lts('job', 'explain', probe);
     const probe = await submit('left', { type: 'other' });

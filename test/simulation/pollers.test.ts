@@ -53,7 +53,18 @@ describe('a worker that polls', () => {
     expect(fixture.problems().filter(({ node_group: group }) => group === 'group-1')).toEqual([]);
   });
 
-  const checked: PollRequest = { ...poll, tags: [], resources: {}, shards: false, release: '', max_tasks: 1, wait: 0 };
+  const checked: PollRequest = {
+    ...poll,
+    tags: [],
+    resources: {},
+    shards: false,
+    release: '',
+    host: '',
+    pid: 0,
+    version: '',
+    max_tasks: 1,
+    wait: 0,
+  };
 
   it('gets a task whose start is being committed when its wait ends, and leaves it unbegun when it goes', async () => {
     const [fixture] = await start();

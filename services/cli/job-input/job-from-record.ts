@@ -5,13 +5,11 @@ import { newId } from '../../../shared/ids.js';
 import { mapSecrets } from '../../../shared/job/built-in-jobs.js';
 import { checkJob } from '../../../shared/job/check-job.js';
 import { hiddenValue } from '../../../shared/job/hidden-value.js';
-import { fieldsWhere } from '../../../shared/job/job-fields.js';
-import { parseInstant } from '../../../shared/schedule/instant.js';
+import { withTimes } from '../../../shared/job/library/written-times.js';
 import { ExactNumber, stringifyExactly } from '../../../shared/text/exact-json.js';
 import type { JobRecord } from './job-records.js';
 import { UsageError } from '../usage-error.js';
 
-const timeFields = fieldsWhere(({ form }) => form === 'time');
 const base64Pattern = /^[A-Za-z0-9+/]*={0,2}$/;
 /** Maximum nesting of lists and objects. Much deeper nesting overflows the stack of JSON.stringify. */
 export const maxDepth = 500;
@@ -89,25 +87,6 @@ function refuseListOutput(raw: unknown, place: string): void {
           `lts job list --state WAITING,READY -o json | jq '[.[].job] | reverse'. Ended jobs would run again, and the job of a scheduled run is the whole schedule`,
         ];
   throw new WrongFileError(`${place} is ${shown}, as a list prints it; submit only its job: ${advice}`);
-}
-
-/** Converts times in ISO 8601 to milliseconds. Throws INVALID_ARGUMENT for a date without a time and a zone. */
-function withTimes(job: object, fields: readonly string[] = timeFields): object {
-  let converted = job as Record<string, unknown>;
-  const period = converted['data_period'];
-  if (period instanceof Object) converted = { ...converted, data_period: withTimes(period, ['from', 'until']) };
-  for (const field of fields) {
-    const value = converted[field];
-    if (typeof value !== 'string' || !/^\d{4}-/.test(value)) continue;
-    const time = /T/i.test(value) ? parseInstant(value) : undefined;
-    if (time === undefined)
-      throw new LtsError(
-        'INVALID_ARGUMENT',
-        `${field} is not an exact moment; give the time and its zone, such as 2026-12-31T23:00:00Z`,
-      );
-    converted = { ...converted, [field]: time };
-  }
-  return converted;
 }
 
 interface PayloadForms {

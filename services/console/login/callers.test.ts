@@ -28,6 +28,7 @@ describe('the limits of a caller', () => {
       'TaskService/TakeTasks',
       'TaskService/ExtendTask',
       'TaskService/EndTask',
+      'TaskService/ExchangeTasks',
     ];
     expect(Object.keys(limitsOf(callerWith('administer'))).filter((name) => !ofWorkers.includes(name))).toEqual([]);
     expect(limitsOf({ name: '', token: undefined, rights: undefined, key: '' })).toEqual({});

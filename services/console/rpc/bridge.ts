@@ -1,13 +1,13 @@
 import { type Context, Hono } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
 import { isChange } from '../../../shared/access/rpc-row.js';
-import { rpcAt } from '../../../shared/access/rpc-table.js';
+import { mayWait, rpcAt } from '../../../shared/access/rpc-table.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { maxMessageBytes } from '../../../shared/grpc/options.js';
-import { parseExactly } from '../../../shared/text/exact-json.js';
 import type { Sessions } from '../login/session.js';
 import type { Gateway } from './gateway.js';
 import { unaryMethods } from './methods.js';
+import { parseRequest } from './parse-request.js';
 
 /** Maximum request size. Base64 in JSON is a third longer than its bytes. */
 const maxBodyBytes = Math.ceil((maxMessageBytes * 4) / 3);
@@ -30,7 +30,7 @@ export function bridge(gateway: Gateway, sessions: Sessions, onChange: () => voi
     await sessions.callerOf(context);
     readContentType(context);
     const { jobYaml } = await import('./job-yaml.js');
-    return context.json({ yaml: jobYaml(parseJson(await context.req.text())) });
+    return context.json({ yaml: jobYaml(parseRequest(await context.req.text())) });
   });
   app.post('/:service{lts\\.v1\\.\\w+}/:method', limited, async (context) => {
     const { service, method: name } = context.req.param();
@@ -39,13 +39,12 @@ export function bridge(gateway: Gateway, sessions: Sessions, onChange: () => voi
       throw new LtsError('UNSUPPORTED', `there is no unary method ${service}/${name}; streams need gRPC`);
     const isJson = readContentType(context) === 'application/json';
     const request = isJson
-      ? method.encode(parseJson(await context.req.text()))
+      ? method.encode(parseRequest(await context.req.text()))
       : Buffer.from(await context.req.arrayBuffer());
     if (method.path === renewPath && context.req.header('authorization') === undefined)
       throw new LtsError('UNSUPPORTED', 'the console itself renews the sessions of browsers; send a token as header');
     const rpc = rpcAt(method.path);
-    // A call that waits ends with its caller. A poll would otherwise take tasks for nobody.
-    const signal = rpc?.waitField === undefined ? undefined : context.req.raw.signal;
+    const signal = mayWait(rpc) ? context.req.raw.signal : undefined;
     const options = { token: sessions.tokenOf(context), timeoutMs: readTimeout(context), signal };
     const response =
       rpc?.effect === 'login'
@@ -74,13 +73,4 @@ function readTimeout(context: Context): number | undefined {
   if (given === undefined) return undefined;
   if (!/^\d{1,10}$/.test(given)) throw new LtsError('INVALID_ARGUMENT', 'connect-timeout-ms is not a number');
   return Number(given);
-}
-
-function parseJson(text: string): unknown {
-  try {
-    // The numbers of a payload keep all their digits.
-    return text.includes('payload_json') ? parseExactly(text) : JSON.parse(text === '' ? '{}' : text);
-  } catch (error) {
-    throw new LtsError('INVALID_ARGUMENT', 'the request is not JSON', { cause: error });
-  }
 }

@@ -1,7 +1,10 @@
 import { type DescField, type DescMessage, ScalarType } from '@bufbuild/protobuf';
 import { LtsError } from '../../../shared/errors/lts-error.js';
+import { withBuiltInType } from '../../../shared/job/built-in-jobs.js';
+import { withDelay, withEndlessRepeat } from '../../../shared/job/library/shorthands.js';
+import { withTimes } from '../../../shared/job/library/written-times.js';
 import { durationFields } from '../../../shared/job/new-fields.js';
-import { ExactNumber, stringifyExactly } from '../../../shared/text/exact-json.js';
+import { ExactNumber } from '../../../shared/text/exact-json.js';
 import { parseDuration } from '../../../shared/time/duration.js';
 
 type Members = Record<string, unknown>;
@@ -9,30 +12,67 @@ type Members = Record<string, unknown>;
 const durationNames: ReadonlySet<string> = new Set([...durationFields, 'wait', 'lease']);
 
 /**
- * Converts a message as people write it to the JSON of protobuf: it may have `payload_json`, durations such as "30s" and
- * enum values without their prefix. Anything invalid is left to the decoder. Throws INVALID_ARGUMENT.
+ * Converts a message of `parseRequest` to the JSON of protobuf. It may have the forms of files and of the Node.js client,
+ * such as "30s", short enum values and `after: "load"`. Anything invalid is left to the decoder. Throws INVALID_ARGUMENT.
  */
 export function canonicalJson(type: DescMessage, json: unknown): unknown {
-  if (typeof json !== 'object' || json === null || Array.isArray(json) || json instanceof ExactNumber) return json;
-  const members = type.typeName === 'lts.v1.Job' ? withPayload(json as Members) : { ...(json as Members) };
-  for (const field of type.fields)
-    for (const name of new Set([field.name, field.jsonName])) {
-      const value = members[name];
-      if (value === undefined || field.fieldKind === 'map') continue;
-      members[name] = Array.isArray(value) ? value.map((each) => valueOf(field, each)) : valueOf(field, value);
-    }
+  if (type.typeName === 'lts.v1.Edge' && typeof json === 'string') return { step: json };
+  if (!hasMembers(json)) return json;
+  const members = type.typeName === 'lts.v1.Job' ? expandJob(json) : { ...json };
+  for (const [name, value] of Object.entries(members)) {
+    const field = type.fields.find((each) => each.name === name || each.jsonName === name);
+    if (field === undefined) continue;
+    if (field.fieldKind === 'map') members[name] = mapOf(field, value);
+    else if (Array.isArray(value)) members[name] = value.map((each) => valueOf(field, each));
+    else if (field.message?.typeName === 'lts.v1.Edge' && typeof value === 'string') members[name] = [{ step: value }];
+    else members[name] = valueOf(field, value);
+  }
   return members;
 }
 
-function withPayload({ payload_json: json, ...job }: Members): Members {
-  if (json === undefined) return job;
-  if (job['payload']) throw new LtsError('INVALID_ARGUMENT', 'the job has payload and payload_json; give only one');
-  const payload = Buffer.from(stringifyExactly(json)).toString('base64');
-  return { ...(!('contentType' in job) && { content_type: 'application/json' }), ...job, payload };
+function hasMembers(json: unknown): json is Members {
+  return typeof json === 'object' && json !== null && !Array.isArray(json) && !(json instanceof ExactNumber);
+}
+
+function expandJob(given: Members): Members {
+  const job = withPayload(withDelay(withTimes(given)) as Members);
+  withBuiltInType(job);
+  return job;
+}
+
+function withPayload({ payload_json: json, payload_text: plain, ...job }: Members): Members {
+  const forms = [json, plain ?? undefined].filter((form) => form !== undefined);
+  if (forms.length === 0) return job;
+  if (job['payload'] || forms.length > 1)
+    throw new LtsError('INVALID_ARGUMENT', 'the job has more than one of payload, payload_text and payload_json');
+  if (typeof forms[0] !== 'string')
+    throw new LtsError('INVALID_ARGUMENT', 'payload_text is not a text; give JSON as payload_json');
+  const typed = 'contentType' in job ? {} : { content_type: json === undefined ? 'text/plain' : 'application/json' };
+  return { ...typed, ...job, payload: Buffer.from(forms[0]).toString('base64') };
+}
+
+function mapOf({ name }: DescField, map: unknown): unknown {
+  if (!hasMembers(map)) return map;
+  const entries = Object.entries(map).map(([key, given]): [string, unknown] => {
+    // The parser cannot tell this key of a map from the member of a job.
+    const value: unknown = key === 'payload_json' ? JSON.parse(String(given)) : given;
+    return [key, name === 'resources' ? textOf(value) : value];
+  });
+  return Object.fromEntries(entries);
+}
+
+function textOf(value: unknown): unknown {
+  if (value instanceof ExactNumber) return value.text;
+  return typeof value === 'number' || typeof value === 'boolean' ? String(value) : value;
 }
 
 function valueOf(field: DescField, value: unknown): unknown {
+  // In the job of an update, a missing count means that it stays.
+  const isNewJob = field.parent.name.startsWith('SubmitJob') && hasMembers(value);
+  if (field.message && isNewJob && !('repeatCount' in value || 'dailyWindow' in value))
+    return canonicalJson(field.message, withEndlessRepeat(value));
   if (field.message !== undefined) return canonicalJson(field.message, value);
+  if (field.name === 'equals') return textOf(value);
   // The decoder reads a number of any kind from a string, and refuses one that does not fit.
   if (value instanceof ExactNumber && field.scalar !== ScalarType.STRING) return value.text;
   if (typeof value !== 'string') return value;

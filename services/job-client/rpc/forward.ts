@@ -1,6 +1,6 @@
 import type { Server, UntypedHandleCall } from '@grpc/grpc-js';
 import { groupIn, type Message, type Rpc, textIn } from '../../../shared/access/rpc-row.js';
-import { maxWaitMs, rpcs } from '../../../shared/access/rpc-table.js';
+import { maxWaitMs, mayWait, rpcs } from '../../../shared/access/rpc-table.js';
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import { methodNamed, requireReadable, unknownJobField } from '../../../shared/grpc/contract.js';
@@ -63,7 +63,7 @@ export function addForwarded(server: Server, handlers: Handlers, deps: ForwardDe
         name: rpc.name as UnaryName,
         request: withId(rpc, request, bytes),
         metadata,
-        signal: rpc.waitField === undefined ? undefined : callerLeft(call),
+        signal: mayWait(rpc) ? callerLeft(call) : undefined,
         isNewer: unknownJobField(request) !== undefined,
       });
       if (rpc.name !== 'AlertService/ListProblems') return answer;
@@ -88,12 +88,11 @@ function withId({ name, idField }: Rpc, request: Message, bytes: Buffer): Buffer
 }
 
 function pass(deps: ForwardDeps, rpc: Rpc, request: Message, call: OwnerCall): Promise<Buffer> {
-  const { route, timeoutMs = defaultTimeoutMs, waitField } = rpc;
+  const { route, timeoutMs = defaultTimeoutMs, waitField = '' } = rpc;
   const toOwner = (): Promise<Buffer> => {
     const key = typeof route === 'object' ? textIn(request, route.by) : groupIn(rpc, request);
     // The tracker refuses a wait outside these bounds.
-    const heldMs =
-      waitField === undefined ? 0 : Math.min(Math.max(Number(request[waitField] ?? maxWaitMs), 0), maxWaitMs);
+    const heldMs = mayWait(rpc) ? Math.min(Math.max(Number(request[waitField] ?? maxWaitMs), 0), maxWaitMs) : 0;
     return (rpc.isPoll ? pollOwner : sendToOwner)(deps, key, call, timeoutMs, heldMs) as Promise<Buffer>;
   };
   if (route === 'node') return askTrackerOfNode(deps, call, textIn(request, rpc.target?.[0]));

@@ -66,6 +66,8 @@ export function fromBytes(bytes: Buffer, sink: ResultSink, index: number, late =
     index,
     late,
     isNewer,
+    // The run of a part that is only stored here would end without it.
+    ...(job.parent && { noFailStore: true }),
   };
 }
 

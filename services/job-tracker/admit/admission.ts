@@ -33,6 +33,7 @@ import { HeldAdmits } from './held-admits.js';
 import { KnownResults, type KnownResultStore } from './known-result.js';
 import { keepsPartsSince, requireUpdated } from '../lead/require-updated.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
+import { PolledParts } from './polled-parts.js';
 import { SmallKeys } from './small-keys.js';
 import { countLateArrival, toAdmit } from './to-admit.js';
 import { type Adder, toPart, toPartOf } from './to-part.js';
@@ -62,6 +63,7 @@ export class Admission {
   readonly knownResults: KnownResults;
   readonly #typed: TypedSchedules;
   readonly #smallKeys: SmallKeys;
+  readonly #polledParts: PolledParts;
   readonly #checkId: IdCheck;
   readonly #clock: Clock;
   readonly #newId: (now: number) => string;
@@ -105,6 +107,7 @@ export class Admission {
     this.knownResults = new KnownResults(deps.store);
     this.#typed = new TypedSchedules(deps.store);
     this.#smallKeys = new SmallKeys(deps.store);
+    this.#polledParts = new PolledParts(deps.groups, deps.store);
     this.#checkId = deps.checkId;
     this.#clock = deps.clock;
     this.#newId = deps.newId;
@@ -188,6 +191,11 @@ export class Admission {
       if (id !== '') this.#checkId(id, now, fromFailStore);
       const partition = this.#ownership.require(job.node_group);
       if (this.#view.older.length > 0) this.#requireUpdated(job);
+      const completing = this.#polledParts.complete(job, bytes)?.then(
+        (part) => this.#admit(part, fromFailStore, settle),
+        (error: unknown) => settle(refusal(id, toLtsError(error))),
+      );
+      if (completing) return;
       if (job.parent && job.wait?.signal) return this.#admitWait(job, bytes, settle);
       if (job.parent && (job.parent.repeats || job.repeats)) return void this.#admitKnownPart(job, bytes, settle);
       if (job.parent) return this.#admitPart(toPart(job, bytes, partition, now, this.#groups), now, settle);

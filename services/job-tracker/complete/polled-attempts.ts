@@ -6,15 +6,17 @@ import type { StopReason__Output } from '../../../shared/grpc/generated/lts/v1/S
 import type { TaskResult__Output } from '../../../shared/grpc/generated/lts/v1/TaskResult.js';
 import { timedOut } from '../../../shared/job/failure-output.js';
 import type { Clock } from '../../../shared/time/clock.js';
+import type { Dispatcher } from '../dispatch/dispatcher.js';
 import type { Lease, Leases } from '../dispatch/leases.js';
 import type { WorkerDirectory } from '../dispatch/worker-directory.js';
 import type { Ownership } from '../lead/ownership.js';
 import type { Execution, OwnedGroups, OwnedPartition } from '../queue/owned-groups.js';
+import type { RunParts } from './run-parts.js';
 import { type LogIntake, recordProgress } from './take-logs.js';
 import type { ResultIntake } from './take-results.js';
 
 /** The fields with which both calls name an attempt, and its log lines. */
-export type AttemptReport = Omit<ExtendTaskRequest__Output, 'progress' | 'text'>;
+export type AttemptReport = Omit<ExtendTaskRequest__Output, 'progress' | 'text' | 'waiting'>;
 
 export interface PolledDeps {
   groups: OwnedGroups;
@@ -23,6 +25,8 @@ export interface PolledDeps {
   leases: Leases;
   results: ResultIntake;
   logs: LogIntake;
+  runParts: Pick<RunParts, 'waits'>;
+  dispatcher: Pick<Dispatcher, 'slotsChanged'>;
   clock: Clock;
 }
 
@@ -42,6 +46,11 @@ export async function extendTask(deps: PolledDeps, request: ExtendTaskRequest__O
   const { execution, lease } = held;
   if (!leases.renew(lease)) lease.knowsTimeout = true;
   if (request.progress !== 0 || request.text !== '') recordProgress(execution, request);
+  if (request.waiting && !execution.waitsForParts) {
+    deps.runParts.waits(execution);
+    deps.directory.find(execution.worker)?.executions.unbook(execution);
+    deps.dispatcher.slotsChanged(execution.nodeGroup);
+  }
   if (!leases.mayPromise(owned.confirmedAt)) throw unconfirmed(request);
   await storeLogs(deps, request);
   if (execution.finishing) return 'STOP_REASON_OVER';
@@ -79,7 +88,10 @@ interface HeldAttempt {
 }
 
 /** Returns the partition of the group, also while it is being handed over. */
-function partitionOf({ groups, ownership }: PolledDeps, { node_group: group }: AttemptReport): OwnedPartition {
+export function partitionOf(
+  { groups, ownership }: PolledDeps,
+  { node_group: group }: { node_group: string },
+): OwnedPartition {
   const owned = groups.partitions.get(groups.partitionOf(group));
   if (owned === undefined) throw ownership.notOwner(group);
   return owned;

@@ -1,5 +1,6 @@
+import { fixedPeriodOf } from '../../../shared/calendar/data-period.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
-import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import { decodeJob, encodeJob, readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import type { TakeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/TakeTasksRequest.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
@@ -53,11 +54,13 @@ export class PollingWorkers {
     this.#polls.add(request.node_group);
     try {
       const [worker, stream] = this.#join(request, address);
-      worker.info.release = request.release;
-      worker.info.workThreads = worker.executions.size + stream.wanted + request.max_tasks;
+      const { release, host, pid, version } = request;
+      let workThreads = stream.wanted + request.max_tasks;
+      for (const { finishing, waitsForParts } of worker.executions) if (!finishing && !waitsForParts) workThreads++;
+      worker.info = { workThreads, host, pid, version, release, address };
       const tasks = await stream.poll(request.max_tasks, request.wait, left);
       stream.session.heardAt = this.#deps.clock.monotonic();
-      return tasks;
+      return tasks.map(withFixedPeriod);
     } finally {
       this.#polls.remove(request.node_group);
     }
@@ -127,6 +130,14 @@ export class PollingWorkers {
 /** Returns the result of a step or shard that must not run again. No caller is relied on to know that field. */
 function knownResultOf({ job }: RawTask): string | undefined {
   return decodeJob(job).known_result;
+}
+
+/** Adds the bounds to the period of a job, so that no caller needs to compute them. */
+function withFixedPeriod(task: RawTask): RawTask {
+  const { data_period: period, time_zone: zone, root_run: root } = readGivenFields(task.job);
+  if (!period) return task;
+  const fixed = fixedPeriodOf(period, zone, root?.scheduled_time ?? Number(task.scheduled_time));
+  return { ...task, job: Buffer.concat([task.job, encodeJob({ data_period: { ...period, ...fixed } })]) };
 }
 
 /** A count for each group, within `pollLimits`. */

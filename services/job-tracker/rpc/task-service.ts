@@ -2,6 +2,7 @@ import type { UntypedHandleCall } from '@grpc/grpc-js';
 import { originOf } from '../../../shared/access/passed-caller.js';
 import { maxWaitMs } from '../../../shared/access/rpc-table.js';
 import type { EndTaskRequest__Output } from '../../../shared/grpc/generated/lts/v1/EndTaskRequest.js';
+import type { ExchangeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/ExchangeTasksRequest.js';
 import type { TakeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/TakeTasksRequest.js';
 import { callerLeft, type Handlers } from '../../../shared/grpc/handlers.js';
 import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
@@ -10,13 +11,15 @@ import { refuse, requestTime, shortText, texts, whole } from '../../../shared/jo
 import { groupCheck } from '../../../shared/job/job-names.js';
 import { resourcesCheck } from '../../../shared/job/resources.js';
 import { maxSleepMs } from '../../../shared/job/run-state.js';
-import { type AttemptReport, endTask, extendTask, type PolledDeps } from '../complete/polled-attempts.js';
+import { type AttemptReport, endTask, extendTask, partitionOf, type PolledDeps } from '../complete/polled-attempts.js';
 import { reportedOutcomes } from '../complete/take-results.js';
 import type { PollingWorkers, PollRequest } from '../dispatch/polling-workers.js';
+import type { RawTask } from '../dispatch/worker-session.js';
 import type { ClusterView } from '../lead/cluster-view.js';
 import type { Ownership } from '../lead/ownership.js';
 import { requireVersion } from '../lead/require-updated.js';
 import type { Releases } from '../statistics/releases.js';
+import { exchangeTasks, type Reports } from './exchange-tasks.js';
 
 export type TaskDeps = PolledDeps & {
   pollers: PollingWorkers;
@@ -25,6 +28,8 @@ export type TaskDeps = PolledDeps & {
   releases: Releases;
 };
 
+type PollCall = Parameters<typeof originOf>[0] & Parameters<typeof callerLeft>[0];
+
 /** First release whose trackers keep leases. An older owner would lose the attempts after its grace time. */
 const leasesSince = '0.21.0';
 const leaseMs = { min: 5_000, usual: 60_000, max: 12 * 3_600_000 };
@@ -32,14 +37,14 @@ const maxLogLines = 1_000;
 
 /** Serves TaskService. Jobs leave as their bytes. */
 export function taskService(handlers: Handlers, deps: TaskDeps): Record<string, UntypedHandleCall> {
-  const TakeTasks = handlers.unary<TakeTasksRequest__Output, object>(async (request, call) => {
+  const take = async (request: TakeTasksRequest__Output, call: PollCall): Promise<RawTask[]> => {
     const poll = checkPoll(request);
     deps.ownership.require(poll.node_group);
     requireVersion('TakeTasks', leasesSince, deps.view.versions);
     deps.releases.seen(poll.node_group, poll.release);
-    return { tasks: await deps.pollers.take(poll, originOf(call).address, callerLeft(call)) };
-  }) as UntypedHandleCall;
-  const reports = unaryHandlers<'TaskService', 'TakeTasks'>(handlers, {
+    return deps.pollers.take(poll, originOf(call).address, callerLeft(call));
+  };
+  const reports: Reports = {
     ExtendTask: async (request) => {
       checkReport(request);
       return { stop: await extendTask(deps, request) };
@@ -49,8 +54,19 @@ export function taskService(handlers: Handlers, deps: TaskDeps): Record<string, 
       checkEnd(request);
       return { was_over: await endTask(deps, request) };
     },
-  });
-  return { TakeTasks, ...reports };
+  };
+  return {
+    ...unaryHandlers<'TaskService', 'TakeTasks' | 'ExchangeTasks'>(handlers, reports),
+    TakeTasks: handlers.unary<TakeTasksRequest__Output, object>(async (request, call) => ({
+      tasks: await take(request, call),
+    })) as UntypedHandleCall,
+    ExchangeTasks: handlers.unary<ExchangeTasksRequest__Output, object>((request, call) => {
+      checkNode(request);
+      // The gateway finds the owner only by an error of the whole call.
+      partitionOf(deps, request);
+      return exchangeTasks(request, reports, (poll) => take(poll, call), deps.clock);
+    }) as UntypedHandleCall,
+  };
 }
 
 function checkNode({ node_group: group, node_id: nodeId }: Pick<AttemptReport, 'node_group' | 'node_id'>): void {
@@ -68,7 +84,7 @@ function checkPoll(request: TakeTasksRequest__Output): PollRequest {
   texts(1_000)(types, 'types');
   texts(100)(poll.tags, 'tags');
   resourcesCheck(poll.resources, 'resources');
-  shortText(poll.release, 'release');
+  for (const name of ['release', 'host', 'version'] as const) shortText(poll[name], name);
   whole(1, 100, '')(poll.max_tasks, 'max_tasks');
   whole(0, maxWaitMs, ' (milliseconds)')(poll.wait, 'wait');
   whole(leaseMs.min, leaseMs.max, ' (milliseconds), which is 5 seconds to 12 hours')(poll.lease, 'lease');

@@ -17,7 +17,12 @@ export function withEndlessRepeat<T>(given: T): T {
 
 /** Expands what only the libraries accept in a job: `delay`, and a `repeat_interval` alone. Throws INVALID_ARGUMENT. */
 export function withShorthands<T>(given: T): T {
-  const job = withEndlessRepeat(given) as Values | null | undefined;
+  return withDelay(withEndlessRepeat(given));
+}
+
+/** Converts `delay` to `trigger_time`. Throws INVALID_ARGUMENT. */
+export function withDelay<T>(given: T): T {
+  const job = given as Values | null | undefined;
   if (job?.['delay'] === undefined || job['delay'] === null) return job as T;
   const { delay, ...fields } = job;
   if (fields['trigger_time']) refuse('delay', delay, 'the job has trigger_time; give only one');

@@ -31,6 +31,7 @@ const effective: Partial<Record<MethodName, object>> = {
   'TaskService/TakeTasks': { node_id: 'chosen', types: ['default'], wait: 0 },
   'TaskService/ExtendTask': { ...polledAttempt, progress: 0.5 },
   'TaskService/EndTask': { ...polledAttempt, outcome: 'ATTEMPT_OUTCOME_FAILED', message: 'chosen' },
+  'TaskService/ExchangeTasks': { node_id: 'chosen', poll: { types: ['default'], wait: 0 } },
   'ScheduleService/UpdateSchedule': { job: { ext_params: { day: 'chosen' } } },
   'ScheduleService/ApplyDefinitions': { owner: 'app', revision: 2 },
   'ScheduleService/ListAppliedGroups': { owner: 'app' },
@@ -45,7 +46,8 @@ const effective: Partial<Record<MethodName, object>> = {
 
 /** Fields with names that a group makes up and keeps. It would read a foreign id back from them, as if that had leaked. */
 const ownNames: Partial<Record<string, readonly string[]>> = {
-  'TaskService/TakeTasks': ['node_id', 'tags', 'release'],
+  'TaskService/TakeTasks': ['node_id', 'tags', 'release', 'host', 'version'],
+  'TaskService/ExchangeTasks': ['node_id'],
   'AdminService/SetKeyLimits': ['limit_key'],
 };
 

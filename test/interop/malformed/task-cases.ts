@@ -37,6 +37,17 @@ export const taskRpcs: Record<string, RequestRpc> = {
       taken('the longest lease', { ...poll, lease: 43_200_000 }),
     ],
   },
+  'TaskService/ExchangeTasks': {
+    type: 'ExchangeTasksRequest',
+    valid: () => ({ ...node, poll, ends: [end], extends: [attempt] }),
+    cases: [
+      refused('nothing', {}, /node_group is ""/),
+      refused('a poll without types', { ...node, poll: { wait: 0 } }, /types is a list of 0/),
+      refused('a poll for another group', { ...node, poll: { ...poll, node_group: 'other' } }, /leave it out/),
+      refused('1,001 ends', { ...node, ends: Array(1_001).fill(end) }, /ends is a list of 1001/),
+      refused('10,001 lines', { ...node, extends: [{ logs: Array(10_001).fill({ text: 'x' }) }] }, /10001 lines/),
+    ],
+  },
   'TaskService/ExtendTask': { type: 'ExtendTaskRequest', valid: () => attempt, cases: attemptCases(attempt) },
   'TaskService/EndTask': {
     type: 'EndTaskRequest',

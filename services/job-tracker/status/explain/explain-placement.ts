@@ -88,7 +88,10 @@ function whichTagsLack(tags: readonly string[], workers: readonly Worker[]): str
   if (lack(given))
     return `${none} has ${secrets.length === 1 ? `the secret ${named(secrets)}; add it` : `all of the secrets ${named(secrets)}; add them`} to the file of --secrets of a worker, and restart that`;
   const needed = tags.filter((tag) => capabilityTags.includes(tag));
-  return `${none} knows all fields of the job and its steps (${named(needed)}); update the workers`;
+  const advice = workers.some(({ polls }) => polls)
+    ? 'update the library of the workers, or poll with these tags if your code reads the fields'
+    : 'update the workers';
+  return `${none} knows all fields of the job and its steps (${named(needed)}); ${advice}`;
 }
 
 function whyBusy(rule: PlacementRule, fitting: readonly Worker[], workers: GroupWorkers): string {
