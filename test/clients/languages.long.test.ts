@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -6,10 +5,8 @@ import { startStandalone } from '../../services/standalone/app.js';
 import { standaloneSettings } from '../../services/standalone/config.js';
 import { loadSettings } from '../../shared/config/load-settings.js';
 import { silentLogger } from '../../shared/log/logger.js';
-import { packageRoot } from '../../shared/package-root.js';
-import { stateOf, Suite } from '../kinds/suite.js';
+import { Suite } from '../kinds/suite.js';
 import { createAccess } from '../kit/access-folder.js';
-import { eventually } from '../kit/eventually.js';
 import { ServiceProcess } from '../kit/service-process.js';
 import { systemPart } from '../kit/system-parts.js';
 import { exampleOf, Program, python, pythonFolder, pythonWorker } from './programs.js';
@@ -17,44 +14,6 @@ import { exampleOf, Program, python, pythonFolder, pythonWorker } from './progra
 const suite = new Suite();
 beforeAll(() => suite.start('sqlite', { hasConsole: true }));
 afterAll(() => suite.stop());
-
-const examples: Record<string, (...args: string[]) => Program> = {
-  go: (...args) => {
-    const binary = join(suite.folder, 'go-worker');
-    const env = { ...process.env, GOCACHE: join(suite.folder, 'go-cache'), CGO_ENABLED: '0' };
-    for (const words of [['vet'], ['build', '-o', binary]])
-      execFileSync(systemPart('go'), [...words, join(packageRoot, 'clients/go/worker.go')], { env });
-    return new Program(binary, args);
-  },
-  java: (...args) => {
-    const source = join(packageRoot, 'clients/java/Worker.java');
-    return new Program(join(dirname(systemPart('javac')), 'java'), ['-cp', systemPart('gson'), source, ...args]);
-  },
-};
-
-it.each(Object.entries(examples))(
-  'the example for %s runs, extends, cancels and ends on SIGTERM',
-  async (group, start) => {
-    const worker = start(suite.consoleUrl.replace(/\/$/, ''), group);
-    const work = { node_group: group, type: 'shout' };
-    const executing = async (task: string, payload: string): Promise<{ instance_id: string }> => {
-      const name = { instance_id: await suite.submit(task, { ...work, payload }) };
-      await eventually(async () => stateOf(await suite.client.get(name)) === 'EXECUTING');
-      return name;
-    };
-    expect((await suite.run('good', { ...work, payload: 'héllo' })).message).toBe('HÉLLO');
-    const empty = await suite.run('bad', work);
-    expect([stateOf(empty), empty.message]).toEqual(['FAILED', expect.stringContaining('nothing to shout')]);
-    const cancelled = await executing('cancelled', '3600s');
-    await suite.client.cancel(cancelled);
-    expect(await suite.ended(cancelled.instance_id)).toMatchObject({ state: 'INSTANCE_STATE_CANCELLED', attempt: 1 });
-    // The job is longer than the lease of 30 s.
-    const long = await executing('long', '35s');
-    worker.child.kill('SIGTERM');
-    await worker.exited;
-    expect(await suite.client.get(long)).toMatchObject({ message: '35S', attempt: 1 });
-  },
-);
 
 it('the loop with curl and jq is a worker, and payloads stay text', async () => {
   const PATH = [systemPart('curl'), systemPart('jq'), '/bin/sh'].map((path) => dirname(path)).join(':');

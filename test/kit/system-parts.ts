@@ -27,6 +27,31 @@ const brewPrefixes = ['/opt/homebrew', '/usr/local', '/home/linuxbrew/.linuxbrew
 const inBrew = (path: string): string[] => brewPrefixes.map((prefix) => join(prefix, path));
 const programFolders = ['/usr/bin', '/usr/sbin', ...inBrew('bin'), ...inBrew('sbin')];
 const linuxOnly = 'run the tests on Linux';
+const debianOnly = `${linuxOnly} with Debian's packages`;
+const mavenPlugins = ['antrun', 'compiler', 'install', 'jar', 'resources'];
+
+/** Jars in the folder of the part `grpc_java`. */
+export const grpcJars: readonly string[] = [
+  ...['api', 'context', 'core', 'netty', 'protobuf', 'protobuf-lite', 'stub'].map((name) => `grpc-${name}`),
+  ...[
+    'buffer',
+    'codec',
+    'codec-http',
+    'codec-http2',
+    'common',
+    'handler',
+    'handler-proxy',
+    'resolver',
+    'transport',
+  ].map((name) => `netty-${name}`),
+  'geronimo-annotation-1.3-spec',
+  'gson',
+  'guava',
+  'jctools-core',
+  'jsr305',
+  'perfmark-api',
+  'protobuf',
+].map((name) => `${name}.jar`);
 
 const entriesOf = (folder: string): string[] => {
   try {
@@ -44,6 +69,12 @@ const file =
   (...names: string[]): SystemPart['findIn'] =>
   (folder) =>
     names.map((name) => join(folder, name)).find((path) => existsSync(path));
+
+/** Finds a folder that has all of these entries. */
+const folderWith =
+  (...names: string[]): SystemPart['findIn'] =>
+  (folder) =>
+    names.every((name) => file(name)(folder)) ? folder : undefined;
 
 /** Finds a program that succeeds with these arguments. */
 const working =
@@ -151,14 +182,63 @@ export const systemParts = {
     title: 'a Java compiler',
     findIn: file('javac'),
     packages: { 'apt-get': 'default-jdk-headless', dnf: 'java-latest-openjdk-devel', brew: 'openjdk' },
+  },
+  grpc_java: {
+    title: 'the jars of gRPC, with their dependencies',
+    findIn: folderWith(...grpcJars),
+    folders: ['/usr/share/java'],
+    packages: {
+      'apt-get': [
+        'grpc',
+        'protobuf',
+        'perfmark',
+        'netty',
+        'guava',
+        'google-gson',
+        'jsr305',
+        'geronimo-annotation-1.3-spec',
+      ]
+        .map((name) => `lib${name}-java`)
+        .join(' '),
+    },
+    otherwise: debianOnly,
+  },
+  grpc_java_plugin: {
+    title: "protoc's gRPC plugin for Java",
+    findIn: file('grpc_java_plugin', 'protoc-gen-grpc-java'),
+    packages: { 'apt-get': 'protobuf-compiler-grpc-java-plugin' },
+    otherwise: debianOnly,
+  },
+  maven: { title: 'Maven', findIn: file('mvn'), packages: everywhere('maven'), longOnly: true },
+  maven_repo: {
+    title: "Debian's Maven repository, with the usual plugins",
+    findIn: folderWith(
+      ...[...mavenPlugins, 'surefire'].map((name) => `org/apache/maven/plugins/maven-${name}-plugin`),
+      'com/google/api/grpc/proto-google-common-protos',
+      'org/codehaus/mojo/animal-sniffer-annotations',
+    ),
+    folders: ['/usr/share/maven-repo'],
+    packages: {
+      'apt-get': [
+        ...mavenPlugins.map((name) => `libmaven-${name}-plugin-java`),
+        'libsurefire-java libgoogle-common-protos-java libanimal-sniffer-java',
+      ].join(' '),
+    },
+    otherwise: debianOnly,
     longOnly: true,
   },
-  gson: {
-    title: 'the jar of Gson',
-    findIn: file('gson.jar'),
-    folders: ['/usr/share/java', '/usr/share/java/google-gson'],
-    packages: { 'apt-get': 'libgoogle-gson-java', dnf: 'google-gson' },
-    otherwise: 'save the jar of com.google.code.gson as gson.jar',
+  grpc_go: {
+    title: 'the sources of gRPC for Go',
+    findIn: folderWith('src/google.golang.org/grpc', 'src/github.com/golang/protobuf/proto/wrappers.go'),
+    folders: ['/usr/share/gocode'],
+    packages: { 'apt-get': 'golang-google-grpc-dev golang-google-protobuf-dev golang-github-golang-protobuf-1-5-dev' },
+    otherwise: debianOnly,
+    longOnly: true,
+  },
+  grpc_go_plugins: {
+    title: "protoc's plugins for Go",
+    findIn: folderWith('protoc-gen-go', 'protoc-gen-go-grpc'),
+    packages: { 'apt-get': 'protoc-gen-go protoc-gen-go-grpc', brew: 'protoc-gen-go protoc-gen-go-grpc' },
     longOnly: true,
   },
   protoc: {
