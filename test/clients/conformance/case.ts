@@ -1,0 +1,55 @@
+import type { ServerKind } from './server.js';
+import type { Stage } from './stage.js';
+
+/** Optional features of a library. The head of `suite.ts` has the actions that belong to them. */
+export type Ability =
+  | 'outcomes'
+  | 'checkpoints'
+  | 'logs'
+  | 'parts'
+  | 'periods'
+  | 'tls'
+  | 'submit'
+  | 'json-jobs'
+  /** Runs several jobs at once. */
+  | 'slots'
+  /** Stops its runners after the grace time, and gives their jobs back. */
+  | 'grace'
+  /** Works with servers that lack ExchangeTasks. */
+  | 'older-server'
+  /** Frees the slot of a runner that ignores a stop. */
+  | 'abandons'
+  /** Kills such a runner, with its child processes. */
+  | 'kills';
+
+/** A library under test. */
+export interface Library {
+  name: string;
+  /** Returns the command line of the test program. It is called after the `beforeAll` hooks of the file. */
+  program: () => readonly string[];
+  /** Environment variables besides PATH. */
+  env?: Record<string, string>;
+  transport: 'json' | 'grpc' | 'stream';
+  abilities: readonly Ability[];
+}
+
+/** Options of a case that has a worker of its own. */
+export interface Setup {
+  slots?: number;
+  lease?: number;
+  grace?: number;
+  hasProxy?: boolean;
+  /** Gives the case a server of its own. */
+  server?: ServerKind;
+}
+
+/** One case of the suite. */
+export interface Case {
+  name: string;
+  needs?: readonly Ability[];
+  /** Whether only the long tests run it. */
+  isLong?: boolean;
+  /** Cases without it share one worker, so their task ids must differ. */
+  setup?: Setup;
+  play: (stage: Stage) => Promise<void>;
+}

@@ -1,0 +1,87 @@
+/*
+ * The conformance suite for worker libraries. Each library supplies a test program, and a test file that calls
+ * `describeConformance`. `node-program.ts` is the model.
+ *
+ * Command line: `PROGRAM work OPTIONS` or `PROGRAM submit OPTIONS`. OPTIONS is one JSON object:
+ *   address   the console's URL (json), or HOST:PORT of the gateway (grpc) or of the tracker (stream)
+ *   group     the node group
+ *   effects   path of the effects file
+ *   slots     number of jobs at once; a program without the ability `slots` may run one
+ *   lease     milliseconds
+ *   grace     milliseconds that running jobs get after SIGTERM
+ *   access    only with TLS: a folder with `ca.crt` and `token`
+ *
+ * `submit` reads one job as JSON from standard input, submits it and exits with 0. The job has `task_id`, `node_group`,
+ * `type`, and `payload` as plain text. With the ability `json-jobs` it may have `payload_json` or `workflow` instead.
+ *
+ * `work` runs two job types until SIGTERM. Their runners append lines `EVENT TASK_ID ATTEMPT` to the effects file, each
+ * with one write: `start` first, `tick` as below, and `done` just before they return a result (not before they throw).
+ *   Type `echo` returns its payload in lower-case hex.
+ *   Type `obey` has a JSON payload, and acts on its member `do`:
+ *     return   returns `text`, or null if there is none
+ *     throw    throws an ordinary error whose message is `text`, repeated `count` times
+ *     crash    does the worst short of an exit: a panic, an Error of Java, a SystemExit
+ *     hold     notes `tick` every 100 ms until the file EFFECTS.TASK_ID exists, then returns "released". When the library
+ *              asks it to stop, it ends without `done`, in the usual way of the language
+ *   and with the ability in brackets:
+ *     fail     [outcomes] ends as FAILED with `text`, without a retry
+ *     later    [outcomes] in attempt 1 asks for a retry after 1 ms; then returns "again"
+ *     save     [checkpoints] without a checkpoint, saves `text` and sleeps for 1 ms; with one, returns the saved text
+ *     log      [logs] logs `count` lines "NUMBER TEXT", from 0, reports the progress 0.5, and goes on as `hold`
+ *     block    [abandons or kills] as `hold`, but ignores each request to stop
+ *     spawn    [kills] runs `/bin/sh -c TEXT` and waits for it
+ *     die      [kills] sends SIGKILL to the process in which it runs
+ *     parts    [parts] adds a part of type `obey` for each member of `parts`, which maps names to payloads. With `wait`, it
+ *              waits and returns "NAME=RESULT" of all, sorted and joined by commas; otherwise it returns "added"
+ *     period   [periods] returns "FROM UNTIL DATE" of its data period, the first two in milliseconds
+ *
+ * After each case, `Stage.judge` checks four rules: green only after the work, no two attempts at once, a finished result
+ * is stored, and the worker takes a further job.
+ */
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { sized } from '../../kit/sized.js';
+import type { Case, Library } from './case.js';
+import { faultCases } from './fault-cases.js';
+import { runnerCases } from './runner-cases.js';
+import { Server } from './server.js';
+import { Stage } from './stage.js';
+
+function applies({ needs = [], isLong, setup }: Case, { abilities, transport }: Library): boolean {
+  if ((isLong && sized(true, false)) || (setup?.hasProxy && transport === 'stream')) return false;
+  return needs.every((ability) => abilities.includes(ability));
+}
+
+/** Declares a test for each case that the library has the abilities for. */
+export function describeConformance(library: Library): void {
+  describe(`conformance of ${library.name}`, () => {
+    const servers: Server[] = [];
+    const stages: Stage[] = [];
+    const usual = new Server();
+    let shared: Promise<Stage> | undefined;
+    const open = async (setup: Case['setup'] = {}): Promise<Stage> => {
+      const server = setup.server ? new Server(setup.server) : usual;
+      const stage = new Stage(library, server, `g${stages.length}`, setup);
+      stages.push(stage);
+      if (server !== usual) {
+        servers.push(server);
+        await server.start();
+      }
+      await stage.start();
+      return stage;
+    };
+    beforeAll(() => usual.start());
+    afterAll(async () => {
+      for (const stage of stages) stage.close();
+      await Promise.all([usual, ...servers].map((server) => server.close()));
+    });
+
+    for (const { name, setup, play } of [...faultCases, ...runnerCases].filter((each) => applies(each, library)))
+      it.concurrent(name, async ({ onTestFailed }) => {
+        const stage = await (setup ? open(setup) : (shared ??= open()));
+        onTestFailed(() => void process.stderr.write(`Output of the worker in "${name}":\n${stage.output}\n`));
+        await play(stage);
+        expect(await stage.judge()).toEqual([]);
+        if (setup) stage.close();
+      });
+  });
+}

@@ -1,0 +1,20 @@
+import { fileURLToPath } from 'node:url';
+import { describeConformance } from './conformance/suite.js';
+
+describeConformance({
+  name: 'the Node.js library',
+  program: () => [process.execPath, fileURLToPath(new URL('conformance/node-program.js', import.meta.url))],
+  transport: 'stream',
+  abilities: [
+    'outcomes',
+    'checkpoints',
+    'parts',
+    'periods',
+    'tls',
+    'submit',
+    'slots',
+    'grace',
+    'older-server',
+    'abandons',
+  ],
+});
