@@ -51,7 +51,9 @@ export function pythonWorker(options: { client: object; group: string } & Record
 
 /** Returns an example of the guide, for this console. */
 export function exampleOf(file: string, consoleUrl: string): string {
-  const block = blocksOf('docs/guides/other-languages.md').find((each) => each.file === file);
+  const block = ['other-languages', 'python']
+    .flatMap((page) => blocksOf(`docs/guides/${page}.md`))
+    .find((each) => each.file === file);
   if (block === undefined) throw new Error(`the guide has no ${file}`);
   return block.text.replaceAll('http://127.0.0.1:7480', consoleUrl.replace(/\/$/, ''));
 }
