@@ -126,7 +126,7 @@ export function jobType(definition: Definition): JobType<unknown> {
     },
     runner: (run) => ({
       [type]: marked(async (context) => {
-        const returned = run(await payloadOf(payloads, context, context.instanceId), context);
+        const returned = run(await payloadOf(payloads, context), context);
         return results ? storedResult(results, returned, context) : returned;
       }),
     }),

@@ -17,6 +17,7 @@ export class MovedDays {
 
   /** Returns the open day to which a listed day is shifted, or undefined if none is near enough. */
   shifted(day: number): number | undefined {
+    if (this.#isPastEnd(day)) return undefined;
     for (let steps = 0; steps <= maxShiftDays; steps++)
       if (this.#isOpen(day + steps * this.#step)) return day + steps * this.#step;
     return undefined;
@@ -26,6 +27,7 @@ export class MovedDays {
   shiftedTo(day: number): number[] {
     let farthest = day;
     while (Math.abs(farthest - day) < maxShiftDays && !this.#isOpen(farthest - this.#step)) farthest -= this.#step;
+    if (farthest > day && this.#isPastEnd(day + 1)) farthest = day;
     const days: number[] = [];
     let listed = nextListedDay(this.#fields, Math.min(day, farthest));
     for (; listed !== undefined && listed <= Math.max(day, farthest); listed = nextListedDay(this.#fields, listed + 1))
@@ -40,6 +42,15 @@ export class MovedDays {
     for (let each = n > 0 ? first : last; each >= first && each <= last; each += Math.sign(n))
       if (this.#isOpen(each) && --left === 0) return each;
     return undefined;
+  }
+
+  /** Whether PREVIOUS would take a day from a closure of more than a year, with which a calendar stops its schedules. */
+  #isPastEnd(day: number): boolean {
+    if (this.#step > 0) return false;
+    let first = day;
+    while (day - first < maxShiftDays && !this.#isOpen(first)) first--;
+    for (let each = day; each <= first + 366; each++) if (this.#isOpen(each)) return false;
+    return true;
   }
 
   /** A day is open for a schedule only if one of the schedule's times of the day is. */

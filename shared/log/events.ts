@@ -50,6 +50,7 @@ export const events = {
   'result.odd': 'A worker reported the result of an attempt with an invalid value: check the library of the worker.',
   'follower.missing':
     'A job has succeeded, but a schedule in its `followers` has ended or was never there: correct the job.',
+  'follower.skipped': 'A job has succeeded, and a schedule in its `followers` has had the run for that period already.',
   'schedule.missed':
     'No JobTracker could fire a schedule in time: its times from the first to the last in this line are MISSED. Counting stops at 10,000 older ones.',
   'feedback.dead': 'Delivery of a result failed 20 times; the result waits for `lts feedback resend`.',

@@ -47,6 +47,9 @@ export interface Clock {
 /** Maximum delay of setTimeout, which fires at once for longer ones. Longer delays use several timers. */
 const maxTimeoutMs = 2 ** 31 - 1;
 
+/** Taken before a test framework replaces it. */
+const { setImmediate } = globalThis;
+
 export class SystemClock implements Clock {
   now(): number {
     return Date.now();

@@ -45,9 +45,17 @@ export function readJournal(checkpoint: string | undefined): Journal | undefined
 
 export type EntryState = 'SUCCEEDED' | 'FAILED' | 'TIMED_OUT' | 'RETRYING' | 'SLEEPING' | 'WAITING';
 
-export function stateOfEntry({ until, signals, error, value }: JournalEntry): EntryState {
+/** Start of the names under which waits for parts are stored, with the numbers `parts` and `failed` as value. */
+export const partsWaitPrefix = 'waitForParts #';
+
+export function hasFailedParts({ name, value }: JournalEntry): boolean {
+  return name.startsWith(partsWaitPrefix) && Number((value as { failed?: number } | undefined)?.failed) > 0;
+}
+
+export function stateOfEntry(entry: JournalEntry): EntryState {
+  const { until, signals, error, value } = entry;
   if (until !== undefined) return signals === undefined ? 'RETRYING' : signals.length > 0 ? 'WAITING' : 'SLEEPING';
-  if (error !== undefined) return 'FAILED';
+  if (error !== undefined || hasFailedParts(entry)) return 'FAILED';
   return signals?.length && value === undefined ? 'TIMED_OUT' : 'SUCCEEDED';
 }
 

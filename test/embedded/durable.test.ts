@@ -10,60 +10,11 @@ import {
   Outcome,
   Postpone,
   type RunnerContext,
-  type StepContext,
   StepFailed,
 } from '../../services/task-tracker/index.js';
 import { jobType } from '../../services/task-tracker/job-type.js';
 import { eventually } from '../kit/eventually.js';
-import { type Scene, scene } from './scene.js';
-
-const task = { task_id: 't', node_group: 'g' };
-const job = { ...task, type: 'saga' };
-
-/** Runs a step whose effect is its name, unless it is broken. */
-type Call = (name: string) => Promise<string>;
-
-interface Saga extends Scene {
-  keys: string[];
-  /** Moves the time, and returns the state and the message of the newest run. */
-  after: (time: '1s' | '1h' | '30d') => Promise<string>;
-  retry: () => Promise<unknown>;
-}
-
-async function saga(
-  body: (context: DurableContext, call: Call, effects: string[]) => unknown,
-  ...broken: string[]
-): Promise<Saga> {
-  const keys: string[] = [];
-  const workOf =
-    (name: string) =>
-    ({ key }: StepContext): string => {
-      keys.push(key);
-      if (made.broken.has(name)) throw Object.assign(new TypeError(`${name} is down`), { code: 'E_DOWN' });
-      made.effects.push(name);
-      return name;
-    };
-  const made = await scene((effects) => ({
-    saga: durable((context) => body(context, (name) => context.step(name, workOf(name)), effects)),
-  }));
-  const { lts } = made;
-  for (const name of broken) made.broken.add(name);
-  await lts.client.submit(job);
-  const after: Saga['after'] = async (time) => {
-    await lts.advance(time);
-    const { state, message } = await lts.client.get(task);
-    return `${state.replace('INSTANCE_STATE_', '')} ${message}`.trim();
-  };
-  const retry = async (): Promise<unknown> => {
-    made.broken.clear();
-    return lts.client.retry({
-      node_group: 'g',
-      instance_id: (await lts.client.get(task)).instance_id,
-      only_failed: true,
-    });
-  };
-  return { ...made, keys, after, retry };
-}
+import { type Call, job, saga, task } from './saga.js';
 
 async function order({ waitFor, sleep }: DurableContext, call: Call): Promise<void> {
   await call('charge');
@@ -190,8 +141,8 @@ it('a postponed step uses no retry, and waits for its time', async () => {
 
 it.each<[string, (context: DurableContext, call: Call) => unknown]>([
   ['is called inside step', ({ step, sleep }) => step('outer', () => sleep('inner', '1m'))],
-  ['step down failed', (_, call) => void call('down')],
-  ['step down failed', (_, call) => ['down'].forEach((name) => void call(name).then(String))],
+  ['returned before the end of step down', (_, call) => void call('down')],
+  ['returned before the end of step down', (_, call) => ['down'].forEach((name) => void call(name).then(String))],
   ['step down failed', ({ sleep }, call) => (void call('down'), sleep('pause', '10m'))],
   ['no stock', ({ step }) => step('a', () => Outcome.failed('no stock'))],
   ['give a function', ({ step }) => step('a', Promise.resolve() as never)],

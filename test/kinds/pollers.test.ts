@@ -91,7 +91,16 @@ describe.each(['sqlite', 'postgres'] as const)('a worker that polls with JSON on
     await me.call('AdminService/SetGroupLimits', { node_group, limits: { max_running: 1 } });
     const monthly = { cron_expression: '0 3 1 * *', time_zone: 'Europe/Berlin', data_period: { unit: 'MONTH' } };
     await submit('bills', monthly);
-    await suite.lts('schedule', 'trigger', '--task-id', 'bills', '--group', 'bills', '--at', '2026-04-01T03:00:00+02:00');
+    await suite.lts(
+      'schedule',
+      'trigger',
+      '--task-id',
+      'bills',
+      '--group',
+      'bills',
+      '--at',
+      '2026-04-01T03:00:00+02:00',
+    );
     const [from, until] = ['2026-03-01T00:00+01:00', '2026-04-01T00:00+02:00'].map((at) => String(Date.parse(at)));
     const data_period = { from, until, date: '2026-03-01' };
     const bill = async (outcomes: Record<string, string>): Promise<string> => {

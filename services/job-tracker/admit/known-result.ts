@@ -6,6 +6,7 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { decodeJob, encodeJob, readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
 import { fieldsWhere } from '../../../shared/job/job-fields.js';
 import { maxRepeats } from '../../../shared/job/repeats.js';
+import { retryIdOf } from '../store/retry-id.js';
 import { numberForm, partIdOf } from '../store/part-id.js';
 import { partPages } from '../queue/part-pages.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
@@ -80,6 +81,8 @@ export class KnownResults {
     const isSame =
       earlier !== undefined && contentFields.every((field) => isDeepStrictEqual(stored[field], job[field]));
     if (!isSame && !isStep) await this.#refuseShifted(job, runId);
+    const alone = isSame && !isStep && !hasSucceeded ? await this.#retriedAlone(earlier) : undefined;
+    if (alone !== undefined) return alone;
     if (earlier === undefined || (!hasSucceeded && earlier.runState === undefined)) {
       const hasRun = earlier !== undefined && earlier.attempts > 0 && stored.known_result === undefined;
       if (hasRun || isStep || depth === maxRepeats) return undefined;
@@ -92,6 +95,14 @@ export class KnownResults {
       (await (run.adders ??= this.#addersOf({ id: runId, nodeGroup: earlier.nodeGroup }))).has(earlier.id);
     if (!hasSucceeded) return stateLeftBy(earlier, hasAddedParts);
     return (await hasAddedParts()) ? undefined : earlier.message;
+  }
+
+  /** Returns the result of a failed part that was retried by its own id. Refuses it while that retry is live. */
+  async #retriedAlone(part: InstanceRow): Promise<string | undefined> {
+    const retry = part.endedAt === 0 ? undefined : await this.#store.status.findInstance({ id: retryIdOf(part) });
+    if (retry?.endedAt === 0)
+      throw new LtsError('INVALID_ARGUMENT', `its work runs by itself, as ${retry.id}; retry when that has ended`);
+    return retry && (retry.state === 'SUCCEEDED' ? retry.message : this.#retriedAlone(retry));
   }
 
   async #repeatedBy(id: string): Promise<string> {

@@ -8,8 +8,10 @@ import type { ScheduleControl } from '../manage/schedule-control.js';
 import type { Execution } from '../queue/owned-groups.js';
 import type { WithStatus } from '../store/status-store.js';
 import { periodRuleOf } from '../../../shared/calendar/data-period.js';
-import { runPeriodOf } from '../schedule/periods/run-periods.js';
-import { join, type Joined, type JoinStore, type Leader } from './join.js';
+import { isOncePerPeriod } from '../schedule/periods/periods.js';
+import type { ScheduleRow } from '../store/schedule-store.js';
+import { isDoneOrLive, type RunPeriod, runPeriodOf } from '../schedule/periods/run-periods.js';
+import { join, type Joined, type JoinStore, type Leader, newest } from './join.js';
 
 /** Number of schedules behind a follower from which the search for a data period goes no deeper. */
 const maxSearchedFollowers = 100;
@@ -78,8 +80,14 @@ export class Followers {
       withPeriod || isByPeriod
         ? { scheduledTime: Math.min(last.scheduledAt, clock.now()), nominal: last.nominal }
         : { scheduledTime: 0 };
+    const once = isOncePerPeriod(schedule) && {
+      mayBeEarly: true,
+      isOnlyFirst: !(await this.#mayRepeat(run, schedule, runPeriodOf(job, last.nominal))),
+    };
     try {
-      await schedules().trigger({ nodeGroup, taskId, instanceId, extParams: {}, payload: undefined, ...time });
+      const order = { nodeGroup, taskId, instanceId, extParams: {}, payload: undefined, ...time, ...once };
+      if ((await schedules().trigger(order)).instanceId === '')
+        log.info('follower.skipped', { group: nodeGroup, task: taskId, instanceId: run.id });
       this.#madeAt = this.#ports.clock.now();
     } catch (error) {
       const { reason } = toLtsError(error);
@@ -87,6 +95,25 @@ export class Followers {
       if (reason !== 'NOT_FOUND' && reason !== 'NEVER_FIRES') throw error;
       log.warn('follower.missing', { group: nodeGroup, task: taskId, instanceId: run.id });
     }
+  }
+
+  /** Whether a follower may run again for a period: its leader was repeated after a success, or its own runs have failed. */
+  async #mayRepeat(run: Leader, follower: ScheduleRow, own: RunPeriod): Promise<boolean> {
+    const { store } = this.#ports;
+    const { nodeGroup } = follower;
+    const isOwn = ({ period }: RunPeriod): boolean => period?.from === own.period?.from;
+    const done = await newest(store, follower, (each) => isOwn(each) && isDoneOrLive(each));
+    if (done === undefined && (await newest(store, follower, isOwn))) return true;
+    const leader = await store.status.findSchedule(nodeGroup, run.taskId);
+    const isByPeriod = isOncePerPeriod(leader);
+    const keyOf = ({ period, nominal }: RunPeriod): unknown => (isByPeriod ? period?.from : nominal);
+    const key = keyOf(run);
+    const isRepeated = await newest(
+      store,
+      leader ?? { nodeGroup, taskId: run.taskId },
+      (each) => each.state === 'SUCCEEDED' && keyOf(each) === key,
+    );
+    return isRepeated !== undefined;
   }
 
   /** Returns the first job with a data period, among a schedule and those that start after it. */

@@ -94,10 +94,10 @@ function hasTimeIn(row: ScheduleRow | undefined, { unit, zone }: PeriodRule, num
 }
 
 /** A test of runs, or false for any run. */
-type Matches = ((run: RunPeriod) => boolean) | false;
+type Matches = ((run: Found) => boolean) | false;
 
 /** Returns the newest run of a task that matches, also among those that its schedule keeps beyond the retention. */
-async function newest(
+export async function newest(
   store: JoinStore,
   { nodeGroup, taskId, sched }: Pick<ScheduleRow, 'nodeGroup' | 'taskId'> & { sched?: number },
   matches: Matches,

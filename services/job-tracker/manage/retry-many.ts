@@ -27,7 +27,7 @@ import { causeOf } from '../status/failure-cause.js';
 import { endedFilter } from '../status/ended-filter.js';
 import { LaterRuns } from './later-runs.js';
 import { choosesSteps } from './rerun-of.js';
-import { retryIdOf } from '../status/retry-id.js';
+import { retryIdOf } from '../store/retry-id.js';
 import { taskOfStep } from '../../../shared/workflow/step-elsewhere.js';
 import { enclosingRunOf } from '../status/enclosing-run.js';
 import { RetryOrder, tokenForm } from './retry-order.js';
@@ -224,7 +224,7 @@ async function trigger(
     payload,
     extParams: {},
     checkStart,
-    isRetry: !row.manual,
+    mayBeEarly: !row.manual,
     // A scheduled time that never ran may have no stored job.
     nominal: job.length === 0 ? undefined : decodeJob(job).nominal_time || scheduledTime,
     given: job.length === 0 ? undefined : { ...givenIn(decodeJob(job), scheduledTime), ...again },

@@ -5,14 +5,14 @@ import type { RetryJobsRequest__Output } from '../../../shared/grpc/generated/lt
 import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { compensationIn } from '../../../shared/workflow/journal.js';
+import { compensationIn, readJournal } from '../../../shared/workflow/journal.js';
 import { withFollowers } from '../../../shared/workflow/order-steps.js';
 import { planAgain } from '../../../shared/workflow/plan-again.js';
 import { proxiedStep, taskOfStep, unknownEnd } from '../../../shared/workflow/step-elsewhere.js';
 import { withItemSteps } from '../../../shared/workflow/step-items.js';
 import { hasParts } from '../queue/part-pages.js';
 import { enclosingRunOf } from '../status/enclosing-run.js';
-import { retryIdOf } from '../status/retry-id.js';
+import { retryIdOf } from '../store/retry-id.js';
 import { storedSteps } from '../status/stored-steps.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { choosesSteps, rerunOf } from './rerun-of.js';
@@ -38,9 +38,12 @@ export async function planRetry(
   const job = jobOf(row);
   const around = await enclosingRunOf(store, row);
   const warnings = around === undefined ? [] : [aloneWarning(around)];
-  // The parts that a shard or part has added belong to its run, so alone it has nothing to go on from.
-  const keeps = (request.only_failed || choosesSteps(request)) && (row.parent === undefined || job.parent?.step);
-  if (!keeps) return { again: { repeats: '', rerun: null }, warning: warnings.join() };
+  const hasSteps = readJournal(row.runState?.checkpoint) !== undefined;
+  // The parts that a shard or part has added belong to its run, so alone it has nothing to go on from. A durable one has none.
+  const keeps =
+    (request.only_failed || choosesSteps(request)) && (row.parent === undefined || job.parent?.step || hasSteps);
+  if (!keeps && hasSteps) warnings.push('its durable steps all run again, with new keys; --only-failed keeps them');
+  if (!keeps) return { again: { repeats: '', rerun: null }, warning: warnings.join('; ') };
   const compensation = compensationIn(row.runState?.checkpoint);
   if (compensation) throw new LtsError('NOT_CHANGEABLE', `${compensation}; run all of it again`);
   if (request.payload !== undefined && row.runState?.checkpoint)

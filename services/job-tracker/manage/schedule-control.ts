@@ -62,7 +62,7 @@ export interface ShownSchedule {
 }
 
 /** A request for a manual run. */
-export interface TriggerOrder extends StartedSchedule, Pick<ManualPeriod, 'nominal' | 'isOnlyFirst' | 'isRetry'> {
+export interface TriggerOrder extends StartedSchedule, Pick<ManualPeriod, 'nominal' | 'isOnlyFirst' | 'mayBeEarly'> {
   /** UUIDv7 of the run. If empty, one is generated. */
   instanceId: string;
   /** Parameters that replace those of the job. Empty keeps them. */
@@ -194,8 +194,8 @@ export class ScheduleControl {
     const [before, after] = [await scheduler.periods.find(old), await scheduler.periods.find(row)];
     // The stored ledger may have followed the change already, or not yet.
     const ledger = after && ledgerOf({ ...row, periods: old.periods }, after, clock.now());
-    const isRetimed = before && after && timingOf(before.times) !== timingOf(after.times);
-    const warnings = isRetimed ? editWarnings(before.times, after.times, ledger, clock.now()) : [];
+    const isRetimed = after && (before ? timingOf(before.times) !== timingOf(after.times) : old.lastAt !== undefined);
+    const warnings = isRetimed ? editWarnings(before?.times, after.times, ledger, clock.now()) : [];
     const closed = await checkCalendar(calendars, decodeJob(row.job ?? Buffer.alloc(0)), clock.now()).catch(
       (error: unknown) => toLtsError(error).message,
     );
@@ -240,7 +240,7 @@ export class ScheduleControl {
   }
 
   #checkTrigger({ instanceId, scheduledTime }: TriggerOrder, now: number): void {
-    const { clock, disk, checkId } = this.#deps;
+    const { disk, checkId } = this.#deps;
     if (scheduledTime > now)
       throw new LtsError(
         'INVALID_ARGUMENT',
@@ -256,7 +256,7 @@ export class ScheduleControl {
   }
 
   async #trigger(order: TriggerOrder): Promise<{ instanceId: string; waits: boolean }> {
-    const { nodeGroup, taskId, instanceId, scheduledTime, nominal, isOnlyFirst, isRetry } = order;
+    const { nodeGroup, taskId, instanceId, scheduledTime, nominal, isOnlyFirst, mayBeEarly } = order;
     this.#require(order);
     const { clock, newId, scheduler, guarded, groups, backlog } = this.#deps;
     const now = clock.now();
@@ -294,7 +294,7 @@ export class ScheduleControl {
         facts,
         nominal,
         isOnlyFirst,
-        isRetry,
+        mayBeEarly,
         ...(order.atOnce === undefined ? {} : { atOnce: order.atOnce }),
       });
       if (made === undefined) return { instanceId: '', waits: false };

@@ -1,6 +1,6 @@
 import type { GetRetriesRequest__Output } from '../../../shared/grpc/generated/lts/v1/GetRetriesRequest.js';
 import type { GetRetriesResponse } from '../../../shared/grpc/generated/lts/v1/GetRetriesResponse.js';
-import { retryIdOf } from '../status/retry-id.js';
+import { retryIdOf } from '../store/retry-id.js';
 import { endedFilter } from '../status/ended-filter.js';
 import type { InstanceState } from '../store/instance-state.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';

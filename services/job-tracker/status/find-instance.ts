@@ -6,7 +6,7 @@ import { isId } from '../../../shared/ids.js';
 import { groupForm, taskIdForm } from '../../../shared/job/job-names.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { Ownership } from '../lead/ownership.js';
-import { retryIdOf } from './retry-id.js';
+import { retryIdOf } from '../store/retry-id.js';
 import { isFinal } from '../store/instance-state.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';

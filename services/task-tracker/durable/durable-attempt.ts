@@ -4,8 +4,11 @@ import { messageOf } from '../../../shared/errors/lts-error.js';
 import { maxSleepMs } from '../../../shared/job/run-state.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
 import type { JournalEntry } from '../../../shared/workflow/journal.js';
+import type { DecodedJob } from '../run/decoded-job.js';
+import type { JobContext } from '../run/job-context.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
+import { endingOf } from '../run/settle.js';
 import { JournalWriter } from './journal-writer.js';
 import { tryStep, watched, type WatchedSignal } from './try-step.js';
 import { type ReceivedSignal, type StepContext, StepFailed } from './types.js';
@@ -14,6 +17,7 @@ interface StepOrder {
   work: (step: StepContext) => unknown;
   retries: number;
   delayMs: number;
+  signal?: AbortSignal | undefined;
   /** The async context of the call. */
   scope: AsyncResource;
 }
@@ -32,6 +36,8 @@ interface Call {
 }
 
 type End = { value: unknown } | { error: unknown };
+
+const maxPauseMs = 5 * 60_000;
 
 /** The step whose function is running. */
 const runningStep = new AsyncLocalStorage<Call>();
@@ -60,6 +66,11 @@ export class DurableAttempt {
   #stop: End | undefined;
   #finish: ((end: End) => void) | undefined;
   #isScheduled = false;
+  #holds = 0;
+  /** Whether the runner has awaited something that is no step, sleep or wait. */
+  #hasOwnAwait = false;
+  /** Whether the attempt only waits for the next try of a step. */
+  #isPausing = false;
   #timer: Timer | undefined;
 
   constructor(context: RunnerContext, clock: Clock) {
@@ -68,10 +79,13 @@ export class DurableAttempt {
     // Each running step listens.
     setMaxListeners(0, context.signal);
     this.abort = watched(context.signal);
+    context.signal.addEventListener('abort', () => this.#schedule());
+    (context as Partial<JobContext>).idleWhen?.(() => this.#isPausing && !this.#isScheduled);
   }
 
   async run(body: () => Promise<unknown>): Promise<unknown> {
     const finished = new Promise<End>((resolve) => (this.#finish = resolve));
+    this.#schedule();
     void body()
       .then(
         (value) => (this.#end = { value }),
@@ -80,10 +94,24 @@ export class DurableAttempt {
       .then(() => this.#schedule());
     const end = await finished;
     this.abort.close();
+    const error = 'value' in end ? end === this.#end && endingOf(end.value) : end !== this.#stop && end.error;
+    const failure = [error, (error as Error | undefined)?.cause].find((each) => each instanceof StepFailed);
+    if (error) await this.#journal.failAt(failure?.step);
     if ('value' in end) return end.value;
-    const failure = [end.error, (end.error as Error | undefined)?.cause].find((each) => each instanceof StepFailed);
-    if (failure !== undefined) await this.#journal.failAt(failure.step);
     throw end.error;
+  }
+
+  get isInStep(): boolean {
+    return this.#stepAround() !== undefined;
+  }
+
+  /** Stops the turns during work that each attempt repeats, so that its duration decides no race. */
+  hold<T>(work: Promise<T>): Promise<T> {
+    this.#holds++;
+    return work.finally(() => {
+      this.#holds--;
+      this.#schedule();
+    });
   }
 
   /** Takes a call of `step`, `sleep` or `waitFor`. A wrong one fails the run. */
@@ -152,14 +180,13 @@ export class DurableAttempt {
   }
 
   #turn(): void {
-    this.#isScheduled = false;
+    this.#isScheduled = this.#isPausing = false;
     this.#timer?.cancel();
+    if (this.#holds > 0) return;
     const { signal, now } = this.#context;
     if (signal.aborted) this.#stop ??= { error: signal.reason };
-    const failure = this.#stop ?? (this.#end !== undefined && 'error' in this.#end ? this.#end : undefined);
-    if (failure === undefined && this.#deliver()) return this.#schedule();
-    // A run that has returned still completes its steps, but not the waits that have lost a race.
-    const calls = [...this.#open.values()].filter(({ order }) => !failure && (!this.#end || 'work' in order));
+    if (this.#stop === undefined && this.#deliver()) return this.#schedule();
+    const calls = this.#liveCalls();
     const due = calls.filter(({ isBusy }) => !isBusy).map((call) => ({ call, at: this.#dueAt(call) }));
     // A signal that comes during an attempt is seen only by the next, and must not lose to a deadline here.
     const awaitsSignal = calls.some(({ order }) => 'signals' in order && order.signals.length > 0);
@@ -168,30 +195,62 @@ export class DurableAttempt {
       const isDue = at <= (awaitsSignal && 'signals' in call.order ? this.#beganAt : time);
       if (isDue || this.#journal.find(call.name) === undefined) void this.#advance(call, isDue);
     }
-    if ([...this.#open.values()].some(({ isBusy }) => isBusy)) {
+    const isBusy = [...this.#open.values()].some((call) => call.isBusy);
+    const [first] = due;
+    this.#isPausing = !isBusy && first !== undefined && 'work' in first.call.order && this.#staysUntil(first.at);
+    if (isBusy || this.#isPausing) {
       const next = due.find(({ at }) => at > time)?.at ?? Infinity;
       if (next < Infinity) this.#timer = this.#clock.after(next - time, () => this.#schedule(), { exact: true });
       return;
     }
-    const end =
-      failure ??
-      this.#endOf(
-        due.map(({ call }) => call.name),
-        due[0]?.at,
-      );
-    if (end === undefined) return;
+    const end = this.#stop ?? (first ? this.#sleep(calls, first.at) : this.#runnerEnd());
+    if (end === undefined) return void (this.#hasOwnAwait = true);
     this.#finish?.(end);
     this.#finish = undefined;
   }
 
-  /** Returns the end of an attempt in which nothing runs. Undefined while the runner awaits something else. */
-  #endOf(waiting: readonly string[], wakeAt: number | undefined): End | undefined {
-    if (wakeAt !== undefined) {
-      const until = new Date(Math.min(wakeAt, this.#context.now() + maxSleepMs));
-      return { value: Outcome.sleep(until, `waits at ${waiting.join(', ')}`) };
+  /** Returns the calls that may go on. After an error of the runner, those are the handlers of failed steps. */
+  #liveCalls(): Call[] {
+    const end = this.#end;
+    const handlesFailure = ({ order, seen }: Call): boolean => 'work' in order && Boolean(this.#seen[seen - 1]?.error);
+    const calls = this.#wanted().filter((call) => end === undefined || ('error' in end && handlesFailure(call)));
+    const skipped = (calls.length > 0 || (end && 'value' in end)) && this.#journal.skipped(this.#seen);
+    if (skipped) {
+      const message = `the runner goes on without step ${skipped}, which has run and may have undone earlier work; let the code reach it first, or run all of it again`;
+      this.#stop ??= { error: new DoNotRetry(message) };
     }
+    return this.#stop ? [] : calls;
+  }
+
+  #wanted(): Call[] {
+    return [...this.#open.values()].filter(({ order }) => !('work' in order && order.signal?.aborted));
+  }
+
+  /** Whether the attempt waits for the next try of a step. A sleep would leave a transaction of the runner open. */
+  #staysUntil(at: number): boolean {
+    const timeoutMs = (this.#context.job as DecodedJob).fields.execution_timeout || Infinity;
+    return this.#hasOwnAwait && at - this.#context.now() <= maxPauseMs && at - this.#beganAt < timeoutMs / 2;
+  }
+
+  #sleep(calls: readonly Call[], wakeAt: number): End {
+    const { now, log } = this.#context;
+    if (this.#hasOwnAwait)
+      log.warn(
+        'the runner has awaited I/O outside of steps; a transaction or lock that it holds now is never released',
+      );
+    const until = new Date(Math.min(wakeAt, now() + maxSleepMs));
+    return { value: Outcome.sleep(until, `waits at ${calls.map(({ name }) => name).join(', ')}`) };
+  }
+
+  /** Returns the end of an attempt in which nothing runs or waits. Undefined while the runner awaits something else. */
+  #runnerEnd(): End | undefined {
+    if (this.#end === undefined || 'error' in this.#end) return this.#end;
     const [error] = this.#unhandled.values();
-    return this.#end && (error ? { error } : this.#end);
+    const left = this.#wanted().flatMap(({ name, order }) => ('work' in order ? name : []));
+    if (error || left.length === 0) return error ? { error } : this.#end;
+    // Such a step is forgotten work, or has lost a race. To run it and to drop it can both be wrong.
+    const advice = 'await it, or give it up with its option signal';
+    return { error: new DoNotRetry(`the runner returned before the end of step ${left.join(', ')}; ${advice}`) };
   }
 
   #deliver(): boolean {

@@ -6,12 +6,17 @@ import { type Clock, systemClock } from '../../../shared/time/clock.js';
 import type { JobContext } from '../run/job-context.js';
 import { completed } from '../run/lazy-result.js';
 import type { Outcome } from '../run/outcome.js';
-import type { PartInput, RunnerContext } from '../run/runner.js';
+import type { RunnerContext } from '../run/runner.js';
 import { DurableAttempt, type Order } from './durable-attempt.js';
-import type { DurableContext, StepContext } from './types.js';
+import { durableParts } from './durable-parts.js';
+import type { DurableContext, StepContext, StepOptions } from './types.js';
 
 const nameCheck = matching(/^[^\p{C}]{1,128}$/u, 'give a text of 1 to 128 printable characters', false);
-const optionsCheck = message({ retries: whole(0, 1_000, ''), delay: milliseconds });
+const optionsCheck = message({
+  retries: whole(0, 1_000, ''),
+  delay: milliseconds,
+  signal: (value, field) => (value instanceof AbortSignal ? value : refuse(field, value, 'give an AbortSignal')),
+});
 const signalsCheck = listOf(signalNameCheck(false), maxSignals);
 
 /**
@@ -43,11 +48,8 @@ function contextOf(context: RunnerContext, attempt: DurableAttempt): DurableCont
     step: (name: string, work: (step: StepContext) => unknown, options: unknown = {}) =>
       call(name, () => {
         if (typeof work !== 'function') refuse(`the work of step ${name}`, work, 'give a function');
-        const { retries = 3, delay = 30_000 } = optionsCheck(options, `the options of ${name}`) as Record<
-          string,
-          number
-        >;
-        return { work, retries, delayMs: delay, scope: new AsyncResource('lts.step') };
+        const { retries = 3, delay = 30_000, signal } = optionsCheck(options, `the options of ${name}`) as StepOptions;
+        return { work, retries, delayMs: Number(delay), signal, scope: new AsyncResource('lts.step') };
       }),
     sleep: (name: string, until: unknown) =>
       call(name, () => ({ signals: [], until: timeOf(until, `the end of ${name}`) })),
@@ -56,13 +58,12 @@ function contextOf(context: RunnerContext, attempt: DurableAttempt): DurableCont
         signals: signalsCheck(names, `the signals of ${name}`) as string[],
         until: timeout === undefined ? 0 : timeOf(timeout, `the timeout of ${name}`),
       })),
-    addParts: (parts: Iterable<PartInput>) =>
-      Object.assign((context as JobContext).parts, { isDurable: true }).add(parts),
     save: () =>
       call('save', () =>
         refuse('save', 'called', 'a durable run keeps its steps in the checkpoint; return the value from a step'),
       ),
   };
+  Object.assign(own, durableParts(context as JobContext, attempt, own['step'] as DurableContext['step']));
   const get = (target: RunnerContext, name: PropertyKey): unknown =>
     Reflect.get(Object.hasOwn(own, name) ? own : target, name);
   return new Proxy(context, { get }) as unknown as DurableContext;

@@ -1,7 +1,13 @@
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import { maxStateBytes } from '../../../shared/job/run-state.js';
 import { plainJson } from '../../../shared/text/plain-json.js';
-import { type Journal, type JournalEntry, readJournal, stateOfEntry } from '../../../shared/workflow/journal.js';
+import {
+  hasFailedParts,
+  type Journal,
+  type JournalEntry,
+  readJournal,
+  stateOfEntry,
+} from '../../../shared/workflow/journal.js';
 import { DoNotRetry } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
 
@@ -12,6 +18,8 @@ const isUnfollowedFailure = (entry: JournalEntry): boolean =>
 export class JournalWriter {
   readonly #context: RunnerContext;
   #journal: Journal;
+  /** The steps of earlier attempts that may be compensations: all after a failure of the run, else those after an error. */
+  readonly #required: string[];
   /** The save that must be durable before a step begins. Undefined while this run has saved nothing. */
   #ready: Promise<void> | undefined;
 
@@ -28,6 +36,16 @@ export class JournalWriter {
     this.#context = context;
     this.#journal = { 'lts.durable': 1, key: stored?.key ?? run, run, entries: entries ?? [] };
     if (isOwn) this.#ready = Promise.resolve();
+    const handlers = new Set(this.entries.map((each) => stateOfEntry(each) === 'FAILED' && each.followedBy));
+    this.#required = this.entries
+      .filter((each) => each.signals === undefined && stateOfEntry(each) === 'SUCCEEDED')
+      .flatMap(({ name }) => (!isOwn || context.retryTimes > 0 || handlers.has(name) ? name : []));
+  }
+
+  /** Returns a possible compensation that the runner has not reached. */
+  skipped(seen: readonly JournalEntry[]): string | undefined {
+    const names = new Set(seen.map(({ name }) => name));
+    return this.#required.find((name) => !names.has(name));
   }
 
   get entries(): readonly JournalEntry[] {
@@ -53,9 +71,12 @@ export class JournalWriter {
     return this.#save({ entries: [...this.entries.filter(({ name }) => name !== entry.name), stored] }, problem);
   }
 
-  /** Names the step whose error ends the run, if the tracker needs that to refuse a retry. */
-  async failAt(name: string): Promise<void> {
-    if (this.find(name)?.followedBy !== undefined) await this.#save({ failedAt: name }, `step ${name} failed`);
+  /** Names the failure that ends the run, if the tracker needs that to refuse a retry. That would run failed parts again. */
+  async failAt(step: string | undefined): Promise<void> {
+    const isCause = (each: JournalEntry): boolean =>
+      each.name === step || (hasFailedParts(each) && (step === undefined || step === each.followedBy));
+    const name = this.entries.find((each) => each.followedBy !== undefined && isCause(each))?.name;
+    if (name !== undefined) await this.#save({ failedAt: name }, `step ${name} failed`);
   }
 
   #save(change: Partial<Journal>, problem: string): Promise<void> {

@@ -26,6 +26,8 @@ export interface StepOptions {
   retries?: number | undefined;
   /** Pause before each further try. Default 30 s. */
   delay?: Duration | undefined;
+  /** Gives the step up: after the abort no try begins, and its promise stays unsettled. A running try completes. */
+  signal?: AbortSignal | undefined;
 }
 
 /** The signal that has ended a wait. */

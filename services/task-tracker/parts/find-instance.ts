@@ -44,7 +44,7 @@ export function unlessNotFound(error: unknown): undefined {
 /** Yields the chain of runs that a job repeats, newest first, as far as they are kept. */
 export async function* earlierRuns(
   { calls, signal }: { calls: OwnerCalls; signal: AbortSignal },
-  { repeats, node_group }: Job__Output,
+  { repeats, node_group }: Pick<Job__Output, 'repeats' | 'node_group'>,
 ): AsyncIterable<Instance__Output> {
   for (let id = repeats, depth = 0; id !== '' && depth < maxRepeats; depth++) {
     const run = await findInstance(calls, signal, { instance_id: id, node_group });

@@ -338,7 +338,7 @@ export class RunParts {
     // Numbered parts are listed in the order of adding, whichever was stored first. Parts with other names, such as
     // those of parts, come first.
     const [first] = (await this.#page({ ...request, page_size: 1 })).instances;
-    request.by_arrival = this.#hasNames || !/^\d*$/.test(first?.job?.task_id ?? '');
+    request.by_arrival = this.#hasNames || this.isDurable || !/^\d*$/.test(first?.job?.task_id ?? '');
     const read: ReadPage = async (token) => {
       const { instances, next_page_token: next } = await this.#page({ ...request, page_token: token });
       return { results: instances.filter((part) => counts?.(part) ?? true).map(toResult), next };

@@ -178,6 +178,10 @@ export class JobContext implements RunnerContext {
     this.#run.isIdle = isIdle;
   }
 
+  get hasCalls(): boolean {
+    return this.#deps.calls !== undefined;
+  }
+
   /** Calls to the owner, for the worker's own runners. */
   get calls(): OwnerCalls {
     const { calls } = this.#deps;

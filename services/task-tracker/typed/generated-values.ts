@@ -78,7 +78,7 @@ export async function forRun<Output>(
   checker: Checker<Output>,
   input: unknown,
   output: Output,
-  runId: string,
+  runOf: () => Promise<string>,
 ): Promise<Output> {
   const added = addedPaths(input, output);
   if (added.length === 0) return output;
@@ -88,7 +88,7 @@ export async function forRun<Output>(
     const value = valueAt(output, path);
     if (isDeepStrictEqual(value, valueAt(second, ['value', ...path]))) continue;
     const hex = createHash('sha256')
-      .update(`${runId} ${nameOf(path)}`)
+      .update(`${await runOf()} ${nameOf(path)}`)
       .digest('hex');
     if (typeof value === 'string' && uuidForm.test(value))
       stable = withValue(

@@ -2,6 +2,8 @@ import { type Failure, failureInput } from '../../../shared/definitions/failure.
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import { plainJson } from '../../../shared/text/plain-json.js';
 import { stringItemType } from '../../../shared/workflow/step-items.js';
+import { firstRunOf } from '../parts/first-run.js';
+import type { JobContext } from '../run/job-context.js';
 import { completed } from '../run/lazy-result.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
@@ -13,12 +15,15 @@ import type { Checker } from './schema.js';
 export async function payloadOf<Output>(
   checker: Checker<Output>,
   context: RunnerContext,
-  runId: string,
+  failedId?: string,
 ): Promise<Output> {
+  // A test may pass a context of its own.
+  const runOf = async (): Promise<string> =>
+    'hasCalls' in context ? firstRunOf(context as JobContext, failedId) : (failedId ?? context.instanceId);
   let problem: string | undefined;
   for (const input of readingsOf(context, checker.type)) {
     const checked = await checker.validate(input);
-    if (!checked.issues) return forRun(checker, input, checked.value, runId);
+    if (!checked.issues) return forRun(checker, input, checked.value, runOf);
     problem ??= checker.textOf(checked.issues);
   }
   throw new DoNotRetry(problem ?? '');
@@ -30,8 +35,9 @@ export async function storedResult(
   returned: unknown,
   context: RunnerContext,
 ): Promise<unknown> {
-  const value = await completed(returned);
-  if (value instanceof Outcome || endingOf(value) !== undefined) return value;
+  const given = await completed(returned);
+  if (endingOf(given) !== undefined) return given;
+  const value = given instanceof Outcome ? await valueIn(checker, given.message) : given;
   try {
     const json = plainJson(value, 'the result');
     checker.read(json, value);
@@ -40,6 +46,16 @@ export async function storedResult(
     // A runner that stops halfway has no result.
     context.signal.throwIfAborted();
     throw new DoNotRetry(`the runner has returned, but ${messageOf(error)}`);
+  }
+}
+
+/** Reads the message of a success as a text, or as JSON if the schema accepts no such text. */
+async function valueIn(checker: Checker<unknown>, message: string): Promise<unknown> {
+  if (!(await checker.validate(message)).issues) return message;
+  try {
+    return JSON.parse(message) as unknown;
+  } catch {
+    return message || undefined;
   }
 }
 

@@ -19,6 +19,10 @@ export function voidSettings(job: AnyJob): string[] {
   const found: string[] = [];
   const ofDays = job.cron_expression ? bothDayFields(job) : undefined;
   if (ofDays !== undefined) found.push(ofDays);
+  if (job.cron_expression === '@never' && !job.time_zone && !isEmptyValue(job.data_period?.unit))
+    found.push(
+      'its data_period is in UTC, and may be another than that of its leader; give the time_zone of the schedule that it follows',
+    );
   collect(job, outermost, (text) => found.length < maxWarnings && found.push(text));
   return found;
 }

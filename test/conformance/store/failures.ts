@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { retryIdOf } from '../../../services/job-tracker/status/retry-id.js';
+import { retryIdOf } from '../../../services/job-tracker/store/retry-id.js';
 import { OwnedGroups } from '../../../services/job-tracker/queue/owned-groups.js';
 import { hourMs, minuteMs } from '../../../services/job-tracker/store/statistics-store.js';
 import { getRetries } from '../../../services/job-tracker/statistics/get-retries.js';

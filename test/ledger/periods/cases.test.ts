@@ -272,3 +272,87 @@ it('a change of a calendar names its days and schedules', async () => {
     '{ days: [FRI], hours: 22:00-24:00 }',
   );
 });
+
+describe('a follower with times of its own', () => {
+  beforeEach(async () => {
+    await office.submit({ task_id: 'load', cron_expression: '0 9 1 * *', ...month, followers: ['bill'] });
+    await office.submit({ cron_expression: '0 9 3 * *', ...month });
+  });
+
+  it('bills each period once, and again only if its leader is repeated', async () => {
+    await office.until('02-10');
+    expect([office.billed(), runDays().at(-1)]).toEqual([months(1, 2), '02-01']);
+    await office.call('ScheduleService/BackfillSchedule', {
+      ...name,
+      task_id: 'load',
+      time_from: timeOf('02-01'),
+      again: true,
+    });
+    await office.until('02-11');
+    expect(office.billed()).toEqual(months(1, 2, 2));
+  });
+
+  it.each([[['load']], [['load', 'bill']]])(
+    'bills once when the leader is backfilled after a failure of %j',
+    async (tasks) => {
+      for (const task of tasks) office.failing.add(task);
+      await office.until('01-10');
+      office.failing.clear();
+      await office.backfill('01-01', 'load');
+      await office.until('01-11');
+      expect([office.billed('load'), office.billed()]).toEqual([months(1), months(1)]);
+    },
+  );
+});
+
+describe('a schedule that begins a new record of periods', () => {
+  it('knows the runs that it had as a follower', async () => {
+    await office.submit({ task_id: 'load', cron_expression: '0 9 1 1 *', ...month, followers: ['bill'] });
+    await office.submit({ cron_expression: '@never', ...month });
+    await office.until('01-02');
+    await office.update({ cron_expression: '0 9 3 * *' });
+    await office.until('02-10');
+    expect(office.billed()).toEqual(months(1, 2));
+  });
+
+  it('knows the runs of an ended schedule of its name', async () => {
+    await office.submit({ cron_expression: '0 9 1 * *', ...month, end_time: timeOf('01-31') });
+    await office.until('01-02');
+    await office.submit({ cron_expression: '0 9 5 * *', ...month });
+    await office.until('02-10');
+    expect(office.billed()).toEqual(months(1, 2));
+  });
+});
+
+it.each<[Fields, number[]]>([
+  [{ ...shifted('0 9 1 * *', 'NEXT'), end_time: timeOf('04-01T23:59') }, [1, 2, 3]],
+  [{ ...shifted('0 9 1 * *', 'PREVIOUS'), start_time: timeOf('04-01') }, [5]],
+])('a period that is shifted out of %j is listed', async (fields, billed) => {
+  await office.submit({ ...fields, ...month });
+  await office.until('05-10');
+  expect([office.billed(), (await office.passed()).map(({ date }) => date)]).toEqual([months(...billed), months(4)]);
+});
+
+it('a calendar that closes for good pulls no period forward', async () => {
+  await office.setCalendar({ days: ['2091-01-03..'] });
+  await office.submit({ ...shifted('0 9 * * *', 'PREVIOUS'), ...day });
+  await office.until('01-05');
+  expect(office.billed()).toEqual(january(1, 2));
+});
+
+it.each<[string, Fields, Fields]>([
+  ['before the period of 2091-03-01 has ended', { data_period: { unit: 'MONTH' } }, shifted('0 9 1 * *', 'PREVIOUS')],
+  ['leave some periods without a run', month, { cron_expression: '0 9 30 * *' }],
+  ['earlier runs had no data_period', {}, { cron_expression: '0 9 5 * *', ...month }],
+])('an edit warns: %s', async (text, before, change) => {
+  await office.submit({ cron_expression: '0 9 1 * *', ...before });
+  await office.until('01-02');
+  expect((await office.update(change)).warnings.join()).toContain(text);
+});
+
+it('a follower with a period and without a zone gets a warning', async () => {
+  const submitted = office.stage.client.submit({ ...name, cron_expression: '@never', ...month });
+  expect((await office.stage.during(submitted)).message).toContain(
+    'give the time_zone of the schedule that it follows',
+  );
+});

@@ -7,12 +7,14 @@ const maxNamedPeriods = 5;
 
 /** Says which periods an edit leaves without a run, and which time it leaves out. */
 export function editWarnings(
-  before: PeriodTimes,
+  before: PeriodTimes | undefined,
   after: PeriodTimes,
   ledger: Ledger | undefined,
   now: number,
 ): string[] {
-  if (!before.isOncePerPeriod || after.rule === undefined) return [];
+  if (before?.rule === undefined && after.isOncePerPeriod)
+    return ['earlier runs had no data_period, so the next run may repeat the period of the last one'];
+  if (!before?.isOncePerPeriod || after.rule === undefined) return [];
   const rule: PeriodRule = after.rule;
   if (ledger === undefined || !after.isOncePerPeriod) return ['the new times can give a period several runs'];
   const warnings: string[] = [];
@@ -20,6 +22,8 @@ export function editWarnings(
   const distance = (next?.slots[0] ?? 0) - (old?.slots[0] ?? 0);
   if (before.slots?.kind !== after.slots?.kind || (!after.slots?.isDense && distance % rule.length !== 0))
     warnings.push('the new periods have other bounds, so the next one may overlap the last one or leave a gap');
+  if (before.slots?.isDense && !after.slots?.isDense && rule.length === 1 && after.plan.calendar?.openDay === undefined)
+    warnings.push('the new times leave some periods without a run');
   const lost = ledger.overdue(now, maxNamedPeriods + 1).filter(({ obstacle }) => obstacle !== undefined);
   const dates = lost.map(({ nominal }, i) => (i < maxNamedPeriods ? dateOfPeriod(rule, nominal) : 'later ones'));
   if (dates.length > 0)

@@ -158,7 +158,16 @@ export class Ledger {
   *#unpassed(): Generator<SlotTime> {
     const from = (slot: number): SlotTime | undefined => this.times.firstFrom(this.passed.firstOutside(slot));
     for (let each = from(this.#state.cursor); each !== undefined; each = from(each.slot + 1))
-      if (!this.passed.has(each.slot)) yield each;
+      if (!this.passed.has(each.slot)) yield this.#withinPlan(each);
+  }
+
+  /** Gives an obstacle to a period of the schedule whose time is shifted before its start or after its end. */
+  #withinPlan(time: SlotTime): SlotTime {
+    const { startAt, endAt } = this.times.plan;
+    const isWithin = (at: number): boolean => at >= startAt && (endAt === 0 || at - (at % 1_000) <= endAt);
+    if (!this.times.isShifted || isWithin(time.at) || !isWithin(time.nominal)) return time;
+    const obstacle = time.obstacle ?? 'the calendar shifts its time beyond start_time or end_time';
+    return { ...time, at: time.nominal, obstacle };
   }
 
   /** Passes the slots from the cursor on whose time is in a range. */

@@ -5,14 +5,17 @@ import { LtsError } from '../../../../shared/errors/lts-error.js';
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import { planFromText, planOf } from '../../../../shared/schedule/schedule-plan.js';
 import { spreadOf } from '../../../../shared/schedule/spread.js';
+import { newestRuns } from '../../store/find-runs.js';
 import type { Fire, ScheduleRow } from '../../store/schedule-store.js';
 import type { WithStatus } from '../../store/status-store.js';
 import { type Calendars, mayHavePeriods } from '../calendars.js';
 import type { PlanCache } from '../plan-cache.js';
 import { hasUnknownRuns, Ledger } from './ledger.js';
 import { PeriodTimes } from './period-times.js';
-import { jobFor, runPeriodOf } from './run-periods.js';
+import { isDoneOrLive, jobFor, runPeriodOf } from './run-periods.js';
 import { slotsOf } from './slots.js';
+
+const maxEarlierRuns = 5;
 
 /** The parts of a schedule's definition from which its ledger follows. */
 export interface PeriodFacts {
@@ -20,6 +23,8 @@ export interface PeriodFacts {
   times: PeriodTimes;
   /** The times by which it has made its last run, if the ledger lacks that run and the definition has changed since. */
   former?: PeriodTimes | undefined;
+  /** Slots of the stored runs that the task has had before its ledger. */
+  earlier?: number[];
 }
 
 /** A manual run, as far as periods are concerned. */
@@ -31,19 +36,25 @@ export interface ManualPeriod {
   nominal?: number | undefined;
   /** Makes no run if the slot has had one. */
   isOnlyFirst?: boolean | undefined;
-  /** Whether it repeats an ended run. Then it answers its slot, even if that has got a later time since. */
-  isRetry?: boolean | undefined;
+  /** Whether it answers its slot even ahead of its time, as a retry and the run after a leader do. */
+  mayBeEarly?: boolean | undefined;
 }
 
 export interface PeriodDeps {
   plans: PlanCache;
   calendars: Calendars;
-  store: WithStatus<'findSchedule' | 'listDefinitions'>;
+  store: WithStatus<'findSchedule' | 'listDefinitions' | 'listInstances' | 'findJobs'>;
 }
 
 /** Returns the ledger of a schedule, or undefined if it has no slots. */
-export function ledgerOf(row: ScheduleRow, { times, former }: PeriodFacts, now: number): Ledger | undefined {
-  return times.slots && new Ledger(row, times, now, former);
+export function ledgerOf(
+  row: ScheduleRow,
+  { times, former, earlier = [] }: PeriodFacts,
+  now: number,
+): Ledger | undefined {
+  const ledger = times.slots && new Ledger(row, times, now, former);
+  for (const slot of earlier) ledger?.ran.add(slot);
+  return ledger;
 }
 
 /** Whether the times of a schedule, read with its job, give each period at most one run. */
@@ -83,7 +94,7 @@ export class Periods {
   known(row: ScheduleRow): PeriodFacts | undefined {
     if (row.job === undefined) return undefined;
     const times = this.#timesOf(row, row.job);
-    return needsFormer(row, times) ? undefined : { job: row.job, times };
+    return needsFormer(row, times) || beginsLedger(row, times) ? undefined : { job: row.job, times };
   }
 
   /**
@@ -95,13 +106,14 @@ export class Periods {
     const { nodeGroup, taskId, lastAt = 0 } = row;
     const job = row.job ?? (await store.status.findSchedule(nodeGroup, taskId))?.job ?? Buffer.alloc(0);
     const times = this.#timesOf(row, job);
-    if (!needsFormer(row, times)) return { job, times };
+    const facts = { job, times, earlier: beginsLedger(row, times) ? await this.#earlierSlots(row, times) : [] };
+    if (!needsFormer(row, times)) return facts;
     const last = (await store.status.listDefinitions(nodeGroup, taskId)).find(({ createdAt }) => createdAt <= lastAt);
-    if (last === undefined) return { job, times };
+    if (last === undefined) return facts;
     const fields = decodeJob(last.job);
     const plan = planOf(fields, lastAt) ?? times.plan;
     const open = plan.calendar && calendars.orAlwaysOpen(plan.calendar.name, nodeGroup);
-    return { job, times, former: new PeriodTimes(plan, periodRuleOf(fields), spreadOf(nodeGroup, taskId), open) };
+    return { ...facts, former: new PeriodTimes(plan, periodRuleOf(fields), spreadOf(nodeGroup, taskId), open) };
   }
 
   /** Reads the facts for a request, which a missing calendar does not prevent. Undefined if there are none. */
@@ -131,9 +143,9 @@ export class Periods {
     const time = slot === undefined ? undefined : times.firstFrom(slot);
     if (time === undefined || time.slot !== slot) return { job };
     const from = this.#pending.get(row.sched) ?? row.periods;
-    const ledger = new Ledger({ ...row, periods: from }, times, now, facts.former);
+    const ledger = ledgerOf({ ...row, periods: from }, facts, now) as Ledger;
     if (ledger.hasRun(time)) return run.isOnlyFirst ? undefined : { job };
-    if (time.at > now && !run.isRetry) return { job };
+    if (time.at > now && !run.mayBeEarly) return { job };
     for (const each of time.slots) ledger.ran.add(each);
     const to = ledger.text();
     this.#pending.set(row.sched, to);
@@ -145,6 +157,22 @@ export class Periods {
     if (periods && (!isApplied || this.#pending.get(sched) === periods.to)) this.#pending.delete(sched);
   }
 
+  /** Finds the last periods of an ended schedule with this name, or of this one as a mere follower. */
+  async #earlierSlots({ nodeGroup, taskId }: ScheduleRow, times: PeriodTimes): Promise<number[]> {
+    const { store } = this.#deps;
+    const slots: number[] = [];
+    const runs = await newestRuns(store, { nodeGroup, taskId, states: [] }, maxEarlierRuns, 1);
+    for (const { id, manual, scheduledAt } of runs.filter(isDoneOrLive)) {
+      const job = decodeJob((await store.status.findJobs([id]))[0] ?? Buffer.alloc(0));
+      const plan = scheduledAt > 0 && !manual ? planOf(job, scheduledAt) : undefined;
+      const slotsThen = plan && slotsOf(plan, times.rule, spreadOf(nodeGroup, taskId));
+      const slot = times.slotOf(runPeriodOf(job, scheduledAt));
+      if (slot !== undefined && (job.cron_expression === '@never' || slotsThen?.kind === times.slots?.kind))
+        slots.push(slot);
+    }
+    return slots;
+  }
+
   #timesOf(row: ScheduleRow, job: Buffer): PeriodTimes {
     const { plan } = this.#deps.plans.of(row);
     const open = plan.calendar && this.#deps.calendars.named(plan.calendar.name, row.nodeGroup);
@@ -154,6 +182,10 @@ export class Periods {
     this.#times.set(row.id, { open, times });
     return times;
   }
+}
+
+function beginsLedger({ periods }: ScheduleRow, { isOncePerPeriod: isOnce }: PeriodTimes): boolean {
+  return isOnce && periods === undefined;
 }
 
 function needsFormer(row: ScheduleRow, { slots }: PeriodTimes): boolean {

@@ -18,6 +18,10 @@ export function keptRuns(text: string | undefined): LastRun[] {
   return JSON.parse(text ?? '[]') as LastRun[];
 }
 
+export function isDoneOrLive({ state, endedAt }: LastRun): boolean {
+  return state === 'SUCCEEDED' || endedAt === 0;
+}
+
 export function runPeriodOf(job: Job__Output, scheduledAt: number): RunPeriod {
   const nominal = job.nominal_time || scheduledAt;
   return { nominal, period: job.data_period ? fixedPeriodOf(job.data_period, job.time_zone, nominal) : undefined };
