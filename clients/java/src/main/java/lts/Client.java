@@ -1,0 +1,179 @@
+package lts;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.MethodDescriptor;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import lts.proto.*;
+
+/**
+ * Submits, awaits and cancels jobs through gateways. Threads may share it. A call is repeated after transient errors
+ * until its timeout, and then throws {@link LtsException}. After an interrupt, the reason is CANCELLED and the thread
+ * stays interrupted.
+ */
+public final class Client implements AutoCloseable {
+  final Gateways gateways;
+  /** Running workers, which need the connections until they have delivered their results. */
+  final Set<Worker> workers;
+  private final long timeoutMs;
+
+  /** Connects without TLS. {@code gateways} is host:port, or several of them with commas. */
+  public Client(String gateways) {
+    this(gateways, Access.NONE);
+  }
+
+  public Client(String gateways, Access access) {
+    this(new Gateways(gateways, access), ConcurrentHashMap.newKeySet(), 10_000);
+  }
+
+  private Client(Gateways gateways, Set<Worker> workers, long timeoutMs) {
+    this.gateways = gateways;
+    this.workers = workers;
+    this.timeoutMs = timeoutMs;
+  }
+
+  /** Returns a client on the same connections with another timeout for each call. The default is 10 s. */
+  public Client withTimeout(Duration timeout) {
+    return new Client(gateways, workers, Limits.millis("timeout", timeout));
+  }
+
+  /** Returns when the job is durable, or is the duplicate of a waiting one. After a transient error it may still run. */
+  public SubmitResult submit(NewJob job) {
+    var request = SubmitJobRequest.newBuilder().setJob(job.build()).build();
+    try {
+      var result = call(JobServiceGrpc.getSubmitJobMethod(), request).getResult();
+      if (!result.getMessage().isEmpty()) Log.write(Level.WARNING, request.getJob().getTaskId() + ": " + result.getMessage());
+      return result;
+    } catch (LtsException error) {
+      throw error.about(request.getJob().getInstanceId());
+    }
+  }
+
+  /** Submits a job and waits for it, as {@link #await} does. Throws DUPLICATE_IGNORED if a job of its task waits. */
+  public Instance run(NewJob job, Duration timeout) {
+    if (job.isSchedule()) throw new IllegalArgumentException("a schedule has no end to wait for; use schedule()");
+    long until = Time.now() + Limits.millis("timeout", timeout);
+    var result = until(until).submit(job);
+    var existing = result.getExistingInstanceId();
+    if (result.getOutcome() == SubmitOutcome.SUBMIT_OUTCOME_DUPLICATE_IGNORED)
+      throw new LtsException("DUPLICATE_IGNORED", existing + " has this taskId already", false, null).about(existing);
+    return await(result.getInstanceId(), until, result.getOutcome() == SubmitOutcome.SUBMIT_OUTCOME_STORED_LOCALLY);
+  }
+
+  /**
+   * Returns a run once it has SUCCEEDED; its message is the result. Throws {@link JobFailedException} for any other
+   * end. After the timeout it throws DEADLINE_PASSED, and the run continues.
+   */
+  public Instance await(String instanceId, Duration timeout) {
+    return await(instanceId, Time.now() + Limits.millis("timeout", timeout), false);
+  }
+
+  /**
+   * Creates a schedule, or updates it. It is safe at each start of each replica: a suspended schedule stays suspended,
+   * and a lower revision changes nothing.
+   *
+   * @param owner name of the application
+   * @param revision number that grows with each deployment, the same for all schedules of the owner
+   */
+  public ApplyDefinitionsResponse schedule(NewJob job, String owner, long revision) {
+    var fields = job.build();
+    var request = ApplyDefinitionsRequest.newBuilder().setNodeGroup(fields.getNodeGroup()).addJobs(fields);
+    request.setOwner(owner).setRevision(revision).setKeepUnlisted(true);
+    var reply = call(ScheduleServiceGrpc.getApplyDefinitionsMethod(), request.build());
+    var name = "schedule " + fields.getTaskId();
+    if (reply.getSuperseded()) Log.write(Level.WARNING, name + " is not applied: " + owner + " has a higher revision");
+    for (var change : reply.getChangesList()) {
+      if (change.getOutcome() == DefinitionOutcome.DEFINITION_OUTCOME_ENDED) Log.write(Level.WARNING, name + " has ended");
+      change.getWarningsList().forEach(warning -> Log.write(Level.WARNING, name + ": " + warning));
+    }
+    return reply;
+  }
+
+  public Instance get(String instanceId) {
+    var request = GetInstanceRequest.newBuilder().setInstanceId(instanceId).build();
+    return call(AdminServiceGrpc.getGetInstanceMethod(), request).getInstance();
+  }
+
+  /** Cancels one run. */
+  public CancelJobResponse cancel(String group, String instanceId) {
+    var request = CancelJobRequest.newBuilder().setNodeGroup(group).setInstanceId(instanceId).build();
+    return call(JobServiceGrpc.getCancelJobMethod(), request);
+  }
+
+  /** Cancels the live runs of a task, and ends its schedule. */
+  public CancelJobResponse cancelTask(String group, String taskId) {
+    var request = CancelJobRequest.newBuilder().setNodeGroup(group).setTaskId(taskId).build();
+    return call(JobServiceGrpc.getCancelJobMethod(), request);
+  }
+
+  /** Calls any unary method. It may be sent several times, so give it an instance_id where it has one. */
+  public <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
+    // gRPC refuses such a request without a reason, which would look like the fault of a proxy.
+    if (request instanceof MessageLite message && message.getSerializedSize() > 4 << 20)
+      throw new LtsException("INVALID_ARGUMENT", "the request has more than 4 MiB; a payload may have 1 MiB", false, null);
+    long until = Time.now() + timeoutMs;
+    // A gateway that hangs must leave time for another.
+    long tryMs = timeoutMs / Math.min(2, gateways.addresses.size());
+    for (int failures = 1; ; failures++) {
+      try {
+        return Gateways.await(gateways.send(method, request, Math.min(tryMs, until - Time.now())));
+      } catch (InterruptedException error) {
+        throw interrupted(error);
+      } catch (LtsException error) {
+        long pauseMs = Time.backoff(failures);
+        if (!error.isTransient() || Time.now() + pauseMs >= until) throw error;
+        pause(pauseMs);
+      }
+    }
+  }
+
+  /** Closes the workers of this client, and then its connections. */
+  @Override
+  public void close() {
+    var ends = workers.stream().map(Worker::stop).toArray(CompletableFuture<?>[]::new);
+    var closed = CompletableFuture.allOf(ends).thenRun(gateways::close);
+    if (JobContext.current().isEmpty()) closed.join();
+  }
+
+  private Instance await(String id, long until, boolean isStoredLocally) {
+    var request = GetInstanceRequest.newBuilder().setInstanceId(id).setWithoutPayload(true);
+    LtsException last = null;
+    do {
+      try {
+        if (last != null) pause(100);
+        last = null;
+        var client = until(until);
+        request.setWait((int) Math.min(2_000, client.timeoutMs / 3));
+        var run = client.call(AdminServiceGrpc.getGetInstanceMethod(), request.build()).getInstance();
+        if (run.getState() == InstanceState.INSTANCE_STATE_SUCCEEDED) return run;
+        if (run.getEndedAt() > 0) throw new JobFailedException(run);
+      } catch (LtsException error) {
+        // A job in the FailStore of a gateway cannot be found before it is sent on.
+        var mayCome = error.isTransient() || isStoredLocally && error.reason().equals("INSTANCE_NOT_FOUND");
+        if (!mayCome || Thread.currentThread().isInterrupted()) throw error.about(id);
+        last = error;
+      }
+    } while (Time.now() < until);
+    throw new LtsException("DEADLINE_PASSED", "run " + id + " has not ended in time; it continues", true, last).about(id);
+  }
+
+  private Client until(long deadline) {
+    return new Client(gateways, workers, Math.min(timeoutMs, Math.max(200, deadline - Time.now())));
+  }
+
+  private static void pause(long millis) {
+    try {
+      Thread.sleep(millis);
+    } catch (InterruptedException error) {
+      throw interrupted(error);
+    }
+  }
+
+  private static LtsException interrupted(InterruptedException cause) {
+    Thread.currentThread().interrupt();
+    return new LtsException("CANCELLED", "the thread was interrupted; the call may have taken effect", true, cause);
+  }
+}

@@ -1,0 +1,115 @@
+package lts;
+
+import static lts.proto.AttemptOutcome.*;
+
+import java.lang.System.Logger.Level;
+import lts.proto.*;
+
+/** An attempt from its lease to its stored result. Its first stop and its first end count. */
+final class HeldAttempt {
+  enum Stop {
+    CANCELLED(ATTEMPT_OUTCOME_CANCELLED, "stopped by a cancel"),
+    TIMEOUT(ATTEMPT_OUTCOME_EXCEPTION, "stopped at its time limit"),
+    LEASE_LOST(ATTEMPT_OUTCOME_INTERRUPTED, "stopped because its lease was not renewed"),
+    SHUTDOWN(ATTEMPT_OUTCOME_INTERRUPTED, "stopped by the shutdown of its worker");
+
+    final AttemptOutcome outcome;
+    final String text;
+
+    Stop(AttemptOutcome outcome, String text) {
+      this.outcome = outcome;
+      this.text = text;
+    }
+  }
+
+  final Task task;
+  /** The next extension, with the latest progress. */
+  volatile ExtendTaskRequest extension;
+  /** Time from which the current lease counts. */
+  volatile long renewedAt;
+  /** Whether the executor has got the attempt. */
+  volatile boolean isStarted;
+  /** Whether the tracker has answered the end. */
+  volatile boolean isReleased;
+  volatile long endedAt;
+  /** Number of calls that have had the end. */
+  int tries;
+
+  private Thread thread;
+  private Stop stop;
+  private long stoppedAt;
+  private EndTaskRequest end;
+
+  HeldAttempt(Task task, long leasedAt) {
+    this.task = task;
+    renewedAt = leasedAt;
+    extension = name().build();
+  }
+
+  ExtendTaskRequest.Builder name() {
+    var name = ExtendTaskRequest.newBuilder().setInstanceId(task.getInstanceId());
+    return name.setAttempt(task.getAttempt()).setFencingToken(task.getFencingToken());
+  }
+
+  void run(Runner runner, JobContext job) {
+    synchronized (this) {
+      if (end != null) return;
+      thread = Thread.currentThread();
+    }
+    var outcome = Outcomes.of(ATTEMPT_OUTCOME_EXCEPTION, "the error of the runner cannot be described");
+    try {
+      outcome = Outcomes.perform(runner, job);
+    } finally {
+      synchronized (this) {
+        thread = null;
+        Thread.interrupted();
+        // A runner that has caught its interrupt looks like one that has finished, or has failed for good.
+        finish(stop == null ? outcome : Outcomes.of(stop.outcome, stop.text));
+      }
+    }
+    var kind = end().getOutcome();
+    if (kind == ATTEMPT_OUTCOME_EXCEPTION || kind == ATTEMPT_OUTCOME_FAILED || kind == ATTEMPT_OUTCOME_INTERRUPTED)
+      Log.write(Level.WARNING, this + " has not succeeded: " + end().getMessage());
+  }
+
+  synchronized void stop(Stop reason) {
+    if (stop != null || end != null) return;
+    stop = reason;
+    stoppedAt = Time.now();
+    if (thread != null) thread.interrupt();
+    else finish(Outcomes.of(reason.outcome, reason.text).setNotBegun(reason.outcome == ATTEMPT_OUTCOME_INTERRUPTED));
+  }
+
+  /** Ends the attempt without its runner, if that has ignored its interrupt for so long. */
+  void abandonAfter(long stopWaitMs) {
+    var place = new Throwable("the runner is here");
+    synchronized (this) {
+      // At a shutdown, the job must not go to another worker before this process has ended.
+      if (stop == null || stop == Stop.SHUTDOWN || end != null || Time.now() - stoppedAt < stopWaitMs) return;
+      place.setStackTrace(thread.getStackTrace());
+      finish(Outcomes.of(stop.outcome, stop.text + ", but the runner ignores its interrupt and may still be running"));
+    }
+    Log.write(Level.ERROR, this + " ignores its interrupt; its slot goes to another thread\n" + Outcomes.describe(place));
+  }
+
+  synchronized Stop stopReason() {
+    return stop;
+  }
+
+  /** Returns null before the end. */
+  synchronized EndTaskRequest end() {
+    return end;
+  }
+
+  @Override
+  public String toString() {
+    return "attempt " + task.getAttempt() + " of run " + task.getInstanceId() + " (" + task.getJob().getType() + ")";
+  }
+
+  private void finish(EndTaskRequest.Builder outcome) {
+    if (end != null) return;
+    endedAt = Time.now();
+    outcome.setInstanceId(task.getInstanceId()).setAttempt(task.getAttempt()).setFencingToken(task.getFencingToken());
+    end = outcome.build();
+  }
+}

@@ -1,0 +1,117 @@
+package lts;
+
+import java.time.Instant;
+import java.time.LocalDate;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import lts.proto.*;
+
+/** One attempt of a job, as its runner gets it. Any thread may use it. */
+public final class JobContext {
+  /** The period whose data a run processes. {@code until} is exclusive. */
+  public record Period(Instant from, Instant until, LocalDate date) {}
+
+  static final ThreadLocal<JobContext> CURRENT = new ThreadLocal<>();
+
+  private final HeldAttempt attempt;
+  private final Client client;
+  private final RunLogs logs;
+  private final AtomicLong saves = new AtomicLong();
+
+  JobContext(HeldAttempt attempt, Client client, RunLogs logs) {
+    this.attempt = attempt;
+    this.client = client;
+    this.logs = logs;
+  }
+
+  /** The attempt whose runner has this thread. */
+  public static Optional<JobContext> current() {
+    return Optional.ofNullable(CURRENT.get());
+  }
+
+  /** All fields of the contract: ids, attempt, fencing token, signals, and the job with its inputs. */
+  public Task task() {
+    return attempt.task;
+  }
+
+  public byte[] payload() {
+    return task().getJob().getPayload().toByteArray();
+  }
+
+  /** The payload as UTF-8. */
+  public String text() {
+    return task().getJob().getPayload().toStringUtf8();
+  }
+
+  /** The payload as Gson reads it, or null if it is empty. */
+  public <T> T json(Class<T> type) {
+    return Json.read(text(), type);
+  }
+
+  public Map<String, String> params() {
+    return task().getJob().getExtParamsMap();
+  }
+
+  public Instant scheduledTime() {
+    return Instant.ofEpochMilli(task().getScheduledTime());
+  }
+
+  /** A job without shards is number 0 of 1. */
+  public Shard shard() {
+    return task().getJob().hasShard() ? task().getJob().getShard() : Shard.newBuilder().setCount(1).build();
+  }
+
+  public Optional<Period> period() {
+    if (!task().getJob().hasDataPeriod()) return Optional.empty();
+    var period = task().getJob().getDataPeriod();
+    var from = Instant.ofEpochMilli(period.getFrom());
+    return Optional.of(new Period(from, Instant.ofEpochMilli(period.getUntil()), LocalDate.parse(period.getDate())));
+  }
+
+  /** The last value that an earlier attempt has saved. */
+  public <T> Optional<T> checkpoint(Class<T> type) {
+    return Optional.ofNullable(Json.read(task().getRunState().getCheckpoint(), type));
+  }
+
+  /** Saves up to 64 KiB of JSON for later attempts. It waits out an outage for as long as the attempt has its lease. */
+  public void save(Object value) {
+    var request = SaveCheckpointRequest.newBuilder()
+        .setNodeGroup(task().getJob().getNodeGroup())
+        .setInstanceId(task().getInstanceId())
+        .setFencingToken(task().getFencingToken())
+        .setSequence(saves.incrementAndGet())
+        .setValue(Json.write(value, "checkpoint"));
+    if (request.getValueBytes().size() > 65_536) throw new IllegalArgumentException("the checkpoint has more than 64 KiB");
+    while (true) {
+      try {
+        client.call(JobServiceGrpc.getSaveCheckpointMethod(), request.build());
+        return;
+      } catch (LtsException error) {
+        if (error.reason().equals("ATTEMPT_OVER")) attempt.stop(HeldAttempt.Stop.LEASE_LOST);
+        if (!error.isTransient() || stopped() || Thread.currentThread().isInterrupted()) throw error;
+      }
+    }
+  }
+
+  /** Adds a line to the log of the run. It never blocks. */
+  public void log(String text) {
+    log(LogLevel.LOG_LEVEL_INFO, text);
+  }
+
+  public void log(LogLevel level, String text) {
+    var line = LogLine.newBuilder().setAt(System.currentTimeMillis()).setLevel(level);
+    logs.add(attempt, line.setText(Limits.cut(text, Limits.TEXT_LENGTH)).build());
+  }
+
+  /** Reports progress from 0 to 1. */
+  public void progress(double fraction, String text) {
+    var report = attempt.name().setProgress(fraction > 0 ? Math.min(fraction, 1) : 0);
+    attempt.extension = report.setText(Limits.cut(text, 1_024)).build();
+  }
+
+  /** Whether the work must stop. It is for code that no interrupt reaches, such as that of a CompletableFuture. */
+  public boolean stopped() {
+    return attempt.stopReason() != null || attempt.end() != null;
+  }
+}

@@ -1,0 +1,78 @@
+package lts;
+
+import static lts.proto.AttemptOutcome.*;
+
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import lts.proto.AttemptOutcome;
+import lts.proto.EndTaskRequest;
+
+/** Calls a runner, and turns what it returns or throws into an outcome. */
+final class Outcomes {
+  private Outcomes() {}
+
+  static EndTaskRequest.Builder perform(Runner runner, JobContext job) {
+    try {
+      JobContext.CURRENT.set(job);
+      var result = runner.run(job);
+      while (result instanceof Future || result instanceof CompletionStage)
+        result = await(result instanceof CompletionStage<?> stage ? stage.toCompletableFuture() : (Future<?>) result);
+      if (result instanceof Throwable error) return ofError(error);
+      if (Thread.interrupted()) return of(ATTEMPT_OUTCOME_EXCEPTION, "the runner has returned after an interrupt");
+      return ofResult(result);
+    } catch (Throwable error) {
+      return ofError(error);
+    } finally {
+      JobContext.CURRENT.remove();
+    }
+  }
+
+  static EndTaskRequest.Builder of(AttemptOutcome outcome, String message) {
+    return EndTaskRequest.newBuilder().setOutcome(outcome).setMessage(Limits.cut(message, Limits.TEXT_LENGTH));
+  }
+
+  static String describe(Throwable error) {
+    try {
+      var text = new StringWriter();
+      error.printStackTrace(new PrintWriter(text));
+      return text.toString();
+    } catch (Throwable unprintable) {
+      return error.getClass().getName();
+    }
+  }
+
+  /** Only a FutureTask passes an interrupt on. A cancel of other futures would hide that their code still runs. */
+  private static Object await(Future<?> future) throws ExecutionException {
+    while (true) {
+      try {
+        return future.get();
+      } catch (InterruptedException stop) {
+        if (future instanceof FutureTask) future.cancel(true);
+      }
+    }
+  }
+
+  private static EndTaskRequest.Builder ofResult(Object result) {
+    if (result == null) return of(ATTEMPT_OUTCOME_SUCCESS, "");
+    try {
+      return of(ATTEMPT_OUTCOME_SUCCESS, result instanceof CharSequence ? result.toString() : Json.write(result, "result"));
+    } catch (RuntimeException error) {
+      // A retry would repeat the work, and end in the same way.
+      return of(ATTEMPT_OUTCOME_FAILED, "the result cannot be stored: " + error);
+    }
+  }
+
+  private static EndTaskRequest.Builder ofError(Throwable error) {
+    if ((error instanceof ExecutionException || error instanceof CompletionException) && error.getCause() != null)
+      return ofError(error.getCause());
+    if (error instanceof DoNotRetry) return of(ATTEMPT_OUTCOME_FAILED, error.getMessage());
+    if (error instanceof RetryLater later) return of(ATTEMPT_OUTCOME_LATER, later.getMessage()).setDelay(later.delayMs);
+    if (error instanceof Sleep sleep) return of(ATTEMPT_OUTCOME_SLEEPS, sleep.getMessage()).setDelay(sleep.delayMs);
+    return of(ATTEMPT_OUTCOME_EXCEPTION, describe(error));
+  }
+}

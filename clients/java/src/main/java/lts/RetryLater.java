@@ -1,0 +1,15 @@
+package lts;
+
+import java.time.Duration;
+
+/** Throw it in a runner to use a retry after this delay. */
+public final class RetryLater extends RuntimeException {
+  private static final long serialVersionUID = 1;
+
+  final long delayMs;
+
+  public RetryLater(Duration delay, String message) {
+    super(message);
+    delayMs = Limits.millis("delay", delay);
+  }
+}

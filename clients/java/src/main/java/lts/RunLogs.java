@@ -1,0 +1,118 @@
+package lts;
+
+import java.lang.System.Logger.Level;
+import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import lts.proto.*;
+
+/** Sends the log lines of attempts in calls of their own, so that no lease and no result depends on them. */
+final class RunLogs {
+  private static final int MAX_ATTEMPT_BYTES = 4 << 20;
+  private static final int MAX_TOTAL_BYTES = 32 << 20;
+  /** Approximate memory of a line besides its text. */
+  private static final int LINE_BYTES = 100;
+  /** Failed calls after which the lines of an attempt are dropped, once its result is stored. */
+  private static final int MAX_LATE_FAILURES = 10;
+
+  private static final class Backlog {
+    final ArrayDeque<LogLine> lines = new ArrayDeque<>();
+    int bytes;
+    int lateFailures;
+  }
+
+  private final Map<HeldAttempt, Backlog> backlogs = new LinkedHashMap<>();
+  private final Exchange exchange;
+  private int totalBytes;
+  /** Shrinks after a failure, because a proxy may have refused the size. */
+  private int batchBytes = Limits.BATCH_BYTES;
+
+  RunLogs(Exchange exchange) {
+    this.exchange = exchange;
+  }
+
+  synchronized void add(HeldAttempt attempt, LogLine line) {
+    var backlog = backlogs.computeIfAbsent(attempt, key -> new Backlog());
+    if (backlog.bytes > MAX_ATTEMPT_BYTES || totalBytes > MAX_TOTAL_BYTES) {
+      if (!backlog.lines.isEmpty() && backlog.lines.getLast().getTruncated()) return;
+      line = line.toBuilder().setText("log lines were dropped: too many are waiting").setTruncated(true).build();
+    }
+    backlog.lines.add(line);
+    count(backlog, sizeOf(line));
+    notifyAll();
+  }
+
+  synchronized boolean has(HeldAttempt attempt) {
+    return backlogs.containsKey(attempt);
+  }
+
+  synchronized boolean isEmpty() {
+    return backlogs.isEmpty();
+  }
+
+  /** Waits for lines, and sends one batch. */
+  void send() throws InterruptedException {
+    var batch = nextBatch();
+    var request = ExchangeTasksRequest.newBuilder().addAllExtends(batch.values());
+    try {
+      var answers = exchange.call(request, 10_000).getExtendsList();
+      var answer = answers.iterator();
+      for (var items = batch.entrySet().iterator(); items.hasNext(); ) {
+        var item = items.next();
+        if (answer.next().getError().getRetryable()) continue;
+        remove(item.getKey(), item.getValue().getLogsCount());
+        items.remove();
+      }
+      Exchange.requireAnswered(answers);
+      batchBytes = Math.min(Limits.BATCH_BYTES, batchBytes + batchBytes / 8);
+    } catch (LtsException error) {
+      batchBytes = Math.max(1_024, batchBytes / 4);
+      for (var attempt : batch.keySet())
+        if (dropsAfterFailure(attempt)) Log.write(Level.WARNING, "log lines of " + attempt + " are dropped: " + error.getMessage());
+      throw error;
+    }
+  }
+
+  private synchronized Map<HeldAttempt, ExtendTaskRequest> nextBatch() throws InterruptedException {
+    while (backlogs.isEmpty()) wait();
+    var batch = new LinkedHashMap<HeldAttempt, ExtendTaskRequest>();
+    int bytes = 0;
+    int lines = 0;
+    for (var entry : backlogs.entrySet()) {
+      var item = entry.getKey().name();
+      for (var line : entry.getValue().lines) {
+        bytes += sizeOf(line);
+        if (++lines > Limits.BATCH_ITEMS || lines > 1 && bytes > batchBytes) break;
+        item.addLogs(line);
+      }
+      if (item.getLogsCount() == 0) break;
+      batch.put(entry.getKey(), item.build());
+    }
+    // Attempts take turns.
+    batch.keySet().forEach(attempt -> backlogs.put(attempt, backlogs.remove(attempt)));
+    return batch;
+  }
+
+  private synchronized boolean dropsAfterFailure(HeldAttempt attempt) {
+    var backlog = backlogs.get(attempt);
+    if (!attempt.isReleased || ++backlog.lateFailures < MAX_LATE_FAILURES) return false;
+    remove(attempt, backlog.lines.size());
+    return true;
+  }
+
+  private synchronized void remove(HeldAttempt attempt, int lines) {
+    var backlog = backlogs.get(attempt);
+    backlog.lateFailures = 0;
+    for (int done = 0; done < lines; done++) count(backlog, -sizeOf(backlog.lines.remove()));
+    if (backlog.lines.isEmpty()) backlogs.remove(attempt);
+  }
+
+  private void count(Backlog backlog, int bytes) {
+    backlog.bytes += bytes;
+    totalBytes += bytes;
+  }
+
+  private static int sizeOf(LogLine line) {
+    return line.getSerializedSize() + LINE_BYTES;
+  }
+}

@@ -1,0 +1,20 @@
+package lts;
+
+import java.util.concurrent.ThreadLocalRandom;
+
+/** Monotonic time and pauses, in milliseconds. */
+final class Time {
+  private static final long ORIGIN = System.nanoTime();
+
+  private Time() {}
+
+  static long now() {
+    return (System.nanoTime() - ORIGIN) / 1_000_000;
+  }
+
+  /** Returns the pause after so many failures in a row, at most a second. */
+  static long backoff(int failures) {
+    long longest = Math.min(1_000, 25L << Math.min(failures, 6));
+    return ThreadLocalRandom.current().nextLong(longest / 2, longest);
+  }
+}

@@ -1,0 +1,204 @@
+// System parts: javac, grpc_java, grpc_java_plugin, protoc.
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { packageRoot } from '../../shared/package-root.js';
+import { createAccess } from '../kit/access-folder.js';
+import { eventually } from '../kit/eventually.js';
+import { lts } from '../kit/lts.js';
+import { lastingPort } from '../kit/ports.js';
+import { ServiceProcess } from '../kit/service-process.js';
+import { sized } from '../kit/sized.js';
+import { blocksOf } from '../rules/blocks.js';
+import type { Library, Setup } from './conformance/case.js';
+import { Server } from './conformance/server.js';
+import { Stage } from './conformance/stage.js';
+import { describeConformance } from './conformance/suite.js';
+import { addTls, compileWithStubs, javaCommand, pom } from './java-build.js';
+import { Program } from './programs.js';
+
+const server = new Server();
+const classes = join(server.folder, 'classes');
+const { version } = JSON.parse(readFileSync(join(packageRoot, 'package.json'), 'utf8')) as { version: string };
+const examples = ['java', 'coming-from'].flatMap((page) => blocksOf(`docs/guides/${page}.md`));
+const retry = { max_retry_times: 1, retry_policy: { delay: 1 } };
+const library: Library = {
+  name: 'Java',
+  program: () => [...javaCommand(classes), 'TestProgram'],
+  transport: 'grpc',
+  abilities: [
+    'outcomes',
+    'checkpoints',
+    'logs',
+    'periods',
+    'tls',
+    'submit',
+    'slots',
+    'grace',
+    'older-server',
+    'abandons',
+  ],
+};
+
+function java(...args: string[]): Program {
+  const [command, ...flags] = javaCommand(classes);
+  return new Program(command, [...flags, ...args]);
+}
+
+async function openStage(group: string, setup: Setup): Promise<Stage> {
+  const stage = new Stage(library, server, group, setup);
+  onTestFinished(() => stage.close());
+  await stage.start();
+  return stage;
+}
+
+beforeAll(async () => {
+  await server.start();
+  for (const folder of ['clients/java/src/main/java', 'test/clients/java'])
+    cpSync(join(packageRoot, folder), classes, { recursive: true });
+  // A JVM that starts on a busy machine can need more than the default timeout for its first call.
+  const patient = `("${server.addresses.grpc}").withTimeout(java.time.Duration.ofMinutes(3))`;
+  for (const { file, text } of examples)
+    if (file?.endsWith('.java')) writeFileSync(join(classes, file), text.replace('("127.0.0.1:7400")', patient));
+  await compileWithStubs(classes, /<stub\.options>(.*)</.exec(pom)?.[1] ?? '');
+  if (sized(false, true)) addTls(classes);
+}, 900_000);
+afterAll(() => server.close());
+
+it("runs the guide's worker of 15 lines and its client", async () => {
+  expect(
+    examples
+      .find(({ file }) => file === 'FirstWorker.java')
+      ?.text.trim()
+      .split('\n'),
+  ).toHaveLength(15);
+  const worker = java('FirstWorker');
+  expect(await java('Shop').result()).toContain('charged 990\n');
+  expect((await server.client.get({ node_group: 'shop', task_id: 'later' })).state).toBe('INSTANCE_STATE_CANCELLED');
+  const list = async (noun: string): Promise<string> =>
+    (await lts([noun, 'list', '-o', 'json', '--target', server.addresses.grpc])).out;
+  expect(await list('schedule')).toContain('Asia/Shanghai');
+  const nodes = (await list('node')).replaceAll(/\s/g, '');
+  expect(new RegExp(`[^{}]*"pid":${worker.child.pid}\\b[^{}]*`).exec(nodes)?.[0]).toContain(`"version":"${version}"`);
+  for (const text of [pom, examples[0]?.text]) expect(text).toContain(`<version>${version}</version>`);
+  worker.child.kill('SIGTERM');
+  await worker.exited;
+  expect(worker.output).toMatch(/runs \[charge\] of group shop[^]*has stopped/);
+});
+
+it('the client fails over, resends safely, declares schedules and names its errors', async () => {
+  const output = await java('ClientCases', server.addresses.grpc, `127.0.0.1:${await lastingPort()}`).result();
+  expect(output.match(/(?<=^> ).*/gm)).toEqual([
+    'down UNREACHABLE true',
+    'resend true',
+    'limit 30000',
+    'timeout DEADLINE_PASSED',
+    'duplicate DUPLICATE_IGNORED',
+    'interrupt CANCELLED',
+    'flag true',
+    'cancelled JobFailedException',
+    'refused INVALID_ARGUMENT',
+    'large INVALID_ARGUMENT',
+    'nameless IllegalArgumentException',
+    ...['CREATED', 'UNCHANGED', 'CHANGED'].map((outcome) => `schedule [DEFINITION_OUTCOME_${outcome}]`),
+    'poll INVALID_ARGUMENT',
+    'started {"a":"b"}',
+  ]);
+});
+
+describe('a runner in Java', () => {
+  const stage = new Stage(library, server, 'java', { slots: 4, grace: 0 });
+  beforeAll(() => stage.start());
+  afterAll(() => stage.close());
+
+  it.each([
+    ['stream', 'result is a java.util.stream'],
+    ['futures', 'result[0] is a java.util.concurrent.CompletableFuture'],
+    ['lambda', 'result is a TestProgram'],
+    ['nan', 'result.mean is NaN'],
+    ['failed-future', 'bad'],
+  ])('fails without a retry if it returns: %s', async (action, cause) => {
+    expect(await stage.run(action, { do: action }, retry)).toMatch(/^FAILED/);
+    expect(await stage.get(action)).toMatchObject({ attempt: 1, message: expect.stringContaining(cause) });
+    await stage.until(() => stage.output.includes(cause));
+  });
+
+  it('returns records and dates as JSON', async () => {
+    const json = '{"rows":5,"means":{"2026-01-31":1.0},"note":null}';
+    expect(await stage.run('record', { do: 'record', day: '2026-01-31' })).toBe(`SUCCEEDED: ${json}`);
+  });
+
+  it('is awaited if it returns a future', async () => {
+    await stage.begin('awaited', { do: 'future' });
+    stage.release('awaited');
+    expect(await stage.ended('awaited')).toBe('SUCCEEDED: released');
+  });
+
+  it('logs to its run with java.util.logging', async () => {
+    await stage.run('logger', { do: 'logger', text: 'low stock' });
+    const line = await eventually(async () => (await stage.client.logs(stage.nameOf('logger')))[0]);
+    expect(line).toMatchObject({ text: 'low stock', level: 'LOG_LEVEL_WARN' });
+  });
+
+  it('neither succeeds nor fails for good after an interrupt', async () => {
+    expect(await stage.run('late', { do: 'swallow' }, { execution_timeout: 100 })).toMatch(/^FAILED.*timed out/);
+    const actions = ['swallow', 'give-up', 'future'];
+    for (const action of actions) await stage.begin(action, { do: action });
+    await stage.stopWorker('SIGTERM');
+    for (const action of actions) expect((await stage.get(action)).state).toBe('INSTANCE_STATE_READY');
+  });
+});
+
+describe.runIf(sized(false, true))('a worker in Java', () => {
+  it('gives no job back while its code still runs', async () => {
+    const stage = await openStage('deaf', { grace: 0, lease: 600_000 });
+    const actions = ['block', 'deaf-future'];
+    for (const action of actions) await stage.begin(action, { do: action });
+    await stage.stopWorker('SIGTERM');
+    for (const action of actions) expect((await stage.get(action)).state).toBe('INSTANCE_STATE_EXECUTING');
+    await stage.until(() => stage.output.includes('ignores its interrupt'));
+  });
+
+  it('runs each of many jobs once, and stays within its slots', async () => {
+    const stage = await openStage('many', { slots: 16 });
+    const tasks = Array.from({ length: 900 }, (_, n) => `t${n}`);
+    const lines = (event: string): number => readFileSync(stage.effectsFile, 'utf8').split(event).length - 1;
+    await Promise.all(tasks.map((task) => stage.submit(task, { do: 'log', count: 2, text: 'x' })));
+    await stage.until(() => lines('start') >= 16 && lines('tick') > 200);
+    expect(lines('start')).toBe(16);
+    for (const task of tasks) stage.release(task);
+    await stage.until(() => lines('done') >= tasks.length);
+    expect(await stage.judge()).toEqual([]);
+  });
+
+  it('runs shards', async () => {
+    const stage = await openStage('cut', {});
+    const words = ['agent', '--group', 'cut', '--cut', 'obey', '--trackers', server.addresses.stream, '--no-disk'];
+    const agent = new ServiceProcess(words);
+    onTestFinished(() => agent.kill());
+    expect(await stage.run('whole', { do: 'shard' })).toBe('SUCCEEDED: 0 of 1');
+    expect(await stage.run('cut', { do: 'shard' }, { sharding: { count: 2 } })).toMatch(/^SUCCEEDED/);
+    const { instances } = await stage.client.list({ parent: (await stage.get('cut')).instance_id });
+    expect(instances.map(({ message }) => message).toSorted()).toEqual(['0 of 2', '1 of 2']);
+  });
+
+  it('names what is wrong with its token or with the certificate', async () => {
+    const secure = new Server('tls');
+    onTestFinished(() => secure.close());
+    await secure.start();
+    const [own, foreign] = [join(secure.access ?? '', 'narrow'), join(secure.folder, 'foreign')];
+    await createAccess(foreign, {});
+    const work = (access: string, group: string): Promise<string> =>
+      java(
+        'TestProgram',
+        'work',
+        JSON.stringify({ address: secure.addresses.grpc, access, group, slots: 1, lease: 60_000 }),
+      ).result();
+    await expect(work(own, 'other')).rejects.toThrow('NOT_PERMITTED');
+    await expect(work(join(foreign, 'admin'), 'g')).rejects.toThrow('CONFIG_INVALID: the certificate');
+    writeFileSync(join(own, 'token'), 'wrong');
+    await expect(work(own, 'g')).rejects.toThrow('TOKEN_INVALID');
+  });
+});
+
+describeConformance(library);

@@ -1,0 +1,134 @@
+import com.google.gson.Gson;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.*;
+import java.time.*;
+import java.util.*;
+import java.util.concurrent.*;
+import java.util.logging.Logger;
+import java.util.stream.Stream;
+import lts.*;
+
+/** The test program that the head of conformance/suite.ts specifies, with further actions for java.test.ts. */
+public class TestProgram {
+  record Options(String address, String group, String effects, int slots, long lease, long grace, String access) {}
+
+  record Submission(String task_id, String node_group, String type, String payload) {}
+
+  record Action(@com.google.gson.annotations.SerializedName("do") String name, String text, int count, LocalDate day) {}
+
+  record Report(int rows, Map<LocalDate, Double> means, Optional<String> note) {}
+
+  static final ExecutorService pool = Executors.newCachedThreadPool();
+  static Options options;
+
+  public static void main(String[] args) throws IOException {
+    options = new Gson().fromJson(args[1], Options.class);
+    var access = options.access == null ? null : Access.folder(Path.of(options.access));
+    try (var client = access == null ? new Client(options.address) : new Client(options.address, access)) {
+      if (args[0].equals("submit")) {
+        var job = new Gson().fromJson(new String(System.in.readAllBytes(), StandardCharsets.UTF_8), Submission.class);
+        client.withTimeout(Duration.ofMinutes(3)).submit(NewJob.of(job.node_group, job.type).taskId(job.task_id).payload(job.payload));
+        return;
+      }
+      Logger.getLogger("").addHandler(new RunLogHandler());
+      new Worker(client, options.group)
+          .slots(options.slots)
+          .lease(Duration.ofMillis(options.lease))
+          .grace(Duration.ofMillis(options.grace))
+          .stopWait(Duration.ofSeconds(10))
+          .shards()
+          .runner("echo", job -> done(note("start", job), HexFormat.of().formatHex(job.payload())))
+          .runner("obey", job -> obey(note("start", job), job.json(Action.class)))
+          .run();
+    }
+  }
+
+  static Object obey(JobContext job, Action action) throws Exception {
+    return switch (action.name) {
+      case "return" -> done(job, action.text);
+      case "throw" -> throw new IOException(action.text.repeat(action.count));
+      case "crash" -> new long[Integer.MAX_VALUE];
+      case "hold" -> hold(job);
+      case "block" -> block(job);
+      case "fail" -> throw new DoNotRetry(action.text);
+      case "later" -> {
+        if (job.task().getAttempt() == 1) throw new RetryLater(Duration.ofMillis(1), "later");
+        yield done(job, "again");
+      }
+      case "save" -> done(job, job.checkpoint(String.class).orElseThrow(() -> {
+        job.save(action.text);
+        return new Sleep(Duration.ofMillis(1));
+      }));
+      case "log" -> {
+        for (int line = 0; line < action.count; line++) job.log(line + " " + action.text);
+        job.progress(0.5, "");
+        yield hold(job);
+      }
+      case "period" -> {
+        var period = job.period().orElseThrow();
+        yield done(job, period.from().toEpochMilli() + " " + period.until().toEpochMilli() + " " + period.date());
+      }
+      default -> obeyInJava(job, action);
+    };
+  }
+
+  static Object obeyInJava(JobContext job, Action action) {
+    return switch (action.name) {
+      case "future" -> CompletableFuture.completedStage(pool.submit(() -> hold(job)));
+      case "deaf-future" -> CompletableFuture.supplyAsync(() -> block(job), pool);
+      case "failed-future" -> CompletableFuture.failedFuture(new DoNotRetry("bad"));
+      case "futures" -> List.of(new CompletableFuture<String>());
+      case "stream" -> Stream.of("a").map(each -> done(job, each));
+      case "lambda" -> (Runnable) () -> done(job, "");
+      case "nan" -> Map.of("mean", Double.NaN);
+      case "record" -> done(job, new Report(5, Map.of(action.day, 1.0), Optional.empty()));
+      case "shard" -> done(job, job.shard().getIndex() + " of " + job.shard().getCount());
+      case "logger" -> {
+        Logger.getLogger("shop").warning(action.text);
+        yield done(job, "");
+      }
+      case "swallow", "give-up" -> {
+        try {
+          yield hold(job);
+        } catch (InterruptedException stop) {
+          if (action.name.equals("give-up")) throw new DoNotRetry("failed");
+          yield "cut short";
+        }
+      }
+      default -> throw new IllegalArgumentException(action.name);
+    };
+  }
+
+  static Object hold(JobContext job) throws InterruptedException {
+    while (!Files.exists(Path.of(options.effects + "." + job.task().getJob().getTaskId()))) {
+      note("tick", job);
+      Thread.sleep(100);
+    }
+    return done(job, "released");
+  }
+
+  static Object block(JobContext job) {
+    try {
+      return hold(job);
+    } catch (InterruptedException ignored) {
+      return block(job);
+    }
+  }
+
+  static Object done(JobContext job, Object result) {
+    note("done", job);
+    return result;
+  }
+
+  static JobContext note(String event, JobContext job) {
+    var line = event + " " + job.task().getJob().getTaskId() + " " + job.task().getAttempt() + "\n";
+    try (var file = new java.io.FileOutputStream(options.effects, true)) {
+      file.write(line.getBytes(StandardCharsets.UTF_8));
+      return job;
+    } catch (IOException error) {
+      throw new UncheckedIOException(error);
+    }
+  }
+}
