@@ -36,6 +36,8 @@ function withPeriod(parameter: string, { job, period, log }: WorkContext): strin
     throw new DoNotRetry(
       `the executor cannot be told the data period, here ${period.date}; put \${JOB_PERIOD_DATE}, \${JOB_PERIOD_FROM} or \${JOB_PERIOD_UNTIL} into the parameter, or if its handler needs none, set ${ignorePeriodParam} to "true" in ext_params`,
     );
+  const [unknown] = /\$\{JOB_PERIOD_\w{0,40}\}/.exec(parameter.replaceAll(periodPlaceholders, '')) ?? [];
+  if (unknown) throw new DoNotRetry(`${unknown} is not known; the names end in DATE, FROM and UNTIL`);
   const values = { DATE: period.date, FROM: period.from.toISOString(), UNTIL: period.until.toISOString() };
   return parameter.replaceAll(periodPlaceholders, (_all, name: keyof typeof values) => values[name]);
 }

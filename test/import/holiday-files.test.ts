@@ -134,3 +134,10 @@ it('only warns of descriptions if --match chooses the events', async () => {
   const { days, messages } = await imported(two('DESCRIPTION:Public', 'DESCRIPTION:Observance'), { match: 'A|B' });
   expect([days, messages]).toEqual(['10-01 10-09', expect.stringMatching(/warning: .*DESCRIPTION has/)]);
 });
+
+it.each([
+  ['date,name,start_time,end_time\n2097-12-24,Eve,13:00,18:00', 'as on 2097-12-24, count for whole days'],
+  ['date\n2096-05-01\n2098-05-01', 'there are no events in 2097'],
+])('%j gets a warning', async (content, warning) => {
+  expect((await imported(content)).messages).toContain(warning);
+});

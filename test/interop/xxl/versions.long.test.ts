@@ -137,6 +137,8 @@ describe.concurrent('the bridge', () => {
       message: expect.stringContaining('cannot be told the data period'),
       attempt: 1,
     });
+    const mistyped = { ...job, type: 'work', payload: '${JOB_PERIOD_FROM} ${JOB_PERIOD_TO}' };
+    expect((await xxl.ended(await xxl.submit('periods', mistyped))).message).toContain('_TO} is not known');
     const flow = (params: Record<string, string>): Partial<NewJob> => ({
       data_period: job.data_period,
       workflow: { steps: [{ name: 'bill', job: { type: 'work', ext_params: params } }] },

@@ -47,6 +47,11 @@ export const importCalendar: ClientHandler<Options> = async ({ args, options, ou
   const counts = closedWeekdays(taken, calendar.rules).map(([each, days]) => `${days} in ${each}`);
   output.message(`closed days from Monday to Friday: ${counts.join(', ')}`);
   if (year < thisYear) output.message(`warning: the events end in ${year}`);
+  const partial = taken.find(({ from, until }) => from % dayMs !== 0 || until % dayMs !== 0);
+  if (partial && !options.keepHours)
+    output.message(
+      `warning: events with hours, as on ${formatDate(Math.floor(partial.from / dayMs))}, count for whole days; --keep-hours keeps their hours`,
+    );
   if (options.weekend === undefined) output.message('weekends stay open; to close them, add --weekend SAT-SUN');
   return 'ok';
 };
@@ -64,6 +69,20 @@ async function readEvents(
   for (const path of paths) files.push(await readHolidayFile(path, readOptions));
   if (files.every(({ events }) => events.length === 0)) throw new UsageError('there are no events');
   selection.checkNames(files);
+  const covered = files.map(
+    ({ events }) => new Set(events.map(({ from }) => toCivilDate(Math.floor(from / dayMs)).year)),
+  );
+  const last = lastYearOf(files.flatMap(({ events }) => events));
+  const all = Array.from({ length: Math.max(0, last - thisYear + 1) }, (_, i) => thisYear + i);
+  const isListed = (year: number): boolean => covered.some((each) => each.has(year));
+  // One file for each year is usual. A file of several years that ends before the others is outdated.
+  const gaps = all.filter((year) => !isListed(year) && covered.some((each) => Math.min(...each) < year));
+  if (gaps.length > 0) output.message(`warning: there are no events in ${gaps.slice(0, 10).join(', ')}`);
+  for (const [i, each] of covered.entries())
+    if (each.size > 2 && Math.max(...each) < last)
+      output.message(
+        `warning: the events of ${paths[i]} end in ${Math.max(...each)}, those of another file in ${last}`,
+      );
   return files.flatMap((file) => selection.decide(file, (text) => output.message(`warning: ${text}`)));
 }
 
